@@ -3,7 +3,7 @@ info:
   title: pitlane
   version: "1"
   description: |
-    Shows the cluster as the last turn saw it, and stores requests that the next turn answers. In a fleet all of this is below
+    Shows the cluster as of the last poll, and stores requests that pitlane answers at its next poll. In a fleet all of this is below
     `/clusters/NAME`. Later releases add fields and routes; none is taken away. docs/reference/api.md explains roles, limits and errors.
 servers:
   - url: http://127.0.0.1:9690
@@ -12,17 +12,17 @@ security: [{token: []}]
 paths:
   /api/v1/status:
     get:
-      summary: The service, its open cases and faults, and what hinders it
+      summary: The service, its open cases and faults, and what blocks it
       responses: {"200": {$ref: "#/components/responses/Status"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/nodes:
     get:
-      summary: A line for each member
+      summary: A line for each node
       responses:
         "200": {description: In the order of their names, content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Node"}}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/nodes/{node}/verdict:
     get:
-      summary: May this node leave now, yes or no, and why. Looks at the cluster again
+      summary: Whether this node can be drained now, and why not. Reads the cluster again
       parameters: [{$ref: "#/components/parameters/node"}]
       responses:
         "200": {description: The verdict and the plan, content: {application/json: {schema: {$ref: "#/components/schemas/Judged"}}}}
@@ -42,7 +42,7 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v1/cases/{case}:
     get:
-      summary: One case with its story
+      summary: One case with its case log
       parameters: [{$ref: "#/components/parameters/case"}, {$ref: "#/components/parameters/after"}, {$ref: "#/components/parameters/limit"}]
       responses:
         "200": {description: The case, content: {application/json: {schema: {$ref: "#/components/schemas/CaseView"}}}}
@@ -84,28 +84,28 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v1/cases/{case}/customers:
     get:
-      summary: Who gets letters about the case, and how each stands
+      summary: The customers who are notified about the case, and their answers
       parameters: [{$ref: "#/components/parameters/case"}]
       responses:
         "200": {description: The ledger, content: {application/json: {schema: {$ref: "#/components/schemas/CustomerLedger"}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/cases/{case}/customers/{customer}/preview:
     get:
-      summary: The customer's newest letter, or the draft of the first
+      summary: The customer's newest email, or the draft of the first
       parameters: [{$ref: "#/components/parameters/case"}, {$ref: "#/components/parameters/customer"}]
       responses:
-        "200": {description: Its link opens nothing, content: {application/json: {schema: {$ref: "#/components/schemas/Preview"}}}}
+        "200": {description: The email; its answer link is inactive, content: {application/json: {schema: {$ref: "#/components/schemas/Preview"}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/cases/{case}/customers/{customer}/test:
     post:
-      summary: Send that letter to the test recipient
+      summary: Send that email to the test recipient
       parameters: [{$ref: "#/components/parameters/case"}, {$ref: "#/components/parameters/customer"}]
       responses:
         "200": {description: Where it went, content: {application/json: {schema: {$ref: "#/components/schemas/Route"}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/cases/{case}/customers/{customer}/answer:
     post:
-      summary: Write down what the customer said, or that the mail came back
+      summary: Record the customer's answer, or that the email bounced
       parameters: [{$ref: "#/components/parameters/case"}, {$ref: "#/components/parameters/customer"}]
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RecordedAnswer"}}}}
       responses:
@@ -120,10 +120,10 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v1/customers/{customer}/forget:
     post:
-      summary: Delete their letters, answers and links
+      summary: Delete their emails, answers and links
       parameters: [{$ref: "#/components/parameters/customer"}]
       responses:
-        "200": {description: The number of letters, content: {application/json: {schema: {type: integer}}}}
+        "200": {description: The number of deleted emails, content: {application/json: {schema: {type: integer}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/reports:
     get:
@@ -145,7 +145,7 @@ paths:
       summary: The journal as it is written
       description: |
         Server-sent events named `journal`; the id of each is its sequence number, the data a StoryLine. The answer ends when the
-        configuration is read again; whoever sends `Last-Event-ID` misses nothing.
+        configuration is reloaded; a client that sends `Last-Event-ID` misses nothing.
       parameters:
         - {name: after, in: query, description: Begins after this entry; without it with the next one, schema: {type: integer, minimum: 0}}
         - {name: Last-Event-ID, in: header, description: The same; browsers send it by themselves, schema: {type: integer, minimum: 0}}
@@ -154,13 +154,13 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v1/owed:
     get:
-      summary: What each case holds, and the shell commands that give it back
+      summary: Each case's changes to undo, and the shell commands that undo them
       responses:
-        "200": {description: Cases that hold something, content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Owed"}}}}}
+        "200": {description: Cases with changes to undo, content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Owed"}}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/observed:
     get:
-      summary: Everything that the last turn saw, for `pitlane explain`
+      summary: Everything that the last poll read, for `pitlane explain`
       responses:
         "200": {description: For bug reports; its form may change, content: {application/json: {schema: {type: object}}}}
         default: {$ref: "#/components/responses/Error"}
@@ -185,6 +185,20 @@ paths:
       responses:
         "200": {description: Stored, content: {application/json: {schema: {$ref: "#/components/schemas/Post"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/news/preview:
+    post:
+      summary: The post that a draft would become; nothing is stored
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/PostDraft"}}}}
+      responses:
+        "200": {description: The post. Its id is not reserved, content: {application/json: {schema: {$ref: "#/components/schemas/Post"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/news/withdrawals:
+    post:
+      summary: Withdraw an incident or a post that was published by mistake
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/WithdrawalDraft"}}}}
+      responses:
+        "200": {description: Stored. A repeated request gets the first withdrawal, content: {application/json: {schema: {$ref: "#/components/schemas/Withdrawal"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/news/shifts:
     post:
       summary: Hand the shift over
@@ -195,52 +209,52 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v1/news/merge:
     post:
-      summary: Store the posts of a copy that are new
+      summary: Store the new posts and withdrawals of a static copy
       requestBody: {required: true, content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Post"}}}}}
       responses:
         "200": {description: Stored, content: {application/json: {schema: {type: object, properties: {added: {type: integer}}}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/recovery:
     get:
-      summary: How each guest would come back, and a node's plan
+      summary: Each guest's recovery status, and a node's recovery plan
       parameters:
-        - {name: node, in: query, description: Only this node's cards and its plan, schema: {type: string}}
+        - {name: node, in: query, description: Only this node's guests and its plan, schema: {type: string}}
         - {name: trial, in: query, description: The guest whose restore test is wanted, schema: {type: integer}}
       responses:
         "200": {description: Found, content: {application/json: {schema: {$ref: "#/components/schemas/Recovery"}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/rounds:
     get:
-      summary: The newest 50 rounds, newest first
+      summary: The newest 50 rolling updates, newest first
       responses:
         "200": {description: Found, content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Round"}}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/rounds/{round}:
     get:
-      summary: How a round stands
+      summary: The state of a rolling update
       parameters: [{name: round, in: path, required: true, description: Its name or its id, schema: {type: string}}]
       responses:
         "200": {description: Found, content: {application/json: {schema: {$ref: "#/components/schemas/Round"}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/rounds/{round}/report:
     get:
-      summary: The report of a round
+      summary: The report of a rolling update
       parameters: [{name: round, in: path, required: true, description: Its name or its id, schema: {type: string}}]
       responses:
         "200": {description: Found, content: {application/json: {schema: {$ref: "#/components/schemas/RoundReport"}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/round-plan:
     post:
-      summary: What a round would do; nothing is stored
+      summary: What a rolling update would do; nothing is stored
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RoundFile"}}}}
       responses:
         "200": {description: Found, content: {application/json: {schema: {$ref: "#/components/schemas/Round"}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/reload:
     post:
-      summary: Read configuration and policies again
+      summary: Reload the configuration and the policies
       responses:
-        "200": {description: What counts now, content: {application/json: {schema: {$ref: "#/components/schemas/InForce"}}}}
+        "200": {description: The configuration in force, content: {application/json: {schema: {$ref: "#/components/schemas/InForce"}}}}
         default: {$ref: "#/components/responses/Error"}
   /api/v1/sessions:
     get:
@@ -264,7 +278,7 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v1/requests:
     post:
-      summary: Ask for something
+      summary: Send a request, such as a drain or an approval
       parameters:
         - {name: Idempotency-Key, in: header, description: The same person with the same key and body asks once, schema: {type: string, minLength: 1, maxLength: 200}}
       requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/Ask"}}}}
@@ -299,7 +313,7 @@ paths:
       responses: {"200": {description: It does}}
   /readyz:
     get:
-      summary: Does it see the cluster, and does its store work?
+      summary: Can it read the cluster, and does its store work?
       security: []
       responses: {"200": {description: It does}, "503": {description: "No, with the reason"}}
 
@@ -315,7 +329,7 @@ components:
     limit: {name: limit, in: query, schema: {type: integer, minimum: 0, maximum: 1000, default: 1000}}
 
   responses:
-    Status: {description: As the last turn saw it, content: {application/json: {schema: {$ref: "#/components/schemas/Status"}}}}
+    Status: {description: As of the last poll, content: {application/json: {schema: {$ref: "#/components/schemas/Status"}}}}
     Sessions: {description: Newest first, content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Session"}}}}}
     Error:
       description: The text says what to do instead
@@ -377,7 +391,7 @@ components:
           type: [object, "null"]
           properties: {by: {type: string}, at: {$ref: "#/components/schemas/Time"}, reason: {type: string}}
         kill_file: {type: boolean}
-        round: {type: string, description: How the round stands that is not over}
+        round: {type: string, description: The state of the running rolling update}
         outages: {type: object, additionalProperties: {type: string}}
         red_cards: {type: integer}
         cases: {type: array, items: {$ref: "#/components/schemas/CaseLine"}}
@@ -433,7 +447,7 @@ components:
         situation: {$ref: "#/components/schemas/Situation"}
         out: {type: boolean, description: "Its case has taken it out of service, also if a person is needed"}
         case: {type: [integer, "null"]}
-        phase: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Phase"}], description: Where its case is}
+        phase: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Phase"}], description: The phase of its case}
         load:
           type: [object, "null"]
           properties:
@@ -610,7 +624,7 @@ components:
       required: [case, customers, undisturbed, unowned]
       properties:
         case: {type: integer}
-        undisturbed: {type: integer, description: Customers who need no letter; counted until the work begins}
+        undisturbed: {type: integer, description: Customers who need no email; counted until the work begins}
         unowned: {type: array, items: {type: integer}, description: Interrupted guests without a known owner}
         unseen: {type: [string, "null"], description: Why the list of customers cannot be read}
         customers:
@@ -661,7 +675,7 @@ components:
         now: {$ref: "#/components/schemas/Time"}
         case: {$ref: "#/components/schemas/Case"}
         situation: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Situation"}]}
-        letters_on_approval: {type: integer, description: How many customers get a letter when the plan is approved}
+        letters_on_approval: {type: integer, description: How many customers get an email when the plan is approved}
         objections:
           type: array
           description: Open objections and wishes for a call; only for the roles approve and operate
@@ -679,7 +693,7 @@ components:
         progress: {type: [object, "null"], properties: {done: {type: integer}, all: {type: integer}}}
         time_box: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/TimeBox"}]}
         proof:
-          description: While the repair is proved. `why` is null for a check that is good
+          description: The health checks while the repair is verified. `why` is null for a check that passes
           type: array
           items: {type: object, properties: {check: {type: string}, why: {type: [string, "null"]}}}
         moves: {type: array, items: {$ref: "#/components/schemas/GuestMove"}}
@@ -849,7 +863,7 @@ components:
         next: {type: [string, "null"]}
         next_at: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
         delivered: {type: boolean}
-        do: {enum: [start, approve, pause, resume, stop, skip, again, say, log-work, answer, read, tick, check-serial, new-link], description: What is asked about a round or in a conversation}
+        do: {enum: [start, approve, pause, resume, stop, skip, again, say, log-work, answer, read, tick, check-serial, new-link], description: What is asked about a rolling update or in a conversation}
         report: {enum: [more-damage, cannot-finish, wrong-machine, null]}
         photos: {type: array, items: {type: string}}
         then: {enum: [stop, go-on, null]}
@@ -918,7 +932,7 @@ components:
         obstacle: {type: [string, "null"]}
         remedy: {type: string, description: What removes the obstacle. Absent where the usual advice holds.}
         doubts:
-          description: What the start needs and pitlane cannot see or predict.
+          description: What the start needs and pitlane cannot read or predict.
           type: array
           items: {type: object, properties: {reason: {type: string}, remedy: {type: string}}}
         notes: {type: array, items: {type: string}}
@@ -950,7 +964,7 @@ components:
         witnesses: {type: array, items: {$ref: "#/components/schemas/Witness"}}
         lines: {type: array, items: {$ref: "#/components/schemas/RecoveryLine"}}
         home: {type: array, items: {$ref: "#/components/schemas/Advice"}}
-        unowned: {type: array, items: {type: integer}, description: "Guests that are down and whose owner is unknown, so that nobody is told. Left out if there are none"}
+        unowned: {type: array, items: {type: integer}, description: "Guests that are down and whose owner is unknown, so that nobody is notified. Left out if there are none"}
     Witness:
       type: object
       properties:
@@ -962,6 +976,11 @@ components:
       properties:
         text: {type: string}
         commands: {type: array, items: {type: string}}
+        action:
+          type: object
+          description: Set if the commands only ask pitlane for this
+          required: [kind]
+          properties: {kind: {enum: [begin, confirm-power-off, close, skip-guest, record-restore-test]}, node: {type: string}}
     RecoveryLine:
       type: object
       properties:
@@ -1055,7 +1074,7 @@ components:
       required: [round, out, packages, guests, refused]
       properties:
         round: {$ref: "#/components/schemas/Round"}
-        out: {type: object, description: How long each node was out, additionalProperties: {$ref: "#/components/schemas/Span"}}
+        out: {type: object, description: How long each node was out of service, additionalProperties: {$ref: "#/components/schemas/Span"}}
         packages: {type: object, description: The nodes that got each one, additionalProperties: {type: array, items: {type: string}}}
         guests: {type: array, items: {type: object, required: [guest, name, locked, restarting, "off"]}}
         refused: {type: array, items: {type: string}}
@@ -1071,20 +1090,22 @@ components:
             settings: {type: object, description: "Provider, services and texts"}
             maintenances: {type: array, items: {type: object}}
             posts: {type: array, description: Oldest first, items: {$ref: "#/components/schemas/Post"}}
+            withdrawn: {type: array, description: A post without content for each withdrawn one; it corrects its own id. Left out if there are none, items: {$ref: "#/components/schemas/Post"}}
             shift: {type: [array, "null"], description: "When the last shift began, and its lead", items: {type: string}}
             observed:
               type: object
-              description: The days on which pitlane saw the cluster, in the page's time zone
+              description: The days on which pitlane could read the cluster, in the page's time zone
               properties:
                 since: {type: [string, "null"], format: date-time}
                 days: {type: object, additionalProperties: {enum: [no-failure, guests-down]}}
         shifts: {type: array, description: Newest first, items: {$ref: "#/components/schemas/Shift"}}
+        withdrawals: {type: array, description: The last ten. Left out if there are none, items: {$ref: "#/components/schemas/Withdrawal"}}
         copy:
           description: Null if no copy is configured
           type: [object, "null"]
           properties: {good_at: {type: [string, "null"], format: date-time}, failing_since: {type: [string, "null"], format: date-time}, error: {type: [string, "null"]}}
     PostDraft:
-      description: It needs `say` or `text`. docs/how-to/status-page.md explains the fields as options of `pitlane post`
+      description: It needs `say` or `text`; `text` alone opens no incident. docs/how-to/status-page.md explains the fields as options of `pitlane post`
       type: object
       properties:
         incident: {type: string, description: "An id, or `new`"}
@@ -1119,6 +1140,23 @@ components:
         lead: {type: [string, "null"]}
         corrects: {type: [string, "null"]}
         by: {type: string}
+    WithdrawalDraft:
+      type: object
+      required: [id, reason]
+      properties:
+        id: {type: string, description: Of an incident or of a post}
+        reason: {type: string, maxLength: 4000, description: Not published}
+    Withdrawal:
+      type: object
+      required: [id, incident, at, by, reason, posts, in_journal]
+      properties:
+        id: {type: string, description: Equal to `incident` if the whole incident is withdrawn}
+        incident: {type: string}
+        at: {$ref: "#/components/schemas/Time"}
+        by: {type: [string, "null"], description: Null if it was withdrawn in a static copy}
+        reason: {type: string}
+        posts: {type: array, description: What was withdrawn, items: {$ref: "#/components/schemas/Post"}}
+        in_journal: {type: boolean, description: The leader has written the journal entry}
     ShiftDraft: {type: object, required: [lead], properties: {lead: {type: string, maxLength: 100}, note: {type: string, maxLength: 4000}}}
     Shift:
       type: object

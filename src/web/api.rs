@@ -163,7 +163,7 @@ pub(crate) async fn fresh_verdict(web_state: &WebState, node: &str) -> Result<Ve
             web_state.recent_verdicts.store_verdict(&judged.verdict);
             Ok(judged)
         }
-        Err(_) => Err(PortError::TooSlow("the look did not end within 15 s; unknown means no".into()).into()),
+        Err(_) => Err(PortError::TooSlow("reading the cluster took more than 15 s, so the verdict is unknown, which counts as no; try again".into()).into()),
     }
 }
 
@@ -178,9 +178,9 @@ fn refuse_verdict_for_non_member(
     }
     let members = match web_state.last_turn.borrow().member_names() {
         none if none.is_empty() => String::new(),
-        members => format!("; members are {}", format_list(members)),
+        members => format!("; its nodes are {}", format_list(members)),
     };
-    Err(HttpRefusal::Malformed(format!("{node} is not a member of this cluster{members}")))
+    Err(HttpRefusal::Malformed(format!("{node} is not a node of this cluster{members}")))
 }
 
 pub(crate) async fn get_unreadable_deliveries(
@@ -195,7 +195,7 @@ pub(crate) fn parse_node_name(text: &str) -> Result<NodeName, HttpRefusal> {
     if (1..=63).contains(&text.len()) && text.chars().all(fine) {
         return Ok(NodeName::from(text));
     }
-    Err(HttpRefusal::Malformed("that is no node's name; write it as Proxmox shows it, such as pve1".into()))
+    Err(HttpRefusal::Malformed("that is not a valid node name; write it as Proxmox shows it, such as pve1".into()))
 }
 
 pub(crate) async fn get_cases(
@@ -310,10 +310,10 @@ pub(crate) async fn get_debts(State(web_state): State<WebState>) -> JsonResult<V
 pub(crate) async fn get_last_recorded_turn(State(web_state): State<WebState>) -> JsonResult<RecordedTurn> {
     let snapshot = web_state.last_turn.borrow().clone();
     if let Some(holder) = &snapshot.led_by {
-        return Err(HttpRefusal::Missing(format!("look here: instance {holder} looks after the cluster; ask it")));
+        return Err(HttpRefusal::Missing(format!("poll on this instance: instance {holder} manages the cluster; ask it")));
     }
     if snapshot.turn_at == Time::MIN {
-        return Err(HttpRefusal::Missing("turn yet; try again in a few seconds".into()));
+        return Err(HttpRefusal::Missing("poll yet; try again in a few seconds".into()));
     }
     Ok(Json(RecordedTurn {
         state: (*snapshot.state).clone(),

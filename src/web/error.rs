@@ -24,7 +24,7 @@ pub enum HttpRefusal {
     OtherCluster(ClusterName),
     #[error("too often; try again in {secs} s")]
     TooOften { secs: u64 },
-    #[error("nobody may ask that here")]
+    #[error("no role may use this address")]
     Closed,
     #[error("the body is larger than {0} KiB")]
     TooLarge(usize),
@@ -36,9 +36,9 @@ pub enum HttpRefusal {
     SheetLink(DeadLink),
     #[error("the photo could not be stored: {0}")]
     PhotoNotStored(String),
-    #[error("this came from another site; open the console itself")]
+    #[error("this came from another site; open the web UI itself")]
     OtherSite,
-    #[error("too many fresh looks at once; try again in a few seconds")]
+    #[error("too many live queries at once; try again in a few seconds")]
     TooManyQueries,
     #[error("your session cannot be checked, because pitlane's store fails ({0}); the command line needs no session")]
     SessionUnreadable(PortError),
@@ -116,6 +116,6 @@ pub(crate) async fn method_not_allowed() -> Response {
 
 /// The response after a handler panicked. The service keeps running, and the log has the location.
 pub(crate) fn panic_response(_: Box<dyn Any + Send>) -> Response {
-    let body = Json(json!({"error": "pitlane made a mistake answering this; its log says where"}));
+    let body = Json(json!({"error": "pitlane had an internal error; its log has the details"}));
     (StatusCode::INTERNAL_SERVER_ERROR, body).into_response()
 }

@@ -153,7 +153,7 @@ async fn get_fleet_readiness(State(fleet_context): State<FleetWebContext>) -> (S
     let all = fleet_context.members.len();
     let ready = fleet_context.members.values().filter(|member| member.last_turn.borrow().is_healthy(now)).count();
     let status = if ready > 0 { StatusCode::OK } else { StatusCode::SERVICE_UNAVAILABLE };
-    (status, format!("{ready} of {all} clusters are looked after\n"))
+    (status, format!("{ready} of {all} clusters are managed\n"))
 }
 
 /// Merges the metrics of the process and of the clusters that the caller may see, each labelled with its cluster.
@@ -220,7 +220,7 @@ async fn show_fleet_page(State(fleet_context): State<FleetWebContext>, ConsoleUs
     };
     let unhealthy = lines.iter().filter(|line| !line.well || !line.person_needed.is_empty()).count();
     let (mark, title) = match unhealthy {
-        0 => (StatusMark::Good, format!("All {} clusters are looked after", lines.len())),
+        0 => (StatusMark::Good, format!("All {} clusters are managed", lines.len())),
         _ => (StatusMark::ActionNeeded, format!("{} of {} clusters need you", unhealthy, lines.len())),
     };
     let main = html! {

@@ -22,14 +22,14 @@ pub(crate) async fn get_readiness(State(web_state): State<WebState>) -> (StatusC
     // The error may contain paths, so it appears only in the authenticated status.
     if snapshot.failing.is_some() {
         return no(
-            "the last turn failed: our own store cannot be read or written; see `pitlane status` and the log".into()
+            "the last poll failed: pitlane's store cannot be read or written; see `pitlane status` and the log".into()
         );
     }
     if !snapshot.is_loop_alive(web_state.clock.now()) {
-        return no("no turn has ended within three times its pace; see `pitlane status` and the log".into());
+        return no("no poll has finished within three poll intervals; see `pitlane status` and the log".into());
     }
     if snapshot.led_by.is_some() {
-        return (StatusCode::OK, "ok; another instance looks after the cluster\n".to_owned());
+        return (StatusCode::OK, "ok; another instance manages the cluster\n".to_owned());
     }
     match snapshot.cluster_read_error() {
         Some(why) => no(format!("the cluster cannot be read ({}); see `pitlane status`", why.metric_label())),
@@ -38,7 +38,7 @@ pub(crate) async fn get_readiness(State(web_state): State<WebState>) -> (StatusC
         None => match snapshot.token_rights(web_state.needed_rights).is_none_or(|found| found.is_acceptable()) {
             true => (StatusCode::OK, "ok\n".to_owned()),
             false => {
-                (StatusCode::OK, "ok; the token's rights are not as they should be, see `pitlane status`\n".to_owned())
+                (StatusCode::OK, "ok; the Proxmox token's privileges are not as they should be, see `pitlane status`\n".to_owned())
             }
         },
     }

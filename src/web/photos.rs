@@ -65,7 +65,7 @@ pub(crate) async fn store_photo(web_state: &WebState, case: CaseId, bytes: Vec<u
     let begins =
         |(at, start, ..): &&(usize, &[u8], &str, &str)| bytes.get(*at..).is_some_and(|rest| rest.starts_with(start));
     let Some((_, _, extension, _)) = IMAGE_FORMATS.iter().find(begins) else {
-        return Err(HttpRefusal::Malformed("that is no photo; send JPEG, PNG, WebP or HEIC".to_owned()));
+        return Err(HttpRefusal::Malformed("that is not a photo; send JPEG, PNG, WebP or HEIC".to_owned()));
     };
     remove_orphaned_photos(web_state, case).await;
     let stored = tokio::task::spawn_blocking(move || write_photo_returning_file_name(&dir, extension, &bytes)).await;

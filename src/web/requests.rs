@@ -43,7 +43,7 @@ pub(crate) async fn post_request(
     let body = body?;
     let kind = RequestKind::from_json(&body).map_err(|error| {
         HttpRefusal::Malformed(format!(
-            "this is no request ({error}); write for example {{\"ask\": \"drain\", \"node\": \"pve1\", \"reason\": \
+            "this is not a valid request ({error}); write for example {{\"ask\": \"drain\", \"node\": \"pve1\", \"reason\": \
              \"fan\", \"yes\": false}}"
         ))
     })?;

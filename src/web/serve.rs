@@ -126,7 +126,7 @@ pub enum ServerTlsError {
     NoCertificate(String),
     #[error("{0} does not serve as the authority of clients: {1}")]
     ClientCa(String, String),
-    #[error("{0:?} is no name of a machine")]
+    #[error("{0:?} is not a host name")]
     ClientName(String),
     #[error("certificate and key do not fit together")]
     KeyMismatch(#[source] rustls::Error),

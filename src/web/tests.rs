@@ -1,6 +1,6 @@
 //! Black-box tests of the HTTP interface, through its router.
 
-mod browser;
+pub(crate) mod browser;
 mod case_page;
 mod commands;
 pub(super) mod fakes;
@@ -141,7 +141,7 @@ async fn errors_are_reported_as_json() {
     for (request, expected, words) in [
         (api_post_request("operate", &big), StatusCode::PAYLOAD_TOO_LARGE, "larger than 64 KiB"),
         (api_post_request("operate", &long), StatusCode::BAD_REQUEST, "write less"),
-        (api_post_request("operate", &odd), StatusCode::BAD_REQUEST, "no node's name"),
+        (api_post_request("operate", &odd), StatusCode::BAD_REQUEST, "not a valid node name"),
         (api_post_request("operate", &json!({"ask": "explode"})), StatusCode::BAD_REQUEST, "write for example"),
         (api_get_request("/api/v1/cases/9", "read"), StatusCode::NOT_FOUND, "no case 9"),
         (api_get_request("/api/v1/cases/pve2", "read"), StatusCode::BAD_REQUEST, "pve2"),
@@ -219,7 +219,7 @@ async fn a_service_that_cannot_see_the_cluster_reports_it_and_is_not_ready() {
     assert_eq!((&status["ready"], &status["turns"]), (&json!(false), &json!(true)), "{status}");
     assert!(status["blind"].as_str().is_some_and(|why| why.contains("no member answers")), "{status}");
     let page = body_text(send_request(&fixture, console_get_request("/", "read")).await).await;
-    assert!(page.contains("pitlane cannot see the cluster") && page.contains("no member answers"), "{page}");
+    assert!(page.contains("pitlane cannot read the cluster") && page.contains("no member answers"), "{page}");
 }
 
 #[tokio::test]
@@ -258,7 +258,7 @@ async fn a_refused_configuration_appears_in_the_reply_the_status_and_the_console
     let status = body_json(send_request(&fixture, api_get_request("/api/v1/status", "read")).await).await;
     assert_eq!(status["config"], told);
     let page = body_text(send_request(&fixture, console_get_request("/", "read")).await).await;
-    assert!(page.contains("The configuration on disk is wrong"), "{page}");
+    assert!(page.contains("The configuration on disk has mistakes"), "{page}");
 }
 
 #[tokio::test]
@@ -300,7 +300,7 @@ async fn the_approver_sees_every_move_of_exactly_that_plan() {
     }
     fixture.clear_plans();
     let page = body_text(send_request(&fixture, console_get_request("/cases/7", "operate")).await).await;
-    assert!(page.contains("made anew") && !page.contains("web1"), "another plan must not stand there: {page}");
+    assert!(page.contains("A new plan is being made") && !page.contains("web1"), "another plan must not stand there: {page}");
 }
 
 #[tokio::test]
@@ -403,7 +403,7 @@ async fn console_forms_need_the_right_role_and_the_same_site() {
     }
     assert_eq!(fixture.store.stored_requests().len(), 1, "a form sent twice asks once");
     let page = body_text(send_request(&fixture, console_get_request("/verdict?node=pve1", "operate")).await).await;
-    assert!(page.contains("May pve1 leave now?") && page.contains("/drain"), "{page}");
+    assert!(page.contains("Can pve1 be drained now?") && page.contains("/drain"), "{page}");
 }
 
 #[tokio::test]

@@ -258,7 +258,7 @@ async fn a_reload_does_not_reset_the_live_query_limit() {
         (rate_limiter.acquire_query_permit().expect("one"), rate_limiter.acquire_query_permit().expect("two"));
     let refused = verdict().await.expect("answers");
     assert_eq!(refused.status(), StatusCode::SERVICE_UNAVAILABLE);
-    assert!(body_text(refused).await.contains("too many fresh looks"));
+    assert!(body_text(refused).await.contains("too many live queries"));
     drop((first, second));
     assert_eq!(verdict().await.expect("answers").status(), StatusCode::OK);
 }

@@ -2,6 +2,7 @@
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
+use pitlane_model::api::access::Role;
 use pitlane_model::case::Phase;
 use pitlane_model::ids::GuestId;
 use pitlane_model::record::RecordFilter;
@@ -10,6 +11,7 @@ use pitlane_model::text::translations::{LanguageTexts, Translations};
 use pitlane_model::wait::Wait;
 use serde_json::{Value, json};
 
+use super::tests::browser::{assert_says, open_page, submit_as};
 use super::tests::fakes::{WebFixture, time_after_noon, web_fixture};
 use super::tests::{body_text, send_request};
 
@@ -50,7 +52,7 @@ async fn a_name_is_published_only_if_the_author_allows_it() {
     }
     assert_eq!(stored_posts(&fixture).await, []);
     assert_eq!(
-        post_to_status_page(&fixture, "posts", json!({"text": "pve2", "allow_names": true})).await.0,
+        post_to_status_page(&fixture, "posts", json!({"incident": "new", "text": "pve2", "allow_names": true})).await.0,
         StatusCode::OK
     );
 }
@@ -68,6 +70,37 @@ async fn a_post_is_stored_once_and_no_merge_changes_it() {
     let path = StatusPost { id: "../../index".to_owned(), ..changed };
     assert_eq!(post_to_status_page(&fixture, "merge", json!([path])).await.0, StatusCode::BAD_REQUEST);
     assert_eq!(stored_posts(&fixture).await, [first]);
+}
+
+#[tokio::test]
+async fn neither_free_text_nor_a_preview_opens_an_incident() {
+    let fixture = fixture_with_status_page();
+    let (status, body) = post_to_status_page(&fixture, "posts", json!({"text": "All good again", "next": "1h"})).await;
+    assert!(status == StatusCode::BAD_REQUEST && body.contains("--say known"), "{body}");
+    assert_eq!(submit_as(&fixture, Role::Operate, "/news/post", "text=help").await.0, StatusCode::BAD_REQUEST);
+    let (status, body) = post_to_status_page(&fixture, "preview", json!({"text": "Smoke.", "impact": "down"})).await;
+    assert!(status == StatusCode::OK && body.contains("Smoke."), "{body}");
+    assert!(!open_page(&fixture, "/news").await.contains("/news/post"), "a new incident goes through the preview");
+    let (_, page) = submit_as(&fixture, Role::Operate, "/news/preview", "incident=new&impact=down&text=Smoke.").await;
+    assert_says(&page, &["We have a major outage", "<p>Smoke.</p>", "Publish the incident"]);
+    assert_eq!(stored_posts(&fixture).await, []);
+}
+
+#[tokio::test]
+async fn operators_keep_who_withdrew_an_incident_and_why() {
+    let fixture = fixture_with_status_page();
+    post_to_status_page(&fixture, "posts", json!({"say": "known", "text": "Smoke."})).await;
+    let id = stored_posts(&fixture).await.remove(0).id;
+    for (draft, mistake) in [(json!({"id": id}), "reason: "), (json!({"id": "7", "reason": "x"}), "no incident or post")] {
+        let (status, body) = post_to_status_page(&fixture, "withdrawals", draft).await;
+        assert!(status == StatusCode::BAD_REQUEST && body.contains(mistake), "{body}");
+    }
+    let fields = format!("id={id}&text=Wrong+cluster");
+    assert_eq!(submit_as(&fixture, Role::Read, "/news/withdraw", &fields).await.0, StatusCode::FORBIDDEN);
+    assert_eq!(submit_as(&fixture, Role::Operate, "/news/withdraw", &fields).await.0, StatusCode::SEE_OTHER);
+    assert_says(&open_page(&fixture, "/news").await, &["No incident is open", "by mara", "Wrong cluster", "Smoke."]);
+    let (status, again) = post_to_status_page(&fixture, "withdrawals", json!({"id": id, "reason": "Again"})).await;
+    assert!(status == StatusCode::OK && again.contains("Wrong cluster"), "{again}");
 }
 
 /// The headline of the tab's banner, and whether that banner is green.

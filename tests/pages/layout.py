@@ -65,9 +65,9 @@ def the_case_is_short(page: Page, address: str) -> None:
     expect(page.locator(".cols > div:first-child [data-live=run]")).to_be_visible()
     expect(page.locator("[data-live=run] ol.story:visible")).to_have_count(0)
     assert page.locator(".cols > div:last-child > .card:visible").count() <= 5
-    expect(page.get_by_text("Note a ticket of the vendor")).to_be_hidden()
+    expect(page.get_by_text("Record a vendor ticket")).to_be_hidden()
     page.get_by_text("More actions", exact=True).click()
-    expect(page.get_by_text("Note a ticket of the vendor")).to_be_visible()
+    expect(page.get_by_text("Record a vendor ticket")).to_be_visible()
 
 
 def the_head_is_one_line(page: Page, base: str, judge: Callable[[str, Page], None]) -> None:
@@ -79,7 +79,7 @@ def the_head_is_one_line(page: Page, base: str, judge: Callable[[str, Page], Non
         page.set_viewport_size({"width": width, "height": size["height"]})
         assert height(page.locator("header.top")) <= HEAD_MAX, width
     page.get_by_text("Menu", exact=True).click()
-    expect(page.locator(".menu")).to_contain_text("Sees the cluster")
+    expect(page.locator(".menu")).to_contain_text("Connected")
     judge("menu (phone)", page)
     page.get_by_role("link", name="Recovery", exact=True).click()
     expect(page.locator("#guests")).to_be_visible()
@@ -108,6 +108,6 @@ def a_refused_form_keeps_its_text(page: Page, base: str, judge: Callable[[str, P
     page.fill("input[name=lasts]", "a while")
     page.click("form[action$=drain] button")
     expect(page.locator("section.call")).to_contain_text("It lasts: ")
-    expect(page.get_by_label("Why should it leave?")).to_have_value("new firmware")
+    expect(page.get_by_label("Why is it drained?")).to_have_value("new firmware")
     expect(page.get_by_label("It begins at")).to_have_value("2099-01-12T21:00")
     judge("refused form", page)

@@ -26,7 +26,7 @@ def before(walk: Walk, page: Page) -> None:
 
 def on_the_day(walk: Walk, page: Page) -> None:
     api = Description(page.request, page.url.rstrip("/"), "alice")
-    expect(page.locator(".failed [aria-current]")).to_contain_text("Prove it is off")
+    expect(page.locator(".failed [aria-current]")).to_contain_text("Confirm it is off")
     expect(page.locator(".tile.no")).to_contain_text("3 guests down")
     overview = page.url
     page.goto(f"{overview}cases/1")
@@ -37,7 +37,7 @@ def on_the_day(walk: Walk, page: Page) -> None:
     page.goto(overview)
     page.get_by_role("link", name="Open the recovery plan").click()
     expect(page.locator("li pre").first).to_contain_text("#   mv ")
-    page.get_by_label("The serial number on the machine").fill("5n81-4d2w")
+    page.get_by_label("The serial number on the server").fill("5n81-4d2w")
     send(page, "I have seen that it is off")
     expect(page.locator("li pre").first).not_to_contain_text("#")
     walk.look("recovery-plan", "/recovery/pve2")
@@ -51,9 +51,9 @@ def on_the_day(walk: Walk, page: Page) -> None:
 def after(walk: Walk, page: Page) -> None:
     page.goto(f"{page.url}cases/1")
     page.get_by_text("More actions", exact=True).click()
-    page.get_by_text("Note a ticket of the vendor").click()
+    page.get_by_text("Record a vendor ticket").click()
     page.get_by_label("Who is asked next").fill("the duty manager")
-    send(page, "Set the vendor's clock")
+    send(page, "Save the vendor's ticket")
     walk.look("recovery-case", "/cases/1")
     walk.look("recovery-report", "/cases/1/report")
     walk.describe("recovered", status_page=False)

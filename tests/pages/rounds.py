@@ -39,10 +39,10 @@ def wait(walk: Walk, page: Page) -> None:
 
 
 def resume(walk: Walk, page: Page) -> None:
-    page.get_by_role("link", name="Look at the rolling update").click()
+    page.get_by_role("link", name="Open the rolling update").click()
     expect(page.locator("[data-live=call]")).to_contain_text("FAN3 of pve5")
     walk.look("round-halted", "/rounds/december")
-    page.get_by_role("button", name="Let it go on").click()
+    page.get_by_role("button", name="Resume").click()
     expect(page.get_by_text("Accepted.")).to_be_visible(timeout=PATIENCE)
 
 

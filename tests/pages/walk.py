@@ -194,11 +194,11 @@ def approve(page: Page, address: str) -> None:
 
 
 def read_the_report(page: Page, address: str, fan: Fan) -> None:
-    wait_for(page, address, "Everything was given back", "")
+    wait_for(page, address, "All changes were undone", "")
     expect(page.locator("section.call h2")).to_have_text("Back in service")
     expect(page.locator("[data-live=run] ul.gantt li b")).to_have_count(2 * GUESTS)
     page.click("a[href$='/report']")
-    for words in (Fan.PART, REPAIR, "held for"):
+    for words in (Fan.PART, REPAIR, "out of service for"):
         expect(page.locator("main")).to_contain_text(words)
     assert fan.dealt_with()
 
@@ -287,7 +287,7 @@ def sheet(walk: Walk, job: str, case: str, fan: Fan) -> None:
     expect(page.locator(".board.pit h1")).to_have_text("READ THE SERIAL FIRST")
     page.fill("input[name=serial]", "XXXX")
     page.click("form[action$=serial] button")
-    expect(page.locator("main")).to_contain_text("WRONG MACHINE")
+    expect(page.locator("main")).to_contain_text("WRONG SERVER")
     page.fill("input[name=serial]", "4D4W")
     page.click("form[action$=serial] button")
     wait_for(page, walk.base + job, "SAFE TO POWER OFF", "")
@@ -365,8 +365,8 @@ def called_off(walk: Walk) -> None:
     case = walk.base + until_approval(walk, page, fan, looks=False)
     page.fill("form[action$=abort] input[name=text]", "not today")
     page.click("form[action$=abort] button")
-    wait_for(page, case, "Everything was given back", "")
-    wait_for(page, walk.base, "Nobody is needed, and nothing is held", "")
+    wait_for(page, case, "All changes were undone", "")
+    wait_for(page, walk.base, "Nobody is needed, and there are no changes to undo", "")
     assert not fan.dealt_with()
     an_incident_needs_a_person(walk, page)
     ask_for_a_drain(page, walk.base, "pve1")

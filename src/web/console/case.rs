@@ -85,7 +85,7 @@ async fn render_case_page(
                 (case_work::render_technician_card(web_state, caller, &case_view, now))
                 (crate::recovery::vendor::render_vendor_deadlines(web_state, id))
                 @if !case.is_open() { section.card { h2 { "Report" } p { a href={ (base) "/cases/" (id) "/report" } { "What was done, and what anybody could notice" } } } }
-                @else if !case.owed.is_settled() { section.card data-live="held" { h2 { "Held right now" } (words::render_debts(one, now)) } }
+                @else if !case.owed.is_settled() { section.card data-live="held" { h2 { "Changes to undo" } (words::render_debts(one, now)) } }
                 (case_actions::render_retry_card(&base, caller, case, last.observed.pve.first.last_value()))
                 (case_actions::render_secondary_case_actions(&base, caller, case, last.observed.pve.first.last_value(), !approval))
             }
@@ -127,16 +127,16 @@ fn render_plan_for_approval(case: &Case, current_plan: Option<&Plan>, snapshot: 
         @if let Some(current_plan) = current_plan {
             section.card { (plan::render_plan(current_plan, snapshot.observed.pve.first.last_value()))
                 p { small { @if case.schedule.pending_date().is_some() {
-                    "You approve the effect of plan " code { (current_plan.approval_hash().short_form()) } ". Its targets may change until the date. For more harm or a new warning, pitlane asks again."
+                    "You approve the effect of plan " code { (current_plan.approval_hash().short_form()) } ". Its target nodes may change until the date. If guests would be affected more, or a new warning appears, pitlane asks again."
                 } @else { "You approve exactly this plan, " code { (current_plan.approval_hash().short_form()) } ". If it no longer fits, pitlane asks again." } } } }
             (plan::render_plan_warnings(&case.node, current_plan.warnings.iter(), Some(current_plan), snapshot, now))
             @if let Some(verdict) = snapshot.display.verdicts.get(&case.node) { section.card { (node::render_checks_table(&verdict.checks)) } }
         } @else {
             section.card { h2 { "There is no plan to approve now" } p {
-                @if let Some(holder) = &snapshot.led_by { "Instance " (holder) " looks after the cluster, and its pages show the plan." }
-                @else if snapshot.cluster_read_error().is_some() { "The cluster cannot be seen." }
-                @else if paused::is_paused(snapshot) { "pitlane is paused, and plans again when it goes on." }
-                @else { "It is being made anew. Look again in a moment." }
+                @if let Some(holder) = &snapshot.led_by { "Instance " (holder) " manages the cluster, and its web UI shows the plan." }
+                @else if snapshot.cluster_read_error().is_some() { "The cluster cannot be read." }
+                @else if paused::is_paused(snapshot) { "pitlane is paused, and plans again when it is resumed." }
+                @else { "A new plan is being made. Reload in a moment." }
             } }
         }
     }

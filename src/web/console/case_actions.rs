@@ -49,11 +49,11 @@ pub(crate) fn render_cancel_case_form(base_path: &str, case: &Case, css_class: &
         "abort",
         css_class,
         html! {
-            p { @if case.active_helper_work().is_some() { "A job that runs is waited for. Then the guests come home, and the rolling update halts." }
-            @else if matches!(case.phase, Phase::HandedOver { .. }) { "The job sheet says STOP WORKING. Everything goes back as soon as nobody works on the machine." }
-            @else if case.in_place.is_some() { "Everything that is held goes back." } @else { "The guests come home, and everything that is held goes back." } }
+            p { @if case.active_helper_work().is_some() { "pitlane waits for a running update job. Then the guests migrate back, and the rolling update halts." }
+            @else if matches!(case.phase, Phase::HandedOver { .. }) { "The job sheet says STOP WORKING. All changes are undone as soon as nobody works on the server." }
+            @else if case.in_place.is_some() { "All changes are undone." } @else { "The guests migrate back, and all other changes are undone." } }
             label { "Reason" input name="text" required maxlength="400"; }
-            button.btn.danger.wide { "Call it off" }
+            button.btn.danger.wide { "Abort the case" }
         },
     )
 }
@@ -122,10 +122,10 @@ pub(crate) fn render_secondary_case_actions(
             })) }
         }
         details.fold.actions { summary { "More actions" }
-            @if may(AccessRight::Report) { details.fold { summary { "Note a ticket of the vendor" } (render_vendor_form(base_path, case.id)) } }
+            @if may(AccessRight::Report) { details.fold { summary { "Record a vendor ticket" } (render_vendor_form(base_path, case.id)) } }
             @if may(AccessRight::Operate) { (render_rare_operator_forms(base_path, case, cluster)) }
             @if case.is_open() { (words::render_manual_undo_commands(std::slice::from_ref(case))) }
-            @if offers_cancel && may_cancel_case(caller, case) { details.fold { summary { "Call it off" } (render_cancel_case_form(base_path, case, "")) } }
+            @if offers_cancel && may_cancel_case(caller, case) { details.fold { summary { "Abort the case" } (render_cancel_case_form(base_path, case, "")) } }
             p { a href={ (base_path) "/audit/export?case=" (case.id) } { "Download its journal" } }
         }
     } }
@@ -142,17 +142,17 @@ fn render_rare_operator_forms(base_path: &str, case: &Case, cluster: Option<&Clu
             button.btn { "Try it again now" }
         })) }
         (fold("Accept a part that differs", "accept", html! {
-            p { "A part differs from before, and that is meant: the repair is proved without it." }
+            p { "A part differs from before, and that is intended: the health checks leave it out." }
             label { "Part " small.dim { "as the check names it" } input name="part" required maxlength="400"; }
             label { "Reason" input name="text" required maxlength="400"; }
-            button.btn { "It is meant" }
+            button.btn { "Accept the difference" }
         }))
         (fold("Let Ceph make new copies", "heal", html! {
-            p { "Let Ceph copy the data of disks that stay down, and give noout back." }
+            p { "Clear noout, so that Ceph rebuilds the data of the disks that stay down." }
             button.btn { "Let Ceph heal" }
         }))
         (fold("The node does not come back", "retire", html! {
-            p { (case.node) " does not come back: everything that is held goes back, and the case closes." }
+            p { (case.node) " does not come back: pitlane undoes its changes, and closes the case." }
             label { "Reason" input name="text" required maxlength="400"; }
             button.btn.danger { "Close without " (case.node) }
         }))

@@ -48,7 +48,7 @@ pub(crate) fn render_case_banner(
             @if let Some(hash) = approves {
                 (render_case_form(base_path, case.id, "approve", "row", html! {
                     input type="hidden" name="plan" value=(hash);
-                    button.btn.main { @if case.schedule.pending_date().is_some() { "Approve and announce it" } @else if case.needs_approval() { "Approve and begin now" } @else { "Approve; it begins when it may" } }
+                    button.btn.main { @if case.schedule.pending_date().is_some() { "Approve and announce it" } @else if case.needs_approval() { "Approve and begin now" } @else { "Approve; it begins when the checks pass" } }
                 }))
             } @else if case.pending_cancellation().is_some() && case.active_helper_work().is_none() && caller.role.has_right(AccessRight::Report) {
                 @if matches!(case.phase, Phase::HandedOver { claim: None, .. }) {
@@ -58,7 +58,7 @@ pub(crate) fn render_case_banner(
                     }))
                 }
             } @else if case.approvable_plan().is_none() && may_cancel_case(caller, case) {
-                details.kill { summary.btn { "Call it off" } (render_cancel_case_form(base_path, case, "card")) }
+                details.kill { summary.btn { "Abort the case" } (render_cancel_case_form(base_path, case, "card")) }
             }
         }
     }
@@ -74,10 +74,10 @@ pub(crate) fn approval_can_start_work(case: &Case) -> bool {
 pub(crate) fn approval_question(case: &Case, plan: Option<&Plan>) -> String {
     let node = &case.node;
     if case.in_place.is_some() {
-        return format!("May a disk of {node} be changed while the node works on?");
+        return format!("May a disk of {node} be replaced while the node stays in service?");
     }
     match plan.map_or(0, |plan| plan.moves.len() + plan.ha.len()) {
-        0 => format!("May pitlane take {node} out?"),
+        0 => format!("May pitlane drain {node}?"),
         guests => format!("May pitlane move {} away from {node}?", format_count(guests, "guest")),
     }
 }
@@ -88,20 +88,20 @@ pub(crate) fn describe_current_work(case: &Case) -> String {
     let what = match (&case.phase, case.in_place.is_some()) {
         _ if let Some(work) = case.active_helper_work() => format!("{node} {}", work.describe_activity()),
         (Phase::Proving { .. }, _) if let Worker::Helper(_) = case.worker() => {
-            format!("pitlane looks whether {node} is well")
+            format!("pitlane checks that {node} is healthy")
         }
         (Phase::Proving { cancelled: Some(_), .. }, _) => {
-            format!("Called off. pitlane looks whether {node} is well")
+            format!("Aborted. pitlane checks that {node} is healthy")
         }
         (Phase::HandedOver { claim: Some(_), .. }, _) => {
-            format!("The work on {node} is done, and pitlane looks whether it is repaired")
+            format!("The work on {node} is done, and pitlane verifies the repair")
         }
-        (Phase::HandedOver { .. }, true) => format!("The technician changes a disk of {node}"),
+        (Phase::HandedOver { .. }, true) => format!("The technician replaces a disk of {node}"),
         (Phase::HandedOver { .. }, false) => format!("The technician has {node}"),
         (Phase::Proving { .. }, true) => format!("pitlane watches the new disk of {node}"),
         (Phase::Proving { .. }, false) => format!("pitlane watches the repair of {node}"),
-        (Phase::GivingBack { .. }, _) => format!("What was taken for {node} goes back"),
-        (_, true) => format!("pitlane prepares the change of a disk of {node}"),
+        (Phase::GivingBack { .. }, _) => format!("pitlane returns {node} to service"),
+        (_, true) => format!("pitlane prepares to replace a disk of {node}"),
         (_, false) => format!("The guests of {node} are moving"),
     };
     format!("{what}. Nothing for you to do.")
@@ -137,7 +137,7 @@ pub(crate) fn banner_mark_title_and_text(
                 @if let CaseEnding::Aborted { by, reason } | CaseEnding::Retired { by, reason } = ending {
                     "By " (by) @if !reason.is_empty() { ": “" (words::truncate_line(reason, 400)) "”" } ". "
                 }
-                "Everything was given back. It took " (formatting::format_duration(case_duration_secs(case, now))) ", until " (formatting::render_time(now, *at)) "."
+                "All changes were undone. It took " (formatting::format_duration(case_duration_secs(case, now))) ", until " (formatting::render_time(now, *at)) "."
             };
             (mark, word.to_owned(), text)
         }
@@ -159,8 +159,8 @@ pub(crate) fn banner_mark_title_and_text(
         }
         Phase::HandedOver { cancelled: Some(off), claim: None, .. } if case.active_helper_work().is_none() => {
             let text = html! {
-                (off.by) " called it off" @if !off.reason.is_empty() { ": “" (words::truncate_line(&off.reason, 400)) "”" }
-                ". Everything goes back as soon as nobody has a hand in the machine."
+                (off.by) " aborted it" @if !off.reason.is_empty() { ": “" (words::truncate_line(&off.reason, 400)) "”" }
+                ". All changes are undone as soon as nobody works on the server."
             };
             (StatusMark::ActionNeeded, format!("Does somebody still work on {node}?"), text)
         }
@@ -170,21 +170,21 @@ pub(crate) fn banner_mark_title_and_text(
         }
         _ if case.active_helper_work().is_some() => (StatusMark::Working, describe_current_work(case), wait),
         Phase::Confirming { .. } => {
-            (StatusMark::Idle, "pitlane makes sure that it is true. Nothing for you to do.".to_owned(), why)
+            (StatusMark::Idle, "pitlane confirms the alert first. Nothing for you to do.".to_owned(), why)
         }
         Phase::Preparing { .. } if case.schedule.pending_date().is_some() => {
             (StatusMark::Idle, format!("{node} waits for its date"), why)
         }
-        Phase::Preparing { .. } => (StatusMark::Idle, format!("{node} waits until it may leave"), why),
+        Phase::Preparing { .. } => (StatusMark::Idle, format!("{node} waits until it can be drained"), why),
         phase => {
             let text = html! {
                 @match (phase, case_view.progress) {
                     (Phase::Draining { .. }, Some(progress)) if progress.all > 0 => { b { (progress.done) " of " (progress.all) } " guests have left. " }
-                    (Phase::GivingBack { .. }, Some(progress)) if progress.all > 0 => { b { (progress.done) " of " (progress.all) } " guests are home. " }
-                    (Phase::HandedOver { claim: None, .. }, _) => "When the technician says “done”, pitlane watches the repair and gives everything back. ",
+                    (Phase::GivingBack { .. }, Some(progress)) if progress.all > 0 => { b { (progress.done) " of " (progress.all) } " guests are back. " }
+                    (Phase::HandedOver { claim: None, .. }, _) => "When the technician says “done”, pitlane verifies the repair and returns the node to service. ",
                     _ => "",
                 }
-                @if let Some(empty) = case_view.time_box.and_then(|time_box| time_box.empty) { (node) " is free at about " (formatting::render_time(now, empty)) ". " }
+                @if let Some(empty) = case_view.time_box.and_then(|time_box| time_box.empty) { (node) " is empty at about " (formatting::render_time(now, empty)) ". " }
                 (wait)
             };
             (StatusMark::Working, describe_current_work(case), text)

@@ -36,7 +36,7 @@ pub(crate) fn render_case_timeline(case_view: &CaseView, now: Time) -> Markup {
     let here = case.phase.name();
     let after = NORMAL_PHASES.iter().position(|phase| *phase == here).map_or(NORMAL_PHASES.len(), |at| at + 1);
     html! {
-        div.head { h2 { "The pit stop" } @if case.is_open() { small { (formatting::render_time_with_seconds(now, now)) " now" } } }
+        div.head { h2 { "Progress" } @if case.is_open() { small { (formatting::render_time_with_seconds(now, now)) " now" } } }
         ol.run {
             @for part in &parts { (render_timeline_phase(part, case, now)) }
             @if case.is_open() { @for phase in &NORMAL_PHASES[after..] {

@@ -45,7 +45,7 @@ pub(crate) fn render_technician_card(web_state: &WebState, caller: &Caller, case
                 details.fold { summary { "The technician told you that it is done?" }
                     (render_case_form(&web_state.base_path(), case.id, "done", "", html! {
                         label { "What was done" input name="text" maxlength="400"; }
-                        label.pick { input type="checkbox" name="hands_off" value="yes"; span { "Nobody works on the machine any more" } }
+                        label.pick { input type="checkbox" name="hands_off" value="yes"; span { "Nobody works on the server any more" } }
                         button.btn.main.wide { "It is done" }
                     }))
                 }
@@ -67,7 +67,7 @@ fn render_job_sheet_link(web_state: &WebState, caller: &Caller, case: &Case) -> 
         @if let Some(link) = web_state.jobs.sheet_url(case) {
             details.fold { summary { "Its link, to be sent or scanned" } (render_qr_code(&link)) p { code.whole { (link) } } }
         }
-        p { small { "Whoever has its link can read the conversation, write in it, tick steps, say “done”, and confirm that a failed machine is off." } }
+        p { small { "Whoever has its link can read the conversation, write in it, tick steps, say “done”, and confirm that a failed server is off." } }
         @if caller.role.has_right(AccessRight::Operate) {
             details.fold { summary { "The wrong person has the link?" }
                 (render_case_form(&web_state.base_path(), case.id, "new-link", "", html! {
@@ -84,7 +84,7 @@ fn render_job_sheet_link(web_state: &WebState, caller: &Caller, case: &Case) -> 
 fn render_power_off_status(case_view: &CaseView, now: Time) -> Markup {
     let line = |judged: &Result<Time, String>, yes: &str, no: &str| match judged {
         Ok(at) => {
-            html! { p { (StatusMark::Good.render_inline(yes)) br; small { "checked at " (formatting::render_time_with_seconds(now, *at)) ". Look again just before you do it." } } }
+            html! { p { (StatusMark::Good.render_inline(yes)) br; small { "checked at " (formatting::render_time_with_seconds(now, *at)) ". Check again just before you do it." } } }
         }
         Err(why) => {
             html! { p { (StatusMark::Stop.render_inline(no)) br; small { (words::humanize_message(why, None, now)) } } }
@@ -110,9 +110,9 @@ pub(crate) fn render_time_left(case: &Case, time_box: &TimeBox, now: Time) -> Ma
             rect.now x=(x(time_box.abort_by)) y="0" width="2" height="24" {}
         } } }
         dl.facts {
-            @if let Some(at) = time_box.done_by { dt { (formatting::render_time(now, at)) } dd { "latest “done”, so that the proof still fits" } }
-            @if case.pending_cancellation().is_none() { dt { (formatting::render_time(now, time_box.abort_by)) } dd { "latest moment to call it off, as it goes now" } }
-            dt { (formatting::render_time(now, time_box.ends)) } dd { (case.node) " has to be back. Later, pitlane tells you." }
+            @if let Some(at) = time_box.done_by { dt { (formatting::render_time(now, at)) } dd { "latest “done” that leaves time for the health checks" } }
+            @if case.pending_cancellation().is_none() { dt { (formatting::render_time(now, time_box.abort_by)) } dd { "latest safe abort, at the current pace" } }
+            dt { (formatting::render_time(now, time_box.ends)) } dd { (case.node) " has to be back in service. If it is late, pitlane notifies you." }
         }
     }
 }

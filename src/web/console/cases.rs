@@ -65,7 +65,7 @@ fn render_open_cases(base_path: &str, cases: &[Case], snapshot: &TurnSnapshot, n
     html! {
         @if cases.is_empty() { p.dim { "None." } }
         @else { table.stack {
-            thead { tr { th scope="col" { "Node" } th scope="col" { "Why" } th scope="col" { "Where it is" } th scope="col" { "Since" } th scope="col" { "Drain" } } }
+            thead { tr { th scope="col" { "Node" } th scope="col" { "Why" } th scope="col" { "Phase" } th scope="col" { "Since" } th scope="col" { "Drain" } } }
             tbody { @for case in cases { tr {
                 (render_node_and_subject_cells(base_path, case))
                 td { (render_open_case_tag(case, &snapshot.node_situation(&case.node, Some(case)))) @if let Some(wait) = &case.wait { br; small { (words::truncate_line(&words::humanize_message(&wait.to_string(), None, now), 160)) } } }
@@ -116,9 +116,9 @@ fn render_open_case_tag(case: &Case, situation: &NodeSituation) -> Markup {
 pub(crate) fn case_ending_mark_and_label(ending: &CaseEnding) -> (StatusMark, &'static str) {
     match ending {
         CaseEnding::Returned => (StatusMark::Good, "Back in service"),
-        CaseEnding::RepairedInPlace => (StatusMark::Good, "Disk served"),
+        CaseEnding::RepairedInPlace => (StatusMark::Good, "Disk replaced"),
         CaseEnding::FalseAlarm => (StatusMark::Idle, "False alarm"),
-        CaseEnding::Aborted { .. } => (StatusMark::Stop, "Called off"),
+        CaseEnding::Aborted { .. } => (StatusMark::Stop, "Aborted"),
         CaseEnding::Retired { .. } => (StatusMark::Stop, "Retired"),
     }
 }

@@ -27,13 +27,13 @@ pub(crate) fn render_configuration_card(
             div data-live="configuration" {
                 p { "In force since " (formatting::render_time_and_age(now, config.since)) "." }
                 @if let Some(refused) = &config.refused {
-                    p { (StatusMark::Warning.render_inline("The files on disk are wrong, so they do not count:")) }
+                    p { (StatusMark::Warning.render_inline("The files on disk have mistakes, so they were not applied:")) }
                     ul.list { @for mistake in refused.mistakes.iter().take(MISTAKES_SHOWN) { li { (truncate_line(mistake, 600)) } } }
                 }
-                @if !config.needs_restart.is_empty() { p { "Counts after the next start: " (format_list(&config.needs_restart)) "." } }
+                @if !config.needs_restart.is_empty() { p { "Applies after the next restart: " (format_list(&config.needs_restart)) "." } }
                 @for lacks in &config.tickets_lack { p { (truncate_line(lacks, 600)) } }
             }
-            form method="post" action={ (base_path) "/reload" } { button.btn { "Read the files again" } }
+            form method="post" action={ (base_path) "/reload" } { button.btn { "Reload the configuration" } }
         }
     }
 }

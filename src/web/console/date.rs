@@ -34,7 +34,7 @@ pub(crate) fn render_date_card(web_state: &WebState, caller: &Caller, case: &Cas
             h2 { "Date" }
             p data-live="date" { @match date {
                 Some(date) => { "From " b { (formatting::render_time(now, date.begins)) } " to " (formatting::render_time(now, date.ends)) "." }
-                None => "As soon as it may.",
+                None => "As soon as the checks pass.",
             } }
             @if operates {
                 @if case.owed.is_settled() { details.fold { summary { "Choose a date" } form method="post" action={ (base) "/drain" } {
@@ -49,7 +49,7 @@ pub(crate) fn render_date_card(web_state: &WebState, caller: &Caller, case: &Cas
                 })) } }
                 @if customers || date.is_some() { details.fold { summary { "It cannot wait" } (render_case_form(&base, case.id, "proceed", "", html! {
                     input type="hidden" name="emergency" value="yes";
-                    p { "It waits for no date and no customer. Checks and approval still count." }
+                    p { "It does not wait for a date or for customers. Checks and approval are still required." }
                     (reason) button.btn.danger.wide { "Declare an emergency" }
                 })) } }
             }

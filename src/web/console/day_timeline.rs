@@ -56,7 +56,7 @@ pub(crate) fn render_day_timeline<'a>(
     let rows: Vec<NodeTimeline<'_>> = nodes.iter().map(row).collect();
     let left_out = if rows.len() > SHOW_ALL_NODES_MAX { rows.iter().filter(|row| quiet(row)).count() } else { 0 };
     html! {
-        div.head { h2 { "The last 24 hours" } small { "tall mark: a fault · blue block: in the pit · red block: down" } }
+        div.head { h2 { "The last 24 hours" } small { "tall mark: a fault · blue block: in maintenance · red block: down" } }
         @if left_out == rows.len() { p.dim { "Nothing happened." } }
         @else { ul.gantt.day {
             @for row in rows.iter().filter(|row| left_out == 0 || !quiet(row)) { (render_timeline_row(row)) }
@@ -79,9 +79,9 @@ fn render_timeline_row(row: &NodeTimeline<'_>) -> Markup {
         _ if row.down.iter().any(|(_, until)| *until == 0) => format!("{}: has failed", row.node),
         _ if !row.down.is_empty() => format!("{}: had failed", row.node),
         (0, true) => format!("{}: in service all day", row.node),
-        (0, false) => format!("{}: was out", row.node),
+        (0, false) => format!("{}: was out of service", row.node),
         (n, true) => format!("{}: {}", row.node, format_count(n, "fault")),
-        (n, false) => format!("{}: {}, and was out", row.node, format_count(n, "fault")),
+        (n, false) => format!("{}: {}, and was out of service", row.node, format_count(n, "fault")),
     };
     let x = |ago: u64| formatting::format_percent(DAY_SECS - ago.min(DAY_SECS), DAY_SECS);
     html! {

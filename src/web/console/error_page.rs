@@ -29,7 +29,7 @@ pub(crate) fn render_refusal_page(web_state: &WebState, caller: &Caller, refusal
 fn render_refusal_body(base_path: &str, refusal: &HttpRefusal) -> Markup {
     let missing = matches!(refusal, HttpRefusal::Missing(_));
     let (title, cause) = match refusal {
-        HttpRefusal::Missing(_) => ("Nothing is there", refusal.to_string()),
+        HttpRefusal::Missing(_) => ("Not found", refusal.to_string()),
         HttpRefusal::NotAllowed { role, needs } => (
             "Your role does not allow that",
             format!("Your role is {role}. Ask somebody with the role {needs} to do it"),

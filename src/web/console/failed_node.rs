@@ -18,7 +18,7 @@ pub(crate) fn failure_label(failure: &NodeFailure) -> &'static str {
 
 fn step_label(step: RecoveryStep) -> &'static str {
     match step {
-        RecoveryStep::ProveOff => "Prove it is off",
+        RecoveryStep::ProveOff => "Confirm it is off",
         RecoveryStep::Begin => "Begin the recovery",
         RecoveryStep::RestoreGuests => "Bring the guests back",
         RecoveryStep::Repair => "Repair it",
@@ -29,7 +29,7 @@ fn step_label(step: RecoveryStep) -> &'static str {
 fn next_step_page(base_path: &str, situation: &NodeSituation, failure: &NodeFailure) -> (String, &'static str) {
     match situation.case {
         Some(case) if !failure.has_plan || (failure.only_repair_remains() && !situation.needs_operator()) => {
-            (format!("{base_path}/cases/{case}"), "Look at its case")
+            (format!("{base_path}/cases/{case}"), "Open its case")
         }
         _ => (format!("{base_path}/recovery/{}", situation.node), "Open the recovery plan"),
     }

@@ -24,7 +24,7 @@ pub(crate) fn render_fault_evidence(case: &Case, journal: &[JournalLine], parts:
     };
     html! {
         section.card data-live="belief" {
-            h2 { @if journal.iter().any(|line| told(&line)) { "Why pitlane believes it" } @else { "When it failed" } }
+            h2 { @if journal.iter().any(|line| told(&line)) { "Evidence" } @else { "When it failed" } }
             ul.gantt.day {
                 @for history in &parts {
                     @let name = if history.part.component.is_empty() { &history.part.class } else { &history.part.component };

@@ -62,7 +62,7 @@ pub(crate) async fn submit_case_form(
 
 fn parse_optional_guest(text: &str) -> Result<Option<GuestId>, HttpRefusal> {
     let guest = (!text.is_empty()).then(|| text.parse().map(GuestId)).transpose();
-    guest.map_err(|_| HttpRefusal::Malformed(format!("{text:?} is no guest; write its number, such as 101")))
+    guest.map_err(|_| HttpRefusal::Malformed(format!("{text:?} is not a guest ID; write its number, such as 101")))
 }
 
 pub(crate) async fn submit_drain_form(

@@ -76,7 +76,7 @@ pub(crate) fn render_job_unavailable(web_state: &WebState, refusal: &HttpRefusal
         section.card { @match refusal {
             HttpRefusal::SheetLink(DeadLink::JobOver) => {
                 h1 { "This job is over" }
-                p { "Thank you. There is nothing more to do here. If you still stand at the machine, leave it as it is, and call the operator." }
+                p { "Thank you. There is nothing more to do here. If you still stand at the server, leave it as it is, and call the operator." }
             }
             HttpRefusal::SheetLink(DeadLink::Incomplete) => {
                 h1 { "This link is incomplete" }
@@ -207,7 +207,7 @@ impl JobSheet<'_> {
     fn render_find_machine_card(&self) -> Markup {
         let known = self.machine.split_serial_into_shown_and_hidden().is_some();
         html! {
-            section.card { h2 { "Which machine" } (self.render_machine_location())
+            section.card { h2 { "Which server" } (self.render_machine_location())
                 @if known { (self.render_serial_form("It is this one")) }
                 @else { (self.render_form("serial", html! { button.btn.main.wide { "I stand at " (self.seen.case.node) " now" } })) } }
         }
@@ -226,7 +226,7 @@ impl JobSheet<'_> {
 
     fn render_serial_form(&self, button_label: &str) -> Markup {
         self.render_form("serial", html! {
-            label for="serial" { "Read the serial on the machine. What are its last 4 characters?" }
+            label for="serial" { "Read the serial on the server. What are its last 4 characters?" }
             div.row { input #serial.code name="serial" maxlength="20" autocomplete="off" autocapitalize="characters" required; button.btn.main { (button_label) } }
         })
     }
@@ -236,12 +236,12 @@ impl JobSheet<'_> {
         let known = self.machine.split_serial_into_shown_and_hidden().is_some();
         html! {
             section.card {
-                div.head { h2 { "Which machine" } @if !case.owed.locate.is_empty() { (StatusMark::Working.render_tag("its light blinks")) } }
+                div.head { h2 { "Which server" } @if !case.owed.locate.is_empty() { (StatusMark::Working.render_tag("its light blinks")) } }
                 (self.render_machine_location())
-                @if known && self.right_machine == Some(true) { p { (StatusMark::Good.render_inline("It is the right machine.")) } }
+                @if known && self.right_machine == Some(true) { p { (StatusMark::Good.render_inline("It is the right server.")) } }
                 @else if known && self.work_in_progress { (self.render_serial_form("It is this one")) }
                 @else if let (false, Some(serial)) = (known, case.parts.machine_serial()) {
-                    p { "Serial, as its own controller tells it: " span.code { (words::truncate_line(serial, 60)) } }
+                    p { "Serial, as its BMC reports it: " span.code { (words::truncate_line(serial, 60)) } }
                 }
             }
         }
@@ -285,7 +285,7 @@ impl JobSheet<'_> {
     fn render_technician_has_left_form(&self) -> Markup {
         let fields = html! {
             label { "Is it on or off, and is anything open? " textarea name="text" rows="2" maxlength="2000" {} }
-            button.btn.main.wide { "I have left the machine" }
+            button.btn.main.wide { "I have left the server" }
         };
         html! { section.card { (self.render_form("done", fields)) } }
     }
@@ -299,7 +299,7 @@ impl JobSheet<'_> {
                 }
                 Phase::Preparing { .. } | Phase::Draining { .. } => {
                     section.card { h2 { "What happens now" }
-                        p { "pitlane moves the servers away. You need not do anything. When it is done, this page turns green." } }
+                        p { "pitlane moves the guests away. You need not do anything. When it is done, this page turns green." } }
                 }
                 _ => {}
             }

@@ -45,7 +45,7 @@ pub(crate) fn choose_job_banner(case_view: &CaseView, context: &BannerContext<'_
     let at_the_machine = matches!(case_view.case.phase, Phase::HandedOver { claim: None, .. });
     if at_the_machine && context.led_by.is_some() {
         let text =
-            html! { "This page cannot see the machine at the moment. Call the operator before you touch anything." };
+            html! { "The state of the server is unknown at the moment. Call the operator before you touch anything." };
         return new_banner(StatusMark::Stop, "DO NOT TOUCH", text);
     }
     if !at_the_machine && matches!(case_view.case.wait, Some(Wait::Paused { .. })) {
@@ -61,7 +61,7 @@ pub(crate) fn choose_job_banner(case_view: &CaseView, context: &BannerContext<'_
         new_banner(
             StatusMark::Stop,
             "DO NOT TOUCH",
-            html! { (why) ". Leave the machine as it is. This page turns green when it is free." },
+            html! { (why) ". Leave the server as it is. This page turns green when it is free." },
         )
     };
     let safe = |judged: &Result<Time, String>, title, text| match judged {
@@ -72,12 +72,12 @@ pub(crate) fn choose_job_banner(case_view: &CaseView, context: &BannerContext<'_
         Phase::HandedOver { cancelled: Some(_), claim: None, .. } => new_banner(
             StatusMark::Stop,
             "STOP WORKING",
-            html! { "The job was called off. Leave the machine as it is, and say so below." },
+            html! { "The job was cancelled. Leave the server as it is, and say so below." },
         ),
         Phase::HandedOver { claim: Some(_), .. } => new_banner(
             StatusMark::Working,
             "PLEASE WAIT",
-            html! { "pitlane looks whether it is repaired. If the machine is off, switch it on." },
+            html! { "pitlane checks the repair. If the server is off, switch it on." },
         ),
         Phase::HandedOver { handover: Handover::InPlace { .. }, .. } => match &case_view.safe_to_pull {
             Some(pull) => {
@@ -86,7 +86,7 @@ pub(crate) fn choose_job_banner(case_view: &CaseView, context: &BannerContext<'_
                 safe(
                     pull,
                     "TAKE OUT THE DISK",
-                    html! { b { "Only " (disks) " of " (node) "." } " Leave the machine on: it works on." },
+                    html! { b { "Only " (disks) " of " (node) "." } " Leave the server on: it stays in service." },
                 )
             }
             None => no("it is not known which disk it is"),
@@ -94,7 +94,7 @@ pub(crate) fn choose_job_banner(case_view: &CaseView, context: &BannerContext<'_
         Phase::HandedOver { .. } => safe(&case_view.safe_to_power_off, "SAFE TO POWER OFF", only),
         Phase::Proving { good_since: None, .. } => {
             let good = case_view.proof.iter().filter(|line| line.why.is_none()).count();
-            let text = html! { @if !case_view.proof.is_empty() { (good) " of " (case_view.proof.len()) " checks are good. " } "If the machine is off, switch it on." };
+            let text = html! { @if !case_view.proof.is_empty() { (good) " of " (case_view.proof.len()) " checks are good. " } "If the server is off, switch it on." };
             new_banner(StatusMark::Working, "PLEASE WAIT", text)
         }
         Phase::Proving { good_since: Some(since), .. } => {
@@ -117,7 +117,7 @@ pub(crate) fn choose_job_banner(case_view: &CaseView, context: &BannerContext<'_
 }
 
 pub(crate) fn wrong_machine_banner(node: &NodeName) -> JobBanner {
-    new_banner(StatusMark::Stop, "WRONG MACHINE", html! { "Touch nothing at this one, and look for " (node) "." })
+    new_banner(StatusMark::Stop, "WRONG SERVER", html! { "Touch nothing at this one, and look for " (node) "." })
 }
 
 fn technician_may_leave_banner(text: Markup) -> JobBanner {
@@ -171,7 +171,7 @@ impl JobBanner {
             // live.js reveals this section after a minute without a response from the service.
             section.board.old role="status" {
                 (StatusMark::Idle.render_icon()) h2.big { "CHECK AGAIN FIRST" }
-                p { b { "Touch nothing before you have looked again." } }
+                p { b { "Touch nothing before you have checked again." } }
                 p { "This answer is old. The phone has no network, or the page slept." }
                 a.btn.wide href="" { "Check again now" }
             }
@@ -196,12 +196,12 @@ pub(crate) fn render_proof_checks(check_statuses: &[ProofCheckStatus]) -> Markup
 
 fn proof_check_label(check: ProofCheck) -> &'static str {
     match check {
-        ProofCheck::AlertsClear => "No alarm",
+        ProofCheck::AlertsClear => "No alert fires",
         ProofCheck::SensorsOk => "The sensor of the part",
         ProofCheck::Inventory => "All parts are there",
-        ProofCheck::NodeServices => "The machine answers",
+        ProofCheck::NodeServices => "The server answers",
         ProofCheck::TimeSync => "The clock is right",
         ProofCheck::OsdsUp => "Its disks have started",
-        ProofCheck::PgsClean => "The storage is whole",
+        ProofCheck::PgsClean => "The storage is healthy",
     }
 }

@@ -82,16 +82,16 @@ impl<'a> FailedNodeSheet<'a> {
     pub(crate) fn render_board(&self, quotes: &Markup) -> Markup {
         let node = self.node;
         let render_board = |mark, title: &str, text: &Markup| render_board_with_quotes(mark, title, text, quotes);
-        let why = html! { b { (node) " has failed and has to be switched off." } " Until then, " (format_count(self.failure.guests_down, "server")) " cannot come back." };
+        let why = html! { b { (node) " has failed and has to be switched off." } " Until then, " (format_count(self.failure.guests_down, "guest")) " cannot come back." };
         match self.task {
             FailedNodeTask::SwitchOff => render_board(StatusMark::Working, "READ THE SERIAL FIRST", &why),
             FailedNodeTask::CallOperator => render_board(StatusMark::Working, "CALL THE OPERATOR FIRST", &why),
             FailedNodeTask::LeaveOff => {
-                let text = html! { b { (node) " has failed." } " Its servers are being brought back elsewhere. This page says when its repair can begin." };
+                let text = html! { b { (node) " has failed." } " Its guests are being recovered on other nodes. This page says when its repair can begin." };
                 render_board(StatusMark::Working, "DO NOT SWITCH IT ON", &text)
             }
             FailedNodeTask::Unknown => {
-                let text = html! { b { (node) " has failed," } " but this page cannot see it at the moment. Call the operator before you touch anything." };
+                let text = html! { b { (node) " has failed," } " but its state is unknown at the moment. Call the operator before you touch anything." };
                 render_board(StatusMark::Stop, "DO NOT TOUCH", &text)
             }
         }
@@ -111,7 +111,7 @@ impl<'a> FailedNodeSheet<'a> {
                 ]
             }
             FailedNodeTask::CallOperator => vec![
-                ("Read its serial to the operator", "They make sure that it is the right machine."),
+                ("Read its serial to the operator", "They make sure that it is the right server."),
                 power_button,
                 ("Tell the operator that it is off", "They record it in the recovery plan."),
                 leave_off,
@@ -129,12 +129,12 @@ impl<'a> FailedNodeSheet<'a> {
     fn render_machine_card(&self, asks_for_serial: bool) -> Markup {
         html! {
             section.card {
-                h2 { "Which machine" }
+                h2 { "Which server" }
                 p.big { (self.node) }
                 @if !self.machine.place.is_empty() { p { b { (self.machine.place) } } }
                 @if let Some((shown, _)) = self.machine.split_serial_into_shown_and_hidden() { p { "Serial " span.code { (shown) "····" } } }
                 @if asks_for_serial { form method="get" action={ (self.address) "/off" } {
-                    label for="serial" { "Read the serial on the machine. What are its last 4 characters?" }
+                    label for="serial" { "Read the serial on the server. What are its last 4 characters?" }
                     div.row { input #serial.code name="serial" maxlength="20" autocomplete="off" autocapitalize="characters" required; button.btn.main { "It is this one" } }
                 } }
             }
@@ -147,12 +147,12 @@ impl<'a> FailedNodeSheet<'a> {
             html! { input type="hidden" name="serial" value=(typed_serial); button.btn.main.wide { "It is off" } };
         html! {
             @if self.machine.matches_serial(typed_serial) == Some(true) {
-                (render_board(StatusMark::Good, "SWITCH IT OFF", &html! { b { "It is the right machine: " (node) "." } " Hold its power button until the fans stop." }))
+                (render_board(StatusMark::Good, "SWITCH IT OFF", &html! { b { "It is the right server: " (node) "." } " Hold its power button until the fans stop." }))
                 section.card { h2 { "Have its fans stopped?" }
-                    p { "Its servers are started elsewhere once you say so. If it still runs then, their data is damaged." }
+                    p { "Its guests are started on other nodes once you say so. If it still runs then, their data is damaged." }
                     (render_form_with_idempotency_key(&format!("{}/off", self.address), off_form)) }
             } @else {
-                (render_board(StatusMark::Stop, "WRONG MACHINE", &html! { "That is not the serial of " (node) ". Touch nothing at this one, and look for " (node) "." }))
+                (render_board(StatusMark::Stop, "WRONG SERVER", &html! { "That is not the serial of " (node) ". Touch nothing at this one, and look for " (node) "." }))
                 (self.render_machine_card(true))
             }
             p { a.btn.wide href=(self.address) { "Back to the sheet" } }
@@ -173,7 +173,7 @@ fn render_board_with_quotes(mark: StatusMark, title: &str, text: &Markup, quotes
         // live.js reveals this section after a minute without a response from the service.
         section.board.old role="status" {
             (StatusMark::Idle.render_icon()) h2.big { "CHECK AGAIN FIRST" }
-            p { b { "Touch nothing before you have looked again." } }
+            p { b { "Touch nothing before you have checked again." } }
             a.btn.wide href="" { "Check again now" }
         }
     }

@@ -156,7 +156,7 @@ async fn process_checklist(
         last = Some(submit_as_technician(web_state, RequestKind::Conversation { case: case.id, action }, key).await?);
     }
     if is_done && lacks_serial {
-        return Err(HttpRefusal::Malformed("check the machine's serial number before you say “done”".to_owned()));
+        return Err(HttpRefusal::Malformed("check the server's serial number before you say “done”".to_owned()));
     }
     if ends_work && !left.is_empty() && fields.get("sure").is_empty() {
         let sheet_url = format!("{}/job/{code}", web_state.base_path());

@@ -53,7 +53,7 @@ pub(crate) async fn submit_job_message(
             let empty = || HttpRefusal::Malformed("the message is empty; write something, or add a photo".to_owned());
             return render_job_problem(&web_state, &code, &failure.unwrap_or_else(empty), "Nothing was sent.");
         }
-        (true, count) => format!("The operator has got {}.", format_count(count, "photo")),
+        (true, count) => format!("The operator has received {}.", format_count(count, "photo")),
         (false, count) => format!("Your message was sent, with {}.", format_count(count, "photo")),
     };
     let action = ConversationAction::Say { text, report, photos };

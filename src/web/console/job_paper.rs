@@ -13,7 +13,7 @@ pub(crate) fn render_print_warning(web_state: &WebState, case: &Case) -> Markup 
         section.card.paper { div.where {
             @if let Some(link) = &link { (render_qr_code(link)) }
             div {
-                p.big { "ASK FIRST. Paper cannot know if the machine is safe." }
+                p.big { "ASK FIRST. Paper cannot know if the server is safe." }
                 p { @match (&link, phone) {
                     (Some(_), Some(phone)) => { "Scan the code, or call " b { (phone) } "." }
                     (Some(_), None) => "Scan the code.",

@@ -28,7 +28,7 @@ const TYPED_FIELDS: [(&str, &str); 12] = [
     ("part", "Part"),
     ("at", "It begins at"),
     ("lasts", "It lasts"),
-    ("lead", "Next lead"),
+    ("lead", "Next shift lead"),
     ("note", "Note"),
     ("number", "The vendor's case number"),
     ("opened_at", "Opened at"),
@@ -159,9 +159,9 @@ fn render_form_again(base_path: &str, path: &str, typed: &TypedFields, key: &str
 
 fn field_label(path: &str, name: &str) -> Option<&'static str> {
     match (path.rsplit('/').next(), name) {
-        (Some("drain"), "text") => Some("Why should it leave?"),
+        (Some("drain"), "text") => Some("Why is it drained?"),
         (Some("recovery"), "text") => Some("How long did the restore take?"),
-        (Some("off"), "text") => Some("The serial number on the machine"),
+        (Some("off"), "text") => Some("The serial number on the server"),
         (Some("vendor"), "next") => Some("Who is asked next"),
         _ => TYPED_FIELDS.iter().find(|(field, _)| *field == name).map(|(_, label)| *label),
     }

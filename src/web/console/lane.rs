@@ -32,14 +32,14 @@ const STATIONS: [LaneStation; 6] = [
     LaneStation {
         name: "Confirming",
         phases: &[PhaseName::Confirming],
-        about: "Is it true?",
+        about: "Is the fault real?",
         height: "high",
         line: HIGH,
     },
     LaneStation {
         name: "Preparing",
         phases: &[PhaseName::Preparing],
-        about: "May it leave?",
+        about: "Preflight checks",
         height: "high",
         line: HIGH,
     },
@@ -53,21 +53,21 @@ const STATIONS: [LaneStation; 6] = [
     LaneStation {
         name: "With the technician",
         phases: &[PhaseName::HandedOver],
-        about: "The machine may be off",
+        about: "The server may be off",
         height: "low",
         line: LOW,
     },
     LaneStation {
-        name: "Proving",
+        name: "Verifying",
         phases: &[PhaseName::Proving],
-        about: "Does it stay good?",
+        about: "Health checks",
         height: "low",
         line: LOW,
     },
     LaneStation {
-        name: "Giving back",
+        name: "Returning",
         phases: &[PhaseName::GivingBack],
-        about: "Guests come home",
+        about: "Guests move back",
         height: "mid",
         line: UP,
     },
@@ -85,7 +85,7 @@ pub(crate) fn phase_label(phase: PhaseName) -> &'static str {
 /// The name of a phase for this case. In a round, the helper does the work instead of a technician.
 pub(crate) fn case_phase_label(case: &Case, phase: PhaseName) -> &'static str {
     match case.worker() {
-        Worker::Helper(_) if phase == PhaseName::HandedOver && case.owed.work_order.is_none() => "At work",
+        Worker::Helper(_) if phase == PhaseName::HandedOver && case.owed.work_order.is_none() => "Updating",
         Worker::Helper(_) | Worker::Technician => phase_label(phase),
     }
 }
@@ -120,7 +120,7 @@ pub(crate) fn render_pit_lane(base_path: &str, open_cases: &[Case], situations: 
         situation.failure.as_ref().is_some_and(|failure| !(has_joined && failure.only_repair_remains()))
     };
     html! {
-        div.head { h2 { "In the pit lane" } @if !open_cases.is_empty() { small { (format_count(open_cases.len(), "open case")) } } }
+        div.head { h2 { "In maintenance" } @if !open_cases.is_empty() { small { (format_count(open_cases.len(), "open case")) } } }
         @for situation in situations.iter().filter(has_strip) { (failed_node::render_failure_strip(base_path, situation, now)) }
         ol.lane { @for station in &STATIONS { (render_station(base_path, station, &in_lane, now)) } }
     }

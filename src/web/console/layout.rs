@@ -163,7 +163,7 @@ fn render_html_document(base_path: &str, title: &str, form_set_id: Option<&str>,
 
 fn render_mode(mode: AutomationMode) -> Markup {
     let meaning = match mode {
-        AutomationMode::Observe => "touches nothing",
+        AutomationMode::Observe => "changes nothing",
         AutomationMode::Approve => "asks first",
         AutomationMode::Act => "acts by itself",
     };
@@ -175,15 +175,15 @@ fn describe_service_state(snapshot: &TurnSnapshot, now: Time) -> (StatusMark, Ma
     if let Some(pause) = &snapshot.state.paused {
         (StatusMark::Paused, html! { b { "Paused" } ", " (formatting::render_time_and_age(now, pause.at)) })
     } else if snapshot.led_by.is_some() {
-        (StatusMark::Idle, html! { b { "Another instance" } " looks after it" })
+        (StatusMark::Idle, html! { b { "Another instance" } " manages the cluster" })
     } else if snapshot.turn_at == Time::MIN {
-        (StatusMark::Idle, html! { b { "Looks for the first time" } })
+        (StatusMark::Idle, html! { b { "First poll is running" } })
     } else if snapshot.cluster_read_error().is_some() {
-        (StatusMark::Unknown, html! { b { "Cannot see the cluster" } })
+        (StatusMark::Unknown, html! { b { "Cannot read the cluster" } })
     } else if !snapshot.is_loop_alive(now) {
-        (StatusMark::Unknown, html! { b { "Looked last" } " " (looked()) })
+        (StatusMark::Unknown, html! { b { "Last poll" } " " (looked()) })
     } else {
-        (StatusMark::Good, html! { b { "Sees the cluster" } ", looked " (looked()) })
+        (StatusMark::Good, html! { b { "Connected" } ", polled " (looked()) })
     }
 }
 
@@ -193,7 +193,7 @@ fn render_pause_button(base_path: &str) -> Markup {
             summary.btn { span { "Pause" span.m { " pitlane" } } }
             form.card method="post" action={ (base_path) "/pause" } {
                 input type="hidden" name="key" value=(random_hex::<16>());
-                p { "It finishes the step it is at, and begins nothing new. What it holds stays held." }
+                p { "It finishes the current step, and starts nothing new. It undoes no changes either." }
                 label { "Reason" input name="text" required maxlength="400"; }
                 button.btn.danger.wide { "Pause pitlane now" }
             }

@@ -58,7 +58,7 @@ fn describe_move(guest_move: &GuestMove, now: Time) -> Markup {
             (None, Some(_)) => "arrived",
             (None, None) => { @match guest_move.expected {
                 Some((begins, _)) if begins > now => { "at about " (formatting::render_time(now, begins)) }
-                _ => "waits for its turn",
+                _ => "queued",
             } }
         }
     }

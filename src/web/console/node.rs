@@ -100,8 +100,8 @@ async fn render_node_page(
     };
     let title = match &situation.failure {
         Some(failure) => failure.headline(node),
-        None if out.is_some() => format!("{node} may not leave"),
-        None => format!("May {node} leave?"),
+        None if out.is_some() => format!("{node} cannot be drained now"),
+        None => format!("Can {node} be drained?"),
     };
     Ok(render_page(web_state, caller, &PageMeta { title: &title, tab: NavTab::None, shape: None }, main))
 }
@@ -109,26 +109,26 @@ async fn render_node_page(
 fn render_node_out_banner(base_path: &str, case: &Case, now: Time) -> Markup {
     let disk = case.in_place.is_some();
     let text = match case.phase {
-        _ if disk => "A disk is being changed",
+        _ if disk => "A disk is being replaced",
         Phase::HandedOver { .. } | Phase::Proving { .. } if let Worker::Helper(_) = case.worker() => {
             "A rolling update works on it"
         }
         Phase::Draining { .. } => "Its guests are leaving",
         Phase::HandedOver { .. } => "The technician has it",
-        Phase::Proving { .. } => "Its repair is watched",
-        Phase::GivingBack { .. } => "Everything goes back",
-        _ => "Its case holds it",
+        Phase::Proving { .. } => "Its repair is being verified",
+        Phase::GivingBack { .. } => "It returns to service",
+        _ => "It has an open case",
     };
     html! {
         section.call.pit {
             (StatusMark::Working.render_icon())
             div { h1 { (case.node) @match case.phase {
-                _ if disk => " works on",
-                Phase::Draining { .. } => " is leaving",
+                _ if disk => " stays in service",
+                Phase::Draining { .. } => " is being drained",
                 Phase::GivingBack { .. } => " comes back",
-                _ => " is out",
+                _ => " is out of service",
             } } p { (text) ", since " (formatting::render_time_and_age(now, case.phase.since())) "." } }
-            div.row { a.btn href={ (base_path) "/cases/" (case.id) } { "Look at its case" } }
+            div.row { a.btn href={ (base_path) "/cases/" (case.id) } { "Open its case" } }
         }
     }
 }
@@ -149,8 +149,8 @@ fn render_verdict_details(
             @if let Some(found) = &verdict_with_plan.plan { section.card { (plan::render_plan(found, cluster)) } }
         }
         @if let Some(disks) = &verdict_with_plan.in_place {
-            section.card { h2 { "Its case serves disks in place" }
-                p { "While the node works on, " @if disks.verdict.is_clear() { "they may be taken out now." } @else { "they may not be taken out now." } } }
+            section.card { h2 { "Its case replaces disks without a drain" }
+                p { "While the node stays in service, " @if disks.verdict.is_clear() { "they may be taken out now." } @else { "they may not be taken out now." } } }
             (render_blocking_reasons(base_path, &disks.verdict, last_turn, now))
         }
     }
@@ -170,29 +170,29 @@ fn render_verdict_banner(
     html! {
         section class={ "card answer " (mark.css_class()) } { div.cols {
             section {
-                h1 { "May " (verdict.node) " leave now? " b { (mark.render_icon()) (word) } }
+                h1 { "Can " (verdict.node) " be drained now? " b { (mark.render_icon()) (word) } }
                 p {
                     @match may {
                         VerdictOutcome::Yes => { @if let Some(forecast) = verdict_with_plan.plan.as_ref().and_then(|plan| plan.forecast.as_ref()) { "It takes about " (formatting::format_rough_duration(forecast.secs)) ". " } }
-                        VerdictOutcome::Unseen => "So it may not. pitlane touches nothing that it cannot see. ",
+                        VerdictOutcome::Unseen => "Unknown counts as no: pitlane changes nothing while it cannot read the cluster. ",
                         VerdictOutcome::No | VerdictOutcome::NotNow => { (words::humanize_message(&first, None, now)) ". " }
                     }
-                    "Judged at " (formatting::render_time_with_seconds(now, verdict.at)) ". " a href={ (base_path) "/nodes/" (verdict.node) } { "Look again now" }
+                    "Checked at " (formatting::render_time_with_seconds(now, verdict.at)) ". " a href={ (base_path) "/nodes/" (verdict.node) } { "Check again now" }
                 }
             }
             @if caller.role.has_right(AccessRight::Operate) && node_summary.is_none_or(|node_summary| node_summary.case.is_none()) {
                 form method="post" action={ (base_path) "/drain" } {
                     input type="hidden" name="key" value=(random_hex::<16>());
                     input type="hidden" name="node" value=(verdict.node);
-                    label { "Why should it leave? " small.dim { "The technician reads it, too." } input name="text" required maxlength="400"; }
+                    label { "Why is it drained? " small.dim { "The technician reads it, too." } input name="text" required maxlength="400"; }
                     details.fold { summary { "At a later date" } (super::date::render_date_fields(false, now)) }
-                    @if may == VerdictOutcome::Yes { button.btn.main.wide { "Ask for a plan to empty " (verdict.node) } }
-                    @else { button.btn.wide { "Ask me when " (verdict.node) " may leave" } }
+                    @if may == VerdictOutcome::Yes { button.btn.main.wide { "Ask for a plan to drain " (verdict.node) } }
+                    @else { button.btn.wide { "Ask me when " (verdict.node) " can be drained" } }
                     p { small { "A case opens. Nothing moves before its plan is approved." } }
                 }
             }
             @else if let Some(case) = node_summary.and_then(|node_summary| node_summary.case) {
-                section { a.btn.main.wide href={ (base_path) "/cases/" (case) } { "Look at its case" } }
+                section { a.btn.main.wide href={ (base_path) "/cases/" (case) } { "Open its case" } }
             }
         } }
     }
@@ -238,7 +238,7 @@ fn render_wait_for_other_node(base_path: &str, wait: &Wait, last_turn: &TurnSnap
     let case = last_turn.state.cases.iter().find(|case| names.contains(&case.node));
     html! {
         li.idle { (StatusMark::Idle.render_icon()) div {
-            b { (format_list(&names)) @if names.len() == 1 { " is out" } @else { " are out" } }
+            b { (format_list(&names)) @if names.len() == 1 { " is out of service" } @else { " are out of service" } }
             p { (why) @if let Some(case) = case { " " a href={ (base_path) "/cases/" (case.id) } { "Watch its case" } } }
         } }
     }
@@ -249,15 +249,15 @@ pub(crate) fn render_checks_table(checks: &[VerdictCheck]) -> Markup {
     let of = |answer: CheckAnswer| checks.iter().filter(|check| check.answer == answer).count();
     let others = [
         (of(CheckAnswer::Warn), "with a warning"),
-        (of(CheckAnswer::Block), "against it"),
-        (of(CheckAnswer::Unknown), "not seen"),
+        (of(CheckAnswer::Block), "failed"),
+        (of(CheckAnswer::Unknown), "unknown"),
         (of(CheckAnswer::NotApplicable), "do not apply"),
     ];
     html! {
         details.fold {
             summary { (format_count(of(CheckAnswer::Pass), "check")) " good" @for (n, words) in others { @if n > 0 { ", " (n) " " (words) } } }
             table.stack {
-                thead { tr { th scope="col" { "Check" } th scope="col" { "What was seen" } th scope="col" { "Age" } } }
+                thead { tr { th scope="col" { "Check" } th scope="col" { "Reading" } th scope="col" { "Age" } } }
                 tbody { @for check in checks {
                     @let mark = check_answer_mark(check.answer);
                     tr { th scope="row" { (mark.render_inline(&check.name.to_string())) }
@@ -290,7 +290,7 @@ fn render_backup_table(node: &str, cards: &[RecoverabilityCard], now: Time) -> M
                         td { (card.describe_replication()) } td { (card.restore) } }
                 } }
             }
-            @if let Some(at) = cards.iter().filter_map(|card| card.read_at).min() { p { small { "Seen at " (formatting::render_time_and_age(now, at)) "." } } }
+            @if let Some(at) = cards.iter().filter_map(|card| card.read_at).min() { p { small { "Read at " (formatting::render_time_and_age(now, at)) "." } } }
         }
     }
 }

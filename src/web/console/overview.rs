@@ -72,12 +72,12 @@ pub(crate) async fn show_overview(
                 @if !closed.is_empty() { section.card data-live="done" { (render_recently_closed(&base, &closed, now)) } }
             }
             div { section.card {
-                div data-live="held" { h2 { "Held right now" } (words::render_debts(&open, now)) }
+                div data-live="held" { h2 { "Changes to undo" } (words::render_debts(&open, now)) }
                 (words::render_manual_undo_commands(&open))
             }
             section.card data-live="cards" { @if status.red_cards > 0 {
-                div.head { h2 { (StatusMark::Warning.render_inline(&format_count(status.red_cards, "red card"))) } a href={ (base) "/recovery" } { "What to fix" } }
-                p { "Not every guest would come back well if its node died." }
+                div.head { h2 { (StatusMark::Warning.render_inline(&format!("Recovery status red: {}", format_count(status.red_cards, "guest")))) } a href={ (base) "/recovery" } { "What to fix" } }
+                p { "If their node failed, these guests could not be recovered as required." }
             } }
             (render_configuration_card(&base, &caller, status.config.as_ref(), now)) }
         }
@@ -96,16 +96,16 @@ fn render_service_warnings(base_path: &str, status: &ServiceStatus) -> Markup {
     let unplaced = status.unplaced.len() + status.unplaced_more;
     let mut lines: Vec<(String, &str)> = Vec::new();
     if config.is_some_and(|config| config.refused.is_some()) {
-        lines.push(("The configuration on disk is wrong; the one from before counts.".to_owned(), "/doctor"));
+        lines.push(("The configuration on disk has mistakes; the previous one stays in force.".to_owned(), "/doctor"));
     }
     if config.is_some_and(|config| !config.tickets_lack.is_empty()) {
-        lines.push(("The ticket system lacks something; work orders stand on the board.".to_owned(), "/doctor"));
+        lines.push(("The ticket system is not set up completely; work orders appear only in pitlane.".to_owned(), "/doctor"));
     }
     if status.token.as_ref().is_some_and(|found| !found.lacks.is_empty()) {
-        lines.push(("The token lacks rights at Proxmox.".to_owned(), "/doctor"));
+        lines.push(("The Proxmox API token lacks privileges.".to_owned(), "/doctor"));
     }
     if !status.pin_warnings.is_empty() {
-        lines.push(("A member's pinned certificate expires soon, or was replaced.".to_owned(), "/doctor"));
+        lines.push(("A node's pinned certificate expires soon, or was replaced.".to_owned(), "/doctor"));
     }
     if unplaced > 0 {
         let verb = if unplaced == 1 { "leads" } else { "lead" };
@@ -115,12 +115,12 @@ fn render_service_warnings(base_path: &str, status: &ServiceStatus) -> Markup {
         lines.push((format!("Deliveries of alerts that could not be read: {unreadable}."), "/alerts#unreadable"));
     }
     if !status.not_asked.is_empty() {
-        lines.push((format!("Members that are not asked: {}.", format_list(status.not_asked.keys())), "/doctor"));
+        lines.push((format!("Nodes that are not polled: {}.", format_list(status.not_asked.keys())), "/doctor"));
     }
     html! {
         div data-live="oddities" {
             @if !lines.is_empty() {
-                section.card { h2 { "Know this" } ul.list.why {
+                section.card { h2 { "Warnings" } ul.list.why {
                     @for (text, page) in &lines {
                         li.you { (StatusMark::Warning.render_icon()) div { b { (text) } p { a href={ (base_path) (page) } { "Show the details" } } } }
                     }
@@ -132,7 +132,7 @@ fn render_service_warnings(base_path: &str, status: &ServiceStatus) -> Markup {
 
 fn render_recently_closed(base_path: &str, closed_cases: &[Case], now: Time) -> Markup {
     html! {
-        div.head { h2 { "Done lately" } a href={ (base_path) "/reports" } { "All reports" } }
+        div.head { h2 { "Recently closed" } a href={ (base_path) "/reports" } { "All reports" } }
         ul.list {
             @for case in closed_cases.iter().take(CLOSED_SHOWN) {
                 @let ending = match &case.phase { Phase::Closed { ending, .. } => ending.to_string(), _ => String::new() };

@@ -71,10 +71,10 @@ impl OverviewFacts<'_> {
         }
         let why = snapshot.cluster_read_error().map(|why| why.to_string()).or_else(|| snapshot.failing.clone())?;
         let text = html! { p {
-            (words::humanize_message(&why, None, now)) ". It touches nothing until it sees again. Your guests run on without it."
+            (words::humanize_message(&why, None, now)) ". It changes nothing until it can read it again. Your guests keep running."
             @if let Some(last) = &snapshot.last_seen { " What follows is from " (formatting::render_time_and_age(now, last.at)) "." }
         } };
-        Some(new_banner(StatusMark::Unknown, "pitlane cannot see the cluster".to_owned(), text, None))
+        Some(new_banner(StatusMark::Unknown, "pitlane cannot read the cluster".to_owned(), text, None))
     }
 
     fn failure_banner(&self, situation: &NodeSituation) -> Option<OverviewBanner> {
@@ -109,18 +109,18 @@ impl OverviewFacts<'_> {
                     }
                 };
                 let text = html! { p { (words::truncate_line(&text, 400)) } (roles::render_who_must_act(self.caller, AccessRight::Operate)) };
-                (title, text, "Look at the case")
+                (title, text, "Open the case")
             }
             OperatorNeed::Blocked => {
                 let case = case?;
                 let text = html! {
                     p {
-                        @if case.pending_cancellation().is_some() { "It was called off, and goes back as soon as nobody works on the machine. " }
+                        @if case.pending_cancellation().is_some() { "It was aborted. The changes are undone as soon as nobody works on the server. " }
                         @else if let Some(wait) = &case.wait { (words::humanize_message(&wait.to_string(), None, now)) ". " (words::describe_remedy(wait, Some(case))) }
                     }
                     (roles::render_who_must_act(self.caller, AccessRight::Operate))
                 };
-                (format!("{node} {}", case_banner::needs_whom(self.caller)), text, "Look at the case")
+                (format!("{node} {}", case_banner::needs_whom(self.caller)), text, "Open the case")
             }
             OperatorNeed::Customers { .. } => {
                 let objections = self.objections.get(&case?.id).map(Vec::as_slice).unwrap_or_default();
@@ -129,7 +129,7 @@ impl OverviewFacts<'_> {
                     @if !objections.is_empty() { (planned_work::render_objections(need, objections, now)) }
                     (roles::render_who_must_act(self.caller, AccessRight::Operate))
                 };
-                (format!("{node} {}: {need}", case_banner::needs_whom(self.caller)), text, "Look at the case")
+                (format!("{node} {}: {need}", case_banner::needs_whom(self.caller)), text, "Open the case")
             }
         };
         Some(new_banner(StatusMark::ActionNeeded, title, text, self.case_link(case?, link_text)))
@@ -169,7 +169,7 @@ impl OverviewFacts<'_> {
         };
         let text = html! { p { (words::humanize_message(&wait, None, self.now)) "." } };
         let link =
-            Some((format!("{}/rounds/{}", self.web_state.base_path(), round.name()), "Look at the rolling update"));
+            Some((format!("{}/rounds/{}", self.web_state.base_path(), round.name()), "Open the rolling update"));
         let title = format!("Rolling update {} {}", round.name(), case_banner::needs_whom(self.caller));
         Some(new_banner(StatusMark::ActionNeeded, title, text, link))
     }
@@ -188,26 +188,26 @@ impl OverviewFacts<'_> {
     /// The banner while no work is under way and nobody has to act.
     fn quiet_banner(&self) -> OverviewBanner {
         if let Some(holder) = &self.snapshot.led_by {
-            let text = html! { p { "This instance takes requests, and shows what is stored. Nodes and plans stand on the pages of " (holder) "." } };
-            return new_banner(StatusMark::Idle, format!("Instance {holder} looks after the cluster"), text, None);
+            let text = html! { p { "This instance takes requests, and shows what is stored. Nodes and plans are in the web UI of " (holder) "." } };
+            return new_banner(StatusMark::Idle, format!("Instance {holder} manages the cluster"), text, None);
         }
         let members = self.snapshot.member_names().len();
         if members == 0 {
-            let text = html! { p { "It looks at the cluster for the first time." } };
+            let text = html! { p { "It is reading the cluster for the first time." } };
             return new_banner(StatusMark::Idle, "pitlane has just started".to_owned(), text, None);
         }
         let unseen = self.situations.iter().filter(|situation| situation.condition == NodeCondition::NotSeen);
         let unseen: Vec<_> = unseen.map(|situation| &situation.node).collect();
         if !unseen.is_empty() {
-            let text = html! { p { "Proxmox says that it is offline. pitlane did not take it out." } };
-            return new_banner(StatusMark::Warning, format!("{} cannot be seen", format_list(unseen)), text, None);
+            let text = html! { p { "Proxmox says that it is offline. pitlane did not drain it." } };
+            return new_banner(StatusMark::Warning, format!("The state of {} is unknown", format_list(unseen)), text, None);
         }
         let title = match members {
             1 => "The node is in service".to_owned(),
             all => format!("All {all} nodes are in service"),
         };
         let text = html! { p {
-            @if self.open_cases.is_empty() { "Nobody is needed, and nothing is held." }
+            @if self.open_cases.is_empty() { "Nobody is needed, and there are no changes to undo." }
             @else { "Nobody is needed now. " (describe_waiting_cases(self.open_cases.len())) }
         } };
         new_banner(StatusMark::Good, title, text, None)

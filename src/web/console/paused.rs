@@ -23,12 +23,12 @@ pub(crate) fn render_paused_banner(
     now: Time,
 ) -> Option<Markup> {
     let holds = snapshot.state.cases.iter().any(|case| !case.owed.is_settled());
-    let still = html! { " It begins nothing new." @if holds { " What it holds stays held." } };
+    let still = html! { " It starts nothing new." @if holds { " It undoes no changes either." } };
     let Some(pause) = &snapshot.state.paused else {
         return snapshot.observed.kill_file.then(|| html! {
             section.call.you { (StatusMark::Paused.render_icon()) div data-live="call" {
                 h1 { "pitlane is stopped by its kill file" }
-                p { "A file on its machine stops it (" code { "kill_file" } ")." (still) " Remove the file to let it go on." }
+                p { "A file on its host stops it (" code { "kill_file" } ")." (still) " Remove the file to resume." }
             } }
         });
     };
@@ -43,7 +43,7 @@ pub(crate) fn render_paused_banner(
             @if caller.role.has_right(AccessRight::Operate) {
                 form method="post" action={ (base_path) "/resume" } {
                     input type="hidden" name="key" value=(random_hex::<16>());
-                    button.btn.main { "Let it go on" }
+                    button.btn.main { "Resume" }
                 }
             }
         }

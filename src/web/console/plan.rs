@@ -57,14 +57,14 @@ pub(crate) fn render_plan(plan: &Plan, cluster: Option<&ClusterSnapshot>) -> Mar
     html! {
         div.head { h2 { "Where the guests go" } small { "bar: memory of the target, before and after" } }
         @if !plan.in_place.is_empty() {
-            p { "The node works on, and no guest moves. Taken out while it runs: OSD " (format_list(&plan.in_place)) "." }
+            p { "The node stays in service, and no guest moves. Taken out while it runs: OSD " (format_list(&plan.in_place)) "." }
         }
         @if !effect.guests.is_empty() {
             dl.nums { @for fate in GuestFate::ALL { @let n = effect.count_guests(fate); @if n > 0 { div { dt { (fate_label_for_count(fate, n)) } dd.big { (n) } } } } }
         }
         ul.flow {
             @if !by_ha.is_empty() {
-                li { (render_guest_chips(&by_ha)) (render_arrow()) div { b { "HA chooses the place" } br; small {
+                li { (render_guest_chips(&by_ha)) (render_arrow()) div { b { "HA chooses the node" } br; small {
                     @if let Some(nodes) = choices.filter(|_| free) { (format_list(nodes)) @if nodes.len() == 1 { " has" } @else { " have" } " room" }
                     @else { "each where it may run" }
                 } } }
@@ -80,7 +80,7 @@ pub(crate) fn render_plan(plan: &Plan, cluster: Option<&ClusterSnapshot>) -> Mar
         }
         @if let Some(forecast) = &plan.forecast { p { small { "Expected: " (forecast) "." } } }
         @if plan.maintenance || plan.noout.is_some() {
-            p { small { "Held meanwhile: "
+            p { small { "Set until it is back: "
                 @if plan.maintenance { "HA maintenance" @if plan.noout.is_some() { ", " } }
                 @if let Some(host) = &plan.noout { "noout for " (host) } "." } }
         }
@@ -156,17 +156,17 @@ pub(crate) fn render_plan_warnings<'a>(
     };
     html! {
         @if !(restart.is_empty() && off.is_empty() && others.is_empty()) {
-            section.card { h2 { "Know this first" } ul.list.why {
+            section.card { h2 { "Before you approve" } ul.list.why {
                 @for (pause, names) in restart.iter().rev() {
                     @let off_for = pause.to_string().replace(' ', "\u{a0}");
-                    (one(&verb(names, "restart", "restarts"), &format!("Containers cannot move while they run: off for about {off_for} now, and once more on the way home.")))
+                    (one(&verb(names, "restart", "restarts"), &format!("Containers cannot move while they run: off for about {off_for} now, and once more when they move back.")))
                 }
                 @if !off.is_empty() {
                     (one(&verb(&off, "are off until the node is back", "is off until the node is back"), "It cannot move. Its owner should know."))
                 }
                 @for wait in others { @match wait {
                     Wait::NoSpareCopy { pool, have } => {
-                        (one(&format!("No spare copy while {node} is out"), &format!("Pool {pool} keeps {have} copies. If one more disk fails in that time, its data stand still.")))
+                        (one(&format!("No redundancy while {node} is out of service"), &format!("Pool {pool} keeps {have} copies. If one more disk fails in that time, its I/O stops.")))
                     }
                     wait => (one(&words::humanize_message(&wait.to_string(), cluster, now), &words::describe_remedy(wait, None))),
                 } }

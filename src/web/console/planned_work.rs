@@ -44,9 +44,9 @@ pub(crate) fn render_date_and_letters(case: &Case, letters_on_approval: Option<u
     html! {
         @if let Some(date) = case.schedule.pending_date() { b { "On " (format_day(date.begins)) ", " (format_hours(date)) "." } " " }
         @match letters_on_approval {
-            Some(0) => "No customer gets a letter. ",
-            Some(1) => { b { "1 customer gets a letter." } " " }
-            Some(count) => { b { (count) " customers get a letter." } " " }
+            Some(0) => "No customer is notified. ",
+            Some(1) => { b { "1 customer is notified." } " " }
+            Some(count) => { b { (count) " customers are notified." } " " }
             None => {}
         }
     }
@@ -113,7 +113,7 @@ fn render_case_row(
         td { @match situation.customer_need() {
             Some(need) => {
                 (render_objections(need, objections, now))
-                p.chips { a.btn href=(address) { @if objections.is_empty() { "Look at the case" } @else { "Answer or change the date" } } }
+                p.chips { a.btn href=(address) { @if objections.is_empty() { "Open the case" } @else { "Answer or change the date" } } }
             }
             None => { span.dim { (describe_contacts(snapshot, case)) } }
         } }
@@ -125,9 +125,9 @@ fn describe_contacts(snapshot: &TurnSnapshot, case: &Case) -> String {
     let written_to = Correspondence::group_by_customer(case.id, &snapshot.state.letters, &snapshot.state.answers);
     let agree = written_to.values().filter(|one| one.contact_status() == ContactStatus::Answered).count();
     match (written_to.len(), snapshot.count_letters_on_approval(case)) {
-        (_, Some(1..)) => "not told yet".to_owned(),
-        (0, _) => "no letters".to_owned(),
-        (all, _) => format!("letters to {}; {agree} confirmed", format_count(all, "customer")),
+        (_, Some(1..)) => "not notified yet".to_owned(),
+        (0, _) => "no emails".to_owned(),
+        (all, _) => format!("emails to {}; {agree} confirmed", format_count(all, "customer")),
     }
 }
 

@@ -110,7 +110,7 @@ fn render_report_or_refusal<T>(
 fn render_case_report(base_path: &str, report: &CaseReport, now: Time) -> Markup {
     let guests = &report.guests;
     let interruptions =
-        [("restarted", guests.restarted), ("shut down", guests.shut_down), ("did not come home", guests.stay)];
+        [("restarted", guests.restarted), ("shut down", guests.shut_down), ("did not move back", guests.stay)];
     let summary = CaseSummary::from_report(report, now);
     let began = report.opened_at.unwrap_or(now);
     html! {
@@ -126,10 +126,10 @@ fn render_case_report(base_path: &str, report: &CaseReport, now: Time) -> Markup
                 } }
             section.card { h2 { "What anybody could notice" } (render_guest_downtime(report, now)) }
             section.card { h2 { "Where the time went" } (render_phase_durations(&report.phases))
-                p { "Took " (formatting::format_duration(summary.total_duration(now).0.as_secs())) ", held for " (formatting::format_duration(summary.held_for.0.as_secs())) "."
+                p { "Took " (formatting::format_duration(summary.total_duration(now).0.as_secs())) ", out of service for " (formatting::format_duration(summary.held_for.0.as_secs())) "."
                     br; small { (CaseSummary::DURATIONS_LEGEND) } } }
             @if !report.promises.is_empty() { section.card { h2 { "Promised and kept" } (render_promised_durations_table(&report.promises, now)) } }
-            @if !report.vendor.is_empty() { section.card { h2 { "The vendor's clock" } ul.list {
+            @if !report.vendor.is_empty() { section.card { h2 { "The vendor's response time" } ul.list {
                 @for line in &report.vendor { li { p { (formatting::humanize_times(now, &line.text)) " " small { (formatting::render_time(now, line.at)) } } } }
             } } }
             @let prevented: Vec<_> = report.waits.iter().filter_map(|wait| Some((wait, wait.would_have.as_ref()?))).collect();
@@ -188,9 +188,9 @@ fn render_guest_downtime(report: &CaseReport, now: Time) -> Markup {
     let off = |one: &GuestImpact| one.off.0.as_secs() + one.restarting.0.as_secs();
     let all: Vec<&GuestImpact> = report.touched.iter().filter(|one| off(one) > 0).collect();
     html! {
-        @if died > 0 { p { (StatusMark::Warning.render_inline(&format_count(died, "server"))) " stopped when the machine or its storage failed." } }
+        @if died > 0 { p { (StatusMark::Warning.render_inline(&format_count(died, "guest"))) " stopped when the node or its storage failed." } }
         @if !report.recovered.is_empty() { ul.list { @for one in &report.recovered { li { p { (formatting::humanize_times(now, &one.to_string())) } } } } }
-        @if all.is_empty() && died == 0 && report.recovered.is_empty() { p { (StatusMark::Good.render_inline("Nothing.")) " No server was off." } }
+        @if all.is_empty() && died == 0 && report.recovered.is_empty() { p { (StatusMark::Good.render_inline("Nothing.")) " No guest was off." } }
         @else if !all.is_empty() { ul.list { @for one in all { li.head { b { (one.name) } span { "off for " (formatting::format_duration(off(one))) } } } } }
     }
 }
@@ -214,16 +214,16 @@ fn render_report_list(base_path: &str, reports: &CaseReportList, selected_period
                 div { dt { "promises kept" } dd.big { (kept) " of " (promised) } }
             } }
         section.card {
-            @if reports.cases.is_empty() { p.dim { "No node was out." } }
+            @if reports.cases.is_empty() { p.dim { "No node was out of service." } }
             @else { table.stack {
-                thead { tr { th scope="col" { "Node" } th scope="col" { "Why" } th scope="col" { "How it ended" } th scope="col" { "When" } th scope="col" { "Took" } th scope="col" { "Held for" } th scope="col" { "Guests" } } }
+                thead { tr { th scope="col" { "Node" } th scope="col" { "Why" } th scope="col" { "How it ended" } th scope="col" { "When" } th scope="col" { "Took" } th scope="col" { "Out of service" } th scope="col" { "Guests" } } }
                 tbody { @for case in &reports.cases { tr {
                     th scope="row" { a href={ (base_path) "/cases/" (case.case) "/report" } { (case.node) } }
                     td { (words::to_sentence(&case.why, 200)) }
                     td { @if case.ending.is_empty() { "Open" } @else { (words::to_sentence(&case.ending, 200)) } @for broken in &case.broken { br; small { "Not kept: " (formatting::humanize_times(now, broken.trim_end_matches(": NOT kept"))) } } }
                     td { @if let Some(at) = case.closed_at.or(case.opened_at) { (formatting::render_short_date(now, at)) } }
                     td data-of="Took" { (formatting::format_duration(case.total_duration(now).0.as_secs())) }
-                    td data-of="Held for" { (formatting::format_duration(case.held_for.0.as_secs())) }
+                    td data-of="Out of service" { (formatting::format_duration(case.held_for.0.as_secs())) }
                     td { (case.moved) " moved" @if case.restarted > 0 { ", " (case.restarted) " restarted" } @if case.shut_down > 0 { ", " (case.shut_down) " shut down" } }
                 } } }
             }

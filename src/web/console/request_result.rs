@@ -24,7 +24,7 @@ pub(crate) async fn render_request_result(
     let reply = web_state.store.find_reply(&RequestId(id)).await?;
     let (mark, text) = match reply {
         None => {
-            (StatusMark::Working, html! { "Your request is stored. The next turn answers it, within a few seconds." })
+            (StatusMark::Working, html! { "Your request is stored. pitlane answers it within a few seconds." })
         }
         Some(RequestReply::Accepted { case: Some(case) }) => (
             StatusMark::Good,

@@ -30,12 +30,12 @@ pub(crate) fn node_state_mark_and_label(node_summary: &NodeSummary) -> (StatusMa
         _ if situation.needs_operator() => (StatusMark::ActionNeeded, "Needs you"),
         NodeCondition::InService => (StatusMark::Good, "In service"),
         NodeCondition::Out => {
-            (StatusMark::Working, choose_text_by_case_phase(node_summary, "Leaving", "Coming back", "In the pit"))
+            (StatusMark::Working, choose_text_by_case_phase(node_summary, "Draining", "Returning", "In maintenance"))
         }
-        NodeCondition::DiskChange => (StatusMark::Working, "Disk change"),
-        NodeCondition::NotSeen => (StatusMark::Unknown, "Not seen"),
-        NodeCondition::Waits => (StatusMark::Idle, "Waits"),
-        NodeCondition::Watched => (StatusMark::Idle, "Watched"),
+        NodeCondition::DiskChange => (StatusMark::Working, "Disk replacement"),
+        NodeCondition::NotSeen => (StatusMark::Unknown, "Unknown"),
+        NodeCondition::Waits => (StatusMark::Idle, "Waiting"),
+        NodeCondition::Watched => (StatusMark::Idle, "Confirming"),
     }
 }
 
@@ -98,7 +98,7 @@ fn render_node_tile(base_path: &str, node_summary: &NodeSummary, paused: bool, n
             }
             p.may { @match failure {
                 Some(failure) => { small { "Next step" } " " span { (failed_node::render_next_step_link(base_path, situation, failure)) } }
-                None => { small { "May it leave now?" } " " span { (render_whether_node_may_leave(base_path, node_summary, paused, now)) } }
+                None => { small { "Can it be drained now?" } " " span { (render_whether_node_may_leave(base_path, node_summary, paused, now)) } }
             } }
         }
     }
@@ -119,16 +119,16 @@ fn render_whether_node_may_leave(base_path: &str, node_summary: &NodeSummary, pa
     if node_summary.out {
         return StatusMark::Working.render_inline(choose_text_by_case_phase(
             node_summary,
-            "It is leaving",
-            "It comes back",
-            "It has left",
+            "Being drained",
+            "Returning",
+            "Drained",
         ));
     }
     if node_summary.situation.condition == NodeCondition::DiskChange {
-        return StatusMark::Working.render_inline("It works on");
+        return StatusMark::Working.render_inline("Stays in service");
     }
     if node_summary.situation.condition == NodeCondition::NotSeen {
-        return StatusMark::Unknown.render_inline("Cannot see");
+        return StatusMark::Unknown.render_inline("Unknown");
     }
     if paused {
         return html! { (StatusMark::Idle.render_inline("Not now")) " " small { "paused" } };
@@ -145,7 +145,7 @@ pub(crate) fn verdict_mark_and_label(answer: VerdictOutcome) -> (StatusMark, &'s
         VerdictOutcome::Yes => (StatusMark::Good, "Yes"),
         VerdictOutcome::No => (StatusMark::Stop, "No"),
         VerdictOutcome::NotNow => (StatusMark::Idle, "Not now"),
-        VerdictOutcome::Unseen => (StatusMark::Unknown, "Cannot see"),
+        VerdictOutcome::Unseen => (StatusMark::Unknown, "Unknown"),
     }
 }
 

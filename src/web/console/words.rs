@@ -135,7 +135,7 @@ pub(crate) fn describe_remedy(wait: &Wait, case: Option<&Case>) -> String {
     }
     let remedy = match wait {
         Wait::CustomersObject { .. } | Wait::CustomersSilent { .. } => {
-            "call them: the case lists them under “Letters and answers”".to_owned()
+            "call them: the case lists them under “Emails and answers”".to_owned()
         }
         Wait::WorkNotAnnounced { .. } | Wait::DateMissed { .. } => "choose a date on the page of the case".to_owned(),
         _ => case.map_or_else(|| wait.remedy(), |case| wait.remedy_for_case(case.id)),
@@ -147,7 +147,7 @@ pub(crate) fn describe_remedy(wait: &Wait, case: Option<&Case>) -> String {
 pub(crate) fn render_debts(cases: &[Case], now: Time) -> Markup {
     let lines: Vec<Markup> = cases.iter().flat_map(|case| render_case_debts(case, now)).collect();
     html! {
-        @if lines.is_empty() { p.dim { "Nothing is held." } }
+        @if lines.is_empty() { p.dim { "There is nothing to undo." } }
         @else { ul.list { @for line in &lines { li { (line) } } } }
     }
 }
@@ -167,7 +167,7 @@ fn render_case_debts(case: &Case, now: Time) -> Vec<Markup> {
     let away = owed.guests_to_return().filter(|(_, debt)| !on_node(&debt.at)).count() - shut_down;
     let off = shut_down.saturating_sub(owed.running_again.len());
     if away > 0 {
-        lines.push(html! { b { (format_count(away, "guest")) } " of " (case.node) " away from home" });
+        lines.push(html! { b { (format_count(away, "guest")) } " of " (case.node) " on other nodes" });
     }
     if off > 0 {
         lines.push(html! { b { (format_count(off, "guest")) } " of " (case.node) " shut down" });
@@ -192,7 +192,7 @@ pub(crate) fn render_manual_undo_commands(cases: &[Case]) -> Markup {
     let shell: Vec<String> = cases.iter().filter_map(OwedView::from_case).flat_map(|owed| owed.shell).collect();
     html! {
         @if !shell.is_empty() {
-            details.fold { summary { "Give it back without pitlane" } (render_command_block("As root on a member:", &shell)) }
+            details.fold { summary { "Undo the changes without pitlane" } (render_command_block("As root on any node:", &shell)) }
         }
     }
 }

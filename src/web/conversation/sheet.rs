@@ -119,7 +119,7 @@ impl SheetConversation<'_> {
     /// Renders the forms that stop the work until an operator decides.
     pub(crate) fn render_report_forms(&self) -> Markup {
         let reports = [
-            (ProblemKind::WrongMachine, "This is the wrong machine", "What does its label say?"),
+            (ProblemKind::WrongMachine, "This is the wrong server", "What does its label say?"),
             (ProblemKind::CannotFinish, "I cannot finish", "What is missing?"),
             (ProblemKind::MoreDamage, "I found more damage", "What did you see?"),
         ];

@@ -118,7 +118,7 @@ async fn new_text_is_only_text() {
         record(&fixture, SHEET_USER, message);
         fixture.store.append_to_journal(JournalEvent::Remark { by: "mara".into(), text: text.into(), plain: true });
         let sheet = fetch_sheet(&fixture, &code).await;
-        assert_shows(&sheet, &[text, "READ THE SERIAL FIRST"], &["WRONG MACHINE", "SAFE TO POWER OFF"]);
+        assert_shows(&sheet, &[text, "READ THE SERIAL FIRST"], &["WRONG SERVER", "SAFE TO POWER OFF"]);
     }
     let report: Value =
         serde_json::from_str(&fetch_as(&fixture, "read", "/api/v1/cases/7/report").await).expect("JSON");
@@ -133,7 +133,7 @@ async fn notes_that_earlier_versions_stored_keep_their_meaning() {
         fixture.store.append_to_journal(event.expect("a released entry"));
     };
     store_released("remark", SHEET_USER, "Wrong machine: its serial ends with \"XXXX\"");
-    assert_shows(&fetch_sheet(&fixture, &code).await, &["WRONG MACHINE"], &[]);
+    assert_shows(&fetch_sheet(&fixture, &code).await, &["WRONG SERVER"], &[]);
     store_released("remark", SHEET_USER, "Done: it is the right machine");
     store_released("remark", SHEET_USER, "Done: Clean FAN3");
     store_released("calls", SHEET_USER, "Cannot finish: no key");

@@ -104,7 +104,7 @@ pub(crate) async fn send_test_letter(
     Path((case, id)): CaseCustomerPath,
 ) -> Result<Json<CustomerRoute>, HttpRefusal> {
     if web_state.rules.mode == AutomationMode::Observe {
-        return Err(HttpRefusal::Malformed("mode observe sends nothing; the preview shows the letter".into()));
+        return Err(HttpRefusal::Malformed("mode observe sends nothing; the preview shows the email".into()));
     }
     let mailing = web_state.require_letter_ports()?;
     let to = mailing
@@ -164,7 +164,7 @@ async fn post_customer_answer(
     body: Bytes,
 ) -> Result<Json<CustomerLedger>, HttpRefusal> {
     let wrong =
-        |why| HttpRefusal::Malformed(format!("this is no answer ({why}); write for example {{\"answer\": \"read\"}}"));
+        |why| HttpRefusal::Malformed(format!("this is not a valid answer ({why}); write for example {{\"answer\": \"read\"}}"));
     record_answer_by_operator(
         &web_state,
         &caller,
@@ -201,7 +201,7 @@ pub(crate) async fn record_answer_by_operator(
             .flat_map(|letter| &letter.delivery.tries)
             .rfind(|last| last.outcome == RouteOutcome::Accepted);
         let address = accepted
-            .ok_or_else(|| HttpRefusal::Missing(format!("letter to {id} that a relay has accepted")))?
+            .ok_or_else(|| HttpRefusal::Missing(format!("email to {id} that a relay has accepted")))?
             .route
             .address
             .clone();
@@ -259,5 +259,5 @@ pub(crate) async fn delete_customer_data_and_count_letters(
 }
 
 fn no_letter_error(case: CaseId, id: &CustomerId) -> HttpRefusal {
-    HttpRefusal::Missing(format!("letter to {id} about case {case}; pitlane customers ledger {case} lists them"))
+    HttpRefusal::Missing(format!("email to {id} about case {case}; pitlane customers ledger {case} lists them"))
 }

@@ -40,11 +40,11 @@ pub(crate) async fn render_customers_card(web_state: &WebState, caller: &Caller,
     let summary = match api::get_customer_ledger(State(web_state.clone()), Path(case.0)).await {
         Ok(Json(ledger)) => ledger.summary_sentences().join(" "),
         Err(HttpRefusal::Missing(_)) => return html! {},
-        Err(other) => format!("The letters cannot be read: {other}."),
+        Err(other) => format!("The customer emails cannot be read: {other}."),
     };
     html! {
         section.card { h2 { "Customers" } p data-live="customers" { (summary) }
-            @if caller.role.has_right(AccessRight::Approve) { a.btn.wide href={ (web_state.base_path()) "/cases/" (case) "/customers" } { "Letters and answers" } } }
+            @if caller.role.has_right(AccessRight::Approve) { a.btn.wide href={ (web_state.base_path()) "/cases/" (case) "/customers" } { "Emails and answers" } } }
     }
 }
 
@@ -118,7 +118,7 @@ async fn show_customer_page(
         .customers
         .iter()
         .find(|line| line.id == id)
-        .ok_or_else(|| HttpRefusal::Missing(format!("letter to {id}")))?;
+        .ok_or_else(|| HttpRefusal::Missing(format!("email to {id}")))?;
     let preview = api::get_letter_preview(State(web_state.clone()), Path((case, id.clone()))).await;
     let (base, now, operates) =
         (web_state.base_path(), web_state.clock.now(), caller.role.has_right(AccessRight::Operate));
@@ -137,7 +137,7 @@ async fn show_customer_page(
                         ul { li { @for paragraph in preview.body.split("\n\n") { p { @for line in paragraph.lines() { (line) br; } br; } } } }
                         form method="post" action={ (home) "/" (id) "/test" } { button.btn { "Send it to the test recipient" } }
                     }
-                    Err(refusal) => p { "The letter cannot be shown: " (refusal) "." }
+                    Err(refusal) => p { "The email cannot be shown: " (refusal) "." }
                 } }
             }
             @if operates { div {
@@ -145,7 +145,7 @@ async fn show_customer_page(
                 details.fold.card { summary { "Their data" }
                     a.btn.wide href={ (base) "/customers/" (id) } download={ (id) ".json" } { "Export all of it" }
                     form method="post" action={ (base) "/customers/" (id) "/forget" } {
-                        label.pick { input type="checkbox" required; span { "Their letters and answers of all cases are deleted for good." } }
+                        label.pick { input type="checkbox" required; span { "Their emails and answers of all cases are deleted for good." } }
                         button.btn.danger.wide { "Forget this customer" }
                     }
                 }
@@ -160,7 +160,7 @@ fn render_answer_form(action: &str) -> Markup {
         ("read", "They agree"),
         ("later", "They want another time"),
         ("call", "Call them again"),
-        ("bounced", "The mail came back"),
+        ("bounced", "The email bounced"),
     ];
     html! {
         form.card method="post" action=(action) {
@@ -206,7 +206,7 @@ async fn submit_forget_customer(
     Ok(render_confirmation_page(
         &web_state,
         &caller,
-        &format!("Forgotten, with {}", format_count(letters, "letter")),
+        &format!("Forgotten, with {}", format_count(letters, "email")),
         "/cases",
     ))
 }

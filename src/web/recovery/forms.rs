@@ -99,7 +99,7 @@ pub(crate) fn render_confirm_power_off_form(recovery_path: &str) -> Markup {
     render_form_with_idempotency_key(
         &format!("{recovery_path}/off"),
         html! {
-            label { "The serial number on the machine" input name="text" maxlength="100" autocomplete="off" required; }
+            label { "The serial number on the server" input name="text" maxlength="100" autocomplete="off" required; }
             button.btn { "I have seen that it is off" }
         },
     )
@@ -124,7 +124,7 @@ pub(crate) fn render_other_recovery_forms(recovery_path: &str, in_outage: bool) 
         label { "Its name" input name="text" maxlength="400" required; }
         button.btn.danger { "Begin the recovery of its guests" }
     };
-    let close = html! { p { "The plan and its way home are no longer shown." } button.btn { "Close it now" } };
+    let close = html! { p { "The plan and its failback steps are no longer shown." } button.btn { "Close it now" } };
     html! { details.fold.card.actions.screen { summary { "More actions" }
         details.fold { summary { "A storage of this node is lost" } (render_form_with_idempotency_key(&format!("{recovery_path}/begin"), lost)) }
         @if in_outage { details.fold { summary { "Close the recovery" } (render_form_with_idempotency_key(&format!("{recovery_path}/close"), close)) } }

@@ -40,7 +40,7 @@ pub(super) async fn show_guest_page(
             } } } }
             section.card { div.head { h2 { "If " (card.node) " failed now" } a href={ (base) "/recovery/" (card.node) } { "The plan for " (card.node) } }
                 dl.facts {
-                    dt { "Way back" } dd { (capitalize_first(&card.way_back.to_string())) }
+                    dt { "Recovery method" } dd { (capitalize_first(&card.way_back.to_string())) }
                     dt { "Recovery time" } dd { (render_recovery_time(card)) }
                     dt { "Data loss" } dd { (render_data_loss(card, now)) }
                     dt { "Backup" } dd { (formatting::humanize_times(now, &card.backup.to_string())) }

@@ -138,7 +138,7 @@ fn render_green_fold(base_path: &str, cards: &[&GuestCard], tests: &TestsByGuest
 
 fn render_table(base_path: &str, cards: &[&GuestCard], tests: &TestsByGuest<'_>, now: Time) -> Markup {
     html! { table.stack.tight.fixed {
-        thead { tr { @for head in ["Guest", "Way back", "Recovery time (RTO)", "Data loss (RPO)", "Last restore test"] { th scope="col" { (head) } } } }
+        thead { tr { @for head in ["Guest", "Recovery method", "Recovery time (RTO)", "Data loss (RPO)", "Last restore test"] { th scope="col" { (head) } } } }
         tbody { @for card in cards { tr {
             th scope="row" { (status_mark_for_card_colour(card.colour).render_inline("")) span.hide { (capitalize_first(card.colour.name())) ": " }
                 a href={ (base_path) "/guests/" (card.guest) } { (card.name) } " "
@@ -158,7 +158,7 @@ pub(super) fn render_recovery_time(card: &GuestCard) -> Markup {
             RecoveryOutlook::InTime => { (needed) }
             RecoveryOutlook::Late { .. } => { span.say.no { (needed) ", late" } }
             RecoveryOutlook::TimeUnknown => { span.say.you { "not known" } }
-            RecoveryOutlook::NoSureWay => { span.say.no { "no sure way back" } }
+            RecoveryOutlook::NoSureWay => { span.say.no { "no sure recovery" } }
         }
         @if let Some(promised) = card.promised { " " small { "promised " (formatting::format_duration(promised.0.as_secs())) } }
     }

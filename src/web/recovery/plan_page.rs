@@ -76,7 +76,7 @@ pub(crate) async fn show_restore_plan(
             @if let Some(address) = forms.as_ref().filter(|_| plan.witnesses.iter().all(|one| !one.proves) && !has_step(&power_off)) { (forms::render_confirm_power_off_form(address)) }
         } }
         @if !plan.lines.is_empty() { section.card { h2 { "The guests, in their order" } ol.list.why { @for one in &plan.lines { (render_guest_restore(one, forms.as_deref(), now)) } } } }
-        @if !plan.home.is_empty() { section.card { h2 { "The way home" } @for step in &plan.home { (render_step(step)) } } }
+        @if !plan.home.is_empty() { section.card { h2 { "Failback" } @for step in &plan.home { (render_step(step)) } } }
         @if !in_outage { (guest_table::render_guests_of_node(&base, &view, now)) }
         @if caller.role.has_right(AccessRight::Operate) { (forms::render_other_recovery_forms(&format!("{base}/recovery/{node}"), in_outage)) }
     };
@@ -106,10 +106,10 @@ fn hash_restore_plan_commands(plan: &RecoveryPlan) -> String {
 
 fn render_power_off_evidence(plan: &RecoveryPlan) -> Markup {
     html! {
-        h2 { "Proof that the guests do not run on " (plan.node) }
-        table.stack { thead { tr { th { "Witness" } th { "Counts" } th { "Why" } } } tbody { @for one in &plan.witnesses { tr {
+        h2 { "Evidence that the guests do not run on " (plan.node) }
+        table.stack { thead { tr { th { "Source" } th { "Result" } th { "Why" } } } tbody { @for one in &plan.witnesses { tr {
             th scope="row" { (capitalize_first(&one.witness)) }
-            td { @if one.proves { (StatusMark::Good.render_tag("proof")) } @else { (StatusMark::Idle.render_tag("no proof")) } }
+            td { @if one.proves { (StatusMark::Good.render_tag("confirms it")) } @else { (StatusMark::Idle.render_tag("does not confirm it")) } }
             td { (one.says) }
         } } } }
     }

@@ -70,8 +70,8 @@ pub(super) fn render_recovery_banner(view: &RecoveryView, now: Time) -> Markup {
     let title = match view.read_at {
         None => "The guests are not read yet".to_owned(),
         Some(_) if view.cards.is_empty() => "There are no guests".to_owned(),
-        Some(_) if red + yellow == 0 => "Every guest has a way back".to_owned(),
-        Some(_) if red > 0 && in_time == view.cards.len() => format!("{red} of {all} would not come back well"),
+        Some(_) if red + yellow == 0 => "Every guest can be recovered".to_owned(),
+        Some(_) if red > 0 && in_time == view.cards.len() => format!("{red} of {all} could not be recovered as required"),
         Some(_) if has_promises(view) => format!("{in_time} of {all} would be back within their promised time"),
         Some(_) => format!("{in_time} of {all} would be back in a known time"),
     };
@@ -124,7 +124,7 @@ fn recovery_time_shares(view: &RecoveryView) -> [Share; 4] {
     [
         share(StatusMark::Good, counts[0], good),
         share(StatusMark::Stop, counts[1], format!("late, by up to {}", formatting::format_rough_duration(latest))),
-        share(StatusMark::Stop, counts[2], "with no sure way back"),
+        share(StatusMark::Stop, counts[2], "with no sure recovery"),
         share(StatusMark::Warning, counts[3], "with no known time"),
     ]
 }

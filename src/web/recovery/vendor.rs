@@ -89,7 +89,7 @@ pub(crate) fn render_vendor_form(base_path: &str, case: CaseId) -> Markup {
             label { (when) input type="datetime-local" name=(time); }
         }
         label.pick { input type="checkbox" name="delivered"; span { "The vendor has delivered" } }
-        button.btn.wide { "Set the vendor's clock" }
+        button.btn.wide { "Save the vendor's ticket" }
     };
     render_form_with_idempotency_key(&format!("{base_path}/cases/{case}/vendor"), fields)
 }

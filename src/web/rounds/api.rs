@@ -93,7 +93,7 @@ pub(crate) async fn build_round_report(web_state: &WebState, round: &Round) -> R
 pub(crate) async fn find_round_by_name(web_state: &WebState, name: &str) -> Result<Round, HttpRefusal> {
     let found: Vec<Round> = web_state.records.read_records(RecordFilter::Prefix(name.replace('\0', ""))).await?;
     let newest = found.into_iter().rfind(|round| round.has_name_or_key(name));
-    newest.ok_or_else(|| HttpRefusal::Missing(format!("round {name:?}")))
+    newest.ok_or_else(|| HttpRefusal::Missing(format!("rolling update {name:?}")))
 }
 
 pub(crate) fn build_round_view(web_state: &WebState, round: &Round) -> RoundView {

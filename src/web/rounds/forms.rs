@@ -53,7 +53,7 @@ pub(crate) fn render_continue_button(base_path: &str, caller: &Caller, round: &R
         @if let Some(hash) = round.to_approve.as_ref().filter(|_| caller.role.has_right(AccessRight::Approve)) {
             (render_form_with_idempotency_key(&to("approve"), html! { input type="hidden" name="plan" value=(hash); button.btn.main { "Approve the rolling update" } }))
         } @else if round.halted && caller.role.has_right(AccessRight::Operate) {
-            (render_form_with_idempotency_key(&to("resume"), html! { button.btn.main { "Let it go on" } }))
+            (render_form_with_idempotency_key(&to("resume"), html! { button.btn.main { "Resume" } }))
         }
     }
 }
@@ -69,10 +69,10 @@ pub(crate) fn render_round_controls(base_path: &str, round: &RoundView) -> Marku
         }
     };
     html! {
-        section.card { h2 { "Steer it" }
-            @if !round.halted { (fold("pause", "Pause the rolling update", "A node that is out is brought to its end. No other one leaves.", reason.clone())) }
-            (fold("again", "Try a node again", "Its work begins anew. Mend the cause first.", node.clone()))
-            (fold("skip", "Skip a node", "A node that is out gets its guests back as it is.", html! { (node) (reason) }))
+        section.card { h2 { "Pause, skip or stop" }
+            @if !round.halted { (fold("pause", "Pause the rolling update", "A node whose update has begun is finished. No other node is drained.", reason.clone())) }
+            (fold("again", "Try a node again", "Its update starts again. Fix the cause first.", node.clone()))
+            (fold("skip", "Skip a node", "A node that is already drained gets its guests back without the update.", html! { (node) (reason) }))
             (fold("stop", "Stop the rolling update", "Work that has begun on a node is finished first. A node that is only drained gets its guests back.", reason.clone()))
         }
     }

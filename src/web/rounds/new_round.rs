@@ -37,7 +37,7 @@ const REBOOTS: [(RebootMode, &str, &str); 3] = [
 /// The checkboxes that each take one condition out of `stop_on`. A failure always halts the update.
 const GO_ON_BOXES: [(StopOn, &str, &str); 3] = [
     (StopOn::OtherPackages, "other_packages", "Take newer packages that appear meanwhile, without asking"),
-    (StopOn::Alarm, "alarm", "Go on after a new alarm"),
+    (StopOn::Alarm, "alarm", "Go on after a new alert"),
     (StopOn::StoppedGuest, "stopped_guest", "Go on although a guest does not run after its move"),
 ];
 /// The label of each field. Keys of the round file that its validation names are fields, too, except for `first`.
@@ -190,7 +190,7 @@ pub(crate) fn render_new_round_form(web_state: &WebState, caller: &Caller, typed
             (text("except", "names of nodes"))
             label { "Reboot" select name="reboot" { option value="" { "As the work needs" }
                 @for (_, value, words) in REBOOTS { option value=(value) selected[typed.get("reboot") == value] { (words) } } } }
-            (text("soak", "before its guests come home"))
+            (text("soak", "before its guests move back"))
             (text("back_within", "later, a person is called"))
             @for (_, field, words) in GO_ON_BOXES {
                 label.pick { input type="checkbox" name=(field) value="yes" checked[!typed.get(field).is_empty()]; span { (words) } }

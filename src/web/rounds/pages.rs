@@ -81,7 +81,7 @@ async fn show_round_list(
     let idle = all.iter().all(|round| round.end.is_some());
     let main = html! {
         (render_request_result(&web_state, query.request).await?)
-        div { h1 { "Rolling updates" } p.dim { "A rolling update installs packages on the nodes, or reboots them, one after the other. Guests move away before, and come home after each node." } }
+        div { h1 { "Rolling updates" } p.dim { "A rolling update installs packages on the nodes, or reboots them, one after the other. Guests move away before, and move back after each node." } }
         @if !web_state.rules.rounds.allowed { section.card { p { "Rolling updates need a key of their own: " code { "hand.work_key" } ", as in " code { "docs/reference/rolling-update-access.md" } "." } } }
         @for round in all.iter().filter(|round| round.end.is_none()) { (render_round_card(&base, round, now)) }
         @if web_state.rules.rounds.allowed {
@@ -222,7 +222,7 @@ pub(super) fn render_round_plan(round: &RoundView, plan: &RoundPlan) -> Markup {
             @if !plan.packages.is_empty() { details.fold { summary { (format_count(plan.packages.len(), "package")) }
                 ul { @for (name, version) in &plan.packages { li { code.whole { (name) " " (version) } } } } } }
             @if let Some(hash) = &round.to_approve { p { small {
-                "You approve plan " code { (hash.short_form()) } " for all nodes. Each is judged again before it leaves. For a new kind of downtime, pitlane asks again."
+                "You approve plan " code { (hash.short_form()) } " for all nodes. Each is checked again before it is drained. For a new kind of downtime, pitlane asks again."
             } } }
         }
     }

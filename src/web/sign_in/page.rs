@@ -49,7 +49,7 @@ impl SignInQuery {
 /// Why an attempt to sign in failed, as a sentence for the person.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum SignInFailure {
-    #[error("This token is not known here, or has no right to see the pages. Check that it is complete.")]
+    #[error("This token is not known here, or may not use the web UI. Check that it is complete.")]
     WrongToken,
     #[error("{0}")]
     Provider(SignInRefusal),

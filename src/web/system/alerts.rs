@@ -53,10 +53,10 @@ pub(super) async fn show_alerts_page(State(web_state): State<WebState>, ConsoleU
 /// Says that all is well only if the list of alerts is fresh and complete.
 fn render_alerts_banner(status: &ServiceStatus, firing: usize) -> Markup {
     let mut doubts = status.alerts_unseen.clone();
-    doubts.extend(status.led_by.iter().map(|holder| format!("instance {holder} looks after the cluster; ask it")));
+    doubts.extend(status.led_by.iter().map(|holder| format!("instance {holder} manages the cluster; ask it")));
     doubts.extend(status.failing.iter().map(|why| format!("what is shown may be old: {why}")));
     if !status.turns {
-        doubts.push("what is shown may be old: pitlane has not looked at the cluster lately".to_owned());
+        doubts.push("what is shown may be old: pitlane has not polled the cluster lately".to_owned());
     }
     let unplaced = status.unplaced.len() + status.unplaced_more;
     let (mark, title) = match (firing, unplaced) {

@@ -20,7 +20,7 @@ use crate::error::HttpRefusal;
 pub(super) async fn show_doctor_page(State(web_state): State<WebState>, ConsoleUser(caller): ConsoleUser) -> Markup {
     let status = build_status(&web_state, &caller).await;
     let text =
-        html! { "The check asks Proxmox and every other configured system. It only reads, and sends no notice." };
+        html! { "The check asks Proxmox and every other configured system. It only reads, and sends no notification." };
     let main = html! {
         (render_doctor_banner(&web_state, &caller, StatusMark::Idle, "Is everything there that pitlane needs?", text))
         (render_finding_list(StatusMark::Warning, "Known without a check", &list_known_problems(&status)))
@@ -48,8 +48,8 @@ pub(super) async fn submit_doctor_form(
     let main = html! {
         (render_doctor_banner(&web_state, &caller, mark, &title, text))
         (render_finding_list(StatusMark::Stop, "Missing", &missing))
-        (render_finding_list(StatusMark::Warning, "Will end", &expiring))
-        (render_finding_list(StatusMark::Warning, "May be taken away", &too_much))
+        (render_finding_list(StatusMark::Warning, "Will expire", &expiring))
+        (render_finding_list(StatusMark::Warning, "Can be removed", &too_much))
         (render_finding_list(StatusMark::Idle, "Could be added", &could_be_added))
         (render_finding_list(StatusMark::Good, "Works", &works))
     };
@@ -61,7 +61,7 @@ fn list_known_problems(status: &ServiceStatus) -> Vec<String> {
     let mut problems = describe_service_problems(status);
     problems.extend(status.token.iter().flat_map(|rights| rights.describe_problems()));
     problems.extend(status.pin_warnings.iter().cloned());
-    problems.extend(status.not_asked.iter().map(|(node, why)| format!("{node} is not asked: {why}")));
+    problems.extend(status.not_asked.iter().map(|(node, why)| format!("{node} is not polled: {why}")));
     problems.extend(status.config.iter().flat_map(|config| config.tickets_lack.iter().cloned()));
     problems
 }

@@ -42,7 +42,7 @@ async fn the_journal_is_folded_and_rare_actions_are_in_one_menu() {
     assert!(timeline.contains("alice") && !timeline.contains("<details open"), "{timeline}");
     let (before, menu) = page.split_once("<summary>More actions</summary>").expect("the menu");
     for action in
-        ["/cases/7/vendor", "/cases/7/accept", "/cases/7/heal", "/cases/7/retire", "Give it back without pitlane"]
+        ["/cases/7/vendor", "/cases/7/accept", "/cases/7/heal", "/cases/7/retire", "Undo the changes without pitlane"]
     {
         assert!(menu.contains(action) && !before.contains(action), "{action}");
     }
