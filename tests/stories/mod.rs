@@ -39,6 +39,7 @@ pub mod script;
 pub mod setup;
 mod status_page_fire;
 mod status_page_history;
+mod status_page_withdrawal;
 pub mod story_store;
 mod watchdog;
 

@@ -82,7 +82,7 @@ async fn check_front_ends(turn: TurnSnapshot, condition: &str, actor: &str, head
     assert_eq!(metrics.contains("pitlane_person_needed{node=\"pve2\"} 1"), needs_operator);
 
     let mut printed = vec![served.command("status").await];
-    assert_eq!(printed[0].contains("pve2 cannot be seen"), condition == "not-seen", "{}", printed[0]);
+    assert_eq!(printed[0].contains("The state of pve2 is unknown"), condition == "not-seen", "{}", printed[0]);
     let (overview, node_page) = (served.page("operate", "/").await, served.page("operate", "/nodes/pve2").await);
     let mut pages = vec![overview.clone()];
     if has_case {
@@ -121,10 +121,10 @@ async fn a_failed_node_looks_failed_before_and_after_the_recovery_begins() {
         let has_case = !turn.state.cases.is_empty();
         let served = ServedTurn::start(turn, SERIAL).await;
         let overview = served.page("operate", "/").await;
-        assert_says(part_of(&overview, "class=\"failed no\"", "</ol>"), &["pve2", "Prove it is off <small>now"], &[]);
+        assert_says(part_of(&overview, "class=\"failed no\"", "</ol>"), &["pve2", "Confirm it is off <small>now"], &[]);
         assert_says(part_of(&overview, "<ol class=\"lane\"", "</ol>"), &[], &["pve2"]);
         let tile = tile_of_pve2(&overview);
-        assert_says(tile, &["Failed", "no answer since", "2 guests down"], &["It has left", "None in 7 days"]);
+        assert_says(tile, &["Failed", "no answer since", "2 guests down"], &["Drained", "None in 7 days"]);
         assert_says(&overview, &["aria-label=\"pve2: has failed\""], &[]);
         let node_page = served.page("operate", "/nodes/pve2").await;
         assert_says(&node_page, &["href=\"/recovery/pve2\"", "5N81-"], &["4D2W", "action=\"/drain\""]);
@@ -157,7 +157,7 @@ async fn the_sheet_of_a_failed_node_asks_for_the_serial_and_then_for_the_power()
         &["4D2W", "DO NOT TOUCH", "It is off<"],
     );
     let wrong = served.page("read", &format!("{sheet}/off?serial=4D1W")).await;
-    assert_says(&wrong, &["WRONG MACHINE"], &["4D2W", "It is off<"]);
+    assert_says(&wrong, &["WRONG SERVER"], &["4D2W", "It is off<"]);
     served.post_form(&format!("{sheet}/off"), "serial=4D1W").await;
     assert_eq!(stored_requests(&served).await, []);
     assert_says(&served.page("read", &format!("{sheet}/off?serial=4d2w")).await, &["SWITCH IT OFF", "It is off<"], &[]);
@@ -228,7 +228,7 @@ async fn the_date_and_the_letters_stand_where_people_approve() {
     let overview = served.page("read", "/").await;
     assert_says(
         part_of(&overview, "Planned work", "</table>"),
-        &["January", "pve2: new firmware", "not told yet"],
+        &["January", "pve2: new firmware", "not notified yet"],
         &[],
     );
     assert_says(banner_of(&overview), &["waits for an approval"], &[]);
