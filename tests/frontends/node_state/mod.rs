@@ -223,7 +223,7 @@ async fn the_overview_shows_a_technicians_question_without_reading_any_journal()
 async fn the_date_and_the_letters_stand_where_people_approve() {
     let served = ServedTurn::start(awaiting_approval(), SERIAL).await;
     for path in ["/", "/cases/1"] {
-        assert_says(banner_of(&served.page("operate", path).await), &["January", "3 customers get a letter"], &[]);
+        assert_says(banner_of(&served.page("operate", path).await), &["January", "3 customers are notified"], &[]);
     }
     let overview = served.page("read", "/").await;
     assert_says(
