@@ -20,13 +20,13 @@ fn switch_maintenance(world: &mut SimCluster, name: &str, state: OnOff) {
 }
 
 #[test]
-#[should_panic(expected = "pve1 is opened with guests aboard")]
+#[should_panic(expected = "pve1 is opened with guests on it")]
 fn opening_a_node_with_a_running_guest_panics() {
     four_node_cluster().technician_opens_node(&node_name("pve1"));
 }
 
 #[test]
-#[should_panic(expected = "pve1 is shut down with guests aboard")]
+#[should_panic(expected = "pve1 is shut down with guests on it")]
 fn shutting_down_a_node_with_a_running_guest_panics() {
     let _ = four_node_cluster().shut_down_node(SimActor::Pitlane, &node_name("pve2"), &node_name("pve1"));
 }
