@@ -75,6 +75,23 @@ def pitlane_comes_back_and_nothing_is_lost(lab: Lab) -> None:
     assert (lab.web / "index.html").stat().st_mode & 0o004, "a web server can read it"
 
 
+def a_slip_publishes_nothing_and_a_mistake_is_withdrawn(lab: Lab) -> None:
+    before = json.loads(lab.shell("pitlane news --json"))["site"]
+    assert "Usage" in lab.shell("pitlane post help") and "Usage" in lab.shell("pitlane shift help")
+    assert "--say known" in lab.shell("pitlane post 'All good again'", code=2)
+    assert "would open an incident" in lab.shell("pitlane post --say known -n")
+    assert "Shift lead: Alex" in lab.shell("pitlane shift Alex --dry-run")
+    assert "[y/N]" in lab.shell("echo n | script -qec 'pitlane post --say known' /dev/null", code=3)
+    after = json.loads(lab.shell("pitlane news --json"))["site"]
+    assert (after["posts"], after["shift"]) == (before["posts"], before["shift"])
+    said = lab.shell("echo y | script -qec 'pitlane post --say known Flood' /dev/null")
+    lab.pushed("Flood")
+    lab.shell(re.findall(r"pitlane news withdraw \w+", said)[0] + " --reason 'A drill'")
+    until("a clean copy", lambda: not [data for data in files(lab.web).values() if re.search(b"Flood|A drill", data)])
+    assert "Withdrawn by alice" in lab.shell("pitlane news")
+    until("the journal entry", lambda: "A drill" in lab.shell("pitlane audit export"))
+
+
 def a_damaged_copy_stops_no_post(lab: Lab) -> None:
     post = json.loads(next((lab.root / "status/posts").glob("*.json")).read_text())
     (lab.root / "status/posts/half.json").write_text("{")
@@ -132,9 +149,12 @@ def in_a_browser(lab: Lab) -> None:
         page.fill("textarea[name=text]", "A swich has failed.")
         page.fill("input[name=next]", "soon")
         page.uncheck("input[value=Storage]")
-        page.click("text=Publish the incident")
+        page.click("text=Preview the incident")
         expect(page.locator("h1")).to_have_text("Nothing was published")
         page.fill("input[name=next]", "30m")
+        page.click("text=Preview the incident")
+        expect(page.locator("h1")).to_contain_text("nothing is published yet")
+        assert "A swich" not in text(lab.public)
         page.click("text=Publish the incident")
         until("what was typed", lambda: "A swich" in text(lab.public) and "Virtual servers, Network" in text(lab.public))
         page.click("text=Correct this post")
@@ -151,6 +171,12 @@ def in_a_browser(lab: Lab) -> None:
         walk.base = f"{lab.elsewhere}/busy"
         for name, path in [("status-busy", "/de/"), ("maintenance", "/m/3.html"), ("history", "/fr/history/")]:
             walk.look(name, path)
+        page.goto(f"{lab.console}/news")
+        page.get_by_text("Withdraw this incident").first.click()
+        page.get_by_label("Reason").locator("visible=true").fill("Wrong cluster")
+        page.get_by_role("button", name="Withdraw the incident").click()
+        expect(page.locator("main")).to_contain_text("Wrong cluster")
+        until("the withdrawal", lambda: "A switch" not in text(lab.public) + text(f"{lab.public}/feed.atom"))
         browser.close()
     assert not walk.faults, walk.faults
 
@@ -162,6 +188,7 @@ STEPS = [
     killed_in_a_push_the_old_site_is_whole,
     shift_leads_post_from_a_laptop,
     pitlane_comes_back_and_nothing_is_lost,
+    a_slip_publishes_nothing_and_a_mistake_is_withdrawn,
     a_damaged_copy_stops_no_post,
     the_listener_serves_the_page_and_nothing_else,
     readers.a_site_with_maintenances,

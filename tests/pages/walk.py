@@ -376,6 +376,7 @@ def called_off(walk: Walk) -> None:
 def an_incident_needs_a_person(walk: Walk, page: Page) -> None:
     page.goto(f"{walk.base}/news")
     page.fill("textarea[name=text]", "A switch has failed.")
+    page.click("text=Preview the incident")
     page.click("text=Publish the incident")
     wait_for(page, walk.base, "An incident is open", "")
 

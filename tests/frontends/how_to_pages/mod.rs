@@ -2,7 +2,7 @@
 //!
 //! | block | what the test does |
 //! |---|---|
-//! | `sh` | runs it. `HASH` stands for the last plan hash that was printed |
+//! | `sh` | runs it. `HASH` stands for the last plan hash that was printed, `POST_ID` for the last post |
 //! | `text` | expects these lines from the block before. If that ends with a read-only command, it is repeated until they appear |
 //! | a file whose first line is `# NAME.EXT` | writes it to the working directory |
 //!
@@ -27,6 +27,7 @@ const STAND_INS: &[(&str, &[&str])] = &[
     ("ceph", &["osd dump --format json", "osd out ", "osd safe-to-destroy osd."]),
     ("pveceph", &["osd create /dev/", "osd destroy "]),
     ("pvesh", &["get /nodes/", "create /nodes/"]),
+    ("rsync", &["-rc "]),
     ("systemctl", &["stop ceph-osd@"]),
     ("zpool", &["status ", "replace "]),
 ];
@@ -141,7 +142,7 @@ fn is_read_only(line: &str) -> bool {
     let command = line.split(" #").next().unwrap_or_default();
     let words: Vec<&str> = command.split_whitespace().collect();
     match words[..] {
-        ["pitlane", "news", "export" | "merge", ..] => false,
+        ["pitlane", "news", "export" | "merge" | "withdraw", ..] => false,
         ["pitlane", "recovery"] => true,
         ["pitlane", "recovery", node] if node.starts_with("pve") => true,
         ["pitlane", ..] => {

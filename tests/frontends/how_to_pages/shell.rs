@@ -28,6 +28,8 @@ pub struct PageShell {
     root: tempfile::TempDir,
     last_plan_hash: String,
     plan_hash: Regex,
+    last_post_id: String,
+    post_id: Regex,
     system_path: Regex,
 }
 
@@ -52,6 +54,8 @@ impl PageShell {
             root,
             last_plan_hash: "HASH".to_owned(),
             plan_hash: Regex::new(r"(?:[Pp]lan|hash) ([0-9a-f]{12,})").expect("a pattern"),
+            last_post_id: "POST_ID".to_owned(),
+            post_id: Regex::new(r"Post ([0-9a-f]{12}) ").expect("a pattern"),
             system_path: Regex::new(&format!(r#"(?m)(^|[\s='">])(/(?:{})/)"#, SYSTEM_DIRECTORIES.join("|")))
                 .expect("a pattern"),
         }
@@ -88,7 +92,7 @@ impl PageShell {
 
     fn run_in_bash(&mut self, script: &str) -> ScriptRun {
         let root = self.root.path();
-        let script = script.replace("HASH", &self.last_plan_hash);
+        let script = script.replace("HASH", &self.last_plan_hash).replace("POST_ID", &self.last_post_id);
         let script = self
             .system_path
             .replace_all(&script, |path: &Captures| format!("{}{}{}", &path[1], root.display(), &path[2]));
@@ -101,6 +105,9 @@ impl PageShell {
         let output = String::from_utf8_lossy(&ended.stdout).into_owned();
         if let Some(found) = self.plan_hash.captures_iter(&output).last() {
             found[1].clone_into(&mut self.last_plan_hash);
+        }
+        if let Some(found) = self.post_id.captures_iter(&output).last() {
+            found[1].clone_into(&mut self.last_post_id);
         }
         ScriptRun { exit: ended.status.code(), output }
     }
