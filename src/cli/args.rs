@@ -1,6 +1,7 @@
 //! The command line's arguments and their help texts.
 
 mod drain;
+mod help;
 mod setup;
 
 use std::path::PathBuf;
@@ -8,6 +9,7 @@ use std::path::PathBuf;
 use clap::{Args, Parser, Subcommand};
 use clap_complete::{ArgValueCandidates, Shell};
 pub use drain::{DrainArgs, WaitArgs, expand_drain_flag};
+pub(crate) use help::command_for_man_pages;
 use pitlane_config::LogFormat;
 use pitlane_model::time::{Period, Time};
 use pitlane_model::typed_time::read_duration;
@@ -18,7 +20,6 @@ use super::case_ref::CaseRef;
 use super::complete;
 use super::customers::CustomersCommand;
 use super::demo::DemoCommand;
-use super::exit::HELP_FOOTER;
 use super::files::FilesArgs;
 use super::recovery::RecoveryArgs;
 use super::recovery::vendor::VendorArgs;
@@ -30,7 +31,6 @@ use super::schedule::ProceedArgs;
     name = "pitlane",
     version,
     about = "Node maintenance for Proxmox VE and Ceph: drain, repair, return to service",
-    after_help = HELP_FOOTER,
     arg_required_else_help = true
 )]
 pub struct CliArgs {

@@ -57,11 +57,7 @@ pub(crate) async fn dispatch_command(
             printer.print_result(&status, || text::format_status(&status));
             Ok(if status.ready { CliExit::Done } else { CliExit::Unseen })
         }
-        CliCommand::Clusters => {
-            let all: Vec<ClusterSummary> = ServiceClient::for_fleet(global)?.get_json("/api/v1/clusters").await?;
-            printer.print_result(&all, || text::format_cluster_list(&all));
-            Ok(if all.iter().all(|line| line.well) { CliExit::Done } else { CliExit::Unseen })
-        }
+        CliCommand::Clusters => list_clusters(&ServiceClient::for_fleet(global)?, printer).await,
         CliCommand::Alerts { unreadable: true } => {
             let all: UnreadableDeliveries =
                 client()?.get_json(&format!("/api/v1/alerts/unreadable?limit={UNREADABLE_MAX}")).await?;
@@ -213,6 +209,22 @@ pub(crate) async fn dispatch_command(
     }
 }
 
+async fn list_clusters(client: &ServiceClient, printer: Printer) -> CliResult {
+    let all: Vec<ClusterSummary> = match client.get_json("/api/v1/clusters").await {
+        Ok(all) => all,
+        Err(error) => {
+            // Only a service with a single cluster has a status of its own, and no list.
+            let is_single =
+                error.exit == CliExit::Failed && client.get_json::<ServiceStatus>("/api/v1/status").await.is_ok();
+            let text =
+                "this service manages a single cluster; `pitlane status` shows it, and `pitlane nodes` its nodes";
+            return Err(if is_single { CliError::new(error.exit, text) } else { error });
+        }
+    };
+    printer.print_result(&all, || text::format_cluster_list(&all));
+    Ok(if all.iter().all(|line| line.well) { CliExit::Done } else { CliExit::Unseen })
+}
+
 /// The members and rules to match alerts against: from `--members` and the local configuration, or else from the
 /// running service.
 async fn load_alert_resolution_context(
@@ -225,7 +237,7 @@ async fn load_alert_resolution_context(
     }
     let recorded: RecordedTurn = ServiceClient::new(global)?.get_json("/api/v1/observed").await?;
     let Some(members_arg) = recorded.observed.pve.first.last_value() else {
-        return Err(CliError::new(CliExit::Unseen, "the service cannot see the cluster; write --members pve1,pve2"));
+        return Err(CliError::new(CliExit::Unseen, "the service cannot read the cluster; write --members pve1,pve2"));
     };
     Ok(resolve::ResolveContext {
         members: members_arg.clone(),

@@ -2,21 +2,6 @@
 
 use std::process::ExitCode;
 
-/// Printed at the end of `--help`.
-pub(crate) const HELP_FOOTER: &str = "Begin with:
-  pitlane demo                   a whole maintenance, on a simulated cluster
-  pitlane init root@MEMBER       a verdict for each node of your own cluster
-  pitlane status                 what the service sees and does
-
-Exit codes:
-  0  done, or: yes
-  1  it failed
-  2  the command line, a file or a token is wrong; nothing was tried
-  3  refused, or: the verdict is no
-  4  cannot see: pitlane or the cluster does not answer, so the verdict is unknown, which is no
-  5  still waiting when the time was over; what was asked stays asked
-  130  ended by ctrl-c while it waited; what was asked stays asked";
-
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CliExit {
     Done,

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
-use clap::CommandFactory;
 use pitlane_config::calendar_test::CalendarTests;
 use pitlane_config::mistakes::{Mistake, Mistakes};
 use pitlane_config::policy;
@@ -16,7 +15,7 @@ use pitlane_model::time::Time;
 use serde_json::json;
 
 use super::Printer;
-use super::args::{CliArgs, ConfigCommand, DEFAULT_CONFIG, GlobalArgs, PolicyCommand};
+use super::args::{ConfigCommand, DEFAULT_CONFIG, GlobalArgs, PolicyCommand};
 use super::exit::{CliError, CliExit, CliResult};
 use super::{calendar_status, holiday_files, policy_test, screen};
 
@@ -237,7 +236,7 @@ fn format_health_codes(groups: &BTreeMap<HealthImpact, Vec<&str>>) -> String {
 
 pub(crate) fn write_man_pages(dir: &Path) -> CliResult {
     std::fs::create_dir_all(dir)
-        .and_then(|()| clap_mangen::generate_to(CliArgs::command(), dir))
+        .and_then(|()| clap_mangen::generate_to(super::args::command_for_man_pages(), dir))
         .map(|()| CliExit::Done)
         .map_err(|e| {
             CliError::new(CliExit::Failed, format!("manual pages cannot be written to {}: {e}", dir.display()))

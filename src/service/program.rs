@@ -3,7 +3,6 @@
 use std::process::ExitCode;
 use std::time::Duration;
 
-use clap::Parser;
 use pitlane_cli::{CliArgs, CliCommand, CliError, CliExit};
 use tracing::level_filters::LevelFilter;
 
@@ -19,7 +18,10 @@ pub fn run_program() -> ExitCode {
     // Install the crypto provider before any use of TLS. This fails only if one is already installed.
     let _ = rustls::crypto::ring::default_provider().install_default();
     pitlane_cli::handle_completion_request();
-    let cli = CliArgs::parse_from(pitlane_cli::expand_drain_flag(std::env::args_os()));
+    let cli = match CliArgs::read_command_line(std::env::args_os()) {
+        Ok(cli) => cli,
+        Err(exit) => return exit.into(),
+    };
     let runtime = match tokio::runtime::Builder::new_multi_thread().worker_threads(2).enable_all().build() {
         Ok(runtime) => runtime,
         Err(error) => {

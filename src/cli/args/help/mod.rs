@@ -17,8 +17,8 @@ use clap::{Arg, Command, CommandFactory as _, Parser as _};
 use console::Term;
 use pitlane_model::text::sanitize::sanitize_for_terminal;
 
-use super::args::{CliArgs, expand_drain_flag};
-use super::exit::CliExit;
+use super::{CliArgs, expand_drain_flag};
+use crate::exit::CliExit;
 use layout::HelpLayout;
 
 /// The width if neither `COLUMNS` nor a terminal gives one.
@@ -37,22 +37,24 @@ const EXIT_CODES: [(&str, &str); 7] = [
     ("130", "ended by Ctrl-C while waiting; the request stays in force"),
 ];
 
-/// Parses the program's arguments.
-///
-/// # Errors
-/// There is no command to run. The help, the version or the mistake was printed, and the program ends with this status.
-pub fn read_command_line(args: impl IntoIterator<Item = OsString>) -> Result<CliArgs, CliExit> {
-    // Write errors are ignored: the reader may have closed the pipe.
-    parse_or_reply(&expand_drain_flag(args), help_width()).map_err(|reply| match reply {
-        UsageReply::Requested(text) => {
-            let _ = std::io::stdout().write_all(emphasize_headings(&text).as_bytes());
-            CliExit::Done
-        }
-        UsageReply::Mistake(text) => {
-            let _ = std::io::stderr().write_all(sanitize_for_terminal(&text).as_bytes());
-            CliExit::Usage
-        }
-    })
+impl CliArgs {
+    /// Parses the program's arguments.
+    ///
+    /// # Errors
+    /// There is no command to run. The help, the version or the mistake was printed, and the program ends with this status.
+    pub fn read_command_line(args: impl IntoIterator<Item = OsString>) -> Result<Self, CliExit> {
+        // Write errors are ignored: the reader may have closed the pipe.
+        parse_or_reply(&expand_drain_flag(args), help_width()).map_err(|reply| match reply {
+            UsageReply::Requested(text) => {
+                let _ = std::io::stdout().write_all(emphasize_headings(&text).as_bytes());
+                CliExit::Done
+            }
+            UsageReply::Mistake(text) => {
+                let _ = std::io::stderr().write_all(sanitize_for_terminal(&text).as_bytes());
+                CliExit::Usage
+            }
+        })
+    }
 }
 
 /// What is printed instead of running a command.

@@ -87,6 +87,7 @@ pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("Open it", r#"pitlane post --say known "Some VMs cannot be reached.""#),
     ("Resolve it", "pitlane post --say resolved"),
     ("See what customers read", "pitlane news"),
+    ("Take back a mistake", r#"pitlane news withdraw ID --reason "posted by mistake""#),
     ("Write the page as static files", "pitlane news export /srv/status"),
     ("Bring back the posts that were made in a copy", "pitlane news merge /srv/status"),
     ("Hand over to the next shift", r#"pitlane shift Alex --note "pve2 waits for a fan""#),

@@ -46,7 +46,7 @@ fn every_command_is_in_one_group() {
     let mut grouped: Vec<&str> = all_groups().flat_map(|group| group.commands).copied().collect();
     commands.sort_unstable();
     grouped.sort_unstable();
-    assert_eq!(grouped, commands, "see src/cli/help/groups.rs");
+    assert_eq!(grouped, commands, "see src/cli/args/help/groups.rs");
 }
 
 #[test]
@@ -60,7 +60,7 @@ fn every_command_has_an_example_that_parses() {
     let mut lacking = list_commands(&root, &[]);
     lacking.retain(|(command, path)| !command.is_subcommand_required_set() && !shown.contains(path));
     let lacking: Vec<String> = lacking.iter().map(|(_, path)| path.join(" ")).collect();
-    assert!(lacking.is_empty(), "src/cli/help/examples.rs has no example of {lacking:?}");
+    assert!(lacking.is_empty(), "src/cli/args/help/examples.rs has no example of {lacking:?}");
 }
 
 #[test]
