@@ -167,7 +167,7 @@ async fn perform_setup(
         printer.print_hint("\nThe script's output holds secrets: delete it here and on the node.");
     }
     printer.print_hint(&format!(
-        "\nStart the service: {}\nThen connect your alerts: docs/start/put-into-service.md#2-connect-your-alarms",
+        "\nStart the service: {}\nThen connect your alerts: docs/start/put-into-service.md#2-connect-your-alerts",
         systemd_unit::instructions_for_starting_service()
     ));
     Ok(CliExit::Done)
