@@ -697,6 +697,10 @@ components:
           type: array
           items: {type: object, properties: {check: {type: string}, why: {type: [string, "null"]}}}
         moves: {type: array, items: {$ref: "#/components/schemas/GuestMove"}}
+        checklist:
+          description: The steps of the work order, while there is one. `done` is true once the technician has ticked the step
+          type: array
+          items: {type: object, required: [text, done], properties: {text: {type: string}, done: {type: boolean}}}
         sheet_link: {type: string, description: "The job sheet's link, for the roles technician and operate. A path if `http.public_url` is not set"}
     Conversation:
       type: object

@@ -3,13 +3,14 @@
 
 use pitlane_model::api::views::{ServiceStatus, VerdictWithPlan};
 use pitlane_model::ids::NodeName;
+use pitlane_model::node_state::{NodeCondition, NodeSituation};
 use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::Verdict;
 
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
-use super::screen::{plain_table, render_table};
-use super::{GlobalArgs, LocalBackend, Printer, request, verdict};
+use super::screen::{localize_times, plain_table, render_table};
+use super::{GlobalArgs, LocalBackend, Printer, node_state, request, verdict};
 
 pub(crate) struct CheckOptions<'a> {
     /// The node to check; `None` for every member.
@@ -26,32 +27,61 @@ pub(crate) async fn run_check_command(
     printer: Printer,
 ) -> CliResult {
     let node = options.node.map(super::parse_node_name).transpose()?;
-    let verdicts = if options.standalone {
-        compute_verdicts_without_service(global, node.as_ref(), backend).await?
+    let (verdicts, situations) = if options.standalone {
+        (compute_verdicts_without_service(global, node.as_ref(), backend).await?, Vec::new())
     } else {
         fetch_service_verdicts(global, node.as_ref()).await?
     };
     if let (Some(_), [one]) = (&node, verdicts.as_slice()) {
-        printer.print_result(one, || match options.all {
-            true => verdict::format_full_verdict(&one.verdict),
-            false => {
-                verdict::format_verdict_summary(&one.verdict, if options.standalone { " --standalone" } else { "" })
-            }
+        let situation = situations.iter().find(|situation| situation.node == one.verdict.node);
+        printer.print_prose(one, || {
+            let checks = match options.all {
+                true => verdict::format_full_verdict(&one.verdict),
+                false => {
+                    verdict::format_verdict_summary(&one.verdict, if options.standalone { " --standalone" } else { "" })
+                }
+            };
+            add_node_state(&one.verdict, checks, situation)
         });
         if !one.verdict.is_clear() && one.for_manual_drain().verdict.is_clear() {
             let node = &one.verdict.node;
             printer.print_hint(&format!(
-                "This is the verdict of the alarm's case. A person may drain it: pitlane drain {node}"
+                "This is the verdict of the alert's case. A person may drain it: pitlane drain {node}"
             ));
         }
     } else {
-        printer.print_result(&verdicts, || render_verdict_table(&verdicts, options.standalone));
+        printer.print_prose(&verdicts, || render_verdict_table(&verdicts, &situations, options.standalone));
     }
     Ok(verdicts
         .iter()
         .map(|verdicts| request::exit_for_verdict(&verdicts.verdict))
         .max_by_key(|exit| exit_severity_rank(*exit))
         .unwrap_or(CliExit::Unseen))
+}
+
+/// Adds to a formatted verdict that the node has left already, or has failed. A verdict alone says neither.
+fn add_node_state(verdict: &Verdict, checks: String, situation: Option<&NodeSituation>) -> String {
+    let node = &verdict.node;
+    match situation {
+        Some(NodeSituation { failure: Some(failure), .. }) => {
+            format!("{checks}{}", node_state::format_failure(node, failure))
+        }
+        Some(NodeSituation { condition: NodeCondition::Out, case: Some(case), .. }) => {
+            let below_headline = checks.split_once('\n').map_or("", |(_, rest)| rest);
+            let passes = if verdict.is_clear() { "pass" } else { "do not pass now" };
+            format!(
+                "{node} is already in maintenance, in case {case}. The checks for a drain {passes}.\n{below_headline}\
+                 Whether it is safe to power off: pitlane show {case}\n"
+            )
+        }
+        Some(NodeSituation { condition: NodeCondition::NotSeen, .. }) => {
+            format!("{checks}{node} does not answer. If it has failed: pitlane recovery {node}\n")
+        }
+        Some(NodeSituation { case: Some(case), .. }) => {
+            format!("{checks}{node} has the open case {case}: pitlane show {case}\n")
+        }
+        _ => checks,
+    }
 }
 
 /// Ranks exit statuses, so that the worst of several nodes is reported: unknown is worse than refused, which is worse
@@ -101,10 +131,11 @@ pub(crate) fn missing_setup_hint(global: &GlobalArgs) -> Option<String> {
     }
 }
 
+/// The verdicts, and the state of every node; no state is known while the service cannot read the cluster.
 async fn fetch_service_verdicts(
     global: &GlobalArgs,
     node: Option<&NodeName>,
-) -> Result<Vec<VerdictWithPlan>, CliError> {
+) -> Result<(Vec<VerdictWithPlan>, Vec<NodeSituation>), CliError> {
     let without = |error: CliError| {
         let node = node.map(|node| format!(" {node}")).unwrap_or_default();
         CliError::new(error.exit, format!("{error}\nWithout a service: pitlane check{node} --standalone"))
@@ -114,10 +145,9 @@ async fn fetch_service_verdicts(
         None => without(error),
         Some(_) => error,
     })?;
-    let nodes = match node {
-        Some(node) => vec![node.clone()],
-        None => client.get_json::<ServiceStatus>("/api/v1/status").await.map_err(no_service)?.members,
-    };
+    let status = client.get_json::<ServiceStatus>("/api/v1/status").await.map_err(no_service)?;
+    let situations = if status.members.is_empty() { Vec::new() } else { status.nodes };
+    let nodes = node.map_or(status.members, |node| vec![node.clone()]);
     let mut all = Vec::new();
     for node in &nodes {
         all.push(client.get_json(&format!("/api/v1/nodes/{node}/verdict")).await.map_err(no_service)?);
@@ -125,15 +155,24 @@ async fn fetch_service_verdicts(
     if all.is_empty() {
         return Err(CliError::new(CliExit::Unseen, "pitlane cannot see the cluster; `pitlane status` says why"));
     }
-    Ok(all)
+    Ok((all, situations))
 }
 
 /// Renders one line per node, with its verdict and the first reason.
-fn render_verdict_table(verdicts: &[VerdictWithPlan], standalone: bool) -> String {
+fn render_verdict_table(verdicts: &[VerdictWithPlan], situations: &[NodeSituation], standalone: bool) -> String {
     let mut rows = plain_table();
     for VerdictWithPlan { verdict, .. } in verdicts {
         let answer = if verdict.is_clear() { "YES" } else { "NO" };
-        rows.add_row([verdict.node.to_string(), answer.to_owned(), summarize_reasons(verdict)]);
+        let (answer, why) = match situations.iter().find(|situation| situation.node == verdict.node) {
+            Some(NodeSituation { node, failure: Some(failure), .. }) if failure.has_plan => {
+                (answer, format!("it has failed; see pitlane recovery {node}"))
+            }
+            Some(NodeSituation { condition: NodeCondition::Out, case: Some(case), .. }) => {
+                ("OUT", format!("already in maintenance, in case {case}"))
+            }
+            _ => (answer, localize_times(&summarize_reasons(verdict))),
+        };
+        rows.add_row([verdict.node.to_string(), answer.to_owned(), why]);
     }
     let asked = verdicts.iter().find(|judged| !judged.verdict.is_clear()).or(verdicts.first());
     let example = asked.map(|judged| judged.verdict.node.to_string()).unwrap_or_default();

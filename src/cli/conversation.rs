@@ -19,7 +19,7 @@ use crate::case_ref::CaseRef;
 use crate::client::ServiceClient;
 use crate::exit::{CliError, CliExit, CliResult};
 use crate::text::format_time_for_people;
-use crate::{Printer, complete, request};
+use crate::{Printer, complete, request, screen};
 
 /// The deadline of each call, which may carry a large photo over a slow network.
 const PHOTO_TIMEOUT: Duration = Duration::from_secs(600);
@@ -99,11 +99,11 @@ pub(crate) async fn run_conversation_command(
     match command {
         ConversationCommand::Conversation { case: None, .. } => {
             let all: Vec<ConversationView> = client.get_json("/api/v1/conversations").await?;
-            printer.print_result(&all, || format_unanswered(&all));
+            printer.print_verbatim(&all, || screen::wrap_to_terminal(&format_unanswered(&all), |_| false));
         }
         ConversationCommand::Conversation { case: Some(case), read_as } => {
             let view = fetch_conversation(&client, case).await?;
-            printer.print_result(&view, || format_conversation(&view));
+            printer.print_verbatim(&view, || screen::wrap_to_terminal(&format_conversation(&view), |_| false));
             if let Some(side) = read_as {
                 let side = if side == "operator" { ConversationSide::Operator } else { ConversationSide::Technician };
                 submit_quietly(&client, view.case, ConversationAction::Read { side, up_to: view.newest }).await?;
@@ -115,12 +115,6 @@ pub(crate) async fn run_conversation_command(
             let case = case.resolve_open_case(&client).await?;
             request::request_and_await_reply(&client, &RequestKind::Conversation { case, action }, None, printer)
                 .await?;
-            // Ignore errors in this follow-up query: the answer has already been accepted.
-            if let Ok(ConversationView { hold: Some(hold), .. }) =
-                fetch_conversation(&client, &CaseRef::Case(case)).await
-            {
-                printer.print_hint(&format!("The work stays stopped: {}.", hold.remedy_for_case(case)));
-            }
         }
         ConversationCommand::Say { case, text, report, photo } => {
             let (client, text) = (client.with_deadline(PHOTO_TIMEOUT), text.clone().unwrap_or_default());
@@ -140,6 +134,9 @@ pub(crate) async fn run_conversation_command(
                 CliError::new(CliExit::Refused, text)
             })?;
             printer.print_result(&json!({"case": case, "sheet_link": link}), || format!("{link}\n"));
+            if *new_link {
+                printer.print_hint("The old link has stopped working. Give this one to the technician.");
+            }
         }
     }
     Ok(CliExit::Done)
@@ -221,10 +218,13 @@ fn format_unanswered(all: &[ConversationView]) -> String {
     if cases.is_empty() { "No technician waits for an answer.\n".to_owned() } else { cases.join("\n") }
 }
 
+/// What keeps the work stopped, or else how to answer the messages that are open.
 fn format_hold(view: &ConversationView) -> String {
-    view.hold
-        .as_ref()
-        .map_or_else(String::new, |hold| format!("Waits: {hold}.\n       {}\n", hold.remedy_for_case(view.case)))
+    match &view.hold {
+        Some(hold) => format!("Waits: {hold}.\n       {}\n", hold.remedy_for_case(view.case)),
+        None if view.open_messages().next().is_some() => format!("Answer it: pitlane answer {} TEXT\n", view.case),
+        None => String::new(),
+    }
 }
 
 fn format_message(message: &ConversationMessage) -> String {

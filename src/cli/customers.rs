@@ -109,13 +109,19 @@ pub(crate) async fn run_customers_command(
         CustomersCommand::Test { case, customer } => {
             let to: CustomerRoute =
                 client.post_json(&format!("{}/{customer}/test", of(case).await?), &json!(null), &key).await?;
-            printer.print_result(&to, || format!("Sent to {to}.\n"));
+            printer.print_result(&to, || format!("Sent to {to}. The customer got nothing.\n"));
         }
         CustomersCommand::Answer { case, customer, answer, text } => {
             let said = RecordedAnswer { answer: *answer, text: text.clone() };
             let ledger: CustomerLedger =
                 client.post_json(&format!("{}/{customer}/answer", of(case).await?), &said, &key).await?;
-            printer.print_result(&ledger, || render_ledger_summary(&ledger));
+            printer.print_result(&ledger, || {
+                let summary = render_ledger_summary(&ledger);
+                format!(
+                    "The answer of {customer} is noted.\n{summary}All answers: pitlane customers ledger {}\n",
+                    ledger.case
+                )
+            });
         }
         CustomersCommand::Export { customer } => {
             let data: CustomerData = client.get_json(&format!("/api/v1/customers/{customer}")).await?;
@@ -127,7 +133,7 @@ pub(crate) async fn run_customers_command(
             let words = || {
                 format!(
                     "Forgotten, with {}. Your list of customers and older backups are not changed.\n",
-                    format_count(letters, "letter")
+                    format_count(letters, "customer email")
                 )
             };
             printer.print_result(&json!({"letters": letters}), words);
@@ -151,12 +157,15 @@ async fn print_letter_previews(
     let text = |LetterPreview { to, subject, body }: &LetterPreview| {
         format!("To: {}\nSubject: {subject}\n\n{body}\n", format_list(to))
     };
-    printer.print_result(&all, || all.iter().map(text).collect::<String>() + &render_ledger_summary(&ledger));
+    printer.print_verbatim(&all, || all.iter().map(text).collect::<String>() + &render_ledger_summary(&ledger));
     Ok(())
 }
 
 fn render_ledger_summary(ledger: &CustomerLedger) -> String {
-    ledger.summary_sentences().join("\n") + "\n"
+    let has_calls = ledger.customers.iter().any(|line| line.to_call);
+    let next =
+        if has_calls { format!("Whom to call: pitlane customers calls {}\n", ledger.case) } else { String::new() };
+    screen::fit_to_terminal(&format!("{}\n{next}", ledger.summary_sentences().join("\n")))
 }
 
 fn render_customer_table(rows: &[CustomerLedgerRow]) -> String {
@@ -173,7 +182,7 @@ fn render_customer_table(rows: &[CustomerLedgerRow]) -> String {
         let phone = line.phone.as_deref().unwrap_or("-");
         table.add_row(
             [line.id.as_str(), &line.name, phone, &line.standing.to_string(), &line.describe_effect(), &note]
-                .map(join_into_one_line),
+                .map(|cell| screen::localize_times(&join_into_one_line(cell))),
         );
     }
     if rows.is_empty() { String::new() } else { screen::render_table(table) }

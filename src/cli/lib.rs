@@ -29,8 +29,10 @@ mod init;
 mod input;
 mod journal_lines;
 mod local;
+mod next_steps;
 mod node_state;
 mod nodes;
+mod outcome;
 mod owed;
 mod plan;
 mod planner;
@@ -50,6 +52,7 @@ mod text;
 mod time_arg;
 mod tokens;
 mod verdict;
+mod wrapping;
 
 use std::io::Write as _;
 use std::path::PathBuf;
@@ -91,7 +94,11 @@ pub fn report_error(global: &GlobalArgs, error: &CliError) -> CliExit {
     if global.json {
         Printer { json: true }.print_result(&json!({"error": error.text, "exit": error.exit.exit_code()}), String::new);
     }
-    let _ = writeln!(std::io::stderr(), "{}", sanitize_for_terminal(&format!("pitlane: {error}")));
+    let text = format!("pitlane: {error}");
+    // Errors of the other kinds may quote files and commands, which must stay as they are.
+    let is_about_a_request = matches!(error.exit, CliExit::Refused | CliExit::Waiting | CliExit::Interrupted);
+    let text = if is_about_a_request { screen::fit_to_terminal(&text) } else { text };
+    let _ = writeln!(std::io::stderr(), "{}", sanitize_for_terminal(&text));
     error.exit
 }
 

@@ -2,7 +2,9 @@
 
 use pitlane_model::api::views::{CaseView, ServiceStatus};
 use pitlane_model::ids::{CaseId, NodeName};
-use pitlane_model::node_state::{FailureCause, NodeCondition, NodeFailure, NodeSituation, OperatorNeed, RecoveryStep};
+use pitlane_model::node_state::{
+    FailureCause, NextActor, NodeCondition, NodeFailure, NodeSituation, OperatorNeed, RecoveryStep,
+};
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_count;
 
@@ -20,6 +22,9 @@ pub(crate) fn format_node_lines(status: &ServiceStatus) -> String {
             out.push_str(&format!("{node} cannot be seen: Proxmox says that it is offline.\n"));
         }
         out.push_str(&format_needs(situation));
+        if situation.actor == NextActor::Technician {
+            out.push_str(&format!("{node} is with the technician. When the work is done: pitlane done {node}\n"));
+        }
     }
     // An outage outlasts the failure while guests still have to return to the node.
     let has_failed = |node: &NodeName| status.nodes.iter().any(|one| &one.node == node && one.failure.is_some());
@@ -44,18 +49,15 @@ pub(crate) fn format_case_situation(view: &CaseView) -> String {
     out + &format_date_and_letters(view)
 }
 
-/// The date and the letters of the node's case, for the person who is about to approve its plan. They only add to the
-/// plan, so nothing is returned if they cannot be read.
-pub(crate) async fn fetch_date_and_letters(client: &ServiceClient, node: &NodeName) -> String {
-    let status = client.get_json::<ServiceStatus>("/api/v1/status").await;
-    let Some(case) = status.iter().flat_map(|status| &status.cases).find(|case| &case.node == node) else {
-        return String::new();
-    };
-    let view = client.get_json::<CaseView>(&format!("/api/v1/cases/{}?limit=1", case.id)).await;
-    view.map(|view| format_date_and_letters(&view)).unwrap_or_default()
+/// The node's open case. It only adds to a plan, so nothing is returned if it cannot be read.
+pub(crate) async fn fetch_open_case(client: &ServiceClient, node: &NodeName) -> Option<CaseView> {
+    let status = client.get_json::<ServiceStatus>("/api/v1/status").await.ok()?;
+    let case = status.cases.iter().find(|case| &case.node == node)?;
+    client.get_json(&format!("/api/v1/cases/{}?limit=1", case.id)).await.ok()
 }
 
-fn format_date_and_letters(view: &CaseView) -> String {
+/// The case's date, and how many customers are notified when its plan is approved.
+pub(crate) fn format_date_and_letters(view: &CaseView) -> String {
     let mut out = String::new();
     if let Some(date) = view.case.schedule.pending_date() {
         let (begins, ends) = (format_time_for_people(date.begins), format_time_for_people(date.ends));
@@ -67,8 +69,8 @@ fn format_date_and_letters(view: &CaseView) -> String {
 
 pub(crate) fn describe_letters_on_approval(count: usize) -> String {
     match count {
-        0 => "The approval sends no letter.".to_owned(),
-        _ => format!("The approval sends a letter to {}.", format_count(count, "customer")),
+        0 => "The approval sends no customer email.".to_owned(),
+        _ => format!("The approval sends an email to {}.", format_count(count, "customer")),
     }
 }
 
@@ -78,7 +80,7 @@ pub(crate) fn is_offline_with_guests_down(view: &CaseView) -> bool {
     failure.is_some_and(|failure| failure.cause == FailureCause::Offline && !failure.only_repair_remains())
 }
 
-fn format_failure(node: &NodeName, failure: &NodeFailure) -> String {
+pub(crate) fn format_failure(node: &NodeName, failure: &NodeFailure) -> String {
     let plan = if failure.has_plan { format!(" The plan: pitlane recovery {node}") } else { String::new() };
     let command = match failure.next_step {
         RecoveryStep::ProveOff => format!(": pitlane recovery off {node} --serial SERIAL"),
@@ -92,6 +94,7 @@ fn format_failure(node: &NodeName, failure: &NodeFailure) -> String {
 fn format_needs(situation: &NodeSituation) -> String {
     let command = |need: OperatorNeed, case: CaseId| match need {
         OperatorNeed::Customers { .. } => format!("; see pitlane customers calls {case}"),
+        OperatorNeed::Approval => format!("; see pitlane plan {}", situation.node),
         OperatorNeed::Answer => format!("; see pitlane conversation {case}"),
         _ => format!("; see pitlane show {case}"),
     };

@@ -14,7 +14,7 @@ pub(crate) async fn list_nodes(client: &ServiceClient, printer: Printer) -> CliR
         return Err(CliError::new(CliExit::Unseen, "pitlane cannot read the cluster; `pitlane status` says why"));
     }
     let status: ServiceStatus = client.get_json("/api/v1/status").await?;
-    printer.print_result(&nodes, || {
+    printer.print_prose(&nodes, || {
         let to_do = node_state::format_node_lines(&status);
         format_node_table(&nodes) + if to_do.is_empty() { "" } else { "\n" } + &to_do
     });

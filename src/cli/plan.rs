@@ -1,6 +1,6 @@
 //! `pitlane plan` and `pitlane drain --dry-run`: what a drain would do.
 
-use pitlane_model::api::views::VerdictWithPlan;
+use pitlane_model::api::views::{CaseView, VerdictWithPlan};
 
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
@@ -22,7 +22,29 @@ async fn fetch_plan(client: &ServiceClient, node: &str) -> Result<VerdictWithPla
 }
 
 async fn print_plan(client: &ServiceClient, judged: &VerdictWithPlan, printer: Printer) -> CliResult {
-    let date = node_state::fetch_date_and_letters(client, &judged.verdict.node).await;
-    printer.print_result(judged, || text::format_plan(judged) + &date + &text::format_plan_blockers(judged));
+    let case = node_state::fetch_open_case(client, &judged.verdict.node).await;
+    printer.print_prose(judged, || {
+        let date = case.as_ref().map(node_state::format_date_and_letters).unwrap_or_default();
+        text::format_plan(judged)
+            + &date
+            + &text::format_plan_blockers(judged)
+            + &format_next_command(judged, case.as_ref())
+    });
     Ok(if judged.plan.is_some() { CliExit::Done } else { request::exit_for_verdict(&judged.verdict) })
+}
+
+/// The command that sets the shown plan going. An approval is offered only for the very plan that was shown.
+fn format_next_command(judged: &VerdictWithPlan, case: Option<&CaseView>) -> String {
+    let VerdictWithPlan { verdict, plan: Some(plan), .. } = judged.in_place.as_deref().unwrap_or(judged) else {
+        return String::new();
+    };
+    let hash = plan.approval_hash();
+    match case.map(|view| &view.case) {
+        Some(case) if case.approvable_plan() == Some(&hash) => {
+            format!("Approve it: pitlane approve {} --plan {}\n", case.id, hash.short_form())
+        }
+        Some(case) => format!("{} has the open case {}: pitlane show {}\n", case.node, case.id, case.id),
+        None if verdict.is_clear() => format!("Start it: pitlane drain {}\n", verdict.node),
+        None => String::new(),
+    }
 }

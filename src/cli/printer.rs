@@ -14,8 +14,24 @@ pub(crate) struct Printer {
 }
 
 impl Printer {
-    /// Prints the command's result: `value` in JSON mode, otherwise `text`. A closed pipe is ignored.
+    /// Prints the command's result: `value` in JSON mode, otherwise `text` with its instants in the local zone.
     pub(crate) fn print_result(self, value: &(impl ToJson + ?Sized), text: impl FnOnce() -> String) {
+        self.print_verbatim(value, || screen::localize_times(&text()));
+    }
+
+    /// Like [`Self::print_result`] for sentences: long lines are broken between words. Not for shell commands or files.
+    pub(crate) fn print_prose(self, value: &(impl ToJson + ?Sized), text: impl FnOnce() -> String) {
+        self.print_verbatim(value, || screen::fit_to_terminal(&text()));
+    }
+
+    /// Prints the lines that end a command's text output. In JSON mode they go to standard error.
+    pub(crate) fn print_summary(self, text: &str) {
+        let text = screen::fit_to_terminal(text.trim_end());
+        if self.json { self.print_hint(&text) } else { self.print_event(&text, serde_json::Value::default) }
+    }
+
+    /// Prints the command's result: `value` in JSON mode, otherwise `text` as it is. A closed pipe is ignored.
+    pub(crate) fn print_verbatim(self, value: &(impl ToJson + ?Sized), text: impl FnOnce() -> String) {
         let out = if self.json {
             let json = value.to_json().map(|json| indent_json(&json) + "\n").unwrap_or_default();
             self.escape_for_terminal(&json)
@@ -56,6 +72,6 @@ impl Printer {
 
     /// Prints a message for people to standard error, also in JSON mode.
     pub(crate) fn print_hint(self, text: &str) {
-        let _ = writeln!(std::io::stderr(), "{}", sanitize_for_terminal(text));
+        let _ = writeln!(std::io::stderr(), "{}", sanitize_for_terminal(&screen::localize_times(text)));
     }
 }

@@ -7,7 +7,7 @@ use pitlane_model::api::views::CaseView;
 use pitlane_model::case::PhaseName;
 use pitlane_model::text::sanitize::{join_into_one_line, sanitize_for_terminal};
 
-use super::Printer;
+use super::{Printer, screen};
 
 /// The layout of the progress bar. The reason for waiting gets its own line, because next to the bar it would be cut
 /// off at 80 columns.
@@ -38,6 +38,7 @@ impl ProgressDisplay {
     }
 
     pub(crate) fn print_hint(&self, text: &str) {
+        let text = &screen::fit_to_terminal(text.trim_end());
         match &self.bar {
             Some(bar) => bar.println(sanitize_for_terminal(text)),
             None => self.printer.print_hint(text),
@@ -48,14 +49,17 @@ impl ProgressDisplay {
         let Some(bar) = &self.bar else { return };
         let case = &view.case;
         bar.set_message(sanitize_for_terminal(
-            &case.wait.as_ref().map_or_else(String::new, |wait| join_into_one_line(&wait.to_string())),
+            &case
+                .wait
+                .as_ref()
+                .map_or_else(String::new, |wait| screen::localize_times(&join_into_one_line(&wait.to_string()))),
         ));
         match view.progress.filter(|progress| progress.all > 0) {
             Some(progress) => {
                 bar.set_length(progress.all as u64);
                 bar.set_position(progress.done as u64);
                 let draining = case.phase.name() == PhaseName::Draining;
-                bar.set_prefix(if draining { "leaving" } else { "going home" });
+                bar.set_prefix(if draining { "leaving" } else { "moving back" });
                 bar.set_style(bar_style(BAR_TEMPLATE));
             }
             // No guest is being moved, so a bar would mean nothing.

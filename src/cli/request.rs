@@ -3,11 +3,10 @@
 use std::time::Duration;
 
 use pitlane_model::api::views::{CaseView, RequestReceipt, RequestStatus, ServiceStatus, VerdictWithPlan};
-use pitlane_model::case::{Case, Phase, PhaseName};
+use pitlane_model::case::{Phase, PhaseName};
 use pitlane_model::ids::{CaseId, NodeName, PlanHash};
 use pitlane_model::request::{REQUEST_VALID_FOR, RequestKind, RequestReply};
 use pitlane_model::rules::AutomationMode;
-use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::time::Period;
 use pitlane_model::verdict::{CheckAnswer, Verdict};
 use pitlane_model::wait::Wait;
@@ -19,16 +18,15 @@ use super::args::{DrainArgs, WaitArgs};
 use super::case_ref::CaseRef;
 use super::client::{ServiceCallError, ServiceClient};
 use super::exit::{CliError, CliExit, CliResult};
-use super::follow::{
-    WaitDeadline, WaitGoal, describe_case_and_next_commands, follow_case, follow_case_without_ctrl_c_handler,
-};
-use super::verdict;
+use super::follow::{WaitDeadline, WaitGoal, follow_case, follow_case_without_ctrl_c_handler};
+use super::{outcome, verdict};
 
 /// How long to wait for a reply. It comes from the next turn, which may be delayed by a slow read.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(60);
 const REPLY_POLL_INTERVAL: Duration = Duration::from_millis(300);
 
-/// Submits a request, then waits for and prints the reply. Returns the case that it concerns, if any.
+/// Submits a request, then waits for and prints the reply. Returns the case that it concerns, if any. A caller without
+/// a deadline does not follow the case, so the state after the request is printed too.
 pub(crate) async fn request_and_await_reply(
     client: &ServiceClient,
     kind: &RequestKind,
@@ -36,9 +34,16 @@ pub(crate) async fn request_and_await_reply(
     printer: Printer,
 ) -> Result<Option<CaseId>, CliError> {
     let case = submit_and_await_acceptance(client, kind, wait_deadline).await?;
+    print_acceptance(case, printer);
+    if wait_deadline.is_none() {
+        outcome::print_outcome(client, kind, case, printer).await;
+    }
+    Ok(case)
+}
+
+pub(crate) fn print_acceptance(case: Option<CaseId>, printer: Printer) {
     let text = case.map_or_else(|| "Accepted.".to_owned(), |case| format!("Accepted: case {case}."));
     printer.print_event(&text, || json!({"event": "accepted", "case": case}));
-    Ok(case)
 }
 
 /// Submits a request and waits until it is accepted. Returns the case that it concerns, if any.
@@ -67,7 +72,7 @@ pub(crate) async fn submit_and_await_acceptance(
             }
             None if reply.has_passed() => {
                 let text = format!(
-                    "the request is stored, and no turn has answered it in time; see `pitlane status`. {}",
+                    "the request is stored, and the service has not answered it in time; see `pitlane status`. {}",
                     describe_pending_request(kind)
                 );
                 return Err(CliError::new(CliExit::Waiting, text));
@@ -120,29 +125,10 @@ pub(crate) async fn submit_request_for_open_case(
     let case = case.resolve_open_case(client).await?;
     let request = build_request(case);
     request_and_await_reply(client, &request, wait_deadline.as_ref(), printer).await?;
-    if let Some(wait_deadline) = wait_deadline {
-        return follow_case(client, case, WaitGoal::Closed, &wait_deadline, printer).await;
+    match wait_deadline {
+        Some(wait_deadline) => follow_case(client, case, WaitGoal::Closed, &wait_deadline, printer).await,
+        None => Ok(CliExit::Done),
     }
-    // Ignore errors in this follow-up query: the request has already been accepted.
-    if matches!(request, RequestKind::Abort { .. } | RequestKind::Done { .. })
-        && let Ok(view) = client.get_json::<CaseView>(&format!("/api/v1/cases/{case}?limit=1")).await
-        && let Some(text) = describe_closing_blocker(&view.case)
-    {
-        if printer.json { printer.print_hint(&text) } else { printer.print_event(&text, || json!(null)) }
-    }
-    Ok(CliExit::Done)
-}
-
-/// Describes what keeps an aborted or completed case from closing by itself, if anything.
-fn describe_closing_blocker(case: &Case) -> Option<String> {
-    let wait = match &case.phase {
-        Phase::HandedOver { cancelled: Some(_), claim: None, .. } if case.active_helper_work().is_none() => {
-            &Wait::HandsOffPending
-        }
-        _ => case.wait.as_ref().filter(|_| case.needs_a_person())?,
-    };
-    let (what, remedy) = (join_into_one_line(&wait.to_string()), wait.remedy_for_case(case.id));
-    Some(format!("Not everything goes back yet: {what}.\nTo do: {remedy}."))
 }
 
 /// Aborts a drain, unless the node was handed over. After the hand-over a technician may be working on the node, and
@@ -256,8 +242,10 @@ pub(crate) async fn request_drain(client: &ServiceClient, args: &DrainArgs, prin
     let judged: VerdictWithPlan = with_optional_deadline(wait_deadline.as_ref(), client.get_json(&path)).await?;
     let judged = judged.for_manual_drain();
     if !judged.verdict.is_clear() && !args.when_clear {
-        printer.print_result(judged, || verdict::format_verdict_summary(&judged.verdict, ""));
-        printer.print_hint("Nothing was asked for. With --when-clear the case is opened and waits until it is yes.");
+        printer.print_prose(judged, || verdict::format_verdict_summary(&judged.verdict, ""));
+        printer.print_hint(&format!(
+            "Nothing was asked for. To open the case and let it wait for a yes:\n  pitlane drain {node} --when-clear"
+        ));
         return Ok(exit_for_verdict(&judged.verdict));
     }
     let request =
@@ -276,12 +264,7 @@ pub(crate) async fn request_drain(client: &ServiceClient, args: &DrainArgs, prin
             Err(CliError::new(CliExit::Waiting, format!("{text}; {}", Wait::ObserveOnly.remedy_for_case(case))))
         }
         (Some(case), Some(wait_deadline)) => watched(case, &wait_deadline).await,
-        (Some(case), None) => {
-            let view: CaseView = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
-            printer.print_hint(&describe_case_and_next_commands(&view.case, WaitGoal::Drained));
-            Ok(CliExit::Done)
-        }
-        (None, _) => Ok(CliExit::Done),
+        _ => Ok(CliExit::Done),
     }
 }
 

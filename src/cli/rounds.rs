@@ -5,12 +5,13 @@ use std::time::{Duration, Instant};
 
 use clap::Subcommand;
 use clap_complete::ArgValueCandidates;
+use pitlane_model::api::views::ServiceStatus;
 use pitlane_model::ids::PlanHash;
 use pitlane_model::json::ToJson;
 use pitlane_model::request::RequestKind;
 use pitlane_model::rounds::{RoundEnding, RoundFile, RoundReport, RoundRequest, RoundView, validate_round_name};
-use pitlane_model::text::sanitize::join_into_one_line;
-use pitlane_model::time::{Period, Time};
+use pitlane_model::text::sanitize::{join_into_one_line, quote_for_shell};
+use pitlane_model::time::{Period, Time, format_timestamp};
 use pitlane_model::typed_time::read_duration;
 use serde_json::json;
 
@@ -18,7 +19,7 @@ use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
 use super::follow::{UNREACHABLE_MAX, WaitDeadline};
 use super::request::request_and_await_reply;
-use super::{Printer, complete, input, text};
+use super::{Printer, complete, input, screen};
 
 /// Planning a round can be slow, because it examines every guest of every node.
 const PLANNING_TIMEOUT: Period = Period::mins(5);
@@ -122,10 +123,11 @@ pub(crate) async fn run_round_command(
 ) -> CliResult {
     let request = match command.clone() {
         RoundCommand::Plan { file } => {
+            let start = format!("Start it: pitlane round start {}\n", quote_for_shell(&file.to_string_lossy()));
             let file = read_round_file(&file)?;
             let view: RoundView =
                 make_client()?.with_deadline(PLANNING_TIMEOUT.0).post_json("/api/v1/round-plan", &file, "plan").await?;
-            printer.print_result(&view, || view.to_string());
+            printer.print_prose(&view, || view.to_string() + if view.is_refused() { "" } else { &start });
             return Ok(if view.is_refused() { CliExit::Refused } else { CliExit::Done });
         }
         RoundCommand::Start { file, yes, wait, timeout } => {
@@ -149,15 +151,41 @@ pub(crate) async fn run_round_command(
     Ok(CliExit::Done)
 }
 
+/// How a rolling update stands after an accepted request, and what to do next.
+pub(crate) async fn describe_round_after(client: &ServiceClient, request: &RoundRequest) -> Result<String, CliError> {
+    let round = match request {
+        RoundRequest::Start { file, .. } => &file.round,
+        RoundRequest::Approve { round, .. }
+        | RoundRequest::Pause { round, .. }
+        | RoundRequest::Resume { round, .. }
+        | RoundRequest::Stop { round, .. }
+        | RoundRequest::Skip { round, .. }
+        | RoundRequest::Again { round, .. } => round,
+    };
+    let view: RoundView = client.get_json(&round_api_path(round)?).await?;
+    Ok(view.to_string() + &format_next_command(&view))
+}
+
+/// The command to use next. Empty if the view itself ends with what a person has to do.
+fn format_next_command(view: &RoundView) -> String {
+    let round = &view.file.round;
+    match view.end {
+        _ if view.is_refused() => String::new(),
+        Some(_) => format!("Its report: pitlane round report {round}\n"),
+        None if view.needs_a_person && view.remedy.is_some() => String::new(),
+        None => format!("Follow it: pitlane round show {round}\n"),
+    }
+}
+
 async fn show_round(client: &ServiceClient, round: Option<&str>, printer: Printer) -> CliResult {
     if let Some(round) = round {
         let view: RoundView = client.get_json(&round_api_path(round)?).await?;
-        printer.print_result(&view, || view.to_string());
+        printer.print_prose(&view, || view.to_string());
         return Ok(CliExit::Done);
     }
     let all: Vec<RoundView> = client.get_json("/api/v1/rounds").await?;
-    printer.print_result(&all, || match all.split_first() {
-        None => "There was no round yet. pitlane round start FILE begins one.\n".to_owned(),
+    printer.print_prose(&all, || match all.split_first() {
+        None => "There was no rolling update yet. pitlane round start FILE begins one.\n".to_owned(),
         Some((newest, earlier)) => earlier
             .iter()
             .fold(newest.to_string(), |text, round| format!("{text}Earlier: {} ({})\n", round.line, round.id)),
@@ -176,7 +204,7 @@ async fn start_round(
 ) -> CliResult {
     let (path, until) =
         (round_api_path(&file.round)?, WaitDeadline::from_timeout(wait_timeout.unwrap_or(PLANNING_TIMEOUT)));
-    let goes_on = format!("the round goes on; look: pitlane round show {}", file.round);
+    let goes_on = format!("the rolling update goes on; look: pitlane round show {}", file.round);
     request_and_await_reply(
         client,
         &RequestKind::Round(RoundRequest::Start { file: Box::new(file), yes: approve_plan }),
@@ -203,8 +231,13 @@ async fn follow_round(client: &ServiceClient, api_path: &str, wait_for_end: bool
         if view.plan.is_none() && view.end.is_none() && !view.needs_a_person {
             continue;
         }
-        if let Some(changes) = describe_round_changes(&view, last.as_ref()) {
-            printer.print_event(changes.trim_end(), || json!({"event": "round", "round": view.to_json_value()}));
+        if let Some(changes) = describe_round_changes(client, &view, last.as_ref()).await {
+            let text = screen::fit_to_terminal(changes.trim_end());
+            printer.print_event(&text, || json!({"event": "round", "round": view.to_json_value()}));
+        }
+        let next = format_next_command(&view);
+        if (view.end.is_some() || !wait_for_end) && !next.is_empty() {
+            printer.print_summary(&next);
         }
         match view.end.as_ref().map(|end| end.how) {
             Some(RoundEnding::Finished) => return Ok(CliExit::Done),
@@ -218,22 +251,26 @@ async fn follow_round(client: &ServiceClient, api_path: &str, wait_for_end: bool
 
 /// Describes the whole round when it begins, ends or starts to wait. Otherwise returns one line for each node whose
 /// state changed.
-fn describe_round_changes(view: &RoundView, previous: Option<&RoundView>) -> Option<String> {
+async fn describe_round_changes(
+    client: &ServiceClient,
+    view: &RoundView,
+    previous: Option<&RoundView>,
+) -> Option<String> {
     let same = |previous: &&RoundView| {
         view.end.is_none() && (view.waits_for.is_none() || view.waits_for == previous.waits_for)
     };
     let Some(previous) = previous.filter(same) else { return Some(view.to_string()) };
-    let changed = view.nodes.iter().zip(&previous.nodes).filter(|(new, old)| new.state != old.state);
-    let lines = changed.map(|(new, _)| {
-        format!(
-            "{}  {} {}: {}\n",
-            text::format_time_for_people(Time::now()),
-            new.node,
-            new.state,
-            join_into_one_line(&new.text)
-        )
-    });
-    Some(lines.collect::<String>()).filter(|lines| !lines.is_empty())
+    let changed: Vec<_> = view.nodes.iter().zip(&previous.nodes).filter(|(new, old)| new.state != old.state).collect();
+    if changed.is_empty() {
+        return None;
+    }
+    // The service's clock may differ from this machine's, and all other times are the service's.
+    let status = client.get_json::<ServiceStatus>("/api/v1/status").await;
+    let now = format_timestamp(status.map_or_else(|_| Time::now(), |status| status.now));
+    let lines = changed
+        .iter()
+        .map(|(new, _)| format!("{now}  {} {}: {}\n", new.node, new.state, join_into_one_line(&new.text)));
+    Some(lines.collect())
 }
 
 fn read_round_file(file: &Path) -> Result<RoundFile, CliError> {

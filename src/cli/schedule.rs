@@ -3,6 +3,8 @@
 use clap::Args;
 use jiff::tz::TimeZone;
 use pitlane_model::api::views::{CaseView, ServiceStatus};
+use pitlane_model::customers::CustomerLedger;
+use pitlane_model::local_time::format_local_time;
 use pitlane_model::request::RequestKind;
 use pitlane_model::status_page::StatusPageView;
 use pitlane_model::time::{Period, Time, format_timestamp};
@@ -13,7 +15,7 @@ use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
 use super::follow::{WaitDeadline, WaitGoal, follow_case};
 use super::time_arg::TimeArg;
-use super::{DrainArgs, Printer, request};
+use super::{DrainArgs, Printer, node_state, outcome, request};
 
 #[derive(Clone, Debug, Default, Args)]
 pub struct DateArgs {
@@ -51,7 +53,8 @@ fn parse_start_time(text: &str) -> Result<TimeArg, String> {
 /// The planned time in this machine's zone, and in the status page's if customers read another time there.
 async fn describe_planned_time(client: &ServiceClient, start_time: Time, end_time: Option<Time>) -> String {
     let format_in = |zone: TimeZone| {
-        let format_time = |time: Time| time.to_zoned(zone.clone()).strftime("%a %Y-%m-%d %H:%M %Z").to_string();
+        let format_time =
+            |time: Time| format!("{} {}", time.to_zoned(zone.clone()).strftime("%a"), format_local_time(time, &zone));
         let until = end_time.map(|end| format!(", until {}", format_time(end))).unwrap_or_default();
         format!("{}{until}", format_time(start_time))
     };
@@ -86,23 +89,25 @@ pub(crate) async fn schedule_drain(
     let start_time = start_time.resolve_with_service_clock(client).await?;
     let (node, reason) = (super::parse_node_name(&args.node)?, args.reason.clone());
     let request = RequestKind::Schedule { node, reason, yes: args.yes, at: start_time, lasts: args.date.lasts };
-    let Some(case) = request::request_and_await_reply(client, &request, None, printer).await? else {
-        return Ok(CliExit::Done);
-    };
+    let case = request::submit_and_await_acceptance(client, &request, None).await?;
+    request::print_acceptance(case, printer);
+    let Some(case) = case else { return Ok(CliExit::Done) };
     let view: CaseView = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
     let end_time = view.case.schedule.date.map(|date| date.ends);
-    printer.print_hint(&describe_planned_time(client, start_time, end_time).await);
+    printer.print_summary(&describe_planned_time(client, start_time, end_time).await);
     if args.wait.wait {
         return follow_case(client, case, WaitGoal::Drained, &WaitDeadline::from_timeout(args.wait.timeout), printer)
             .await;
     }
     if let Some(count) = view.letters_on_approval {
-        printer.print_hint(&super::node_state::describe_letters_on_approval(count));
+        printer.print_summary(&node_state::describe_letters_on_approval(count));
     }
-    if let Some(wait) = view.case.wait.filter(|wait| wait.is_open_ended()) {
-        printer.print_hint(&format!("It waits: {wait}; {}", wait.remedy_for_case(case)));
+    // The request fails if there is no customer list, and then there is nothing to preview.
+    let ledger = client.get_json::<CustomerLedger>(&format!("/api/v1/cases/{case}/customers")).await;
+    if ledger.is_ok_and(|ledger| !ledger.customers.is_empty()) {
+        printer.print_summary(&format!("Read the customer emails: pitlane customers preview {case}"));
     }
-    printer.print_hint(&format!("Look: pitlane show {case}; letters to customers: pitlane customers preview {case}"));
+    outcome::print_outcome(client, &request, Some(case), printer).await;
     Ok(CliExit::Done)
 }
 

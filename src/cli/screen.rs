@@ -1,12 +1,36 @@
 //! Formats text according to where it goes: a terminal gets wrapped lines and colours, a pipe gets unwrapped plain
 //! text.
 
-use comfy_table::{ContentArrangement, Table, presets};
-use console::{Style, Term};
+use comfy_table::{ColumnConstraint, ContentArrangement, Table, Width, presets};
+use console::{Style, Term, measure_text_width};
+use jiff::tz::TimeZone;
+use pitlane_model::local_time::localize_timestamps;
 
-/// The width in columns; `None` if standard output is not a terminal, in which case lines are not wrapped.
+use super::wrapping::wrap_lines;
+
+/// The spaces between two columns of a table.
+pub(crate) const COLUMN_GAP: u16 = 2;
+
+/// The width in columns: `COLUMNS` if it is set, or else the terminal's. `None` if standard output is not a terminal,
+/// in which case lines are not wrapped.
 pub(crate) fn terminal_width() -> Option<u16> {
-    Term::stdout().size_checked().map(|(_, columns)| columns)
+    let chosen = std::env::var("COLUMNS").ok().and_then(|columns| columns.parse().ok()).filter(|columns| *columns > 0);
+    chosen.or_else(|| Term::stdout().size_checked().map(|(_, columns)| columns))
+}
+
+/// Shows the instants in the service's sentences in this machine's zone.
+pub(crate) fn localize_times(text: &str) -> String {
+    localize_timestamps(text, &TimeZone::system())
+}
+
+/// Shows instants in this machine's zone, and breaks long lines between words.
+pub(crate) fn fit_to_terminal(text: &str) -> String {
+    wrap_to_terminal(&localize_times(text), |_| false)
+}
+
+/// Breaks long lines between words, except those for which `is_verbatim` holds.
+pub(crate) fn wrap_to_terminal(text: &str, is_verbatim: impl Fn(&str) -> bool) -> String {
+    terminal_width().map_or_else(|| text.to_owned(), |width| wrap_lines(text, width.into(), is_verbatim))
 }
 
 /// A table without borders, so that other programs can parse it too.
@@ -27,10 +51,20 @@ pub(crate) fn plain_table() -> Table {
     table
 }
 
-/// Renders a table with no indentation and no trailing spaces.
+/// Renders a table with no indentation and no trailing spaces. No column is narrower than its longest word.
 pub(crate) fn render_table(mut table: Table) -> String {
-    for column in table.column_iter_mut() {
-        column.set_padding((0, 2));
+    let longest_word = |index: usize| {
+        let cells = table.column_cells_with_header_iter(index).flatten();
+        cells.filter_map(|cell| cell.content().split_whitespace().map(measure_text_width).max()).max().unwrap_or(0)
+    };
+    let longest_words: Vec<usize> = (0..table.column_iter().len()).map(longest_word).collect();
+    let is_wrapped = terminal_width().is_some();
+    for (column, longest) in table.column_iter_mut().zip(longest_words) {
+        column.set_padding((0, COLUMN_GAP));
+        if is_wrapped && column.constraint().is_none() {
+            let width = u16::try_from(longest).unwrap_or(u16::MAX).saturating_add(COLUMN_GAP);
+            column.set_constraint(ColumnConstraint::LowerBoundary(Width::Fixed(width)));
+        }
     }
     table.lines().map(|line| format!("{}\n", line.trim_end())).collect()
 }

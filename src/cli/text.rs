@@ -1,24 +1,29 @@
 //! Formats the service's responses for people: numbers with units, times with their age, and refusals with a reason and
 //! a remedy.
 
+use jiff::tz::TimeZone;
+use pitlane_model::api::rights::TokenRights;
 use pitlane_model::api::views::{
-    ActiveConfig, CaseListEntry, CaseView, ClusterSummary, OwedView, ServiceStatus, UnreadableDeliveries,
-    VerdictWithPlan,
+    ActiveConfig, CaseListEntry, ClusterSummary, OwedView, ServiceStatus, UnreadableDeliveries, VerdictWithPlan,
 };
+use pitlane_model::ids::GuestId;
+use pitlane_model::local_time::format_local_time;
 use pitlane_model::plan::Plan;
 use pitlane_model::text::sanitize::join_into_one_line;
-use pitlane_model::time::{Period, Time, age_at, format_timestamp};
+use pitlane_model::text::words::capitalize_first;
+use pitlane_model::time::{Period, Time, age_at, time_after};
 use pitlane_model::verdict::{CheckAnswer, CheckName, Verdict};
 
 use super::node_state;
-use super::screen::{render_table, table_with_header};
+use super::screen::{COLUMN_GAP, fit_to_terminal, localize_times, render_table, table_with_header, terminal_width};
+use super::wrapping::shorten_between_words;
 
 /// The most characters shown of each line of an unreadable delivery.
 const UNREAD_WIDTH_MAX: usize = 120;
 /// The most lines shown of an unreadable delivery; enough to identify the sender.
 const UNREAD_LINES_MAX: usize = 12;
 
-fn format_age(now: Time, past_time: Time) -> String {
+pub(crate) fn format_age(now: Time, past_time: Time) -> String {
     format!("{} ago", Period::secs(age_at(now, past_time).as_secs()))
 }
 
@@ -66,15 +71,19 @@ fn format_drain_plan(assessment: &VerdictWithPlan) -> String {
     for step in &plan.moves {
         rows.add_row([step.guest.to_string(), step.name.clone(), step.to.to_string(), plan.describe_move(step)]);
     }
+    let name_of = |guest: &GuestId| {
+        let affected = assessment.effect.as_ref().and_then(|effect| effect.guests.get(guest));
+        affected.map(|affected| affected.name.clone()).unwrap_or_default()
+    };
     for (guest, nodes) in &plan.ha {
         let nodes: Vec<String> = nodes.iter().map(ToString::to_string).collect();
-        rows.add_row([guest.to_string(), String::new(), nodes.join(" or "), "HA moves it".into()]);
+        rows.add_row([guest.to_string(), name_of(guest), nodes.join(" or "), "HA moves it".into()]);
     }
     for (guest, why) in &plan.stops {
-        rows.add_row([guest.to_string(), String::new(), "nowhere".into(), format!("is shut down: {why}")]);
+        rows.add_row([guest.to_string(), name_of(guest), "nowhere".into(), format!("is shut down: {why}")]);
     }
     for (guest, why) in &plan.stays {
-        rows.add_row([guest.to_string(), String::new(), "nowhere".into(), format!("stays: {why}")]);
+        rows.add_row([guest.to_string(), name_of(guest), "nowhere".into(), format!("stays: {why}")]);
     }
     out.push_str(&render_table(rows));
     for warning in &plan.warnings {
@@ -120,14 +129,14 @@ pub(crate) fn format_status(status: &ServiceStatus) -> String {
                 ". Instance {holder} looks after this cluster; what is asked here reaches it, and shown is what is stored"
             ));
         }
-        Some(at) => out.push_str(&format!(", last turn {}", format_age(now, at))),
-        None => out.push_str(", no turn has ended yet"),
+        Some(at) => out.push_str(&format!(", last poll {}", format_age(now, at))),
+        None => out.push_str(", no poll has ended yet"),
     }
-    out.push_str(if status.turns { ".\n" } else { ". The loop does not turn: nothing here is fresh.\n" });
+    out.push_str(if status.turns { ".\n" } else { ". The service has stopped polling: nothing here is fresh.\n" });
     if let Some(why) = &status.failing {
         match status.led_by {
             Some(_) => out.push_str(&format!("What is shown may be old: {why}.\n")),
-            None => out.push_str(&format!("The last turn failed: {why}.\n")),
+            None => out.push_str(&format!("The last poll failed: {why}.\n")),
         }
     }
     if let Some(why) = &status.blind {
@@ -137,9 +146,7 @@ pub(crate) fn format_status(status: &ServiceStatus) -> String {
         out.push_str(&format!("{node} is not asked: {why}.\n"));
     }
     out.extend(status.pin_warnings.iter().map(|line| format!("CERTIFICATE: {line}.\n")));
-    for line in status.token.iter().flat_map(|found| found.describe_problems()) {
-        out.push_str(&format!("TOKEN: {line}.\n"));
-    }
+    out.extend(status.token.iter().map(format_token_problems));
     if let Some(config) = &status.config {
         out.push_str(&format_active_config(config, now));
     }
@@ -159,10 +166,21 @@ pub(crate) fn format_status(status: &ServiceStatus) -> String {
     let told = |why: &&String| status.blind.as_ref().is_none_or(|blind| !why.contains(blind));
     status.alerts_unseen.iter().filter(told).for_each(|why| out.push_str(&format_incomplete_alert_list_warning(why)));
     out.push_str(&format_alert_lines(status));
-    out.extend(status.round.iter().map(|line| format!("Round {line}.\n")));
-    out.push_str(&node_state::format_node_lines(status));
-    out.extend((status.red_cards > 0).then(|| format!("Red cards: {}. See pitlane recovery\n", status.red_cards)));
+    out.extend(status.round.iter().map(|line| format!("Rolling update {line}.\n")));
+    out.extend(
+        (status.red_cards > 0)
+            .then(|| format!("Guests with a red recovery status: {}. See pitlane recovery\n", status.red_cards)),
+    );
     out.push_str(&format_case_list(&status.cases));
+    fit_to_terminal(&(out + &node_state::format_node_lines(status)))
+}
+
+/// A line for each missing privilege, and one for all that the token has too many.
+fn format_token_problems(rights: &TokenRights) -> String {
+    let mut out: String = rights.describe_missing().map(|line| format!("{}.\n", capitalize_first(&line))).collect();
+    if !rights.too_much.is_empty() {
+        out.push_str("The Proxmox token has privileges that could delete data; see pitlane doctor\n");
+    }
     out
 }
 
@@ -174,12 +192,12 @@ pub(crate) fn format_alerts_report(status: &ServiceStatus) -> String {
     }
     let mut out = String::new();
     if !status.turns || status.failing.is_some() {
-        let why = status.failing.as_deref().unwrap_or("the loop does not turn");
+        let why = status.failing.as_deref().unwrap_or("the service has stopped polling");
         out.push_str(&format!("What is shown may be old: {why}; see `pitlane status`.\n"));
     }
     status.alerts_unseen.iter().for_each(|why| out.push_str(&format_incomplete_alert_list_warning(why)));
     out.push_str(&format_alert_lines(status));
-    if out.is_empty() { "Nothing fails, and every alert leads to a node.\n".to_owned() } else { out }
+    if out.is_empty() { "Nothing fails, and every alert leads to a node.\n".to_owned() } else { fit_to_terminal(&out) }
 }
 
 fn format_incomplete_alert_list_warning(why: &str) -> String {
@@ -212,7 +230,7 @@ fn format_alert_lines(status: &ServiceStatus) -> String {
 pub(crate) fn format_unreadable_deliveries(deliveries: &UnreadableDeliveries) -> String {
     let mut out = format!("{} kept, the newest first.\n", deliveries.count);
     for one in &deliveries.newest {
-        let (at, size) = (format_timestamp(one.at), one.size);
+        let (at, size) = (format_time_for_people(one.at), one.size);
         out.push_str(&format!("\n{at}  {size} bytes: {}\n", one.why));
         for line in one.beginning.lines().take(UNREAD_LINES_MAX) {
             // Strip control characters: untrusted input must not control the terminal.
@@ -249,7 +267,7 @@ pub(crate) fn format_reload_result(config: &ActiveConfig, now: Time) -> String {
     let good = config.refused.is_none();
     format!(
         "{}{}",
-        if good { "The new configuration counts from the next turn on.\n" } else { "" },
+        if good { "The new configuration counts from the next poll on.\n" } else { "" },
         format_active_config(config, now)
     )
 }
@@ -262,85 +280,47 @@ pub(crate) fn format_cluster_list(clusters: &[ClusterSummary]) -> String {
     render_table(rows)
 }
 
+/// One line for each case. On a terminal the last column is shortened to fit; `pitlane show` has all of it.
 pub(crate) fn format_case_list(cases: &[CaseListEntry]) -> String {
     if cases.is_empty() {
         return "No cases.\n".to_owned();
     }
-    let mut rows = table_with_header(["case", "node", "phase", "since", "what"]);
-    for line in cases {
-        rows.add_row([
-            line.id.to_string(),
-            line.node.to_string(),
-            line.phase.to_string(),
-            format!("{} ago", line.age),
-            summarize_case(line),
-        ]);
+    let header = ["case", "node", "phase", "since", "what"];
+    let row = |line: &CaseListEntry| {
+        let age = format!("{} ago", round_down_for_lists(line.age));
+        [line.id.to_string(), line.node.to_string(), line.phase.to_string(), age, summarize_case(line)]
+    };
+    let cells: Vec<[String; 5]> = cases.iter().map(row).collect();
+    let width_of = |column: usize| cells.iter().map(|row| row[column].len()).fold(header[column].len(), usize::max);
+    let taken = (0..header.len() - 1).map(width_of).sum::<usize>() + header.len() * usize::from(COLUMN_GAP);
+    let room = terminal_width().map_or(usize::MAX, |width| usize::from(width).saturating_sub(taken));
+    let mut rows = table_with_header(header);
+    for [case, node, phase, since, what] in cells {
+        rows.add_row([case, node, phase, since, shorten_between_words(&what, room)]);
     }
     render_table(rows)
 }
 
-/// What the case waits for or how it ended, with the duration of its drain and the time allowed for the whole
-/// maintenance.
+/// Drops the seconds from a minute on, and the minutes from a day on.
+fn round_down_for_lists(age: Period) -> Period {
+    let step = match age.0.as_secs() {
+        0..60 => 1,
+        60..86_400 => 60,
+        _ => 3_600,
+    };
+    Period::secs(age.0.as_secs() / step * step)
+}
+
+/// What the case waits for or how it ended, and whether it has exceeded its time limit.
 fn summarize_case(line: &CaseListEntry) -> String {
-    let mut lines = vec![line.text.clone()];
-    lines.extend(line.took.map(|took| format!("drain {took}")));
-    lines.extend(line.time_box.map(|time_box| format!("time box {time_box}")));
-    lines.retain(|line| !line.is_empty());
-    lines.join("; ")
+    let is_overdue = line.time_box.is_some_and(|limit| limit.is_exceeded(time_after(line.since, line.age.0)));
+    let facts = [if is_overdue { "over its time limit" } else { "" }, &line.text];
+    localize_times(&facts.into_iter().filter(|fact| !fact.is_empty()).collect::<Vec<_>>().join("; "))
 }
 
-pub(crate) fn format_case(view: &CaseView) -> String {
-    let (case, now) = (&view.case, view.now);
-    let mut out =
-        format!("Case {} of {}: {}, {}\n", case.id, case.node, case.phase.name(), format_age(now, case.phase.since()));
-    if let Some(wait) = &case.wait {
-        out.push_str(&format!("Waits: {}.\n", join_into_one_line(&wait.to_string())));
-        // A remedy that says to do nothing would contradict the need that follows.
-        if wait.has_advice() || !view.situation.as_ref().is_some_and(|situation| situation.needs_operator()) {
-            out.push_str(&format!("       {}\n", wait.remedy_for_case(case.id)));
-        }
-    }
-    out.push_str(&node_state::format_case_situation(view));
-    if let Some(took) = &case.took {
-        out.push_str(&format!("Drain: {took}.\n"));
-    }
-    if let Some(time_box) = &view.time_box {
-        let over = if time_box.is_exceeded(now) {
-            " OVERRUN."
-        } else if time_box.is_past_safe_abort(now) {
-            " The latest safe abort is past."
-        } else {
-            ""
-        };
-        out.push_str(&format!("Time box: {time_box}.{over}\n"));
-    }
-    match &view.safe_to_pull {
-        Some(Ok(at)) => out.push_str(&format!("The disk may be taken out, judged {}.\n", format_age(now, *at))),
-        Some(Err(why)) => out.push_str(&format!("Do not take the disk out: {why}.\n")),
-        None => {}
-    }
-    match &view.safe_to_power_off {
-        Ok(at) => out.push_str(&format!("Safe to power off, judged {}.\n", format_age(now, *at))),
-        Err(_) if node_state::is_offline_with_guests_down(view) => {}
-        Err(why) if case.is_holding_node() => out.push_str(&format!("Do not power it off: {why}.\n")),
-        Err(_) => {}
-    }
-    if let Some(hold) = case.conversation.hold().filter(|hold| case.is_open() && case.wait.as_ref() != Some(hold)) {
-        out.push_str(&format!("Also waits: {hold}.\n       {}\n", hold.remedy_for_case(case.id)));
-    }
-    if let Some(link) = &view.sheet_link {
-        out.push_str(&format!("Job sheet: {link}\n"));
-    }
-    out.push('\n');
-    for line in &view.story {
-        out.push_str(&format!("{}  {}\n", format_time_for_people(line.at), line.text));
-    }
-    out
-}
-
-/// Formats a time to the second: `2026-01-01 12:00:00Z`.
+/// Formats a time in this machine's zone: `2027-01-12 22:00 CET`.
 pub(crate) fn format_time_for_people(at: Time) -> String {
-    at.strftime("%Y-%m-%d %H:%M:%SZ").to_string()
+    format_local_time(at, &TimeZone::system())
 }
 
 pub(crate) fn format_owed(debts_by_case: &[OwedView]) -> String {

@@ -7,7 +7,7 @@ use pitlane_model::text::words::format_list;
 use pitlane_model::verdict::{CheckAnswer, Verdict, VerdictCheck};
 use pitlane_model::wait::{ReadingSource, Wait};
 
-use super::screen::{plain_table, render_table, table_with_header};
+use super::screen::{localize_times, plain_table, render_table, table_with_header};
 
 /// The most causes of one kind (such as guests without a target) that are listed; the rest are only counted.
 const SAME_KIND_MAX: usize = 3;
@@ -22,7 +22,7 @@ pub(crate) fn format_verdict_summary(verdict: &Verdict, cli_options_to_repeat: &
         // Warnings are listed only if the verdict is yes.
         if answer != CheckAnswer::Warn || clear {
             for text in describe_causes(verdict, answer) {
-                rows.add_row([answer.to_string(), text]);
+                rows.add_row([answer.to_string(), localize_times(&text)]);
             }
         }
     }
@@ -45,7 +45,7 @@ pub(crate) fn format_full_verdict(verdict: &Verdict) -> String {
             check.name.to_string(),
             check.answer.to_string(),
             check.age.map(|age| age.to_string()).unwrap_or_default(),
-            reading.join("\n"),
+            localize_times(&reading.join("\n")),
             check.remedies().join("\n"),
         ]);
     }

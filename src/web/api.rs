@@ -7,8 +7,9 @@ use axum::http::header;
 use axum::response::IntoResponse;
 use pitlane_model::alert::labels::Labels;
 use pitlane_model::api::views::{
-    ActiveConfig, CaseListEntry, CaseView, JournalLine, MoveProgress, NodeSummary, OwedView, PartHistory, RecordedTurn,
-    RefusedConfig, ServiceStatus, TurnSnapshot, UnreadableDeliveries, VerdictWithPlan, collect_guest_moves,
+    ActiveConfig, CaseListEntry, CaseView, ChecklistStep, JournalLine, MoveProgress, NodeSummary, OwedView,
+    PartHistory, RecordedTurn, RefusedConfig, ServiceStatus, TurnSnapshot, UnreadableDeliveries, VerdictWithPlan,
+    collect_guest_moves,
 };
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::fault::Fault;
@@ -26,6 +27,7 @@ use super::WebState;
 use super::auth::Caller;
 use super::error::HttpRefusal;
 use super::extract::{Path, Query};
+use crate::console::job_journal::{checklist_steps, completed_steps};
 use crate::json::Json;
 
 /// The overall deadline for a fresh verdict; the individual reads have shorter ones.
@@ -163,7 +165,10 @@ pub(crate) async fn fresh_verdict(web_state: &WebState, node: &str) -> Result<Ve
             web_state.recent_verdicts.store_verdict(&judged.verdict);
             Ok(judged)
         }
-        Err(_) => Err(PortError::TooSlow("reading the cluster took more than 15 s, so the verdict is unknown, which counts as no; try again".into()).into()),
+        Err(_) => Err(PortError::TooSlow(
+            "reading the cluster took more than 15 s, so the verdict is unknown, which counts as no; try again".into(),
+        )
+        .into()),
     }
 }
 
@@ -218,7 +223,18 @@ pub(crate) async fn get_case(
     let mut case_view = build_case_view(&web_state, CaseId(id), journal).await?;
     case_view.objections = crate::customers::objections::load_objections(&web_state, &caller, CaseId(id)).await;
     case_view.sheet_link = crate::conversation::api::sheet_link_for_caller(&web_state, &caller, &case_view.case);
+    if crate::conversation::has_job_sheet(&case_view.case) {
+        case_view.checklist = load_checklist(&web_state, CaseId(id)).await?;
+    }
     Ok(Json(case_view))
+}
+
+/// The steps that the job sheet shows. They depend on the whole journal, not only on the page that was asked for.
+async fn load_checklist(web_state: &WebState, id: CaseId) -> Result<Vec<ChecklistStep>, HttpRefusal> {
+    let case_view = load_case_view(web_state, id).await?;
+    let ticked = completed_steps(&case_view.story);
+    let step = |text: String| ChecklistStep { done: ticked.contains(text.as_str()), text };
+    Ok(checklist_steps(web_state, &case_view).into_iter().map(step).collect())
 }
 
 /// Loads one case with its whole journal.
@@ -272,6 +288,7 @@ async fn build_case_view(
         safe_to_pull: snapshot.disk_pull_clearance_time_or_refusal(id, latest).filter(|_| case.is_open()),
         moves,
         sheet_link: None,
+        checklist: Vec::new(),
         story: journal,
         case,
     })
@@ -310,7 +327,9 @@ pub(crate) async fn get_debts(State(web_state): State<WebState>) -> JsonResult<V
 pub(crate) async fn get_last_recorded_turn(State(web_state): State<WebState>) -> JsonResult<RecordedTurn> {
     let snapshot = web_state.last_turn.borrow().clone();
     if let Some(holder) = &snapshot.led_by {
-        return Err(HttpRefusal::Missing(format!("poll on this instance: instance {holder} manages the cluster; ask it")));
+        return Err(HttpRefusal::Missing(format!(
+            "poll on this instance: instance {holder} manages the cluster; ask it"
+        )));
     }
     if snapshot.turn_at == Time::MIN {
         return Err(HttpRefusal::Missing("poll yet; try again in a few seconds".into()));

@@ -3,9 +3,11 @@
 mod source;
 pub(crate) mod vendor;
 
+use std::collections::BTreeSet;
+
 use clap::{Args, Subcommand};
 use clap_complete::ArgValueCandidates;
-use pitlane_model::ids::GuestId;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::recovery::{CardColour, RecoveryInstruction, RecoveryQuery, RecoveryRequest, RecoveryView};
 use pitlane_model::request::RequestKind;
 use pitlane_model::text::sanitize::join_into_one_line;
@@ -16,7 +18,7 @@ use pitlane_model::typed_time::read_duration;
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
 use super::request::request_and_await_reply;
-use super::screen::{render_table, table_with_header};
+use super::screen::{fit_to_terminal, localize_times, render_table, table_with_header};
 use super::{GlobalArgs, LocalBackend, Printer, complete};
 use source::RecoverySource;
 
@@ -145,20 +147,63 @@ pub(crate) async fn run_recovery_command(
     if offline {
         return Err(CliError::new(CliExit::Usage, "--offline only reads; this command needs the service"));
     }
-    request_and_await_reply(&ServiceClient::new(global)?, &RequestKind::Recovery(request.clone()), None, printer)
-        .await?;
-    if let RecoveryRequest::Begin { node, .. } = &request {
-        // The request was accepted, so a plan that cannot be read now is no failure of this command.
-        let view = source.read_view(&RecoveryQuery { node: Some(node.clone()), trial: None }, printer).await;
-        let unowned = view.ok().and_then(|view| view.plan).map(|plan| plan.unowned).unwrap_or_default();
-        if let Some(advice) = RecoveryInstruction::for_unowned_guests(&unowned) {
-            printer.print_hint(&advice.text);
+    request_and_await_reply(&ServiceClient::new(global)?, &RequestKind::Recovery(request), None, printer).await?;
+    Ok(CliExit::Done)
+}
+
+/// How the recovery stands after an accepted request, and what to do next.
+pub(crate) async fn describe_recovery_after(
+    client: &ServiceClient,
+    request: &RecoveryRequest,
+) -> Result<String, CliError> {
+    let fetch_plan = async |node: &NodeName| {
+        client.get_json::<RecoveryView>(&format!("/api/v1/recovery?node={node}")).await.map(|view| view.plan)
+    };
+    let guest = match request {
+        RecoveryRequest::Begin { node, .. } | RecoveryRequest::Off { node, .. } => {
+            let Some(plan) = fetch_plan(node).await? else { return Ok(format_plan_command(node)) };
+            let advice = RecoveryInstruction::for_unowned_guests(&plan.unowned);
+            let advice = advice.map(|advice| format!("{}\n", advice.text)).unwrap_or_default();
+            return Ok(format!("{}.\n{advice}{}", plan.headline, format_plan_command(node)));
+        }
+        RecoveryRequest::Close { node } => {
+            return Ok(format!("The recovery of {node} is closed.\nThe state of all nodes: pitlane nodes\n"));
+        }
+        RecoveryRequest::Done { guest }
+        | RecoveryRequest::Failed { guest, .. }
+        | RecoveryRequest::Skip { guest, .. }
+        | RecoveryRequest::Tried { guest, .. } => *guest,
+    };
+    let view: RecoveryView = client.get_json("/api/v1/recovery").await?;
+    if matches!(request, RecoveryRequest::Tried { .. }) {
+        let test = view.trials.iter().find(|test| test.guest == guest).map(|test| format!("Noted: {test}.\n"));
+        return Ok(test.unwrap_or_default() + "The recovery status of all guests: pitlane recovery\n");
+    }
+    for node in view.outages.keys() {
+        let Some(plan) = fetch_plan(node).await? else { continue };
+        if let Some(line) = plan.lines.iter().find(|line| line.guest == guest) {
+            let (state, way) = (line.state.name(), join_into_one_line(&line.way));
+            return Ok(format!(
+                "[{state}] {guest} ({}): {way}.\n{}.\n{}",
+                line.name,
+                plan.headline,
+                format_plan_command(node)
+            ));
         }
     }
-    if let RecoveryRequest::Begin { node, .. } | RecoveryRequest::Off { node, .. } = request {
-        printer.print_hint(&format!("Go on with: pitlane recovery {node}"));
-    }
-    Ok(CliExit::Done)
+    Ok(format!("No recovery waits for guest {guest}.\nThe recovery status of all guests: pitlane recovery\n"))
+}
+
+fn format_plan_command(node: &NodeName) -> String {
+    format!("Go on with: pitlane recovery {node}\n")
+}
+
+/// Fits a plan to the terminal. The shell commands of its instructions stay as they are, so that they can be pasted.
+fn fit_plan_to_terminal<'a>(text: &str, instructions: impl Iterator<Item = &'a RecoveryInstruction>) -> String {
+    let commands = instructions.flat_map(|instruction| &instruction.commands).flat_map(|command| command.lines());
+    let commands: BTreeSet<&str> = commands.map(str::trim).collect();
+    let fit = |line: &str| if commands.contains(line.trim()) { line.to_owned() } else { fit_to_terminal(line) };
+    text.split('\n').map(fit).collect::<Vec<_>>().join("\n")
 }
 
 async fn show_plan_or_cards(
@@ -170,7 +215,10 @@ async fn show_plan_or_cards(
     let query = RecoveryQuery { node: node.map(super::parse_node_name).transpose()?, trial: None };
     let view = source.read_view(&query, printer).await?;
     match view.plan.as_ref().filter(|plan| always_show_plan || plan.offline || plan.since.is_some()) {
-        Some(plan) => printer.print_result(&view, || plan.to_string()),
+        Some(plan) => printer.print_verbatim(&view, || {
+            let restores = plan.lines.iter().flat_map(|line| &line.todo);
+            fit_plan_to_terminal(&plan.to_string(), plan.first.iter().chain(restores).chain(&plan.home))
+        }),
         None if view.read_at.is_none() => {
             return Err(CliError::new(
                 CliExit::Unseen,
@@ -178,9 +226,9 @@ async fn show_plan_or_cards(
             ));
         }
         None => {
-            printer.print_result(&view, || format_cards(&view));
+            printer.print_prose(&view, || format_cards(&view));
             printer.print_hint(&format!(
-                "The plan to print: pitlane recovery plan {}. Try a restore: pitlane recovery trial",
+                "The plan to print: pitlane recovery plan {}\nTry a restore: pitlane recovery trial",
                 node.unwrap_or("NODE")
             ));
         }
@@ -191,15 +239,15 @@ async fn show_plan_or_cards(
 async fn show_restore_test(source: &RecoverySource<'_>, guest: Option<u32>, printer: Printer) -> CliResult {
     let query = RecoveryQuery { node: None, trial: guest.map(GuestId) };
     let view = source.read_view(&query, printer).await?;
-    let none = "no trial is possible: it needs a guest with a backup, and another node on which it can start; see `pitlane recovery`";
+    let none = "no restore test is possible: it needs a guest with a backup, and another node on which it can start; see `pitlane recovery`";
     let trial = view.trial.ok_or_else(|| CliError::new(CliExit::Refused, none))?;
-    printer.print_result(&trial, || trial.to_string());
+    printer.print_verbatim(&trial, || fit_plan_to_terminal(&trial.to_string(), trial.steps.iter()));
     Ok(CliExit::Done)
 }
 
 /// Formats the recovery cards. The remedies come last, so that they do not scroll out of the terminal.
 fn format_cards(view: &RecoveryView) -> String {
-    let mut rows = table_with_header(["CARD", "GUEST", "NAME", "NODE", "WAY BACK", "BACK IN", "LOST"]);
+    let mut rows = table_with_header(["STATUS", "GUEST", "NAME", "NODE", "RECOVERY", "BACK IN", "LOST"]);
     for card in &view.cards {
         let back_in = card.back_in.map_or("unknown".to_owned(), |span| span.to_string());
         rows.add_row([
@@ -209,7 +257,7 @@ fn format_cards(view: &RecoveryView) -> String {
             card.node.to_string(),
             card.way_back.to_string(),
             back_in,
-            card.lost.clone(),
+            localize_times(&card.lost),
         ]);
     }
     let counts = CardColour::ALL.map(|colour| format!("{} {}", view.count_cards(colour), colour.name())).join(", ");

@@ -22,7 +22,7 @@ mod job;
 mod job_board;
 mod job_failed_node;
 mod job_forms;
-mod job_journal;
+pub(crate) mod job_journal;
 mod job_message;
 mod job_paper;
 pub(crate) mod kept_form;

@@ -13,7 +13,7 @@ use std::time::Duration;
 
 pub use clusters::ClusterSummary;
 pub use history::{FailurePeriod, PartHistory};
-pub use moves::{GuestMove, collect_guest_moves};
+pub use moves::{GuestMove, MoveProgress, collect_guest_moves};
 pub use nodes::{
     LastFault, LastKnownCluster, LastVerdict, NodeDisplayState, NodeLoad, NodeSummary, OsdCount, VerdictOutcome,
 };
@@ -376,28 +376,16 @@ pub struct CaseView {
     /// Without a configured public URL it is a path.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sheet_link: Option<String>,
+    /// The steps of the work order, while there is one. Only the API sets them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub checklist: Vec<ChecklistStep>,
 }
 
-/// The progress of a drain or a failback, counted in guests.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct MoveProgress {
-    pub done: usize,
-    pub all: usize,
-}
-
-impl MoveProgress {
-    /// Counts the guests that have left during `Draining`, or returned during `GivingBack`. Returns `None` in other
-    /// phases.
-    pub fn from_case(case: &Case) -> Option<Self> {
-        use crate::owed::GuestLocation;
-        let done: fn(&GuestLocation) -> bool = match case.phase.name() {
-            PhaseName::Draining => |at| !matches!(at, GuestLocation::OnNode | GuestLocation::Leaving { .. }),
-            PhaseName::GivingBack => |at| matches!(at, GuestLocation::Home | GuestLocation::Stays { .. }),
-            _ => return None,
-        };
-        let guests = &case.owed.guests;
-        Some(Self { done: guests.values().filter(|debt| done(&debt.at)).count(), all: guests.len() })
-    }
+/// One step of a work order, and whether the technician has ticked it.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ChecklistStep {
+    pub text: String,
+    pub done: bool,
 }
 
 /// A journal entry with its rendered text.

@@ -6,12 +6,33 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 
 use super::JournalLine;
-use crate::case::{Case, Phase};
+use crate::case::{Case, Phase, PhaseName};
 use crate::ids::{GuestId, NodeName};
 use crate::journal::JournalEvent;
 use crate::owed::{GuestDebt, GuestLocation};
 use crate::plan::PlannedMigration;
 use crate::time::{Time, time_after};
+
+/// The progress of a drain or a failback, counted in guests.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MoveProgress {
+    pub done: usize,
+    pub all: usize,
+}
+
+impl MoveProgress {
+    /// Counts the guests that have left during `Draining`, or returned during `GivingBack`. Returns `None` in other
+    /// phases.
+    pub fn from_case(case: &Case) -> Option<Self> {
+        let done: fn(&GuestLocation) -> bool = match case.phase.name() {
+            PhaseName::Draining => |at| !matches!(at, GuestLocation::OnNode | GuestLocation::Leaving { .. }),
+            PhaseName::GivingBack => |at| matches!(at, GuestLocation::Home | GuestLocation::Stays { .. }),
+            _ => return None,
+        };
+        let guests = &case.owed.guests;
+        Some(Self { done: guests.values().filter(|debt| done(&debt.at)).count(), all: guests.len() })
+    }
+}
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GuestMove {

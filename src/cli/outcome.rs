@@ -1,0 +1,94 @@
+//! What is true after a request was accepted, and which command comes next. It is read from the service afterwards,
+//! never inferred from the request.
+
+use std::time::{Duration, Instant};
+
+use pitlane_model::api::views::{CaseView, SAFE_FOR, ServiceStatus};
+use pitlane_model::case::Phase;
+use pitlane_model::ids::CaseId;
+use pitlane_model::json::FromJson;
+use pitlane_model::request::RequestKind;
+use pitlane_model::time::is_within_last;
+use pitlane_model::wait::Wait;
+
+use super::client::ServiceClient;
+use super::exit::CliError;
+use super::{Printer, next_steps, node_state, recovery, rounds, text};
+
+/// The service answers a request before it has published all results of that poll. This is how long to wait for them.
+const SETTLE_WITHIN: Duration = Duration::from_secs(5);
+const SETTLE_POLL_INTERVAL: Duration = Duration::from_millis(100);
+
+/// Prints the state after an accepted request. A failure to read it does not fail the command.
+pub(crate) async fn print_outcome(client: &ServiceClient, kind: &RequestKind, case: Option<CaseId>, printer: Printer) {
+    let outcome = match (kind, case) {
+        (RequestKind::Round(request), _) => rounds::describe_round_after(client, request).await,
+        (RequestKind::Recovery(request), _) => recovery::describe_recovery_after(client, request).await,
+        (RequestKind::Vendor { entry, .. }, Some(case)) if !entry.to_string().is_empty() => {
+            describe_case_now(client, case).await.map(|state| format!("Noted: {entry}.\n{state}"))
+        }
+        (_, Some(case)) => describe_case_now(client, case).await,
+        (_, None) => describe_service_now(client, matches!(kind, RequestKind::Pause { .. })).await,
+    };
+    printer.print_summary(&outcome.unwrap_or_else(|error| {
+        format!("The state after it could not be read: {error}.\nLook again: pitlane status\n")
+    }));
+}
+
+/// Reads a case, and says how it stands and what to do next.
+pub(crate) async fn describe_case_now(client: &ServiceClient, case: CaseId) -> Result<String, CliError> {
+    let view: CaseView = fetch_when_settled(client, &format!("/api/v1/cases/{case}?limit=1"), is_case_settled).await?;
+    Ok(next_steps::describe_case_and_next_steps(&view))
+}
+
+/// Whether the case is past the states that last only until the service's next poll, which follows at once.
+fn is_case_settled(view: &CaseView) -> bool {
+    let case = &view.case;
+    match &case.phase {
+        Phase::Preparing { .. } => case.wait.as_ref().is_some_and(|wait| !wait.needs_detailed_read()),
+        Phase::HandedOver { since, claim: None, .. } if case.active_helper_work().is_none() => {
+            let is_cleared = view.safe_to_power_off.is_ok() || matches!(view.safe_to_pull, Some(Ok(_)));
+            let is_fresh = is_within_last(view.now, *since, SAFE_FOR);
+            !is_fresh || is_cleared && case.wait != Some(Wait::WorkOrderPending)
+        }
+        _ => true,
+    }
+}
+
+async fn describe_service_now(client: &ServiceClient, expects_pause: bool) -> Result<String, CliError> {
+    let is_shown = |status: &ServiceStatus| status.paused.is_some() == expects_pause;
+    let status: ServiceStatus = fetch_when_settled(client, "/api/v1/status", is_shown).await?;
+    let cases = if status.cases.is_empty() { String::new() } else { text::format_case_list(&status.cases) };
+    Ok(match status.paused {
+        _ if !is_shown(&status) => "The service does not show the change yet. Look again: pitlane status\n".to_owned(),
+        Some(_) => format!(
+            "pitlane is paused: it starts nothing new, and moves no guest back. Running migrations finish.\n\
+             {cases}To continue: pitlane resume\n"
+        ),
+        None if status.kill_file => {
+            "The pause has ended, but the kill file is there: nothing new starts until you remove it.\n".to_owned()
+        }
+        None => {
+            format!(
+                "pitlane is not paused.\n{cases}{}Follow it: pitlane status\n",
+                node_state::format_node_lines(&status)
+            )
+        }
+    })
+}
+
+/// Reads `path` until `is_settled` holds or the time is over, and returns the last answer.
+async fn fetch_when_settled<T: FromJson>(
+    client: &ServiceClient,
+    path: &str,
+    is_settled: impl Fn(&T) -> bool,
+) -> Result<T, CliError> {
+    let began = Instant::now();
+    loop {
+        let answer = client.get_json(path).await?;
+        if is_settled(&answer) || began.elapsed() >= SETTLE_WITHIN {
+            return Ok(answer);
+        }
+        tokio::time::sleep(SETTLE_POLL_INTERVAL).await;
+    }
+}
