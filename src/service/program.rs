@@ -12,13 +12,15 @@ use crate::service::telemetry::{self, LogLineFormat};
 /// How long exit waits for tasks that are still running, such as a read from an unresponsive member.
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_millis(500);
 
+const VERSION: &str = concat!(env!("CARGO_PKG_VERSION"), " (", env!("PITLANE_COMMIT"), ")");
+
 /// The whole program, from its command line to its exit code.
 pub fn run_program() -> ExitCode {
     super::allocator::limit_retained_memory();
     // Install the crypto provider before any use of TLS. This fails only if one is already installed.
     let _ = rustls::crypto::ring::default_provider().install_default();
     pitlane_cli::handle_completion_request();
-    let cli = match CliArgs::read_command_line(std::env::args_os()) {
+    let cli = match CliArgs::read_command_line(std::env::args_os(), VERSION) {
         Ok(cli) => cli,
         Err(exit) => return exit.into(),
     };

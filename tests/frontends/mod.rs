@@ -28,6 +28,7 @@ mod stored_request;
 mod tables;
 mod test_service;
 mod typed_times;
+mod version;
 mod waiting;
 
 use std::path::Path;

@@ -38,15 +38,19 @@ const EXIT_CODES: [(&str, &str); 7] = [
 ];
 
 impl CliArgs {
-    /// Parses the program's arguments.
+    /// Parses the program's arguments. `version` is what `--version` prints after the program's name.
     ///
     /// # Errors
     /// There is no command to run. The help, the version or the mistake was printed, and the program ends with this status.
-    pub fn read_command_line(args: impl IntoIterator<Item = OsString>) -> Result<Self, CliExit> {
+    pub fn read_command_line(args: impl IntoIterator<Item = OsString>, version: &str) -> Result<Self, CliExit> {
         // Write errors are ignored: the reader may have closed the pipe.
         parse_or_reply(&expand_drain_flag(args), help_width()).map_err(|reply| match reply {
             UsageReply::Requested(text) => {
                 let _ = std::io::stdout().write_all(emphasize_headings(&text).as_bytes());
+                CliExit::Done
+            }
+            UsageReply::Version => {
+                let _ = writeln!(std::io::stdout(), "pitlane {version}");
                 CliExit::Done
             }
             UsageReply::Mistake(text) => {
@@ -60,8 +64,9 @@ impl CliArgs {
 /// What is printed instead of running a command.
 #[derive(Debug)]
 enum UsageReply {
-    /// The help or the version.
+    /// The help.
     Requested(String),
+    Version,
     Mistake(String),
 }
 
@@ -81,13 +86,11 @@ fn parse_or_reply(args: &[OsString], width: usize) -> Result<CliArgs, UsageReply
     }
     parsed.map_err(|mut error| match error.kind() {
         ErrorKind::DisplayHelp => UsageReply::Requested(help()),
-        ErrorKind::DisplayVersion => UsageReply::Requested(root.render_version()),
+        ErrorKind::DisplayVersion => UsageReply::Version,
         ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand | ErrorKind::MissingSubcommand => {
             UsageReply::Mistake(help())
         }
-        ErrorKind::InvalidSubcommand if typed.path.is_empty() && typed.operands == ["version"] => {
-            UsageReply::Requested(root.render_version())
-        }
+        ErrorKind::InvalidSubcommand if typed.path.is_empty() && typed.operands == ["version"] => UsageReply::Version,
         ErrorKind::InvalidSubcommand => unknown_command(),
         _ => {
             // clap's usage line lists the options that were given, also by the environment, as if they were required.

@@ -128,7 +128,6 @@ fn aliases_run_the_command_that_they_mean() {
     for line in ["pitlane round status", "pitlane upgrade list", "pitlane update show"] {
         assert!(matches!(parse(line), Some(CliCommand::Round(crate::RoundCommand::Show { .. }))), "{line}");
     }
-    assert_eq!(help_for("pitlane version", 80), help_for("pitlane --version", 80));
 }
 
 #[test]
