@@ -17,6 +17,7 @@ mod complete;
 mod connection_check;
 mod conversation;
 mod customers;
+mod demo;
 mod discover;
 mod dispatch;
 mod doctor;
