@@ -52,7 +52,7 @@ async fn every_command_has_a_page_or_a_reason_why_it_has_none() {
     let manual = std::fs::read_to_string("../../docs/reference/web-ui.md").expect("the manual") + "\n## ";
     let rows =
         text_between(&manual, "## Commands and their pages", "\n## ").lines().filter(|line| line.starts_with("| `"));
-    let (routes, mut listed) = (crate::cluster_routes().table, Vec::new());
+    let (routes, mut listed) = (crate::cluster_routes().merge(crate::demo::demo_routes()).table, Vec::new());
     for row in rows {
         let cells: Vec<&str> = row.split('|').map(str::trim).collect();
         listed.extend(code_spans(cells[1]).into_iter().map(str::to_owned));
