@@ -49,7 +49,7 @@ fn describe_phase(view: &CaseView) -> String {
         }
         Phase::HandedOver { claim: Some(_), .. } => format!("the work on {node} is reported as done"),
         Phase::HandedOver { cancelled: Some(_), .. } => {
-            format!("cancelled, but nothing is undone while somebody may be working on {node}")
+            format!("aborted, but nothing is undone while somebody may be working on {node}")
         }
         Phase::HandedOver { handover, .. } => match handover {
             Handover::Drained { .. } => format!("{node} is drained and handed over"),

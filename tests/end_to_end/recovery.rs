@@ -21,7 +21,7 @@ async fn the_plan_of_a_node_that_died_while_pitlane_was_down() {
     site.write_file("policies/manual.yaml", MANUAL_POLICY);
     site.start_service().await;
     wait_for_output(&site, "recovery", "guest 103: it has no backup").await;
-    wait_for_output(&site, "status", "Red cards: 1.").await;
+    wait_for_output(&site, "status", "red recovery status: 1.").await;
     wait_for_output(&site, "recovery plan pve2", "60.0 GiB of disks at 100 MiB/s as declared").await;
     wait_for_output(&site, "recovery trial 102", "pitlane recovery tried 102 --from pbs --to local-lvm").await;
     run_browser_step("before", &site).await;

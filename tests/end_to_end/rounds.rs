@@ -112,11 +112,11 @@ impl OperatorInterface {
             }
             (_, "start") => {
                 says("round plan round.yaml", &format!("1 package and a reboot (kernel {KERNEL})")).await;
-                says("round show", "There was no round yet").await;
+                says("round show", "There was no rolling update yet").await;
                 let plan = says("round start round.yaml", "No guest stops.").await;
                 run_as_operator(site, plan.trim().rsplit("pitlane ").next().expect("the command that approves")).await;
             }
-            (_, "wait") => drop(says("status", "Round december: 2 of 6 done, next window").await),
+            (_, "wait") => drop(says("status", "Rolling update december: 2 of 6 done, next window").await),
             (_, "resume") => drop(run_as_operator(site, "round resume december").await),
             _ => drop(says("round report december", "on pve1, pve2, pve3, pve4, pve5 and pve6").await),
         }

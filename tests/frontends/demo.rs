@@ -78,7 +78,10 @@ fn broken_parts_are_repaired_and_a_rolling_update_starts() {
     let demo = ServedDemo::start(dir.path());
     let narration = json!(demo.narration).to_string();
     assert!(narration.contains("2027-01-09T23:") && !narration.contains("guests-started-on-node"), "{narration}");
-    assert!(!demo.try_command("status").1.contains("TOKEN"));
+    assert!(!demo.try_command("status").1.contains("Proxmox token"));
+    let planned = demo.run_command("drain pve5 --at +7d --yes");
+    assert!(planned.contains(" 2027-01-1"), "seven days count from the demo's clock: {planned}");
+    demo.run_command("undrain pve5 --wait");
     demo.run_command("config check");
 
     for (scenario, node) in [("break-disk", "pve1"), ("break-fan", "pve2")] {

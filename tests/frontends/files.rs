@@ -118,7 +118,7 @@ fn a_recorded_turn_is_decided_again() {
     let recorded = pitlane::model::api::views::RecordedTurn { state: Default::default(), observed, rules };
     fs::write(dir.path().join("turn.json"), serde_json::to_vec(&recorded).expect("JSON")).expect("writable");
     let (code, out, err) = run_pitlane(dir.path(), &["explain", "--observed", "turn.json", "--node", "pve1"]);
-    assert!(code == 0 && out.contains("Decided as of 2026-01-01 12:00:00Z"), "{code} {out} {err}");
+    assert!(code == 0 && out.contains("Decided as of 2026-01-01 12:00 UTC"), "{code} {out} {err}");
     assert!(out.contains("NO, pve1 may not leave now") && out.contains("No steps."), "{out}");
     let (code, _, err) = run_pitlane(dir.path(), &["explain", "--observed", "nowhere.json"]);
     assert!(code == 2 && err.contains("cannot be read"), "{code} {err}");

@@ -93,7 +93,7 @@ fn a_full_disk_is_reported_and_survived() {
     service.set_resource_limit("--fsize=unlimited");
     wait_until("the loop turns again", || {
         let (_, out, _) = service.run_cli("read", &["status"]);
-        out.contains("last turn") && !out.contains("The last turn failed")
+        out.contains("last poll") && !out.contains("The last poll failed")
     });
     wait_until("requests are taken again", || {
         service.http_post("/api/v1/requests", "operate", &note).starts_with("HTTP/1.1 202")

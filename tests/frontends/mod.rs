@@ -1,5 +1,6 @@
 //! Tests the real program from outside: its commands, exit codes and messages.
 
+mod answers;
 mod channels;
 mod configuration_keys;
 mod demo;
@@ -52,6 +53,8 @@ pub fn isolated_command(dir: &Path) -> Command {
     {
         command.env_remove(name);
     }
+    // Text output depends on the zone and the width.
+    command.env("TZ", "UTC").env_remove("COLUMNS");
     // Longer than a command's own timeout, so that the command itself reports what it was waiting for.
     command.current_dir(dir).timeout(std::time::Duration::from_secs(120));
     command

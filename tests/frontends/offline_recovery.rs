@@ -48,7 +48,7 @@ fn the_service_shows_plans_and_cards_while_its_disk_is_full() {
     service.set_resource_limit("--fsize=1:");
     wait_until("the turns fail", || {
         service.run_cli("operate", &["pause"]).0 == 4
-            && service.run_cli("read", &["status"]).1.contains("The last turn failed")
+            && service.run_cli("read", &["status"]).1.contains("The last poll failed")
     });
     for args in [&["recovery", "plan", "pve2"][..], &["recovery", "pve2"]] {
         let (code, out, err) = service.run_cli("read", args);

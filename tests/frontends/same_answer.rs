@@ -24,9 +24,10 @@ async fn a_node_that_is_handed_over_counts_everywhere_until_hands_are_off() {
     assert!(plan.out.contains("It cannot begin now") && plan.out.contains("- already out: pve1"), "{}", plan.out);
 
     let aborted = site.run_cli("alice", &["abort", "pve1", "--reason", "not today"]).await;
-    let expected = "Accepted: case 1.\nNot everything goes back yet: aborted; the technician has to stop working on the server \
-         first.\nTo do: pitlane done 1 --hands-off when nobody works on the server.\n";
-    assert_eq!((aborted.code, aborted.out.as_str()), (0, expected), "{}", aborted.err);
+    let says = |text: &str| aborted.out.contains(text);
+    assert!(aborted.code == 0 && says("nothing is undone") && !says("by itself"), "{aborted:?}");
+    assert!(aborted.out.ends_with("pitlane done pve1 --hands-off\n"), "{aborted:?}");
     let left = site.run_cli("alice", &["done", "1", "--hands-off"]).await;
-    assert_eq!((left.code, left.out.as_str()), (0, "Accepted: case 1.\n"), "{}", left.err);
+    assert!(left.code == 0 && left.out.starts_with("Accepted: case 1.\nCase 1: "), "{left:?}");
+    assert!(!left.out.contains("--hands-off"), "{left:?}");
 }

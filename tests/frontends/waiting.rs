@@ -67,15 +67,15 @@ async fn a_drain_with_a_stuck_guest_says_which_one_why_and_what_helps() {
     assert_eq!(code, Some(5), "{text}");
     let bars: Vec<&String> = lines.iter().filter(|line| line.starts_with("leaving [")).collect();
     assert!(!bars.is_empty() && bars.iter().all(|bar| !bar.contains("0/0")), "{text}");
-    let after = text.split("pitlane: after 30s ").nth(1).expect("it says how the case stands");
+    let after = text.split("pitlane: the wait ended after 30s.").nth(1).expect("it says how the case stands");
     for words in [
-        "case 1 of pve1 is draining.",
+        "Case 1: pve1 is being drained",
         "Waits: guest 101 did not move in ",
         MIGRATION_ERROR,
-        "What helps: fix the cause; pitlane retry 1 101 tries at once.",
-        "It goes on by itself. Look: pitlane show 1; call it off: pitlane undrain 1",
+        "What helps: fix the cause; pitlane retry 1 101 tries at once",
+        "Or cancel the drain: pitlane undrain 1",
     ] {
-        assert!(after.replace('\n', "").contains(words), "{words}: not in\n{text}");
+        assert!(after.split_whitespace().collect::<Vec<_>>().join(" ").contains(words), "{words}: not in\n{text}");
     }
 
     // Run it again with output to a pipe, and interrupt it with SIGINT.
@@ -88,7 +88,7 @@ async fn a_drain_with_a_stuck_guest_says_which_one_why_and_what_helps() {
     let (stdout, err) = (String::from_utf8_lossy(&out.stdout), String::from_utf8_lossy(&out.stderr));
     assert_eq!(out.status.code(), Some(130), "{err}");
     assert!(stdout.contains(MIGRATION_ERROR) && !stdout.contains('\u{1b}'), "{stdout}");
-    assert!(err.contains("pitlane: case 1 of pve1 is draining") && err.contains("retry 1 101"), "{err}");
+    assert!(err.contains("Case 1: pve1 is being drained") && err.contains("retry 1 101"), "{err}");
     assert_eq!(err.matches("What helps").count(), 2, "once when it began, once at the end: {err}");
 }
 
@@ -96,9 +96,9 @@ async fn a_drain_with_a_stuck_guest_says_which_one_why_and_what_helps() {
 async fn a_drain_that_may_not_begin_says_which_guest_stands_in_the_way() {
     let site = start_site().await;
     let (code, lines) = run_on_terminal(&site, "drain pve2 --when-clear --wait --timeout 10s").await;
-    let text = lines.join(" ");
+    let text = lines.iter().map(|line| line.trim()).collect::<Vec<_>>().join(" ");
     assert_eq!(code, Some(5), "{text}");
-    for words in ["case 1 of pve2 is preparing", "guest 202", "hostpci0", "What helps: "] {
+    for words in ["Case 1: the maintenance of pve2 has not begun", "guest 202", "hostpci0", "What helps: "] {
         assert!(text.contains(words), "{words}: not in\n{text}");
     }
 

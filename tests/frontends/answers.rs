@@ -1,0 +1,91 @@
+//! Takes a node through a maintenance with nothing but the commands that each answer ends with, on 80 columns in Berlin.
+
+use pitlane::model::time::Time;
+use pitlane::sim::SimCluster;
+use serde_json::Value;
+
+use super::isolated_command;
+use crate::end_to_end::site::{MANUAL_POLICY, QUICK_CONFIG, TestSite};
+
+const COLUMNS: usize = 80;
+
+async fn start_site() -> TestSite {
+    let world = SimCluster::builder(3).starting_at(Time::now()).with_vm(101, "pve1").build();
+    let mut site = TestSite::new(world, 1.0).await;
+    site.write_file("policies/manual.yaml", MANUAL_POLICY);
+    site.write_config(&format!("mode: approve\n{QUICK_CONFIG}ceph: {{setup: none}}\n"));
+    site.start_service().await;
+    site
+}
+
+/// Runs a command line and returns its standard output, or its standard error if it is expected to fail. An underscore
+/// stands for a space inside an argument.
+async fn run_in_berlin(site: &TestSite, line: &str, expected_code: i32) -> String {
+    let mut command = isolated_command(&site.path(""));
+    command.envs([("PITLANE_CONFIG", "pitlane.yaml"), ("PITLANE_TOKEN_FILE", "alice"), ("TZ", "Europe/Berlin")]);
+    command.env("COLUMNS", COLUMNS.to_string()).args(line.split(' ').skip(1).map(|word| word.replace('_', " ")));
+    let output = tokio::task::spawn_blocking(move || command.output().expect("it starts")).await.expect("no panic");
+    let [out, err] = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).expect("text"));
+    assert_eq!(output.status.code(), Some(expected_code), "{line}: {out}{err}");
+    if !line.contains("--json") {
+        let utc = regex::Regex::new(r"\d\d:\d\d:\d\dZ").expect("a pattern");
+        assert!(!utc.is_match(&out) && out.lines().all(|one| one.chars().count() <= COLUMNS), "{line}: {out}");
+    }
+    if expected_code == 0 { out } else { err }
+}
+
+/// The command with which an answer ends.
+fn last_command(answer: &str) -> &str {
+    let last = answer.lines().last().unwrap_or_default();
+    &last[last.find("pitlane ").unwrap_or_else(|| panic!("no command ends\n{answer}"))..]
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn each_answer_says_what_is_true_and_ends_with_the_next_command() {
+    let site = start_site().await;
+    let run = async |line: &str| run_in_berlin(&site, line, 0).await;
+
+    let plan = run("pitlane plan pve1").await;
+    let opened = run(last_command(&plan)).await;
+    let approve = last_command(&opened);
+    assert!(approve.starts_with("pitlane approve 1 --plan ") && !opened.contains("by itself"), "{opened}");
+    assert_eq!(last_command(&run_in_berlin(&site, "pitlane approve pve1", 2).await), approve);
+    assert_eq!(last_command(&run("pitlane plan pve1").await), approve);
+    assert_eq!(last_command(&run("pitlane show pve1").await), approve);
+
+    let paused = run("pitlane pause").await;
+    assert!(paused.contains("pitlane is paused"), "{paused}");
+    assert!(run(last_command(&paused)).await.contains("pitlane is not paused"));
+
+    let drained = run(&format!("{approve} --wait")).await;
+    assert!(drained.contains("\nSafe to power off"), "{drained}");
+    assert_eq!(last_command(&drained), "pitlane done pve1");
+    for reading in ["status", "cases", "nodes", "show pve1"] {
+        assert_eq!(last_command(&run(&format!("pitlane {reading}")).await), "pitlane done pve1", "{reading}");
+    }
+    assert_eq!(run("pitlane cases").await.lines().count(), 3, "a header, the case, and the command");
+    let nodes = run("pitlane nodes").await;
+    let row = |index: usize| nodes.lines().nth(index).expect("a row").split_whitespace().collect::<Vec<_>>().join(" ");
+    assert_eq!(row(1), "pve1 in maintenance 0 1 handed-over the technician");
+    assert!(row(2).starts_with("pve2 in service"), "{nodes}");
+    assert!(run("pitlane check pve1").await.starts_with("pve1 is already in maintenance, in case 1."));
+
+    let shown = run("pitlane show pve1").await;
+    assert!(shown.contains("Work order:\n  [ ]  ") && shown.contains("Job sheet:"), "{shown}");
+    assert!(shown.contains(" CET  ") || shown.contains(" CEST  "), "{shown}");
+    let json: Value = serde_json::from_str(&run("pitlane --json show pve1").await).expect("JSON");
+    assert!(json["checklist"][0]["done"] == false && json["now"].as_str().is_some_and(|now| now.ends_with('Z')));
+
+    let done = run(last_command(&drained)).await;
+    assert!(!done.contains("Safe to power off"), "{done}");
+    assert_eq!(last_command(&done), "pitlane show 1");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn planned_work_is_shown_in_the_zone_in_which_it_was_typed() {
+    let site = start_site().await;
+    let planned = run_in_berlin(&site, "pitlane drain pve1 --at tomorrow_at_10pm --yes", 0).await;
+    for answer in [planned, run_in_berlin(&site, "pitlane cases", 0).await] {
+        assert!(answer.contains(" 22:00 CE"), "{answer}");
+    }
+}
