@@ -411,7 +411,7 @@ pub struct DemoArgs {
     /// How many times faster than real time, from 0.1 to 60; 20 if not given.
     #[arg(long)]
     pub speed: Option<f64>,
-    /// Keep running afterwards, with the console on a loopback port.
+    /// Keep running afterwards, with the web UI on a loopback port.
     #[arg(long)]
     pub serve: bool,
     /// Keep the state here, to go on after being killed.

@@ -125,8 +125,12 @@ async fn a_dead_node_is_recovered_and_customers_answer_after_a_restart() {
         mails["mails"].as_array().and_then(|all| all.last()).expect("an email")["link"].as_str().expect("a link");
     let _ = rustls::crypto::ring::default_provider().install_default();
     let http = reqwest::Client::builder().no_proxy().tls_certs_only([]).build().expect("a client");
-    let answered = http.post(link).form(&[("choice", "read")]).send().await.expect("an answer");
+    let page = http.get(link).send().await.expect("a page").text().await.expect("text");
+    let question = page.split(r#"name="question" value=""#).nth(1).and_then(|rest| rest.split('"').next());
+    let answer = [("question", question.expect("a form")), ("answer", "read")];
+    let answered = http.post(link).form(&answer).send().await.expect("an answer");
     assert!(answered.status().is_success(), "{link}: {}", answered.status());
+    assert!(demo.run_command("customers ledger pve5").contains("Globex plc"));
     assert!(demo.run_command("demo skip 30d").contains("where the maintenance of pve5 is due"));
 
     let anonymous =
