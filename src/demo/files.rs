@@ -90,6 +90,8 @@ budgets:
   attempts_per_node: {{max: 10, within: 1d}}
 packing:
   nic_mbps: 10000
+recovery:
+  accept_backup_privileges: true
 "
     );
     let SimApiToken { id, secret, .. } = SimApiToken::for_pitlane(PVE_SECRET);

@@ -86,10 +86,6 @@ pub(crate) fn build_demo_cluster(start: Option<Time>) -> SimCluster {
             job.guests = JobGuests::AllBut([GuestId(GUEST_WITHOUT_BACKUP)].into());
         }
         world.backups.custom_backups.insert(GuestId(GUEST_WITHOUT_BACKUP), Vec::new());
-        // Like the token that `pitlane init` creates, this one cannot remove backups, and so cannot list them.
-        for privileges in world.token.values_mut() {
-            privileges.retain(|privilege| !["VM.Backup", "Datastore.AllocateSpace"].contains(&privilege.as_str()));
-        }
     });
     // Guest 207 has the passed-through device; the operator's approval of the plan allows shutting it down.
     builder.with_ha_guests(&ha).with_change(|world| world.safety.may_shut_down = [GuestId(207)].into()).build()
