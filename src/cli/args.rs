@@ -8,7 +8,8 @@ use std::path::PathBuf;
 
 use clap::{Args, Parser, Subcommand};
 use clap_complete::{ArgValueCandidates, Shell};
-pub use drain::{DrainArgs, WaitArgs, expand_drain_flag};
+pub(crate) use drain::WaitArgs;
+pub use drain::{DrainArgs, expand_drain_flag};
 pub(crate) use help::command_for_man_pages;
 use pitlane_config::LogFormat;
 use pitlane_model::time::{Period, Time};

@@ -208,3 +208,18 @@ fn doctor_says_who_may_read_a_protected_configuration() {
         assert!(err.contains("as root or as the user pitlane") && !err.contains("pitlane init"), "{err}");
     }
 }
+
+#[test]
+fn health_codes_are_listed_only_on_request() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let token = dir.path().join("token");
+    fs::write(&token, "pitlane@pve!ctl=00000000-0000-0000-0000-000000000000\n").expect("writable");
+    fs::set_permissions(&token, fs::Permissions::from_mode(0o600)).expect("ours");
+    let config = "proxmox: {endpoints: [{node: pve1, url: 'https://127.0.0.1:8006'}], token_file: token}\n\
+                  ceph: {setup: hyperconverged}\n";
+    fs::write(dir.path().join("c.yaml"), config).expect("writable");
+    let (code, out, err) = run_pitlane(dir.path(), &["config", "check", "--config", "c.yaml"]);
+    assert!(code == 0 && !out.contains("OSD_DOWN"), "{out}{err}");
+    let (code, out, err) = run_pitlane(dir.path(), &["config", "check", "--health-codes", "--config", "c.yaml"]);
+    assert!(code == 0 && out.contains("OSD_DOWN"), "{out}{err}");
+}
