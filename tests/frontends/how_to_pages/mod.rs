@@ -14,7 +14,6 @@ mod shell;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
-use std::time::{Duration, Instant};
 
 use self::demo::ServingDemo;
 use self::shell::PageShell;
@@ -31,8 +30,8 @@ const STAND_INS: &[(&str, &[&str])] = &[
     ("systemctl", &["stop ceph-osd@"]),
     ("zpool", &["status ", "replace "]),
 ];
-/// How long a read-only command is repeated. Generous, because simulated time slows down on a busy machine.
-const OUTPUT_TIMEOUT: Duration = Duration::from_secs(240);
+/// How often a read-only command is repeated, each time half a simulated minute later.
+const WAITS_MAX: usize = 20;
 /// Commands that change nothing, and may therefore be repeated.
 const READ_ONLY_COMMANDS: [&str; 17] = [
     "alerts",
@@ -119,8 +118,7 @@ fn run_and_compare(shell: &mut PageShell, block: &DocBlock, expected: Option<&Do
     let (once, repeated) = if is_read_only(last) { (before, last) } else { (commands, "") };
     let first = shell.run_script(once);
     assert_eq!(first.exit, Some(0), "{at}: the commands fail:\n{once}\n{}", first.output);
-    let deadline = Instant::now() + OUTPUT_TIMEOUT;
-    loop {
+    for waits in 0.. {
         let run = shell.run_script(repeated);
         let output = format!("{}{}", first.output, run.output);
         // `check` reports a verdict of "no" with exit code 3.
@@ -130,11 +128,11 @@ fn run_and_compare(shell: &mut PageShell, block: &DocBlock, expected: Option<&Do
             return println!("{at}\n{commands}\n{output}");
         }
         assert!(
-            !repeated.is_empty() && expected.is_some() && Instant::now() < deadline,
+            !repeated.is_empty() && expected.is_some() && waits < WAITS_MAX,
             "{at}: exit code {:?}, missing line {missing:?}:\n{commands}\n{output}",
             run.exit
         );
-        std::thread::sleep(Duration::from_millis(500));
+        shell.let_time_pass();
     }
 }
 

@@ -4,6 +4,7 @@ use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
+use std::time::Duration;
 
 use regex::{Captures, Regex};
 
@@ -45,7 +46,6 @@ impl PageShell {
         let link = |target: PathBuf, name: &str| std::os::unix::fs::symlink(target, path(name)).expect("writable");
         link(env!("CARGO_BIN_EXE_pitlane").into(), "bin/pitlane");
         link(path("demo/state"), "var/lib/pitlane");
-        fs::write(path("etc/pitlane.yaml"), format!("state: {}\n", path("demo/state").display())).expect("writable");
         for (program, accepted) in STAND_INS {
             write_stand_in(&path("bin").join(program), accepted);
         }
@@ -67,6 +67,10 @@ impl PageShell {
         if let Some(name) = first.strip_prefix("# ").filter(|name| name.contains('.') && !name.contains([' ', '/'])) {
             fs::write(self.root.path().join("work").join(name), rest).expect("writable");
         }
+    }
+
+    pub fn let_time_pass(&self) {
+        self.demo.as_ref().expect("the service is running").skip_half_a_minute();
     }
 
     /// Runs the script up to its first failure.
@@ -91,7 +95,7 @@ impl PageShell {
     }
 
     fn run_in_bash(&mut self, script: &str) -> ScriptRun {
-        let root = self.root.path();
+        let root = self.root.path().to_owned();
         let script = script.replace("HASH", &self.last_plan_hash).replace("POST_ID", &self.last_post_id);
         let script = self
             .system_path
@@ -99,17 +103,27 @@ impl PageShell {
         let mut bash = Command::new("timeout");
         bash.args(["300", "bash", "-c", &format!("exec 2>&1\nset -eu -o pipefail\n{script}")]);
         bash.env_clear().env("PATH", format!("{}:/usr/bin:/bin", root.join("bin").display()));
-        bash.env("HOME", root.join("home")).env("PITLANE_CONFIG", root.join("etc/pitlane.yaml"));
+        bash.env("HOME", root.join("home")).env("PITLANE_CONFIG", root.join("demo/pitlane.yaml"));
         bash.envs(self.demo.iter().flat_map(ServingDemo::environment));
-        let ended = bash.current_dir(root.join("work")).stdin(Stdio::null()).output().expect("bash");
-        let output = String::from_utf8_lossy(&ended.stdout).into_owned();
+        let log = root.join("output");
+        bash.current_dir(root.join("work")).stdin(Stdio::null()).stdout(fs::File::create(&log).expect("writable"));
+        let mut child = bash.spawn().expect("bash");
+        while script.contains("--wait") && child.try_wait().expect("ours").is_none() {
+            // The command prints its first line only after it has read the verdict.
+            if fs::metadata(&log).expect("created").len() > 0 {
+                self.let_time_pass();
+            }
+            std::thread::sleep(Duration::from_millis(20));
+        }
+        let exit = child.wait().expect("ours").code();
+        let output = fs::read_to_string(&log).expect("text");
         if let Some(found) = self.plan_hash.captures_iter(&output).last() {
             found[1].clone_into(&mut self.last_plan_hash);
         }
         if let Some(found) = self.post_id.captures_iter(&output).last() {
             found[1].clone_into(&mut self.last_post_id);
         }
-        ScriptRun { exit: ended.status.code(), output }
+        ScriptRun { exit, output }
     }
 }
 
