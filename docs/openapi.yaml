@@ -383,6 +383,7 @@ components:
             lacks: {type: array, items: {type: string}}
             also_lacks: {type: array, items: {type: string}}
             too_much: {type: array, items: {type: string}}
+            needed_for_backups: {type: array, items: {type: string}}
         unreadable: {type: [integer, "null"]}
         config: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/InForce"}]}
         turn_at: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}

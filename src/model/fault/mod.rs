@@ -224,7 +224,8 @@ mod tests {
         let why = UnmappedReason::NotAMember { label: "node".into(), value: "pve9\n".repeat(1 << 20) };
         let shown =
             UnmappedAlert::from_episode(&AlertEpisode { labels, ..test_episode("a", 0, None) }, why).to_string();
-        let start = "Alert Fan Fails: psu of pve1 of 192.0.2.7:9290 leads nowhere: label node says pve9 pve9";
+        let start =
+            "Alert Fan Fails: psu of pve1 of 192.0.2.7:9290 matches no node or policy: label node says pve9 pve9";
         assert!(shown.starts_with(start), "{shown}");
         assert!(!shown.contains('\n') && shown.len() < 1000, "{}", shown.len());
     }
