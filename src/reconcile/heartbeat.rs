@@ -41,7 +41,7 @@ mod tests {
         assert_eq!(heartbeat.record_beat_and_describe_stall(later(10), SUSPENDED_AFTER), None);
         assert_eq!(heartbeat.record_beat_and_describe_stall(later(610), Duration::MAX), None, "a turn took its time");
         let stop = heartbeat.record_beat_and_describe_stall(later(1210), SUSPENDED_AFTER).expect("a stop");
-        assert!(stop.contains("stood still for 600 s"), "{stop}");
+        assert!(stop.contains("was suspended for 600 s"), "{stop}");
         assert_eq!(heartbeat.record_beat_and_describe_stall(later(1220), SUSPENDED_AFTER), None);
     }
 }

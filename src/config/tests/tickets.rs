@@ -107,11 +107,7 @@ fn every_mistake_has_its_place_and_its_remedy() {
             ),
             ("  queue", "  fingerprint: AB:CD\n  queue", "tickets.fingerprint: this is not a SHA-256"),
             ("  queue", "  hook_secret_file: bell\n  queue", "the secret stands in a URL; write 16 or more letters"),
-            (
-                "  queue",
-                "  statuses: {open: [new], done: [new]}\n  queue",
-                "tickets.statuses: \"new\" stands there twice",
-            ),
+            ("  queue", "  statuses: {open: [new], done: [new]}\n  queue", "tickets.statuses: \"new\" is listed twice"),
             ("token_file: robot", "token_file: nowhere", "5:15: tickets.token_file: cannot read"),
             (
                 "org/",
@@ -162,7 +158,7 @@ fn a_template_that_cannot_be_rendered_is_reported_on_loading() {
             ("q={{ id }}", "q={{ id", "find.request.path: it cannot be filled"),
             ("list: /tickets", "list: tickets", "desk.yaml:5:9: find.list: \"tickets\" is not a JSON pointer"),
             (", \"key\": {{ receipt }}", "", "comment.body: it must use receipt"),
-            ("cancelled: [refused]", "cancelled: [closed]", "statuses: \"closed\" stands there twice"),
+            ("cancelled: [refused]", "cancelled: [closed]", "statuses: \"closed\" is listed twice"),
             ("method: PUT", "method: DELETE", "reopen.method: pitlane deletes nothing in a ticket system"),
         ],
         |desk| load_config_and_format_mistakes(HTTP_CONFIG, &[("desk.yaml", desk), FILES[1]]),
@@ -190,7 +186,7 @@ fn secrets_that_everybody_may_read_are_hinted_at() {
         let config = crate::load_cluster_config(&dir.path().join("pitlane.yaml")).unwrap_or_else(|m| panic!("{m}"));
         let mut hints = config_hints_for_cluster(&config);
         hints.retain(|hint| hint.contains("(mode 0644)"));
-        assert!(hints.len() == 1 && hints[0].starts_with(&format!("{key}: everybody")), "{key}: {hints:?}");
+        assert!(hints.len() == 1 && hints[0].starts_with(&format!("{key}: every user")), "{key}: {hints:?}");
     }
 }
 

@@ -45,7 +45,7 @@ fn a_guest_without_a_node_fails_the_snapshot() {
     let status = serde_json::from_str(r#"[{"type":"node","name":"a","online":1}]"#).expect("a status");
     let read = |body: &str| build_snapshot(&"a".into(), &status, &parse_resources(body).expect("rows"));
     let lost = read(r#"{"data":[{"type":"qemu","id":"qemu/7"},{"type":"qemu","id":"qemu/8","node":"a"}]}"#);
-    assert_eq!(lost, Err(PortError::BadResponse("a lists qemu/7 without a place".to_owned())));
+    assert_eq!(lost, Err(PortError::BadResponse("a lists qemu/7 without a node".to_owned())));
     let seen =
         read(r#"{"data":[{"type":"lxc","id":"lxc/9","node":"a"},{"type":"qemu","vmid":"8","id":"x","node":"a"}]}"#);
     let seen = seen.expect("an opinion");
