@@ -1,7 +1,7 @@
 policy: ecc
 members: [pve1, pve2, pve3]
 tests:
-  - name: an uncorrectable error is believed after a minute
+  - name: an uncorrectable error is confirmed after a minute
     alerts:
       - labels: {alarm_class: ecc, alertname: HostEdacUncorrectable, cluster: lab, controller: "0", instance: "127.0.0.1:19141", job: node, node: pve2, severity: critical}
         fires: [{from: 0s}]

@@ -1,7 +1,7 @@
 policy: psu
 members: [pve1, pve2, pve3]
 tests:
-  - name: a supply that the BMC calls failed is believed after five minutes
+  - name: a supply that the BMC calls failed is confirmed after five minutes
     alerts:
       - labels: {alarm_class: ipmi_sensor, alertname: IpmiSensorBad, cluster: lab, id: "11", instance: "127.0.10.11:19113", job: ipmi, name: PS2 Status, node: pve1, severity: critical, type: Power Supply}
         fires: [{from: 0s}]
@@ -15,7 +15,7 @@ tests:
     at: 5m
     expect: {node: pve1, class: psu, component: "1", confirmed: true}
 
-  - name: one short drop is not believed
+  - name: one short drop is not confirmed
     alerts:
       - labels: {alarm_class: ipmi_sensor, alertname: IpmiSensorBad, id: "10", instance: "127.0.10.12:19113", job: ipmi, name: PS1 Status, node: pve2, severity: critical, type: Power Supply}
         fires: [{from: 0s, to: 20s}]

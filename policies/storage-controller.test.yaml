@@ -2,7 +2,7 @@
 policy: storage-controller
 members: [pve1, pve2, pve3]
 tests:
-  - name: a degraded controller is believed after two minutes
+  - name: a degraded controller is confirmed after two minutes
     alerts:
       - labels: {alarm_class: storage-controller, alertname: MegaraidDegraded, controller: "0", instance: "pve2:9100", job: node, node: pve2, severity: critical}
         fires: [{from: 0s}]

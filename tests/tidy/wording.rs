@@ -26,9 +26,10 @@ struct MetaphorFinder {
 impl MetaphorFinder {
     fn new() -> Self {
         let compile = |pattern: &str| Regex::new(pattern).expect("the pattern is valid");
-        let as_whole_words = |expression: &str| compile(&format!(r"(?i)\b{}\b", expression.replace(' ', r"\s+")));
+        // ASCII word boundaries, because Unicode ones make the search many times slower.
+        let as_whole_words = |expression: &str| compile(&format!(r"(?i-u)\b{}\b", expression.replace(' ', r"\s+")));
         Self {
-            not_prose: compile(r"`[^`\n]+`|\{[\w:?]*\}|\]\([^)\s]*\)|\w+([-_./]\w+)+"),
+            not_prose: compile(r"`[^`\n]+`|(?-u:\{[\w:?]*\})|\]\([^)\s]*\)|(?-u:\w+([-_./]\w+)+)"),
             banned: BANNED_EXPRESSIONS.iter().map(|(banned, instead)| (as_whole_words(banned), *instead)).collect(),
         }
     }
@@ -52,7 +53,7 @@ fn sentences_in_code(code: &str) -> Vec<String> {
         [
             compile(r"\n#\[cfg\(test\)\]\n(pub(\(\w+\))? )?mod \w+ \{"),
             // Comments and characters are matched too, so that a quote in them does not start a string.
-            compile(r##"(?s)//[^\n]*|'(?:\\.|[^\\'])'|r#"(.*?)"#|\br"([^"]*)"|"((?:\\.|[^"\\])*)""##),
+            compile(r##"(?s)//[^\n]*|'(?:\\.|[^\\'])'|r#"(.*?)"#|(?-u:\b)r"([^"]*)"|"((?:\\.|[^"\\])*)""##),
             compile(r"\\[n\n]"),
         ]
     });
