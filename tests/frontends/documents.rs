@@ -78,18 +78,25 @@ fn the_fleet_example_is_valid_and_a_key_in_the_wrong_file_is_reported() {
 fn every_command_that_a_page_names_exists() {
     let docs = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs");
     let mut checked = 0;
-    for entry in fs::read_dir(docs).expect("the documents") {
-        let page = entry.expect("an entry").path();
+    let mut paths = vec![docs];
+    while let Some(page) = paths.pop() {
+        if page.is_dir() {
+            paths.extend(fs::read_dir(&page).expect("a folder").map(|entry| entry.expect("an entry").path()));
+        }
         let text = match page.extension() {
             Some(ending) if ending == "md" => fs::read_to_string(&page).expect("text"),
             _ => continue,
         };
         for shown in text.split('`').filter(|shown| shown.starts_with("pitlane ") && !shown.contains("COMMAND")) {
             let command = shown.split(['>', '<', '|']).next().unwrap_or_default().replace(['[', ']'], "");
-            // Quoted arguments are free text, so replace each with a single word.
-            let plain = command.split('"').enumerate().map(|(n, part)| if n % 2 == 0 { part } else { "text" });
-            let plain: String = plain.collect();
-            let words: Vec<&str> = plain.split_whitespace().skip(1).chain(["--help"]).collect();
+            // A quoted argument is one word.
+            let parts = command.split('"').enumerate();
+            let words =
+                parts.flat_map(|(n, part)| if n % 2 == 0 { part.split_whitespace().collect() } else { vec![part] });
+            let mut words: Vec<&str> = words.skip(1).collect();
+            if words.first() != Some(&"help") {
+                words.push("--help");
+            }
             let (code, _, err) = run_pitlane(Path::new("/"), &words);
             assert_eq!(code, 0, "{}: `{shown}`: {err}", page.display());
             checked += 1;
