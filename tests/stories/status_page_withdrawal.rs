@@ -7,7 +7,7 @@ use pitlane::adapters::store::MemoryStore;
 use pitlane::model::record::{Record as _, RecordFilter};
 use pitlane::model::status_page::{Level, StatusPageData, StatusWithdrawal, WithdrawalDraft};
 use pitlane::model::time::Time;
-use pitlane::ports::{Clock, RecordPort, StorePort as _};
+use pitlane::ports::{ArchivePort as _, Clock, RecordPort};
 use pitlane::service::status_page::StatusPagePublisher;
 use pitlane::web::status_page::render_site_files;
 use serde_json::json;
