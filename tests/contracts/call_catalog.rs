@@ -188,6 +188,7 @@ fn only_listed_files_run_programs() {
         "src/adapters/helper/error.rs", // only reads a program's output
         "src/adapters/helper/ssh.rs",
         "src/adapters/status_page/mod.rs",
+        "src/build.rs",        // asks git for the commit; it is not part of the program
         "src/cli/init/mod.rs", // once during setup, with the operator's own login
     ];
     let strange: Vec<_> = runners.difference(&string_set(&wanted)).cloned().collect();
