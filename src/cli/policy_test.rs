@@ -312,11 +312,19 @@ fn describe_mismatches(
         same("policy", Some(test_file.policy.as_str()), actual.policy.as_deref());
     }
     if let Some(why) = &expected_decision.why
+        && !unify_synonyms(&actual.why).contains(&unify_synonyms(why))
         && !actual.why.contains(why.as_str())
     {
         wrong.push(format!("why: expected {why:?} in {:?}", actual.why));
     }
     wrong
+}
+
+/// Users' tests quote sentences, and those copied from version 0.1 have its words for the same things.
+fn unify_synonyms(sentence: &str) -> String {
+    const SYNONYMS: [(&str, &str); 4] =
+        [("member", "node"), ("alarm", "alert"), ("believed", "confirmed"), ("Believed", "Confirmed")];
+    SYNONYMS.iter().fold(sentence.to_owned(), |text, (synonym, word)| text.replace(synonym, word))
 }
 
 /// The directory of a file; `.` for a bare file name.

@@ -15,7 +15,7 @@ fn a_wrong_command_line_is_usage_and_says_what_to_write() {
         (&["plan"], "<NODE>"),
         (&["check"], "pitlane check --standalone"),
         (&["drain", "pve1", "--timeout", "90"], "such as 30d, 90min"),
-        (&["approve", "1"], "--plan <HASH>"),
+        (&["approve"], "<CASE|NODE>"),
         (&["approve", "1", "--plan", "abc", "--url", "http://127.0.0.1:1", "--token-file", "t"], "first 12 characters"),
         (&["--url", "http://127.0.0.1:1", "check", "pve1"], "--token-file FILE"),
         (&["check", "pve1"], "--url URL"),
@@ -222,4 +222,16 @@ fn health_codes_are_listed_only_on_request() {
     assert!(code == 0 && !out.contains("OSD_DOWN"), "{out}{err}");
     let (code, out, err) = run_pitlane(dir.path(), &["config", "check", "--health-codes", "--config", "c.yaml"]);
     assert!(code == 0 && out.contains("OSD_DOWN"), "{out}{err}");
+}
+
+#[test]
+fn a_policy_test_may_quote_the_words_of_the_first_release() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let tests = include_str!("../../policies/fan.test.yaml");
+    fs::write(dir.path().join("fan.yaml"), include_str!("../../policies/fan.yaml")).expect("writable");
+    for (quoted, expected_code) in [("names a member of", 0), ("names a guest of", 1)] {
+        fs::write(dir.path().join("fan.test.yaml"), tests.replace("names a node of", quoted)).expect("writable");
+        let (code, out, err) = run_pitlane(dir.path(), &["policy", "test", "."]);
+        assert_eq!(code, expected_code, "{out}{err}");
+    }
 }
