@@ -218,7 +218,7 @@ async fn an_inconsistent_case_row_fails_the_load_and_is_named() {
         (
             "doc = json_set(doc, '$.phase.paid.owed.maintenance', json('{\"since\":\"2026-03-01T10:00:00Z\",\
               \"reason\":\"x\",\"alarm_at\":\"2026-03-01T10:00:00Z\",\"seen\":true}'))",
-            "still owes",
+            "still has changes to undo",
         ),
         ("node = 'pve2'", "different things"),
         ("revision = 9", "different things"),
