@@ -112,7 +112,12 @@ async fn verify_counts_every_kind_of_record() {
     let writes = kinds.into_iter().flat_map(|(kind, count)| (0..count).map(move |key| write(kind, key)));
     store.write_records(writes.collect()).await.expect("written");
     let (_, out, err) = run_store_command(dir.path(), &["verify"]);
-    assert!(out.contains("2 letters, 3 answers, 4 wills, 5 rounds, 6 posts, 7 other records"), "{out}{err}");
+    assert!(
+        out.contains(
+            "2 customer notifications, 3 answers, 4 saved configurations, 5 rolling updates, 6 posts, 7 other records"
+        ),
+        "{out}{err}"
+    );
     let (_, out, _) = run_store_command(dir.path(), &["verify", "--json"]);
     let told: serde_json::Value = serde_json::from_str(&out).expect("JSON");
     assert!(told["holds"]["letters"] == 2 && told["holds"]["records"]["answer-link"] == 7, "{out}");
