@@ -11,7 +11,7 @@ pub fn assert_linked_and_explained(notice: &Notice) {
     let node = notice.node.as_ref().map_or("", |node| node.as_str());
     let expected = match (parts[0], notice.case) {
         // A round's stuck node is dealt with on the round's page.
-        (_, Some(_)) if link.starts_with("/rounds/") && notice.title.starts_with("round ") => link.clone(),
+        (_, Some(_)) if link.starts_with("/rounds/") && notice.title.starts_with("rolling update ") => link.clone(),
         (_, Some(case)) => format!("/cases/{case}"),
         ("round", _) => format!("/rounds/{}", parts[1]),
         ("fault", _) => format!("/nodes/{node}"),

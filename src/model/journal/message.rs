@@ -8,9 +8,7 @@ use super::message_parts::{
     describe_whether_operator_is_paged,
 };
 use crate::notice::NoticeUrgency;
-use crate::text::words::{
-    capitalize_first, format_count, format_guest_ids, format_list, format_osd_ids, format_reason_as_suffix,
-};
+use crate::text::words::{capitalize_first, format_count, format_list, format_osd_ids, format_reason_as_suffix};
 use crate::time::{Period, format_in_days, format_timestamp};
 
 impl fmt::Display for JournalEvent {
@@ -453,86 +451,39 @@ impl fmt::Display for JournalEvent {
             Self::MachineClockRight => f.write_str("The clock of pitlane's host agrees with the nodes again."),
 
             // Sentences about rolling updates (rounds).
-            Self::RoundStarted { round, by, work, nodes } => {
-                write!(f, "{by} starts rolling update {round}: {work} on {}.", format_count(*nodes, "node"))
-            }
-            Self::RoundRefused { round, why } => write!(f, "Rolling update {round} is refused: {why}."),
-            Self::RoundApproved { round, by, hash } => {
-                write!(f, "{by} approves plan {} of rolling update {round}.", hash.short_form())
-            }
-            Self::RoundTakesPackages { round, news } => {
-                write!(f, "Rolling update {round} continues with other packages: {news}.")
-            }
-            Self::RoundWaits { round, wait } => write!(f, "Rolling update {round} waits: {wait}."),
-            Self::RoundHalted { round, why } => write!(f, "Rolling update {round} halts: {why}."),
-            Self::RoundResumed { round, by, reason } => {
-                write!(f, "{by} resumes rolling update {round}{}.", format_reason_as_suffix(reason))
-            }
-            Self::RoundStops { round, by, reason } => {
-                write!(f, "{by} stops rolling update {round}{}.", format_reason_as_suffix(reason))
-            }
-            Self::NodeSkipped { round, node, why } => write!(f, "Rolling update {round} skips {node}: {why}."),
-            Self::NodeRetried { round, node, by } => write!(f, "{by} has rolling update {round} retry {node}."),
-            Self::NodeDone { round, node, result } => {
-                write!(f, "Rolling update {round} is done with {node}: {result}.")
-            }
-            Self::NodeDownAgain { round, node } => {
-                write!(f, "{node} went down after its work in rolling update {round}.")
-            }
-            Self::RoundOver { round, done, nodes } => {
-                write!(f, "Rolling update {round} is over: {done} of {} done.", format_count(*nodes, "node"))
-            }
-            Self::HandedToHelper { node } => write!(f, "The work on {node} can begin."),
-            Self::JobAsked { node, doing, why } => write!(f, "{node} {doing}{}.", format_reason_as_suffix(why)),
-            Self::WorkCalledOff { by, reason } => write!(
-                f,
-                "{by} aborts the case{}. A running job may finish, and no other one starts.",
-                format_reason_as_suffix(reason)
-            ),
-            Self::JobEnded { job } => write!(f, "The {job} succeeded."),
-            Self::Rebooted { node, kernel, took } => {
-                write!(f, "{node} is up again after {took}, with kernel {kernel}.")
-            }
-            Self::OtherKernel { node, runs, expected } => {
-                write!(f, "{node} runs kernel {runs}, and should have started {expected}.")
-            }
-
-            // Sentences about red cards, outages and vendors.
-            Self::RedCard { guests, finding } => {
-                write!(f, "Recovery status red for {}: {finding}.", format_guest_ids(guests))
-            }
-            Self::RestoreTried { trial } => write!(f, "{trial}."),
-            Self::OutageSeen { headline, .. } => write!(f, "{headline}."),
-            Self::RecoveryBegun { by, cause, .. } => write!(f, "{by} begins the recovery: {cause}."),
-            Self::PowerOffAttested { node, by, serial } => {
-                write!(f, "{by} has seen that {node} is off, with serial number {serial}.")
-            }
-            Self::GuestsProvedOff { node, witness } => {
-                write!(f, "The guests do not run on {node}. Evidence: {witness}.")
-            }
-            Self::OffProofLost { node } => {
-                write!(f, "There is no longer any evidence that the guests do not run on {node}.")
-            }
-            Self::GuestRecovered { guest, name, node, down } => {
-                write!(f, "{guest} ({name}) is back on {node} after {down}.")
-            }
-            Self::RestoreMarked { guest, name, by, mark, reason } => {
-                write!(f, "{by} marks {guest} ({name}) as {mark}{}.", format_reason_as_suffix(reason))
-            }
-            Self::OutageCauseGone { node } => write!(f, "{node} works again, so its plan stops."),
-            Self::OutageOver { node, guests } => write!(
-                f,
-                "The outage of {node} is over: {} of {} back.",
-                guests.iter().filter(|guest| guest.down.is_some()).count(),
-                format_count(guests.len(), "guest")
-            ),
-            Self::OutageClosed { node, by } => write!(f, "{by} closes the recovery of {node}."),
-            Self::StatusWithdrawn { id, incident, by, reason } => {
-                let who = by.as_ref().map_or("Somebody", |by| by.as_str());
-                let what = if id == incident { "incident" } else { "post" };
-                write!(f, "{who} withdraws {what} {id} from the status page: {reason}")
-            }
-            Self::VendorNoted { by, entry } => write!(f, "{by} notes the {entry}."),
+            Self::RoundStarted { .. }
+            | Self::RoundRefused { .. }
+            | Self::RoundApproved { .. }
+            | Self::RoundTakesPackages { .. }
+            | Self::RoundWaits { .. }
+            | Self::RoundHalted { .. }
+            | Self::RoundResumed { .. }
+            | Self::RoundStops { .. }
+            | Self::NodeSkipped { .. }
+            | Self::NodeRetried { .. }
+            | Self::NodeDone { .. }
+            | Self::NodeDownAgain { .. }
+            | Self::RoundOver { .. }
+            | Self::HandedToHelper { .. }
+            | Self::JobAsked { .. }
+            | Self::WorkCalledOff { .. }
+            | Self::JobEnded { .. }
+            | Self::Rebooted { .. }
+            | Self::OtherKernel { .. }
+            | Self::RedCard { .. }
+            | Self::RestoreTried { .. }
+            | Self::OutageSeen { .. }
+            | Self::RecoveryBegun { .. }
+            | Self::PowerOffAttested { .. }
+            | Self::GuestsProvedOff { .. }
+            | Self::OffProofLost { .. }
+            | Self::GuestRecovered { .. }
+            | Self::RestoreMarked { .. }
+            | Self::OutageCauseGone { .. }
+            | Self::OutageOver { .. }
+            | Self::OutageClosed { .. }
+            | Self::StatusWithdrawn { .. }
+            | Self::VendorNoted { .. } => self.write_update_or_recovery_message(f),
         }
     }
 }

@@ -6,6 +6,7 @@
 mod event;
 mod message;
 mod message_parts;
+mod update_and_recovery_messages;
 
 use serde::{Deserialize, Serialize};
 
