@@ -89,7 +89,8 @@ def a_slip_publishes_nothing_and_a_mistake_is_withdrawn(lab: Lab) -> None:
     lab.shell(re.findall(r"pitlane news withdraw \w+", said)[0] + " --reason 'A drill'")
     until("a clean copy", lambda: not [data for data in files(lab.web).values() if re.search(b"Flood|A drill", data)])
     assert "Withdrawn by alice" in lab.shell("pitlane news")
-    until("the journal entry", lambda: "A drill" in lab.shell("pitlane audit export"))
+    journal = f"{lab.console}/api/v1/journal"
+    until("the journal entry", lambda: b"A drill" in fetch(journal, {"Authorization": f"Bearer {TOKEN}"})[2])
 
 
 def a_damaged_copy_stops_no_post(lab: Lab) -> None:

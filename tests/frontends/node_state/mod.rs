@@ -239,5 +239,5 @@ async fn the_date_and_the_letters_stand_where_people_approve() {
 #[tokio::test]
 async fn a_nodes_page_says_when_its_backups_were_read() {
     let served = ServedTurn::start(quiet(), SERIAL).await;
-    assert_says(part_of(&served.page("read", "/nodes/pve2").await, "Seen at", "</p>"), &["4 min ago"], &[]);
+    assert_says(part_of(&served.page("read", "/nodes/pve2").await, "Read at", "</p>"), &["4 min ago"], &[]);
 }
