@@ -109,7 +109,7 @@ fn a_drain_that_the_released_demo_began_goes_on_to_its_end() {
     run_checked(Command::new("tar").arg("-xf").arg(released_data_path("mid-drain.tar.xz")).current_dir(&dir));
     let (code, out, err) = run_pitlane(dir.path(), &["demo", "--dir", "demo"]);
     assert_eq!(code, 0, "{out}{err}");
-    assert!(out.contains("Nothing is left to undo"), "{out}");
+    assert!(out.contains("No changes are left to undo."), "{out}");
 }
 
 #[tokio::test]
