@@ -256,18 +256,24 @@ fn every_check_is_in_the_table_with_a_story() {
     let source = read_file(&repo_root().join("src/model/verdict.rs"));
     let (_, names) = source.split_once("impl fmt::Display for CheckName").expect("checks have names");
     let names: BTreeSet<&str> = names.split("=> \"").skip(1).filter_map(|rest| rest.split('"').next()).collect();
-    let table = read_file(&repo_root().join("docs/reference/preflight-checks.md"));
-    let rows: Vec<(&str, &str)> = table
-        .lines()
-        .filter_map(|line| line.strip_prefix("| `"))
-        .filter_map(|row| Some((row.split('`').next()?, row.rsplit("`tests/stories/").next()?.split('`').next()?)))
-        .collect();
-    let documented: BTreeSet<&str> = rows.iter().map(|(check, _)| *check).collect();
-    assert_eq!(names, documented, "the checks, and those that docs/reference/preflight-checks.md tells of");
-    for (check, story) in rows {
-        let history = repo_root().join("tests/stories").join(story).join("history");
-        assert!(history.exists(), "{check}: there is no story {story}");
+    let reference = read_file(&repo_root().join("docs/reference/preflight-checks.md"));
+    let documented: BTreeSet<&str> = split_rows_by_check(&reference).map(|(check, _)| check).collect();
+    assert_eq!(names, documented, "the checks, and those in docs/reference/preflight-checks.md");
+
+    let stories = read_file(&repo_root().join("docs/development/preflight-stories.md"));
+    let mut tested = BTreeSet::new();
+    for (check, cells) in split_rows_by_check(&stories) {
+        for story in cells.split('`').filter(|text| text.starts_with("tests/stories/")) {
+            assert!(repo_root().join(story).join("history").exists(), "{check}: there is no story {story}");
+            tested.insert(check);
+        }
     }
+    assert_eq!(names, tested, "the checks, and those with a story in docs/development/preflight-stories.md");
+}
+
+/// Splits each table row that begins with a name in backticks into that name and the rest of the row.
+fn split_rows_by_check(page: &str) -> impl Iterator<Item = (&str, &str)> {
+    page.lines().filter_map(|line| line.strip_prefix("| `")?.split_once('`'))
 }
 
 #[test]
