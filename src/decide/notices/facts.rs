@@ -41,7 +41,7 @@ pub(super) fn describe_case(context: &CaseContext) -> Vec<String> {
         if awaits_approval {
             let customers = count_letter_recipients(plan, context).filter(|count| *count > 0);
             lines.extend(
-                customers.map(|count| format_line("Letters", &format!("to {}", format_count(count, "customer")))),
+                customers.map(|count| format_line("Emails", &format!("to {}", format_count(count, "customer")))),
             );
             // The effect has already named the guests that restart or are off.
             let others = plan
