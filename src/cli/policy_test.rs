@@ -322,9 +322,8 @@ fn describe_mismatches(
 
 /// Users' tests quote sentences, and those copied from version 0.1 have its words for the same things.
 fn unify_synonyms(sentence: &str) -> String {
-    const SYNONYMS: [(&str, &str); 4] =
-        [("member", "node"), ("alarm", "alert"), ("believed", "confirmed"), ("Believed", "Confirmed")];
-    SYNONYMS.iter().fold(sentence.to_owned(), |text, (synonym, word)| text.replace(synonym, word))
+    const SYNONYMS: [(&str, &str); 3] = [("member", "node"), ("alarm", "alert"), ("believed", "confirmed")];
+    SYNONYMS.iter().fold(sentence.to_lowercase(), |text, (synonym, word)| text.replace(synonym, word))
 }
 
 /// The directory of a file; `.` for a bare file name.
