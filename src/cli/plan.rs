@@ -7,28 +7,35 @@ use super::exit::{CliError, CliExit, CliResult};
 use super::{DrainArgs, Printer, node_state, parse_node_name, request, schedule, text};
 
 pub(crate) async fn show_plan(client: &ServiceClient, node: &str, printer: Printer) -> CliResult {
-    print_plan(client, &fetch_plan(client, node).await?, printer).await
+    print_plan(client, &fetch_plan(client, node).await?, None, printer).await
 }
 
 pub(crate) async fn show_dry_run(client: &ServiceClient, args: &DrainArgs, printer: Printer) -> CliResult {
-    if let Some(at) = &args.date.at {
-        schedule::ensure_time_is_ahead(client, at).await?;
-    }
-    print_plan(client, fetch_plan(client, &args.node).await?.for_manual_drain(), printer).await
+    let scheduling = match &args.date.at {
+        Some(at) => Some(schedule::describe_scheduling(client, args, at).await?),
+        None => None,
+    };
+    print_plan(client, fetch_plan(client, &args.node).await?.for_manual_drain(), scheduling, printer).await
 }
 
 async fn fetch_plan(client: &ServiceClient, node: &str) -> Result<VerdictWithPlan, CliError> {
     client.get_json(&format!("/api/v1/nodes/{}/verdict", parse_node_name(node)?)).await
 }
 
-async fn print_plan(client: &ServiceClient, judged: &VerdictWithPlan, printer: Printer) -> CliResult {
+/// `scheduling` takes the place of the next command, which would drain the node at once.
+async fn print_plan(
+    client: &ServiceClient,
+    judged: &VerdictWithPlan,
+    scheduling: Option<String>,
+    printer: Printer,
+) -> CliResult {
     let case = node_state::fetch_open_case(client, &judged.verdict.node).await;
     printer.print_prose(judged, || {
         let date = case.as_ref().map(node_state::format_date_and_letters).unwrap_or_default();
         text::format_plan(judged)
             + &date
             + &text::format_plan_blockers(judged)
-            + &format_next_command(judged, case.as_ref())
+            + &scheduling.unwrap_or_else(|| format_next_command(judged, case.as_ref()))
     });
     Ok(if judged.plan.is_some() { CliExit::Done } else { request::exit_for_verdict(&judged.verdict) })
 }

@@ -6,6 +6,7 @@ use pitlane_model::api::views::{CaseView, ServiceStatus};
 use pitlane_model::customers::CustomerLedger;
 use pitlane_model::local_time::format_local_time;
 use pitlane_model::request::RequestKind;
+use pitlane_model::rules::AutomationMode;
 use pitlane_model::status_page::StatusPageView;
 use pitlane_model::time::{Period, Time, format_timestamp};
 use pitlane_model::typed_time::{TimeDirection, TypedTimeError, read_duration};
@@ -14,6 +15,7 @@ use super::case_ref::CaseRef;
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
 use super::follow::{WaitDeadline, WaitGoal, follow_case};
+use super::status_page::{DRY_RUN_END, NEWS_PATH};
 use super::time_arg::TimeArg;
 use super::{DrainArgs, Printer, node_state, outcome, request};
 
@@ -60,7 +62,7 @@ async fn describe_planned_time(client: &ServiceClient, start_time: Time, end_tim
     };
     let here = format_in(TimeZone::system());
     // The request fails if there is no status page.
-    let page = client.get_json::<StatusPageView>("/api/v1/news").await.ok();
+    let page = client.get_json::<StatusPageView>(NEWS_PATH).await.ok();
     let there = page.map(|page| format_in(page.site.settings.provider.zone.time_zone().clone()));
     match there.filter(|there| *there != here) {
         Some(there) => format!("Planned for {here}; on the status page that is {there}."),
@@ -68,15 +70,31 @@ async fn describe_planned_time(client: &ServiceClient, start_time: Time, end_tim
     }
 }
 
-/// Refuses a dry run for a time that has passed on the service's clock, as the service refuses the real request.
-pub(crate) async fn ensure_time_is_ahead(client: &ServiceClient, start_time: &TimeArg) -> Result<(), CliError> {
+/// What scheduling the drain would make public, for a dry run. A time that has passed on the service's clock is refused,
+/// as in the real request.
+pub(crate) async fn describe_scheduling(
+    client: &ServiceClient,
+    args: &DrainArgs,
+    start_time: &TimeArg,
+) -> Result<String, CliError> {
     let start_time = start_time.resolve_with_service_clock(client).await?;
     let status: ServiceStatus = client.get_json("/api/v1/status").await?;
     if start_time <= status.now {
         let text = format!("refused: {} has passed; name a later time", format_timestamp(start_time));
         return Err(CliError::new(CliExit::Refused, text));
     }
-    Ok(())
+    let when = if args.yes { "at once, because of --yes" } else { "once its plan is approved" };
+    let announcement = match client.get_json::<StatusPageView>(NEWS_PATH).await {
+        _ if status.mode == AutomationMode::Observe => "Mode observe: it would not be announced".to_owned(),
+        Ok(page) => format!(
+            "It would be announced {when}: on the status page ({}), and by email to the affected customers if there \
+             is a customer list",
+            page.site.settings.provider.url
+        ),
+        Err(error) => format!("It would be announced only on a status page, and none could be read: {error}"),
+    };
+    let start_time = format_timestamp(start_time);
+    Ok(format!("This would plan the maintenance for {start_time}.\n{announcement}.\n{DRY_RUN_END}"))
 }
 
 /// Schedules a drain. The current verdict is not checked: the node is evaluated when the date comes.

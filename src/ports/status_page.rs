@@ -45,6 +45,8 @@ impl dyn RecordPort + '_ {
     pub async fn import_new_status_posts(&self, posts: Vec<StatusPost>) -> Result<usize, PortError> {
         let (tombstones, posts): (Vec<_>, Vec<_>) = posts.into_iter().partition(StatusPost::is_tombstone);
         let stored: Vec<StatusPost> = self.read_records(RecordFilter::All).await?;
+        // Withdrawals are stored first, so that a post that arrives with its tombstone is never public.
+        let withdrawn = self.import_tombstones(tombstones, &stored).await?;
         let mut known: BTreeSet<String> = stored.iter().map(|post| post.id.clone()).collect();
         let new = posts.into_iter().filter(|post| known.insert(post.id.clone()));
         // Drop the author's name, because a static copy of the status page cannot prove who wrote a post.
@@ -53,7 +55,7 @@ impl dyn RecordPort + '_ {
         if count > 0 {
             self.write_records(writes).await?;
         }
-        Ok(count + self.import_tombstones(tombstones, &stored).await?)
+        Ok(count + withdrawn)
     }
 
     /// Stores a withdrawal for each tombstone that none covers yet, and returns how many.

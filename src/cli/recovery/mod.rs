@@ -1,5 +1,6 @@
 //! `pitlane recovery`: shows the recovery cards before an outage, and the restore plan during one.
 
+mod begin_preview;
 mod source;
 pub(crate) mod vendor;
 
@@ -53,6 +54,9 @@ enum RecoveryCommand {
         /// Treat this storage as lost, whatever Proxmox lists; may be repeated.
         #[arg(long, value_name = "NAME")]
         storage: Vec<String>,
+        /// Only show who would be notified and what would be published.
+        #[arg(long, short = 'n')]
+        dry_run: bool,
     },
     /// Confirm that you have seen that the server is powered off.
     Off {
@@ -132,7 +136,11 @@ pub(crate) async fn run_recovery_command(
     let request = match command {
         RecoveryCommand::Plan { node, .. } => return show_plan_or_cards(source, Some(&node), true, printer).await,
         RecoveryCommand::Trial { guest } => return show_restore_test(source, guest, printer).await,
-        RecoveryCommand::Begin { node, storage } => {
+        RecoveryCommand::Begin { node, storage, dry_run: true } if !offline => {
+            let (client, node) = (ServiceClient::new(global)?, super::parse_node_name(&node)?);
+            return begin_preview::preview_begin(&client, &node, &storage, printer).await;
+        }
+        RecoveryCommand::Begin { node, storage, .. } => {
             RecoveryRequest::Begin { node: super::parse_node_name(&node)?, storages: storage }
         }
         RecoveryCommand::Off { node, serial } => RecoveryRequest::Off { node: super::parse_node_name(&node)?, serial },

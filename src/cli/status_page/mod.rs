@@ -12,12 +12,13 @@ use pitlane_model::status_page::{STATE_FILE, ShiftDraft, StatusPageData, StatusP
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
+pub(crate) use publish::{DRY_RUN_END, describe_post_preview};
 use serde_json::{Value, json};
 
 use super::client::ServiceClient;
 use super::{CliError, CliExit, CliResult, GlobalArgs, LocalBackend, Printer};
 
-const NEWS_PATH: &str = "/api/v1/news";
+pub(crate) const NEWS_PATH: &str = "/api/v1/news";
 /// The most bytes of status page posts that are sent in one request. It is below the service's size limit for a request
 /// body.
 const MERGE_MAX: usize = 60_000;
@@ -75,7 +76,7 @@ pub(crate) async fn run_news_command(
                 },
                 None => client()?.get_json(NEWS_PATH).await?,
             };
-            printer.print_result(&view, || format_status_page_overview(&view));
+            printer.print_verbatim(&view, || format_status_page_overview(&view));
         }
         NewsCommand::News { copy: Some(_), .. } => {
             return Err(CliError::new(CliExit::Usage, "export and merge need the service; leave --copy out"));
@@ -137,7 +138,7 @@ async fn export_site(
         ));
     }
     static_copy.write_static_site(&site, now)?;
-    printer.print_result(&json!({"dir": dir.to_string_lossy()}), || {
+    printer.print_verbatim(&json!({"dir": dir.to_string_lossy()}), || {
         format!("The status page is in {}. To publish it, copy these files to a web server.\n", dir.display())
     });
     Ok(())
@@ -161,7 +162,7 @@ async fn merge_static_copy_posts(
             format!("  {}  {text}\n", post.id)
         };
         let (count, list) = (format_count(posts.len(), "new post"), posts.iter().map(describe).collect::<String>());
-        printer.print_result(&json!({"added": 0, "posts": posts}), || {
+        printer.print_verbatim(&json!({"added": 0, "posts": posts}), || {
             format!("This would merge {count}.\n{list}The status page would say: {headline}\nNothing was changed.\n")
         });
         return Ok(());
@@ -172,7 +173,7 @@ async fn merge_static_copy_posts(
         let answer: Value = client.post_json("/api/v1/news/merge", some, "merge").await?;
         added += answer["added"].as_u64().unwrap_or_default() as usize;
     }
-    printer.print_result(&json!({"added": added}), || {
+    printer.print_verbatim(&json!({"added": added}), || {
         format!("Merged {}.\nThe status page says: {headline}\nNext: pitlane news\n", format_count(added, "new post"))
     });
     Ok(())

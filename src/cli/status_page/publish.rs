@@ -1,4 +1,5 @@
 //! `post`, `shift` and `news withdraw`: the commands that change what customers read, with their previews and questions.
+//! Posts are printed verbatim, so that a time in one reads as it does on the status page.
 
 use std::io::{BufRead as _, IsTerminal as _, Write as _};
 
@@ -7,6 +8,7 @@ use pitlane_model::status_page::{
     ID_BYTES, OperatorShift, PostDraft, ShiftDraft, StatusPageData, StatusPageView, StatusPost, StatusWithdrawal,
     WithdrawalDraft,
 };
+use pitlane_model::text::sanitize::sanitize_for_terminal;
 use pitlane_model::time::Time;
 use pitlane_ports::random_hex;
 
@@ -15,7 +17,7 @@ use super::{NEWS_PATH, StatusPageCopy, read_static_copy};
 use crate::client::ServiceClient;
 use crate::{CliError, CliExit, GlobalArgs, Printer};
 
-const DRY_RUN_END: &str = "Nothing was changed. To do it, repeat the command without --dry-run.\n";
+pub(crate) const DRY_RUN_END: &str = "Nothing was changed. To do it, repeat the command without --dry-run.\n";
 const PUSH_HINT: &str = "It is only in this directory: push it to the web server now.";
 const NOT_RECALLED: &str = "Emails that were sent, and entries that feed readers have fetched, are not recalled.\n";
 
@@ -33,7 +35,7 @@ pub(super) async fn post_via_service(
         }
     }
     let post: StatusPost = client.post_json("/api/v1/news/posts", draft, &random_hex::<16>()).await?;
-    printer.print_result(&post, || describe_published_post(&site, &post, now, ""));
+    printer.print_verbatim(&post, || describe_published_post(&site, &post, now, ""));
     if let Some(error) = copy.and_then(|copy| copy.error) {
         printer.print_hint(&format!("The copy at the other site cannot be updated: {error}"));
     }
@@ -52,7 +54,7 @@ pub(super) fn post_into_static_copy(
     let post = draft.validate_into_post(&site, random_hex::<ID_BYTES>(), now).map_err(to_usage_error)?;
     if review_post(&site, &post, now, options, printer)? {
         static_copy.write_static_site(&with_posts(&site, vec![post.clone()]), now)?;
-        printer.print_result(&post, || describe_published_post(&site, &post, now, copy_option));
+        printer.print_verbatim(&post, || describe_published_post(&site, &post, now, copy_option));
         printer.print_hint(PUSH_HINT);
     }
     Ok(())
@@ -66,21 +68,26 @@ fn review_post(
     options: PublishOptions,
     printer: Printer,
 ) -> Result<bool, CliError> {
+    let preview = describe_post_preview(site, post, now);
+    if options.dry_run {
+        printer.print_verbatim(post, || preview + DRY_RUN_END);
+        return Ok(false);
+    }
+    if post.opens_incident() || (post.say.is_none() && looks_like_subcommand(&post.text)) {
+        ask_on_terminal(&preview, "Publish it?", options)?;
+    }
+    Ok(true)
+}
+
+/// What the post would do, its text, and the resulting headline.
+pub(crate) fn describe_post_preview(site: &StatusPageData, post: &StatusPost, now: Time) -> String {
     let effect = match &post.corrects {
         _ if post.opens_incident() => "open an incident".to_owned(),
         Some(corrected) => format!("correct post {corrected}"),
         None => format!("update incident {}", post.incident),
     };
     let state = describe_public_state(&with_posts(site, vec![post.clone()]), now, "would say");
-    let preview = format!("This would {effect}: {}{state}", quote_post(site, post));
-    if options.dry_run {
-        printer.print_result(post, || preview + DRY_RUN_END);
-        return Ok(false);
-    }
-    if post.opens_incident() || (post.say.is_none() && looks_like_subcommand(&post.text)) {
-        ask_on_terminal(&preview, "Publish it?", options, printer)?;
-    }
-    Ok(true)
+    format!("This would {effect}: {}{state}", quote_post(site, post))
 }
 
 pub(super) async fn hand_over_shift(
@@ -96,13 +103,13 @@ pub(super) async fn hand_over_shift(
         let line = site.settings.default_wording().describe_shift_lead(&shift.lead);
         let preview = format!("Incidents on the status page would say: {line}\n");
         if options.dry_run {
-            printer.print_result(&shift, || preview + DRY_RUN_END);
+            printer.print_verbatim(&shift, || preview + DRY_RUN_END);
             return Ok(());
         }
-        ask_on_terminal(&preview, "Publish it?", options, printer)?;
+        ask_on_terminal(&preview, "Publish it?", options)?;
     }
     let shift: OperatorShift = client.post_json("/api/v1/news/shifts", draft, &random_hex::<16>()).await?;
-    printer.print_result(&shift, || {
+    printer.print_verbatim(&shift, || {
         let note = if shift.note.is_empty() { "" } else { "; the note is not" };
         format!("{} leads the shift. The name is public{note}.\nNext: pitlane news\n", shift.lead)
     });
@@ -123,7 +130,7 @@ pub(super) async fn withdraw_via_service(
         }
     }
     let withdrawal: StatusWithdrawal = client.post_json("/api/v1/news/withdrawals", draft, &random_hex::<16>()).await?;
-    printer.print_result(&withdrawal, || describe_withdrawal(&site, &withdrawal, now, ""));
+    printer.print_verbatim(&withdrawal, || describe_withdrawal(&site, &withdrawal, now, ""));
     if let Some(error) = copy.and_then(|copy| copy.error) {
         printer.print_hint(&format!("The copy at the other site still shows it, and cannot be updated: {error}"));
     }
@@ -141,7 +148,7 @@ pub(super) fn withdraw_in_static_copy(
     let withdrawal = draft.to_withdrawal(&site, None, now).map_err(to_usage_error)?;
     if review_withdrawal(&site, &withdrawal, options, printer)? {
         static_copy.write_static_site(&with_posts(&site, withdrawal.to_tombstones()), now)?;
-        printer.print_result(&withdrawal, || describe_withdrawal(&site, &withdrawal, now, copy_option));
+        printer.print_verbatim(&withdrawal, || describe_withdrawal(&site, &withdrawal, now, copy_option));
         printer.print_hint(&format!("The reason is not kept, because all files of a copy are public. {PUSH_HINT}"));
     }
     Ok(())
@@ -158,10 +165,10 @@ fn review_withdrawal(
     let state = describe_public_state(&with_posts(site, withdrawal.to_tombstones()), withdrawal.at, "would say");
     let preview = format!("This would withdraw {}: {quote}{state}", withdrawal.describe_subject());
     if options.dry_run {
-        printer.print_result(withdrawal, || preview + DRY_RUN_END);
+        printer.print_verbatim(withdrawal, || preview + DRY_RUN_END);
         return Ok(false);
     }
-    ask_on_terminal(&preview, "Withdraw it? This cannot be undone.", options, printer)?;
+    ask_on_terminal(&preview, "Withdraw it? This cannot be undone.", options)?;
     Ok(true)
 }
 
@@ -182,12 +189,11 @@ fn may_ask(options: PublishOptions) -> bool {
     !options.yes && std::io::stdin().is_terminal() && std::io::stderr().is_terminal()
 }
 
-fn ask_on_terminal(preview: &str, question: &str, options: PublishOptions, printer: Printer) -> Result<(), CliError> {
+fn ask_on_terminal(preview: &str, question: &str, options: PublishOptions) -> Result<(), CliError> {
     if !may_ask(options) {
         return Ok(());
     }
-    printer.print_hint(preview.trim_end());
-    let _ = write!(std::io::stderr(), "{question} [y/N] ");
+    let _ = write!(std::io::stderr(), "{}\n{question} [y/N] ", sanitize_for_terminal(preview.trim_end()));
     let mut answer = String::new();
     let read = std::io::stdin().lock().read_line(&mut answer);
     if read.is_ok() && matches!(answer.trim().to_ascii_lowercase().as_str(), "y" | "yes") {
