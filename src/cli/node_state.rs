@@ -11,7 +11,7 @@ use pitlane_model::text::words::format_count;
 use super::client::ServiceClient;
 use super::text::format_time_for_people;
 
-/// Lists the nodes that have failed, cannot be seen, or need an operator.
+/// Lists the nodes that have failed, are in an unknown state, or need an operator.
 pub(crate) fn format_node_lines(status: &ServiceStatus) -> String {
     let mut out = String::new();
     for situation in &status.nodes {
@@ -19,7 +19,7 @@ pub(crate) fn format_node_lines(status: &ServiceStatus) -> String {
         out.extend(situation.failure.iter().map(|failure| format_failure(node, failure)));
         // A service that reads no cluster sees no node, and the status says so once.
         if situation.condition == NodeCondition::NotSeen && !status.members.is_empty() {
-            out.push_str(&format!("{node} cannot be seen: Proxmox says that it is offline.\n"));
+            out.push_str(&format!("The state of {node} is unknown: Proxmox says that it is offline.\n"));
         }
         out.push_str(&format_needs(situation));
         if situation.actor == NextActor::Technician {

@@ -6,6 +6,7 @@ use pitlane_model::api::views::{CaseView, RequestReceipt, RequestStatus, Service
 use pitlane_model::case::{Phase, PhaseName};
 use pitlane_model::ids::{CaseId, NodeName, PlanHash};
 use pitlane_model::request::{REQUEST_VALID_FOR, RequestKind, RequestReply};
+use pitlane_model::rounds::RoundRequest;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::time::Period;
 use pitlane_model::verdict::{CheckAnswer, Verdict};
@@ -34,7 +35,12 @@ pub(crate) async fn request_and_await_reply(
     printer: Printer,
 ) -> Result<Option<CaseId>, CliError> {
     let case = submit_and_await_acceptance(client, kind, wait_deadline).await?;
-    print_acceptance(case, printer);
+    match kind {
+        RequestKind::Round(RoundRequest::Start { file, .. }) => {
+            print_accepted_event(&format!("Accepted: rolling update {}.", file.round), case, printer);
+        }
+        _ => print_acceptance(case, printer),
+    }
     if wait_deadline.is_none() {
         outcome::print_outcome(client, kind, case, printer).await;
     }
@@ -43,7 +49,11 @@ pub(crate) async fn request_and_await_reply(
 
 pub(crate) fn print_acceptance(case: Option<CaseId>, printer: Printer) {
     let text = case.map_or_else(|| "Accepted.".to_owned(), |case| format!("Accepted: case {case}."));
-    printer.print_event(&text, || json!({"event": "accepted", "case": case}));
+    print_accepted_event(&text, case, printer);
+}
+
+fn print_accepted_event(text: &str, case: Option<CaseId>, printer: Printer) {
+    printer.print_event(text, || json!({"event": "accepted", "case": case}));
 }
 
 /// Submits a request and waits until it is accepted. Returns the case that it concerns, if any.

@@ -40,7 +40,7 @@ fn split_into_pieces(text: &str, room: usize) -> Vec<String> {
         let ends_command = |word: &&str| word.trim_end().ends_with(['.', ',', ';', '`', ')']);
         let count = match first.trim_start_matches(['`', '(']).trim_end() {
             "pitlane" => rest.iter().position(ends_command).map_or(rest.len(), |last| last + 1),
-            word if word.parse::<jiff::civil::Date>().is_ok() => rest.len().min(3),
+            word if is_date(word) => rest.len().min(3),
             _ => 1,
         };
         let count = if measure_text_width(rest[..count].concat().trim_end()) <= room { count } else { 1 };
@@ -50,19 +50,24 @@ fn split_into_pieces(text: &str, room: usize) -> Vec<String> {
     pieces
 }
 
-/// Shortens a line to `width` by leaving out words at its end.
+fn is_date(word: &str) -> bool {
+    word.parse::<jiff::civil::Date>().is_ok()
+}
+
+/// Shortens a line to `width` by leaving out words at its end. Its first date is never left out, because that is what
+/// the reader looks for: the line is broken instead.
 pub(crate) fn shorten_between_words(line: &str, width: usize) -> String {
     if measure_text_width(line) <= width {
         return line.to_owned();
     }
-    let mut kept = String::new();
-    for piece in split_into_pieces(line, width) {
-        if measure_text_width(&kept) + measure_text_width(&piece) >= width {
-            break;
-        }
-        kept.push_str(&piece);
+    let pieces = split_into_pieces(line, width);
+    let date = pieces.iter().position(|piece| piece.split(' ').next().is_some_and(is_date));
+    let mut count = date.map_or(0, |index| index + 1);
+    while count < pieces.len() && measure_text_width(&pieces[..=count].concat()) < width {
+        count += 1;
     }
-    kept + "…"
+    let kept = pieces[..count].concat() + if count < pieces.len() { "…" } else { "" };
+    wrap_lines(&kept, width, |_| false)
 }
 
 #[cfg(test)]
@@ -97,7 +102,14 @@ mod tests {
     #[test]
     fn a_shortened_line_ends_between_words() {
         assert_eq!(shorten_between_words("the technician has the node", 20), "the technician has …");
-        assert_eq!(shorten_between_words("planned for 2027-01-12 22:00 CET", 30), "planned for …");
         assert_eq!(shorten_between_words("short", 20), "short");
+    }
+
+    #[test]
+    fn a_shortened_line_keeps_its_date() {
+        let (planned, broken) = ("planned for 2027-01-12 22:00 CET", "planned for\n  2027-01-12 22:00 CET");
+        assert_eq!(shorten_between_words(planned, 30), broken);
+        assert_eq!(shorten_between_words(&format!("{planned} by alice"), 30), format!("{broken} …"));
+        assert_eq!(shorten_between_words(&format!("{planned} by alice"), 35), format!("{planned} …"));
     }
 }

@@ -108,7 +108,7 @@ async fn discover_prints_what_config_check_accepts() {
         let args = ["config", "discover", "--endpoint", &endpoint, "--api-token-file", "proxmox"];
         let (code, out, err) = run_pitlane(dir.path(), &[&args[..], &trust].concat()).await;
         assert_eq!(code, Some(0), "{out}{err}");
-        for found in ["through pve2", "3 members, 11 guests", "HA manages 3", "setup: hyperconverged", "{node: pve3"] {
+        for found in ["through pve2", "3 nodes, 11 guests", "HA manages 3", "setup: hyperconverged", "{node: pve3"] {
             assert!(out.contains(found), "{found} is not in\n{out}");
         }
         write("found.yaml", &out);

@@ -84,12 +84,14 @@ async fn accepting_the_backup_privileges_silences_only_their_warning() {
         site.write_config(&format!("{config}recovery: {{accept_backup_privileges: {is_accepted}}}\n"));
         let reloaded = site.run_cli("alice", &["reload"]).await;
         assert_eq!(reloaded.code, 0, "{reloaded:?}");
-        for command in ["status", "doctor"] {
-            let run = || async { site.run_cli("alice", &[command]).await.out };
-            let is_expected = |out: &String| {
-                out.contains("Sys.Modify on /") && out.contains("recovery.accept_backup_privileges") != is_accepted
-            };
+        for (command, warning) in
+            [(&["--json", "status"][..], "VM.Backup on /"), (&["doctor"], "recovery.accept_backup_privileges")]
+        {
+            let run = || async { site.run_cli("alice", command).await.out };
+            let is_expected = |out: &String| out.contains("Sys.Modify on /") && out.contains(warning) != is_accepted;
             site.wait_until("only what is not accepted is warned of", EVENT_TIMEOUT, run, is_expected).await;
         }
+        let status = site.run_cli("alice", &["status"]).await.out;
+        assert!(status.contains("could delete data; see pitlane doctor"), "{status}");
     }
 }

@@ -78,7 +78,7 @@ async fn one_script_and_its_answer_lead_to_a_verdict_for_each_node() {
     let cut = run_on_member(&root, &script);
     site.write_file("answer", &cut[..cut.len() / 2]);
     let (code, _, err) = init(&["--answer", "answer"]).await;
-    assert!(code == Some(2) && err.contains("not whole"), "{err}");
+    assert!(code == Some(2) && err.contains("is incomplete"), "{err}");
     site.write_file("answer", &run_on_member(&root, &script));
     let (code, _, err) = init(&["--answer", "answer", "--runs-on", "pve9"]).await;
     assert!(code == Some(2) && err.contains("--runs-on: write outside"), "{err}");

@@ -85,7 +85,7 @@ fn a_store_that_was_closed_is_read_on_a_full_disk() {
     for (args, expected) in [
         (&["recovery", "plan", "pve2", "--offline"][..], RESTORE_SOURCE),
         (&["owed", "--offline"], "Nothing"),
-        (&["audit", "verify"], "whole"),
+        (&["audit", "verify"], "intact"),
     ] {
         let mut command = command_with_file_limit("0");
         let output = command.args(["--config", "pitlane.yaml"]).args(args).current_dir(&dir).output();

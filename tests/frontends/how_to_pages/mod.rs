@@ -77,9 +77,13 @@ fn every_command_in_running_text_exists() {
     }
     assert!(!commands.is_empty());
     for (page, command) in commands {
-        // A quoted argument is free text, and counts as one word.
-        let plain: String = command.split('"').step_by(2).collect::<Vec<_>>().join("text");
-        let words: Vec<&str> = plain.split_whitespace().skip(1).chain(["--help"]).collect();
+        // Every second part stands between quotes, and is one argument.
+        let parts = command.split('"').enumerate();
+        let words = parts.flat_map(|(index, part)| match index % 2 {
+            0 => part.split_whitespace().collect(),
+            _ => vec![part],
+        });
+        let words: Vec<&str> = words.skip(1).chain(["--help"]).collect();
         let (code, _, error) = run_pitlane(Path::new("/"), &words);
         assert_eq!(code, 0, "docs/{page}: `{command}`: {error}");
     }
