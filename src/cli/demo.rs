@@ -48,6 +48,12 @@ pub enum DemoCommand {
         #[arg(default_value = KILLED_NODE)]
         node: String,
     },
+    /// Run the commands that move recovered guests back.
+    FailBack {
+        /// The node that was dead.
+        #[arg(default_value = KILLED_NODE)]
+        node: String,
+    },
     /// Plan maintenance in eight days, and notify the customers.
     PlanMaintenance {
         /// The node to maintain.
@@ -91,6 +97,7 @@ pub(crate) async fn run_demo_command(global: &GlobalArgs, command: &DemoCommand,
         DemoCommand::KillNode { node } => DemoScenario::KillNode { node: parse_node_name(node)? },
         DemoCommand::ReviveNode { node } => DemoScenario::ReviveNode { node: parse_node_name(node)? },
         DemoCommand::RestoreGuest { guest } => DemoScenario::RestoreGuest { guest: guest.map(GuestId) },
+        DemoCommand::FailBack { node } => DemoScenario::FailBack { node: parse_node_name(node)? },
         DemoCommand::PlanMaintenance { node } => DemoScenario::PlanMaintenance { node: parse_node_name(node)? },
         DemoCommand::RollingUpdate => DemoScenario::RollingUpdate,
         DemoCommand::Skip { time } => DemoScenario::Skip { time: time.clone() },

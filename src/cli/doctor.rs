@@ -7,6 +7,7 @@ mod privileges;
 use std::path::Path;
 
 use pitlane_config::{ClusterConfig, shipped};
+use pitlane_model::api::demo::DemoMails;
 use pitlane_model::api::doctor::{DoctorFindings, describe_service_problems};
 use pitlane_model::api::views::ServiceStatus;
 use pitlane_model::ids::NodeName;
@@ -16,6 +17,10 @@ use pitlane_model::time::Time;
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
 use super::{Diagnosis, GlobalArgs, LocalBackend, Printer, SystemChecks, local, systemd_unit};
+
+/// Replaces the hints about the configuration, which would call the simulated systems missing.
+const DEMO_FINDING: &str =
+    "this is the demo: Ceph, the helper, the sensors and the alerts are simulated, and need no configuration";
 
 pub(crate) async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, printer: Printer) -> CliResult {
     let Ok(service) = pitlane_config::load_service_config(&global.config) else {
@@ -29,7 +34,11 @@ pub(crate) async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, 
     let mut findings = DoctorFindings::default();
     let (status, ()) = tokio::join!(status, add_external_system_findings(config, backend, &mut findings));
     let members = status.as_ref().map(|status| status.members.clone()).unwrap_or_default();
-    add_config_findings(config, &members, &mut findings);
+    if status.is_ok() && is_service_a_demo(global).await {
+        findings.works.push(DEMO_FINDING.to_owned());
+    } else {
+        add_config_findings(config, &members, &mut findings);
+    }
     findings.missing.splice(0..0, find_running_service_problems(status));
     printer.print_result(&findings, || format_findings(&findings));
     Ok(if findings.missing.is_empty() { CliExit::Done } else { CliExit::Failed })
@@ -41,6 +50,20 @@ pub async fn examine_setup(config: &ClusterConfig, backend: &dyn LocalBackend) -
     add_external_system_findings(config, backend, &mut findings).await;
     add_config_findings(config, &[], &mut findings);
     findings
+}
+
+/// Like [`examine_setup`], for the configuration of `pitlane demo --serve`.
+pub async fn examine_demo_setup(config: &ClusterConfig, backend: &dyn LocalBackend) -> DoctorFindings {
+    let mut findings = DoctorFindings::default();
+    add_external_system_findings(config, backend, &mut findings).await;
+    findings.works.push(DEMO_FINDING.to_owned());
+    findings
+}
+
+/// Only a demo has this route.
+async fn is_service_a_demo(global: &GlobalArgs) -> bool {
+    let Ok(client) = ServiceClient::new(global) else { return false };
+    client.get_json::<DemoMails>("/api/v1/demo/mails").await.is_ok()
 }
 
 fn add_config_findings(config: &ClusterConfig, discovered_members: &[NodeName], findings: &mut DoctorFindings) {
@@ -192,7 +215,7 @@ fn format_findings(findings: &DoctorFindings) -> String {
     let parts = [
         ("Works", &findings.works),
         ("Missing", &findings.missing),
-        ("Will end", &findings.expiring),
+        ("Expires", &findings.expiring),
         ("May be taken away", &findings.too_much),
         ("Could be added", &findings.could_be_added),
     ];

@@ -29,7 +29,7 @@ pub(crate) fn run_explain_command(recorded_turn_file: &Path, node: Option<&str>,
     for node in &nodes {
         match verdict_and_plan_for_node(node, &recorded.state, &recorded.observed, &recorded.rules) {
             Ok(one) => judged.push(one),
-            Err(why) => return Err(CliError::new(CliExit::Unseen, format!("{node} cannot be judged: {why}"))),
+            Err(why) => return Err(CliError::new(CliExit::Unseen, format!("{node} cannot be checked: {why}"))),
         }
     }
     for node in nodes.iter().filter(|node| !recorded.observed.pve.nodes.contains_key(*node)) {

@@ -67,7 +67,7 @@ pub use case_ref::CaseRef;
 pub use complete::handle_completion_request;
 pub use discover::{DiscoveredCeph, DiscoveredCluster, DiscoveryError};
 use dispatch::dispatch_command;
-pub use doctor::examine_setup;
+pub use doctor::{examine_demo_setup, examine_setup};
 pub use exit::{CliError, CliExit, CliResult};
 use pitlane_config::StoreLocation;
 use pitlane_model::ids::NodeName;

@@ -204,7 +204,7 @@ async fn start_round(
 ) -> CliResult {
     let (path, until) =
         (round_api_path(&file.round)?, WaitDeadline::from_timeout(wait_timeout.unwrap_or(PLANNING_TIMEOUT)));
-    let goes_on = format!("the rolling update goes on; look: pitlane round show {}", file.round);
+    let goes_on = format!("the rolling update continues; follow it: pitlane round show {}", file.round);
     request_and_await_reply(
         client,
         &RequestKind::Round(RoundRequest::Start { file: Box::new(file), yes: approve_plan }),

@@ -32,7 +32,7 @@ pub(crate) fn format_plan(assessment: &VerdictWithPlan) -> String {
         // The case is waiting to replace disks without a drain, so show that plan first. The plan for a full drain
         // follows as an alternative.
         return format!(
-            "The node's case serves disks in place.\n{}\nTo drain the whole node instead (pitlane drain {}):\n{}",
+            "The node's case replaces disks while the node runs.\n{}\nTo drain the whole node instead (pitlane drain {}):\n{}",
             format_plan(disks),
             assessment.verdict.node,
             format_drain_plan(assessment)
@@ -89,6 +89,13 @@ fn format_drain_plan(assessment: &VerdictWithPlan) -> String {
     for warning in &plan.warnings {
         out.push_str(&format!("Warning: {warning}.\n"));
     }
+    for guest in plan.stops.keys() {
+        out.push_str(&format!(
+            "If guest {guest} has \"Start at boot\" (onboot), it starts when {} boots, and the work order then says \
+             stop. Turn that option off until the work is done.\n",
+            plan.node
+        ));
+    }
     out
 }
 
@@ -105,13 +112,13 @@ fn format_work_window(verdict: &Verdict) -> String {
 fn format_plan_effects(plan: &Plan) -> String {
     let mut out = String::new();
     if plan.maintenance {
-        out.push_str("- HA maintenance is asked for\n");
+        out.push_str("- HA maintenance mode is turned on\n");
     }
     if let Some(host) = &plan.noout {
-        out.push_str(&format!("- noout is held on {host}\n"));
+        out.push_str(&format!("- noout is set on {host}, so that Ceph does not rebalance\n"));
     }
     for osd in &plan.in_place {
-        out.push_str(&format!("- OSD {osd} is served in place; no guest moves\n"));
+        out.push_str(&format!("- OSD {osd} is replaced while the node runs; no guest moves\n"));
     }
     out
 }
@@ -121,12 +128,12 @@ pub(crate) fn format_status(status: &ServiceStatus) -> String {
     let mut out = format!("pitlane {}, mode {}", status.version, status.mode);
     match status.turn_at {
         _ if status.led_by.is_some() && status.failing.is_some() => {
-            out.push_str(", waits beside other instances; who looks after this cluster is not known");
+            out.push_str(", on standby; which instance manages this cluster is unknown");
         }
         _ if status.led_by.is_some() => {
             let holder = status.led_by.as_deref().unwrap_or_default();
             out.push_str(&format!(
-                ". Instance {holder} looks after this cluster; what is asked here reaches it, and shown is what is stored"
+                ". Instance {holder} manages this cluster. Requests are passed to it, and this is the stored state"
             ));
         }
         Some(at) => out.push_str(&format!(", last poll {}", format_age(now, at))),
@@ -143,7 +150,7 @@ pub(crate) fn format_status(status: &ServiceStatus) -> String {
         out.push_str(&format!("BLIND, the cluster cannot be read: {why}.\n"));
     }
     for (node, why) in &status.not_asked {
-        out.push_str(&format!("{node} is not asked: {why}.\n"));
+        out.push_str(&format!("{node} is not queried: {why}.\n"));
     }
     out.extend(status.pin_warnings.iter().map(|line| format!("CERTIFICATE: {line}.\n")));
     out.extend(status.token.iter().map(format_token_problems));
@@ -154,13 +161,13 @@ pub(crate) fn format_status(status: &ServiceStatus) -> String {
         let why =
             if pause.reason.is_empty() { String::new() } else { format!(": {}", join_into_one_line(&pause.reason)) };
         out.push_str(&format!(
-            "Paused by {} {}{why}. `pitlane resume` goes on.\n",
+            "Paused by {} {}{why}. To continue: pitlane resume\n",
             pause.by,
             format_age(now, pause.at)
         ));
     }
     if status.kill_file {
-        out.push_str("The kill file is there: nothing new is begun until it is removed.\n");
+        out.push_str("The kill file exists: nothing new starts until it is removed.\n");
     }
     // The reason why the cluster cannot be seen was printed above. Skip messages about alerts that only repeat it.
     let told = |why: &&String| status.blind.as_ref().is_none_or(|blind| !why.contains(blind));
@@ -188,7 +195,7 @@ fn format_token_problems(rights: &TokenRights) -> String {
 /// complete.
 pub(crate) fn format_alerts_report(status: &ServiceStatus) -> String {
     if let Some(holder) = &status.led_by {
-        return format!("Not judged here: instance {holder} looks after the cluster; ask it.\n");
+        return format!("Instance {holder} manages the cluster and evaluates its alerts; ask that instance.\n");
     }
     let mut out = String::new();
     if !status.turns || status.failing.is_some() {
@@ -246,7 +253,7 @@ pub(crate) fn format_active_config(config: &ActiveConfig, now: Time) -> String {
     let mut out = String::new();
     if let Some(refused) = &config.refused {
         out.push_str(&format!(
-            "The configuration was read again {} and is wrong; the one of {} ago counts:\n",
+            "The configuration was reloaded {} and has errors; the one from {} ago stays in effect:\n",
             format_age(now, refused.at),
             Period::secs(age_at(now, config.since).as_secs())
         ));
@@ -258,7 +265,7 @@ pub(crate) fn format_active_config(config: &ActiveConfig, now: Time) -> String {
         out.push_str(&format!("{line}\n"));
     }
     if !config.needs_restart.is_empty() {
-        out.push_str(&format!("Counts only after a restart: {}.\n", config.needs_restart.join(", ")));
+        out.push_str(&format!("Takes effect only after a restart: {}.\n", config.needs_restart.join(", ")));
     }
     out
 }
@@ -267,7 +274,7 @@ pub(crate) fn format_reload_result(config: &ActiveConfig, now: Time) -> String {
     let good = config.refused.is_none();
     format!(
         "{}{}",
-        if good { "The new configuration counts from the next poll on.\n" } else { "" },
+        if good { "The new configuration takes effect with the next poll.\n" } else { "" },
         format_active_config(config, now)
     )
 }
@@ -325,7 +332,7 @@ pub(crate) fn format_time_for_people(at: Time) -> String {
 
 pub(crate) fn format_owed(debts_by_case: &[OwedView]) -> String {
     if debts_by_case.is_empty() {
-        return "Nothing is owed: nothing is held, no guest is away.\n".to_owned();
+        return "There are no changes to undo.\n".to_owned();
     }
     let mut out = String::new();
     for view in debts_by_case {

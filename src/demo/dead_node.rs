@@ -1,19 +1,22 @@
-//! The scenarios about a dead node: it dies, an operator runs the commands of its recovery plan, and it comes back.
+//! The scenarios about a dead node: it dies, an operator runs the commands of its recovery plan, it comes back, and
+//! its guests return to it.
 
 use pitlane_model::api::demo::DemoOutcome;
 use pitlane_model::api::views::TurnSnapshot;
+use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::recovery::{GuestRestoreState, GuestRestoreView, RecoveryQuery};
+use pitlane_model::recovery::{GuestRestoreState, GuestRestoreView, RecoveryPlan, RecoveryQuery};
 use pitlane_ports::LiveQueries;
 use pitlane_sim::world::root_shell::run_shell_command;
 
 use super::environment::DemoEnvironment;
-use super::scenarios::{describe_outcome, not_possible};
+use super::scenarios::{describe_outcome, not_possible, open_case_of};
 use super::{scene, to_anyhow};
 
 /// Long enough for HA to fence the node and to restart its guests elsewhere.
 const HA_RECOVERY_SECS: u64 = 240;
 const BOOTED_WITHIN_SECS: u64 = 300;
+const MIGRATED_WITHIN_SECS: u64 = 600;
 
 impl DemoEnvironment {
     pub(super) async fn kill_node(&self, node: &NodeName) -> anyhow::Result<DemoOutcome> {
@@ -34,23 +37,95 @@ impl DemoEnvironment {
             format!("recovery begin {node}"),
             format!("recovery off {node} --serial {}", scene::serial_number(node)),
             "demo restore-guest".to_owned(),
-            format!("demo revive-node {node}"),
         ];
-        Ok(describe_outcome(text, &format!("/recovery/{node}"), &next.each_ref().map(String::as_str)))
+        Ok(describe_recovery_outcome(text, node, &next))
     }
 
     pub(super) async fn revive_node(&self, node: &NodeName) -> anyhow::Result<DemoOutcome> {
         if self.is_node_powered(node)? {
             return Err(not_possible(format!("{node} is running; to cut its power: pitlane demo kill-node {node}")));
         }
+        // The case has to act on the user's last command while the node is still off.
+        self.run_turns_until(10, 30, |_| None::<()>).await?;
         self.ports.lock_cluster().node_boots(node);
         self.save_sim_cluster()?;
         let online = |turn: &TurnSnapshot| turn.observed.pve.first.last_value()?.is_online(node).then_some(());
         self.run_turns_until(20, BOOTED_WITHIN_SECS, online).await?;
         // Its guests and OSDs start a little later.
         self.run_turns_until(20, 60, |_| None::<()>).await?;
-        let (plan, page) = (format!("recovery {node}"), format!("/recovery/{node}"));
-        Ok(describe_outcome(format!("{node} has booted."), &page, &[&plan, "status"]))
+        let (advice, next) = self.advice_and_commands_until_failback(node);
+        Ok(describe_recovery_outcome(format!("{node} has booted.\n{advice}"), node, &next))
+    }
+
+    /// What stands between a node that runs again and the return of its guests.
+    fn advice_and_commands_until_failback(&self, node: &NodeName) -> (&'static str, Vec<String>) {
+        let hands_off = format!("done {node} --hands-off");
+        let (advice, mut next) = match open_case_of(&self.last_turn(), node).map(|case| &case.phase) {
+            None => return ("It has no open case.", vec![format!("demo fail-back {node}")]),
+            Some(Phase::HandedOver { claim: None, cancelled: None, .. }) => (
+                "Report the repair as done. After the health checks, its guests can move back.",
+                vec![format!("done {node}")],
+            ),
+            Some(Phase::HandedOver { claim: None, .. }) => {
+                ("Its case is aborted, and waits until nobody works on the server.", vec![hands_off])
+            }
+            Some(Phase::HandedOver { .. } | Phase::Proving { .. } | Phase::GivingBack { .. }) => {
+                ("Its guests can move back after the health checks.", Vec::new())
+            }
+            Some(_) => (
+                "It came back before it was handed over for repair, so its case asks for a drain.\n\
+                 Nothing is left to repair here: abort the case, and the health checks follow.",
+                vec![format!("abort {node} --reason repaired"), hands_off],
+            ),
+        };
+        next.extend(["demo skip 30m".to_owned(), format!("demo fail-back {node}")]);
+        (advice, next)
+    }
+
+    /// Runs the migrations in the failback section of the node's recovery plan.
+    pub(super) async fn move_guests_back(&self, node: &NodeName) -> anyhow::Result<DemoOutcome> {
+        if !self.is_node_powered(node)? {
+            return Err(not_possible(format!("{node} is off; to switch it on: pitlane demo revive-node {node}")));
+        }
+        let Some(plan) = self.read_recovery_plan(node).await?.filter(|plan| plan.since.is_some()) else {
+            return Err(not_possible(format!(
+                "{node} has no recovery; to begin with one: pitlane demo kill-node {node}"
+            )));
+        };
+        if open_case_of(&self.last_turn(), node).is_some() {
+            let (advice, next) = self.advice_and_commands_until_failback(node);
+            let next: String = next.iter().map(|command| format!("\n  pitlane {command}")).collect();
+            return Err(not_possible(format!("{node} has not passed its health checks yet.\n{advice}{next}")));
+        }
+        let commands = plan.home.iter().flat_map(|instruction| &instruction.commands);
+        let (mut moving, mut lines) = (Vec::new(), Vec::new());
+        for (guest, command) in commands.filter_map(|command| Some((guest_migrated_by(command)?, command))) {
+            let mut world = self.ports.lock_cluster();
+            let Some(mut host) = world.guests.get(&guest).map(|guest| guest.node.clone()) else { continue };
+            if run_shell_command(command, guest, &mut host, &mut world) == Ok(true) {
+                moving.push(guest);
+                lines.push(format!("The operator has run on {host}: {command}"));
+            } else {
+                lines.push(format!("Proxmox has refused on {host}: {command}"));
+            }
+        }
+        self.save_sim_cluster()?;
+        let have_arrived = |turn: &TurnSnapshot| {
+            let guests = &turn.observed.pve.first.last_value()?.guests;
+            moving.iter().all(|id| guests.get(id).is_some_and(|guest| &guest.node == node)).then_some(())
+        };
+        lines.push(match self.run_turns_until(20, MIGRATED_WITHIN_SECS, have_arrived).await? {
+            _ if moving.is_empty() => format!("No guest migrates to {node}."),
+            Some(()) => format!("These guests are back on {node}."),
+            None => format!("Not all of these guests have arrived on {node}."),
+        });
+        let next = [format!("recovery {node}"), format!("recovery close {node}")];
+        Ok(describe_recovery_outcome(lines.join("\n"), node, &next))
+    }
+
+    async fn read_recovery_plan(&self, node: &NodeName) -> anyhow::Result<Option<RecoveryPlan>> {
+        let query = RecoveryQuery { node: Some(node.clone()), trial: None };
+        Ok(self.reconciler.query_recovery_view(&query).await.map_err(to_anyhow)?.plan)
     }
 
     /// Runs the recovery commands of one guest, or of all that are ready.
@@ -71,7 +146,17 @@ impl DemoEnvironment {
         }
         self.save_sim_cluster()?;
         self.run_turns_until(10, 30, |_| None::<()>).await?;
-        Ok(describe_outcome(results.join("\n"), &format!("/recovery/{node}"), &[&format!("recovery {node}")]))
+        let (mut text, mut next) = (results.join("\n"), vec![format!("recovery {node}")]);
+        let left = self.read_recovery_plan(node).await?.map(|plan| plan.lines).unwrap_or_default();
+        if left.iter().any(|line| line.state == GuestRestoreState::Ready) {
+            next.push("demo restore-guest".to_owned());
+        }
+        for GuestRestoreView { guest, .. } in left.iter().filter(|line| line.state == GuestRestoreState::NoWay) {
+            text += &format!("\nGuest {guest} cannot be recovered. Skip it, so that {node} is handed over for repair.");
+            next.push(format!("recovery skip {guest} --reason unrecoverable"));
+        }
+        next.push(format!("demo revive-node {node}"));
+        Ok(describe_recovery_outcome(text, node, &next))
     }
 
     async fn read_plans_of_dead_nodes(&self) -> anyhow::Result<Vec<(NodeName, GuestRestoreView)>> {
@@ -79,8 +164,7 @@ impl DemoEnvironment {
         nodes.retain(|node| self.is_node_powered(node).is_ok_and(|powered| !powered));
         let mut lines = Vec::new();
         for node in nodes {
-            let query = RecoveryQuery { node: Some(node.clone()), trial: None };
-            let plan = self.reconciler.query_recovery_view(&query).await.map_err(to_anyhow)?.plan;
+            let plan = self.read_recovery_plan(&node).await?;
             lines.extend(plan.into_iter().flat_map(|plan| plan.lines).map(|line| (node.clone(), line)));
         }
         Ok(lines)
@@ -100,5 +184,17 @@ impl DemoEnvironment {
             }
         }
         format!("The operator has run the commands for guest {guest} ({}) on {host}.", line.name)
+    }
+}
+
+fn describe_recovery_outcome(text: String, node: &NodeName, next: &[String]) -> DemoOutcome {
+    describe_outcome(text, &format!("/recovery/{node}"), &next.iter().map(String::as_str).collect::<Vec<_>>())
+}
+
+/// The guest of a `qm migrate` or `pct migrate`; `None` for any other command.
+fn guest_migrated_by(command: &str) -> Option<GuestId> {
+    match command.split(' ').collect::<Vec<_>>()[..] {
+        ["qm" | "pct", "migrate", guest, ..] => guest.parse().ok().map(GuestId),
+        _ => None,
     }
 }

@@ -19,16 +19,17 @@ use pitlane_reconcile::{Ports, Reconciler};
 use pitlane_sim::SimulatedPorts;
 use pitlane_sim::http::{self, SimApiOptions, SimApiServer, SimApiToken};
 use pitlane_web::{AcceptedTokens, BoundListener, RouterReplacer, SignInService, WebContext};
-use tokio::sync::{Notify, mpsc, watch};
+use tokio::sync::{Notify, RwLock, mpsc, watch};
 use tokio_util::sync::CancellationToken;
 
 use super::customers::{self, DemoMailbox};
 use super::files::{self, CONFIG_FILE, PVE_SECRET};
+use super::held_clock::QueriesWithClockHeld;
 use super::people::DemoActors;
 use super::remote::{DemoOrder, DemoRemote};
 use super::{scene, status_page};
 use crate::service::telemetry::ServiceMetrics;
-use crate::service::{ConfiguredDoctor, SystemClock};
+use crate::service::{DemoDoctor, SystemClock};
 
 /// How often the simulated cluster is saved, so that a killed demo can resume.
 const SAVE_EVERY: Duration = Duration::from_millis(200);
@@ -47,6 +48,7 @@ pub(super) struct DemoEnvironment {
     /// The fraction of a simulated second that has not been applied to the cluster yet.
     fraction: Cell<Duration>,
     saved_at: Cell<Instant>,
+    clock_lock: Arc<RwLock<()>>,
     api: SimApiServer,
     loop_ports: Ports,
     app: WebContext,
@@ -106,6 +108,7 @@ impl DemoEnvironment {
         };
         let reconciler = Arc::new(Reconciler::new(loop_ports.clone(), rules.clone(), wake.clone()));
         let ((remote, orders), mailing) = (DemoRemote::new(clock.now()), watch::Sender::new(None));
+        let clock_lock = Arc::new(RwLock::new(()));
         let app = WebContext {
             cluster: None,
             store: Arc::new(store.clone()),
@@ -113,7 +116,10 @@ impl DemoEnvironment {
             records: Arc::new(store.clone()),
             last_turn: reconciler.subscribe_snapshots(),
             mailing: mailing.subscribe(),
-            live_queries: reconciler.clone(),
+            live_queries: Arc::new(QueriesWithClockHeld {
+                reconciler: reconciler.clone(),
+                clock_lock: clock_lock.clone(),
+            }),
             doctor: None,
             clock,
             rules: Arc::new(rules),
@@ -149,6 +155,7 @@ impl DemoEnvironment {
             status_page,
             fraction: Cell::default(),
             saved_at: Cell::new(Instant::now()),
+            clock_lock,
             api,
             loop_ports,
             app,
@@ -193,7 +200,7 @@ impl DemoEnvironment {
         let app = WebContext {
             rules: Arc::new(rules),
             access: Arc::new(AcceptedTokens::new(config.tokens.clone(), false)),
-            doctor: Some(Arc::new(ConfiguredDoctor(config))),
+            doctor: Some(Arc::new(DemoDoctor(config))),
             ..self.app.clone()
         };
         self.router.replace_router(pitlane_web::demo_router(app, alerts, self.remote.clone()));
@@ -227,6 +234,7 @@ impl DemoEnvironment {
             () = self.app.wake.notified() => {}
         }
         let passed = self.fraction.get() + began.elapsed().min(max_sleep).mul_f64(self.speed);
+        let _no_query_runs = self.clock_lock.write().await;
         self.fraction.set(Duration::from_nanos(u64::from(passed.subsec_nanos())));
         self.advance_time(passed.as_secs())
     }

@@ -71,7 +71,7 @@ pub(super) fn write_configuration(dir: &Path, api: &SimApiServer, listen: Socket
 # The demo's configuration. Each start writes it again; until then, `pitlane reload` applies your changes to the
 # mode, budgets, limits, packing, policies and tokens.
 # Ceph, the helper, sensors, customers and the status page are simulated inside the demo, so they have no section
-# here and `pitlane doctor` cannot check them. In every policy the demo asks for approval, may shut down a guest
+# here, and `pitlane config check` misses them. In every policy the demo asks for approval, may shut down a guest
 # that cannot migrate, and soaks for at most 20 minutes.
 mode: approve
 state: state

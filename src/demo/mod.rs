@@ -6,8 +6,10 @@
 
 mod customers;
 mod dead_node;
+mod earlier_migrations;
 mod environment;
 mod files;
+mod held_clock;
 mod narration;
 mod people;
 mod remote;

@@ -213,7 +213,7 @@ impl DemoNarrator {
         out!(self, "The technician's token is {TECHNICIAN_TOKEN}, and Alertmanager's is {ALERTS_TOKEN}.");
         out!(self, "The configuration, policies and tokens are in {dir}");
         out!(self, "Ceph, the helper and the sensors are simulated and need no configuration, so");
-        out!(self, "`doctor` and `config check` report them as missing.");
+        out!(self, "`config check` reports them as missing.");
         out!(self, "\nIn another shell:\n");
         let [token_file, config] = [token_file, config].map(|path| quote_for_shell(&path));
         out!(self, "  export PITLANE_URL={url} PITLANE_TOKEN_FILE={token_file} PITLANE_CONFIG={config}");

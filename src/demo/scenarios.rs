@@ -56,6 +56,7 @@ impl DemoEnvironment {
             DemoScenario::KillNode { node } => self.kill_node(&node).await,
             DemoScenario::ReviveNode { node } => self.revive_node(&node).await,
             DemoScenario::RestoreGuest { guest } => self.restore_guests(guest).await,
+            DemoScenario::FailBack { node } => self.move_guests_back(&node).await,
             DemoScenario::PlanMaintenance { node } => self.plan_maintenance(node, by).await,
             DemoScenario::RollingUpdate => self.start_rolling_update(by).await,
             DemoScenario::Skip { time } => self.skip_time(&time).await,
@@ -91,7 +92,10 @@ impl DemoEnvironment {
             Phase::Preparing { shown, .. } => shown.clone(),
             _ => None,
         };
-        let hash = self.run_turns_until(2, 10, plan_shown).await?.map_or_else(|| "HASH".to_owned(), |hash| hash.0);
+        let hash = self
+            .run_turns_until(2, 10, plan_shown)
+            .await?
+            .map_or_else(|| "HASH".to_owned(), |hash| hash.short_form().to_string());
         let text = format!(
             "{text}\nThe clock has skipped ahead until the fault was confirmed: it is case {case}.\n\
              When you report the work as done, the {class} has been replaced."
@@ -174,6 +178,6 @@ impl DemoEnvironment {
     }
 }
 
-fn open_case_of<'a>(turn: &'a TurnSnapshot, node: &NodeName) -> Option<&'a Case> {
+pub(super) fn open_case_of<'a>(turn: &'a TurnSnapshot, node: &NodeName) -> Option<&'a Case> {
     turn.state.cases.iter().find(|case| case.is_open() && &case.node == node)
 }

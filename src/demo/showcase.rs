@@ -4,9 +4,10 @@ use std::time::Duration;
 
 use anyhow::bail;
 use pitlane_model::case::Case;
-use pitlane_ports::ArchivePort;
+use pitlane_ports::{ArchivePort, StorePort};
 use pitlane_sim::world::{AuditExpectations, audit_final_state};
 
+use super::earlier_migrations::measure_earlier_migrations;
 use super::environment::DemoEnvironment;
 use super::narration::DemoNarrator;
 use super::to_anyhow;
@@ -23,6 +24,9 @@ impl DemoEnvironment {
         if scripted_case(&cases).is_some_and(|case| !case.is_open()) {
             narrator.print_resumed_after_showcase(&self.ports.lock_cluster(), &cases);
             return Ok(());
+        }
+        if self.store.load_measurements().await.map_err(to_anyhow)?.is_empty() {
+            self.store.save_measurements(measure_earlier_migrations(self.now())?).await.map_err(to_anyhow)?;
         }
         narrator.print_intro(&self.ports.lock_cluster(), cases.first());
         loop {

@@ -16,3 +16,13 @@ impl DoctorPort for ConfiguredDoctor {
         pitlane_cli::examine_setup(&self.0, &InProcessBackend).await
     }
 }
+
+/// Checks the demo, which simulates systems that its configuration does not name.
+pub(crate) struct DemoDoctor(pub ClusterConfig);
+
+#[async_trait]
+impl DoctorPort for DemoDoctor {
+    async fn examine_setup(&self) -> DoctorFindings {
+        pitlane_cli::examine_demo_setup(&self.0, &InProcessBackend).await
+    }
+}

@@ -40,7 +40,8 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 
 use cluster_service::ClusterService;
-pub(crate) use doctor::ConfiguredDoctor;
+use doctor::ConfiguredDoctor;
+pub(crate) use doctor::DemoDoctor;
 use fleet::build_service_router;
 use leadership::Leadership;
 use local_backend::InProcessBackend;

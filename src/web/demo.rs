@@ -114,6 +114,7 @@ fn render_demo_page(web_state: &WebState, caller: &Caller, played: Option<Result
             (node_form("kill-node", "Kill the node", KILLED_NODE))
             (form("restore-guest", "Run the recovery commands", html! {}))
             (node_form("revive-node", "Switch the node on", KILLED_NODE))
+            (node_form("fail-back", "Move its guests back", KILLED_NODE))
         }
         section.card { h2 { "Planned maintenance" }
             p { "A drain of " (MAINTENANCE_NODE) " restarts the containers of two customers, so they get an email and can answer it. "

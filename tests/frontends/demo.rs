@@ -4,6 +4,7 @@ use std::io::{BufRead, BufReader};
 use std::path::Path;
 use std::process::{Child, Stdio};
 
+use pitlane_model::rates::DrainTimes;
 use serde_json::{Value, json};
 
 use super::test_service::{TestService, wait_until};
@@ -55,13 +56,18 @@ impl<'a> ServedDemo<'a> {
         first.and_then(Result::ok).unwrap_or_else(|| panic!("{command}: {output}"))
     }
 
-    fn run_suggested_commands(&self, outcome: &Value) {
-        for command in outcome["next"].as_array().expect("a list").iter().filter_map(Value::as_str) {
+    /// Runs the commands that a scenario suggests, and returns the answer of the last one.
+    fn follow_suggestions(&self, outcome: &Value) -> Value {
+        let commands: Vec<&str> =
+            outcome["next"].as_array().expect("a list").iter().filter_map(Value::as_str).collect();
+        let (last, others) = commands.split_last().expect("a suggestion");
+        for command in others {
             let (code, output) = self.try_command(command.trim_start_matches("pitlane "));
             // Commands that only show something say with 3 or 4 that a person is needed.
             let only_shows = command.split(' ').count() == 3 && !command.starts_with("pitlane demo");
             assert!(code == 0 || (only_shows && [3, 4].contains(&code)), "{command}: {code} {output}");
         }
+        self.read_json(last.trim_start_matches("pitlane "))
     }
 }
 
@@ -72,24 +78,43 @@ impl Drop for ServedDemo<'_> {
     }
 }
 
+fn assert_forecast_is_near_the_truth(narration: &[Value]) {
+    let timed = narration.iter().map(|line| &line["note"]["took"]).find(|took| took["planned"].is_object());
+    let times: DrainTimes = serde_json::from_value(timed.expect("a timed drain").clone()).expect("its times");
+    let took = times.until.expect("its end").duration_since(times.since).as_secs_f64();
+    let ratio = times.planned.expect("a forecast").secs as f64 / took;
+    assert!((1.0 / 1.5..=1.5).contains(&ratio), "{times}");
+}
+
 #[test]
 fn broken_parts_are_repaired_and_a_rolling_update_starts() {
     let dir = tempfile::tempdir().expect("a directory");
     let demo = ServedDemo::start(dir.path());
     let narration = json!(demo.narration).to_string();
     assert!(narration.contains("2027-01-09T23:") && !narration.contains("guests-started-on-node"), "{narration}");
+    assert_forecast_is_near_the_truth(&demo.narration);
     assert!(!demo.try_command("status").1.contains("Proxmox token"));
     let planned = demo.run_command("drain pve5 --at +7d --yes");
     assert!(planned.contains(" 2027-01-1"), "seven days count from the demo's clock: {planned}");
     demo.run_command("undrain pve5 --wait");
     demo.run_command("config check");
+    let doctor = demo.run_command("doctor");
+    assert!(doctor.contains("this is the demo") && !doctor.contains("no drain is allowed"), "{doctor}");
+    assert!(demo.try_command("plan pve2").1.contains("If guest 207 has \"Start at boot\""));
 
     for (scenario, node) in [("break-disk", "pve1"), ("break-fan", "pve2")] {
         let outcome = demo.read_json(&format!("demo {scenario}"));
         assert!(demo.try_command(&format!("demo {scenario}")).1.contains("already has case"));
         let approve = outcome["next"][1].as_str().expect("a command");
+        assert!(approve.split(' ').all(|word| word.len() <= 12), "{approve}");
+        let assert_checklist_fits_the_work = || {
+            let shown = demo.try_command(&format!("show {node}")).1;
+            assert_eq!(shown.contains("switch the machine off"), scenario == "break-fan", "{shown}");
+        };
         demo.run_command(approve.trim_start_matches("pitlane "));
+        assert_checklist_fits_the_work();
         demo.run_command(&format!("done {node}"));
+        assert_checklist_fits_the_work();
         demo.run_command("demo skip 1m");
         demo.run_command("demo skip 25m");
         let case = outcome["page"].as_str().expect("a path").trim_start_matches("/cases/");
@@ -105,17 +130,23 @@ fn broken_parts_are_repaired_and_a_rolling_update_starts() {
 async fn a_dead_node_is_recovered_and_customers_answer_after_a_restart() {
     let dir = tempfile::tempdir().expect("a directory");
     let demo = ServedDemo::start(dir.path());
-    let mut outcome = demo.read_json("demo kill-node");
-    outcome["next"].as_array_mut().expect("a list").pop_if(|last| last == "pitlane demo revive-node pve3");
-    demo.run_suggested_commands(&outcome);
+    let restored = demo.follow_suggestions(&demo.read_json("demo kill-node"));
     let plan = demo.read_json("recovery pve3");
     let state_of = |guest: u32| {
         let lines = plan["plan"]["lines"].as_array().unwrap_or_else(|| panic!("{plan}"));
         lines.iter().find(|line| line["guest"] == guest).expect("a line")["state"].clone()
     };
     assert_eq!([301, 304, 305, 307].map(state_of), ["done", "done", "done", "no-way"], "{plan}");
-    demo.run_command("demo revive-node");
+    let revived = demo.follow_suggestions(&restored);
+    assert_eq!(revived["next"][0], "pitlane done pve3", "{revived}");
     assert_eq!(demo.try_command("demo revive-node").0, 2);
+    assert!(demo.try_command("demo fail-back").1.contains("has not passed its health checks"));
+    let moved_back = demo.follow_suggestions(&revived);
+    let text = moved_back["text"].as_str().expect("text");
+    assert!(text.contains("qm migrate 304 pve3") && text.ends_with("are back on pve3."), "{text}");
+    demo.follow_suggestions(&moved_back);
+    let cases = demo.run_command("cases");
+    assert!(cases.matches("closed").count() == 2 && !cases.contains("failback"), "{cases}");
 
     demo.run_command("demo plan-maintenance");
     drop(demo);

@@ -81,7 +81,7 @@ fn one_of_two_instances_leads_and_the_other_takes_over() {
         [&first, &second].iter().all(|service| fetch_status(service)["paused"]["reason"] == "storm")
     });
     let (code, out, err) = second.run_cli("read", &["status"]);
-    assert!(code == 0 && out.contains("looks after this cluster"), "{code}: {out}{err}");
+    assert!(code == 0 && out.contains("manages this cluster"), "{code}: {out}{err}");
 
     // Kill the leader, so that it cannot release its lease.
     first.send_signal("KILL");

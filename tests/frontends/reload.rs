@@ -26,7 +26,7 @@ fn an_invalid_configuration_changes_nothing_and_is_reported_everywhere() {
 
     service.write_file("pitlane.yaml", &good.replace("mode: approve", "mode: observe"));
     let (code, out, err) = service.run_cli("operate", &["reload"]);
-    assert!(code == 0 && out.contains("counts from the next turn"), "{code} {out}{err}");
+    assert!(code == 0 && out.contains("takes effect with the next poll"), "{code} {out}{err}");
     let (_, out, _) = service.run_cli("read", &["status"]);
     assert!(out.contains("mode observe") && !out.contains("mdoe"), "{out}");
 }
@@ -61,7 +61,7 @@ fn a_hangup_reads_tokens_and_policies_again_and_says_what_needs_a_restart() {
     wait_until("carol is known", || service.run_cli("carol", &["cases"]).0 == 0);
     assert_eq!(service.run_cli("read", &["cases"]).0, 2, "bob's token is no good any more");
     let (_, out, _) = service.run_cli("carol", &["status"]);
-    assert!(out.contains("Counts only after a restart: http.listen, state."), "{out}");
+    assert!(out.contains("Takes effect only after a restart: http.listen, state."), "{out}");
     assert!(!service.dir.path().join("elsewhere").exists(), "the state stays where it is");
     let (_, out, _) = service.run_cli("carol", &["--json", "status"]);
     let json: serde_json::Value = serde_json::from_str(&out).expect("JSON");
@@ -208,7 +208,7 @@ fn calendars_and_policies_are_reloaded_together_or_not_at_all() {
 
     fs::write(&calendar, text).expect("writable");
     let (code, out, err) = service.run_cli("operate", &["reload"]);
-    assert!(code == 0 && out.contains("counts from the next turn"), "{code} {out}{err}");
+    assert!(code == 0 && out.contains("takes effect with the next poll"), "{code} {out}{err}");
     let file = service.dir.path().join("pitlane.yaml");
     let check = Command::new(assert_cmd::cargo::cargo_bin("pitlane"))
         .args(["config", "check", "--config"])

@@ -62,7 +62,7 @@ pub(crate) async fn run_init(
         let config_dir = ConfigDir::open(dir)?;
         return run_until_interrupted(
             undo::run_init_undo(global, args, &config_dir, backend, printer),
-            "The same command goes on where it was",
+            "The same command continues where it stopped",
         )
         .await;
     }
@@ -77,7 +77,7 @@ pub(crate) async fn run_init(
         _ => {}
     }
     let config_dir = ConfigDir::open(dir)?;
-    let again = "The same command goes on where it was; pitlane init --undo root@NODE removes what was created";
+    let again = "The same command continues where it stopped; pitlane init --undo root@NODE removes what was created";
     run_until_interrupted(perform_setup(global, args, &config_dir, backend, printer), again).await
 }
 

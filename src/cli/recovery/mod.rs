@@ -168,7 +168,12 @@ pub(crate) async fn describe_recovery_after(
         client.get_json::<RecoveryView>(&format!("/api/v1/recovery?node={node}")).await.map(|view| view.plan)
     };
     let guest = match request {
-        RecoveryRequest::Begin { node, .. } | RecoveryRequest::Off { node, .. } => {
+        RecoveryRequest::Off { node, .. } => {
+            let headline = fetch_plan(node).await?.map(|plan| format!("{}.\n", plan.headline)).unwrap_or_default();
+            let confirmed = format!("{node} counts as off: you have confirmed it with its serial number.\n");
+            return Ok(confirmed + &headline + &format_plan_command(node));
+        }
+        RecoveryRequest::Begin { node, .. } => {
             let Some(plan) = fetch_plan(node).await? else { return Ok(format_plan_command(node)) };
             let advice = RecoveryInstruction::for_unowned_guests(&plan.unowned);
             let advice = advice.map(|advice| format!("{}\n", advice.text)).unwrap_or_default();

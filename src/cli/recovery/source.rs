@@ -56,7 +56,8 @@ impl RecoverySource<'_> {
         }
         let mut view = self.local.offline_recovery_view(&state, config, query).await?;
         if view.read_at.is_none() {
-            let text = "the store has no saved guest configurations; the service saves them while it sees the cluster";
+            let text =
+                "the store has no saved guest configurations; the service saves them while it can read the cluster";
             return Err(CliError::new(CliExit::Unseen, text));
         }
         match (&query.node, &mut view.plan) {

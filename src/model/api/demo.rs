@@ -32,6 +32,10 @@ pub enum DemoScenario {
     RestoreGuest {
         guest: Option<GuestId>,
     },
+    /// Runs the commands that migrate the recovered guests back to this node.
+    FailBack {
+        node: NodeName,
+    },
     PlanMaintenance {
         node: NodeName,
     },

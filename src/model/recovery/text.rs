@@ -18,9 +18,9 @@ impl fmt::Display for RecoveryPlan {
         for one in &self.witnesses {
             writeln!(
                 f,
-                "   {:<10} {:<14} {}",
+                "   {:<16}{}; {}",
+                format!("{}: ", one.witness),
                 if one.proves { "CONFIRMED" } else { "not enough" },
-                one.witness,
                 join_into_one_line(&one.says)
             )?;
         }

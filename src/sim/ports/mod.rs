@@ -9,6 +9,7 @@ use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
+use pitlane_model::observed::{PveTask, TaskLog};
 use pitlane_model::seen::PortError;
 use pitlane_model::time::{Time, age_at};
 use pitlane_ports::Clock;
@@ -23,6 +24,14 @@ pub struct SimulatedPorts {
 }
 
 impl SimulatedPorts {
+    /// Every task of `world` as pitlane would read it, with its log.
+    pub fn list_tasks_with_logs(world: &SimCluster) -> Vec<(PveTask, TaskLog)> {
+        let tasks = world.tasks.iter();
+        tasks
+            .map(|task| (pve::to_observed_task(world, task), TaskLog { lines: task.log_lines(), cut: false }))
+            .collect()
+    }
+
     pub fn new(world: SimCluster) -> Self {
         Self { world: Arc::new(Mutex::new(world)) }
     }

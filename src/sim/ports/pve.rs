@@ -409,7 +409,7 @@ fn read_node_detail(world: &SimCluster, called_member: &NodeName, name: &NodeNam
     })
 }
 
-fn to_observed_task(world: &SimCluster, task: &SimTask) -> observed::PveTask {
+pub(super) fn to_observed_task(world: &SimCluster, task: &SimTask) -> observed::PveTask {
     observed::PveTask {
         upid: task.upid.clone(),
         node: task.node.clone(),

@@ -41,13 +41,24 @@ pub(crate) fn checklist_steps(web_state: &WebState, case_view: &CaseView) -> Vec
     let machine = web_state.jobs.machines.get(&case.node);
     let asks_serial = machine.is_some_and(|machine| machine.split_serial_into_shown_and_hidden().is_some());
     let asked = asked.filter(|step| !(asks_serial && step.starts_with(SERIAL_STEP)));
-    let in_place = matches!(case.phase, Phase::HandedOver { handover: Handover::InPlace { .. }, .. });
+    let in_place = keeps_server_running(case);
     let around = |text: &str| (!in_place).then(|| text.to_owned());
     around("If the work needs it, switch the machine off while the job sheet is green")
         .into_iter()
         .chain(asked)
         .chain(around("Put all cables back as they were, and switch the machine on"))
         .collect()
+}
+
+/// Whether the work is done while the server runs its guests. The checklist is also shown before and after the
+/// hand-over, so this must hold in every phase.
+fn keeps_server_running(case: &Case) -> bool {
+    match &case.phase {
+        Phase::HandedOver { handover, .. }
+        | Phase::Proving { handover, .. }
+        | Phase::GivingBack { handover: Some(handover), .. } => matches!(handover, Handover::InPlace { .. }),
+        _ => case.in_place.is_some(),
+    }
 }
 
 /// The parts that failed again after an earlier repair, according to the journal.
@@ -88,7 +99,7 @@ pub(crate) fn completed_steps(journal: &[JournalLine]) -> BTreeSet<&str> {
 
 /// The index of the step that switches the machine on, while the work is held and that step must not be taken.
 pub(crate) fn locked_step(case: &Case, steps: &[String]) -> Option<usize> {
-    let in_place = matches!(case.phase, Phase::HandedOver { handover: Handover::InPlace { .. }, .. });
+    let in_place = keeps_server_running(case);
     steps.len().checked_sub(1).filter(|_| !in_place && case.conversation.hold().is_some())
 }
 

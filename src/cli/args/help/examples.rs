@@ -98,6 +98,7 @@ pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("Get a dead node with a recovery plan", "pitlane demo kill-node pve3"),
     ("Play the operator who pastes a guest's commands", "pitlane demo restore-guest 304"),
     ("Bring the dead node back", "pitlane demo revive-node pve3"),
+    ("Play the operator who moves the guests back", "pitlane demo fail-back pve3"),
     ("Plan maintenance that two customers notice", "pitlane demo plan-maintenance"),
     ("Read a customer's emails, with the link to answer", "pitlane demo mails acme"),
     ("Update the demo's nodes one after the other", "pitlane demo rolling-update"),

@@ -210,7 +210,8 @@ fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wait> {
                 "{} failed with guests on it; they are being recovered. Before you switch it off, ask",
                 case.node
             ),
-            Phase::HandedOver { handover: Handover::InPlace { osds, .. }, .. } =>
+            Phase::HandedOver { handover: Handover::InPlace { osds, .. }, .. }
+            | Phase::Proving { handover: Handover::InPlace { osds, .. }, .. } =>
                 disk_replacement_instructions(case, osds),
             _ => format!("The guests have left {}. Before you switch it off, ask", case.node),
         },

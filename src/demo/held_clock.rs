@@ -1,0 +1,39 @@
+//! Stops the demo's clock while the service reads the cluster for a user.
+//!
+//! At high speed, a reading would otherwise be minutes old by the time a busy machine has finished the next one.
+
+use std::sync::Arc;
+
+use async_trait::async_trait;
+use pitlane_model::api::views::VerdictWithPlan;
+use pitlane_model::ids::NodeName;
+use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
+use pitlane_model::rounds::{Round, RoundFile};
+use pitlane_model::seen::PortError;
+use pitlane_ports::LiveQueries;
+use pitlane_reconcile::Reconciler;
+use tokio::sync::RwLock;
+
+pub(super) struct QueriesWithClockHeld {
+    pub reconciler: Arc<Reconciler>,
+    /// Queries share this lock, and the loop takes it exclusively to advance the clock.
+    pub clock_lock: Arc<RwLock<()>>,
+}
+
+#[async_trait]
+impl LiveQueries for QueriesWithClockHeld {
+    async fn query_recovery_view(&self, query: &RecoveryQuery) -> Result<RecoveryView, PortError> {
+        let _held = self.clock_lock.read().await;
+        self.reconciler.query_recovery_view(query).await
+    }
+
+    async fn plan_round_or_explain_mistake(&self, file: &RoundFile) -> Result<Result<Round, String>, PortError> {
+        let _held = self.clock_lock.read().await;
+        self.reconciler.plan_round_or_explain_mistake(file).await
+    }
+
+    async fn assess_node(&self, node: &NodeName) -> Result<VerdictWithPlan, PortError> {
+        let _held = self.clock_lock.read().await;
+        LiveQueries::assess_node(&*self.reconciler, node).await
+    }
+}
