@@ -94,6 +94,9 @@ fn broken_parts_are_repaired_and_a_rolling_update_starts() {
     assert!(narration.contains("2027-01-09T23:") && !narration.contains("guests-started-on-node"), "{narration}");
     assert_forecast_is_near_the_truth(&demo.narration);
     assert!(!demo.try_command("status").1.contains("Proxmox token"));
+    let preview = demo.run_command("drain pve5 --at +7d --dry-run");
+    assert!(preview.contains("would be announced once its plan is approved"), "{preview}");
+    assert!(!preview.contains("pitlane drain pve5"), "that command would drain it at once: {preview}");
     let planned = demo.run_command("drain pve5 --at +7d --yes");
     assert!(planned.contains(" 2027-01-1"), "seven days count from the demo's clock: {planned}");
     demo.run_command("undrain pve5 --wait");
@@ -130,7 +133,19 @@ fn broken_parts_are_repaired_and_a_rolling_update_starts() {
 async fn a_dead_node_is_recovered_and_customers_answer_after_a_restart() {
     let dir = tempfile::tempdir().expect("a directory");
     let demo = ServedDemo::start(dir.path());
-    let restored = demo.follow_suggestions(&demo.read_json("demo kill-node"));
+    assert_eq!(demo.try_command("recovery begin pve3 --dry-run").0, 3, "no guest is down");
+    let preview = demo.run_command("post --incident new 2027-01-12T21:00:00Z --dry-run");
+    assert!(preview.contains("2027-01-12T21:00:00Z"), "a post is shown as it was written: {preview}");
+    let outcome = demo.read_json("demo kill-node");
+    let (posts_before, preview) = (demo.read_json("news")["site"]["posts"].clone(), demo.read_json("recovery begin pve3 -n"));
+    assert!(preview["customers"]["acme"].is_array() && preview["post"]["say"] == "found", "{preview}");
+    assert_eq!(demo.read_json("recovery pve3")["plan"]["begun"], false);
+    assert_eq!(demo.read_json("news")["site"]["posts"], posts_before);
+    let restored = demo.follow_suggestions(&outcome);
+    let posts = demo.read_json("news")["site"]["posts"].clone();
+    let is_as_previewed = |post: &Value| ["say", "impact", "services"].iter().all(|key| post[key] == preview["post"][key]);
+    assert!(posts.as_array().expect("a list").iter().any(is_as_previewed), "{preview} {posts}");
+    assert_eq!(demo.try_command("recovery begin pve3 --dry-run").0, 3, "it has begun");
     let plan = demo.read_json("recovery pve3");
     let state_of = |guest: u32| {
         let lines = plan["plan"]["lines"].as_array().unwrap_or_else(|| panic!("{plan}"));

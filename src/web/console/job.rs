@@ -99,7 +99,7 @@ struct JobSheet<'a> {
     address: String,
     seen: &'a CaseView,
     machine: MachineDetails,
-    steps_done: BTreeSet<&'a str>,
+    steps_done: BTreeSet<String>,
     /// Whether the technician is at the right machine; `None` if not yet reported.
     right_machine: Option<bool>,
     /// The machine is handed over, and the technician has not yet reported the work as done.

@@ -16,6 +16,15 @@ use crate::WebState;
 /// the serial number.
 const SERIAL_STEP: &str = "Compare the serial number on the sheet";
 
+/// A tick is stored as the text of its step. These are the parts of built-in steps that version 0.1 worded differently,
+/// each with its current wording.
+const REWORDED_STEP_PARTS: [(&str, &str); 4] = [
+    ("switch the machine off, its guests", "power the server off, its guests"),
+    ("aboard", "still running"),
+    ("whoever looks after Ceph makes it", "the Ceph administrator creates it"),
+    ("that it fails, serving it in", "that it fails, the repair in"),
+];
+
 /// The title of the work order; `None` if the policy sets none or was removed.
 pub(crate) fn work_order_title(web_state: &WebState, case_view: &CaseView) -> Option<String> {
     let policy = web_state.rules.find_policy(&case_view.case.policy)?;
@@ -74,7 +83,7 @@ fn recurring_faults(journal: &[JournalLine]) -> Vec<RecurringFault> {
 
 /// The checklist steps that the technician has ticked. A new handover, or a failed health check after the repair,
 /// clears them.
-pub(crate) fn completed_steps(journal: &[JournalLine]) -> BTreeSet<&str> {
+pub(crate) fn completed_steps(journal: &[JournalLine]) -> BTreeSet<String> {
     let mut done = BTreeSet::new();
     for line in journal {
         match &line.note.what {
@@ -84,17 +93,23 @@ pub(crate) fn completed_steps(journal: &[JournalLine]) -> BTreeSet<&str> {
                 done.clear();
             }
             JournalEvent::Conversation { entry: ConversationEntry::StepTicked { step }, .. } => {
-                done.insert(step.as_str());
+                done.extend(stored_and_current_wording(step));
             }
             note @ JournalEvent::Remark { .. } => {
                 if let Some(JobNote::StepDone { step }) = JobNote::from_event(note) {
-                    done.insert(step);
+                    done.extend(stored_and_current_wording(step));
                 }
             }
             _ => {}
         }
     }
     done
+}
+
+/// Both count as ticked, because an operator's own copy of a policy keeps its wording.
+fn stored_and_current_wording(step: &str) -> [String; 2] {
+    let current = REWORDED_STEP_PARTS.iter().fold(step.to_owned(), |text, (old, new)| text.replace(old, new));
+    [step.to_owned(), current]
 }
 
 /// The index of the step that switches the machine on, while the work is held and that step must not be taken.
@@ -131,7 +146,23 @@ pub(crate) fn is_technician_at_right_machine(journal: &[JournalLine]) -> Option<
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::journal::JournalEntry;
+    use pitlane_model::time::Time;
+
     use super::*;
+
+    #[test]
+    fn a_tick_stored_by_the_first_release_counts_for_the_reworded_step() {
+        let policy = include_str!("../../../policies/disk.yaml");
+        let current = policy.lines().filter_map(|line| line.strip_prefix("    - "));
+        let current: Vec<String> = current.map(|step| words::to_sentence(step, 600)).collect();
+        let stored = "The OSD comes back with the same number or a new one; whoever looks after Ceph makes it";
+        let entry = ConversationEntry::StepTicked { step: stored.to_owned() };
+        let what = JournalEvent::Conversation { by: "bob".into(), entry };
+        let done = completed_steps(&[(1, JournalEntry { at: Time::UNIX_EPOCH, case: None, what }).into()]);
+        assert_eq!(current.iter().filter(|step| done.contains(*step)).count(), 1, "{current:?} {done:?}");
+        assert!(done.contains(stored));
+    }
 
     /// pitlane recognises the serial number step only by its text. That text must not change, because operators keep
     /// their own copies of the shipped policies.
