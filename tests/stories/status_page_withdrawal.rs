@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use pitlane::adapters::status_page::{read_status_page_copy, write_changed_files};
 use pitlane::adapters::store::MemoryStore;
-use pitlane::model::record::{Record as _, RecordFilter};
+use pitlane::model::record::{Record as _, RecordFilter, RecordWrite};
+use pitlane::model::seen::PortError;
 use pitlane::model::status_page::{Level, StatusPageData, StatusWithdrawal, WithdrawalDraft};
 use pitlane::model::time::Time;
 use pitlane::ports::{ArchivePort as _, Clock, RecordPort};
@@ -86,4 +88,32 @@ async fn a_withdrawal_in_a_copy_reaches_store_and_journal_once_and_no_old_copy_u
     let journal = store.read_journal(None, 0, 10).await.expect("the journal");
     let [(_, entry)] = &journal[..] else { panic!("one entry: {journal:?}") };
     assert!(entry.what.to_string().contains(&format!("withdraws incident {}", first.id)));
+}
+
+/// A store that fails when a withdrawal is written.
+struct FailingWithdrawals(MemoryStore);
+
+#[async_trait]
+impl RecordPort for FailingWithdrawals {
+    async fn read_records_as_json(&self, kind: &'static str, filter: RecordFilter) -> Result<Vec<String>, PortError> {
+        self.0.read_records_as_json(kind, filter).await
+    }
+
+    async fn write_records(&self, writes: Vec<RecordWrite>) -> Result<(), PortError> {
+        self.0.write_records(writes).await
+    }
+
+    async fn compare_and_write_record(&self, _: Option<String>, _: RecordWrite) -> Result<bool, PortError> {
+        Err(PortError::Refused("the disk is full".to_owned()))
+    }
+}
+
+#[tokio::test]
+async fn an_interrupted_merge_does_not_publish_a_post_without_its_withdrawal() {
+    let mut laptop = empty_site();
+    let post = add_post(&mut laptop, json!({"say": "known"}), at_minute(0));
+    let tombstones = withdraw(&mut laptop, &post.id).expect("withdrawn").to_tombstones();
+    let records: &dyn RecordPort = &FailingWithdrawals(MemoryStore::in_memory(Arc::new(FixedClock)));
+    records.import_new_status_posts([vec![post], tombstones].concat()).await.expect_err("the store fails");
+    assert_eq!(records.read_published_status_posts().await.expect("read"), []);
 }
