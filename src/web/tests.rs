@@ -300,7 +300,10 @@ async fn the_approver_sees_every_move_of_exactly_that_plan() {
     }
     fixture.clear_plans();
     let page = body_text(send_request(&fixture, console_get_request("/cases/7", "operate")).await).await;
-    assert!(page.contains("A new plan is being made") && !page.contains("web1"), "another plan must not stand there: {page}");
+    assert!(
+        page.contains("A new plan is being made") && !page.contains("web1"),
+        "another plan must not stand there: {page}"
+    );
 }
 
 #[tokio::test]
@@ -328,7 +331,7 @@ async fn a_short_hash_and_an_unknown_node_are_refused_with_a_reason() {
     let response = send_request(&fixture, api_get_request("/api/v1/nodes/stranger/verdict", "read")).await;
     assert_eq!(response.status(), StatusCode::BAD_REQUEST);
     let said = body_json(response).await["error"].as_str().map(str::to_owned).unwrap_or_default();
-    assert!(said.contains("stranger is not a member of this cluster"), "{said}");
+    assert!(said.contains("stranger is not a node of this cluster"), "{said}");
 }
 
 #[tokio::test]

@@ -105,6 +105,10 @@ async fn each_route_admits_exactly_the_roles_in_the_access_table() {
                 TestCredentials::Token(role) | TestCredentials::Certificate(role) if path == "/cases/{case}/{ask}" => {
                     (!role.has_right(AccessRight::Report)).then_some(StatusCode::FORBIDDEN)
                 }
+                // The request names no session of the caller's own, and only operators may end others.
+                TestCredentials::Token(role) | TestCredentials::Certificate(role) if path == "/sessions/revoke" => {
+                    (!role.has_right(AccessRight::Operate)).then_some(StatusCode::FORBIDDEN)
+                }
                 _ => expected,
             };
             let found = denial_status(&fixture, method, path, entry, credentials).await;

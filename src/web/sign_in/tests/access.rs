@@ -40,6 +40,10 @@ async fn an_accounts_session_reaches_the_pages_of_its_role_and_no_api_route() {
                     _ if entry.path == "/cases/{case}/{ask}" => {
                         (!role.has_right(AccessRight::Report)).then_some(StatusCode::FORBIDDEN)
                     }
+                    // The request names no session of the caller's own, and only operators may end others.
+                    _ if entry.path == "/sessions/revoke" => {
+                        (!role.has_right(AccessRight::Operate)).then_some(StatusCode::FORBIDDEN)
+                    }
                     RouteAccess::Page(right) => (!role.has_right(right)).then_some(StatusCode::FORBIDDEN),
                     _ => Some(StatusCode::UNAUTHORIZED),
                 };
