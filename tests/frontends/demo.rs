@@ -7,31 +7,34 @@ use std::process::{Child, Stdio};
 use pitlane_model::rates::DrainTimes;
 use serde_json::{Value, json};
 
-use super::test_service::{TestService, wait_until};
+use super::played_demo::PLAYED_DEMO;
+use super::test_service::TestService;
 use super::{interactive_command, run_pitlane};
 
 struct ServedDemo<'a> {
     process: Child,
     dir: &'a Path,
     url: String,
-    /// The JSON lines that it printed before it began to serve.
-    narration: Vec<Value>,
 }
 
 impl<'a> ServedDemo<'a> {
-    fn start(dir: &'a Path) -> Self {
+    fn start_after_scripted_part(dir: &'a Path, speed: &str) -> Self {
+        PLAYED_DEMO.copy_to(dir);
+        Self::resume(dir, speed)
+    }
+
+    fn resume(dir: &'a Path, speed: &str) -> Self {
         let mut command = interactive_command();
-        command.args(["--json", "demo", "--serve", "--speed", "60", "--start", "2027-01-09T23:00:00Z", "--dir", "."]);
+        command.args(["--json", "demo", "--serve", "--speed", speed, "--dir", "."]);
         let mut process = command.current_dir(dir).stdout(Stdio::piped()).spawn().expect("it starts");
         let lines = BufReader::new(process.stdout.take().expect("piped")).lines();
-        let mut demo = Self { process, dir, url: String::new(), narration: Vec::new() };
+        let mut demo = Self { process, dir, url: String::new() };
         for line in lines {
             let line: Value = serde_json::from_str(&line.expect("text")).expect("JSON");
             if let Some(url) = line["url"].as_str() {
                 demo.url = url.to_owned();
                 return demo;
             }
-            demo.narration.push(line);
         }
         panic!("the demo ended before it served");
     }
@@ -89,16 +92,16 @@ fn assert_forecast_is_near_the_truth(narration: &[Value]) {
 #[test]
 fn broken_parts_are_repaired_and_a_rolling_update_starts() {
     let dir = tempfile::tempdir().expect("a directory");
-    let demo = ServedDemo::start(dir.path());
-    let narration = json!(demo.narration).to_string();
-    assert!(narration.contains("2027-01-09T23:") && !narration.contains("guests-started-on-node"), "{narration}");
+    let demo = ServedDemo::start_after_scripted_part(dir.path(), "60");
+    let narration = json!(PLAYED_DEMO.narration).to_string();
+    assert!(narration.contains("2026-03-07T05:3") && !narration.contains("guests-started-on-node"), "{narration}");
     assert_forecast_is_near_the_truth(&demo.narration);
     assert!(!demo.try_command("status").1.contains("Proxmox token"));
     let preview = demo.run_command("drain pve5 --at +7d --dry-run");
     assert!(preview.contains("would be announced once its plan is approved"), "{preview}");
     assert!(!preview.contains("pitlane drain pve5"), "that command would drain it at once: {preview}");
     let planned = demo.run_command("drain pve5 --at +7d --yes");
-    assert!(planned.contains(" 2027-01-1"), "seven days count from the demo's clock: {planned}");
+    assert!(planned.contains(" 2026-03-14 "), "seven days count from the demo's clock: {planned}");
     demo.run_command("undrain pve5 --wait");
     demo.run_command("config check");
     let doctor = demo.run_command("doctor");
@@ -121,29 +124,31 @@ fn broken_parts_are_repaired_and_a_rolling_update_starts() {
         demo.run_command("demo skip 1m");
         demo.run_command("demo skip 25m");
         let case = outcome["page"].as_str().expect("a path").trim_start_matches("/cases/");
-        wait_until("the case closes", || {
+        demo.skip_until("the case closes", || {
             demo.read_json(&format!("show {case}")).to_string().contains(r#""phase":"closed""#)
         });
     }
     demo.run_command("demo rolling-update");
-    wait_until("the first node is drained", || demo.try_command("cases").1.contains("draining"));
+    demo.skip_until("the first node is drained", || demo.try_command("cases").1.contains("draining"));
 }
 
 #[tokio::test]
 async fn a_dead_node_is_recovered_and_customers_answer_after_a_restart() {
     let dir = tempfile::tempdir().expect("a directory");
-    let demo = ServedDemo::start(dir.path());
+    let demo = ServedDemo::start_after_scripted_part(dir.path(), "1");
     assert_eq!(demo.try_command("recovery begin pve3 --dry-run").0, 3, "no guest is down");
     let preview = demo.run_command("post --incident new 2027-01-12T21:00:00Z --dry-run");
     assert!(preview.contains("2027-01-12T21:00:00Z"), "a post is shown as it was written: {preview}");
     let outcome = demo.read_json("demo kill-node");
-    let (posts_before, preview) = (demo.read_json("news")["site"]["posts"].clone(), demo.read_json("recovery begin pve3 -n"));
+    let (posts_before, preview) =
+        (demo.read_json("news")["site"]["posts"].clone(), demo.read_json("recovery begin pve3 -n"));
     assert!(preview["customers"]["acme"].is_array() && preview["post"]["say"] == "found", "{preview}");
     assert_eq!(demo.read_json("recovery pve3")["plan"]["begun"], false);
     assert_eq!(demo.read_json("news")["site"]["posts"], posts_before);
     let restored = demo.follow_suggestions(&outcome);
     let posts = demo.read_json("news")["site"]["posts"].clone();
-    let is_as_previewed = |post: &Value| ["say", "impact", "services"].iter().all(|key| post[key] == preview["post"][key]);
+    let is_as_previewed =
+        |post: &Value| ["say", "impact", "services"].iter().all(|key| post[key] == preview["post"][key]);
     assert!(posts.as_array().expect("a list").iter().any(is_as_previewed), "{preview} {posts}");
     assert_eq!(demo.try_command("recovery begin pve3 --dry-run").0, 3, "it has begun");
     let plan = demo.read_json("recovery pve3");
@@ -165,7 +170,7 @@ async fn a_dead_node_is_recovered_and_customers_answer_after_a_restart() {
 
     demo.run_command("demo plan-maintenance");
     drop(demo);
-    let demo = ServedDemo::start(dir.path());
+    let demo = ServedDemo::resume(dir.path(), "1");
     let mails = demo.read_json("demo mails globex");
     let link =
         mails["mails"].as_array().and_then(|all| all.last()).expect("an email")["link"].as_str().expect("a link");

@@ -16,6 +16,7 @@ mod instances;
 mod node_state;
 mod offline_recovery;
 mod planner;
+mod played_demo;
 mod printed_commands;
 mod released;
 mod released_records;

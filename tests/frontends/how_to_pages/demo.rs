@@ -8,8 +8,6 @@ use serde_json::Value;
 
 use crate::frontends::interactive_command;
 
-/// The demo's highest speed.
-const SCRIPTED_SPEED: &str = "60";
 /// While a page is followed, the clock runs slowly and the test skips ahead when it waits. On a busy machine, a fast clock
 /// would make a reading stale before `pitlane check` has finished with it.
 const SERVING_SPEED: &str = "1";
@@ -29,18 +27,6 @@ impl Drop for ServingDemo {
 }
 
 impl ServingDemo {
-    /// Returns the directory of a demo whose scripted maintenance is over. Copies of it serve at once.
-    pub fn play_scripted_part() -> tempfile::TempDir {
-        let dir = tempfile::tempdir().expect("a directory");
-        drop(Self::start_at_speed(dir.path(), SCRIPTED_SPEED));
-        dir
-    }
-
-    /// Resumes the demo in `dir`, and waits until it serves.
-    pub fn start_in(dir: &Path) -> Self {
-        Self::start_at_speed(dir, SERVING_SPEED)
-    }
-
     /// Moves the demo's clock forward.
     pub fn skip_half_a_minute(&self) {
         let ended = interactive_command().args(["demo", "skip", "30s"]).envs(self.environment()).output();
@@ -48,9 +34,10 @@ impl ServingDemo {
         assert!(ended.status.success(), "{}", String::from_utf8_lossy(&ended.stderr));
     }
 
-    fn start_at_speed(dir: &Path, speed: &str) -> Self {
+    /// Resumes the demo in `dir`, and waits until it serves.
+    pub fn start_in(dir: &Path) -> Self {
         let mut command = interactive_command();
-        command.args(["--json", "demo", "--serve", "--speed", speed, "--dir"]).arg(dir).stdout(Stdio::piped());
+        command.args(["--json", "demo", "--serve", "--speed", SERVING_SPEED, "--dir"]).arg(dir).stdout(Stdio::piped());
         let mut demo = Self { child: command.spawn().expect("it starts"), announcement: Value::Null };
         let mut lines = BufReader::new(demo.child.stdout.take().expect("piped")).lines().map_while(Result::ok);
         let mut events = lines.by_ref().map(|line| serde_json::from_str::<Value>(&line).expect("JSON"));

@@ -15,7 +15,6 @@ use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
 
-use self::demo::ServingDemo;
 use self::shell::PageShell;
 use super::run_pitlane;
 use crate::end_to_end::pages::blocks::{DocBlock, DocBlockKind, read_doc_blocks};
@@ -56,10 +55,8 @@ const READ_ONLY_COMMANDS: [&str; 17] = [
 #[test]
 fn every_block_runs_and_prints_what_the_page_says() {
     let pages = how_to_pages();
-    let played = ServingDemo::play_scripted_part();
-    let played = played.path();
     let failed: Vec<&String> = std::thread::scope(|scope| {
-        let runs: Vec<_> = pages.iter().map(|page| (page, scope.spawn(move || follow_page(page, played)))).collect();
+        let runs: Vec<_> = pages.iter().map(|page| (page, scope.spawn(move || follow_page(page)))).collect();
         runs.into_iter().filter_map(|(page, run)| run.join().is_err().then_some(page)).collect()
     });
     assert!(failed.is_empty(), "these pages fail, see above: {failed:?}");
@@ -99,10 +96,10 @@ fn how_to_pages() -> Vec<String> {
     pages
 }
 
-fn follow_page(page: &str, played_demo: &Path) {
+fn follow_page(page: &str) {
     let blocks = read_doc_blocks(page);
     assert!(blocks.iter().any(|block| block.kind == DocBlockKind::Commands), "docs/{page} shows no command");
-    let mut shell = PageShell::with_copy_of_demo(played_demo);
+    let mut shell = PageShell::with_copy_of_demo();
     let mut blocks = blocks.iter().peekable();
     while let Some(block) = blocks.next() {
         match block.kind {

@@ -10,6 +10,7 @@ use regex::{Captures, Regex};
 
 use super::STAND_INS;
 use super::demo::ServingDemo;
+use crate::frontends::played_demo::PLAYED_DEMO;
 
 /// The directories of a real installation that pages may name. They are moved into the temporary directory.
 const SYSTEM_DIRECTORIES: [&str; 8] = ["backup", "etc", "home", "root", "run", "srv", "tmp", "var"];
@@ -35,14 +36,13 @@ pub struct PageShell {
 }
 
 impl PageShell {
-    pub fn with_copy_of_demo(played_demo: &Path) -> Self {
+    pub fn with_copy_of_demo() -> Self {
         let root = tempfile::tempdir().expect("a directory");
         let path = |name: &str| root.path().join(name);
         for dir in SYSTEM_DIRECTORIES.into_iter().chain(["bin", "work", "var/lib"]) {
             fs::create_dir_all(path(dir)).expect("writable");
         }
-        let copied = Command::new("cp").arg("-a").arg(played_demo).arg(path("demo")).status().expect("cp");
-        assert!(copied.success());
+        PLAYED_DEMO.copy_to(&path("demo"));
         let link = |target: PathBuf, name: &str| std::os::unix::fs::symlink(target, path(name)).expect("writable");
         link(env!("CARGO_BIN_EXE_pitlane").into(), "bin/pitlane");
         link(path("demo/state"), "var/lib/pitlane");
