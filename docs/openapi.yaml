@@ -969,6 +969,7 @@ components:
         witnesses: {type: array, items: {$ref: "#/components/schemas/Witness"}}
         lines: {type: array, items: {$ref: "#/components/schemas/RecoveryLine"}}
         home: {type: array, items: {$ref: "#/components/schemas/Advice"}}
+        away: {type: array, items: {type: integer}, description: "Guests that are on other nodes and have not moved back. Left out if there are none"}
         unowned: {type: array, items: {type: integer}, description: "Guests that are down and whose owner is unknown, so that nobody is notified. Left out if there are none"}
     Witness:
       type: object

@@ -68,10 +68,10 @@ answer.expired: This link is not valid, or has expired
 # An outage
 letter.title.outage: Servers of yours are down
 letter.title.outage_update: News about your servers
-letter.title.recovered: The recovery is over
+letter.title.recovered: Servers of yours were down; the recovery is over
 letter.intro.outage: A host that runs some of your servers has failed. We are bringing them back, and we are sorry.
 letter.intro.outage_update: We are still bringing your servers back. This is the current status.
-letter.intro.recovered: We have finished the recovery. Please check your servers and their newest data.
+letter.intro.recovered: A host that ran some of your servers failed, and we are sorry. The time of the outage is given below. We have finished the recovery. Please check your servers and their newest data.
 letter.outage.down: Down.
 letter.outage.back: Runs again.
 letter.outage.left: Still down. Please contact us.

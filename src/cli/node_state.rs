@@ -21,7 +21,7 @@ pub(crate) fn format_node_lines(status: &ServiceStatus) -> String {
         if situation.condition == NodeCondition::NotSeen && !status.members.is_empty() {
             out.push_str(&format!("The state of {node} is unknown: Proxmox says that it is offline.\n"));
         }
-        out.push_str(&format_needs(situation));
+        out.push_str(&format_needs(situation, false));
         if situation.actor == NextActor::Technician {
             out.push_str(&format!("{node} is with the technician. When the work is done: pitlane done {node}\n"));
         }
@@ -38,7 +38,7 @@ pub(crate) fn format_case_situation(view: &CaseView) -> String {
     let Some(situation) = &view.situation else { return String::new() };
     let mut out = String::new();
     out.extend(situation.failure.iter().map(|failure| format_failure(&situation.node, failure)));
-    out.push_str(&format_needs(situation));
+    out.push_str(&format_needs(situation, true));
     for objection in &view.objections {
         let words = if objection.text.is_empty() { String::new() } else { format!(": \"{}\"", objection.text) };
         out.push_str(&format!("  {}\n", join_into_one_line(&format!("{}{words}", objection.headline()))));
@@ -91,11 +91,13 @@ pub(crate) fn format_failure(node: &NodeName, failure: &NodeFailure) -> String {
     format!("{headline}, since {since}.{plan}\n  {}{command}\n", failure.describe_next_step())
 }
 
-fn format_needs(situation: &NodeSituation) -> String {
+/// `is_case_shown` is true in the output of `pitlane show`, which must not refer to itself.
+fn format_needs(situation: &NodeSituation, is_case_shown: bool) -> String {
     let command = |need: OperatorNeed, case: CaseId| match need {
         OperatorNeed::Customers { .. } => format!("; see pitlane customers calls {case}"),
         OperatorNeed::Approval => format!("; see pitlane plan {}", situation.node),
         OperatorNeed::Answer => format!("; see pitlane conversation {case}"),
+        _ if is_case_shown => String::new(),
         _ => format!("; see pitlane show {case}"),
     };
     let line = |need: &OperatorNeed| {

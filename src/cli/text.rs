@@ -9,6 +9,7 @@ use pitlane_model::api::views::{
 use pitlane_model::ids::GuestId;
 use pitlane_model::local_time::format_local_time;
 use pitlane_model::plan::Plan;
+use pitlane_model::recovery::explain_red_count;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::capitalize_first;
 use pitlane_model::time::{Period, Time, age_at, time_after};
@@ -178,6 +179,7 @@ pub(crate) fn format_status(status: &ServiceStatus) -> String {
         (status.red_cards > 0)
             .then(|| format!("Guests with a red recovery status: {}. See pitlane recovery\n", status.red_cards)),
     );
+    out.extend(explain_red_count(&status.nodes).filter(|_| status.red_cards > 0).map(|why| format!("  {why}\n")));
     out.push_str(&format_case_list(&status.cases));
     fit_to_terminal(&(out + &node_state::format_node_lines(status)))
 }

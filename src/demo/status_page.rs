@@ -13,6 +13,9 @@ use tokio_util::sync::CancellationToken;
 
 use crate::service::status_page::{ObservedDayRecorder, StatusPagePublisher};
 
+/// The services on the page. Maintenance and the failure of a node affect only the first.
+pub(super) const SERVICES: [&str; 4] = ["Virtual servers", "Storage", "Backups", "Network"];
+
 /// Serves the status page until `stop` is cancelled, and returns its address.
 pub(crate) async fn serve_status_page(app: WebContext, stop: &CancellationToken) -> std::io::Result<SocketAddr> {
     let listening = BoundListener::bind(SocketAddr::from(([127, 0, 0, 1], 0)), None).await?;
@@ -26,7 +29,7 @@ pub(crate) async fn serve_status_page(app: WebContext, stop: &CancellationToken)
         language: texts::ENGLISH.to_owned(),
         logo: None,
     };
-    let services = ["Virtual servers", "Storage", "Backups", "Network"].map(str::to_owned);
+    let services = SERVICES.map(str::to_owned);
     let settings = StatusPageSettings::new(provider.clone(), &texts, &["fr", "de"].map(str::to_owned), &services);
     app.status_page.settings.send_replace(Some(settings));
     let publisher = StatusPagePublisher::new(app.status_page.clone(), app.records.clone(), app.clock.clone(), || None);

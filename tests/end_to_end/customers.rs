@@ -107,7 +107,7 @@ async fn forty_customers_are_asked_before_their_guests_restart() {
     site.wait_until("some letters have left", EVENT_TIMEOUT, letters, |letters| *letters > 5).await;
     site.kill_service().await;
     site.start_service().await;
-    wait_for_ledger_text(&site, "1 bounced and 39 accepted by the relay").await;
+    wait_for_ledger_text(&site, "1 bounced and 39 sent").await;
 
     run_browser_step("answer", &site, &relay).await;
     wait_for_ledger_text(&site, "2 objected, 1 wants a call, 1 bounced, 1 link opened and 35 answered").await;
@@ -123,7 +123,7 @@ async fn forty_customers_are_asked_before_their_guests_restart() {
     .await;
 
     run_as_operator(&site, "drain pve1 --at +15s").await;
-    wait_for_ledger_text(&site, "1 wants a call, 1 bounced and 38 accepted by the relay").await;
+    wait_for_ledger_text(&site, "1 wants a call, 1 bounced and 38 sent").await;
     run_browser_step("agree", &site, &relay).await;
     site.wait_until(
         "the date has come",
@@ -182,7 +182,7 @@ async fn a_job_overruns_while_mail_is_down_and_the_customer_hears_of_it() {
     site.start_service().await;
 
     run_as_operator(&site, "drain pve1 --at +1h --yes").await;
-    wait_for_ledger_text(&site, "1 accepted by the relay").await;
+    wait_for_ledger_text(&site, "1 sent").await;
     run_as_operator(&site, "customers answer 1 acme bounced").await;
     let letters = async || std::fs::read_dir(relay.get_fact("mail")).expect("the mailboxes").count();
     site.wait_until("the second address has the letter", EVENT_TIMEOUT, letters, |letters| *letters == 2).await;

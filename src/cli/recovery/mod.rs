@@ -155,8 +155,24 @@ pub(crate) async fn run_recovery_command(
     if offline {
         return Err(CliError::new(CliExit::Usage, "--offline only reads; this command needs the service"));
     }
-    request_and_await_reply(&ServiceClient::new(global)?, &RequestKind::Recovery(request), None, printer).await?;
+    let client = ServiceClient::new(global)?;
+    // Closing removes the plan, so it is read first.
+    let left_away = match &request {
+        RecoveryRequest::Close { node } => describe_guests_not_moved_back(&client, node).await,
+        _ => None,
+    };
+    request_and_await_reply(&client, &RequestKind::Recovery(request), None, printer).await?;
+    if let Some(text) = left_away {
+        printer.print_summary(&text);
+    }
     Ok(CliExit::Done)
+}
+
+/// Names the guests that are still on other nodes. It only adds to an answer, so a failed request returns nothing.
+async fn describe_guests_not_moved_back(client: &ServiceClient, node: &NodeName) -> Option<String> {
+    let plan = client.get_json::<RecoveryView>(&format!("/api/v1/recovery?node={node}")).await.ok()?.plan?;
+    (!plan.away.is_empty())
+        .then(|| format!("Not moved back to {node}: {}. pitlane leaves that to you.", format_guest_ids(&plan.away)))
 }
 
 /// How the recovery stands after an accepted request, and what to do next.

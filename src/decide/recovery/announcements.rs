@@ -30,6 +30,9 @@ use crate::view::DecisionView;
 /// The margin that is added to an estimated end. While the end is unknown, it is the time until the next message
 /// instead. It doubles with each message, up to 16 hours.
 const MARGIN: Duration = Duration::from_secs(15 * 60);
+/// A customer whose guests are expected back within this time gets no update before the one that was promised. The
+/// message that the recovery is over would follow it at once.
+const NEARLY_RECOVERED: Duration = Duration::from_secs(5 * 60);
 
 pub(crate) fn announce_outage(
     outage: &mut Outage,
@@ -201,11 +204,10 @@ fn next_outage_letter(
             Some(ended) => (LetterOccasion::Recovered, MaintenanceStage::Done, (EtaStatus::OnTime, ended)),
             None => {
                 let occasion = if said.is_empty() { LetterOccasion::Outage } else { LetterOccasion::OutageUpdate };
-                let announcement = new_end_time_to_announce(
-                    &said,
-                    time_when_all_guests_recovered(restores.iter().copied(), recovery_times),
-                    view.now,
-                );
+                let estimate = time_when_all_guests_recovered(restores.iter().copied(), recovery_times);
+                let is_superfluous =
+                    said.last().is_some_and(|(_, promised)| is_end_imminent(restores, estimate, *promised, view.now));
+                let announcement = new_end_time_to_announce(&said, estimate, view.now).filter(|_| !is_superfluous);
                 let unchanged =
                     said.last().copied().filter(|_| has_unannounced_disk_loss(restores, of_outage.next_back()));
                 (occasion, MaintenanceStage::Working, announcement.or(unchanged)?)
@@ -237,6 +239,13 @@ fn next_outage_letter(
             ..LetterDelivery::default()
         },
     })
+}
+
+/// Whether the guests already run and only await confirmation, or are expected back shortly and before the `promised`
+/// time of the last letter.
+fn is_end_imminent(restores: &[&GuestRestore], estimate: Option<Time>, promised: Time, now: Time) -> bool {
+    restores.iter().all(|restore| !restore.progress.is_open() || restore.progress.running_since().is_some())
+        || (now < promised && estimate.is_some_and(|at| at <= promised.min(time_after(now, NEARLY_RECOVERED))))
 }
 
 /// Whether a guest will lose a disk that the last letter did not mention.

@@ -6,7 +6,9 @@ mod old_volumes;
 
 use old_volumes::cloudinit_volume_left_at_home;
 pub(crate) use old_volumes::old_cloudinit_warnings;
+use pitlane_model::case::Phase;
 use pitlane_model::fault::Fault;
+use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{ClusterSnapshot, Guest};
 use pitlane_model::recovery::{
     DataState, GuestRestore, Outage, RecoveryAction, RecoveryInstruction, RestoreMethod, RestoreResult,
@@ -61,6 +63,27 @@ pub(crate) fn is_delaying_drain(outage: &Outage, context: &CaseContext) -> bool 
 pub(crate) fn has_active_replication(restore: &GuestRestore, facts: &RecoveryFacts) -> bool {
     let moved = facts.guests.get(&restore.recovery_info.guest).filter(|now| now.node != restore.recovery_info.node);
     moved.is_some_and(|now| now.replicas.iter().any(|job| !job.disabled))
+}
+
+/// The outage's guests that are on another node than their original one, in the order of their IDs.
+pub(crate) fn guests_not_moved_back(outage: &Outage, cluster: &ClusterSnapshot) -> Vec<GuestId> {
+    let is_away = |guest: &GuestId| cluster.guests.get(guest).is_some_and(|row| row.node != outage.node);
+    let mut away: Vec<_> = outage.lines.iter().map(|restore| restore.recovery_info.guest).filter(is_away).collect();
+    away.sort();
+    away
+}
+
+/// The step between the recovery and the failback, while the node's case waits for the end of the repair.
+pub(crate) fn advice_to_report_repair(outage: &Outage, facts: &RecoveryFacts) -> Option<RecoveryInstruction> {
+    let node = &outage.node;
+    let case = facts.view.state.cases.iter().find(|case| &case.node == node)?;
+    let is_in_repair = matches!(case.phase, Phase::HandedOver { claim: None, cancelled: None, .. });
+    (is_in_repair && case.conversation.hold().is_none() && case.active_helper_work().is_none()).then(|| {
+        RecoveryInstruction::new(
+            format!("When {node} is repaired and switched on, report that. Its health checks then begin:"),
+            [format!("pitlane done {node}")],
+        )
+    })
 }
 
 /// Returns the failback advice, which is empty once the node is back and nothing is left to do.

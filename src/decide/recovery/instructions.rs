@@ -59,10 +59,15 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
             Vec::new()
         },
         lines: outage.lines.iter().map(|restore| builder.guest_instructions(restore)).collect(),
-        home: of_node
-            .filter_map(|outage| Some(failback::failback_advice(outage, view.cluster().ok()?, facts)))
-            .flatten()
+        home: failback::advice_to_report_repair(outage, facts)
+            .into_iter()
+            .chain(
+                of_node
+                    .filter_map(|outage| Some(failback::failback_advice(outage, view.cluster().ok()?, facts)))
+                    .flatten(),
+            )
             .collect(),
+        away: view.cluster().map(|cluster| failback::guests_not_moved_back(outage, cluster)).unwrap_or_default(),
     })
 }
 
@@ -96,6 +101,7 @@ fn plan_for_hypothetical_outage(node: &NodeName, is_offline: bool, facts: &Recov
         witnesses: Vec::new(),
         lines: outage.lines.iter().map(|restore| reader.guest_instructions(restore)).collect(),
         home: Vec::new(),
+        away: Vec::new(),
     }
 }
 

@@ -14,7 +14,7 @@ use pitlane_model::time::{Period, age_at};
 
 use super::facts::RecoveryFacts;
 use super::outages::{OutageTracker, record_outage_event};
-use super::{lost_quorum, power_off_evidence, progress};
+use super::{failback, lost_quorum, power_off_evidence, progress};
 use crate::requests::{MANUAL_POLICY, new_case};
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
@@ -279,7 +279,11 @@ impl RecoveryRequestHandler<'_> {
         outage.response.close();
         record_outage_event(
             outage,
-            JournalEvent::OutageClosed { node: node.clone(), by: self.by.clone() },
+            JournalEvent::OutageClosed {
+                node: node.clone(),
+                by: self.by.clone(),
+                away: failback::guests_not_moved_back(outage, cluster),
+            },
             view,
             self.out,
         );

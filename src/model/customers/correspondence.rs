@@ -124,7 +124,7 @@ impl fmt::Display for ContactStatus {
             Self::Bounced => "bounced",
             Self::NotReached => "not reached",
             Self::Queued => "queued",
-            Self::Accepted => "accepted by the relay",
+            Self::Accepted => "sent",
             Self::Opened => "link opened",
             Self::Answered => "answered",
             Self::Draft => "not sent yet",

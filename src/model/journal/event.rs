@@ -409,7 +409,13 @@ pub enum JournalEvent {
     #[serde(rename = "outage-over")]
     OutageOver { node: NodeName, guests: Vec<GuestOutcome> },
     #[serde(rename = "outage-closed")]
-    OutageClosed { node: NodeName, by: Person },
+    OutageClosed {
+        node: NodeName,
+        by: Person,
+        /// The guests that had not moved back to the node.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        away: Vec<GuestId>,
+    },
     #[serde(rename = "vendor-noted")]
     VendorNoted { by: Person, entry: VendorEntry },
     /// A post was withdrawn from the status page, or a whole incident if `id` equals `incident`.

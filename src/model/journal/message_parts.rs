@@ -18,7 +18,7 @@ pub(super) fn describe_occasion(occasion: LetterOccasion) -> &'static str {
         LetterOccasion::Finished => "the maintenance is over",
         LetterOccasion::Outage => "their guests are down",
         LetterOccasion::OutageUpdate => "news of the outage",
-        LetterOccasion::Recovered => "the recovery is over",
+        LetterOccasion::Recovered => "their guests were down, and the recovery is over",
     }
 }
 

@@ -82,7 +82,12 @@ impl JournalEvent {
                 guests.iter().filter(|guest| guest.down.is_some()).count(),
                 format_count(guests.len(), "guest")
             ),
-            Self::OutageClosed { node, by } => write!(f, "{by} closes the recovery of {node}."),
+            Self::OutageClosed { node, by, away } if away.is_empty() => {
+                write!(f, "{by} closes the recovery of {node}.")
+            }
+            Self::OutageClosed { node, by, away } => {
+                write!(f, "{by} closes the recovery of {node}. Not moved back: {}.", format_guest_ids(away))
+            }
             Self::StatusWithdrawn { id, incident, by, reason } => {
                 let who = by.as_ref().map_or("Somebody", |by| by.as_str());
                 let what = if id == incident { "incident" } else { "post" };

@@ -4,7 +4,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use crate::node_state::{NodeCondition, NodeSituation};
 use crate::record::Record;
+use crate::text::words::format_list;
 use crate::time::Time;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -93,6 +95,21 @@ impl CardCounts {
     pub fn count_of(&self, colour: CardColour) -> usize {
         self.cards.get(&colour).copied().unwrap_or(0)
     }
+}
+
+/// Why more guests than usual may have a red recovery status; `None` if all nodes are in service.
+pub fn explain_red_count(nodes: &[NodeSituation]) -> Option<String> {
+    let is_out = |one: &&NodeSituation| {
+        matches!(one.condition, NodeCondition::Out | NodeCondition::Failed | NodeCondition::NotSeen)
+    };
+    let out: Vec<_> = nodes.iter().filter(is_out).map(|one| &one.node).collect();
+    // If no node is known to be in service, the cluster cannot be read, and that is no explanation.
+    (!out.is_empty() && out.len() < nodes.len()).then(|| {
+        format!(
+            "With {} out of service, this counts the guests that are at risk if another node fails too.",
+            format_list(&out)
+        )
+    })
 }
 
 impl Record for CardCounts {

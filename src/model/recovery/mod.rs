@@ -18,7 +18,7 @@ mod vendor;
 mod view;
 
 pub use card::{FoundBackup, LastBackup, RecoverabilityCard, ReplicaState, ReplicaSummary, RestoreTime};
-pub use finding::{CardColour, CardCounts, FindingKind, RecoveryFinding};
+pub use finding::{CardColour, CardCounts, FindingKind, RecoveryFinding, explain_red_count};
 pub use history::{GuestHistory, KnownGuest};
 pub use losses::{LostDisk, RecoveryLosses};
 pub use outage::{GuestOutcome, GuestRestore, Outage, RestoreResult};

@@ -71,6 +71,9 @@ pub struct RecoveryPlan {
     pub witnesses: Vec<NodeOffEvidence>,
     pub lines: Vec<GuestRestoreView>,
     pub home: Vec<RecoveryInstruction>,
+    /// The guests that are on other nodes and have not moved back.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub away: Vec<GuestId>,
     /// The guests that are down and whose owner is unknown, so that nobody is told.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unowned: Vec<GuestId>,

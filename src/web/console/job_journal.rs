@@ -16,9 +16,15 @@ use crate::WebState;
 /// the serial number.
 const SERIAL_STEP: &str = "Compare the serial number on the sheet";
 
+const POWER_OFF_STEP: &str = "If the work needs it, switch the machine off while the job sheet is green";
+/// A server that has failed may look dead and still have power.
+const FAILED_SERVER_POWER_OFF_STEP: &str =
+    "The server has failed and may still have power. Make sure that it is off while the job sheet is green";
+
 /// A tick is stored as the text of its step. These are the parts of built-in steps that version 0.1 worded differently,
 /// each with its current wording.
-const REWORDED_STEP_PARTS: [(&str, &str); 4] = [
+const REWORDED_STEP_PARTS: [(&str, &str); 5] = [
+    (POWER_OFF_STEP, FAILED_SERVER_POWER_OFF_STEP),
     ("switch the machine off, its guests", "power the server off, its guests"),
     ("aboard", "still running"),
     ("whoever looks after Ceph makes it", "the Ceph administrator creates it"),
@@ -52,11 +58,21 @@ pub(crate) fn checklist_steps(web_state: &WebState, case_view: &CaseView) -> Vec
     let asked = asked.filter(|step| !(asks_serial && step.starts_with(SERIAL_STEP)));
     let in_place = keeps_server_running(case);
     let around = |text: &str| (!in_place).then(|| text.to_owned());
-    around("If the work needs it, switch the machine off while the job sheet is green")
+    around(power_off_step(&case.phase))
         .into_iter()
         .chain(asked)
         .chain(around("Put all cables back as they were, and switch the machine on"))
         .collect()
+}
+
+fn power_off_step(phase: &Phase) -> &'static str {
+    match phase {
+        Phase::Stranded { .. }
+        | Phase::HandedOver { handover: Handover::Died { .. }, .. }
+        | Phase::Proving { handover: Handover::Died { .. }, .. }
+        | Phase::GivingBack { handover: Some(Handover::Died { .. }), .. } => FAILED_SERVER_POWER_OFF_STEP,
+        _ => POWER_OFF_STEP,
+    }
 }
 
 /// Whether the work is done while the server runs its guests. The checklist is also shown before and after the
@@ -162,6 +178,14 @@ mod tests {
         let done = completed_steps(&[(1, JournalEntry { at: Time::UNIX_EPOCH, case: None, what }).into()]);
         assert_eq!(current.iter().filter(|step| done.contains(*step)).count(), 1, "{current:?} {done:?}");
         assert!(done.contains(stored));
+    }
+
+    #[test]
+    fn the_checklist_of_a_failed_server_does_not_leave_the_power_to_the_technician() {
+        let failed = Phase::Stranded { since: Time::UNIX_EPOCH, cancelled: None };
+        assert!(power_off_step(&failed).contains("Make sure that it is off"));
+        assert!(power_off_step(&Phase::new_preparing(Time::UNIX_EPOCH)).starts_with("If the work needs it"));
+        assert!(stored_and_current_wording(POWER_OFF_STEP).iter().any(|step| step == power_off_step(&failed)));
     }
 
     /// pitlane recognises the serial number step only by its text. That text must not change, because operators keep

@@ -4,6 +4,7 @@ use axum::extract::State;
 use maud::{Markup, html};
 use pitlane_model::api::views::ServiceStatus;
 use pitlane_model::case::{Case, Phase};
+use pitlane_model::recovery::explain_red_count;
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::Time;
 
@@ -78,6 +79,7 @@ pub(crate) async fn show_overview(
             section.card data-live="cards" { @if status.red_cards > 0 {
                 div.head { h2 { (StatusMark::Warning.render_inline(&format!("Recovery status red: {}", format_count(status.red_cards, "guest")))) } a href={ (base) "/recovery" } { "What to fix" } }
                 p { "If their node failed, these guests could not be recovered as required." }
+                @if let Some(why) = explain_red_count(&status.nodes) { p.dim { (why) } }
             } }
             (render_configuration_card(&base, &caller, status.config.as_ref(), now)) }
         }
@@ -99,7 +101,10 @@ fn render_service_warnings(base_path: &str, status: &ServiceStatus) -> Markup {
         lines.push(("The configuration on disk has mistakes; the previous one stays in force.".to_owned(), "/doctor"));
     }
     if config.is_some_and(|config| !config.tickets_lack.is_empty()) {
-        lines.push(("The ticket system is not set up completely; work orders appear only in pitlane.".to_owned(), "/doctor"));
+        lines.push((
+            "The ticket system is not set up completely; work orders appear only in pitlane.".to_owned(),
+            "/doctor",
+        ));
     }
     if status.token.as_ref().is_some_and(|found| !found.lacks.is_empty()) {
         lines.push(("The Proxmox API token lacks privileges.".to_owned(), "/doctor"));

@@ -62,7 +62,7 @@ async fn show_customer_list(
         div data-live="summary" { h1 { (title) } p { (ledger.summary_sentences().join(" ")) } }
         section.card data-live="to-call" { @if !to_call.is_empty() { h2 { (format_count(to_call.len(), "customer")) " to call" } (render_customer_table(&home, &to_call, now)) } }
         section.card.screen data-live="others" { @if !others.is_empty() { h2 { @if to_call.is_empty() { "All recipients" } @else { "The others" } } (render_customer_table(&home, &others, now)) } }
-        p.dim { "“Accepted by the relay” is not delivery. A link may have been opened by a mail scanner." }
+        p.dim { "“Sent” means that the mail server took it, not that it arrived. A link may have been opened by a mail scanner." }
     };
     let title = if to_call.is_empty() {
         title

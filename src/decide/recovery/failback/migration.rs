@@ -9,10 +9,12 @@ use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::format_list;
 
 use super::cloudinit_volume_left_at_home;
+use crate::ha;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::{adjustments, commands};
 
-/// Returns one piece of advice per source node and warning. HA guests are left out, because HA's rules place them.
+/// Returns one piece of advice per source node and warning. Proxmox passes the migration of an HA guest on to HA, so
+/// these guests get the same commands. Without a rule that prefers their original node, HA does not move them back.
 pub(crate) fn migration_advice(
     home: &NodeName,
     guests_away: &[(&GuestRestore, &Guest)],
@@ -20,9 +22,18 @@ pub(crate) fn migration_advice(
 ) -> Vec<RecoveryInstruction> {
     let recovered = guests_away.iter().filter(|(restore, _)| restore.recovered_at().is_some());
     let (mut migrations, mut others) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
-    for (restore, listed) in recovered.clone().filter(|(_, listed)| !listed.ha) {
+    for (restore, listed) in recovered.clone() {
         let now = facts.guests.get(&restore.recovery_info.guest).filter(|now| now.node == listed.node);
         let guest = ReturningGuest { restore, listed, current: now.unwrap_or(&restore.recovery_info), home, facts };
+        if guest.is_kept_away_by_ha_rule() {
+            let text = format!(
+                "{} stays on {}: an HA rule prefers other nodes to {home}.",
+                restore.recovery_info.id_and_name(),
+                listed.node
+            );
+            others.push(RecoveryInstruction::new(text, []));
+            continue;
+        }
         match guest.why_migration_would_be_refused() {
             Some(why) => others.push(guest.offline_move_advice(&why)),
             None => migrations.entry(guest.advice_heading()).or_default().extend(guest.migration_commands()),
@@ -69,6 +80,23 @@ impl ReturningGuest<'_> {
         !self.facts.cluster.is_storage_shared(storage)
     }
 
+    /// Whether HA would refuse the guest's migration to its original node, or undo it.
+    fn is_kept_away_by_ha_rule(&self) -> bool {
+        let rules = self.facts.view.ha_rules().ok().or(self.facts.cluster.ha_rules.as_ref());
+        let online = self.facts.nodes.iter().filter(|(_, row)| row.online).map(|(node, _)| node);
+        let usable: BTreeSet<&NodeName> = online.chain([self.home]).collect();
+        rules.filter(|_| self.listed.ha).is_some_and(|rules| {
+            !ha::nodes_allowed_by_node_affinity(self.current.guest, &usable, rules)
+                .is_ok_and(|allowed| allowed.contains(self.home))
+        })
+    }
+
+    /// Whether the original node is still offline, or has a case that will end with health checks.
+    fn awaits_health_checks(&self) -> bool {
+        !self.facts.nodes.get(self.home).is_some_and(|row| row.online)
+            || self.facts.view.state.cases.iter().any(|case| &case.node == self.home && case.is_open())
+    }
+
     fn has_local_disks(&self) -> bool {
         let mut kept =
             self.current.setup.disks.iter().filter(|disk| !self.restore.restore_plan.without.contains(&disk.key));
@@ -105,11 +133,11 @@ impl ReturningGuest<'_> {
     }
 
     /// Advice for a guest that Proxmox will not migrate. With shared disks it can be shut down and its configuration
-    /// file moved.
+    /// file moved, unless HA manages it: moving the file of such a guest would stop HA.
     fn offline_move_advice(&self, obstacle: &str) -> RecoveryInstruction {
         let (recovery_info, node, home) = (&self.restore.recovery_info, &self.listed.node, self.home);
         let refusal = format!("Proxmox does not migrate {}: {obstacle}.", recovery_info.id_and_name());
-        if self.has_local_disks() || !self.storages_missing_at_home().is_empty() {
+        if self.listed.ha || self.has_local_disks() || !self.storages_missing_at_home().is_empty() {
             return RecoveryInstruction::new(format!("{refusal} It stays on {node} until you change that."), []);
         }
         let (here, runs) = (commands::config_path(recovery_info, node), self.listed.power == PowerState::Running);
@@ -123,10 +151,13 @@ impl ReturningGuest<'_> {
         block.extend(
             runs.then(|| format!("pvesh create {}/status/start", commands::quoted_guest_api_path(recovery_info, home))),
         );
-        let text = format!(
-            "{refusal} Its disks are shared, so it can move back with a shutdown once {home} has passed its health \
-             checks. As root on {node}:"
-        );
+        let when = if self.awaits_health_checks() {
+            format!(" once {home} has passed its health checks")
+        } else {
+            String::new()
+        };
+        let text =
+            format!("{refusal} Its disks are shared, so it can move back with a shutdown{when}. As root on {node}:");
         RecoveryInstruction::new(text, commands::wrap_commands_in_shell_block(node, block))
     }
 
@@ -138,10 +169,12 @@ impl ReturningGuest<'_> {
             }
             (false, false) => " That runs their replication, even a disabled job.",
         };
-        format!(
-            "Once {} has passed its health checks, these guests can move back.{warning} As root on {}:",
-            self.home, self.listed.node
-        )
+        let (home, node) = (self.home, &self.listed.node);
+        if self.awaits_health_checks() {
+            format!("Once {home} has passed its health checks, these guests can move back.{warning} As root on {node}:")
+        } else {
+            format!("These guests can move back to {home}.{warning} As root on {node}:")
+        }
     }
 
     fn migration_commands(&self) -> Vec<String> {
@@ -152,7 +185,10 @@ impl ReturningGuest<'_> {
         let mut all: Vec<_> = jobs.map(|job| format!("pvesr delete {} --force", quote_for_shell(&job.job))).collect();
         all.extend(self.commands_to_eject_cds());
         let copies_disks = self.restore.restore_plan.data != DataState::Whole || self.has_local_disks();
+        let is_off = self.listed.power == PowerState::Stopped;
         let (command, option) = match self.current.kind {
+            GuestKind::Qemu if is_off => (format!("qm migrate {id} {home}"), "targetstorage"),
+            GuestKind::Lxc if is_off => (format!("pct migrate {id} {home}"), "target-storage"),
             GuestKind::Qemu if copies_disks => {
                 (format!("qm migrate {id} {home} --online --with-local-disks"), "targetstorage")
             }
