@@ -60,6 +60,15 @@ impl ServiceClient {
         let base = match (&global.url, &configured_address) {
             (Some(url), _) => normalize_service_url(url).map_err(usage)?,
             (None, Ok(configured_address)) => configured_address.local_url(),
+            (None, Err(_)) if global.config.try_exists().is_ok_and(|exists| !exists) => {
+                return Err(usage(format!(
+                    "there is no configuration at {}, so pitlane is not set up here yet.\n\
+                     To connect a cluster: pitlane init root@NODE\n\
+                     To try it on a simulated cluster: pitlane demo\n\
+                     For a service on another host, write --url URL, or set PITLANE_URL",
+                    global.config.display()
+                )));
+            }
             (None, Err(why)) => {
                 return Err(usage(format!("where is the service? {why}; write --url URL, or set PITLANE_URL")));
             }

@@ -68,11 +68,12 @@ pub(crate) fn node_completion_candidates() -> Vec<CompletionCandidate> {
 pub(crate) fn case_completion_candidates() -> Vec<CompletionCandidate> {
     let status: Option<ServiceStatus> = try_fetch_from_service("/api/v1/status");
     let cases = status.map(|status| status.cases).unwrap_or_default();
-    let numbers = cases
+    let numbers = cases.iter().map(|case: &CaseListEntry| {
+        completion_candidate(case.id, Some(format!("{}, {}", case.node, case.phase.label())))
+    });
+    let nodes = cases
         .iter()
-        .map(|case: &CaseListEntry| completion_candidate(case.id, Some(format!("{}, {}", case.node, case.phase))));
-    let nodes =
-        cases.iter().map(|case| completion_candidate(&case.node, Some(format!("case {}, {}", case.id, case.phase))));
+        .map(|case| completion_candidate(&case.node, Some(format!("case {}, {}", case.id, case.phase.label()))));
     numbers.chain(nodes).collect()
 }
 

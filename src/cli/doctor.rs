@@ -40,7 +40,7 @@ pub(crate) async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, 
         add_config_findings(config, &members, &mut findings);
     }
     findings.missing.splice(0..0, find_running_service_problems(status));
-    printer.print_result(&findings, || format_findings(&findings));
+    printer.print_prose(&findings, || format_findings(&findings));
     Ok(if findings.missing.is_empty() { CliExit::Done } else { CliExit::Failed })
 }
 
@@ -68,6 +68,7 @@ async fn is_service_a_demo(global: &GlobalArgs) -> bool {
 
 fn add_config_findings(config: &ClusterConfig, discovered_members: &[NodeName], findings: &mut DoctorFindings) {
     findings.could_be_added.extend(pitlane_config::config_hints_with_members(config, discovered_members));
+    findings.blocks_drains = pitlane_config::hints_that_block_drains(config);
     if let Some(dir) = &config.file.policies {
         findings.could_be_added.extend(describe_differences_from_shipped_policies(dir));
     }
@@ -113,7 +114,7 @@ async fn add_external_system_findings(
         customer_list,
     } = backend.diagnose_systems(config).await;
     let SystemChecks { token_rights: rights, ceph_rights: ceph, helpers, sensors, tickets } = systems;
-    let DoctorFindings { works, missing, expiring, too_much, could_be_added } = findings;
+    let DoctorFindings { works, missing, expiring, too_much, could_be_added, .. } = findings;
     match rights {
         Some(Ok(found)) => {
             let lacking = granted.map(|granted| privileges::find_lacking_privileges(config, &granted));
@@ -212,22 +213,40 @@ fn describe_differences_from_shipped_policies(dir: &Path) -> Vec<String> {
 }
 
 fn format_findings(findings: &DoctorFindings) -> String {
+    let optional: Vec<String> =
+        findings.could_be_added.iter().filter(|line| !findings.blocks_drains.contains(line)).cloned().collect();
     let parts = [
         ("Works", &findings.works),
         ("Missing", &findings.missing),
+        ("Blocks every drain", &findings.blocks_drains),
         ("Expires", &findings.expiring),
         ("May be taken away", &findings.too_much),
-        ("Could be added", &findings.could_be_added),
+        ("Could be added", &optional),
     ];
     let mut out = String::new();
     for (title, lines) in parts.iter().filter(|(_, lines)| !lines.is_empty()) {
         out.push_str(&format!("{title}:\n"));
         lines.iter().for_each(|line| out.push_str(&format!("  - {line}\n")));
     }
-    if findings.missing.is_empty() {
+    if findings.missing.is_empty() && findings.blocks_drains.is_empty() {
         out.push_str("Nothing is missing.\n");
+    } else if findings.missing.is_empty() {
+        out.push_str("No node can be drained yet. Fix what blocks every drain, then run `pitlane doctor` again.\n");
     } else {
         out.push_str("Fix what is missing, then run `pitlane doctor` again.\n");
     }
     out
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_blocks_every_drain_is_listed_once_and_decides_the_last_line() {
+        let blocker = vec!["no ceph.client".to_owned()];
+        let findings = DoctorFindings { could_be_added: blocker.clone(), blocks_drains: blocker, ..Default::default() };
+        let text = format_findings(&findings);
+        assert!(text.starts_with("Blocks every drain:\n  - no ceph.client\nNo node can be drained yet."), "{text}");
+    }
 }

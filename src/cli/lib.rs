@@ -48,6 +48,7 @@ mod schedule;
 mod screen;
 mod sessions;
 mod status_page;
+mod suggested_commands;
 mod systemd_unit;
 mod text;
 mod time_arg;
@@ -96,9 +97,9 @@ pub fn report_error(global: &GlobalArgs, error: &CliError) -> CliExit {
         Printer { json: true }.print_result(&json!({"error": error.text, "exit": error.exit.exit_code()}), String::new);
     }
     let text = format!("pitlane: {error}");
-    // Errors of the other kinds may quote files and commands, which must stay as they are.
+    // Errors of the other kinds may quote files and what was typed, whose times must stay as they are.
     let is_about_a_request = matches!(error.exit, CliExit::Refused | CliExit::Waiting | CliExit::Interrupted);
-    let text = if is_about_a_request { screen::fit_to_terminal(&text) } else { text };
+    let text = if is_about_a_request { screen::fit_to_terminal(&text) } else { screen::wrap_message(&text) };
     let _ = writeln!(std::io::stderr(), "{}", sanitize_for_terminal(&text));
     error.exit
 }

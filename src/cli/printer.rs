@@ -6,6 +6,7 @@ use pitlane_model::json::{ToJson, indent_json};
 use pitlane_model::text::sanitize::{is_deceptive_char, sanitize_for_terminal};
 
 use super::screen;
+use super::suggested_commands::add_typed_options;
 
 /// Prints a command's output as text or as JSON.
 #[derive(Clone, Copy, Debug)]
@@ -24,6 +25,11 @@ impl Printer {
         self.print_verbatim(value, || screen::fit_to_terminal(&text()));
     }
 
+    /// Like [`Self::print_prose`] for text that quotes the status page, whose times stay as customers read them.
+    pub(crate) fn print_wrapped(self, value: &(impl ToJson + ?Sized), text: impl FnOnce() -> String) {
+        self.print_verbatim(value, || screen::wrap_to_terminal(&text(), |_| false));
+    }
+
     /// Prints the lines that end a command's text output. In JSON mode they go to standard error.
     pub(crate) fn print_summary(self, text: &str) {
         let text = screen::fit_to_terminal(text.trim_end());
@@ -36,7 +42,7 @@ impl Printer {
             let json = value.to_json().map(|json| indent_json(&json) + "\n").unwrap_or_default();
             self.escape_for_terminal(&json)
         } else {
-            screen::colorize_verdicts(&self.escape_for_terminal(&text()))
+            screen::colorize_verdicts(&self.escape_for_terminal(&add_typed_options(&text())))
         };
         let _ = std::io::stdout().write_all(out.as_bytes());
     }
@@ -66,12 +72,13 @@ impl Printer {
 
     /// Prints a progress event as one line of text or JSON.
     pub(crate) fn print_event(self, text: &str, value: impl FnOnce() -> serde_json::Value) {
-        let line = if self.json { value().to_string() } else { text.to_owned() };
+        let line = if self.json { value().to_string() } else { add_typed_options(text) };
         let _ = writeln!(std::io::stdout(), "{}", self.escape_for_terminal(&line));
     }
 
     /// Prints a message for people to standard error, also in JSON mode.
     pub(crate) fn print_hint(self, text: &str) {
-        let _ = writeln!(std::io::stderr(), "{}", sanitize_for_terminal(&screen::localize_times(text)));
+        let text = screen::wrap_message(&screen::localize_times(text));
+        let _ = writeln!(std::io::stderr(), "{}", sanitize_for_terminal(&text));
     }
 }

@@ -5,6 +5,7 @@ use jiff::tz::TimeZone;
 use pitlane_model::api::views::{CaseView, ServiceStatus};
 use pitlane_model::customers::CustomerLedger;
 use pitlane_model::local_time::format_local_time;
+use pitlane_model::node_state::OperatorNeed;
 use pitlane_model::request::RequestKind;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::status_page::StatusPageView;
@@ -123,13 +124,44 @@ pub(crate) async fn schedule_drain(
     // The request fails if there is no customer list, and then there is nothing to preview.
     let ledger = client.get_json::<CustomerLedger>(&format!("/api/v1/cases/{case}/customers")).await;
     if ledger.is_ok_and(|ledger| !ledger.customers.is_empty()) {
-        printer.print_summary(&format!("Read the customer emails: pitlane customers preview {case}"));
+        let status = client.get_json::<ServiceStatus>("/api/v1/status").await;
+        let is_asked =
+            view.situation.as_ref().is_some_and(|situation| situation.needs.contains(&OperatorNeed::Approval));
+        if let Ok(status) = status {
+            let state =
+                describe_email_state(status.mode, is_asked || (status.mode == AutomationMode::Approve && !args.yes));
+            printer.print_summary(&format!("{state}: pitlane customers preview {case}"));
+        }
     }
     outcome::print_outcome(client, &request, Some(case), printer).await;
     Ok(CliExit::Done)
 }
 
+/// Says whether the customer emails are still drafts, and leads to the command that shows them.
+fn describe_email_state(mode: AutomationMode, awaits_approval: bool) -> &'static str {
+    match mode {
+        AutomationMode::Observe => "Mode observe sends no customer email. Read what would be sent",
+        _ if awaits_approval => "The customer emails are drafts until the plan is approved. Read them",
+        _ => {
+            "The plan waits for no approval, so the customer emails go out without a preview. To read such emails \
+             first, plan in mode approve and without --yes.\nRead what customers get"
+        }
+    }
+}
+
 pub(crate) async fn request_proceed(client: &ServiceClient, args: &ProceedArgs, printer: Printer) -> CliResult {
     let what = |case| RequestKind::Proceed { case, reason: args.reason.clone(), emergency: args.emergency };
     request::submit_request_for_open_case(client, &args.case, what, None, printer).await
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn emails_are_called_drafts_only_while_an_approval_holds_them() {
+        assert!(describe_email_state(AutomationMode::Approve, true).contains("are drafts"));
+        assert!(describe_email_state(AutomationMode::Act, false).contains("go out without a preview"));
+        assert!(describe_email_state(AutomationMode::Observe, true).contains("sends no customer email"));
+    }
 }

@@ -4,8 +4,9 @@
 use comfy_table::{ColumnConstraint, ContentArrangement, Table, Width, presets};
 use console::{Style, Term, measure_text_width};
 use jiff::tz::TimeZone;
-use pitlane_model::local_time::localize_timestamps;
+use pitlane_model::local_time::{localize_calendar_times, localize_timestamps};
 
+use super::suggested_commands::add_typed_options;
 use super::wrapping::wrap_lines;
 
 /// The spaces between two columns of a table.
@@ -20,7 +21,8 @@ pub(crate) fn terminal_width() -> Option<u16> {
 
 /// Shows the instants in the service's sentences in this machine's zone.
 pub(crate) fn localize_times(text: &str) -> String {
-    localize_timestamps(text, &TimeZone::system())
+    let zone = TimeZone::system();
+    localize_calendar_times(&localize_timestamps(text, &zone), &zone)
 }
 
 /// Shows instants in this machine's zone, and breaks long lines between words.
@@ -30,7 +32,14 @@ pub(crate) fn fit_to_terminal(text: &str) -> String {
 
 /// Breaks long lines between words, except those for which `is_verbatim` holds.
 pub(crate) fn wrap_to_terminal(text: &str, is_verbatim: impl Fn(&str) -> bool) -> String {
-    terminal_width().map_or_else(|| text.to_owned(), |width| wrap_lines(text, width.into(), is_verbatim))
+    // The options make commands longer, so they are added before the lines are measured.
+    let text = add_typed_options(text);
+    terminal_width().map_or_else(|| text.clone(), |width| wrap_lines(&text, width.into(), is_verbatim))
+}
+
+/// Breaks the long lines of an error or a hint. Indented lines quote a file or a command, and stay whole.
+pub(crate) fn wrap_message(text: &str) -> String {
+    wrap_to_terminal(text, |line| line.starts_with(' ') && !line.trim_start().starts_with("- "))
 }
 
 /// A table without borders, so that other programs can parse it too.

@@ -5,6 +5,9 @@ use console::measure_text_width;
 /// How much deeper than its first line a broken line continues.
 const HANGING_INDENT: usize = 2;
 
+/// Programs whose commands follow a colon in remedies.
+const SHELL_PROGRAMS: [&str; 8] = ["ceph", "pveum", "pvesh", "ssh", "ssh-keygen", "ssh-keyscan", "chmod", "chown"];
+
 /// Breaks every line that is wider than `width`, unless `is_verbatim` holds for it.
 pub(crate) fn wrap_lines(text: &str, width: usize, is_verbatim: impl Fn(&str) -> bool) -> String {
     let wrap = |line: &str| match measure_text_width(line) <= width || is_verbatim(line) {
@@ -32,18 +35,27 @@ fn wrap_line(line: &str, width: usize) -> String {
 }
 
 /// Splits text into words with their trailing spaces. A command of pitlane, up to the next punctuation, and a time with
-/// its zone count as one word if they fit into `room`.
+/// its zone count as one word if they fit into `room`. A command that is long because of its paths and addresses is
+/// never broken, since it could not be pasted.
 fn split_into_pieces(text: &str, room: usize) -> Vec<String> {
     let words: Vec<&str> = text.split_inclusive(' ').collect();
     let (mut pieces, mut rest) = (Vec::new(), &words[..]);
     while let Some(first) = rest.first() {
         let ends_command = |word: &&str| word.trim_end().ends_with(['.', ',', ';', '`', ')']);
-        let count = match first.trim_start_matches(['`', '(']).trim_end() {
+        let word = first.trim_start_matches(['`', '(']).trim_end();
+        let follows_colon = pieces.last().is_some_and(|piece: &String| piece.ends_with(": "));
+        let is_shell_command = follows_colon && SHELL_PROGRAMS.contains(&word);
+        let has_options = word == "pitlane" && rest.get(1).is_some_and(|next| next.starts_with("--"));
+        let count = match word {
+            _ if is_shell_command => {
+                rest.iter().position(|word| word.ends_with("; ")).map_or(rest.len(), |last| last + 1)
+            }
             "pitlane" => rest.iter().position(ends_command).map_or(rest.len(), |last| last + 1),
             word if is_date(word) => rest.len().min(3),
             _ => 1,
         };
-        let count = if measure_text_width(rest[..count].concat().trim_end()) <= room { count } else { 1 };
+        let fits = measure_text_width(rest[..count].concat().trim_end()) <= room;
+        let count = if fits || is_shell_command || has_options { count } else { 1 };
         pieces.push(rest[..count].concat());
         rest = &rest[count..];
     }
@@ -111,5 +123,14 @@ mod tests {
         assert_eq!(shorten_between_words(planned, 30), broken);
         assert_eq!(shorten_between_words(&format!("{planned} by alice"), 30), format!("{broken} …"));
         assert_eq!(shorten_between_words(&format!("{planned} by alice"), 35), format!("{planned} …"));
+    }
+
+    #[test]
+    fn a_command_with_paths_is_not_broken_even_if_it_is_too_long() {
+        for command in
+            ["pitlane --config /srv/site/pitlane.yaml check pve1", "ceph auth caps client.x mon 'allow r, allow x'"]
+        {
+            assert_eq!(wrap_lines(&format!("Run this: {command}"), 30, |_| false), format!("Run this:\n  {command}"));
+        }
     }
 }

@@ -48,7 +48,9 @@ pub fn config_hints_with_members(config: &ClusterConfig, discovered_members: &[N
     hints
 }
 
-fn add_missing_setting_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
+/// The hints about settings without which no node can be drained.
+pub fn hints_that_block_drains(config: &ClusterConfig) -> Vec<String> {
+    let mut hints = Vec::new();
     let mut hint = |text: &str| hints.push(text.to_owned());
     match &config.proxmox {
         None => hint("no proxmox section: no cluster is configured, so `pitlane run` will refuse"),
@@ -67,6 +69,15 @@ fn add_missing_setting_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
     if config.ceph.setup != CephSetup::None && config.ceph.client.is_none() {
         hint("no ceph.client: Ceph cannot be read, so no drain is allowed; add it, or declare ceph.setup: none");
     }
+    if let Some(unsaid) = &config.missing_self {
+        hint(&unsaid.to_string());
+    }
+    hints
+}
+
+fn add_missing_setting_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
+    hints.extend(hints_that_block_drains(config));
+    let mut hint = |text: &str| hints.push(text.to_owned());
     if config.helper.is_none() {
         hint("no hand (the root helper): HA maintenance mode cannot be set, so nodes with HA guests cannot be drained");
     }
@@ -84,9 +95,6 @@ fn add_missing_setting_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
     }
     if config.rules.notify.page.is_empty() {
         hint("no notify.page: nobody is paged when something goes wrong");
-    }
-    if let Some(unsaid) = &config.missing_self {
-        hint(&unsaid.to_string());
     }
     if config.tokens.is_empty() {
         hint("no tokens: nobody can use the API, and no alert can be delivered");

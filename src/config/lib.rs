@@ -75,7 +75,9 @@ pub use file::{ConfigFile, LogFormat};
 pub use files::{Pem, ReadTextError, Secret, read_piped_text, read_secret, read_text_limited, read_text_or_report};
 pub use fleet::{ServiceConfig, cluster_state_dir, load_service_config};
 pub use formats::validate_cluster_name;
-pub use hints::{config_hints_for_all_clusters, config_hints_for_cluster, config_hints_with_members};
+pub use hints::{
+    config_hints_for_all_clusters, config_hints_for_cluster, config_hints_with_members, hints_that_block_drains,
+};
 pub use icalendar::parse_icalendar;
 pub use load::{ClusterConfig, load_cluster_config};
 pub use locations::{

@@ -334,7 +334,7 @@ pub(super) fn accept_parts_difference(
 ) -> Result<(), String> {
     let id = context.case.id;
     if !matches!(context.case.phase, Phase::HandedOver { .. } | Phase::Proving { .. }) {
-        let phase = context.case.phase.name();
+        let phase = context.case.phase.name().label();
         return Err(format!("case {id} is {phase}; parts can be accepted once the node was handed over"));
     }
     let parts = &mut context.case.parts;

@@ -247,7 +247,7 @@ fn apply_request_to_case(
             Phase::HandedOver { .. } => {
                 Err(format!("case {id} was not aborted; pitlane done {id} without --hands-off"))
             }
-            phase => Err(format!("case {id} is {}; there is nothing with a technician", phase.name())),
+            phase => Err(format!("case {id} is {}; there is nothing with a technician", phase.name().label())),
         },
         RequestKind::Note { text, .. } if text.trim().is_empty() => {
             Err(format!("the note is empty; pitlane note {id} TEXT"))
@@ -274,7 +274,10 @@ fn apply_request_to_case(
                 context.case.phase = context.giving_back_phase(why, None);
                 Ok(())
             }
-            _ => Err(format!("case {id} is {}; only a node that is out can be retired", context.case.phase.name())),
+            _ => Err(format!(
+                "case {id} is {}; only a node that is out can be retired",
+                context.case.phase.name().label()
+            )),
         },
         RequestKind::Accept { part, reason, .. } if part.eq_ignore_ascii_case("led") => {
             let giving_back = matches!(context.case.phase, Phase::GivingBack { .. });
@@ -295,7 +298,9 @@ fn apply_request_to_case(
                 context.record_event(JournalEvent::HealingAllowed { by, host });
                 Ok(())
             }
-            (Some(_), phase) => Err(format!("case {id} is {}; heal applies only to a node that is out", phase.name())),
+            (Some(_), phase) => {
+                Err(format!("case {id} is {}; heal applies only to a node that is out", phase.name().label()))
+            }
             (None, _) => Err(format!("case {id} holds no noout; Ceph is free to heal")),
         },
         RequestKind::Vendor { entry, .. } => recovery::vendor::update_vendor_entry(context, by, entry, decision),

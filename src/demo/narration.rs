@@ -41,6 +41,8 @@ pub(crate) struct DemoNarrator {
     /// Whether the reader has closed standard output.
     closed: Cell<bool>,
     colour: bool,
+    /// The UTC offset of the zone that was last named. The log's times carry no zone of their own.
+    announced_offset: Cell<Option<jiff::tz::Offset>>,
     /// The number of the last journal entry that was printed.
     seq: u64,
     now: Time,
@@ -54,6 +56,7 @@ impl DemoNarrator {
             json,
             closed: Cell::new(false),
             colour: colour && !json,
+            announced_offset: Cell::new(None),
             seq: 0,
             now: Time::UNIX_EPOCH,
             verdict_printed: false,
@@ -84,8 +87,10 @@ impl DemoNarrator {
             world.guests.len()
         );
         match case {
-            Some(case) => self
-                .print_event("cluster", &format!("{text} It continues with case {}, {}.", case.id, case.phase.name())),
+            Some(case) => self.print_event(
+                "cluster",
+                &format!("{text} It continues with case {}, {}.", case.id, case.phase.name().label()),
+            ),
             None => self.print_event("cluster", &text),
         }
     }
@@ -225,7 +230,11 @@ impl DemoNarrator {
             out!(self, "{}", json!({"at": self.now, "who": speaker, "text": text}));
             return;
         }
-        let clock = self.now.strftime("%H:%M:%S");
+        let local = self.now.to_zoned(jiff::tz::TimeZone::system());
+        if self.announced_offset.replace(Some(local.offset())) != Some(local.offset()) {
+            out!(self, "Times are those of the demo's clock, in {}.", local.strftime("%Z"));
+        }
+        let clock = local.strftime("%H:%M:%S");
         match (speaker, self.colour) {
             ("people", true) => out!(self, "{clock}  \x1b[1m{text}\x1b[0m"),
             ("people", false) => out!(self, "{clock}  > {text}"),

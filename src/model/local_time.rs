@@ -32,6 +32,42 @@ pub fn localize_timestamps(text: &str, zone: &TimeZone) -> String {
     text.split_inclusive('\n').map(|line| localize_line(line, zone)).collect()
 }
 
+/// Puts the time in `zone` before each time that a sentence gives in a calendar's zone, if the clocks differ:
+/// `it opens 2026-12-26 23:00 CET (Sat 2026-12-26 22:00 UTC)`.
+pub fn localize_calendar_times(text: &str, zone: &TimeZone) -> String {
+    // The words after which sentences about a calendar name a time.
+    const LEAD_INS: [&str; 4] = ["it opens ", "so long before ", ", such as ", "is open for another "];
+    let localize = |text: String, lead_in: &str| {
+        let mut parts = text.split(lead_in);
+        let first = parts.next().unwrap_or_default().to_owned();
+        parts.fold(first, |done, part| {
+            // A window that is open names its remaining length before its end.
+            let length = part.find(", until ").filter(|end| !part[..*end].contains([',', ';', '\n']));
+            let (skipped, rest) = match length.filter(|_| lead_in.ends_with("another ")) {
+                Some(end) => part.split_at(end + ", until ".len()),
+                None => ("", part),
+            };
+            match read_calendar_time(rest).filter(|(at, _)| zone.to_offset(at.timestamp()) != at.offset()) {
+                Some((at, end)) => {
+                    let local = format_local_time(at.timestamp(), zone);
+                    format!("{done}{lead_in}{skipped}{local} ({}){}", &rest[..end], &rest[end..])
+                }
+                None => format!("{done}{lead_in}{part}"),
+            }
+        })
+    };
+    LEAD_INS.into_iter().fold(text.to_owned(), localize)
+}
+
+/// The [`crate::calendar::LocalMoment`] at the beginning of `text`, and its length in bytes. `None` also for a time that
+/// occurs twice, which carries its offset already.
+fn read_calendar_time(text: &str) -> Option<(jiff::Zoned, usize)> {
+    const WALL_LENGTH: usize = "Sat 2026-12-26 22:00 ".len();
+    let wall = jiff::civil::DateTime::strptime("%a %Y-%m-%d %H:%M", text.get(..WALL_LENGTH)?.trim_end()).ok()?;
+    let name = text[WALL_LENGTH..].split(|c: char| !c.is_ascii_alphanumeric() && !"/_+-".contains(c)).next()?;
+    Some((wall.to_zoned(TimeZone::get(name).ok()?).ok()?, WALL_LENGTH + name.len()))
+}
+
 fn localize_line(line: &str, zone: &TimeZone) -> String {
     let (mut localized, mut copied_until, mut is_quoted) = (String::new(), 0, false);
     for (start, c) in line.char_indices() {
@@ -96,6 +132,18 @@ mod tests {
             "at 2027-01-12T21:00:0ü",
         ] {
             assert_eq!(localize_timestamps(text, &berlin), text);
+        }
+    }
+
+    #[test]
+    fn a_calendars_time_is_also_given_in_the_readers_zone_if_that_differs() {
+        let berlin = TimeZone::get("Europe/Berlin").expect("a zone");
+        for lead_in in ["it opens", "nights is open for another 2h, until"] {
+            let text = format!("{lead_in} Sat 2026-12-26 22:00 UTC.\n");
+            let expected = format!("{lead_in} 2026-12-26 23:00 CET (Sat 2026-12-26 22:00 UTC).\n");
+            assert_eq!(localize_calendar_times(&text, &berlin), expected);
+            assert_eq!(localize_calendar_times(&expected, &berlin), expected);
+            assert_eq!(localize_calendar_times(&text, &TimeZone::UTC), text);
         }
     }
 }

@@ -228,6 +228,20 @@ async fn one_unhealthy_member_does_not_prevent_a_poll() {
 }
 
 #[tokio::test]
+async fn if_only_one_node_answers_the_error_asks_for_a_second_and_names_the_addresses() {
+    let alone = healthy_cluster().with_member_reply("pve2", "GET *", ScriptedReply::NoConnection).with_member_reply(
+        "pve3",
+        "GET *",
+        ScriptedReply::NoConnection,
+    );
+    let (_, view) = poll_scripted(alone, []).await;
+    let why = expect_unknown(&view.second).message().to_owned();
+    for words in ["pve1 answers, but a second node", "no other node answers (pve2", "tried http", "proxmox.endpoints"] {
+        assert!(why.contains(words), "{words} is not in {why}");
+    }
+}
+
+#[tokio::test]
 async fn if_no_member_responds_each_reason_is_reported_once() {
     let silent = healthy_cluster().with_reply("GET *", ScriptedReply::NoConnection);
     let (_, view) = poll_scripted(silent, []).await;

@@ -179,7 +179,7 @@ impl TestSite {
     /// Runs a `pitlane` command with the token of the user `who`.
     pub async fn run_cli(&self, who: &str, words: &[&str]) -> CliOutput {
         let mut command = pitlane_command(self.dir.path());
-        command.args(["--token-file", who]).args(words);
+        command.env("PITLANE_TOKEN_FILE", who).args(words);
         let output = tokio::time::timeout(COMMAND_TIMEOUT, command.output()).await;
         let output: Output = output.unwrap_or_else(|_| panic!("{words:?} does not end")).expect("it starts");
         let text = |bytes: Vec<u8>| String::from_utf8(bytes).expect("text");

@@ -66,7 +66,7 @@ async fn each_answer_says_what_is_true_and_ends_with_the_next_command() {
     assert_eq!(run("pitlane cases").await.lines().count(), 3, "a header, the case, and the command");
     let nodes = run("pitlane nodes").await;
     let row = |index: usize| nodes.lines().nth(index).expect("a row").split_whitespace().collect::<Vec<_>>().join(" ");
-    assert_eq!(row(1), "pve1 in maintenance 0 1 handed-over the technician");
+    assert_eq!(row(1), "pve1 in maintenance 0 1 handed over the technician");
     assert!(row(2).starts_with("pve2 in service"), "{nodes}");
     assert!(run("pitlane check pve1").await.starts_with("pve1 is already in maintenance, in case 1."));
 
@@ -87,5 +87,34 @@ async fn planned_work_is_shown_in_the_zone_in_which_it_was_typed() {
     let planned = run_in_berlin(&site, "pitlane drain pve1 --at tomorrow_at_10pm --yes", 0).await;
     for answer in [planned, run_in_berlin(&site, "pitlane cases", 0).await] {
         assert!(answer.contains(" 22:00 CE"), "{answer}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_suggested_command_keeps_the_typed_options_and_works_when_pasted() {
+    let site = start_site().await;
+    std::fs::copy(site.path("pitlane.yaml"), site.path("v5.yaml")).expect("a copy");
+    let answer = run_in_berlin(&site, "pitlane check --standalone --config v5.yaml", 0).await;
+    let suggested = "pitlane --config v5.yaml check pve1 --standalone";
+    assert!(answer.contains(suggested), "{answer}");
+    std::fs::remove_file(site.path("pitlane.yaml")).expect("it was there");
+    run_in_berlin(&site, suggested, 0).await;
+
+    let error = run_in_berlin(&site, "pitlane status", 2).await;
+    assert!(error.contains("pitlane init root@NODE") && error.contains("pitlane demo"), "{error}");
+    assert!(error.lines().all(|line| line.chars().count() <= COLUMNS), "{error}");
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn the_status_page_is_shown_in_the_callers_zone_and_within_the_width() {
+    let world = SimCluster::builder(3).starting_at(Time::now()).build();
+    let mut site = TestSite::new(world, 1.0).await;
+    let address = format!("127.0.0.1:{}", crate::end_to_end::site::free_port());
+    let public = format!("public: {{provider: Example Hosting, url: 'http://{address}', listen: '{address}'}}");
+    site.write_config(&format!("mode: approve\n{QUICK_CONFIG}ceph: {{setup: none}}\n{public}\n"));
+    site.start_service().await;
+    for line in ["pitlane post --say known", "pitlane news"] {
+        let answer = run_in_berlin(&site, line, 0).await;
+        assert!((answer.contains(" CET") || answer.contains(" CEST")) && answer.contains("UTC"), "{answer}");
     }
 }

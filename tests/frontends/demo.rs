@@ -41,9 +41,10 @@ impl<'a> ServedDemo<'a> {
 
     /// Returns the exit code and all output of a command, whose words are separated by spaces.
     fn try_command(&self, command: &str) -> (i32, String) {
-        let service = ["--url", &self.url, "--token-file", "operator.token", "--config", "pitlane.yaml"];
-        let words: Vec<&str> = service.into_iter().chain(command.split(' ')).collect();
-        let (code, out, err) = run_pitlane(self.dir, &words);
+        let service =
+            [("PITLANE_CONFIG", "pitlane.yaml"), ("PITLANE_URL", &self.url), ("PITLANE_TOKEN_FILE", "operator.token")];
+        let words: Vec<&str> = command.split(' ').collect();
+        let (code, out, err) = super::run_pitlane_with_env(self.dir, &service, &words);
         (code, out + &err)
     }
 

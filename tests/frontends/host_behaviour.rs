@@ -179,7 +179,7 @@ fn a_served_demo_goes_on_with_the_drain_in_which_it_was_killed() {
     first.wait().expect("ours");
 
     let (mut again, url) = start_serving_demo(dir.path());
-    wait_until("the node is handed over", || ask(&url, &["show", "pve4"]).1.contains("handed-over"));
+    wait_until("the node is handed over", || ask(&url, &["show", "pve4"]).1.contains(": handed over,"));
     again.kill().expect("ours");
     again.wait().expect("ours");
 }

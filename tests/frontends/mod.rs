@@ -63,7 +63,12 @@ pub fn isolated_command(dir: &Path) -> Command {
 
 /// Runs pitlane in `dir` and returns its exit code, standard output and standard error.
 pub fn run_pitlane(dir: &Path, args: &[&str]) -> (i32, String, String) {
-    let output = isolated_command(dir).args(args).output().expect("it starts");
+    run_pitlane_with_env(dir, &[], args)
+}
+
+/// Like [`run_pitlane`], with variables. Unlike options, they are not repeated in the commands that an answer suggests.
+pub fn run_pitlane_with_env(dir: &Path, variables: &[(&str, &str)], args: &[&str]) -> (i32, String, String) {
+    let output = isolated_command(dir).envs(variables.iter().copied()).args(args).output().expect("it starts");
     let text = |bytes: Vec<u8>| String::from_utf8(bytes).expect("text");
     (output.status.code().expect("no signal"), text(output.stdout), text(output.stderr))
 }

@@ -10,7 +10,7 @@ use std::time::{Duration, Instant};
 use pitlane::model::text::hex;
 use sha2::{Digest, Sha256};
 
-use super::run_pitlane;
+use super::run_pitlane_with_env;
 
 /// A running `pitlane run` process; dropping this value kills it.
 pub struct TestService {
@@ -176,8 +176,8 @@ impl TestService {
     }
 
     pub fn run_cli(&self, token: &str, args: &[&str]) -> (i32, String, String) {
-        let at = ["--config", "pitlane.yaml", "--url", &self.url, "--token-file", token];
-        run_pitlane(self.dir.path(), &[&at[..], args].concat())
+        let at = [("PITLANE_CONFIG", "pitlane.yaml"), ("PITLANE_URL", &self.url), ("PITLANE_TOKEN_FILE", token)];
+        run_pitlane_with_env(self.dir.path(), &at, args)
     }
 
     pub fn terminate(&mut self) -> i32 {

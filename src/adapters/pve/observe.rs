@@ -128,7 +128,23 @@ impl ObservationReader<'_> {
             let why = format!("no node other than {first_member} may be queried; add one to proxmox.endpoints");
             return Err(PortError::NotConfigured(why));
         }
-        self.read_snapshot(&self.choose_member(&route, |_| true).await?).await
+        let explain = |why: &str| {
+            // Sorted, so that the text stays the same from poll to poll.
+            let mut tried = self.pve.client.ordered_endpoints(&route);
+            tried.sort_by(|one, other| one.node.cmp(&other.node));
+            format!(
+                "{first_member} answers, but a second node has to confirm what it reports, and {}; tried {}; if these \
+                 addresses are wrong, list the nodes under proxmox.endpoints",
+                why.replacen("no node answers", "no other node answers", 1),
+                pitlane_model::text::words::format_list(tried.iter().map(|endpoint| &endpoint.base))
+            )
+        };
+        let second_member = self.choose_member(&route, |_| true).await.map_err(|error| match error {
+            PortError::Unreachable(why) => PortError::Unreachable(explain(&why)),
+            PortError::TooSlow(why) => PortError::TooSlow(explain(&why)),
+            other => other,
+        })?;
+        self.read_snapshot(&second_member).await
     }
 
     async fn read_ha_status(&self, route: &MemberRoute, quorate: bool, member: &NodeName) -> TimedReading<HaView> {

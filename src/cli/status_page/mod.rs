@@ -2,6 +2,7 @@
 
 mod args;
 mod publish;
+mod times;
 
 use std::path::Path;
 
@@ -14,6 +15,7 @@ use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
 pub(crate) use publish::{DRY_RUN_END, describe_post_preview};
 use serde_json::{Value, json};
+use times::OperatorTimes;
 
 use super::client::ServiceClient;
 use super::{CliError, CliExit, CliResult, GlobalArgs, LocalBackend, Printer};
@@ -76,7 +78,7 @@ pub(crate) async fn run_news_command(
                 },
                 None => client()?.get_json(NEWS_PATH).await?,
             };
-            printer.print_verbatim(&view, || format_status_page_overview(&view));
+            printer.print_wrapped(&view, || format_status_page_overview(&view));
         }
         NewsCommand::News { copy: Some(_), .. } => {
             return Err(CliError::new(CliExit::Usage, "export and merge need the service; leave --copy out"));
@@ -138,7 +140,7 @@ async fn export_site(
         ));
     }
     static_copy.write_static_site(&site, now)?;
-    printer.print_verbatim(&json!({"dir": dir.to_string_lossy()}), || {
+    printer.print_wrapped(&json!({"dir": dir.to_string_lossy()}), || {
         format!("The status page is in {}. To publish it, copy these files to a web server.\n", dir.display())
     });
     Ok(())
@@ -162,7 +164,7 @@ async fn merge_static_copy_posts(
             format!("  {}  {text}\n", post.id)
         };
         let (count, list) = (format_count(posts.len(), "new post"), posts.iter().map(describe).collect::<String>());
-        printer.print_verbatim(&json!({"added": 0, "posts": posts}), || {
+        printer.print_wrapped(&json!({"added": 0, "posts": posts}), || {
             format!("This would merge {count}.\n{list}The status page would say: {headline}\nNothing was changed.\n")
         });
         return Ok(());
@@ -173,7 +175,7 @@ async fn merge_static_copy_posts(
         let answer: Value = client.post_json("/api/v1/news/merge", some, "merge").await?;
         added += answer["added"].as_u64().unwrap_or_default() as usize;
     }
-    printer.print_verbatim(&json!({"added": added}), || {
+    printer.print_wrapped(&json!({"added": added}), || {
         format!("Merged {}.\nThe status page says: {headline}\nNext: pitlane news\n", format_count(added, "new post"))
     });
     Ok(())
@@ -181,17 +183,21 @@ async fn merge_static_copy_posts(
 
 fn format_status_page_overview(StatusPageView { now, site, shifts, copy, withdrawals }: &StatusPageView) -> String {
     let (words, now) = (site.settings.default_wording(), *now);
+    let times = OperatorTimes::for_this_host(site);
     let mut lines =
         vec![format!("{}: {}", site.settings.provider.url, words.headline(site.service_status_level(None)))];
-    lines.extend(site.next_promised_update(now).map(|promise| words.describe_promise(promise, now)));
+    lines.extend(
+        site.next_promised_update(now)
+            .map(|promise| times.localize_sentence(&words.describe_promise(promise, now), promise.by, now)),
+    );
     lines.extend(site.shift_lead_name(now).map(|lead| words.describe_shift_lead(lead)));
     if let Some(shift) = shifts.iter().find(|shift| !shift.note.is_empty()) {
-        lines.push(format!("Hand-over note by {}, {}:", shift.by, words.format_time(shift.at, now)));
+        lines.push(format!("Hand-over note by {}, {}:", shift.by, times.format_time(shift.at, now)));
         lines.extend(shift.note.lines().map(|line| format!("  {line}")));
     }
     lines.extend(copy.as_ref().and_then(|copy| match &copy.error {
         Some(error) => Some(format!("The copy cannot be updated: {error}")),
-        None => copy.good_at.map(|at| format!("The copy was up to date at {}.", words.format_time(at, now))),
+        None => copy.good_at.map(|at| format!("The copy was up to date at {}.", times.format_time(at, now))),
     }));
     let (open, resolved): (Vec<_>, Vec<_>) = site.incidents().into_iter().partition(|one| one.latest.is_open());
     for incident in open.iter().chain(resolved.iter().take(RESOLVED_SHOWN)) {
@@ -204,16 +210,18 @@ fn format_status_page_overview(StatusPageView { now, site, shifts, copy, withdra
         ));
         let posts = incident.posts.iter().rev().take(if latest.is_open() { POSTS_SHOWN } else { 1 });
         lines.extend(posts.map(|post| {
-            format!("  {}  {}  {}", post.id, words.format_time(post.at, now), words.post_paragraphs(post).join(" "))
+            format!("  {}  {}  {}", post.id, times.format_time(post.at, now), words.post_paragraphs(post).join(" "))
         }));
     }
     for withdrawal in withdrawals.iter().take(RESOLVED_SHOWN) {
         let by = withdrawal.by.as_ref().map(|by| format!(" by {by}")).unwrap_or_default();
-        let (subject, at) = (withdrawal.describe_subject(), words.format_time(withdrawal.at, now));
+        let (subject, at) = (withdrawal.describe_subject(), times.format_time(withdrawal.at, now));
         lines.push(format!("\nWithdrawn{by}, {at}: {subject}\n  Reason (not public): {}", withdrawal.reason));
     }
     for work in site.running_maintenances().chain(site.planned_maintenances()) {
         lines.push(format!("\nCase {}: {}", work.case, words.full_update_text(&work.latest).replace('\n', " ")));
+        let window = [("from", Some(work.latest.begins)), ("until", Some(work.latest.ends))];
+        lines.extend(times.describe_quoted_times(&window).map(|line| format!("  {line}")));
     }
     lines.join("\n") + "\n"
 }

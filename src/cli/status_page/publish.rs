@@ -1,5 +1,5 @@
 //! `post`, `shift` and `news withdraw`: the commands that change what customers read, with their previews and questions.
-//! Posts are printed verbatim, so that a time in one reads as it does on the status page.
+//! A time in a quoted post reads as it does on the status page.
 
 use std::io::{BufRead as _, IsTerminal as _, Write as _};
 
@@ -13,6 +13,7 @@ use pitlane_model::time::Time;
 use pitlane_ports::random_hex;
 
 use super::args::PublishOptions;
+use super::times::OperatorTimes;
 use super::{NEWS_PATH, StatusPageCopy, read_static_copy};
 use crate::client::ServiceClient;
 use crate::{CliError, CliExit, GlobalArgs, Printer};
@@ -35,7 +36,7 @@ pub(super) async fn post_via_service(
         }
     }
     let post: StatusPost = client.post_json("/api/v1/news/posts", draft, &random_hex::<16>()).await?;
-    printer.print_verbatim(&post, || describe_published_post(&site, &post, now, ""));
+    printer.print_wrapped(&post, || describe_published_post(&site, &post, now, ""));
     if let Some(error) = copy.and_then(|copy| copy.error) {
         printer.print_hint(&format!("The copy at the other site cannot be updated: {error}"));
     }
@@ -54,7 +55,7 @@ pub(super) fn post_into_static_copy(
     let post = draft.validate_into_post(&site, random_hex::<ID_BYTES>(), now).map_err(to_usage_error)?;
     if review_post(&site, &post, now, options, printer)? {
         static_copy.write_static_site(&with_posts(&site, vec![post.clone()]), now)?;
-        printer.print_verbatim(&post, || describe_published_post(&site, &post, now, copy_option));
+        printer.print_wrapped(&post, || describe_published_post(&site, &post, now, copy_option));
         printer.print_hint(PUSH_HINT);
     }
     Ok(())
@@ -70,7 +71,7 @@ fn review_post(
 ) -> Result<bool, CliError> {
     let preview = describe_post_preview(site, post, now);
     if options.dry_run {
-        printer.print_verbatim(post, || preview + DRY_RUN_END);
+        printer.print_wrapped(post, || preview + DRY_RUN_END);
         return Ok(false);
     }
     if post.opens_incident() || (post.say.is_none() && looks_like_subcommand(&post.text)) {
@@ -103,13 +104,13 @@ pub(super) async fn hand_over_shift(
         let line = site.settings.default_wording().describe_shift_lead(&shift.lead);
         let preview = format!("Incidents on the status page would say: {line}\n");
         if options.dry_run {
-            printer.print_verbatim(&shift, || preview + DRY_RUN_END);
+            printer.print_wrapped(&shift, || preview + DRY_RUN_END);
             return Ok(());
         }
         ask_on_terminal(&preview, "Publish it?", options)?;
     }
     let shift: OperatorShift = client.post_json("/api/v1/news/shifts", draft, &random_hex::<16>()).await?;
-    printer.print_verbatim(&shift, || {
+    printer.print_wrapped(&shift, || {
         let note = if shift.note.is_empty() { "" } else { "; the note is not" };
         format!("{} leads the shift. The name is public{note}.\nNext: pitlane news\n", shift.lead)
     });
@@ -130,7 +131,7 @@ pub(super) async fn withdraw_via_service(
         }
     }
     let withdrawal: StatusWithdrawal = client.post_json("/api/v1/news/withdrawals", draft, &random_hex::<16>()).await?;
-    printer.print_verbatim(&withdrawal, || describe_withdrawal(&site, &withdrawal, now, ""));
+    printer.print_wrapped(&withdrawal, || describe_withdrawal(&site, &withdrawal, now, ""));
     if let Some(error) = copy.and_then(|copy| copy.error) {
         printer.print_hint(&format!("The copy at the other site still shows it, and cannot be updated: {error}"));
     }
@@ -148,7 +149,7 @@ pub(super) fn withdraw_in_static_copy(
     let withdrawal = draft.to_withdrawal(&site, None, now).map_err(to_usage_error)?;
     if review_withdrawal(&site, &withdrawal, options, printer)? {
         static_copy.write_static_site(&with_posts(&site, withdrawal.to_tombstones()), now)?;
-        printer.print_verbatim(&withdrawal, || describe_withdrawal(&site, &withdrawal, now, copy_option));
+        printer.print_wrapped(&withdrawal, || describe_withdrawal(&site, &withdrawal, now, copy_option));
         printer.print_hint(&format!("The reason is not kept, because all files of a copy are public. {PUSH_HINT}"));
     }
     Ok(())
@@ -165,7 +166,7 @@ fn review_withdrawal(
     let state = describe_public_state(&with_posts(site, withdrawal.to_tombstones()), withdrawal.at, "would say");
     let preview = format!("This would withdraw {}: {quote}{state}", withdrawal.describe_subject());
     if options.dry_run {
-        printer.print_verbatim(withdrawal, || preview + DRY_RUN_END);
+        printer.print_wrapped(withdrawal, || preview + DRY_RUN_END);
         return Ok(false);
     }
     ask_on_terminal(&preview, "Withdraw it? This cannot be undone.", options)?;
@@ -193,7 +194,8 @@ fn ask_on_terminal(preview: &str, question: &str, options: PublishOptions) -> Re
     if !may_ask(options) {
         return Ok(());
     }
-    let _ = write!(std::io::stderr(), "{}\n{question} [y/N] ", sanitize_for_terminal(preview.trim_end()));
+    let preview = crate::screen::wrap_to_terminal(preview.trim_end(), |_| false);
+    let _ = write!(std::io::stderr(), "{}\n{question} [y/N] ", sanitize_for_terminal(&preview));
     let mut answer = String::new();
     let read = std::io::stdin().lock().read_line(&mut answer);
     if read.is_ok() && matches!(answer.trim().to_ascii_lowercase().as_str(), "y" | "yes") {
@@ -226,13 +228,19 @@ fn with_posts(site: &StatusPageData, posts: Vec<StatusPost>) -> StatusPageData {
 /// The title, and below it the indented text.
 fn quote_post(site: &StatusPageData, post: &StatusPost) -> String {
     let words = site.settings.default_wording();
-    format!("{}\n  {}\n", words.post_title(post), words.full_post_text(post).replace('\n', "\n  "))
+    let times = [("expected end", post.ends), ("next update by", post.next)];
+    let local =
+        OperatorTimes::for_this_host(site).describe_quoted_times(&times).map(|line| line + "\n").unwrap_or_default();
+    format!("{}\n  {}\n{local}", words.post_title(post), words.full_post_text(post).replace('\n', "\n  "))
 }
 
 fn describe_public_state(site: &StatusPageData, now: Time, verb: &str) -> String {
     let words = site.settings.default_wording();
     let promise = site.next_promised_update(now).filter(|promise| promise.late);
-    let late = promise.map(|promise| words.describe_promise(promise, now) + "\n").unwrap_or_default();
+    let times = OperatorTimes::for_this_host(site);
+    let late = promise
+        .map(|promise| times.localize_sentence(&words.describe_promise(promise, now), promise.by, now) + "\n")
+        .unwrap_or_default();
     let headline = words.headline(site.service_status_level(None));
     format!("The status page ({}) {verb}: {headline}\n{late}", site.settings.provider.url)
 }

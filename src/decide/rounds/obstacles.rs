@@ -42,7 +42,8 @@ pub(crate) fn obstacle_warnings(round: &Round, view: &DecisionView) -> Vec<Strin
             }
             _ => format!(
                 "{node}: case {id} is planned for {}; the rolling update stops at this node until that work is over. \
-                 Name the other nodes first in order, or write except: [{node}]",
+                 In the rolling update's file, list the other nodes first \
+                 under the key `order`, or write except: [{node}]",
                 format_timestamp(date.begins)
             ),
         })
@@ -51,7 +52,8 @@ pub(crate) fn obstacle_warnings(round: &Round, view: &DecisionView) -> Vec<Strin
     let unannounced = unannounced.map(|entry| {
         let node = &entry.node;
         format!(
-            "{node}: customers have to be told, so the rolling update stops at this node until its case has a date; \
+            "{node}: customers have to be told of the update, which gets a case and a date of its own, apart from any \
+             other planned work; the rolling update stops at this node until you set that date; \
              when the rolling update reaches it: pitlane drain {node} --at TIME"
         )
     });

@@ -14,6 +14,9 @@ pub struct DoctorFindings {
     pub expiring: Vec<String>,
     pub too_much: Vec<String>,
     pub could_be_added: Vec<String>,
+    /// Those of `could_be_added` without which no node can be drained. They do not count as missing, because pitlane
+    /// can observe a cluster without them.
+    pub blocks_drains: Vec<String>,
 }
 
 crate::impl_to_json!(DoctorFindings);

@@ -409,8 +409,19 @@ impl PhaseName {
         Self::Stranded,
         Self::Closed,
     ];
+
+    /// The name for people, as in docs/start/concepts.md.
+    pub fn label(self) -> String {
+        match self {
+            Self::HandedOver => "handed over".to_owned(),
+            Self::Proving => "verifying".to_owned(),
+            Self::GivingBack => "returning".to_owned(),
+            _ => self.to_string(),
+        }
+    }
 }
 
+/// The identifier in the store and in metrics. People read [`PhaseName::label`].
 impl fmt::Display for PhaseName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.pad(match self {

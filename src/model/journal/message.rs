@@ -65,7 +65,7 @@ impl fmt::Display for JournalEvent {
                 write!(f, "The cluster has changed; the approval of plan {} is no longer valid.", hash.short_form())
             }
             Self::Waits { wait } => write!(f, "Waits: {wait}."),
-            Self::PhaseChanged { to } => write!(f, "Now {to}."),
+            Self::PhaseChanged { to } => write!(f, "Now {}.", to.label()),
             Self::PlannedInPlace { node, osds, hash } => write!(
                 f,
                 "Plan {}: {} to be replaced in place, noout set on {node}; no guest moves.",

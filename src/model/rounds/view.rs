@@ -72,7 +72,7 @@ impl fmt::Display for NodeProgressState {
             Self::Waiting => "waits",
             Self::Draining => "draining",
             Self::Working => "working",
-            Self::Soaking => "soaking",
+            Self::Soaking => "verifying",
             Self::Returning => "returning",
             Self::Stuck => "stuck",
             Self::Done => "done",
@@ -228,7 +228,7 @@ mod tests {
             (Skipped, "skipped"),
             (NotReached, "left"),
         ] {
-            assert_eq!(state.to_string(), word);
+            assert_eq!(state.to_string(), word.replace("soaking", "verifying"), "people read the name of the phase");
             assert_eq!(serde_json::to_value(state).expect("it is a word"), word);
         }
     }

@@ -239,7 +239,9 @@ impl Wait {
                  vm:{guest} {node}, then --state started; or end the maintenance by hand: ha-manager crm-command \
                  node-maintenance disable {node}"
             ),
-            Self::NoHelper { .. } => "install pitlane-hand on the nodes and configure hand:".to_owned(),
+            Self::NoHelper { .. } => {
+                "install and configure the helper (pitlane-hand) with `pitlane init root@NODE`".to_owned()
+            }
             Self::HelperLimit { out, .. } => format!(
                 "wait until it is back, or allow one more, as root on a node: echo {} >/etc/pve/priv/pitlane-nodes-max",
                 out.len() + 1

@@ -37,8 +37,10 @@ pub(super) async fn submit_doctor_form(
     let _permit = web_state.rate_limiter.acquire_query_permit()?;
     let mut findings = doctor.examine_setup().await;
     findings.missing.splice(0..0, describe_service_problems(&build_status(&web_state, &caller).await));
-    let DoctorFindings { works, missing, expiring, too_much, could_be_added } = findings;
+    let DoctorFindings { works, missing, expiring, too_much, mut could_be_added, blocks_drains } = findings;
+    could_be_added.retain(|line| !blocks_drains.contains(line));
     let (mark, title) = match missing.len() {
+        0 if !blocks_drains.is_empty() => (StatusMark::ActionNeeded, "No node can be drained yet".to_owned()),
         0 => (StatusMark::Good, "Nothing is missing".to_owned()),
         1 => (StatusMark::ActionNeeded, "1 thing is missing".to_owned()),
         count => (StatusMark::ActionNeeded, format!("{count} things are missing")),
@@ -48,6 +50,7 @@ pub(super) async fn submit_doctor_form(
     let main = html! {
         (render_doctor_banner(&web_state, &caller, mark, &title, text))
         (render_finding_list(StatusMark::Stop, "Missing", &missing))
+        (render_finding_list(StatusMark::Stop, "Blocks every drain", &blocks_drains))
         (render_finding_list(StatusMark::Warning, "Will expire", &expiring))
         (render_finding_list(StatusMark::Warning, "Can be removed", &too_much))
         (render_finding_list(StatusMark::Idle, "Could be added", &could_be_added))

@@ -26,7 +26,7 @@ use sha2::{Digest as _, Sha256};
 use tokio::sync::watch;
 
 use super::situations::noon;
-use crate::frontends::run_pitlane;
+use crate::frontends::run_pitlane_with_env;
 
 /// A stopped clock, and a verdict whose one backup was read four minutes ago.
 struct FixedWorld;
@@ -169,14 +169,15 @@ impl ServedTurn {
 
     /// Runs the real program as an operator, and returns what it prints.
     pub async fn command(&self, line: &str) -> String {
-        let line = format!("{line} --url {} --token-file token", self.url);
+        let (line, url) = (line.to_owned(), self.url.to_string());
         let run = move || {
             let dir = tempfile::tempdir().expect("a directory");
             let token_file = dir.path().join("token");
             std::fs::write(&token_file, "operate").expect("the token is written");
             std::fs::set_permissions(&token_file, std::os::unix::fs::PermissionsExt::from_mode(0o600))
                 .expect("its mode");
-            let (code, out, err) = run_pitlane(dir.path(), &line.split(' ').collect::<Vec<_>>());
+            let service = [("PITLANE_URL", url.as_str()), ("PITLANE_TOKEN_FILE", "token")];
+            let (code, out, err) = run_pitlane_with_env(dir.path(), &service, &line.split(' ').collect::<Vec<_>>());
             assert_eq!(code, 0, "{line}: {out}{err}");
             out
         };

@@ -43,8 +43,10 @@ impl CliArgs {
     /// # Errors
     /// There is no command to run. The help, the version or the mistake was printed, and the program ends with this status.
     pub fn read_command_line(args: impl IntoIterator<Item = OsString>, version: &str) -> Result<Self, CliExit> {
+        let args = expand_drain_flag(args);
+        crate::suggested_commands::remember_typed_options(&args);
         // Write errors are ignored: the reader may have closed the pipe.
-        parse_or_reply(&expand_drain_flag(args), help_width()).map_err(|reply| match reply {
+        parse_or_reply(&args, help_width()).map_err(|reply| match reply {
             UsageReply::Requested(text) => {
                 let _ = std::io::stdout().write_all(emphasize_headings(&text).as_bytes());
                 CliExit::Done
@@ -54,6 +56,7 @@ impl CliArgs {
                 CliExit::Done
             }
             UsageReply::Mistake(text) => {
+                let text = crate::screen::wrap_message(&text);
                 let _ = std::io::stderr().write_all(sanitize_for_terminal(&text).as_bytes());
                 CliExit::Usage
             }
@@ -92,6 +95,9 @@ fn parse_or_reply(args: &[OsString], width: usize) -> Result<CliArgs, UsageReply
         }
         ErrorKind::InvalidSubcommand if typed.path.is_empty() && typed.operands == ["version"] => UsageReply::Version,
         ErrorKind::InvalidSubcommand => unknown_command(),
+        ErrorKind::UnknownArgument if tips::is_status_of_node(&typed) => {
+            UsageReply::Mistake(tips::explain_status_of_node(&typed, width))
+        }
         _ => {
             // clap's usage line lists the options that were given, also by the environment, as if they were required.
             if error.get(ContextKind::Usage).is_some() {

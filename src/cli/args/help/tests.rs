@@ -173,3 +173,10 @@ fn the_usage_in_a_mistake_does_not_require_the_global_options() {
     let mistake = mistake_for("pitlane drain --url http://127.0.0.1:1 --token-file t");
     assert!(mistake.contains("Usage: pitlane drain [OPTIONS] <NODE>\n"), "{mistake}");
 }
+
+#[test]
+fn the_status_of_one_node_leads_to_the_commands_that_take_a_node() {
+    let mistake = mistake_for("pitlane status pve5");
+    assert!(mistake.contains("pitlane show pve5") && mistake.contains("pitlane check pve5"), "{mistake}");
+    assert!(mistake_for("pitlane status --wrong").contains("--wrong"));
+}

@@ -99,6 +99,14 @@ pub(super) const TIPS: &[Tip] = &[
     Tip { after: "round", words: "run begin create new all", commands: &[START_UPDATE, UPDATE_FILE] },
     Tip { after: "round", words: "retry", commands: &[("pitlane round again NAME NODE", "Update a node again")] },
     Tip { after: "round", words: "continue", commands: &[("pitlane round resume NAME", "Continue after a pause")] },
+    Tip {
+        after: "customers",
+        words: "list ls show status",
+        commands: &[
+            ("pitlane customers ledger NODE", "List the customers that its case affects"),
+            ("pitlane doctor", "Check that the customer list can be read"),
+        ],
+    },
     Tip { after: "config", words: "validate test verify show", commands: &[CHECK_CONFIG] },
     Tip { after: "config", words: "reload", commands: &[("pitlane reload", "Make the service read it again")] },
     Tip {
@@ -137,6 +145,20 @@ pub(super) fn explain_unknown_command(typed: &TypedCommand<'_>, width: usize) ->
         wrap_text("", &format!("`{list}` lists all commands."), width),
     ];
     sections.into_iter().filter(|section| !section.is_empty()).collect::<Vec<_>>().join("\n")
+}
+
+pub(super) fn is_status_of_node(typed: &TypedCommand<'_>) -> bool {
+    typed.path == ["status"] && typed.operands.first().is_some_and(|word| crate::parse_node_name(word).is_ok())
+}
+
+pub(super) fn explain_status_of_node(typed: &TypedCommand<'_>, width: usize) -> String {
+    let node = typed.operands.first().map_or("NODE", String::as_str);
+    let rows: Vec<(String, String)> = [NODES, SHOW, CHECK]
+        .iter()
+        .map(|(line, purpose)| (line.replace("NODE", node), (*purpose).to_owned()))
+        .collect();
+    let error = wrap_text("error: ", "`pitlane status` is about the whole cluster, and takes no node", width);
+    format!("{error}\n{}", HelpLayout { width, is_complete: false }.render_section("You may want", rows))
 }
 
 /// The node that the line names, if exactly one word can be it.
