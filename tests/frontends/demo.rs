@@ -144,6 +144,7 @@ async fn a_dead_node_is_recovered_and_customers_answer_after_a_restart() {
     let (posts_before, preview) =
         (demo.read_json("news")["site"]["posts"].clone(), demo.read_json("recovery begin pve3 -n"));
     assert!(preview["customers"]["acme"].is_array() && preview["post"]["say"] == "found", "{preview}");
+    assert_eq!(preview["post"]["services"], serde_json::json!(["Virtual servers"]));
     assert_eq!(demo.read_json("recovery pve3")["plan"]["begun"], false);
     assert_eq!(demo.read_json("news")["site"]["posts"], posts_before);
     let restored = demo.follow_suggestions(&outcome);
@@ -165,6 +166,7 @@ async fn a_dead_node_is_recovered_and_customers_answer_after_a_restart() {
     let moved_back = demo.follow_suggestions(&revived);
     let text = moved_back["text"].as_str().expect("text");
     assert!(text.contains("qm migrate 304 pve3") && text.ends_with("are back on pve3."), "{text}");
+    assert!(text.contains("qm migrate 301 pve3"), "HA does not move its guests back: {text}");
     demo.follow_suggestions(&moved_back);
     let cases = demo.run_command("cases");
     assert!(cases.matches("closed").count() == 2 && !cases.contains("failback"), "{cases}");

@@ -6,7 +6,7 @@ mod situations;
 use pitlane::model::api::views::{ClusterSummary, TurnSnapshot};
 use pitlane::model::conversation::ProblemKind;
 use pitlane::model::customers::AnswerChoice::{Call, Later, Read};
-use pitlane::model::recovery::RecoveryRequest;
+use pitlane::model::recovery::{CardColour, RecoveryRequest};
 use pitlane::model::request::RequestKind;
 use pitlane::model::rules::AutomationMode;
 use pitlane::model::seen::PortError;
@@ -139,6 +139,24 @@ async fn a_failed_node_looks_failed_before_and_after_the_recovery_begins() {
     assert_says(part_of(&overview, "With the technician</h3>", "</li>"), &["car no", "pve2"], &[]);
     assert_says(&overview, &[], &["class=\"failed no\""]);
     assert_says(&served.page("operate", "/nodes/pve2").await, &["5N81-4D2W"], &[]);
+}
+
+#[tokio::test]
+async fn the_count_of_red_guests_is_explained_while_a_node_is_out() {
+    for (mut turn, is_explained) in [(quiet(), false), (with_technician(), true)] {
+        state_of(&mut turn).card_counts.cards.insert(CardColour::Red, 32);
+        let served = ServedTurn::start(turn, SERIAL).await;
+        for text in [served.command("status").await, served.page("operate", "/").await] {
+            assert_eq!(text.contains("With pve2 out of service"), is_explained, "{text}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn show_does_not_refer_to_itself() {
+    let served = ServedTurn::start(stranded_without_recovery(), SERIAL).await;
+    assert_says(&served.command("status").await, &["see pitlane show 1"], &[]);
+    assert_says(&served.command("show 1").await, &["needs an operator"], &["see pitlane show"]);
 }
 
 async fn stored_requests(served: &ServedTurn) -> Vec<RequestKind> {

@@ -31,7 +31,7 @@ fn work_date() -> WorkDate {
     WorkDate { begins, ends: time_after(begins, Duration::from_secs(3600)) }
 }
 
-fn state_of(turn: &mut TurnSnapshot) -> &mut StoredState {
+pub fn state_of(turn: &mut TurnSnapshot) -> &mut StoredState {
     Arc::make_mut(&mut turn.state)
 }
 
