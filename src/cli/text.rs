@@ -297,7 +297,7 @@ pub(crate) fn format_case_list(cases: &[CaseListEntry]) -> String {
     let header = ["case", "node", "phase", "since", "what"];
     let row = |line: &CaseListEntry| {
         let age = format!("{} ago", round_down_for_lists(line.age));
-        [line.id.to_string(), line.node.to_string(), line.phase.to_string(), age, summarize_case(line)]
+        [line.id.to_string(), line.node.to_string(), line.phase.label(), age, summarize_case(line)]
     };
     let cells: Vec<[String; 5]> = cases.iter().map(row).collect();
     let width_of = |column: usize| cells.iter().map(|row| row[column].len()).fold(header[column].len(), usize::max);
