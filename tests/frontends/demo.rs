@@ -8,7 +8,7 @@ use pitlane_model::rates::DrainTimes;
 use serde_json::{Value, json};
 
 use super::played_demo::PLAYED_DEMO;
-use super::test_service::TestService;
+use super::test_service::{TestService, wait_until};
 use super::{interactive_command, run_pitlane};
 
 struct ServedDemo<'a> {
@@ -60,6 +60,17 @@ impl<'a> ServedDemo<'a> {
         first.and_then(Result::ok).unwrap_or_else(|| panic!("{command}: {output}"))
     }
 
+    /// Moves the demo's clock on in small steps until the condition holds.
+    fn skip_until(&self, what: &str, condition: impl Fn() -> bool) {
+        wait_until(what, || {
+            let holds = condition();
+            if !holds {
+                self.run_command("demo skip 20s");
+            }
+            holds
+        });
+    }
+
     /// Runs the commands that a scenario suggests, and returns the answer of the last one.
     fn follow_suggestions(&self, outcome: &Value) -> Value {
         let commands: Vec<&str> =
@@ -96,7 +107,7 @@ fn broken_parts_are_repaired_and_a_rolling_update_starts() {
     let demo = ServedDemo::start_after_scripted_part(dir.path(), "60");
     let narration = json!(PLAYED_DEMO.narration).to_string();
     assert!(narration.contains("2026-03-07T05:3") && !narration.contains("guests-started-on-node"), "{narration}");
-    assert_forecast_is_near_the_truth(&demo.narration);
+    assert_forecast_is_near_the_truth(&PLAYED_DEMO.narration);
     assert!(!demo.try_command("status").1.contains("Proxmox token"));
     let preview = demo.run_command("drain pve5 --at +7d --dry-run");
     assert!(preview.contains("would be announced once its plan is approved"), "{preview}");
