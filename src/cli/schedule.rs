@@ -3,6 +3,7 @@
 use clap::Args;
 use jiff::tz::TimeZone;
 use pitlane_model::api::views::{CaseView, ServiceStatus};
+use pitlane_model::case::Phase;
 use pitlane_model::customers::CustomerLedger;
 use pitlane_model::local_time::format_local_time;
 use pitlane_model::node_state::OperatorNeed;
@@ -127,9 +128,10 @@ pub(crate) async fn schedule_drain(
         let status = client.get_json::<ServiceStatus>("/api/v1/status").await;
         let is_asked =
             view.situation.as_ref().is_some_and(|situation| situation.needs.contains(&OperatorNeed::Approval));
+        // Moving a date keeps the approval.
+        let is_approved = matches!(view.case.phase, Phase::Preparing { approval: Some(_), .. });
         if let Ok(status) = status {
-            let state =
-                describe_email_state(status.mode, is_asked || (status.mode == AutomationMode::Approve && !args.yes));
+            let state = describe_email_state(status.mode, is_asked || !(args.yes || is_approved));
             printer.print_summary(&format!("{state}: pitlane customers preview {case}"));
         }
     }
@@ -143,8 +145,8 @@ fn describe_email_state(mode: AutomationMode, awaits_approval: bool) -> &'static
         AutomationMode::Observe => "Mode observe sends no customer email. Read what would be sent",
         _ if awaits_approval => "The customer emails are drafts until the plan is approved. Read them",
         _ => {
-            "The plan waits for no approval, so the customer emails go out without a preview. To read such emails \
-             first, plan in mode approve and without --yes.\nRead what customers get"
+            "The plan is approved, so the customer emails go out now. To read them first, plan without --yes and \
+             approve afterwards; --dry-run shows what a new date would announce.\nRead what customers get"
         }
     }
 }
@@ -161,7 +163,7 @@ mod tests {
     #[test]
     fn emails_are_called_drafts_only_while_an_approval_holds_them() {
         assert!(describe_email_state(AutomationMode::Approve, true).contains("are drafts"));
-        assert!(describe_email_state(AutomationMode::Act, false).contains("go out without a preview"));
+        assert!(describe_email_state(AutomationMode::Act, false).contains("go out now"));
         assert!(describe_email_state(AutomationMode::Observe, true).contains("sends no customer email"));
     }
 }
