@@ -25,6 +25,9 @@ const MAINTENANCE_IN: Period = Period::hours(8 * 24);
 const SKIP_MAX: Period = Period::hours(180 * 24);
 /// How many turns a skip takes at most. More would make the user wait.
 const SKIP_TURNS_MAX: u64 = 40;
+/// A skip of this length takes fewer turns, because each one finds everything outdated and reads it again.
+const LONG_SKIP_SECS: u64 = 3 * 24 * 3_600;
+const LONG_SKIP_TURNS: u64 = 10;
 /// The shipped policies confirm a fault after ten minutes.
 const CONFIRMED_WITHIN_SECS: u64 = 15 * 60;
 const REPLY_TURNS_MAX: usize = 20;
@@ -160,7 +163,8 @@ impl DemoEnvironment {
         let dates = turn.state.cases.iter().filter_map(|case| Some((case.schedule.date?.begins, &case.node)));
         let maintenance = dates.filter(|(begins, _)| start < *begins && *begins <= end).min();
         let total_secs = age_at(maintenance.map_or(end, |(begins, _)| begins), start).as_secs();
-        let (step_secs, mut left_secs) = (total_secs.div_ceil(SKIP_TURNS_MAX).max(10), total_secs);
+        let turns = if total_secs < LONG_SKIP_SECS { SKIP_TURNS_MAX } else { LONG_SKIP_TURNS };
+        let (step_secs, mut left_secs) = (total_secs.div_ceil(turns).max(10), total_secs);
         while left_secs > 0 {
             self.advance_time(step_secs.min(left_secs))?;
             left_secs = left_secs.saturating_sub(step_secs);

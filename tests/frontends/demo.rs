@@ -8,7 +8,7 @@ use pitlane_model::rates::DrainTimes;
 use serde_json::{Value, json};
 
 use super::played_demo::PLAYED_DEMO;
-use super::test_service::{TestService, wait_until};
+use super::test_service::TestService;
 use super::{interactive_command, run_pitlane};
 
 struct ServedDemo<'a> {
@@ -62,13 +62,13 @@ impl<'a> ServedDemo<'a> {
 
     /// Moves the demo's clock on in small steps until the condition holds.
     fn skip_until(&self, what: &str, condition: impl Fn() -> bool) {
-        wait_until(what, || {
-            let holds = condition();
-            if !holds {
-                self.run_command("demo skip 20s");
+        for _ in 0..90 {
+            if condition() {
+                return;
             }
-            holds
-        });
+            self.run_command("demo skip 20s");
+        }
+        panic!("not within half an hour by the demo's clock: {what}");
     }
 
     /// Runs the commands that a scenario suggests, and returns the answer of the last one.
