@@ -39,7 +39,7 @@ pub(super) async fn preview_begin(
             "Mode observe: no email would be sent, and nothing would be published.\n".to_owned(),
         )
     } else {
-        let owners = group_open_guests_by_owner(&plan);
+        let owners = group_guests_by_owner(&plan);
         let (post, page_text) = match preview_incident(client).await {
             Ok((post, text)) => (Some(post), text),
             Err(error) => (None, format!("The status page cannot be previewed: {error}.\n")),
@@ -63,9 +63,10 @@ fn find_refusal(plan: &RecoveryPlan) -> Option<String> {
     plan.begun.then(|| format!("the recovery has begun already; see `pitlane recovery {node}`"))
 }
 
-fn group_open_guests_by_owner(plan: &RecoveryPlan) -> GuestsByOwner<'_> {
+/// Guests that are already back count too: their owners get an email that says so.
+fn group_guests_by_owner(plan: &RecoveryPlan) -> GuestsByOwner<'_> {
     let mut owners = GuestsByOwner::new();
-    for line in plan.lines.iter().filter(|line| line.state.is_open()) {
+    for line in &plan.lines {
         line.owner.iter().for_each(|owner| owners.entry(owner).or_default().push(line.guest));
     }
     owners
