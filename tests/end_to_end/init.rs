@@ -133,7 +133,10 @@ async fn one_script_and_its_answer_lead_to_a_verdict_for_each_node() {
     assert!(code == Some(0) && !site.path("new/pitlane.yaml.new").exists(), "{err}");
     site.write_file("new/pitlane.yaml", &file.replace("127.0.0.9", "127.0.0.8"));
     let (code, _, err) = init(&["--answer", "answer"]).await;
-    assert!(code == Some(0) && err.contains("counts, in mode observe") && err.contains("It differs in hand."), "{err}");
+    assert!(
+        code == Some(0) && err.contains("stays in force, in mode observe") && err.contains("It differs in hand."),
+        "{err}"
+    );
 
     // After `--undo`, nothing of pitlane is left on the member, and everything else is unchanged.
     let (_, undo, _) = run_pitlane_init(&site, &["--undo", "--print"]).await;

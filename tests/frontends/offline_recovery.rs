@@ -84,7 +84,7 @@ fn a_store_that_was_closed_is_read_on_a_full_disk() {
     let dir = config_dir_with_state("planned-work-with-answers");
     for (args, expected) in [
         (&["recovery", "plan", "pve2", "--offline"][..], RESTORE_SOURCE),
-        (&["owed", "--offline"], "Nothing"),
+        (&["owed", "--offline"], "no changes to undo"),
         (&["audit", "verify"], "intact"),
     ] {
         let mut command = command_with_file_limit("0");

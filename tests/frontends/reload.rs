@@ -12,7 +12,7 @@ fn an_invalid_configuration_changes_nothing_and_is_reported_everywhere() {
     service.write_file("pitlane.yaml", &good.replace("mode: approve", "mode: atc\nmdoe: act"));
     let (code, out, err) = service.run_cli("operate", &["reload"]);
     assert_eq!(code, 2, "{out}{err}");
-    for words in ["is wrong", "pitlane.yaml:1:7: mode cannot be \"atc\"", "pitlane.yaml:2:1: mdoe"] {
+    for words in ["has errors", "pitlane.yaml:1:7: mode cannot be \"atc\"", "pitlane.yaml:2:1: mdoe"] {
         assert!(out.contains(words), "{words} is not in\n{out}");
     }
     let (_, out, _) = service.run_cli("read", &["status"]);

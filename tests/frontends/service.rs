@@ -77,7 +77,7 @@ fn requests_are_answered_and_debts_are_listed_without_the_service() {
 
     assert_eq!(service.terminate(), 0, "a graceful end");
     let (code, out, err) = service.run_cli("read", &["owed"]);
-    assert!(code == 0 && out.contains("Nothing is left to undo"), "{code} {out} {err}");
+    assert!(code == 0 && out.contains("There are no changes to undo"), "{code} {out} {err}");
     let (code, out, _) = service.run_cli("read", &["audit", "verify"]);
     assert!(code == 0 && out.contains("intact"), "{code} {out}");
 }
