@@ -154,7 +154,7 @@ async fn a_dead_node_is_recovered_and_customers_answer_after_a_restart() {
     let outcome = demo.read_json("demo kill-node");
     let (posts_before, preview) =
         (demo.read_json("news")["site"]["posts"].clone(), demo.read_json("recovery begin pve3 -n"));
-    assert!(preview["customers"]["acme"].is_array() && preview["post"]["say"] == "found", "{preview}");
+    assert!(preview["customers"]["initech"].is_array() && preview["post"]["say"] == "found", "{preview}");
     assert_eq!(preview["post"]["services"], serde_json::json!(["Virtual servers"]));
     assert_eq!(demo.read_json("recovery pve3")["plan"]["begun"], false);
     assert_eq!(demo.read_json("news")["site"]["posts"], posts_before);
