@@ -234,7 +234,7 @@ async fn if_only_one_node_answers_the_error_asks_for_a_second_and_names_the_addr
         "GET *",
         ScriptedReply::NoConnection,
     );
-    let (_, view) = poll_scripted(alone, []).await;
+    let (_, view) = poll_scripted(alone, ["pve3"]).await;
     let why = expect_unknown(&view.second).message().to_owned();
     for words in ["pve1 answers, but a second node", "no other node answers (pve2", "tried http", "proxmox.endpoints"] {
         assert!(why.contains(words), "{words} is not in {why}");

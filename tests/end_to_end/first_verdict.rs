@@ -32,5 +32,6 @@ async fn four_lines_of_configuration_are_enough_for_a_verdict() {
 
     // If no service is running, the error message suggests `--standalone`.
     let without = site.run_cli("alice", &["check", "pve1", "--url", &site.url]).await;
-    assert!(without.code == 4 && without.err.contains("pitlane check pve1 --standalone"), "{}", without.err);
+    let suggested = format!("pitlane --url {} check pve1 --standalone", site.url);
+    assert!(without.code == 4 && without.err.contains(&suggested), "{}", without.err);
 }

@@ -110,7 +110,9 @@ async fn the_status_page_is_shown_in_the_callers_zone_and_within_the_width() {
     let world = SimCluster::builder(3).starting_at(Time::now()).build();
     let mut site = TestSite::new(world, 1.0).await;
     let address = format!("127.0.0.1:{}", crate::end_to_end::site::free_port());
-    let public = format!("public: {{provider: Example Hosting, url: 'http://{address}', listen: '{address}'}}");
+    let public = format!(
+        "public: {{provider: Example Hosting, url: 'http://{address}', listen: '{address}', mail: help@example.org}}"
+    );
     site.write_config(&format!("mode: approve\n{QUICK_CONFIG}ceph: {{setup: none}}\n{public}\n"));
     site.start_service().await;
     for line in ["pitlane post --say known", "pitlane news"] {

@@ -124,7 +124,8 @@ fn a_closed_pipe_ends_the_demo_quietly() {
         let mut first = String::new();
         let mut lines = BufReader::new(child.stdout.take().expect("piped"));
         lines.read_line(&mut first).expect("a line");
-        assert!(first.contains("A simulated cluster"), "{first}");
+        let beginning = if words.contains(&"--json") { "A simulated cluster" } else { "the demo's clock, in " };
+        assert!(first.contains(beginning), "{first}");
         drop(lines);
         let mut said = String::new();
         child.stderr.take().expect("piped").read_to_string(&mut said).expect("text");
