@@ -109,6 +109,7 @@ async fn a_suggested_command_keeps_the_typed_options_and_works_when_pasted() {
 async fn the_status_page_is_shown_in_the_callers_zone_and_within_the_width() {
     let world = SimCluster::builder(3).starting_at(Time::now()).build();
     let mut site = TestSite::new(world, 1.0).await;
+    site.write_file("policies/manual.yaml", MANUAL_POLICY);
     let address = format!("127.0.0.1:{}", crate::end_to_end::site::free_port());
     let public = format!(
         "public: {{provider: Example Hosting, url: 'http://{address}', listen: '{address}', mail: help@example.org}}"
