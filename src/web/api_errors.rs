@@ -20,7 +20,9 @@ pub(crate) async fn ensure_json_errors(State(max_body_bytes): State<usize>, requ
     }
     let error = match status {
         StatusCode::PAYLOAD_TOO_LARGE => return HttpRefusal::TooLarge(max_body_bytes >> 10).into_response(),
-        StatusCode::GATEWAY_TIMEOUT => "the answer took too long; check whether the request took effect, then try again",
+        StatusCode::GATEWAY_TIMEOUT => {
+            "the answer took too long; check whether the request took effect, then try again"
+        }
         _ if status.is_client_error() => "the request could not be read",
         _ => "pitlane could not produce the answer",
     };

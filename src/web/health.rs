@@ -37,9 +37,10 @@ pub(crate) async fn get_readiness(State(web_state): State<WebState>) -> (StatusC
         // in the authenticated status.
         None => match snapshot.token_rights(web_state.needed_rights).is_none_or(|found| found.is_acceptable()) {
             true => (StatusCode::OK, "ok\n".to_owned()),
-            false => {
-                (StatusCode::OK, "ok; the Proxmox token's privileges are not as they should be, see `pitlane status`\n".to_owned())
-            }
+            false => (
+                StatusCode::OK,
+                "ok; the Proxmox token's privileges are not as they should be, see `pitlane status`\n".to_owned(),
+            ),
         },
     }
 }

@@ -91,7 +91,9 @@ async fn operators_keep_who_withdrew_an_incident_and_why() {
     let fixture = fixture_with_status_page();
     post_to_status_page(&fixture, "posts", json!({"say": "known", "text": "Smoke."})).await;
     let id = stored_posts(&fixture).await.remove(0).id;
-    for (draft, mistake) in [(json!({"id": id}), "reason: "), (json!({"id": "7", "reason": "x"}), "no incident or post")] {
+    for (draft, mistake) in
+        [(json!({"id": id}), "reason: "), (json!({"id": "7", "reason": "x"}), "no incident or post")]
+    {
         let (status, body) = post_to_status_page(&fixture, "withdrawals", draft).await;
         assert!(status == StatusCode::BAD_REQUEST && body.contains(mistake), "{body}");
     }

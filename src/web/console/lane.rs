@@ -57,13 +57,7 @@ const STATIONS: [LaneStation; 6] = [
         height: "low",
         line: LOW,
     },
-    LaneStation {
-        name: "Verifying",
-        phases: &[PhaseName::Proving],
-        about: "Health checks",
-        height: "low",
-        line: LOW,
-    },
+    LaneStation { name: "Verifying", phases: &[PhaseName::Proving], about: "Health checks", height: "low", line: LOW },
     LaneStation {
         name: "Returning",
         phases: &[PhaseName::GivingBack],

@@ -168,8 +168,7 @@ impl OverviewFacts<'_> {
             return None;
         };
         let text = html! { p { (words::humanize_message(&wait, None, self.now)) "." } };
-        let link =
-            Some((format!("{}/rounds/{}", self.web_state.base_path(), round.name()), "Open the rolling update"));
+        let link = Some((format!("{}/rounds/{}", self.web_state.base_path(), round.name()), "Open the rolling update"));
         let title = format!("Rolling update {} {}", round.name(), case_banner::needs_whom(self.caller));
         Some(new_banner(StatusMark::ActionNeeded, title, text, link))
     }
@@ -200,7 +199,12 @@ impl OverviewFacts<'_> {
         let unseen: Vec<_> = unseen.map(|situation| &situation.node).collect();
         if !unseen.is_empty() {
             let text = html! { p { "Proxmox says that it is offline. pitlane did not drain it." } };
-            return new_banner(StatusMark::Warning, format!("The state of {} is unknown", format_list(unseen)), text, None);
+            return new_banner(
+                StatusMark::Warning,
+                format!("The state of {} is unknown", format_list(unseen)),
+                text,
+                None,
+            );
         }
         let title = match members {
             1 => "The node is in service".to_owned(),

@@ -23,9 +23,7 @@ pub(crate) async fn render_request_result(
     let Some(id) = request_id else { return Ok(html! {}) };
     let reply = web_state.store.find_reply(&RequestId(id)).await?;
     let (mark, text) = match reply {
-        None => {
-            (StatusMark::Working, html! { "Your request is stored. pitlane answers it within a few seconds." })
-        }
+        None => (StatusMark::Working, html! { "Your request is stored. pitlane answers it within a few seconds." }),
         Some(RequestReply::Accepted { case: Some(case) }) => (
             StatusMark::Good,
             html! { "Accepted: " a href={ (web_state.base_path()) "/cases/" (case) } { "case " (case) } "." },

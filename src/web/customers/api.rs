@@ -163,8 +163,11 @@ async fn post_customer_answer(
     Path((case, id)): CaseCustomerPath,
     body: Bytes,
 ) -> Result<Json<CustomerLedger>, HttpRefusal> {
-    let wrong =
-        |why| HttpRefusal::Malformed(format!("this is not a valid answer ({why}); write for example {{\"answer\": \"read\"}}"));
+    let wrong = |why| {
+        HttpRefusal::Malformed(format!(
+            "this is not a valid answer ({why}); write for example {{\"answer\": \"read\"}}"
+        ))
+    };
     record_answer_by_operator(
         &web_state,
         &caller,

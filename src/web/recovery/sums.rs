@@ -71,7 +71,9 @@ pub(super) fn render_recovery_banner(view: &RecoveryView, now: Time) -> Markup {
         None => "The guests are not read yet".to_owned(),
         Some(_) if view.cards.is_empty() => "There are no guests".to_owned(),
         Some(_) if red + yellow == 0 => "Every guest can be recovered".to_owned(),
-        Some(_) if red > 0 && in_time == view.cards.len() => format!("{red} of {all} could not be recovered as required"),
+        Some(_) if red > 0 && in_time == view.cards.len() => {
+            format!("{red} of {all} could not be recovered as required")
+        }
         Some(_) if has_promises(view) => format!("{in_time} of {all} would be back within their promised time"),
         Some(_) => format!("{in_time} of {all} would be back in a known time"),
     };

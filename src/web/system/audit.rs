@@ -76,7 +76,9 @@ pub(super) async fn download_journal(
     let case = match query.case.trim() {
         "" => None,
         text => Some(CaseId(text.parse().map_err(|_| {
-            HttpRefusal::Malformed(format!("{text:?} is not a case number; write its number, such as 12, or leave it empty"))
+            HttpRefusal::Malformed(format!(
+                "{text:?} is not a case number; write its number, such as 12, or leave it empty"
+            ))
         })?)),
     };
     let archive = web_state.archive.clone();
