@@ -125,7 +125,7 @@ pub(crate) fn missing_setup_hint(global: &GlobalArgs) -> Option<String> {
     } else if !global.config.exists() {
         Some("pitlane is not set up here yet: pitlane init root@NODE".to_owned())
     } else if secrets.is_dir() && !secrets.join("proxmox").exists() {
-        Some("pitlane has no access to the cluster; pitlane init root@NODE gives it".to_owned())
+        Some("pitlane has no access to the cluster. To connect it: pitlane init root@NODE".to_owned())
     } else {
         None
     }
@@ -158,9 +158,13 @@ async fn fetch_service_verdicts(
     Ok((all, situations))
 }
 
+/// A longer reason is printed only for the first node that has it.
+const REPEATED_REASON_LENGTH_MAX: usize = 200;
+
 /// Renders one line per node, with its verdict and the first reason.
 fn render_verdict_table(verdicts: &[VerdictWithPlan], situations: &[NodeSituation], standalone: bool) -> String {
     let mut rows = plain_table();
+    let mut first_node_by_reason = std::collections::BTreeMap::new();
     for VerdictWithPlan { verdict, .. } in verdicts {
         let answer = if verdict.is_clear() { "YES" } else { "NO" };
         let (answer, why) = match situations.iter().find(|situation| situation.node == verdict.node) {
@@ -172,6 +176,9 @@ fn render_verdict_table(verdicts: &[VerdictWithPlan], situations: &[NodeSituatio
             }
             _ => (answer, localize_times(&summarize_reasons(verdict))),
         };
+        let first_node = *first_node_by_reason.entry(why.clone()).or_insert(&verdict.node);
+        let is_long_repetition = *first_node != verdict.node && why.len() > REPEATED_REASON_LENGTH_MAX;
+        let why = if is_long_repetition { format!("the same as for {first_node}") } else { why };
         rows.add_row([verdict.node.to_string(), answer.to_owned(), why]);
     }
     let asked = verdicts.iter().find(|judged| !judged.verdict.is_clear()).or(verdicts.first());
@@ -182,7 +189,8 @@ fn render_verdict_table(verdicts: &[VerdictWithPlan], situations: &[NodeSituatio
         _ => "Each YES is for one node alone.\n",
     };
     format!(
-        "May this node leave now?\n\n{}\n{alone}All reasons, and what helps: pitlane check {example}{how}; with --all every check and warning\n",
+        "May this node leave now?\n\n{}\n{alone}All reasons, and what helps:\n  pitlane check {example}{how}\n\
+         Every check and warning:\n  pitlane check {example}{how} --all\n",
         render_table(rows)
     )
 }

@@ -155,8 +155,8 @@ pub(crate) async fn run_undrain(
     if matches!(view.case.phase, Phase::HandedOver { cancelled: None, .. }) && view.case.active_helper_work().is_none()
     {
         let text = format!(
-            "{} is with the technician. The work is done: pitlane done {id}; it is not wanted any more: pitlane abort {id} \
-             --reason TEXT",
+            "{} is with the technician.\nIf the work is done: pitlane done {id}\n\
+             If it is not wanted any more: pitlane abort {id} --reason TEXT",
             view.case.node
         );
         return Err(CliError::new(CliExit::Refused, text));

@@ -145,8 +145,8 @@ fn describe_email_state(mode: AutomationMode, awaits_approval: bool) -> &'static
         AutomationMode::Observe => "Mode observe sends no customer email. Read what would be sent",
         _ if awaits_approval => "The customer emails are drafts until the plan is approved. Read them",
         _ => {
-            "The plan is approved, so the customer emails go out now. To read them first, plan without --yes and \
-             approve afterwards; --dry-run shows what a new date would announce.\nRead what customers get"
+            "The plan is approved, so the customer emails go out now. A new date keeps the approval and is \
+             announced at once. To preview one, add --dry-run.\nRead what customers get"
         }
     }
 }

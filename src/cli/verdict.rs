@@ -3,11 +3,11 @@
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::recovery::RecoverabilityCard;
-use pitlane_model::text::words::format_list;
+use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::verdict::{CheckAnswer, Verdict, VerdictCheck};
 use pitlane_model::wait::{ReadingSource, Wait};
 
-use super::screen::{localize_times, plain_table, render_table, table_with_header};
+use super::screen::{fit_to_terminal, localize_times, render_table, table_with_header};
 
 /// The most causes of one kind (such as guests without a target) that are listed; the rest are only counted.
 const SAME_KIND_MAX: usize = 3;
@@ -17,17 +17,25 @@ const SAME_KIND_MAX: usize = 3;
 pub(crate) fn format_verdict_summary(verdict: &Verdict, cli_options_to_repeat: &str) -> String {
     let clear = verdict.is_clear();
     let mut out = format_headline(verdict);
-    let mut rows = plain_table();
+    let mut rows = Vec::new();
     for answer in [CheckAnswer::Block, CheckAnswer::Unknown, CheckAnswer::Warn] {
         // Warnings are listed only if the verdict is yes.
         if answer != CheckAnswer::Warn || clear {
             for text in describe_causes(verdict, answer) {
-                rows.add_row([answer.to_string(), localize_times(&text)]);
+                rows.push((answer.to_string(), text));
             }
         }
     }
     if !rows.is_empty() {
-        out.push_str(&format!("\n{}", render_table(rows)));
+        out.push('\n');
+    }
+    // A table would break the commands in the remedies between any two words.
+    let width = rows.iter().map(|(answer, _)| answer.len()).max().unwrap_or(0);
+    for (answer, text) in rows {
+        for (index, line) in text.lines().enumerate() {
+            let label = if index == 0 { answer.as_str() } else { "" };
+            out.push_str(&fit_to_terminal(&format!("{label:width$}  {line}\n")));
+        }
     }
     out.push_str(&format!("\n{}\n", summarize_unlisted_checks(verdict, clear, cli_options_to_repeat)));
     out
@@ -58,7 +66,12 @@ fn format_headline(verdict: &Verdict) -> String {
         (true, _) => format!("YES, {node} may leave now.\n"),
         (false, 0) => format!("NO, {node} may not leave now.\n"),
         (false, n) => {
-            format!("NO, {node} may not leave now: {n} of the checks cannot see, and unknown is no.\n")
+            let unknown = format_count(n, "unknown check");
+            let why = match checks_with_answer(verdict, CheckAnswer::Block).count() {
+                0 => format!("{unknown}, and unknown means no"),
+                blocking => format!("{} and {unknown}", format_count(blocking, "blocking check")),
+            };
+            format!("NO, {node} may not leave now: {why}.\n")
         }
     }
 }
@@ -205,7 +218,7 @@ mod tests {
         assert_eq!(
             lines,
             [
-                "NO, pve3 may not leave now: 2 of the checks cannot see, and unknown is no.",
+                "NO, pve3 may not leave now: 1 blocking check and 2 unknown checks.",
                 "block    container 101 has to restart to move (guests)",
                 "block    container 102 has to restart to move (guests)",
                 "block    container 103 has to restart to move (guests)",

@@ -255,7 +255,9 @@ async fn if_no_member_responds_each_reason_is_reported_once() {
     let (script, view) = poll_scripted(mixed, ["pve3"]).await;
     assert_eq!(
         expect_unknown(&view.first).message(),
-        "no node answers (pve1: no connection: refused; pve2: it closed the connection before it had answered: reset)"
+        "pitlane does not ask pve3 (being checked or in maintenance), and no other node answers (pve1: no connection: \
+         refused; pve2: it closed the connection before it had answered: reset); if their addresses are wrong, list the \
+         nodes under proxmox.endpoints"
     );
     assert!(
         script.count_requests("GET /cluster/status") <= 3,

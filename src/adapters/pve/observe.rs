@@ -84,7 +84,7 @@ impl ObservationReader<'_> {
         let chosen_member =
             match self.choose_member(&self.route, |status| status.reported_quorum() != Some(false)).await {
                 Ok(chosen_member) => chosen_member,
-                Err(why) => return view_with_all_facts_unknown(&why, include_details),
+                Err(why) => return view_with_all_facts_unknown(&self.explain_avoided_nodes(why), include_details),
             };
         let through = self.route.restricted_to_node(chosen_member.member.as_str());
         let quorate = chosen_member.status.reported_quorum() != Some(false);
@@ -106,6 +106,24 @@ impl ObservationReader<'_> {
             votes,
             privileges: observation_from_reading(privileges),
             ..PveView::default()
+        }
+    }
+
+    /// "No node answers" would mislead if a node that may well answer was left out.
+    fn explain_avoided_nodes(&self, error: PortError) -> PortError {
+        let explain = |why: &str| {
+            format!(
+                "pitlane does not ask {} (being checked or in maintenance), and {}; if their addresses are wrong, list \
+                 the nodes under proxmox.endpoints",
+                pitlane_model::text::words::format_list(self.route.avoid.iter()),
+                why.replacen("no node answers", "no other node answers", 1)
+            )
+        };
+        match error {
+            error if self.route.avoid.is_empty() => error,
+            PortError::Unreachable(why) => PortError::Unreachable(explain(&why)),
+            PortError::TooSlow(why) => PortError::TooSlow(explain(&why)),
+            other => other,
         }
     }
 

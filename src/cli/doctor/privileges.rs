@@ -7,7 +7,7 @@ use pitlane_model::customers::OwnerSource;
 use pitlane_model::observed::TokenPrivileges;
 use pitlane_model::rules::{BackupRequired, ImmovablePolicy};
 
-const INIT_REMEDY: &str = "pitlane init root@NODE grants it";
+const INIT_REMEDY: &str = "grant it with `pitlane init root@NODE`";
 const BACKUPS_REMEDY: &str = "the commands are in docs/reference/permissions.md#backups";
 
 /// A privilege that the token lacks.

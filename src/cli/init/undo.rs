@@ -60,8 +60,8 @@ pub(crate) async fn run_init_undo(
         config_dir.remove_file(secret)?;
     }
     printer.print_hint(&format!(
-        "pitlane has no access to the cluster any more; pitlane init root@NODE restores it. Its secrets are removed here; \
-         configuration and state are not. \
+        "pitlane has no access to the cluster any more. To restore it: pitlane init root@NODE\n\
+         Its secrets are removed here; configuration and state are not. \
          To remove them too: {}",
         systemd_unit::instructions_for_uninstalling()
     ));

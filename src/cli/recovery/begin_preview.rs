@@ -48,7 +48,7 @@ pub(super) async fn preview_begin(
         (owners, post, effect)
     };
     let result = json!({"node": node, "customers": owners, "unowned": plan.unowned, "post": post});
-    printer.print_verbatim(&result, || format!("This would begin the recovery of {node}.\n{effect}{DRY_RUN_END}"));
+    printer.print_wrapped(&result, || format!("This would begin the recovery of {node}.\n{effect}{DRY_RUN_END}"));
     Ok(CliExit::Done)
 }
 

@@ -88,7 +88,9 @@ pub(crate) fn describe_post_preview(site: &StatusPageData, post: &StatusPost, no
         None => format!("update incident {}", post.incident),
     };
     let state = describe_public_state(&with_posts(site, vec![post.clone()]), now, "would say");
-    format!("This would {effect}: {}{state}", quote_post(site, post))
+    // The title of a new incident usually begins with "Incident:", so it gets a line of its own.
+    let separator = if post.opens_incident() { " with this title and text:\n  " } else { ": " };
+    format!("This would {effect}{separator}{}{state}", quote_post(site, post))
 }
 
 pub(super) async fn hand_over_shift(

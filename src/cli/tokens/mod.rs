@@ -144,9 +144,7 @@ async fn remove_tokens(
     let selected: Vec<KnownToken> = file.content.tokens().iter().filter(is_selected).cloned().collect();
     if selected.is_empty() {
         let with_id = id.map(|id| format!(" with the ID {id}")).unwrap_or_default();
-        return Err(usage_error(format!(
-            "{name} has no token{with_id}; pitlane token list shows those that there are"
-        )));
+        return Err(usage_error(format!("{name} has no token{with_id}. To see all tokens: pitlane token list")));
     }
     let edited = selected.iter().try_fold(file.content.clone(), |text, token| text.without_token(&token.sha256));
     let Some(edited) = edited else {
