@@ -74,6 +74,11 @@ pub(crate) fn format_clearance(view: &CaseView) -> String {
     disk + &match &view.safe_to_power_off {
         Ok(at) => format!("Safe to power off, judged {}.\n", format_age(view.now, *at)),
         Err(_) if node_state::is_offline_with_guests_down(view) => String::new(),
+        Err(why) if node_state::is_confirmed_off(view) => format!(
+            "{node} has failed, and was confirmed off. It is not shown as safe to power off: {why}.\n\
+             A guest that was skipped stays down until {node} is back.\n",
+            node = view.case.node
+        ),
         Err(why) if view.case.is_holding_node() => format!("Do not power it off: {why}.\n"),
         Err(_) => String::new(),
     }

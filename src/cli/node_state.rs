@@ -80,6 +80,12 @@ pub(crate) fn is_offline_with_guests_down(view: &CaseView) -> bool {
     failure.is_some_and(|failure| failure.cause == FailureCause::Offline && !failure.only_repair_remains())
 }
 
+/// Whether the case's node is offline, and a person, its BMC or HA's watchdog has confirmed that its guests do not run.
+pub(crate) fn is_confirmed_off(view: &CaseView) -> bool {
+    let failure = view.situation.as_ref().and_then(|situation| situation.failure.as_ref());
+    failure.is_some_and(|failure| failure.cause == FailureCause::Offline && failure.proved_off)
+}
+
 pub(crate) fn format_failure(node: &NodeName, failure: &NodeFailure) -> String {
     let plan = if failure.has_plan { format!(" The plan: pitlane recovery {node}") } else { String::new() };
     let command = match failure.next_step {

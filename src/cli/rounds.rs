@@ -58,7 +58,7 @@ pub enum RoundCommand {
         #[arg(long, value_name = "HASH")]
         plan: String,
     },
-    /// Start no further node; a node whose update has begun is finished.
+    /// Start no further node; a node whose drain has begun is still updated.
     Pause {
         /// The rolling update's name, which means the newest of that name, or an ID from `round show`.
         round: String,
@@ -74,7 +74,7 @@ pub enum RoundCommand {
         #[arg(long, value_name = "TEXT", default_value = "")]
         reason: String,
     },
-    /// End a rolling update; a node whose update has begun is finished first.
+    /// End a rolling update; a drain is undone, an installation or reboot is finished.
     Stop {
         /// The rolling update's name, which means the newest of that name, or an ID from `round show`.
         round: String,

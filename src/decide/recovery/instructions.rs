@@ -221,10 +221,12 @@ impl InstructionBuilder<'_> {
             takes: way.takes.filter(|_| !stays),
             back_at: self.forecast.get(&recovery_info.guest).copied().filter(|_| !stays),
             lost: match stays {
-                true => DataState::Whole.describe_loss(self.outage.since, &[]),
-                false => {
-                    restore.data_state_after_recovery().describe_loss(self.outage.since, &restore.lost_disk_keys())
-                }
+                true => restore.describe_loss(DataState::Whole, self.outage.since, &[]),
+                false => restore.describe_loss(
+                    restore.data_state_after_recovery(),
+                    self.outage.since,
+                    &restore.lost_disk_keys(),
+                ),
             },
             notes,
             todo,

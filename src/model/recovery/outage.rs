@@ -224,6 +224,15 @@ impl GuestRestore {
         }
     }
 
+    /// Describes what this guest loses with its data in the state `data`. A guest that was off had no memory to lose.
+    pub fn describe_loss(&self, data: DataState, outage_start: Time, lost_disk_keys: &[String]) -> String {
+        match data {
+            DataState::Whole if !self.recovery_info.runs && lost_disk_keys.is_empty() => "nothing".to_owned(),
+            DataState::Whole if !self.recovery_info.runs => format!("all of {}", format_list(lost_disk_keys)),
+            _ => data.describe_loss(outage_start, lost_disk_keys),
+        }
+    }
+
     pub fn to_outcome(&self, outage_start: Time, promised_recovery_time: Option<Period>) -> GuestOutcome {
         // Name the lost disks in the text too, although `losses` lists them. Otherwise the text would wrongly say that
         // "only memory" was lost.
@@ -236,7 +245,7 @@ impl GuestRestore {
             down: self.recovered_at().map(|at| Period::rounded_up_to_minutes(age_at(at, outage_start))),
             forecast: self.forecast,
             promised: promised_recovery_time,
-            lost: self.data_state_after_recovery().describe_loss(outage_start, &named),
+            lost: self.describe_loss(self.data_state_after_recovery(), outage_start, &named),
             losses: self.recovery_losses(),
             red_since: self.recovery_info.red_since,
         }

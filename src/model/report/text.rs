@@ -79,7 +79,10 @@ impl CaseReport {
         if guests.aboard_when_it_died > 0 {
             writeln!(f, "- on the node when it failed: {}", guests.aboard_when_it_died)?;
         }
-        writeln!(f, "- moved back: {}, not moved back: {}", guests.home, guests.stay)?;
+        // After an outage the operator moves the guests back, so the case has nothing to count.
+        if self.recovered.is_empty() || guests.home + guests.stay > 0 {
+            writeln!(f, "- moved back: {}, not moved back: {}", guests.home, guests.stay)?;
+        }
         if !self.recovered.is_empty() {
             writeln!(f, "\n### The outage\n")?;
         }

@@ -5,6 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::waiting::{RoundBlocker, is_case_stuck};
+use super::work::{WorkResult, WorkStage};
 use super::{Round, RoundEnd, RoundEnding, RoundFile, RoundNode, RoundNodePlan, RoundNodeState, RoundPlan, RoundRules};
 use crate::case::{Case, Phase};
 use crate::ids::{CaseId, NodeName, PlanHash};
@@ -47,7 +48,7 @@ pub struct NodeProgress {
     pub lines: Vec<String>,
 }
 
-/// How far a round has got with one node. `Display` and JSON use the same word.
+/// How far a round has got with one node. JSON has the published word, `Display` the one for people.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum NodeProgressState {
@@ -77,7 +78,7 @@ impl fmt::Display for NodeProgressState {
             Self::Stuck => "stuck",
             Self::Done => "done",
             Self::Skipped => "skipped",
-            Self::NotReached => "left",
+            Self::NotReached => "not done",
         })
     }
 }
@@ -98,12 +99,16 @@ impl RoundView {
         let known = round.latest_plan().is_some() && !round.status.is_stopping() && has_an_end;
         let calendar = rules.calendar_for(&round.file).ok().filter(|_| runs && known);
         let over_by = calendar.and_then(|calendar| round.expected_end(calendar, open_cases, now));
+        let forecast = match over_by {
+            Some(at) => Some(format!("over by about {}", format_timestamp(at))),
+            None => calendar.and_then(|_| explain_unknown_end(round, case, open_cases)),
+        };
         let progress = |node: &RoundNode| node_progress(node, case.filter(|case| case.node == node.node), runs);
         Self {
             id: round.key(),
             file: round.file.clone(),
             started_at: round.started_at,
-            line: summary_line(round, needs_a_person, over_by),
+            line: summary_line(round, case, needs_a_person, forecast),
             over_by,
             end: round.status.round_end().cloned(),
             halted: round.status.is_halted(),
@@ -122,14 +127,52 @@ impl RoundView {
     }
 }
 
-fn summary_line(round: &Round, needs_a_person: bool, expected_end: Option<Time>) -> String {
+/// Names what keeps the end from being forecast, unless the round already says that it waits for it.
+fn explain_unknown_end(round: &Round, own_case: Option<&Case>, open_cases: &[Case]) -> Option<String> {
+    if matches!(round.wait, Some(Wait::OtherCaseFirst { .. })) {
+        return None;
+    }
+    let mut others = open_cases.iter().filter(|case| own_case.is_none_or(|own| own.id != case.id));
+    let is_undated = |case: &&Case| match case.wait {
+        Some(Wait::DateMissed { .. }) => round.remaining_nodes().any(|node| node.node == case.node),
+        _ => case.schedule.pending_date().is_none(),
+    };
+    if let Some(case) = others.find(is_undated) {
+        return Some(format!("end unknown while case {} of {} is open", case.id, case.node));
+    }
+    let has_date = |node: &RoundNode| own_case.is_some_and(|own| own.node == node.node && own.schedule.date.is_some());
+    let needs_date = |node: &&RoundNode| {
+        node.left_at.is_none() && !has_date(node) && node.plan.as_ref().is_some_and(|plan| plan.needs_announcement)
+    };
+    let node = round.remaining_nodes().find(needs_date)?;
+    Some(format!("end unknown until the work on {} is announced with a date", node.node))
+}
+
+/// What a stop means for the node whose turn it is: work that has begun is finished, and a mere drain is undone.
+fn describe_stop(case: Option<&Case>) -> String {
+    let Some(case) = case else { return "is stopping".to_owned() };
+    let has_work_begun = case.work.as_ref().is_some_and(|work| match work.stage {
+        WorkStage::NotBegun => false,
+        // Work that is called off before its first job is over too.
+        WorkStage::Over => {
+            work.result != WorkResult { hypervisor: work.result.hypervisor.clone(), ..WorkResult::default() }
+        }
+        _ => true,
+    });
+    match has_work_begun {
+        true => format!("stops when {} is back in service", case.node),
+        false => format!("stops without updating {}; guests that have moved go back", case.node),
+    }
+}
+
+fn summary_line(round: &Round, case: Option<&Case>, needs_a_person: bool, forecast: Option<String>) -> String {
     let (done, all) = (round.completion_times().len(), round.nodes.len());
     let skipped = all - done - round.remaining_nodes().count();
     let state = match (round.status.round_end().map(|end| end.how), &round.wait) {
         (Some(RoundEnding::Refused), _) => return format!("{}: refused, nothing was changed", round.name()),
         (Some(RoundEnding::Finished), _) => Some("finished".to_owned()),
         (Some(RoundEnding::Stopped), _) => Some("stopped".to_owned()),
-        _ if round.status.is_stopping() => Some("stops after this node".to_owned()),
+        _ if round.status.is_stopping() => Some(describe_stop(case)),
         _ if round.status.is_halted() => Some("halted".to_owned()),
         _ if round.latest_plan().is_none() => Some("is being planned".to_owned()),
         (_, Some(Wait::RoundApproval { .. })) => Some("waits for an approval".to_owned()),
@@ -148,7 +191,7 @@ fn summary_line(round: &Round, needs_a_person: bool, expected_end: Option<Time>)
         Some(format!("{}: {done} of {all} done", round.name())),
         (skipped > 0).then(|| format!("{skipped} skipped")),
         state,
-        expected_end.map(|at| format!("over by about {}", format_timestamp(at))),
+        forecast,
     ];
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
@@ -228,7 +271,7 @@ mod tests {
             (Skipped, "skipped"),
             (NotReached, "left"),
         ] {
-            assert_eq!(state.to_string(), word.replace("soaking", "verifying"), "people read the name of the phase");
+            assert_eq!(state.to_string(), word.replace("soaking", "verifying").replace("left", "not done"));
             assert_eq!(serde_json::to_value(state).expect("it is a word"), word);
         }
     }

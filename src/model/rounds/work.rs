@@ -120,7 +120,8 @@ impl NodeWork {
             WorkStage::Running { installs, .. } => format!("installs {}", format_count(installs.len(), "package")),
             WorkStage::Rebooting { .. } => "reboots".to_owned(),
             WorkStage::NotBegun => "is about to begin its work".to_owned(),
-            WorkStage::Installed | WorkStage::Back | WorkStage::Over => "is checked".to_owned(),
+            WorkStage::Installed => "reboots next, if it needs to".to_owned(),
+            WorkStage::Back | WorkStage::Over => "has finished its work; the health checks come next".to_owned(),
             WorkStage::Failed { .. } => "waits for a person".to_owned(),
         }
     }

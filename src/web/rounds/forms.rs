@@ -70,10 +70,10 @@ pub(crate) fn render_round_controls(base_path: &str, round: &RoundView) -> Marku
     };
     html! {
         section.card { h2 { "Pause, skip or stop" }
-            @if !round.halted { (fold("pause", "Pause the rolling update", "A node whose update has begun is finished. No other node is drained.", reason.clone())) }
+            @if !round.halted { (fold("pause", "Pause the rolling update", "A node whose drain has begun is still updated. No other node is drained.", reason.clone())) }
             (fold("again", "Try a node again", "Its update starts again. Fix the cause first.", node.clone()))
             (fold("skip", "Skip a node", "A node that is already drained gets its guests back without the update.", html! { (node) (reason) }))
-            (fold("stop", "Stop the rolling update", "Work that has begun on a node is finished first. A node that is only drained gets its guests back.", reason.clone()))
+            (fold("stop", "Stop the rolling update", "An installation, script or reboot that has begun is finished first. A node that is being drained, or is only drained, gets its guests back without the update. To let it finish, pause instead.", reason.clone()))
         }
     }
 }
