@@ -139,6 +139,7 @@ async fn a_failed_node_looks_failed_before_and_after_the_recovery_begins() {
     assert_says(part_of(&overview, "With the technician</h3>", "</li>"), &["car no", "pve2"], &[]);
     assert_says(&overview, &[], &["class=\"failed no\""]);
     assert_says(&served.page("operate", "/nodes/pve2").await, &["5N81-4D2W"], &[]);
+    assert_says(&served.command("show 1").await, &["pve2 has failed, and was confirmed off"], &["Do not power it off"]);
 }
 
 #[tokio::test]
