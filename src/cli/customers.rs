@@ -56,7 +56,8 @@ pub enum CustomersCommand {
         case: CaseRef,
         /// The customer's ID in the customer list.
         customer: CustomerId,
-        /// They have read it, ask for a later date, want a call, or the email bounced.
+        /// They have read it (the ledger then says "answered"), ask for a later date ("objected"), want a call ("wants
+        /// a call"), or the email bounced.
         #[arg(value_parser = PossibleValuesParser::new(["read", "later", "call", "bounced"]).try_map(parse_reported_answer))]
         answer: ReportedAnswer,
         /// With whom you spoke, or what they want.
