@@ -12,11 +12,11 @@ fn an_unreachable_cluster_is_refused_within_fifteen_seconds() {
     let (code, out, _) = service.run_cli("read", &["check", "pve1"]);
     assert!(began.elapsed() < Duration::from_secs(15));
     assert_eq!(code, 4, "{out}");
-    assert!(out.contains("quorum") && out.contains("unknown is no") && out.contains("n/a"), "{out}");
+    assert!(out.contains("quorum") && out.contains("unknown means no") && out.contains("n/a"), "{out}");
     assert!(out.starts_with("NO, pve1 may not leave now"), "the answer comes first: {out}");
-    assert!(out.contains("cannot read the cluster") && out.matches("no node").count() == 1, "{out}");
+    assert!(out.contains("cannot read the cluster") && out.matches("no other node").count() == 1, "{out}");
     let (_, all, _) = service.run_cli("read", &["check", "pve1", "--all"]);
-    assert!(all.starts_with("NO, ") && all.matches("no node").count() > 5, "each check is there: {all}");
+    assert!(all.starts_with("NO, ") && all.matches("no other node").count() > 5, "each check is there: {all}");
     let (code, out, _) = service.run_cli("read", &["--json", "check", "pve1"]);
     let judged: serde_json::Value = serde_json::from_str(&out).expect("JSON");
     assert_eq!((code, &judged["verdict"]["node"]), (4, &serde_json::json!("pve1")));
