@@ -68,7 +68,7 @@ answer.expired: Dieser Link ist ungültig oder abgelaufen
 # An outage
 letter.title.outage: Server von Ihnen sind ausgefallen
 letter.title.outage_update: Neues zu Ihren Servern
-letter.title.recovered: Server von Ihnen waren ausgefallen; die Wiederherstellung ist beendet
+letter.title.recovered: Ausfall Ihrer Server; die Wiederherstellung ist beendet
 letter.intro.outage: Eine Maschine, auf der Server von Ihnen laufen, ist ausgefallen. Wir stellen die Server wieder her und bitten um Entschuldigung.
 letter.intro.outage_update: Wir stellen Ihre Server noch wieder her. Das ist der Stand.
 letter.intro.recovered: Eine Maschine, auf der Server von Ihnen liefen, ist ausgefallen. Wir bitten um Entschuldigung. Den Zeitraum des Ausfalls finden Sie unten. Wir haben die Wiederherstellung beendet. Bitte prüfen Sie Ihre Server und deren neueste Daten.
