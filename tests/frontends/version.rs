@@ -13,9 +13,12 @@ fn the_version_names_a_commit_of_this_repository() {
     assert_eq!(run_pitlane(root, &["version"]).1, version);
     let commit = version.strip_prefix(concat!("pitlane ", env!("CARGO_PKG_VERSION"), " (")).expect(&version);
     let commit = commit.strip_suffix(")\n").expect(&version);
-    if root.join(".git").exists() {
-        let kind = Command::new("git").current_dir(root).args(["cat-file", "-t", commit]).output().expect("git");
-        assert_eq!(String::from_utf8_lossy(&kind.stdout), "commit\n", "{version}");
+    let is_commit = |name: &str| {
+        let kind = Command::new("git").current_dir(root).args(["cat-file", "-t", name]).output();
+        kind.is_ok_and(|kind| kind.stdout == b"commit\n")
+    };
+    if root.join(".git").exists() && is_commit("HEAD") {
+        assert!(is_commit(commit), "{version}");
     } else {
         assert_eq!(commit, "commit unknown");
     }
