@@ -59,7 +59,8 @@ async fn a_lease_is_taken_through_pgbouncer() {
          [pgbouncer]\nuser = nobody\nauth_type = any\nunix_socket_dir =\nlisten_addr = 127.0.0.1\nlisten_port = {pooler_port}\n"
     );
     std::fs::write(&config, text).expect("our own directory");
-    let _pooler = Command::new("pgbouncer").arg("--quiet").arg(&config).kill_on_drop(true).spawn().expect("pgbouncer");
+    let _pooler =
+        Command::new("/usr/sbin/pgbouncer").arg("--quiet").arg(&config).kill_on_drop(true).spawn().expect("pgbouncer");
     let listening = async {
         while TcpStream::connect(("127.0.0.1", pooler_port)).await.is_err() {
             tokio::time::sleep(Duration::from_millis(20)).await;
