@@ -14,11 +14,11 @@ use std::io::Write as _;
 
 use clap::error::{ContextKind, ContextValue, ErrorKind};
 use clap::{Arg, Command, CommandFactory as _, Parser as _};
-use console::Term;
 use pitlane_model::text::sanitize::sanitize_for_terminal;
 
 use super::{CliArgs, expand_drain_flag};
 use crate::exit::CliExit;
+use crate::screen::terminal_width;
 use layout::HelpLayout;
 
 /// The width if neither `COLUMNS` nor a terminal gives one.
@@ -170,10 +170,7 @@ pub(crate) fn command_for_man_pages() -> Command {
 }
 
 fn help_width() -> usize {
-    let from_environment = std::env::var("COLUMNS").ok().and_then(|columns| columns.parse::<u16>().ok());
-    let from_terminal = || Term::stdout().size_checked().map(|(_, columns)| columns);
-    let columns = from_environment.filter(|columns| *columns > 0).or_else(from_terminal);
-    columns.map_or(DEFAULT_WIDTH, usize::from).max(NARROWEST_WIDTH)
+    terminal_width().map_or(DEFAULT_WIDTH, usize::from).max(NARROWEST_WIDTH)
 }
 
 /// Makes headings bold, if standard output takes colours.
