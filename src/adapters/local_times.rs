@@ -20,12 +20,12 @@ pub struct WithLocalTimes<Port: ?Sized> {
 }
 
 impl<Port: ?Sized> WithLocalTimes<Port> {
-    fn localize(&self, text: &str) -> String {
+    fn localize_times(&self, text: &str) -> String {
         localize_timestamps(text, &self.zone)
     }
 
     fn localize_notice(&self, notice: &Notice) -> Notice {
-        Notice { title: self.localize(&notice.title), body: self.localize(&notice.body), ..notice.clone() }
+        Notice { title: self.localize_times(&notice.title), body: self.localize_times(&notice.body), ..notice.clone() }
     }
 }
 
@@ -43,20 +43,20 @@ impl<Port: Notifier + ?Sized> Notifier for WithLocalTimes<Port> {
 #[async_trait]
 impl<Port: TicketPort + ?Sized> TicketPort for WithLocalTimes<Port> {
     async fn open_work_order(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, PortError> {
-        let order = WorkOrder { body: self.localize(&order.body), ..order.clone() };
+        let order = WorkOrder { body: self.localize_times(&order.body), ..order.clone() };
         self.inner.open_work_order(key, case, &order).await
     }
 
     async fn reopen_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
-        self.inner.reopen_work_order(key, case, &self.localize(text)).await
+        self.inner.reopen_work_order(key, case, &self.localize_times(text)).await
     }
 
     async fn add_comment(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
-        self.inner.add_comment(key, case, &self.localize(text)).await
+        self.inner.add_comment(key, case, &self.localize_times(text)).await
     }
 
     async fn close_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
-        self.inner.close_work_order(key, case, &self.localize(text)).await
+        self.inner.close_work_order(key, case, &self.localize_times(text)).await
     }
 
     async fn register_known_ticket(&self, case: CaseId, ticket: &TicketRef) {

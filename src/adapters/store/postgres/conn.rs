@@ -92,9 +92,9 @@ impl PostgresConnection {
         let tls = options.tls.as_ref();
         // The settings travel in the startup message, so that they also cover a client that dies before its first
         // statement.
-        let opened = match Self::connect(&with_keepalive_options(&options.config), tls).await {
+        let opened = match Self::start_session(&with_keepalive_options(&options.config), tls).await {
             Err(error) if error.code().is_some_and(|code| STARTUP_OPTIONS_REFUSED.contains(code)) => {
-                Self::connect(&options.config, tls).await
+                Self::start_session(&options.config, tls).await
             }
             opened => opened,
         };
@@ -105,7 +105,7 @@ impl PostgresConnection {
         Ok(conn)
     }
 
-    async fn connect(config: &Config, tls: Option<&Arc<ClientConfig>>) -> Result<Self, Error> {
+    async fn start_session(config: &Config, tls: Option<&Arc<ClientConfig>>) -> Result<Self, Error> {
         let (client, task) = match tls {
             Some(tls) => {
                 let (client, connection) = config.connect(RustlsConnectorFactory(tls.clone())).await?;

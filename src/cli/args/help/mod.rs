@@ -79,7 +79,7 @@ fn parse_or_reply(args: &[OsString], width: usize) -> Result<CliArgs, UsageReply
         parsed => parsed,
     };
     let root = build_command_tree();
-    let typed = TypedCommand::find(&root, args);
+    let typed = TypedCommand::from_arguments(&root, args);
     let layout = HelpLayout { width, is_complete: width >= WIDE_TERMINAL || args.iter().any(|arg| arg == "--all") };
     let help = || layout.render_help(typed.command, &typed.path);
     let unknown_command = || UsageReply::Mistake(tips::explain_unknown_command(&typed, width));
@@ -127,7 +127,7 @@ struct TypedCommand<'a> {
 }
 
 impl<'a> TypedCommand<'a> {
-    fn find(root: &'a Command, args: &[OsString]) -> Self {
+    fn from_arguments(root: &'a Command, args: &[OsString]) -> Self {
         let mut typed = Self { command: root, path: Vec::new(), operands: Vec::new(), has_help_word: false };
         let mut words = args.iter().skip(1).map(|arg| arg.to_string_lossy()).take_while(|word| word != "--");
         while let Some(word) = words.next() {

@@ -55,7 +55,7 @@ fn every_command_has_an_example_that_parses() {
     let mut shown = Vec::new();
     for (_, line) in EXAMPLES {
         CliArgs::try_parse_from(split_words(line)).unwrap_or_else(|error| panic!("{line}: {error}"));
-        shown.push(TypedCommand::find(&root, &split_words(line)).path);
+        shown.push(TypedCommand::from_arguments(&root, &split_words(line)).path);
     }
     let mut lacking = list_commands(&root, &[]);
     lacking.retain(|(command, path)| !command.is_subcommand_required_set() && !shown.contains(path));

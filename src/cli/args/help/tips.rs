@@ -6,7 +6,7 @@ use clap::Command;
 use super::TypedCommand;
 use super::layout::{HelpLayout, plain_text, visible_subcommands, wrap_text};
 
-pub(super) struct Tip {
+pub(super) struct CommandTip {
     /// The command after which the word is typed; empty for `pitlane` itself.
     pub after: &'static str,
     /// The words, separated by spaces.
@@ -33,11 +33,11 @@ const DOCTOR: (&str, &str) = ("pitlane doctor", "Check that all that pitlane nee
 const CHECK_CONFIG: (&str, &str) = ("pitlane config check", "Check the configuration");
 const READINESS: (&str, &str) = ("pitlane recovery", "Show whether each guest can be recovered");
 
-const fn top_level_tip(words: &'static str, commands: &'static [(&'static str, &'static str)]) -> Tip {
-    Tip { after: "", words, commands }
+const fn top_level_tip(words: &'static str, commands: &'static [(&'static str, &'static str)]) -> CommandTip {
+    CommandTip { after: "", words, commands }
 }
 
-pub(super) const TIPS: &[Tip] = &[
+pub(super) const TIPS: &[CommandTip] = &[
     top_level_tip("maintenance maint maintenance-mode node-maintenance", &[DRAIN, DONE, UNDRAIN, SCHEDULE]),
     top_level_tip("cordon migrate move empty evict", &[DRAIN, PLAN]),
     top_level_tip("uncordon return finish complete close", &[DONE, UNDRAIN]),
@@ -95,11 +95,19 @@ pub(super) const TIPS: &[Tip] = &[
         ],
     ),
     top_level_tip("ticket tickets", &[SHOW, ("pitlane sheet NODE", "Print the link of the job sheet")]),
-    Tip { after: "round", words: "cancel abort", commands: &[STOP_UPDATE] },
-    Tip { after: "round", words: "run begin create new all", commands: &[START_UPDATE, UPDATE_FILE] },
-    Tip { after: "round", words: "retry", commands: &[("pitlane round again NAME NODE", "Update a node again")] },
-    Tip { after: "round", words: "continue", commands: &[("pitlane round resume NAME", "Continue after a pause")] },
-    Tip {
+    CommandTip { after: "round", words: "cancel abort", commands: &[STOP_UPDATE] },
+    CommandTip { after: "round", words: "run begin create new all", commands: &[START_UPDATE, UPDATE_FILE] },
+    CommandTip {
+        after: "round",
+        words: "retry",
+        commands: &[("pitlane round again NAME NODE", "Update a node again")],
+    },
+    CommandTip {
+        after: "round",
+        words: "continue",
+        commands: &[("pitlane round resume NAME", "Continue after a pause")],
+    },
+    CommandTip {
         after: "customers",
         words: "list ls show status",
         commands: &[
@@ -107,14 +115,18 @@ pub(super) const TIPS: &[Tip] = &[
             ("pitlane doctor", "Check that the customer list can be read"),
         ],
     },
-    Tip { after: "config", words: "validate test verify show", commands: &[CHECK_CONFIG] },
-    Tip { after: "config", words: "reload", commands: &[("pitlane reload", "Make the service read it again")] },
-    Tip {
+    CommandTip { after: "config", words: "validate test verify show", commands: &[CHECK_CONFIG] },
+    CommandTip { after: "config", words: "reload", commands: &[("pitlane reload", "Make the service read it again")] },
+    CommandTip {
         after: "token",
         words: "create new generate",
         commands: &[("pitlane token add NAME --role operate", "Create a token")],
     },
-    Tip { after: "token", words: "delete revoke rm", commands: &[("pitlane token remove NAME", "Remove a token")] },
+    CommandTip {
+        after: "token",
+        words: "delete revoke rm",
+        commands: &[("pitlane token remove NAME", "Remove a token")],
+    },
 ];
 
 /// Words between a verb and the node, as in `maintenance enable pve1` or `list nodes`.
