@@ -18,6 +18,7 @@ pub mod json;
 pub mod local_time;
 pub mod locks;
 pub mod machines;
+pub mod monitor;
 pub mod node_state;
 pub mod notice;
 pub mod observed;

@@ -13,6 +13,7 @@ mod hardware;
 mod helper;
 mod leases;
 mod metrics;
+mod monitor;
 mod notices;
 mod pve;
 mod random;
@@ -35,6 +36,7 @@ pub use leases::{
     FencingToken, FileLock, Lease, LeaseCheck, LeaseHolder, LeasePort, NoLease, RenewalResult, WakeSignals,
 };
 pub use metrics::LoopMetrics;
+pub use monitor::{BmcMonitorPort, DiskMonitorPort};
 pub use notices::{NoticeOutbox, Notifier};
 pub use pve::{MigrationRequest, PvePort};
 pub use random::random_hex;

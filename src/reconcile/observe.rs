@@ -125,6 +125,7 @@ pub(crate) async fn observe_all(
         work_orders,
         inventory,
         bmc,
+        hardware: BTreeMap::new(),
         surveys,
         storage,
         places,

@@ -45,6 +45,7 @@ use super::clock::ClockStatus;
 use super::customers::CustomerList;
 use super::fault::FaultKey;
 use super::ids::{CaseId, GuestId, HostName, NodeName, OsdId, TicketRef};
+use super::monitor::status::SharedNodeHardware;
 use super::recovery::RecoveryCatalog;
 use super::rules::shared_budget::BudgetSlot;
 use super::seen::{PortError, Seen};
@@ -86,6 +87,9 @@ pub struct Observed {
     /// The current BMC readings of the machines in the read plan.
     #[serde(default)]
     pub bmc: BTreeMap<NodeName, Seen<BmcView>>,
+    /// What the built-in monitor last read of each node. Empty if it is switched off.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub hardware: BTreeMap<NodeName, SharedNodeHardware>,
     /// Backups, replication and processors for the nodes in the read plan.
     #[serde(default)]
     pub surveys: BTreeMap<NodeName, NodeSurvey>,
@@ -167,6 +171,7 @@ impl Observed {
             work_orders: BTreeMap::new(),
             inventory: BTreeMap::new(),
             bmc: BTreeMap::new(),
+            hardware: BTreeMap::new(),
             surveys: BTreeMap::new(),
             storage: StorageReadings::default(),
             places: Seen::NotAsked,

@@ -1,0 +1,114 @@
+//! The state of a node's parts, as one source reports it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use crate::ids::OsdId;
+
+/// One kind of read that the monitor repeats for each node.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum MonitorSource {
+    /// Which disks Proxmox lists, without asking the disks themselves.
+    DiskList,
+    /// SMART data through Proxmox, one disk at a time.
+    Smart,
+    ZfsPools,
+    /// Ceph's warnings about the devices of this node's OSDs.
+    CephDevices,
+    /// The BMC's cheap readings: overall health, fans, power supplies and temperatures.
+    BmcSummary,
+    /// The BMC's slow readings: memory, storage controllers and the disks behind them.
+    BmcDetails,
+    BmcEventLog,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum PartClass {
+    Fan,
+    /// A power supply, or the redundancy of all of them.
+    PowerSupply,
+    Temperature,
+    Memory,
+    StorageController,
+    Disk,
+    ZfsPool,
+    /// The BMC's overall health. A change calls for [`MonitorSource::BmcDetails`].
+    System,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum PartHealth {
+    Good,
+    /// Degraded, or predicted to fail. For memory: correctable errors.
+    Warning,
+    Critical,
+    /// The slot is empty. That is a fault only if a part was seen in it before.
+    Absent,
+    /// The source lists the part and says nothing of its health. This neither raises nor ends an alert.
+    Unknown,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PartReading {
+    pub class: PartClass,
+    /// The name under which the source's parts list has it: `FAN3`, `PS1`, `rpool`. A disk that Proxmox sees is named by
+    /// its serial number, because device paths change.
+    pub name: String,
+    pub health: PartHealth,
+    /// The reading for people, on one line: `5400 rpm`, `8 pending sectors`.
+    pub text: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub model: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub serial: Option<String>,
+    /// A disk's path in the running system, such as `/dev/sdb`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub device: Option<String>,
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub osds: BTreeSet<OsdId>,
+    /// Figures that the monitor compares with its thresholds and with earlier readings. `health` does not reflect them.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub counters: BTreeMap<PartCounter, u64>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum PartCounter {
+    PendingSectors,
+    /// For SAS disks, the grown defects.
+    ReallocatedSectors,
+    /// Uncorrectable sectors, or NVMe's media errors.
+    MediaErrors,
+    /// 100 for a new disk.
+    LifeLeftPercent,
+}
+
+/// The result of one read of one source.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PartReadings {
+    pub parts: Vec<PartReading>,
+    /// The classes that could not be read completely, with the reason. An unlisted part of such a class is unknown rather
+    /// than gone.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub unread: BTreeMap<PartClass, String>,
+}
+
+impl PartReading {
+    pub fn new(class: PartClass, name: impl Into<String>, health: PartHealth, text: impl Into<String>) -> Self {
+        Self {
+            class,
+            name: name.into(),
+            health,
+            text: text.into(),
+            model: None,
+            serial: None,
+            device: None,
+            osds: BTreeSet::new(),
+            counters: BTreeMap::new(),
+        }
+    }
+}
