@@ -4,6 +4,7 @@
 use std::path::PathBuf;
 
 use pitlane_model::ids::{BudgetName, ClusterName, NodeName};
+use pitlane_model::monitor::rules::MonitorRules;
 use pitlane_model::recovery::RecoveryRules;
 use pitlane_model::rules::{AutomationMode, Budgets, LoopLimits, PackingRules};
 use pitlane_model::settings::tickets::is_valid_in_correlation_id;
@@ -26,7 +27,7 @@ use super::sign_in::{self, SignInSettings};
 use super::status_page::{self, PublicSettings};
 use super::store::{StoreSettings, default_state_dir};
 use super::tickets::TicketSettings;
-use super::{alarms, bmc, cluster, http, notify, own_location, store, tickets};
+use super::{alarms, bmc, cluster, http, monitor, notify, own_location, store, tickets};
 
 /// The service's configuration file.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
@@ -69,6 +70,9 @@ pub struct ConfigFile {
     pub tickets: Option<TicketSettings>,
     #[serde(default)]
     pub bmc: BmcSettings,
+    /// Built-in hardware monitoring, which needs no Prometheus. It is off until `proxmox` or `bmc` is set.
+    #[serde(default)]
+    pub monitor: MonitorRules,
     #[serde(default)]
     pub http: HttpSettings,
     #[serde(default)]
@@ -147,6 +151,7 @@ pub(crate) fn report_general_config_mistakes(document: &CheckedDocument, mistake
     report_missing_or_invalid_cluster_name(file);
     cluster::report_cluster_section_mistakes(file);
     alarms::report_alarm_section_mistakes(file);
+    monitor::report_monitor_section_mistakes(file);
     notify::report_notify_section_mistakes(file);
     customers::report_customers_section_mistakes(file);
     store::report_store_section_mistakes(file);

@@ -50,6 +50,7 @@ mod logo;
 mod machines;
 mod mail;
 mod mapping;
+mod monitor;
 mod notice_template;
 mod notify;
 mod own_location;

@@ -147,6 +147,7 @@ pub fn minimal_rules(policies: Vec<Policy>) -> Rules {
         rounds: Default::default(),
         recovery: Default::default(),
         people: Default::default(),
+        monitor: Default::default(),
     }
 }
 

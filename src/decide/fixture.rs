@@ -83,6 +83,7 @@ pub(crate) fn test_rules() -> Rules {
         rounds: Default::default(),
         recovery: Default::default(),
         people: Default::default(),
+        monitor: Default::default(),
         customers: None,
     }
 }

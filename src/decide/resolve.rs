@@ -362,6 +362,7 @@ mod tests {
             rounds: Default::default(),
             recovery: Default::default(),
             people: Default::default(),
+            monitor: Default::default(),
             customers: None,
             packing: Default::default(),
         }

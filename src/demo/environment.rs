@@ -97,6 +97,8 @@ impl DemoEnvironment {
             alerts_missed: Arc::default(),
             lease: Arc::new(pitlane_ports::FileLock),
             bmc: Some(Arc::new(ports.clone())),
+            disk_monitor: None,
+            bmc_monitor: None,
             tickets: Arc::new(store.ticket_board()),
             store: Arc::new(store.clone()),
             clock: clock.clone(),

@@ -17,6 +17,7 @@ mod lease;
 mod machines;
 mod measure;
 mod migration_watch;
+mod monitor;
 mod observe;
 mod on_request;
 mod read_only;
@@ -51,8 +52,8 @@ use pitlane_model::rules::Rules;
 use pitlane_model::seen::PortError;
 use pitlane_model::time::Time;
 use pitlane_ports::{
-    AlarmPort, BmcPort, CephPort, Clock, HelperPort, LeaseCheck, LetterPorts, LiveQueries, LoopMetrics, PvePort,
-    RecordPort, SensorPort, SharedBudgetPort, StorePort, TicketPort,
+    AlarmPort, BmcMonitorPort, BmcPort, CephPort, Clock, DiskMonitorPort, HelperPort, LeaseCheck, LetterPorts,
+    LiveQueries, LoopMetrics, PvePort, RecordPort, SensorPort, SharedBudgetPort, StorePort, TicketPort,
 };
 pub use recovery::load_recovery_catalog;
 pub use stagger::TurnOffset;
@@ -78,6 +79,9 @@ pub struct Ports {
     /// recent the last poll is.
     pub alerts_missed: Arc<AtomicBool>,
     pub bmc: Option<Arc<dyn BmcPort>>,
+    /// The monitor uses its two ports only as far as `Rules::monitor` switches them on.
+    pub disk_monitor: Option<Arc<dyn DiskMonitorPort>>,
+    pub bmc_monitor: Option<Arc<dyn BmcMonitorPort>>,
     pub tickets: Arc<dyn TicketPort>,
     pub mailing: Option<Arc<LetterPorts>>,
     pub store: Arc<dyn StorePort>,

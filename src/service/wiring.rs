@@ -88,6 +88,8 @@ pub(crate) fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -
         alerts_missed: context.alerts_missed.clone(),
         lease: stored.lease.clone(),
         bmc: build_bmc_port(config, &clock)?,
+        disk_monitor: None,
+        bmc_monitor: None,
         tickets: tickets.build_ticket_port(board),
         store: stored.store.clone(),
         clock,

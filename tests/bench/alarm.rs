@@ -156,6 +156,8 @@ fn build_loop_ports(ports: &SimulatedPorts, store: &SqliteStore, watch: &Arc<Loo
         alerts_missed: Arc::default(),
         lease: Arc::new(pitlane::ports::FileLock),
         bmc: None,
+        disk_monitor: None,
+        bmc_monitor: None,
         tickets: Arc::new(ports.clone()),
         store: Arc::new(store.clone()),
         fleet: None,

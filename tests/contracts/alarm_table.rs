@@ -183,6 +183,8 @@ async fn describe_decisions(recording: &AlarmRecording, how: AlarmsSetup) -> Str
         alerts_missed: Arc::default(),
         lease: Arc::new(pitlane::ports::FileLock),
         bmc: None,
+        disk_monitor: None,
+        bmc_monitor: None,
         tickets: Arc::new(ports.clone()),
         store: store.clone(),
         clock: Arc::new(ports.clone()),

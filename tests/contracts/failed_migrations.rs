@@ -61,6 +61,8 @@ impl HttpLoopFixture {
             alerts_missed: Arc::default(),
             lease: Arc::new(pitlane::ports::FileLock),
             bmc: None,
+            disk_monitor: None,
+            bmc_monitor: None,
             tickets: Arc::new(ports.clone()),
             store: store.clone(),
             clock: Arc::new(ports.clone()),

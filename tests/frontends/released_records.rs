@@ -214,6 +214,8 @@ where
         alerts_missed: Arc::default(),
         lease: Arc::new(FileLock),
         bmc: None,
+        disk_monitor: None,
+        bmc_monitor: None,
         tickets: cluster.clone(),
         store: store.clone(),
         fleet: None,

@@ -427,6 +427,8 @@ pub fn build_ports(
         alerts_missed: Arc::clone(missed),
         lease: Arc::new(pitlane::ports::FileLock),
         bmc: Some(crashing.clone()),
+        disk_monitor: None,
+        bmc_monitor: None,
         tickets: crashing.clone(),
         store: crashing.clone(),
         clock: crate::stories::clock::ProcessClock::new(ports),

@@ -6,4 +6,5 @@
 pub mod event_log;
 pub mod labels;
 pub mod reading;
+pub mod rules;
 pub mod status;

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::ids::OsdId;
@@ -24,18 +25,18 @@ pub enum MonitorSource {
     BmcEventLog,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
 pub enum PartClass {
     Fan,
-    /// A power supply, or the redundancy of all of them.
+    // A power supply, or the redundancy of all of them.
     PowerSupply,
     Temperature,
     Memory,
     StorageController,
     Disk,
     ZfsPool,
-    /// The BMC's overall health. A change calls for [`MonitorSource::BmcDetails`].
+    // The BMC's overall health. A change calls for the details.
     System,
 }
 
@@ -95,6 +96,38 @@ pub struct PartReadings {
     /// than gone.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub unread: BTreeMap<PartClass, String>,
+}
+
+impl MonitorSource {
+    pub const ALL: [Self; 7] = [
+        Self::DiskList,
+        Self::Smart,
+        Self::ZfsPools,
+        Self::CephDevices,
+        Self::BmcSummary,
+        Self::BmcDetails,
+        Self::BmcEventLog,
+    ];
+
+    pub fn is_from_bmc(self) -> bool {
+        matches!(self, Self::BmcSummary | Self::BmcDetails | Self::BmcEventLog)
+    }
+}
+
+impl PartClass {
+    /// The value of the label `alarm_class`, which the shipped policies match.
+    pub fn alarm_class(self) -> &'static str {
+        match self {
+            Self::Fan => "fan",
+            Self::PowerSupply => "psu",
+            Self::Temperature => "temperature",
+            Self::Memory => "ecc",
+            Self::StorageController => "storage-controller",
+            Self::Disk => "disk",
+            Self::ZfsPool => "zfs",
+            Self::System => "bmc",
+        }
+    }
 }
 
 impl PartReading {

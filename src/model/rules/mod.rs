@@ -18,6 +18,7 @@ use super::alert::silence::SilenceRules;
 use super::alert::site::AlertSite;
 use super::customers::CustomerRules;
 use super::ids::{GuestId, NodeName, PolicyName};
+use super::monitor::rules::MonitorRules;
 use super::notice::NotifyRules;
 use super::observed::GuestKind;
 use super::people::People;
@@ -65,6 +66,8 @@ pub struct Rules {
     /// Which logins belong to one person.
     #[serde(default, skip_serializing_if = "People::is_empty")]
     pub people: People,
+    #[serde(default)]
+    pub monitor: MonitorRules,
 }
 
 impl Rules {

@@ -124,6 +124,8 @@ pub fn build_reconciler(
         alerts_missed: Arc::default(),
         lease: Arc::new(pitlane::ports::FileLock),
         bmc: None,
+        disk_monitor: None,
+        bmc_monitor: None,
         tickets,
         store,
         fleet: None,
