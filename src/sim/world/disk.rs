@@ -31,6 +31,7 @@ impl SimCluster {
         if let Some(node) = self.member_of_host(&host) {
             self.retain_parts(&node, |part| !part.osds.contains(&osd));
         }
+        self.update_device_health_check();
     }
 
     /// An administrator removes a dead OSD from Ceph permanently.

@@ -53,6 +53,13 @@ pub enum PortCall {
     SilenceEnd,
     WorkLook,
     WorkBegin,
+    DiskList,
+    DiskSmart,
+    ZfsPools,
+    CephDevices,
+    BmcSummary,
+    BmcDetails,
+    BmcEventLog,
 }
 
 impl PortCall {

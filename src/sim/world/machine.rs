@@ -3,7 +3,7 @@
 //! The operating system sees disks, network cards and memory. The BMC sees power supplies and fans, and keeps running
 //! while the node is off.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{BmcView, HardwarePart, LocateTarget, PartInventory, PartKey, PartKind};
@@ -12,6 +12,8 @@ use pitlane_model::step::OnOff;
 use pitlane_model::time::{Time, age_at};
 use serde::{Deserialize, Serialize};
 
+use super::bmc_log::SimEventLog;
+use super::disk_health::SimDiskHealth;
 use super::{GIB, SimActor, SimCluster};
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -21,6 +23,8 @@ pub struct SimMachine {
     pub os_inventory: PartInventory,
     /// The machine's BMC, or `None` if pitlane has none configured for it.
     pub bmc: Option<SimBmc>,
+    #[serde(default)]
+    pub disk_health: SimDiskHealth,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize)]
@@ -33,6 +37,14 @@ pub struct SimBmc {
     pub lit: BTreeMap<LocateTarget, SimActor>,
     #[serde(default)]
     pub list: SlowBmcInventory,
+    /// The bad parts that the BMC rates as a warning. It rates the others as critical.
+    #[serde(default)]
+    pub degraded: BTreeSet<PartKey>,
+    /// The slots that the BMC lists as absent.
+    #[serde(default)]
+    pub empty_slots: BTreeSet<PartKey>,
+    #[serde(default)]
+    pub event_log: SimEventLog,
 }
 
 /// The inventory of a slow BMC, which is read in the background.
@@ -74,10 +86,8 @@ impl SimBmc {
         let memory = (1..=4)
             .map(|n| (PartKey::new(PartKind::Memory, format!("DIMM{n}")), part("OK", Some(format!("DIMM-{n}")))));
         Self {
-            hangs: false,
             parts: PartInventory { parts: fans.chain(psus).chain(memory).collect(), ..PartInventory::default() },
-            lit: BTreeMap::new(),
-            list: SlowBmcInventory::default(),
+            ..Self::default()
         }
     }
 
@@ -138,7 +148,7 @@ impl SimCluster {
         self.machines.get(node).map(|machine| machine.os_inventory.clone()).ok_or_else(none)
     }
 
-    fn require_responsive_bmc(&self, node: &NodeName) -> Result<&SimBmc, PortError> {
+    pub(crate) fn require_responsive_bmc(&self, node: &NodeName) -> Result<&SimBmc, PortError> {
         let bmc = self.machines.get(node).and_then(|machine| machine.bmc.as_ref());
         let bmc = bmc.ok_or_else(|| PortError::NotConfigured(format!("no BMC of {node} is configured")))?;
         if bmc.hangs { Err(PortError::TooSlow(format!("the BMC of {node} does not answer"))) } else { Ok(bmc) }
