@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::case::Case;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{ClusterSnapshot, PowerState};
+use pitlane_model::observed::{ClusterSnapshot, PowerState, PveTask};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::proof::EmptyObservation;
 use pitlane_model::wait::Wait;
@@ -15,7 +15,7 @@ use super::view::DecisionView;
 /// Checks that the node is empty in this turn, and returns a record of that observation.
 ///
 /// # Errors
-/// A guest is on the node, or that cannot be determined.
+/// A guest is on the node, a backup runs there, or that cannot be determined.
 pub(crate) fn confirm_node_is_empty(node: &NodeName, view: &DecisionView) -> Result<EmptyObservation, Wait> {
     let cluster = view.cluster()?;
     view.ensure_guests_visible()?;
@@ -26,8 +26,11 @@ pub(crate) fn confirm_node_is_empty(node: &NodeName, view: &DecisionView) -> Res
         on_node.extend(self::active_guests_on(second, node));
         members.insert(second.member.clone());
     }
+    let mut has_running_backup = false;
     if cluster.is_online(node) {
         let detail = view.node_detail(node)?;
+        // Stopped guests that stay on the node are backed up there, and a power-off would break that off.
+        has_running_backup = detail.tasks.iter().any(PveTask::is_running_backup);
         on_node.extend(detail.live.iter().filter(|(_, power)| **power != PowerState::Stopped).map(|(id, _)| *id));
         on_node.extend(
             detail
@@ -46,11 +49,13 @@ pub(crate) fn confirm_node_is_empty(node: &NodeName, view: &DecisionView) -> Res
     let owed = view.state.cases.iter().flat_map(|case| &case.owed.guests);
     let coming = owed.filter(|(_, d)| &d.home == node && matches!(d.at, GuestLocation::Returning { .. }));
     on_node.extend(coming.map(|(id, _)| *id));
-    if on_node.is_empty() {
-        Ok(EmptyObservation { at: view.now, members })
-    } else {
-        Err(Wait::GuestsStillOnNode { guests: on_node.into_iter().collect() })
+    if !on_node.is_empty() {
+        return Err(Wait::GuestsStillOnNode { guests: on_node.into_iter().collect() });
     }
+    if has_running_backup {
+        return Err(Wait::BackupRunning { node: node.clone() });
+    }
+    Ok(EmptyObservation { at: view.now, members })
 }
 
 /// The guests that a member lists on the node and does not show as stopped.

@@ -40,7 +40,7 @@ fn evaluate_locks(context: &CheckContext) -> Result<CheckResult, Wait> {
     }
     for task in running {
         match task.guest {
-            _ if task.kind == "vzdump" => result.add_blocker(Wait::BackupRunning { node: context.node.clone() }),
+            _ if task.is_running_backup() => result.add_blocker(Wait::BackupRunning { node: context.node.clone() }),
             Some(guest) if task.is_migration_of(guest) && !ours(guest) => {
                 result.add_blocker(Wait::ForeignMove { guest })
             }

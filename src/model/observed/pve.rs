@@ -209,6 +209,10 @@ impl PveTask {
         self.ended.is_none()
     }
 
+    pub fn is_running_backup(&self) -> bool {
+        self.is_running() && self.kind == "vzdump"
+    }
+
     /// Whether this task migrates `guest`. `hamigrate` does not count: it only queues a command, so its end means
     /// nothing.
     pub fn is_migration_of(&self, guest: GuestId) -> bool {
