@@ -48,6 +48,12 @@ pub enum BmcError {
     BadResponse(String),
     #[error("the BMC has no locate LED for {0} that can be read back")]
     NoLocatorLed(String),
+    #[error("the BMC has no event log")]
+    NoEventLog,
+    #[error("the BMC's event log is full and may record nothing more; save its entries and clear it")]
+    EventLogFull,
+    #[error("IPMI does not show storage controllers; its memory and drive sensors are read with the other sensors")]
+    NoDetailsOverIpmi,
 }
 
 impl BmcError {
@@ -76,7 +82,9 @@ impl From<BmcError> for PortError {
             BmcError::Unauthorised { .. }
             | BmcError::Licence { .. }
             | BmcError::Forbidden { .. }
-            | BmcError::NoLocatorLed(_) => Self::Refused(text),
+            | BmcError::NoLocatorLed(_)
+            | BmcError::EventLogFull => Self::Refused(text),
+            BmcError::NoEventLog | BmcError::NoDetailsOverIpmi => Self::NotFound(text),
             // A busy BMC answers 503 or another server error.
             BmcError::Status { status, .. } if status.is_server_error() => Self::Unreachable(text),
             BmcError::Status { .. } => Self::Refused(text),

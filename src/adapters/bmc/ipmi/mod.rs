@@ -3,14 +3,19 @@
 //! The credentials go into a file that only pitlane can read, never on a command line. A locator LED is lit only if the
 //! BMC reports its state. A lit LED is a debt, and pitlane must be able to see whether it is still on.
 
+mod monitor;
 mod parse;
+mod sel_cursor;
+mod sel_records;
+mod sensors;
+mod states;
 
 use std::ffi::OsString;
 use std::io::Write;
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
@@ -49,6 +54,7 @@ pub(super) struct IpmiClient {
     account_file: PathBuf,
     cache_dir: PathBuf,
     bmc_lock: Arc<BmcLock>,
+    monitor_cache: Mutex<monitor::MonitorCache>,
 }
 
 /// Counts the clients that this process has created, to give each its own account file.
@@ -62,6 +68,21 @@ impl Drop for IpmiClient {
 
 /// A FreeIPMI program and its arguments.
 type IpmiCommand = (&'static str, &'static [&'static str]);
+
+/// One run of a command, with its limits.
+struct IpmiInvocation<'a> {
+    command: IpmiCommand,
+    extra_args: &'a [&'a str],
+    input: &'a str,
+    timeout: Duration,
+    output_max: usize,
+}
+
+impl IpmiInvocation<'_> {
+    fn new(command: IpmiCommand, timeout: Duration) -> Self {
+        Self { command, extra_args: &[], input: "", timeout, output_max: OUTPUT_MAX }
+    }
+}
 
 /// The privilege level that a command needs. A BMC opens no session above the account's level.
 #[derive(Clone, Copy)]
@@ -100,6 +121,9 @@ pub(super) fn list_possible_ipmi_calls() -> Vec<ExternalCall> {
         ExternalCall::new(ExternalSystem::Bmc, "run", format!("{} {}", command.0, command.1.join(" ")), effect, needs)
     };
     let mut all = [STATUS, SENSORS, SERIALS].map(|command| describe(command, CallEffect::Read)).to_vec();
+    all.extend(monitor::MONITOR_COMMANDS.map(|command| describe(command, CallEffect::Read)));
+    let overview: IpmiCommand = (monitor::LOG_OVERVIEW.0, &["(Get SEL Info, Get SEL Entry)"]);
+    all.push(describe(overview, CallEffect::Read));
     all.extend([LED_ON, LED_OFF].map(|command| describe(command, CallEffect::Change)));
     all
 }
@@ -120,7 +144,7 @@ impl IpmiClient {
         std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&cache_dir).map_err(failed(&cache_dir))?;
         write_account_file(&account_file, &format_account_file(&config)?).map_err(failed(&account_file))?;
         let bmc_lock = exclusive::lock_for_address(&config.address);
-        Ok(Self { config, account_file, cache_dir, bmc_lock })
+        Ok(Self { config, account_file, cache_dir, bmc_lock, monitor_cache: Mutex::default() })
     }
 
     /// # Errors
@@ -182,19 +206,16 @@ impl IpmiClient {
 
     async fn run_with_sdr_cache(&self, command: IpmiCommand) -> Result<ChildOutput, BmcError> {
         let directory = format!("--sdr-cache-directory={}", self.cache_dir.display());
-        self.run_command(command, &["--quiet-cache", directory.as_str()], INVENTORY_TIMEOUT).await
+        let extra_args = &["--quiet-cache", directory.as_str()];
+        self.run_command(IpmiInvocation { extra_args, ..IpmiInvocation::new(command, INVENTORY_TIMEOUT) }).await
     }
 
     async fn run_and_capture_stdout(&self, command: IpmiCommand, timeout: Duration) -> Result<String, BmcError> {
-        stdout_if_successful(command.0, self.run_command(command, &[], timeout).await?)
+        stdout_if_successful(command.0, self.run_command(IpmiInvocation::new(command, timeout)).await?)
     }
 
-    async fn run_command(
-        &self,
-        command: IpmiCommand,
-        extra_args: &[&str],
-        timeout: Duration,
-    ) -> Result<ChildOutput, BmcError> {
+    async fn run_command(&self, invocation: IpmiInvocation<'_>) -> Result<ChildOutput, BmcError> {
+        let IpmiInvocation { command, extra_args, input, timeout, output_max } = invocation;
         let (program, asked) = command;
         let path = self.config.programs.as_ref().map_or_else(|| program.into(), |dir| dir.join(program));
         let mut all: Vec<OsString> = vec![
@@ -208,7 +229,7 @@ impl IpmiClient {
             all.push(format!("--workaround-flags={}", self.config.workarounds.join(",")).into());
         }
         all.extend(extra_args.iter().chain(asked).map(Into::into));
-        let run = ChildInvocation { program: &path, args: all, input: "", limit: timeout, output_max: OUTPUT_MAX };
+        let run = ChildInvocation { program: &path, args: all, input, limit: timeout, output_max };
         let _alone = self.bmc_lock.lock().await;
         child::run_child(run).await.map_err(|source| BmcError::Program { program, source })
     }

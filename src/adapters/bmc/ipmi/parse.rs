@@ -26,17 +26,26 @@ pub(super) fn parse_sensors(text: &str) -> Result<BTreeMap<PartKey, HardwarePart
         if let Some((kind, part)) = part_from_sensor(class, state, reading, units, event) {
             let mut key = PartKey::new(kind, *name);
             if parts.contains_key(&key) {
-                key.slot = format!("{name} #{id}");
+                key.slot = name_repeated_sensor(name, id);
             }
             parts.insert(key, part);
         }
     }
-    // Every BMC has sensors. An empty list therefore means that FreeIPMI's sensor cache is missing or that the account
-    // lacks a privilege.
     if lines == 0 {
-        return Err(BmcError::BadResponse("it lists no sensor at all".to_owned()));
+        return Err(no_sensors_error());
     }
     Ok(parts)
+}
+
+/// Returns the part name of a sensor whose name an earlier sensor has too. Some servers call each power supply `Status`.
+pub(super) fn name_repeated_sensor(name: &str, record_id: &str) -> String {
+    format!("{name} #{record_id}")
+}
+
+/// Every BMC has sensors. An empty list therefore means that FreeIPMI's sensor cache is missing or that the account lacks a
+/// privilege.
+pub(super) fn no_sensors_error() -> BmcError {
+    BmcError::BadResponse("it lists no sensor at all".to_owned())
 }
 
 fn part_from_sensor(

@@ -1,0 +1,146 @@
+//! Parses the sensor definitions and readings that `ipmi-sensors` prints into the monitor's readings, without any I/O.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pitlane_model::monitor::reading::{PartClass, PartHealth, PartReading};
+use pitlane_model::text::sanitize::sanitize_name;
+
+use super::parse::{name_repeated_sensor, no_sensors_error};
+use super::states::SensorKind;
+use crate::bmc::error::BmcError;
+
+/// IPMI has 255 sensor numbers for each controller, and a large server has about 300 sensors.
+const SENSORS_MAX: usize = 2000;
+/// IPMI allows 16 bytes for a name, which some encodings unpack to 32 characters. Numbers and units are shorter.
+const FIELD_MAX: usize = 64;
+
+/// How a log entry names its sensor.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) struct SensorAddress {
+    pub owner: u8,
+    pub lun: u8,
+    pub number: u8,
+}
+
+#[derive(Debug)]
+struct SensorDefinition {
+    printed_name: String,
+    /// Unique within its class.
+    part_name: String,
+    address: Option<SensorAddress>,
+    kind: Option<SensorKind>,
+}
+
+/// What each sensor of a BMC is, by record id. It changes only with the hardware or the firmware.
+#[derive(Debug, Default)]
+pub(super) struct SensorDirectory(BTreeMap<u16, SensorDefinition>);
+
+impl SensorDirectory {
+    /// Parses the output of `ipmi-sensors --verbose`: a block of `key: value` lines for each sensor.
+    pub(super) fn from_verbose_output(text: &str) -> Result<Self, BmcError> {
+        let mut sensors = BTreeMap::new();
+        let mut names = BTreeSet::new();
+        for block in format!("\n{text}").split("\nRecord ID: ").skip(1) {
+            let field = |key: &str| block.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(": "));
+            let id = block.lines().next().and_then(|id| id.parse::<u16>().ok());
+            let id = id.ok_or_else(|| BmcError::BadResponse("a sensor has no record id".to_owned()))?;
+            let printed_name = field("ID String").unwrap_or_default();
+            if sensors.len() == SENSORS_MAX || printed_name.len() > FIELD_MAX {
+                let limits = format!("more than {SENSORS_MAX} sensors, or a name of more than {FIELD_MAX} bytes");
+                return Err(BmcError::BadResponse(format!("it lists {limits}")));
+            }
+            let code = |key: &str| field(key).and_then(parse_trailing_code);
+            let codes = code("Sensor Type").zip(code("Event/Reading Type Code"));
+            let kind = codes.and_then(|(sensor_type, reading_type)| SensorKind::from_codes(sensor_type, reading_type));
+            let number = field("Sensor Number").and_then(|number| number.parse().ok());
+            let owner = code("Sensor Owner ID").zip(code("Sensor Owner LUN"));
+            let address = owner.zip(number).map(|((owner, lun), number)| SensorAddress { owner, lun, number });
+            let mut part_name = sanitize_name(printed_name);
+            if !names.insert((kind.map(|kind| kind.class), part_name.clone())) {
+                part_name = name_repeated_sensor(&part_name, &id.to_string());
+            }
+            sensors.insert(id, SensorDefinition { printed_name: printed_name.to_owned(), part_name, address, kind });
+        }
+        if sensors.is_empty() { Err(no_sensors_error()) } else { Ok(Self(sensors)) }
+    }
+
+    pub(super) fn find_part_name(&self, address: SensorAddress, class: PartClass) -> Option<&str> {
+        let matches = |sensor: &&SensorDefinition| {
+            sensor.address == Some(address) && sensor.kind.is_some_and(|kind| kind.class == class)
+        };
+        self.0.values().find(matches).map(|sensor| sensor.part_name.as_str())
+    }
+
+    /// Parses the output of `ipmi-sensors --comma-separated-output --no-header-output --output-event-bitmask`. Its columns
+    /// are id, name, type, reading, units and state bits.
+    ///
+    /// # Errors
+    /// A line is malformed, or names a sensor that this directory lacks.
+    pub(super) fn parse_readings(&self, text: &str) -> Result<Vec<PartReading>, BmcError> {
+        let mut seen = BTreeSet::new();
+        let mut parts = Vec::new();
+        let mut unreadable = Vec::new();
+        for (index, line) in text.lines().filter(|line| !line.is_empty()).enumerate() {
+            let bad_line = |why: &str| BmcError::BadResponse(format!("line {} of the sensor list {why}", index + 1));
+            // A name may contain commas, so the last columns are counted from the end.
+            let columns: Vec<&str> = line.rsplitn(4, ',').collect();
+            let &[bits, units, value, start] = columns.as_slice() else { return Err(bad_line("lacks columns")) };
+            if units.len().max(value.len()) > FIELD_MAX {
+                return Err(bad_line("is too long"));
+            }
+            let sensor = start.split_once(',').and_then(|(id, rest)| {
+                let (id, sensor) = self.0.get_key_value(&id.parse::<u16>().ok()?)?;
+                (rest.starts_with(&sensor.printed_name) && seen.insert(*id)).then_some(sensor)
+            });
+            let sensor = sensor.ok_or_else(|| bad_line("names an unknown sensor, or one that was already listed"))?;
+            let Some(kind) = sensor.kind else { continue };
+            let bits = bits.strip_suffix('h').and_then(|bits| u16::from_str_radix(bits, 16).ok());
+            if bits.is_none() && value == "N/A" {
+                unreadable.push(parts.len());
+            }
+            let (health, text) = judge_reading(kind, bits, value, units);
+            parts.push(PartReading::new(kind.class, &sensor.part_name, health, text));
+        }
+        if seen.is_empty() {
+            return Err(no_sensors_error());
+        }
+        mark_empty_slots(&mut parts, &unreadable);
+        Ok(parts)
+    }
+}
+
+/// Parses the hexadecimal code at the end of `20h` or `Power Supply (8h)`.
+fn parse_trailing_code(text: &str) -> Option<u8> {
+    let code = text.rsplit('(').next()?.trim_end_matches(')').strip_suffix('h')?;
+    u8::from_str_radix(code, 16).ok()
+}
+
+fn judge_reading(kind: SensorKind, bits: Option<u16>, value: &str, units: &str) -> (PartHealth, String) {
+    let Some(bits) = bits else { return (PartHealth::Unknown, "no reading".to_owned()) };
+    let (health, state) = kind.judge_bits(bits);
+    let Some(number) = value.parse::<f64>().ok().filter(|_| kind.has_thresholds()) else {
+        return (health, state.to_owned());
+    };
+    let measured = format!("{number} {}", sanitize_name(units));
+    match health {
+        // A fan without thresholds, or one that the BMC stopped on purpose. It must not count as repaired.
+        PartHealth::Good if kind.class == PartClass::Fan && number <= 0.0 => (PartHealth::Unknown, measured),
+        PartHealth::Good => (health, measured),
+        _ => (health, format!("{measured}, {state}")),
+    }
+}
+
+/// Many BMCs have no reading for an empty slot. A BMC that is starting has none for any part, so a slot counts as empty only
+/// if another part of its class has a reading.
+fn mark_empty_slots(parts: &mut [PartReading], unreadable: &[usize]) {
+    let readable: BTreeSet<PartClass> =
+        parts.iter().filter(|part| part.health != PartHealth::Unknown).map(|part| part.class).collect();
+    for &index in unreadable {
+        let part = &mut parts[index];
+        if matches!(part.class, PartClass::Fan | PartClass::PowerSupply | PartClass::Disk)
+            && readable.contains(&part.class)
+        {
+            part.health = PartHealth::Absent;
+        }
+    }
+}
