@@ -111,6 +111,10 @@ pub fn ha_groups() -> PveCall<Vec<HaGroupRow>> {
 pub fn ceph_status() -> PveCall<PveCephStatusResponse> {
     PveCall::get(&["cluster", "ceph", "status"])
 }
+/// Reads the part of the status that holds `ceph health detail`.
+pub(crate) fn ceph_health() -> PveCall<CephHealthResponse> {
+    PveCall::get(&["cluster", "ceph", "status"])
+}
 
 // --- A node ---
 
@@ -133,8 +137,19 @@ pub fn storage_backups(node: &str, storage: &str) -> PveCall<Vec<BackupRow>> {
 pub fn replication_jobs(node: &str) -> PveCall<Vec<ReplicationJobRow>> {
     PveCall::on_node(Method::GET, node, &["replication"])
 }
+/// Lists the disks without their health. Proxmox would otherwise run smartctl on each in turn, for up to 10 s.
 pub(crate) fn node_disks(node: &str) -> PveCall<Vec<DiskRow>> {
-    PveCall::on_node(Method::GET, node, &["disks", "list"])
+    PveCall::on_node(Method::GET, node, &["disks", "list"]).with_param("skipsmart", 1)
+}
+/// Runs smartctl on one disk, which wakes it if it sleeps.
+pub(crate) fn disk_smart(node: &str, device_path: &str) -> PveCall<SmartResponse> {
+    PveCall::on_node(Method::GET, node, &["disks", "smart"]).with_param("disk", device_path)
+}
+pub(crate) fn zfs_pools(node: &str) -> PveCall<Vec<ZfsPoolRow>> {
+    PveCall::on_node(Method::GET, node, &["disks", "zfs"])
+}
+pub(crate) fn zfs_pool_status(node: &str, pool: &str) -> PveCall<ZfsPoolStatusResponse> {
+    PveCall::on_node(Method::GET, node, &["disks", "zfs", pool])
 }
 /// Lists the configured network interfaces, and whether each exists.
 pub(crate) fn node_network(node: &str) -> PveCall<Vec<NetworkRow>> {

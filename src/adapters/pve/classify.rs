@@ -72,6 +72,8 @@ fn classify_refusal(text: &str) -> PveRefusal {
         PveRefusal::NoSuchUser
     } else if contains("pveceph configuration not initialized") || contains("binary not installed: /usr/bin/ceph") {
         PveRefusal::CephNotConfigured
+    } else if contains("zfsutils-linux not installed") {
+        PveRefusal::ZfsNotInstalled
     } else {
         PveRefusal::Other
     }

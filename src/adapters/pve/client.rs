@@ -98,6 +98,8 @@ pub struct PveClient {
     limits: PveCallLimits,
     call_slots: Mutex<BTreeMap<String, Arc<Semaphore>>>,
     unreachable: Mutex<BTreeMap<String, Instant>>,
+    /// The member that answered for the cluster in the latest observation.
+    observed_member: Mutex<Option<String>>,
 }
 
 impl PveClient {
@@ -116,6 +118,7 @@ impl PveClient {
             limits,
             call_slots: Mutex::default(),
             unreachable: Mutex::default(),
+            observed_member: Mutex::default(),
         }
     }
 
@@ -148,6 +151,48 @@ impl PveClient {
         let body = ResponseEnvelope::<T>::from_body(response.body())
             .map_err(|what| wrap_if_outcome_unknown(call, PveError::BadResponse { call: call.to_string(), what }))?;
         Ok(PveResponse { value: body.data, total: body.total, via })
+    }
+
+    /// Sends a read that may hang. It takes no call slot, so the caller must limit such reads itself, and its failure
+    /// is not held against the member. It goes to the member that answered the latest observation, which neither hangs
+    /// nor is under maintenance.
+    pub(super) async fn send_background_read<T: DeserializeOwned>(
+        &self,
+        call: &PveCall<T>,
+        route: &MemberRoute,
+        body_bytes_max: usize,
+    ) -> Result<T, PveError> {
+        let until = Instant::now() + call.deadline.unwrap_or(self.limits.deadline);
+        let request = call.to_http(&self.token)?;
+        let mut endpoints = self.ordered_endpoints(route);
+        let preferred = self.observed_member.lock_ignoring_poison().clone();
+        endpoints.sort_by_key(|endpoint| Some(&endpoint.node) != preferred.as_ref());
+        let mut attempts = Vec::new();
+        for endpoint in &endpoints {
+            let response = match self.send_request_until(call, &request, endpoint, until).await? {
+                Ok(response) => response,
+                Err(e) if e.failure.was_certainly_not_sent() => {
+                    attempts.push(e);
+                    continue;
+                }
+                Err(e) => return Err(connection_error(call, e)),
+            };
+            let call = call.to_string();
+            if response.body().len() > body_bytes_max {
+                return Err(PveError::TooLarge { call, limit: body_bytes_max });
+            }
+            if !response.status().is_success() {
+                return Err(error_from_response(&call, &response));
+            }
+            let body = ResponseEnvelope::<T>::from_body(response.body());
+            return body.map(|body| body.data).map_err(|what| PveError::BadResponse { call, what });
+        }
+        let call = call.to_string();
+        Err(if attempts.is_empty() { self.no_endpoint_error(call) } else { PveError::Unreachable { call, attempts } })
+    }
+
+    pub(super) fn set_observed_member(&self, member: &NodeName) {
+        *self.observed_member.lock_ignoring_poison() = Some(member.to_string());
     }
 
     async fn send_with_failover<T>(
@@ -194,6 +239,18 @@ impl PveClient {
             return Err(PveError::Unreachable { call: call.to_string(), attempts: vec![why] });
         };
         let _place = slot.map_err(|_| too_slow())?; // the semaphore is never closed
+        self.send_request_until(call, request, endpoint, until).await
+    }
+
+    async fn send_request_until<T>(
+        &self,
+        call: &PveCall<T>,
+        request: &http::Request<Bytes>,
+        endpoint: &PveEndpoint,
+        until: Instant,
+    ) -> Result<Result<http::Response<Bytes>, TransportError>, PveError> {
+        let deadline = call.deadline.unwrap_or(self.limits.deadline);
+        let too_slow = || PveError::TooSlow { call: call.to_string(), deadline };
         let send = || timeout_at(until, self.transport.send_request(endpoint, request.clone()));
         let first = send().await.map_err(|_| too_slow())?;
         // Repeat a read once if the connection was closed, because the server closes idle connections without warning.

@@ -109,6 +109,7 @@ pub enum PveRefusal {
     /// On 9.x: the HA groups have been migrated to rules and are gone.
     GroupsAreRules,
     CephNotConfigured,
+    ZfsNotInstalled,
     /// The user account does not exist.
     NoSuchUser,
     /// Any other reason; operators see Proxmox's own text.

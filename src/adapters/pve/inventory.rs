@@ -1,28 +1,29 @@
 //! Reads a node's parts as its running system lists them.
 //!
 //! The disks, the network interfaces and the node's status must all be read, or the whole read fails. A missing list
-//! would look as if parts had vanished. The read runs smartctl once per disk and is slow, so it is done rarely and has
-//! its own deadline.
+//! would look as if parts had vanished. The disks' health comes from [`super::disk_health`], and the list is as old as
+//! that.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pitlane_model::ids::{NodeName, OsdId};
+use pitlane_model::ids::NodeName;
+use pitlane_model::monitor::reading::{PartCounter, PartHealth};
 use pitlane_model::observed::{HardwarePart, PartInventory, PartKey, PartKind};
 use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::time::Time;
+use tokio::time::Instant;
 
+use super::monitor::disk_list::{check_disk_count, known_text, name_disks, osds_on_disk};
+use super::monitor::smart::SmartReport;
 use super::{calls, client::MemberRoute, proxmox::ProxmoxAdapter, views::is_flag_set, wire};
-
-/// The values in Proxmox's disk list that mean that smartctl reported nothing.
-const UNKNOWN_VALUES: [&str; 3] = ["unknown", "n/a", ""];
 
 pub(super) async fn read_inventory(
     pve: &ProxmoxAdapter,
     node: &NodeName,
     avoided_nodes: &BTreeSet<NodeName>,
 ) -> Seen<PartInventory> {
-    let at = pve.clock.now();
     match tokio::time::timeout(pve.observation_timeout, fetch_part_lists(pve, node, avoided_nodes)).await {
-        Ok(Ok(inventory)) => Seen::known(inventory, at),
+        Ok(Ok((inventory, at))) => Seen::known(inventory, at),
         Ok(Err(why)) => why.into(),
         Err(_) => {
             PortError::TooSlow(format!("{node} did not list its parts within {:?}", pve.observation_timeout)).into()
@@ -34,44 +35,43 @@ async fn fetch_part_lists(
     pve: &ProxmoxAdapter,
     node: &NodeName,
     avoided_nodes: &BTreeSet<NodeName>,
-) -> Result<PartInventory, PortError> {
+) -> Result<(PartInventory, Time), PortError> {
+    let (now, scan_until) = (pve.clock.now(), Instant::now() + pve.observation_timeout * 9 / 10);
     let route = MemberRoute::excluding_nodes(avoided_nodes);
     let name = node.as_str();
     let (disks, network, status) = (calls::node_disks(name), calls::node_network(name), calls::node_status(name));
     let lists = async {
-        tokio::try_join!(
+        let (disks, network, status) = tokio::try_join!(
             pve.client.send_call(&disks, &route),
             pve.client.send_call(&network, &route),
             pve.client.send_call(&status, &route)
-        )
+        )?;
+        check_disk_count(node, &disks.value)?;
+        let paths = name_disks(&disks.value).map(|(name, row)| (name, row.devpath.0.clone())).collect();
+        let scan = pve.disk_health.scan_disks(node, &paths, &route, now, scan_until).await?;
+        let inventory = inventory_from_rows(&disks.value, &scan.reports, &network.value, &status.value);
+        Ok::<_, PortError>((inventory, scan.started_at))
     };
     // A hanging storage must not prevent the parts from being read.
     let storages = calls::node_storages(name);
     let storages = tokio::time::timeout(pve.observation_timeout / 2, pve.client.send_call(&storages, &route));
     let (lists, storages) = tokio::join!(lists, storages);
-    let (disks, network, status) = lists?;
+    let (inventory, at) = lists?;
     let storages = storages.into_iter().flatten().flat_map(|answer| answer.value);
     let storages_down = wire::StorageStatusRow::inactive_storage_names(storages);
-    Ok(PartInventory { storages_down, ..inventory_from_rows(&disks.value, &network.value, &status.value) })
+    Ok((PartInventory { storages_down, ..inventory }, at))
 }
 
 fn inventory_from_rows(
     disks: &[wire::DiskRow],
+    smart_reports: &BTreeMap<String, Option<SmartReport>>,
     network: &[wire::NetworkRow],
     status: &wire::NodeStatusResponse,
 ) -> PartInventory {
     let mut parts = BTreeMap::new();
-    for row in disks {
-        let (key, part) = disk_part(row);
-        // With multipath, two devices have the same serial, so the duplicates are numbered.
-        let mut place = key.clone();
-        for n in 2.. {
-            if !parts.contains_key(&place) {
-                break;
-            }
-            place.slot = format!("{}#{n}", key.slot);
-        }
-        parts.insert(place, part);
+    for (name, row) in name_disks(disks) {
+        let part = disk_part(row, smart_reports.get(&name).and_then(Option::as_ref));
+        parts.insert(PartKey::new(PartKind::Disk, name), part);
     }
     for row in network.iter().filter(|row| row.kind.as_deref() == Some("eth")) {
         // A removed card stays in the network configuration, so check that it exists.
@@ -97,33 +97,19 @@ fn inventory_from_rows(
     PartInventory { parts, ..PartInventory::default() }
 }
 
-fn disk_part(row: &wire::DiskRow) -> (PartKey, HardwarePart) {
-    let text = |text: &Option<wire::PerlString>| {
-        let text = text.as_ref()?.trim();
-        (!UNKNOWN_VALUES.contains(&text.to_ascii_lowercase().as_str())).then(|| text.to_owned())
-    };
-    let serial = text(&row.serial);
-    // Identify a disk by its serial, because `/dev/sda` may be another disk after a reboot.
-    let slot = serial.clone().unwrap_or_else(|| row.devpath.rsplit('/').next().unwrap_or_default().to_owned());
-    let health = text(&row.health);
-    let good = match health.as_deref() {
-        Some("PASSED" | "OK") => Some(true),
-        Some(_) => Some(false),
-        None => None,
-    };
-    let osd = |id: wire::PerlInt| u32::try_from(id.0).ok().map(OsdId);
-    let listed = row.osdids.iter().flatten().copied();
-    let wear = text(&row.wearout).map(|left| format!(", {left} % of its life left"));
-    let part = HardwarePart {
-        model: text(&row.model).unwrap_or_default(),
-        serial,
-        good,
-        text: health.unwrap_or_else(|| "health not told".to_owned()) + &wear.unwrap_or_default(),
+fn disk_part(row: &wire::DiskRow, smart: Option<&SmartReport>) -> HardwarePart {
+    let assessed = smart.filter(|smart| smart.health != PartHealth::Unknown);
+    let life_left = smart.and_then(|smart| smart.counters.get(&PartCounter::LifeLeftPercent));
+    let wear = life_left.map(|left| format!(", {left} % of its life left")).unwrap_or_default();
+    HardwarePart {
+        model: known_text(row.model.as_ref()).unwrap_or_default(),
+        serial: known_text(row.serial.as_ref()),
+        good: assessed.map(|smart| smart.health == PartHealth::Good),
+        text: assessed.map_or("health not told", |smart| &smart.assessment).to_owned() + &wear,
         size: row.size.and_then(|size| size.0).filter(|size| *size > 0.0).map(|size| size as u64),
-        osds: row.osdid.into_iter().chain(listed).filter_map(osd).collect(),
+        osds: osds_on_disk(row),
         path: Some(row.devpath.0.clone()),
-    };
-    (PartKey::new(PartKind::Disk, slot), part)
+    }
 }
 
 fn positive_number(n: wire::PerlInt) -> Option<u64> {
@@ -132,13 +118,17 @@ fn positive_number(n: wire::PerlInt) -> Option<u64> {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::ids::OsdId;
+
     use super::*;
 
     fn inventory_from_json(disks: &str, network: &str) -> PartInventory {
         let read = |json| serde_json::from_str(json);
+        let passed = serde_json::from_str(r#"{"health":"PASSED"}"#).expect("SMART data");
         let status = r#"{"memory":{"total":"270553174016"},"cpuinfo":{"cpus":64,"model":"EPYC"}}"#;
         inventory_from_rows(
             &serde_json::from_str::<Vec<wire::DiskRow>>(disks).expect("rows of disks"),
+            &[("S1".to_owned(), Some(SmartReport::from_response(&passed)))].into(),
             &serde_json::from_str::<Vec<wire::NetworkRow>>(network).expect("rows of interfaces"),
             &read(status).expect("a status"),
         )
@@ -146,7 +136,7 @@ mod tests {
 
     #[test]
     fn a_disk_has_its_serial_as_key_and_lists_its_osds() {
-        let two = r#"[{"devpath":"/dev/sdb","serial":"S1","model":"MZ7","health":"PASSED","wearout":98,"osdid":"3",
+        let two = r#"[{"devpath":"/dev/sdb","serial":"S1","model":"MZ7","osdid":"3",
             "osdid-list":["3","4"],"size":960197124096},{"devpath":"/dev/vda","serial":"unknown","osdid":-1,
             "osdid-list":null,"health":"UNKNOWN","wearout":"N/A","model":"unknown"}]"#;
         let seen = inventory_from_json(two, "[]");

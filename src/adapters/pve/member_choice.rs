@@ -55,7 +55,12 @@ impl ObservationReader<'_> {
             };
             let Ok(answer) = timeout(wait, asked.next()).await else { continue };
             match answer {
-                Some((_, Ok(start))) if is_acceptable(&start.status) => return Ok(start),
+                Some((_, Ok(start))) if is_acceptable(&start.status) => {
+                    if start.status.reported_quorum() != Some(false) {
+                        self.pve.client.set_observed_member(&start.member);
+                    }
+                    return Ok(start);
+                }
                 Some((_, Ok(start))) => other = other.or(Some(start)),
                 Some((endpoint, Err(why))) => {
                     self.pve.client.demote_unresponsive_endpoint(endpoint);

@@ -9,6 +9,7 @@ use std::{
 use async_trait::async_trait;
 use pitlane_model::api::certificate_pin::PinState;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
+use pitlane_model::monitor::reading::PartReading;
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::{
     BackupJob, Guest, GuestKind, GuestSetup, NodeSurvey, PartInventory, PveTask, PveView, ReplicationJob, TaskLog,
@@ -21,9 +22,11 @@ use super::{
     calls::{self, TaskFilter},
     client::{MemberRoute, PveCallLimits, PveClient},
     discovery::{DiscoveryTrust, MemberDiscovery},
+    disk_health::DiskHealthScanner,
     endpoint::PveEndpoint,
     error::PveError,
     https::{HttpsTransport, PveConnectionLimits},
+    monitor::disk_calls::DiskCallSender,
     pins::PinMonitor,
     request::ApiToken,
     transport::HttpTransport,
@@ -73,7 +76,11 @@ impl ProxmoxOptions {
 
 /// The adapter for one Proxmox cluster.
 pub struct ProxmoxAdapter {
-    pub(super) client: PveClient,
+    pub(super) client: Arc<PveClient>,
+    pub(super) disk_calls: Arc<DiskCallSender>,
+    pub(super) disk_health: DiskHealthScanner,
+    /// The disks of each node as the monitor last listed them. They give a name to the disks that Ceph and ZFS report.
+    pub(super) listed_disks: Mutex<BTreeMap<NodeName, Vec<PartReading>>>,
     pub(super) clock: Arc<dyn Clock>,
     pub(super) token_id: String,
     pub(super) observation_timeout: Duration,
@@ -106,9 +113,15 @@ impl ProxmoxAdapter {
         clock: Arc<dyn Clock>,
     ) -> ProxmoxAdapter {
         let endpoints = settings.members.iter().map(member_endpoint).collect();
+        let token_id = settings.token.id().to_owned();
+        let client = Arc::new(PveClient::new(endpoints, transport, settings.token, settings.limits));
+        let disk_calls = Arc::new(DiskCallSender::new(client.clone()));
         ProxmoxAdapter {
-            token_id: settings.token.id().to_owned(),
-            client: PveClient::new(endpoints, transport, settings.token, settings.limits),
+            token_id,
+            client,
+            disk_health: DiskHealthScanner::new(disk_calls.clone()),
+            disk_calls,
+            listed_disks: Mutex::default(),
             clock,
             observation_timeout: settings.observation_timeout,
             clock_offsets: Mutex::default(),

@@ -174,6 +174,14 @@ pub(super) static ROUTES: &[SimRoute] = &[
         NODE_AUDIT,
         |call| call.get_node_disks(),
     ),
+    route_for_get(
+        "/nodes/{node}/disks/smart",
+        &[required_param("disk", Text), optional_param("healthonly", Bool)],
+        SYS_AUDIT,
+        |call| call.get_disk_smart(),
+    ),
+    route_for_get("/nodes/{node}/disks/zfs", &[], SYS_AUDIT, |call| call.get_zfs_pools()),
+    route_for_get("/nodes/{node}/disks/zfs/{name}", &[], SYS_AUDIT, |call| call.get_zfs_pool_status()),
     route_for_get("/nodes/{node}/network", &[optional_param("type", OneOf(INTERFACE_TYPES))], AnyToken, |call| {
         call.get_node_network()
     }),

@@ -4,16 +4,20 @@ use serde::Deserialize;
 
 use super::{PerlBool, PerlInt, PerlStat, PerlString};
 
-/// A row of `/nodes/N/disks/list`. A value that smartctl could not read is the text `unknown`, not a missing field.
+/// A row of `/nodes/N/disks/list`. A value that Proxmox could not read is the text `unknown`, not a missing field.
 #[derive(Debug, Clone, Deserialize)]
 pub(crate) struct DiskRow {
     pub devpath: PerlString,
     pub serial: Option<PerlString>,
     pub model: Option<PerlString>,
-    /// One of `PASSED`, `OK`, `FAILED` and `UNKNOWN`.
-    pub health: Option<PerlString>,
-    /// Percent of life left; `N/A` for spinning disks.
-    pub wearout: Option<PerlString>,
+    pub vendor: Option<PerlString>,
+    /// The World Wide Name, such as `0x5002538e40a1b2c3`.
+    pub wwn: Option<PerlString>,
+    /// One of `hdd`, `ssd`, `nvme`, `usb` and `unknown`.
+    #[serde(rename = "type")]
+    pub kind: Option<PerlString>,
+    /// What the disk holds, such as `LVM`, `ZFS` or `mpath_member`.
+    pub used: Option<PerlString>,
     /// The disk's size in bytes.
     pub size: Option<PerlStat>,
     /// The disk's first OSD, or -1 if it has none.

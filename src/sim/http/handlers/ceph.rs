@@ -11,6 +11,7 @@ use serde_json::{Value, json};
 use crate::http::call::{CallResult, SimApiCall};
 use crate::http::response::SimResponse;
 use crate::http::{api, ceph_json};
+use crate::world::disk_health::DEVICE_HEALTH_CHECK;
 use crate::world::{PartitionKind, SimActor, SimCeph, SimRefusal};
 
 /// The error of every Ceph call while the monitors have no quorum. It arrives after `TIMEOUT_DELAY`.
@@ -58,7 +59,13 @@ impl SimApiCall<'_> {
     }
 
     pub(crate) fn get_ceph_status(&self) -> CallResult {
-        self.respond_from_ceph(|_, view| ceph_json::render_status(view))
+        self.respond_from_ceph(|_, view| {
+            let mut status = ceph_json::render_status(view);
+            if let Some(check) = status["health"]["checks"].get_mut(DEVICE_HEALTH_CHECK) {
+                check["detail"] = self.render_device_health_details();
+            }
+            status
+        })
     }
 
     pub(crate) fn get_osd_tree(&self) -> CallResult {

@@ -18,9 +18,11 @@ impl SimApiCall<'_> {
             let osds: Vec<u32> = part.osds.iter().map(|osd| osd.0).collect();
             let first = osds.first().map_or(-1, |id| i64::from(*id));
             let path = part.path.as_deref().unwrap_or_default();
+            let skips_smart = self.params.is_true("skipsmart");
+            let (health, wearout) = if skips_smart { ("UNKNOWN", json!("N/A")) } else { (&*part.text, json!(99)) };
             json!({
                 "devpath": path, "serial": part.serial, "model": part.model, "vendor": "ATA", "wwn": "unknown",
-                "type": "ssd", "rpm": 0, "gpt": 0, "mounted": 0, "health": part.text, "wearout": 99,
+                "type": "ssd", "rpm": 0, "gpt": 0, "mounted": 0, "health": health, "wearout": wearout,
                 "size": part.size, "used": "LVM",
                 "osdid": first, "osdid-list": (!osds.is_empty()).then_some(osds),
             })

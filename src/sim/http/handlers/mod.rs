@@ -8,6 +8,7 @@ mod actions;
 mod backup;
 mod ceph;
 mod cluster;
+mod disk_health;
 mod guest;
 mod ha;
 mod machine;

@@ -1,0 +1,125 @@
+//! Names the disks in Proxmox's list, and picks those that are the node's own hardware.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pitlane_model::ids::{NodeName, OsdId};
+use pitlane_model::monitor::reading::{PartClass, PartHealth, PartReading};
+use pitlane_model::seen::PortError;
+use pitlane_model::text::sanitize::sanitize_name;
+
+use crate::pve::wire::{DiskRow, PerlString};
+
+/// The most disks in one node's list: several full enclosures, each disk with two paths.
+const DISKS_MAX: usize = 1024;
+/// What Proxmox writes for a value that it does not know.
+const UNKNOWN_VALUES: [&str; 3] = ["unknown", "n/a", ""];
+/// Parts of the model names of a BMC's virtual media.
+const VIRTUAL_MEDIA_MODELS: [&str; 5] =
+    ["virtual floppy", "virtual hdisk", "virtual cd", "virtual media", "lun 00 media"];
+/// How `VENDOR MODEL` begins for the LUNs of storage arrays. Proxmox leaves out iSCSI, but not Fibre Channel.
+const STORAGE_ARRAY_LUNS: [&str; 14] = [
+    "3pardata ",
+    "compelnt ",
+    "dellemc me",
+    "dellemc powerstore",
+    "dgc ",
+    "emc symmetrix",
+    "fujitsu eternus",
+    "hitachi open-",
+    "hpe msa",
+    "huawei xsg",
+    "ibm 2145",
+    "netapp lun",
+    "nimble ",
+    "pure flasharray",
+];
+/// How the model begins for namespaces of NVMe over Fabrics.
+const FABRIC_MODELS: [&str; 6] =
+    ["linux", "ceph bdev", "spdk bdev", "netapp ontap", "pure storage", "dellemc-powerstore"];
+
+pub(in crate::pve) fn check_disk_count(node: &NodeName, rows: &[DiskRow]) -> Result<(), PortError> {
+    if rows.len() > DISKS_MAX {
+        return Err(PortError::BadResponse(format!("{node} lists {} disks; the limit is {DISKS_MAX}", rows.len())));
+    }
+    Ok(())
+}
+
+/// Returns one reading for each physical disk, under the name that the parts list gives it.
+pub(super) fn disk_readings_from_rows(rows: &[DiskRow]) -> Vec<PartReading> {
+    let mut disks: Vec<(&DiskRow, PartReading)> = Vec::new();
+    for (name, row) in name_disks(rows).filter(|(_, row)| is_own_hardware(row)) {
+        if let Some((_, disk)) = disks.iter_mut().find(|(other, _)| is_same_disk(row, other)) {
+            disk.osds.extend(osds_on_disk(row));
+            continue;
+        }
+        let reading = PartReading {
+            model: known_text(row.model.as_ref()),
+            serial: known_text(row.serial.as_ref()),
+            device: Some(sanitize_name(&row.devpath)),
+            osds: osds_on_disk(row),
+            ..PartReading::new(PartClass::Disk, name, PartHealth::Unknown, "present")
+        };
+        disks.push((row, reading));
+    }
+    disks.into_iter().map(|(_, reading)| reading).collect()
+}
+
+/// Names each row by its serial number, because `/dev/sda` may be another disk after a reboot. A disk without one is
+/// named `sda`, and repeated names are numbered: `S1`, `S1#2`.
+pub(in crate::pve) fn name_disks(rows: &[DiskRow]) -> impl Iterator<Item = (String, &DiskRow)> {
+    let mut uses = BTreeMap::<String, usize>::new();
+    rows.iter().map(move |row| {
+        let device_name = || sanitize_name(row.devpath.rsplit('/').next().unwrap_or_default());
+        let name = known_text(row.serial.as_ref()).unwrap_or_else(device_name);
+        let count = uses.entry(name.clone()).or_default();
+        *count += 1;
+        (if *count == 1 { name } else { format!("{name}#{count}") }, row)
+    })
+}
+
+pub(in crate::pve) fn known_text(text: Option<&PerlString>) -> Option<String> {
+    Some(sanitize_name(text?)).filter(|text| !UNKNOWN_VALUES.contains(&text.to_ascii_lowercase().as_str()))
+}
+
+pub(in crate::pve) fn osds_on_disk(row: &DiskRow) -> BTreeSet<OsdId> {
+    let ids = row.osdid.iter().chain(row.osdids.iter().flatten());
+    ids.filter_map(|id| u32::try_from(id.0).ok().map(OsdId)).collect()
+}
+
+/// Removable media and the LUNs of a storage array come and go without a fault in the node. Whatever holds an OSD
+/// counts all the same.
+fn is_own_hardware(row: &DiskRow) -> bool {
+    // udev writes `_` for a space.
+    let normalize = |text: Option<&PerlString>| known_text(text).unwrap_or_default().to_lowercase().replace('_', " ");
+    let (vendor, model) = (normalize(row.vendor.as_ref()), normalize(row.model.as_ref()));
+    let is_removable =
+        row.kind.as_deref() == Some("usb") || VIRTUAL_MEDIA_MODELS.iter().any(|media| model.contains(media));
+    // A disk's WWN begins with 5, and that of a logical volume with 6. Those of a RAID controller have a single path.
+    let is_multipath_volume = row.wwn.as_deref().is_some_and(|wwn| wwn.starts_with("0x6"))
+        && matches!(row.used.as_deref(), Some("mpath_member" | "Device Mapper"));
+    let product = format!("{vendor} {model}");
+    let is_remote = is_multipath_volume
+        || STORAGE_ARRAY_LUNS.iter().any(|lun| product.starts_with(lun))
+        || (is_nvme(row) && FABRIC_MODELS.iter().any(|fabric| model.starts_with(fabric)));
+    !(is_removable || is_remote) || !osds_on_disk(row).is_empty()
+}
+
+/// Whether two rows are paths to one disk, or namespaces of one NVMe drive. The serial number alone does not say so:
+/// some controllers and enclosures report their own for every disk.
+fn is_same_disk(row: &DiskRow, other: &DiskRow) -> bool {
+    let is_known_and_equal = |a: Option<&PerlString>, b: Option<&PerlString>| a == b && known_text(a).is_some();
+    is_known_and_equal(row.serial.as_ref(), other.serial.as_ref())
+        && match (nvme_controller(row), nvme_controller(other)) {
+            (Some(controller), Some(other_controller)) if controller == other_controller => true,
+            _ => is_known_and_equal(row.wwn.as_ref(), other.wwn.as_ref()) && row.size == other.size,
+        }
+}
+
+fn is_nvme(row: &DiskRow) -> bool {
+    nvme_controller(row).is_some()
+}
+
+/// Returns `0` for `/dev/nvme0n2`.
+fn nvme_controller(row: &DiskRow) -> Option<&str> {
+    row.devpath.strip_prefix("/dev/nvme")?.split('n').next()
+}

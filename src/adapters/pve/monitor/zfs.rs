@@ -1,0 +1,111 @@
+//! Interprets Proxmox's rendering of `zpool status`.
+
+use pitlane_model::monitor::reading::{PartClass, PartHealth, PartReading};
+use pitlane_model::seen::PortError;
+use pitlane_model::text::sanitize::sanitize_name;
+use pitlane_model::text::words::format_list;
+
+use crate::pve::wire::{PerlStat, ZfsDeviceRow, ZfsPoolRow, ZfsPoolStatusResponse};
+
+/// The states of a device that does not work as it should. Proxmox also puts other words in the place of the state, so
+/// the good states cannot be listed instead.
+const FAULTY_STATES: [&str; 5] = ["DEGRADED", "FAULTED", "OFFLINE", "REMOVED", "UNAVAIL"];
+
+/// A device that is faulty or has errors.
+struct FaultyDevice<'a> {
+    path: &'a str,
+    is_leaf: bool,
+    is_working: bool,
+    description: String,
+}
+
+/// `disks` are the node's disks, among which the faulty member is looked up.
+pub(super) fn pool_reading_from_status(
+    name: &str,
+    status: &ZfsPoolStatusResponse,
+    disks: &[PartReading],
+) -> PartReading {
+    let mut faulty = Vec::new();
+    for device in status.children.iter().flatten() {
+        collect_faulty_devices(device, &mut faulty);
+    }
+    faulty.sort_by_key(|device| device.is_working);
+    let mut details: Vec<String> = faulty.iter().map(|device| device.description.clone()).collect();
+    // Such as `2 data errors, use '-v' for a list`.
+    let data_errors = status.errors.as_deref().filter(|errors| errors.starts_with(|c: char| c.is_ascii_digit()));
+    details.extend(data_errors.and_then(|errors| errors.split(',').next()).map(str::to_owned));
+    let health = match health_of_state(&status.state) {
+        PartHealth::Good if !details.is_empty() => PartHealth::Warning,
+        health => health,
+    };
+    if status.scan.as_deref().is_some_and(|scan| scan.starts_with("resilver") && scan.contains("in progress")) {
+        details.push("resilver in progress".to_owned());
+    }
+    let state = &*status.state;
+    let text = if details.is_empty() { state.to_owned() } else { format!("{state}: {}", details.join("; ")) };
+    let member = faulty.iter().find(|device| device.is_leaf).map(|device| device.path);
+    PartReading {
+        device: member.map(sanitize_name),
+        serial: member.and_then(|path| find_serial_in_path(path, disks)),
+        ..PartReading::new(PartClass::ZfsPool, sanitize_name(name), health, sanitize_name(&text))
+    }
+}
+
+/// The reading of a pool whose status is not known. After a `failure`, `ONLINE` is not good enough: the error counters
+/// may be what raised its alert.
+pub(super) fn pool_reading_from_row(row: &ZfsPoolRow, failure: Option<&PortError>) -> PartReading {
+    let health = match health_of_state(&row.health) {
+        PartHealth::Good if failure.is_some() => PartHealth::Unknown,
+        health => health,
+    };
+    let why = failure.map_or("Proxmox does not accept the pool's name", PortError::message);
+    let text = format!("{}; its devices cannot be read: {why}", &*row.health);
+    PartReading::new(PartClass::ZfsPool, sanitize_name(&row.name), health, sanitize_name(&text))
+}
+
+fn health_of_state(state: &str) -> PartHealth {
+    match state {
+        "ONLINE" => PartHealth::Good,
+        "DEGRADED" => PartHealth::Warning,
+        "FAULTED" | "SUSPENDED" | "UNAVAIL" | "REMOVED" | "OFFLINE" => PartHealth::Critical,
+        _ => PartHealth::Unknown,
+    }
+}
+
+/// Names a mirror or the pool itself only if nothing below it explains its state or its errors. The JSON parser limits
+/// the depth.
+fn collect_faulty_devices<'a>(device: &'a ZfsDeviceRow, found: &mut Vec<FaultyDevice<'a>>) {
+    let (children, found_before) = (device.children.as_deref().unwrap_or_default(), found.len());
+    for child in children {
+        collect_faulty_devices(child, found);
+    }
+    if found.len() > found_before {
+        return;
+    }
+    // A device that is gone is listed by its GUID, with `was PATH` behind it.
+    let path = device.msg.as_deref().and_then(|message| message.strip_prefix("was ")).unwrap_or(&device.name);
+    let state = device.state.as_deref().filter(|state| FAULTY_STATES.contains(state));
+    // The numbers are not shown, because Proxmox turns `1.2K` into 1.2.
+    let counters = [("read", device.read), ("write", device.write), ("checksum", device.cksum)];
+    let is_above_zero = |count: &Option<PerlStat>| count.and_then(|count| count.0).is_some_and(|count| count > 0.0);
+    let errors: Vec<&str> = counters.iter().filter(|(_, count)| is_above_zero(count)).map(|(kind, _)| *kind).collect();
+    let description = match (state, errors.is_empty()) {
+        (None, true) => return,
+        (None, false) => format!("{path} has {} errors", format_list(errors)),
+        (Some(state), true) => format!("{path} is {state}"),
+        (Some(state), false) => format!("{path} is {state} with {} errors", format_list(errors)),
+    };
+    found.push(FaultyDevice { path, is_leaf: children.is_empty(), is_working: state.is_none(), description });
+}
+
+/// Finds the disk that a path such as `/dev/disk/by-id/ata-MODEL_SERIAL-part3` names. `/dev/sdb3` is not resolved,
+/// because the letter of a disk that is gone may belong to another one.
+fn find_serial_in_path(path: &str, disks: &[PartReading]) -> Option<String> {
+    let link = path.strip_prefix("/dev/disk/by-id/")?;
+    let link = link.rsplit_once("-part").map_or(link, |(disk, _)| disk);
+    // udev appends the namespace to the links of NVMe drives.
+    let is_in_link =
+        |serial: &&String| [format!("_{serial}"), format!("_{serial}_1")].iter().any(|end| link.ends_with(end));
+    let listed = disks.iter().filter_map(|disk| disk.serial.as_ref()).find(is_in_link).cloned();
+    listed.or_else(|| link.strip_prefix("ata-")?.rsplit_once('_').map(|(_, serial)| sanitize_name(serial)))
+}
