@@ -6,7 +6,6 @@ use std::sync::Arc;
 
 use pitlane_model::api::access::KnownToken;
 use pitlane_model::calendar::Calendar;
-use pitlane_model::monitor::rules::MonitorRules;
 use pitlane_model::people::People;
 use pitlane_model::recovery::RecoveryRules;
 use pitlane_model::rounds::RoundRules;
@@ -165,7 +164,7 @@ fn build_rules(file: &ConfigFile, policies: Vec<Policy>, calendars: Vec<Calendar
         mapping,
         shared: None,
         people: People(file.http.people.clone()),
-        monitor: MonitorRules { bmc_nodes: file.bmc.nodes.keys().cloned().collect(), ..file.monitor.clone() },
+        monitor: super::monitor::build_monitor_rules(file),
         public: file.public.is_some(),
         customers: file.customers.as_ref().map(|customers| customers.rules.clone()),
         recovery: RecoveryRules {

@@ -15,6 +15,7 @@ use crate::customers::{
     LetterPreview, LinkOpened, RecordedAnswer,
 };
 use crate::journal::{JournalEntry, JournalEvent};
+use crate::monitor::record::{LogReadTimes, MonitorRecord};
 use crate::notice::Notice;
 use crate::rates::MeasuredMigration;
 use crate::recovery::{
@@ -66,6 +67,8 @@ impl_from_and_to_json!(
     CustomerLetter,
     GuestRecoveryInfo,
     LinkOpened,
+    LogReadTimes,
+    MonitorRecord,
     ObservedDays,
     OperatorShift,
     Outage,

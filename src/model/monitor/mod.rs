@@ -6,5 +6,6 @@
 pub mod event_log;
 pub mod labels;
 pub mod reading;
+pub mod record;
 pub mod rules;
 pub mod status;

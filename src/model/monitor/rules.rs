@@ -1,6 +1,6 @@
 //! The section `monitor` of the configuration.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -20,6 +20,8 @@ pub struct MonitorRules {
     /// Watch fans, power supplies, temperatures, memory, storage controllers and the event log of each BMC in
     /// `bmc.nodes`.
     pub bmc: bool,
+    /// Accept the alerts of other monitoring systems, such as Zabbix, at `POST /alerts/webhook`.
+    pub webhook: bool,
     /// How often the disk list, the ZFS pools, Ceph's device warnings, and each BMC's summary and event log are read.
     #[schemars(extend("formatMinimum" = "1s", "formatMaximum" = "1h"))]
     pub poll_every: Period,
@@ -40,6 +42,17 @@ pub struct MonitorRules {
     /// From `bmc.nodes`.
     #[schemars(skip)]
     pub bmc_nodes: BTreeSet<NodeName>,
+    /// From `bmc.nodes`.
+    #[schemars(skip)]
+    pub bmc_endpoints: BTreeMap<NodeName, BmcEndpoint>,
+}
+
+/// A BMC's protocol and address.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum BmcEndpoint {
+    Redfish(String),
+    Ipmi(String),
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -76,6 +89,7 @@ pub struct IgnoredParts {
 }
 
 impl MonitorRules {
+    /// Whether pitlane reads hardware itself. The webhook needs no reads.
     pub fn is_enabled(&self) -> bool {
         self.proxmox || self.bmc
     }
@@ -99,6 +113,7 @@ impl Default for MonitorRules {
         Self {
             proxmox: false,
             bmc: false,
+            webhook: false,
             poll_every: Period::mins(1),
             // As often as smartd reads it.
             smart_every: Period::mins(30),
@@ -108,6 +123,7 @@ impl Default for MonitorRules {
             disks: DiskThresholds::default(),
             ignore: Vec::new(),
             bmc_nodes: BTreeSet::new(),
+            bmc_endpoints: BTreeMap::new(),
         }
     }
 }

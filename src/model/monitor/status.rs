@@ -33,6 +33,13 @@ pub struct SourceStatus {
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SharedNodeHardware(Arc<NodeHardware>);
 
+impl SharedNodeHardware {
+    /// Gives access for a change, which the other clones do not see.
+    pub fn sources_mut(&mut self) -> &mut BTreeMap<MonitorSource, SourceStatus> {
+        &mut Arc::make_mut(&mut self.0).sources
+    }
+}
+
 impl Deref for SharedNodeHardware {
     type Target = NodeHardware;
 
