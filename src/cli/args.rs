@@ -129,6 +129,15 @@ pub enum CliCommand {
     Status,
     /// List the nodes with their state, guests and open case.
     Nodes,
+    /// Show the health of the hardware, and what is not watched.
+    ///
+    /// Without a node it shows one line for each node, and the faulty parts. With a node it shows every part, with the
+    /// source and age of its reading. Exits with 4 if the monitor is off or a source has no current reading.
+    Hardware {
+        /// The node's name, as Proxmox shows it.
+        #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
+        node: Option<String>,
+    },
     /// List the clusters that the service manages, with their state.
     ///
     /// If there are several, every other command takes --cluster NAME.

@@ -9,6 +9,7 @@ use std::path::Path;
 use pitlane_config::{ClusterConfig, shipped};
 use pitlane_model::api::demo::DemoMails;
 use pitlane_model::api::doctor::{DoctorFindings, describe_service_problems};
+use pitlane_model::api::hardware::HardwareReport;
 use pitlane_model::api::views::ServiceStatus;
 use pitlane_model::ids::NodeName;
 use pitlane_model::text::words::format_list;
@@ -21,6 +22,9 @@ use super::{Diagnosis, GlobalArgs, LocalBackend, Printer, SystemChecks, local, s
 /// Replaces the hints about the configuration, which would call the simulated systems missing.
 const DEMO_FINDING: &str =
     "this is the demo: Ceph, the helper, the sensors and the alerts are simulated, and need no configuration";
+
+const MONITOR_HINT: &str = "no monitor: pitlane does not read disks and BMCs itself, and knows only the alerts that it is \
+                            sent; see docs/how-to/monitor-hardware.md";
 
 pub(crate) async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, printer: Printer) -> CliResult {
     let Ok(service) = pitlane_config::load_service_config(&global.config) else {
@@ -38,6 +42,9 @@ pub(crate) async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, 
         findings.works.push(DEMO_FINDING.to_owned());
     } else {
         add_config_findings(config, &members, &mut findings);
+    }
+    if status.is_ok() {
+        add_hardware_findings(global, &mut findings).await;
     }
     findings.missing.splice(0..0, find_running_service_problems(status));
     printer.print_prose(&findings, || format_findings(&findings));
@@ -60,6 +67,14 @@ pub async fn examine_demo_setup(config: &ClusterConfig, backend: &dyn LocalBacke
     findings
 }
 
+/// Only the service has the monitor's readings. One of an older version lacks the route, and is reported as outdated.
+async fn add_hardware_findings(global: &GlobalArgs, findings: &mut DoctorFindings) {
+    let Ok(client) = ServiceClient::new(global) else { return };
+    if let Ok(report) = client.get_json::<HardwareReport>("/api/v1/hardware").await {
+        findings.add_hardware_coverage(&report);
+    }
+}
+
 /// Only a demo has this route.
 async fn is_service_a_demo(global: &GlobalArgs) -> bool {
     let Ok(client) = ServiceClient::new(global) else { return false };
@@ -68,6 +83,12 @@ async fn is_service_a_demo(global: &GlobalArgs) -> bool {
 
 fn add_config_findings(config: &ClusterConfig, discovered_members: &[NodeName], findings: &mut DoctorFindings) {
     findings.could_be_added.extend(pitlane_config::config_hints_with_members(config, discovered_members));
+    if let Some(warning) = pitlane_config::warn_if_no_source_of_alerts(config) {
+        findings.could_be_added.retain(|hint| hint != warning);
+        findings.not_watched.push(warning.to_owned());
+    } else if !config.rules.monitor.is_enabled() {
+        findings.could_be_added.push(MONITOR_HINT.to_owned());
+    }
     findings.blocks_drains = pitlane_config::hints_that_block_drains(config);
     if let Some(dir) = &config.file.policies {
         findings.could_be_added.extend(describe_differences_from_shipped_policies(dir));
@@ -219,6 +240,7 @@ fn format_findings(findings: &DoctorFindings) -> String {
         ("Works", &findings.works),
         ("Missing", &findings.missing),
         ("Blocks every drain", &findings.blocks_drains),
+        ("Not watched", &findings.not_watched),
         ("Expires", &findings.expiring),
         ("May be taken away", &findings.too_much),
         ("Could be added", &optional),

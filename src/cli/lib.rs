@@ -25,6 +25,7 @@ mod exit;
 mod explain;
 mod files;
 mod follow;
+mod hardware;
 mod holiday_files;
 mod init;
 mod input;

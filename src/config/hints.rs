@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 
+use pitlane_model::api::access::AccessRight;
 use pitlane_model::ceph_codes;
 use pitlane_model::ids::NodeName;
 use pitlane_model::rules::CephSetup;
@@ -75,16 +76,35 @@ pub fn hints_that_block_drains(config: &ClusterConfig) -> Vec<String> {
     hints
 }
 
+/// Returns a warning if no alert can reach pitlane in any way.
+pub fn warn_if_no_source_of_alerts(config: &ClusterConfig) -> Option<&'static str> {
+    let has_source = config.rules.monitor.is_enabled()
+        || config.alertmanager.is_some()
+        || config.http.has_alert_certificates()
+        || config.tokens.iter().any(|token| token.role.has_right(AccessRight::DeliverAlerts));
+    (!has_source).then_some(
+        "no source of alerts: pitlane notices no hardware fault; write monitor: {proxmox: true, bmc: true} \
+         (docs/how-to/monitor-hardware.md), or connect your monitoring system",
+    )
+}
+
 fn add_missing_setting_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
     hints.extend(hints_that_block_drains(config));
     let mut hint = |text: &str| hints.push(text.to_owned());
     if config.helper.is_none() {
         hint("no hand (the root helper): HA maintenance mode cannot be set, so nodes with HA guests cannot be drained");
     }
-    if config.prometheus.is_none() {
+    let monitor = &config.rules.monitor;
+    if let Some(warning) = warn_if_no_source_of_alerts(config) {
+        hint(warning);
+    }
+    // A site that names a source of its own has no need of Prometheus or Alertmanager.
+    let has_other_source = monitor.is_enabled();
+    if config.prometheus.is_none() && !has_other_source {
         hint("no prometheus: sensors cannot be read, so checks with sensors_ok never pass");
     }
     match &config.alertmanager {
+        None if has_other_source => {}
         None => hint(
             "no alertmanager: firing alerts cannot be queried, so a delivered alert is accepted without a cross-check",
         ),

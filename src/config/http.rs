@@ -35,6 +35,12 @@ pub struct HttpSettings {
 }
 
 impl HttpSettings {
+    /// Whether a client certificate may deliver alerts.
+    pub fn has_alert_certificates(&self) -> bool {
+        let mut clients = self.tls.iter().flat_map(TlsSettings::clients_by_certificate_name);
+        clients.any(|(_, client)| client.role == Role::Alerts)
+    }
+
     /// Whether browsers use HTTPS, with the listener itself or with a proxy in front of it.
     pub fn is_reached_by_https(&self) -> bool {
         self.tls.is_some() || self.public_url.as_ref().is_some_and(|url| url.to_ascii_lowercase().starts_with("https:"))

@@ -247,7 +247,10 @@ impl ClusterContext {
             rules: Arc::new(config.rules.clone()),
             wake: self.wake.clone(),
             registry: self.metrics.registry(),
-            access: Arc::new(AcceptedTokens::new(config.tokens.clone(), config.http.is_reached_by_https())),
+            access: Arc::new(
+                AcceptedTokens::new(config.tokens.clone(), config.http.is_reached_by_https())
+                    .with_alert_certificates(config.http.has_alert_certificates()),
+            ),
             sign_in: SignInService::for_tokens_only(self.stored.records.clone(), self.clock.clone()),
             rate_limiter: self.rate_limiter.clone(),
             configuration: self.configuration.clone(),

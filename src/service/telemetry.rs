@@ -5,6 +5,7 @@
 //! `pitlane_node_maintenance` to inhibit their own alerts about a node in maintenance.
 
 mod backups;
+mod hardware;
 mod logging;
 mod pins;
 mod recovery;
@@ -69,6 +70,7 @@ pub struct ServiceMetrics {
     config_good: IntGauge,
     config_read: Gauge,
     config_restart: IntGauge,
+    hardware: hardware::HardwareMetrics,
     pins: pins::PinMetrics,
     recovery: recovery::RecoveryMetrics,
 }
@@ -181,6 +183,7 @@ impl ServiceMetrics {
                 "pitlane_config_last_reload_successful",
                 "0 while the configuration on disk is invalid and the previous one is in effect.",
             )?,
+            hardware: hardware::HardwareMetrics::new(&registry)?,
             pins: pins::PinMetrics::new(&registry)?,
             recovery: recovery::RecoveryMetrics::new(&registry)?,
             config_read,
@@ -253,6 +256,7 @@ impl ServiceMetrics {
         replace_series(&self.waits, waits.iter().map(|(wait, n)| (*wait, *n)));
         replace_series(&self.owed, owed);
         self.overdue.set(overdue);
+        self.hardware.update_from_snapshot(snapshot);
         self.pins.update_from_snapshot(snapshot);
         self.recovery.update_from_state(&snapshot.state);
         let mut unplaced = [("no_policy", 0), ("no_node", 0), ("conflict", 0), ("unseen", 0)];

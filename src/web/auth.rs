@@ -25,6 +25,8 @@ pub struct AcceptedTokens {
     tokens: Vec<KnownToken>,
     /// Browsers reach pitlane by HTTPS, so cookies can have the `Secure` flag.
     pub secure: bool,
+    /// A client certificate may deliver alerts.
+    has_alert_certificates: bool,
 }
 
 /// The authenticated sender of a request.
@@ -38,7 +40,17 @@ pub struct Caller {
 
 impl AcceptedTokens {
     pub fn new(tokens: Vec<KnownToken>, uses_https: bool) -> Self {
-        Self { tokens, secure: uses_https }
+        Self { tokens, secure: uses_https, has_alert_certificates: false }
+    }
+
+    #[must_use]
+    pub fn with_alert_certificates(self, has_alert_certificates: bool) -> Self {
+        Self { has_alert_certificates, ..self }
+    }
+
+    /// Whether anybody may deliver alerts.
+    pub(crate) fn has_alert_senders(&self) -> bool {
+        self.has_alert_certificates || self.tokens.iter().any(|token| token.role.has_right(AccessRight::DeliverAlerts))
     }
 
     /// Returns the caller to whom `token` belongs.

@@ -16,6 +16,7 @@ mod error;
 mod events;
 mod extract;
 mod fleet;
+mod hardware;
 mod health;
 mod json;
 mod photos;
@@ -169,6 +170,8 @@ fn cluster_routes() -> Routes<WebState> {
         .get("/api/v1/status", Api(View), api::get_status)
         .get("/api/v1/nodes", Api(View), api::get_nodes)
         .get("/api/v1/nodes/{node}/verdict", Api(View), api::get_verdict)
+        .get("/api/v1/nodes/{node}/hardware", Api(View), hardware::get_node_hardware)
+        .get("/api/v1/hardware", Api(View), hardware::get_hardware)
         .get("/api/v1/faults", Api(View), api::get_part_histories)
         .get("/api/v1/cases", Api(View), api::get_cases)
         .get("/api/v1/cases/{case}", Api(View), api::get_case)

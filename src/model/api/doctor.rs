@@ -2,6 +2,7 @@
 
 use serde::Serialize;
 
+use super::hardware::{HardwareReport, NodeHardwareView, group_nodes_by_value};
 use super::views::ServiceStatus;
 use crate::text::words::format_list;
 
@@ -17,6 +18,37 @@ pub struct DoctorFindings {
     /// Those of `could_be_added` without which no node can be drained. They do not count as missing, because pitlane
     /// can observe a cluster without them.
     pub blocks_drains: Vec<String>,
+    /// The hardware whose failure pitlane would not notice by itself.
+    pub not_watched: Vec<String>,
+}
+
+impl DoctorFindings {
+    /// Adds what the monitor watches and what it does not. Nodes that are alike share a line.
+    pub fn add_hardware_coverage(&mut self, report: &HardwareReport) {
+        if !report.monitor {
+            return;
+        }
+        self.not_watched.extend(report.describe_other_leader());
+        let watched = report.nodes.iter().map(|view| (list_watched_classes(view), &view.node));
+        for (classes, nodes) in group_nodes_by_value(watched.filter(|(classes, _)| !classes.is_empty())) {
+            self.works.push(format!(
+                "the monitor watches on {}: {}",
+                report.describe_nodes(&nodes),
+                format_list(classes)
+            ));
+        }
+        for (gap, nodes) in report.group_gaps_by_nodes() {
+            let nodes = report.describe_nodes(&nodes);
+            self.not_watched.push(format!("on {nodes}, {}: {}; {}", gap.what, gap.why, gap.remedy));
+        }
+    }
+}
+
+fn list_watched_classes(view: &NodeHardwareView) -> Vec<&'static str> {
+    let watched = view.groups.iter().filter(|group| group.parts.iter().any(|part| part.has_current_reading()));
+    let mut titles: Vec<_> = watched.map(|group| group.title()).collect();
+    titles.sort_unstable_by_key(|title| title.to_lowercase());
+    titles
 }
 
 crate::impl_to_json!(DoctorFindings);

@@ -6,6 +6,7 @@ pub mod certificate_pin;
 pub mod coverage;
 pub mod demo;
 pub mod doctor;
+pub mod hardware;
 pub mod job_sheet;
 pub mod rights;
 pub mod sessions;

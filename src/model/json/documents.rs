@@ -4,6 +4,7 @@ use serde_json::Value;
 
 use crate::alert::labels::Labels;
 use crate::api::call_catalog::ExternalCall;
+use crate::api::hardware::HardwareReport;
 use crate::api::views::{
     ActiveConfig, CaseListEntry, CaseView, ClusterSummary, JournalLine, NodeSummary, OwedView, PartHistory,
     RecordedTurn, RequestReceipt, RequestStatus, ServiceStatus, UnreadableDeliveries, VerdictWithPlan,
@@ -98,6 +99,7 @@ impl_from_and_to_json!(
     CustomerData,
     CustomerLedger,
     CustomerRoute,
+    HardwareReport,
     LetterPreview,
     RecordedTurn,
     RecoveryView,

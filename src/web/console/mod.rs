@@ -18,6 +18,7 @@ pub(crate) mod failed_node;
 mod fault_evidence;
 pub(crate) mod formatting;
 pub(crate) mod forms;
+mod hardware;
 mod job;
 mod job_board;
 mod job_failed_node;

@@ -1,4 +1,5 @@
-//! The page of a node: whether it may leave now and why, what a drain would do, and the form that requests one.
+//! The page of a node: whether it may leave now and why, what a drain would do, the form that requests one, and the
+//! node's hardware.
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
@@ -18,12 +19,13 @@ use serde::Deserialize;
 use super::layout::{NavTab, PageMeta, render_page};
 use super::login::ConsoleUser;
 use super::marks::StatusMark;
-use super::{error_page, failed_node, formatting, paused, plan, tiles, words};
+use super::{error_page, failed_node, formatting, hardware, paused, plan, tiles, words};
 use crate::WebState;
 use crate::api::fresh_verdict;
 use crate::auth::Caller;
 use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
+use crate::hardware::build_hardware_report;
 
 /// How many of the newest cases are searched for this node's history.
 const CASES_READ: usize = 200;
@@ -73,6 +75,7 @@ async fn render_node_page(
     // If the node is already out of service, the page says so instead of listing reasons against a drain.
     let out = last_turn.state.cases.iter().find(|case| &case.node == node && case.is_holding_node());
     let situation = last_turn.node_situation(node, last_turn.state.cases.iter().find(|case| &case.node == node));
+    let hardware_report = build_hardware_report(web_state, Some(node));
     let main = html! {
         p { a href={ (base_path) "/" } { "Overview" } " " span.dim { "/ " (node) } }
         @match (out, paused::render_paused_banner(&base_path, caller, &last_turn, now)) {
@@ -81,13 +84,16 @@ async fn render_node_page(
             (None, Some(banner)) => (banner),
             (None, None) => (render_verdict_banner(&base_path, caller, verdict_with_plan, node_summary.as_ref(), now)),
         }
+        (hardware::render_hardware_banner(&base_path, &hardware_report, node_summary.as_ref().and_then(|summary| summary.case)))
         div.cols {
             div {
                 @if out.is_none() && situation.failure.is_none() { (render_verdict_details(&base_path, verdict_with_plan, &last_turn, now)) }
                 section.card { (render_checks_table(checks)) @if !cards.is_empty() { (render_backup_table(node.as_str(), cards, now)) } }
+                (hardware::render_part_cards(&hardware_report))
             }
             div {
                 @if let Some(node_summary) = &node_summary { (render_node_facts(node_summary, web_state.jobs.machines.get(node), now)) }
+                (hardware::render_coverage_cards(&hardware_report))
                 @if !node_cases.is_empty() { section.card { h2 { "Its cases" } ul.list { @for case in &node_cases { li {
                     b { a href={ (base_path) "/cases/" (case.id) } { (words::to_sentence(&words::describe_case_reason(case), 200)) } } br;
                     small { @match &case.phase {

@@ -15,6 +15,7 @@ use crate::console::marks::StatusMark;
 use crate::console::roles::render_who_must_act;
 use crate::console::{formatting, words};
 use crate::error::HttpRefusal;
+use crate::hardware::build_hardware_report;
 
 /// Shows what the service already knows. Outside systems are asked only when the button is pressed.
 pub(super) async fn show_doctor_page(State(web_state): State<WebState>, ConsoleUser(caller): ConsoleUser) -> Markup {
@@ -37,7 +38,9 @@ pub(super) async fn submit_doctor_form(
     let _permit = web_state.rate_limiter.acquire_query_permit()?;
     let mut findings = doctor.examine_setup().await;
     findings.missing.splice(0..0, describe_service_problems(&build_status(&web_state, &caller).await));
-    let DoctorFindings { works, missing, expiring, too_much, mut could_be_added, blocks_drains } = findings;
+    findings.add_hardware_coverage(&build_hardware_report(&web_state, None));
+    let DoctorFindings { works, missing, expiring, too_much, mut could_be_added, blocks_drains, not_watched } =
+        findings;
     could_be_added.retain(|line| !blocks_drains.contains(line));
     let (mark, title) = match missing.len() {
         0 if !blocks_drains.is_empty() => (StatusMark::ActionNeeded, "No node can be drained yet".to_owned()),
@@ -51,6 +54,7 @@ pub(super) async fn submit_doctor_form(
         (render_doctor_banner(&web_state, &caller, mark, &title, text))
         (render_finding_list(StatusMark::Stop, "Missing", &missing))
         (render_finding_list(StatusMark::Stop, "Blocks every drain", &blocks_drains))
+        (render_finding_list(StatusMark::Unknown, "Not watched", &not_watched))
         (render_finding_list(StatusMark::Warning, "Will expire", &expiring))
         (render_finding_list(StatusMark::Warning, "Can be removed", &too_much))
         (render_finding_list(StatusMark::Idle, "Could be added", &could_be_added))

@@ -52,6 +52,8 @@ pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("See the plan and its hash", "pitlane plan pve2"),
     ("See what is failing", "pitlane alerts"),
     ("Find out why deliveries from Alertmanager are refused", "pitlane alerts --unreadable"),
+    ("See the health of every node's hardware", "pitlane hardware"),
+    ("Show each part of a node, and what is not watched", "pitlane hardware pve2"),
     ("Save the report of a case", "pitlane report 12 > case-12.md"),
     ("Summarise the last month", "pitlane report --since 30d"),
     ("See what pitlane has changed and not yet undone", "pitlane owed"),

@@ -20,7 +20,7 @@ pub(super) const DAILY_GROUP: CommandGroup = CommandGroup {
 
 /// On a narrow terminal the overview only names these.
 pub(super) const OTHER_GROUPS: [CommandGroup; 9] = [
-    CommandGroup { title: "Look", commands: &["cases", "plan", "alerts", "report", "owed", "clusters"] },
+    CommandGroup { title: "Look", commands: &["cases", "plan", "alerts", "hardware", "report", "owed", "clusters"] },
     CommandGroup { title: "Intervene", commands: &["pause", "resume", "undrain", "retry", "heal", "accept", "retire"] },
     CommandGroup {
         title: "Technicians",

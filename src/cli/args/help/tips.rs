@@ -61,6 +61,7 @@ pub(super) const TIPS: &[CommandTip] = &[
     ),
     top_level_tip("list ls get", &[NODES, CASES, ("pitlane alerts", "List the current faults")]),
     top_level_tip("node host hosts members", &[NODES, CHECK, DRAIN]),
+    top_level_tip("monitor sensors disks smart", &[("pitlane hardware NODE", "Show the health of a node's parts")]),
     top_level_tip("guests vms", &[NODES, PLAN, READINESS]),
     top_level_tip("describe inspect info watch", &[STATUS, SHOW]),
     top_level_tip(

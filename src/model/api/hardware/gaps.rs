@@ -1,0 +1,212 @@
+//! What the monitor does not watch on a node, why, and what helps.
+
+use serde::{Deserialize, Serialize};
+
+use super::parts::class_title;
+use super::sources::{SourceState, WatchedSource};
+use crate::ids::NodeName;
+use crate::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading};
+use crate::monitor::rules::{IgnoredParts, MonitorRules};
+use crate::monitor::status::NodeHardware;
+use crate::text::sanitize::join_into_one_line;
+use crate::text::words::format_list;
+
+const BMC_SUBJECTS: &str = "fans, power supplies, temperatures, memory, storage controllers and the disks behind them";
+const OTHER_SENDER_REMEDY: &str = "let another monitoring system report them";
+
+/// The texts do not name the node, so that equal gaps of many nodes can be shown as one.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WatchGap {
+    pub kind: WatchGapKind,
+    pub what: String,
+    pub why: String,
+    pub remedy: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum WatchGapKind {
+    MonitorOff,
+    NoBmc,
+    /// A source has no current reading.
+    NoAnswer,
+    /// A source answers, but refuses or fails for some of its parts.
+    Incomplete,
+    NotOffered,
+    NoSmart,
+    BehindController,
+    NoEventLog,
+    Ignored,
+    NeverWatched,
+}
+
+impl WatchGap {
+    fn new(kind: WatchGapKind, what: impl Into<String>, why: impl Into<String>, remedy: impl Into<String>) -> Self {
+        Self { kind, what: what.into(), why: why.into(), remedy: remedy.into() }
+    }
+}
+
+pub(super) fn find_watch_gaps(
+    node: &NodeName,
+    hardware: &NodeHardware,
+    sources: &[WatchedSource],
+    rules: &MonitorRules,
+) -> Vec<WatchGap> {
+    let mut gaps = find_unconfigured_sources(node, rules);
+    gaps.extend(find_unanswered_sources(sources));
+    gaps.extend(find_incomplete_readings(hardware, sources));
+    gaps.extend(find_what_the_bmc_lacks(hardware, sources));
+    gaps.extend(find_disks_without_smart(hardware, sources));
+    let ignored = rules.ignore.iter().filter(|entry| entry.node.as_ref().is_none_or(|only| only == node));
+    gaps.extend(ignored.filter(|_| rules.is_enabled()).map(describe_ignored_parts));
+    gaps.push(WatchGap::new(
+        WatchGapKind::NeverWatched,
+        "network cards and links, processors and graphics cards",
+        "the monitor does not read them",
+        OTHER_SENDER_REMEDY,
+    ));
+    gaps
+}
+
+fn find_unconfigured_sources(node: &NodeName, rules: &MonitorRules) -> Vec<WatchGap> {
+    let mut gaps = Vec::new();
+    if !rules.proxmox {
+        let (what, why) = ("disks, ZFS pools and Ceph's device warnings", "monitoring through Proxmox is off");
+        gaps.push(WatchGap::new(WatchGapKind::MonitorOff, what, why, "set monitor.proxmox: true"));
+    }
+    let (kind, why, remedy) = match (rules.bmc, rules.bmc_nodes.contains(node)) {
+        (true, true) => return gaps,
+        (true, false) => (WatchGapKind::NoBmc, "no BMC is configured", "add the node's BMC to bmc.nodes"),
+        (false, true) => (WatchGapKind::MonitorOff, "monitoring through the BMC is off", "set monitor.bmc: true"),
+        (false, false) => {
+            (WatchGapKind::NoBmc, "no BMC is configured", "add the node's BMC to bmc.nodes, and set monitor.bmc: true")
+        }
+    };
+    gaps.push(WatchGap::new(kind, BMC_SUBJECTS, why, remedy));
+    gaps
+}
+
+/// One gap for Proxmox and one for the BMC in each state, because their sources usually fail together.
+fn find_unanswered_sources(sources: &[WatchedSource]) -> Vec<WatchGap> {
+    let mut gaps = Vec::new();
+    for (is_bmc, system) in [(false, "Proxmox"), (true, "the BMC")] {
+        for state in [SourceState::Failed, SourceState::Old, SourceState::Pending] {
+            let alike = || sources.iter().filter(move |one| one.state == state && one.source.is_from_bmc() == is_bmc);
+            let Some(first) = alike().next() else { continue };
+            let (why, remedy) = match (&first.failure, state) {
+                (_, SourceState::Pending) => ("the first reading has not arrived yet".to_owned(), "wait a few minutes"),
+                (None, _) => (format!("the last reading from {system} is too old"), "see pitlane status and the log"),
+                (Some(why), _) if is_bmc => {
+                    (format!("the BMC cannot be read ({why})"), "check its address and account with pitlane doctor")
+                }
+                (Some(why), _) => {
+                    (format!("Proxmox cannot be read ({why})"), "check the node, and the API token with pitlane doctor")
+                }
+            };
+            let what = format_list(alike().flat_map(WatchedSource::describe_subjects));
+            gaps.push(WatchGap::new(WatchGapKind::NoAnswer, what, why, remedy));
+        }
+    }
+    gaps
+}
+
+fn find_incomplete_readings(hardware: &NodeHardware, sources: &[WatchedSource]) -> Vec<WatchGap> {
+    let mut gaps = Vec::new();
+    for watched in sources.iter().filter(|watched| watched.state == SourceState::Current) {
+        let unread = hardware.sources.get(&watched.source).into_iter().flat_map(|status| &status.readings.unread);
+        for (class, why) in unread {
+            let (what, remedy) = match watched.source {
+                MonitorSource::BmcEventLog => ("faults between two polls", "check the event log on the BMC"),
+                source if source.is_from_bmc() => {
+                    (class_title(*class), "check the rights of the BMC account, and the BMC's licence")
+                }
+                _ => (class_title(*class), "check them on the node"),
+            };
+            let why = format!("{} is incomplete ({})", describe_reading_of(watched), join_into_one_line(why));
+            gaps.push(WatchGap::new(WatchGapKind::Incomplete, what, why, remedy));
+        }
+    }
+    gaps.dedup();
+    gaps
+}
+
+fn describe_reading_of(watched: &WatchedSource) -> &'static str {
+    match watched.source {
+        MonitorSource::BmcEventLog => "the BMC's event log",
+        source if source.is_from_bmc() => "the BMC's answer",
+        _ => "the answer of Proxmox",
+    }
+}
+
+fn find_what_the_bmc_lacks(hardware: &NodeHardware, sources: &[WatchedSource]) -> Vec<WatchGap> {
+    let state_of = |source| sources.iter().find(|watched| watched.source == source).map(|watched| watched.state);
+    let has_answered = |source| state_of(source).is_some_and(|state| !state.is_unanswered());
+    let is_lacking = |class: &PartClass| {
+        let is_in_summary = matches!(class, PartClass::Fan | PartClass::PowerSupply | PartClass::Temperature);
+        let is_rated = |part: &PartReading| {
+            part.class == *class && !matches!(part.health, PartHealth::Unknown | PartHealth::Absent)
+        };
+        let mut readings = [MonitorSource::BmcSummary, MonitorSource::BmcDetails]
+            .into_iter()
+            .filter_map(|source| Some(&hardware.sources.get(&source)?.readings));
+        has_answered(MonitorSource::BmcSummary)
+            && (is_in_summary || has_answered(MonitorSource::BmcDetails))
+            && !readings.any(|read| read.unread.contains_key(class) || read.parts.iter().any(is_rated))
+    };
+    let mut gaps = Vec::new();
+    let classes = [
+        PartClass::Fan,
+        PartClass::PowerSupply,
+        PartClass::Temperature,
+        PartClass::Memory,
+        PartClass::StorageController,
+    ];
+    let lacking: Vec<&str> = classes.into_iter().filter(is_lacking).map(class_title).collect();
+    if !lacking.is_empty() {
+        let why = "the BMC does not report their health";
+        gaps.push(WatchGap::new(WatchGapKind::NotOffered, format_list(lacking), why, OTHER_SENDER_REMEDY));
+    }
+    if is_lacking(&PartClass::Disk) {
+        gaps.push(WatchGap::new(
+            WatchGapKind::BehindController,
+            "disks behind a RAID controller, if the node has one",
+            "Proxmox cannot see them, and the BMC reports no disks",
+            "use Redfish if the BMC has it, or let another monitoring system report them",
+        ));
+    }
+    if state_of(MonitorSource::BmcEventLog) == Some(SourceState::Absent) {
+        gaps.push(WatchGap::new(
+            WatchGapKind::NoEventLog,
+            "faults between two polls",
+            "the BMC offers no event log",
+            "switch the log on in the BMC, or shorten monitor.poll_every",
+        ));
+    }
+    gaps
+}
+
+fn find_disks_without_smart(hardware: &NodeHardware, sources: &[WatchedSource]) -> Option<WatchGap> {
+    sources.iter().find(|watched| watched.source == MonitorSource::Smart && watched.state == SourceState::Current)?;
+    let disks = hardware.sources.get(&MonitorSource::Smart)?.readings.parts.iter();
+    let names: Vec<String> = disks
+        .filter(|disk| disk.health == PartHealth::Unknown)
+        .map(|disk| join_into_one_line(disk.device.as_deref().unwrap_or(&disk.name)))
+        .collect();
+    (!names.is_empty()).then(|| {
+        WatchGap::new(
+            WatchGapKind::NoSmart,
+            format!("the health of {}", format_list(names)),
+            "SMART gives no answer, as is usual for a RAID volume or a USB disk",
+            "try smartctl -H on the node; the disks of a RAID volume are watched through the BMC",
+        )
+    })
+}
+
+fn describe_ignored_parts(entry: &IgnoredParts) -> WatchGap {
+    let what = match (entry.class, &entry.part) {
+        (_, Some(part)) => format!("the part {}", join_into_one_line(part)),
+        (Some(class), None) => class_title(class).to_owned(),
+        (None, None) => "all parts".to_owned(),
+    };
+    WatchGap::new(WatchGapKind::Ignored, what, "monitor.ignore has such an entry", "remove it to get alerts again")
+}

@@ -1,0 +1,217 @@
+//! The hardware cards of a node's page: its parts by class, what is not watched, and the monitor's sources.
+
+use maud::{Markup, html};
+use pitlane_model::api::hardware::{
+    HardwareReport, NodeHardwareView, PartFinding, PartGroup, SourceState, WatchedPart, describe_part_health,
+};
+use pitlane_model::ids::CaseId;
+use pitlane_model::monitor::reading::{PartClass, PartCounter, PartHealth};
+use pitlane_model::text::words::{capitalize_first, format_count, format_list};
+use pitlane_model::time::Time;
+
+use super::marks::StatusMark;
+use super::{formatting, words};
+
+/// The most characters shown of a text that a BMC or a disk supplies.
+const TEXT_MAX: usize = 300;
+
+fn health_mark(health: PartHealth) -> StatusMark {
+    match health {
+        PartHealth::Good => StatusMark::Good,
+        PartHealth::Warning => StatusMark::Warning,
+        PartHealth::Critical => StatusMark::Stop,
+        PartHealth::Absent => StatusMark::NotStarted,
+        PartHealth::Unknown => StatusMark::Unknown,
+    }
+}
+
+fn part_mark_and_label(part: &WatchedPart) -> (StatusMark, &'static str) {
+    match part.ignored && !part.is_bad() {
+        true => (StatusMark::Idle, "ignored"),
+        false => (health_mark(part.health), describe_part_health(part.health)),
+    }
+}
+
+fn describe_part_state(part: &WatchedPart) -> &'static str {
+    match part.health {
+        PartHealth::Critical => "has failed",
+        PartHealth::Warning => "has a warning",
+        _ if part.ignored => "is ignored",
+        PartHealth::Good => "is good",
+        PartHealth::Absent => "is empty",
+        PartHealth::Unknown => "is unknown",
+    }
+}
+
+/// Names the worst part. It is empty while no part is bad.
+pub(super) fn render_hardware_banner(base_path: &str, report: &HardwareReport, case: Option<CaseId>) -> Markup {
+    let Some(view) = report.nodes.first() else { return html! {} };
+    let mut bad = view.bad_parts();
+    let Some((group, worst)) = bad.next() else { return html! {} };
+    let others: Vec<String> = bad.map(|(group, part)| group.describe_part(part)).collect();
+    html! { section.call.you {
+        (StatusMark::ActionNeeded.render_icon())
+        div {
+            h2 { (words::to_sentence(&group.describe_part(worst), 80)) " of " (view.node) " " (describe_part_state(worst)) }
+            p {
+                @if let Some(since) = worst.alert_since { "Its alert has fired since " (formatting::render_time_and_age(report.now, since)) ". " }
+                @if !others.is_empty() { "Also faulty: " (words::truncate_line(&format_list(others), TEXT_MAX)) ". " }
+                "See " a href="#hardware" { "the readings" } ", and " a href="#not-watched" { "what is not watched" } "."
+            }
+        }
+        @if let Some(case) = case { div.row { a.btn href={ (base_path) "/cases/" (case) } { "Go to case " (case) } } }
+    } }
+}
+
+/// One card for each class of parts, worst first. While every part is good, they are folded into one card.
+pub(super) fn render_part_cards(report: &HardwareReport) -> Markup {
+    if let Some(text) = report.describe_other_leader() {
+        return html! { section.card id="hardware" { h2 { "Hardware" } p { (StatusMark::Unknown.render_inline(&text)) } } };
+    }
+    let Some(view) = report.nodes.first().filter(|view| !view.groups.is_empty()) else { return html! {} };
+    let now = report.now;
+    html! {
+        @if view.health == PartHealth::Good {
+            section.card id="hardware" { h2 { "Hardware" } @for group in &view.groups {
+                details.fold {
+                    summary { (health_mark(group.health).render_inline(&capitalize_first(group.title()))) " " (count_good_parts(group)) " " small { (describe_sources(group, now)) } }
+                    (render_group_parts(group, now))
+                }
+            } }
+        } @else { @for (index, group) in view.groups.iter().enumerate() {
+            section.card id=[(index == 0).then_some("hardware")] {
+                div.head { h2 { (capitalize_first(group.title())) } small { (describe_sources(group, now)) } }
+                @if group.parts.iter().any(|part| is_shown_as_chip(group, part)) {
+                    p { (health_mark(group.health).render_inline(&count_good_parts(group))) }
+                }
+                (render_group_parts(group, now))
+            }
+        } }
+    }
+}
+
+fn count_good_parts(group: &PartGroup) -> String {
+    let present = group.parts.len() - group.count_parts(PartHealth::Absent);
+    format!("{} of {present} good", group.count_parts(PartHealth::Good))
+}
+
+/// Names each source once, with the age of its oldest finding.
+fn describe_sources(group: &PartGroup, now: Time) -> String {
+    let mut findings: Vec<&PartFinding> = group.parts.iter().flat_map(|part| &part.findings).collect();
+    findings.sort_by_key(|finding| (finding.source, finding.at));
+    findings.dedup_by_key(|finding| finding.source);
+    let sources: Vec<String> = findings.into_iter().map(|finding| describe_source_and_age(finding, now)).collect();
+    format!("from {}", sources.join("; "))
+}
+
+fn describe_source_and_age(finding: &PartFinding, now: Time) -> String {
+    let age = finding.at.map(|at| format!(", {}", formatting::format_time_ago(now, at))).unwrap_or_default();
+    format!("{}{age}", finding.source.label())
+}
+
+/// Nodes have many fans, sensors and memory modules, so those that need no explanation are small.
+fn is_shown_as_chip(group: &PartGroup, part: &WatchedPart) -> bool {
+    let is_numerous = matches!(group.class, Some(PartClass::Fan | PartClass::Temperature | PartClass::Memory));
+    is_numerous && !part.is_bad() && !part.ignored && part.findings.len() == 1
+}
+
+fn render_group_parts(group: &PartGroup, now: Time) -> Markup {
+    if group.class == Some(PartClass::Disk) {
+        return render_disk_table(group, now);
+    }
+    let (chips, listed): (Vec<&WatchedPart>, Vec<&WatchedPart>) =
+        group.parts.iter().partition(|part| is_shown_as_chip(group, part));
+    html! {
+        @if !listed.is_empty() { ul.list.why { @for part in listed {
+            @let (mark, _) = part_mark_and_label(part);
+            li class=(mark.css_class()) { (mark.render_icon()) div {
+                b { (words::truncate_line(&part.name, 80)) " " (describe_part_state(part)) }
+                @for finding in &part.findings { p { (describe_finding(part, finding, now)) } }
+                @if let Some(model) = &part.model { p { "Model " (words::truncate_line(model, 80)) } }
+            } }
+        } } }
+        @if !chips.is_empty() { div.chips.even { @for part in chips {
+            @let (mark, label) = part_mark_and_label(part);
+            @let reading = part.findings.first().map(|finding| finding.text.as_str()).filter(|text| part.health == PartHealth::Good && !text.is_empty());
+            span class={ "guest whole " (mark.css_class()) } { b { (words::truncate_line(&part.name, 40)) } small { (words::truncate_line(reading.unwrap_or(label), 40)) } }
+        } } }
+    }
+}
+
+/// A part's only finding needs no source, because the card's heading names it.
+fn describe_finding(part: &WatchedPart, finding: &PartFinding, now: Time) -> String {
+    let text = words::truncate_line(&finding.text, TEXT_MAX);
+    if part.findings.len() == 1 && finding.counts && finding.health == part.health {
+        return text;
+    }
+    let verb = if finding.counts { "says" } else { "last said" };
+    let text = if text.is_empty() { text } else { format!(": {text}") };
+    let age = finding.at.map(|at| format!(" ({})", formatting::format_time_ago(now, at))).unwrap_or_default();
+    format!("{} {verb} {}{text}{age}", capitalize_first(finding.source.label()), describe_part_health(finding.health))
+}
+
+fn render_disk_table(group: &PartGroup, now: Time) -> Markup {
+    html! { table.stack.tight.fixed {
+        thead { tr { @for title in ["Disk", "Used for", "Health", "Wear", "Reading"] { th scope="col" { (title) } } } }
+        tbody { @for disk in &group.parts {
+            @let (mark, label) = part_mark_and_label(disk);
+            tr {
+                th scope="row" { (words::truncate_line(disk.display_name(), 80)) " "
+                    @for detail in disk.model.iter().chain(&disk.serial) { small { (words::truncate_line(detail, 80)) " " } } }
+                td { @if !disk.osds.is_empty() { "Ceph " (format_list(&disk.osds)) } }
+                td.end { (mark.render_inline(&capitalize_first(label))) }
+                @match disk.counters.get(&PartCounter::LifeLeftPercent) {
+                    Some(left) => { td data-of="Wear" { (render_wear(100_u64.saturating_sub(*left), disk.is_bad())) } }
+                    None => { td {} }
+                }
+                td { @for finding in &disk.findings { div { small { (describe_finding(disk, finding, now)) } } } }
+            }
+        } }
+    } }
+}
+
+fn render_wear(percent: u64, is_disk_bad: bool) -> Markup {
+    html! {
+        (percent) "\u{a0}%"
+        svg.bar aria-hidden="true" { rect.you[is_disk_bad] x="0" width=(formatting::format_percent(percent, 100)) height="8" rx="2" {} }
+    }
+}
+
+/// The cards "Not watched" and "Sources".
+pub(super) fn render_coverage_cards(report: &HardwareReport) -> Markup {
+    let Some(view) = report.nodes.first() else { return html! {} };
+    html! {
+        section.card id="not-watched" {
+            h2 { "Not watched" }
+            p.dim { (report.senders.describe_cover()) }
+            ul.list.why { @for gap in &view.not_watched {
+                li.eye { (StatusMark::Unknown.render_icon()) div {
+                    b { (words::to_sentence(&gap.what, TEXT_MAX)) }
+                    p { (words::to_sentence(&gap.why, TEXT_MAX)) ". " (capitalize_first(&gap.remedy)) "." }
+                } }
+            } }
+        }
+        @if !view.sources.is_empty() { (render_source_card(view, report.now)) }
+    }
+}
+
+fn render_source_card(view: &NodeHardwareView, now: Time) -> Markup {
+    let unanswered = view.sources.iter().filter(|source| source.state.is_unanswered()).count();
+    html! { section.card {
+        div.head { h2 { "Sources" } @if unanswered > 0 { small { (format_count(unanswered, "source")) " unknown" } } }
+        ul.list { @for source in &view.sources {
+            @let mark = match source.state {
+                SourceState::Current => StatusMark::Good,
+                SourceState::Absent => StatusMark::NotStarted,
+                SourceState::Pending | SourceState::Old | SourceState::Failed => StatusMark::Unknown,
+            };
+            li { (mark.render_inline(source.label())) " " small {
+                @if source.state != SourceState::Current { (source.state.label()) }
+                @if source.state != SourceState::Absent {
+                    @if let Some(at) = source.read_at { @if source.state != SourceState::Current { "; last read " } (formatting::format_time_ago(now, at)) }
+                    ", every " (formatting::format_duration(source.every.0.as_secs()))
+                }
+            } }
+        } }
+    } }
+}
