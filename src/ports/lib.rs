@@ -38,7 +38,7 @@ pub use leases::{
 pub use metrics::LoopMetrics;
 pub use monitor::{BmcMonitorPort, DiskMonitorPort};
 pub use notices::{NoticeOutbox, Notifier};
-pub use pve::{MigrationRequest, PvePort};
+pub use pve::{MaintenanceCallError, MigrationRequest, PvePort};
 pub use random::random_hex;
 pub use records::RecordPort;
 pub use service::{ConfigPort, DoctorPort, LiveQueries};

@@ -7,12 +7,15 @@ use async_trait::async_trait;
 use pitlane_model::api::certificate_pin::PinState;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
+use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
+use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::observed::{
     BackupJob, Guest, GuestKind, GuestSetup, HaRules, NodeSurvey, PartInventory, PveTask, PveView, ReplicationJob,
     TaskLog,
 };
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::step::OnOff;
 
 /// Proxmox VE, through its HTTP API.
 #[async_trait]
@@ -100,6 +103,18 @@ pub trait PvePort: Send + Sync {
     /// Lists the running tasks of all members, in one call.
     async fn read_running_tasks(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<PveTask>, PortError>;
 
+    /// Reads when the API token expires, in one call; `None` if it never does.
+    async fn read_token_expiry(&self, avoid: &BTreeSet<NodeName>) -> Result<Option<TokenExpiry>, PortError>;
+
+    /// Asks whether [`Self::set_ha_maintenance`] would reach the node. This changes nothing.
+    async fn read_maintenance_call_support(&self, node: &NodeName) -> Result<MaintenanceCallSupport, PortError>;
+
+    /// Reads HA's maintenance requests, including those that its manager has not read yet, in one call.
+    async fn read_maintenance_requests(&self, avoid: &BTreeSet<NodeName>) -> Result<MaintenanceRequests, PortError>;
+
+    /// Asks HA to begin or end the node's maintenance. Success only means that the request is queued.
+    async fn set_ha_maintenance(&self, node: &NodeName, to: OnOff) -> Result<(), MaintenanceCallError>;
+
     /// Requests a migration and returns its task ID. Success means that it was accepted, not that it has finished.
     ///
     /// # Errors
@@ -129,6 +144,15 @@ pub trait PvePort: Send + Sync {
         node: &NodeName,
         avoided_node: &NodeName,
     ) -> Result<(), PortError>;
+}
+
+/// Why HA maintenance was not switched through the API.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum MaintenanceCallError {
+    /// The request certainly did not reach HA: the node is too old or unreachable, or the token lacks the privilege.
+    NotExecuted(String),
+    /// The request was refused with a reason, or its outcome is unknown.
+    Failed(PortError),
 }
 
 /// The parameters of one migration request to Proxmox.

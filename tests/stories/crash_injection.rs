@@ -15,6 +15,8 @@ use pitlane::model::fault::FaultKey;
 use pitlane::model::ids::{CaseId, GuestId, HostName, NodeName, RequestId, TicketRef, Upid};
 use pitlane::model::notice::Notice;
 use pitlane::model::observed::layout::{AddressSet, ClusterLayout};
+use pitlane::model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
+use pitlane::model::observed::token_expiry::TokenExpiry;
 use pitlane::model::observed::{
     AlarmsView, BackupJob, BmcView, CephView, Guest, GuestKind, GuestSetup, HelperView, LocateTarget, NodeSurvey,
     OkToStop, PartInventory, PveTask, PveView, ReplicationJob, SensorReading, TaskLog, WorkOrderView,
@@ -30,8 +32,8 @@ use pitlane::model::state::{StoredState, TurnDecision};
 use pitlane::model::step::{OnOff, StepId, StepOutcome, WorkOrder};
 use pitlane::model::time::Time;
 use pitlane::ports::{
-    AlarmPort, BmcPort, CephPort, CommitError, HelperPort, IngestCounts, MigrationRequest, Notifier, PvePort,
-    RecordPort, SensorPort, SilenceSelector, StorePort, TicketPort,
+    AlarmPort, BmcPort, CephPort, CommitError, HelperPort, IngestCounts, MaintenanceCallError, MigrationRequest,
+    Notifier, PvePort, RecordPort, SensorPort, SilenceSelector, StorePort, TicketPort,
 };
 use pitlane::sim::SimulatedPorts;
 use tokio::sync::Notify;
@@ -191,6 +193,22 @@ impl PvePort for CrashingPorts {
 
     async fn read_running_tasks(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<PveTask>, PortError> {
         self.ports.read_running_tasks(avoid).await
+    }
+
+    async fn read_token_expiry(&self, avoid: &BTreeSet<NodeName>) -> Result<Option<TokenExpiry>, PortError> {
+        self.ports.read_token_expiry(avoid).await
+    }
+
+    async fn read_maintenance_call_support(&self, node: &NodeName) -> Result<MaintenanceCallSupport, PortError> {
+        self.ports.read_maintenance_call_support(node).await
+    }
+
+    async fn read_maintenance_requests(&self, avoid: &BTreeSet<NodeName>) -> Result<MaintenanceRequests, PortError> {
+        self.ports.read_maintenance_requests(avoid).await
+    }
+
+    async fn set_ha_maintenance(&self, node: &NodeName, to: OnOff) -> Result<(), MaintenanceCallError> {
+        self.with_crash_points(self.ports.set_ha_maintenance(node, to)).await
     }
 
     async fn migrate(&self, order: &MigrationRequest) -> Result<Upid, PortError> {

@@ -55,6 +55,7 @@ const AUDIT_NODE: &str = "Sys.Audit on /nodes/NODE";
 const AUDIT_GUEST: &str = "VM.Audit on /vms/VMID";
 const MIGRATE_GUEST: &str = "VM.Migrate on /vms/VMID";
 const POWER_GUEST: &str = "VM.PowerMgmt on /vms/VMID";
+const SWITCH_MAINTENANCE: &str = "Sys.Modify on /; only with proxmox.maintenance_api";
 const LIST_STORAGES: &str = "anybody; Datastore.Audit on /storage/STORAGE, or the row is missing";
 const LIST_GUESTS: &str = "anybody; VM.Audit on /vms/VMID, or the row is missing";
 const LIST_NODE_TASKS: &str = "anybody for its own; Sys.Audit on /nodes/NODE for those of others";
@@ -95,9 +96,10 @@ pub fn example_calls(newest_version: PveMajorVersion) -> Vec<UntypedCall> {
             create_ticket("USER", "PASSWORD", Some("CHALLENGE")),
             "a person's password; only with sign_in.proxmox"
         ),
-        example!(user_account("USER"), "Sys.Audit on /access/groups; only with sign_in.proxmox"),
+        example!(user_account("USER"), "Sys.Audit on /access/groups"),
         example!(user_permissions("USER"), "Sys.Audit on /access; only with sign_in.proxmox"),
         example!(ha_manager_status(), AUDIT_CLUSTER),
+        example!(ha_current_status(), AUDIT_CLUSTER),
         example!(ha_resources(), AUDIT_CLUSTER),
         example!(ha_groups(), AUDIT_CLUSTER),
         example!(ceph_status(), "Sys.Audit or Datastore.Audit on /"),
@@ -136,6 +138,8 @@ pub fn example_calls(newest_version: PveMajorVersion) -> Vec<UntypedCall> {
         ]);
     }
     if nine {
+        all.push(example!(set_node_maintenance(NODE, true), SWITCH_MAINTENANCE));
+        all.push(example!(probe_node_maintenance(NODE), SWITCH_MAINTENANCE));
         all.extend([example!(migration_preconditions(lxc), MIGRATE_GUEST), example!(ha_rules(), AUDIT_CLUSTER)]);
     }
     all

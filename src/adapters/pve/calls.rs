@@ -94,6 +94,20 @@ pub(crate) fn user_permissions(user_id: &str) -> PveCall<PermissionsResponse> {
 pub fn ha_manager_status() -> PveCall<ManagerStatusResponse> {
     PveCall::get(&["cluster", "ha", "status", "manager_status"])
 }
+/// Lists HA's daemons and guests. Since 9.3 it also shows maintenance requests that are still queued.
+pub(crate) fn ha_current_status() -> PveCall<Vec<HaStatusRow>> {
+    PveCall::get(&["cluster", "ha", "status", "current"])
+}
+pub(super) const MAINTENANCE_MODE: &str = "maintenance-mode";
+/// Queues a request to begin or end HA maintenance. A node older than 9.3 answers 501.
+pub(crate) fn set_node_maintenance(node: &str, enable: bool) -> PveCall<IgnoredResponse> {
+    let mode = if enable { "enable" } else { "disable" };
+    PveCall::on_node(Method::PUT, node, &["maintenance"]).with_param(MAINTENANCE_MODE, mode)
+}
+/// The same call with a mode that does not exist. A node that would take the call answers 400.
+pub(crate) fn probe_node_maintenance(node: &str) -> PveCall<IgnoredResponse> {
+    PveCall::on_node(Method::PUT, node, &["maintenance"]).with_param(MAINTENANCE_MODE, "probe")
+}
 pub fn ha_resources() -> PveCall<Vec<HaResourceRow>> {
     PveCall::get(&["cluster", "ha", "resources"])
 }

@@ -11,12 +11,15 @@ use pitlane_model::api::certificate_pin::PinState;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::monitor::reading::PartReading;
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
+use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
+use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::observed::{
     BackupJob, Guest, GuestKind, GuestSetup, NodeSurvey, PartInventory, PveTask, PveView, ReplicationJob, TaskLog,
 };
 use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::step::OnOff;
 use pitlane_net::tls::TlsTrust;
-use pitlane_ports::{Clock, MigrationRequest, PvePort};
+use pitlane_ports::{Clock, MaintenanceCallError, MigrationRequest, PvePort};
 
 use super::{
     calls::{self, TaskFilter},
@@ -274,6 +277,22 @@ impl PvePort for ProxmoxAdapter {
             .filter_map(|row| super::detail::task_from_row(&"a node".into(), row))
             .filter(PveTask::is_running)
             .collect())
+    }
+
+    async fn read_token_expiry(&self, avoid: &BTreeSet<NodeName>) -> Result<Option<TokenExpiry>, PortError> {
+        self.fetch_token_expiry(avoid).await
+    }
+
+    async fn read_maintenance_call_support(&self, node: &NodeName) -> Result<MaintenanceCallSupport, PortError> {
+        self.probe_maintenance_call(node).await
+    }
+
+    async fn read_maintenance_requests(&self, avoid: &BTreeSet<NodeName>) -> Result<MaintenanceRequests, PortError> {
+        self.fetch_maintenance_requests(avoid).await
+    }
+
+    async fn set_ha_maintenance(&self, node: &NodeName, to: OnOff) -> Result<(), MaintenanceCallError> {
+        self.request_maintenance(node, to).await
     }
 
     async fn migrate(&self, order: &MigrationRequest) -> Result<Upid, PortError> {

@@ -29,8 +29,8 @@ const MACHINES_AT_ONCE: usize = 16;
 pub(super) const BACKUP_LIST_TIMEOUT: Duration = Duration::from_secs(125);
 
 /// The storage types that are always shared, whatever the configuration says.
-const SHARED_STORAGE_TYPES: [&str; 9] =
-    ["pbs", "nfs", "cifs", "cephfs", "rbd", "iscsi", "iscsidirect", "zfs", "glusterfs"];
+const SHARED_STORAGE_TYPES: [&str; 10] =
+    ["pbs", "nfs", "cifs", "cephfs", "rbd", "iscsi", "iscsidirect", "nvmeof", "zfs", "glusterfs"];
 
 /// Reads the backups, replication jobs and processors for the verdict on one node. `backup_list_timeout` applies to
 /// each backup list; without it, all lists share the deadline of an observation.
@@ -324,7 +324,7 @@ pub(super) fn replica_from_row(row: &wire::ReplicationJobRow) -> Option<Replicat
 
 pub(super) fn storage_definition_from_row(row: &wire::StorageConfigRow) -> StorageDefinition {
     let kind = row.kind.0.clone();
-    let server = row.server.as_ref().or(row.portal.as_ref()).map(|server| server.0.clone());
+    let server = row.server_addresses();
     let shared = SHARED_STORAGE_TYPES.contains(&kind.as_str()) || row.shared == Some(wire::PerlBool(true));
     let base = match (kind.as_str(), &row.monhost, &server, &row.path) {
         ("rbd" | "cephfs", Some(monitors), _, _) => Some(format!("the Ceph of {}", monitors.0)),
@@ -335,10 +335,7 @@ pub(super) fn storage_definition_from_row(row: &wire::StorageConfigRow) -> Stora
     };
     let nodes = row.nodes.iter().flat_map(|all| all.0.iter().map(|name| NodeName::from(&**name)));
     let pool = row.pool.as_ref().filter(|_| kind == "zfspool").map(|pool| pool.0.clone());
-    let (content, key) = (
-        row.content.0.iter().map(|kind| kind.to_string()).collect(),
-        row.encryption_key.as_ref().map(|key| key.0.clone()),
-    );
+    let (content, key) = (row.content_types().collect(), row.encryption_key.as_ref().map(|key| key.0.clone()));
     let on_storage =
         row.base.as_deref().map(|volume| pitlane_model::observed::storage_name_of_volume(volume).to_owned());
     let ceph = super::layout::ceph_storage_from_row(row);

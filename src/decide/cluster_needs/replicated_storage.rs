@@ -8,7 +8,8 @@ use super::storage_servers::ServerHost;
 
 /// Storage types that are not suspected of keeping copies on the members. Each either has one server named in the
 /// configuration, or is checked by pitlane in another way. Shared LVM is included because its data is on a SAN.
-const WITHOUT_OWN_COPIES: [&str; 9] = ["nfs", "cifs", "iscsi", "iscsidirect", "zfs", "lvm", "lvmthin", "rbd", "cephfs"];
+const WITHOUT_OWN_COPIES: [&str; 10] =
+    ["nfs", "cifs", "iscsi", "iscsidirect", "nvmeof", "zfs", "lvm", "lvmthin", "rbd", "cephfs"];
 
 /// Whether the storage may keep its copies on the members. A shared directory or a third-party plugin could be
 /// anything. pitlane assumes that it keeps copies there, unless the configuration declares its server.
@@ -17,7 +18,8 @@ pub(crate) fn may_store_data_on_members(storage_name: &str, store: &StorageDefin
         || rules.served_by.contains_key(storage_name)
         || rules.served_by_node.contains_key(storage_name);
     // If the server is localhost, each member mounts its own replica of the storage.
-    let from_localhost = store.server.as_deref().is_some_and(|server| ServerHost::parse(server).is_loopback());
+    let from_localhost =
+        store.server.as_deref().is_some_and(|server| server.split(',').any(|one| ServerHost::parse(one).is_loopback()));
     store.shared
         && store.may_hold_disks()
         && !declared

@@ -71,7 +71,7 @@ impl<'a> ServerFinder<'a> {
         shared.filter_map(|(name, store)| Some((name.as_str(), self.find_server(name, store)?))).collect()
     }
 
-    /// Finds the member or guest that serves the storage. LVM on an iSCSI storage has the server of that iSCSI storage.
+    /// Finds the member or guest that serves the storage. LVM on an iSCSI or NVMe storage has the server of that storage.
     fn find_server(&self, storage_name: &str, store: &StorageDefinition) -> Option<StorageServer> {
         let base = store.on_storage.as_deref().and_then(|base| self.stores.get_key_value(base));
         let mut names = [Some(storage_name), base.map(|(storage_name, _)| storage_name.as_str())].into_iter().flatten();
@@ -80,14 +80,17 @@ impl<'a> ServerFinder<'a> {
         }
         // Ignore Gluster's `server`: it only tells the clients where the replicas are.
         let server = base.map_or(store, |(_, base)| base).server.as_deref().filter(|_| store.kind != "glusterfs")?;
-        let host = ServerHost::parse(server);
+        server.split(',').find_map(|address| self.find_server_with_address(&ServerHost::parse(address)))
+    }
+
+    fn find_server_with_address(&self, host: &ServerHost) -> Option<StorageServer> {
         let guest = || {
             let answers = |guest: &&ServerCandidate| {
                 host.matches_text(guest.name) || guest.addresses.iter().any(|one| host.matches_text(one))
             };
             self.guests.iter().find(answers).map(|guest| StorageServer::Guest(guest.id))
         };
-        self.find_member(&host).cloned().map(StorageServer::Node).or_else(guest)
+        self.find_member(host).cloned().map(StorageServer::Node).or_else(guest)
     }
 
     /// The server that pitlane's configuration declares. `Some(None)` if it is declared to be outside the cluster.

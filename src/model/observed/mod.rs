@@ -7,11 +7,13 @@ pub mod ha;
 pub mod identity;
 pub mod inventory;
 pub mod layout;
+pub mod maintenance_api;
 pub mod memory_use;
 pub mod pve;
 pub mod requirements;
 pub mod setup;
 pub mod survey;
+pub mod token_expiry;
 pub mod votes;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -9,6 +9,8 @@ pub use detail::GuestDetail;
 use serde::{Deserialize, Serialize};
 
 use super::ha::{HaRules, HaView};
+use super::maintenance_api::MaintenanceApiView;
+use super::token_expiry::TokenExpiryReading;
 use super::votes::CorosyncVotes;
 use crate::ids::{GuestId, NodeName, Upid};
 use crate::seen::Seen;
@@ -30,6 +32,11 @@ pub struct PveView {
     pub nodes: BTreeMap<NodeName, Seen<NodeDetail>>,
     /// Details of the guests that are on a node in the read plan or still have to be returned.
     pub guests: BTreeMap<GuestId, Seen<GuestDetail>>,
+    #[serde(default)]
+    pub maintenance: MaintenanceApiView,
+    /// Read by the turns of the service only.
+    #[serde(default)]
+    pub token: TokenExpiryReading,
 }
 
 impl Default for PveView {
@@ -43,6 +50,8 @@ impl Default for PveView {
             privileges: Seen::NotAsked,
             nodes: BTreeMap::new(),
             guests: BTreeMap::new(),
+            maintenance: MaintenanceApiView::default(),
+            token: TokenExpiryReading::default(),
         }
     }
 }

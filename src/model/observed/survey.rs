@@ -64,7 +64,7 @@ pub struct StorageDefinition {
     pub shared: bool,
     /// The nodes to which the storage is restricted; empty means all.
     pub nodes: BTreeSet<NodeName>,
-    /// The machine that serves the storage, as configured.
+    /// The machine that serves the storage, as configured. Several addresses are separated by commas.
     pub server: Option<String>,
     /// The underlying device or export, if known. Two storages with the same base are lost together.
     pub base: Option<String>,

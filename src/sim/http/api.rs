@@ -157,6 +157,14 @@ impl SimApi {
         route: &SimRoute,
         params: &CallParams,
     ) -> SimResponse {
+        // Both the contacted member and the executing node must know the route.
+        let require_route_on = |world: &SimCluster, node: &NodeName| match route.path == routes::MAINTENANCE_PATH {
+            true => world.require_maintenance_call_on(node, &params.get_text("node").unwrap_or_default()),
+            false => Ok(()),
+        };
+        if let Err(refusal) = require_route_on(world, member) {
+            return refusal_response(refusal);
+        }
         let token = token.with_current_rights(world);
         if let RoutePrivileges::On(path, privileges) = route.privileges {
             let path = fill_path_template(path, params);
@@ -164,7 +172,9 @@ impl SimApi {
                 return SimResponse::permission_denied(&path, privileges);
             }
         }
-        let at = match executing_node(world, member, route, params) {
+        let at = match executing_node(world, member, route, params)
+            .and_then(|at| require_route_on(world, &at).map(|()| at))
+        {
             Ok(at) => at,
             Err(refusal) => return refusal_response(refusal),
         };

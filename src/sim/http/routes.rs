@@ -12,6 +12,9 @@ use super::call::api_index_response;
 use super::params::{ParamSpec, ParamType, optional_param, required_param};
 use super::route::{RouteHandler, RoutePrivileges, SimRoute};
 
+/// Only newer nodes have this route.
+pub(super) const MAINTENANCE_PATH: &str = "/nodes/{node}/maintenance";
+
 const SYS_AUDIT: RoutePrivileges = On("/", &["Sys.Audit"]);
 const STORAGE_AUDIT: RoutePrivileges = On("/", &["Sys.Audit", "Datastore.Audit"]);
 const NODE_AUDIT: RoutePrivileges = On("/nodes/{node}", &["Sys.Audit"]);
@@ -60,6 +63,7 @@ const STORAGE_TYPES: ParamType = OneOf(&[
     "lvm",
     "lvmthin",
     "nfs",
+    "nvmeof",
     "pbs",
     "rbd",
     "zfs",
@@ -161,6 +165,13 @@ pub(super) static ROUTES: &[SimRoute] = &[
         On("/nodes/{node}", &["Sys.PowerMgmt"]),
         |call| call.shut_down_node(),
     ),
+    SimRoute {
+        method: "PUT",
+        path: MAINTENANCE_PATH,
+        params: &[required_param("maintenance-mode", OneOf(&["enable", "disable"]))],
+        privileges: On("/", &["Sys.Modify"]),
+        handler: |call| call.set_node_maintenance(),
+    },
     route_for_get("/nodes/{node}/version", &[], AnyToken, |call| call.get_version()),
     route_for_get("/nodes/{node}/time", &[], NODE_AUDIT, |call| call.get_node_time()),
     route_for_get("/nodes/{node}/services", &[], NODE_AUDIT, |call| call.get_node_services()),

@@ -8,13 +8,16 @@ use jiff::SignedDuration;
 use pitlane_model::customers::parse_customer_id_from_notes;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
+use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
+use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::observed::{
     self, BackupJob, ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestLiveState, GuestSetup, NodeDetail,
     NodeSurvey, PartInventory, PveView, ReplicationJob, ShutdownState, TaskEnd, TaskLog, TokenPrivileges,
 };
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_ports::{MigrationRequest, PvePort};
+use pitlane_model::step::OnOff;
+use pitlane_ports::{MaintenanceCallError, MigrationRequest, PvePort};
 
 use super::{SimulatedPorts, pick_reachable_member};
 use crate::world::build::{CD_DRIVE, DEFAULT_BRIDGE};
@@ -206,6 +209,27 @@ impl PvePort for SimulatedPorts {
                 .map(|running| to_observed_task(world, running))
                 .collect())
         })
+    }
+
+    async fn read_token_expiry(&self, avoid: &BTreeSet<NodeName>) -> Result<Option<TokenExpiry>, PortError> {
+        let world = self.lock_cluster();
+        pick_reachable_member(&world, |name| avoid.contains(name))?;
+        let token = "pitlane@pve!ctl".to_owned();
+        Ok(world.token_expires_at.map(|expires_at| TokenExpiry { token, expires_at, ends_with_user: false }))
+    }
+
+    async fn read_maintenance_call_support(&self, node: &NodeName) -> Result<MaintenanceCallSupport, PortError> {
+        super::maintenance::maintenance_call_support(&self.lock_cluster(), node)
+    }
+
+    async fn read_maintenance_requests(&self, avoid: &BTreeSet<NodeName>) -> Result<MaintenanceRequests, PortError> {
+        let world = self.lock_cluster();
+        let via = pick_reachable_member(&world, |name| avoid.contains(name))?;
+        Ok(world.maintenance_requests_seen_by(via).unwrap_or_default())
+    }
+
+    async fn set_ha_maintenance(&self, node: &NodeName, to: OnOff) -> Result<(), MaintenanceCallError> {
+        self.request_maintenance(node, to)
     }
 
     async fn migrate(&self, order: &MigrationRequest) -> Result<Upid, PortError> {

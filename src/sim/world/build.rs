@@ -150,6 +150,7 @@ impl SimCluster {
             helper: names.iter().cloned().collect(),
             helper_max: 1,
             token: [("/".to_owned(), DEFAULT_PRIVILEGES.map(str::to_owned).into())].into(),
+            token_expires_at: None,
             injected_failures: FailureInjection::default(),
             safety: SafetyMonitor::default(),
             kill_switch: false,

@@ -26,6 +26,7 @@ pub enum PortCall {
     PveCancel,
     PveStart,
     PveShutdown,
+    PveMaintenance,
     HelperShow,
     HelperMaintenance,
     HelperNoout,
@@ -72,6 +73,7 @@ impl PortCall {
                 | Self::PveCancel
                 | Self::PveStart
                 | Self::PveShutdown
+                | Self::PveMaintenance
                 | Self::HelperMaintenance
                 | Self::HelperNoout
                 | Self::HelperFailMgr

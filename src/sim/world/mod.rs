@@ -145,6 +145,9 @@ pub struct SimCluster {
     pub helper_max: u32,
     /// The privileges of pitlane's API token.
     pub token: SimPrivileges,
+    /// When pitlane's API token is said to expire. The simulation accepts it afterwards too.
+    #[serde(default)]
+    pub token_expires_at: Option<Time>,
     #[serde(rename = "mishaps")]
     pub injected_failures: FailureInjection,
     pub safety: SafetyMonitor,

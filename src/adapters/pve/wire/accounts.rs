@@ -2,7 +2,7 @@
 
 use serde::Deserialize;
 
-use super::{PerlBool, PerlInt, PerlList, PerlString};
+use super::{PerlBool, PerlInt, PerlList, PerlMap, PerlString};
 
 /// A row of `/access/domains`.
 #[derive(Debug, Deserialize)]
@@ -46,4 +46,12 @@ pub(crate) struct AccountResponse {
     /// The Unix time at which the account expires; 0 means never.
     pub expire: Option<PerlInt>,
     pub groups: Option<PerlList>,
+    /// The account's API tokens, by name.
+    pub tokens: Option<PerlMap<RawAccountToken>>,
+}
+
+#[derive(Debug, Deserialize)]
+pub(crate) struct RawAccountToken {
+    /// The Unix time at which the token expires; 0 means never.
+    pub expire: Option<PerlInt>,
 }

@@ -77,6 +77,17 @@ pub struct RawLrmStatus {
     pub timestamp: Option<PerlInt>,
 }
 
+/// A row of `/cluster/ha/status/current`. Only the `lrm` rows of 9.3 have the fields about maintenance.
+#[derive(Debug, Clone, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(crate) struct HaStatusRow {
+    #[serde(rename = "type")]
+    pub kind: PerlShortString,
+    pub node: Option<PerlShortString>,
+    pub maintenance_requested: Option<PerlBool>,
+    pub maintenance_request_queued: Option<PerlBool>,
+}
+
 /// A row of `/cluster/ha/resources`: a guest's requested HA state.
 #[derive(Debug, Clone, Deserialize)]
 pub struct HaResourceRow {

@@ -28,6 +28,7 @@ pub(crate) use cluster::QdeviceResponse;
 pub use cluster::{ClusterMemberRow, ClusterOptionsResponse, ClusterStatusResponse, ResourceRow};
 pub(crate) use disk_health::{SmartAttributeRow, SmartResponse, ZfsDeviceRow, ZfsPoolRow, ZfsPoolStatusResponse};
 pub use guest::{GuestRow, RawGuestConfig};
+pub(crate) use ha::HaStatusRow;
 pub use ha::{HaGroupRow, HaResourceRow, HaRuleRow, ManagerStatusResponse, RawServiceStatus};
 pub(crate) use hardware::{DiskRow, MachineRow, NetworkRow};
 pub use lenient::{PerlBool, PerlInt, PerlList, PerlMap, PerlShortString, PerlStat, PerlString};

@@ -84,6 +84,8 @@ pub struct StorageConfigRow {
     pub server: Option<PerlString>,
     /// The host that serves an iSCSI storage.
     pub portal: Option<PerlString>,
+    /// The addresses of an NVMe over Fabrics subsystem.
+    pub portals: Option<PerlList>,
     /// The monitors of an external Ceph cluster.
     pub monhost: Option<PerlString>,
     pub path: Option<PerlString>,
@@ -93,11 +95,28 @@ pub struct StorageConfigRow {
     pub data_pool: Option<PerlString>,
     #[serde(rename = "fs-name")]
     pub fs_name: Option<PerlString>,
-    /// For an LVM storage on top of an iSCSI storage: the iSCSI volume that it uses.
+    /// For an LVM storage on top of an iSCSI or NVMe storage: the volume that it uses.
     pub base: Option<PerlString>,
     /// The fingerprint of the encryption key, never the key itself.
     #[serde(rename = "encryption-key")]
     pub encryption_key: Option<PerlString>,
+}
+
+impl StorageConfigRow {
+    /// The server's address, or its addresses separated by commas.
+    pub(crate) fn server_addresses(&self) -> Option<String> {
+        let single = self.server.as_ref().or(self.portal.as_ref()).map(|server| server.0.clone());
+        single.or_else(|| self.portals.as_ref().map(|portals| portals.0.join(","))).filter(|text| !text.is_empty())
+    }
+
+    /// The content types. Since 9.3 a storage may allow only the disks of VMs or of containers, under other names.
+    pub(crate) fn content_types(&self) -> impl Iterator<Item = String> {
+        self.content.0.iter().map(|kind| match kind.as_str() {
+            "vm-vol" => "images".to_owned(),
+            "ct-vol" => "rootdir".to_owned(),
+            other => other.to_owned(),
+        })
+    }
 }
 
 /// A row of `/nodes/N/storage/S/content?content=backup`. Proxmox silently omits rows that the API token may not see.

@@ -80,6 +80,11 @@ impl SimApiCall<'_> {
 
     pub(crate) fn get_account(&self) -> CallResult {
         let user_id = self.params.get_text("userid").unwrap_or_default();
+        if let Some((_, name)) = self.token.id.split_once('!').filter(|(user, _)| *user == user_id) {
+            let expire = self.world.token_expires_at.map_or(0, |at| at.as_second());
+            let tokens = json!({ name: { "expire": expire, "privsep": 0 } });
+            return Ok(SimResponse::from_data(json!({ "enable": 1, "expire": 0, "groups": [], "tokens": tokens })));
+        }
         Ok(match self.accounts.get(&user_id) {
             Some(account) => SimResponse::from_data(json!({
                 "enable": u8::from(!account.is_disabled), "expire": account.expires_at, "groups": account.groups,

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{AffinityKind, HaNodeState, LrmMode, NodeAffinity};
+use pitlane_model::step::OnOff;
 use pitlane_model::time::{Time, age_at};
 use serde_json::{Map, Value, json};
 
@@ -11,8 +12,9 @@ use super::{config_digest, json_object};
 use crate::SimCluster;
 use crate::http::call::{CallResult, SimApiCall};
 use crate::http::response::SimResponse;
-use crate::world::SimRefusal;
+use crate::http::tokens::PITLANE_TOKEN_ID;
 use crate::world::ha::{SimHaService, SimHaServiceState};
+use crate::world::{SimActor, SimRefusal};
 
 /// An HA timestamp older than this is reported as "old timestamp - dead?".
 const STALE_AFTER_SECS: u64 = 30;
@@ -58,6 +60,14 @@ impl SimApiCall<'_> {
         Ok(SimResponse::from_data(status))
     }
 
+    pub(crate) fn set_node_maintenance(&mut self) -> CallResult {
+        let is_enable = self.params.get_text("maintenance-mode").as_deref() == Some("enable");
+        let to = if is_enable { OnOff::On } else { OnOff::Off };
+        let actor = if self.token.id == PITLANE_TOKEN_ID { SimActor::Pitlane } else { SimActor::Human };
+        self.world.execute_maintenance_call(actor, self.executing_node, to)?;
+        Ok(SimResponse::from_data(Value::Null))
+    }
+
     pub(crate) fn get_ha_status(&self) -> CallResult {
         let world = &*self.world;
         let quorate = world.has_quorum(self.executing_node);
@@ -92,6 +102,7 @@ impl SimApiCall<'_> {
             fencing["status"] = json!("disarmed, resource mode: freeze (CRM watchdog released)");
         }
         rows.push(fencing);
+        let requests = world.maintenance_requests_seen_by(self.executing_node);
         rows.extend(ha.nodes.iter().map(|(name, member)| {
             let old = age_at(world.now, member.lrm_at).as_secs() > STALE_AFTER_SECS;
             let words = match member.mode {
@@ -100,10 +111,15 @@ impl SimApiCall<'_> {
                 _ if !ha.armed => "disarm mode, watchdog released",
                 _ => "active, watchdog active",
             };
-            json!({
+            let mut row = json!({
                 "id": format!("lrm:{name}"), "type": "lrm", "node": name, "timestamp": member.lrm_at.as_second(),
                 "status": format!("{name} ({words}, {})", format_ha_time(member.lrm_at)),
-            })
+            });
+            if let Some(requests) = &requests {
+                row["maintenance-requested"] = json!(u8::from(requests.requested.contains(name)));
+                row["maintenance-request-queued"] = json!(u8::from(requests.queued.contains(name)));
+            }
+            row
         }));
         rows.extend(ha.services.iter().map(|(id, service)| {
             let sid = world.ha_service_id(*id);

@@ -11,8 +11,11 @@ impl SimApiCall<'_> {
     /// Adds the storage's server fields to its row of `/storage`.
     pub(crate) fn with_server_fields(&self, storage_name: &str, mut row: Value) -> Value {
         let Some(storage) = self.world.served.storages.get(storage_name) else { return row };
-        let server_key =
-            if matches!(storage.kind.as_str(), "iscsi" | "iscsidirect" | "zfs") { "portal" } else { "server" };
+        let server_key = match storage.kind.as_str() {
+            "iscsi" | "iscsidirect" | "zfs" => "portal",
+            "nvmeof" => "portals",
+            _ => "server",
+        };
         let fields = [
             ("type", Some(storage.kind.clone())),
             ("content", Some("images,rootdir,iso".to_owned())),

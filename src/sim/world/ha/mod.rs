@@ -10,6 +10,7 @@ mod candidates;
 mod crm;
 mod failed_starts;
 mod lrm;
+mod maintenance_call;
 
 use std::collections::{BTreeMap, VecDeque};
 
