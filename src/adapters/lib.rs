@@ -17,6 +17,7 @@ pub mod store;
 mod template;
 mod text;
 pub mod tickets;
+pub mod webhook;
 
 use pitlane_model::api::call_catalog::ExternalCall;
 

@@ -137,6 +137,7 @@ mod tests {
             to: Vec::new(),
             ends: Vec::new(),
             links_to: None,
+            downtime: None,
         };
         channel.send_notice(&notice).await.expect("sent");
         assert_eq!(*channel.inner.0.lock().expect("not poisoned"), [id, SHOWN, SHOWN]);

@@ -149,6 +149,12 @@ pub enum CliCommand {
         /// List the newest 20 webhook deliveries that could not be read: when, why, and how they begin.
         #[arg(long)]
         unreadable: bool,
+        /// List the firing alerts of Zabbix, Icinga, Checkmk and other senders, with their ids and texts.
+        #[arg(long, conflicts_with = "unreadable")]
+        webhook: bool,
+        /// Resolve such an alert, because its sender's report of the recovery was lost.
+        #[arg(long, value_name = "SOURCE:KEY", conflicts_with_all = ["unreadable", "webhook"])]
+        resolve: Option<String>,
     },
     /// Make the service read its configuration and policies again.
     ///

@@ -59,13 +59,19 @@ pub(crate) async fn dispatch_command(
             Ok(if status.ready { CliExit::Done } else { CliExit::Unseen })
         }
         CliCommand::Clusters => list_clusters(&ServiceClient::for_fleet(global)?, printer).await,
-        CliCommand::Alerts { unreadable: true } => {
+        CliCommand::Alerts { resolve: Some(id), .. } => {
+            super::webhook_alerts::resolve_webhook_alert(&client()?, id, printer).await
+        }
+        CliCommand::Alerts { webhook: true, .. } => {
+            super::webhook_alerts::list_webhook_alerts(&client()?, printer).await
+        }
+        CliCommand::Alerts { unreadable: true, .. } => {
             let all: UnreadableDeliveries =
                 client()?.get_json(&format!("/api/v1/alerts/unreadable?limit={UNREADABLE_MAX}")).await?;
             printer.print_result(&all, || text::format_unreadable_deliveries(&all));
             Ok(CliExit::Done)
         }
-        CliCommand::Alerts { unreadable: false } => {
+        CliCommand::Alerts { .. } => {
             let status: ServiceStatus = client()?.get_json("/api/v1/status").await?;
             let alerts = json!({
                 "faults": status.faults, "unplaced": status.unplaced, "unreadable": status.unreadable,

@@ -55,6 +55,7 @@ mod text;
 mod time_arg;
 mod tokens;
 mod verdict;
+mod webhook_alerts;
 mod wrapping;
 
 use std::io::Write as _;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use pitlane_model::ids::NodeName;
+use pitlane_model::text::address;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
@@ -49,6 +50,24 @@ pub struct BmcNode {
     /// IPMI: FreeIPMI's workaround flags for this controller, such as `opensesspriv`.
     #[serde(default)]
     pub workarounds: Vec<String>,
+}
+
+impl BmcSettings {
+    /// The node of each BMC's address or host name, with and without its domain. A name that the BMCs of several nodes
+    /// share, as in a blade chassis, identifies none.
+    pub(crate) fn map_hosts_to_nodes(&self) -> BTreeMap<String, NodeName> {
+        let mut owners: BTreeMap<String, Option<&NodeName>> = BTreeMap::new();
+        for (node, bmc) in &self.nodes {
+            let url = bmc.redfish.as_ref().and_then(|url| url.parse::<http::Uri>().ok());
+            let Some(target) = url.as_ref().and_then(http::Uri::host).or(bmc.ipmi.as_deref()) else { continue };
+            let host = address::canonical_address(address::host_without_port(target)).to_ascii_lowercase();
+            let short = host.split_once('.').filter(|_| address::parse_ip(&host).is_none());
+            for name in short.map(|(short, _)| short.to_owned()).into_iter().chain([host.clone()]) {
+                owners.entry(name).and_modify(|owner| *owner = None).or_insert(Some(node));
+            }
+        }
+        owners.into_iter().filter_map(|(name, owner)| Some((name, owner?.clone()))).collect()
+    }
 }
 
 /// Checks the rules that span several keys of `bmc`.

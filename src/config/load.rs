@@ -147,7 +147,10 @@ pub(crate) fn build_cluster_config(mut document: CheckedDocument, mistakes: &mut
 
 fn build_rules(file: &ConfigFile, policies: Vec<Policy>, calendars: Vec<Calendar>) -> Rules {
     let endpoints = file.proxmox.as_ref().map(|proxmox| proxmox.endpoints.as_slice()).unwrap_or_default();
-    let mapping = file.mapping.to_mapping(file.cluster.as_deref(), endpoints);
+    let mut mapping = file.mapping.to_mapping(file.cluster.as_deref(), endpoints);
+    if file.monitor.webhook {
+        mapping.bmc_hosts = file.bmc.map_hosts_to_nodes();
+    }
     let silences = file.alertmanager.as_ref().and_then(|alertmanager| alertmanager.silences.as_ref());
     Rules {
         mode: file.mode,

@@ -44,7 +44,7 @@ impl MappingSettings {
         };
         let node_labels = self.node_labels.clone().unwrap_or_else(|| NodeMapping::default().node_labels);
         let map = self.map.iter().map(|(key, node)| (address::canonical_address(key).into_owned(), node.clone()));
-        NodeMapping { node_labels, map: map.collect(), site }
+        NodeMapping { node_labels, map: map.collect(), bmc_hosts: BTreeMap::new(), site }
     }
 }
 

@@ -46,7 +46,8 @@ pub struct ChannelSettings {
     /// Sends each notification as one email.
     pub smtp: Option<MailSettings>,
     /// The request format of a webhook: gotify, matrix, mattermost, ntfy, opsgenie, pagerduty, slack, teams, telegram,
-    /// or a template file of your own. Default: pitlane's own JSON.
+    /// or a template file of your own. Default: pitlane's own JSON. With checkmk-downtime, icinga-downtime or
+    /// zabbix-downtime the channel sets downtimes instead, and is not listed in `page` or `tell`.
     #[schemars(with = "Option<PathBuf>", extend("format" = "path", "examples" = ["slack", "./gateway.yaml"]))]
     pub template: Option<Box<NoticeTemplate>>,
     /// Settings that the template needs, such as a chat id or a topic.
@@ -77,11 +78,15 @@ impl NotifySettings {
             (None, guest) => guest.map(|id| ChannelHost::Guest(GuestId(id))),
         };
         let homes = self.channels.iter().filter_map(|(name, channel)| Some((name.clone(), home(channel)?)));
-        let opens = |channel: &ChannelSettings| channel.template.as_ref().is_some_and(|t| t.end.is_some());
+        let opens =
+            |channel: &ChannelSettings| channel.template.as_ref().is_some_and(|t| t.end.is_some() && !t.downtime);
+        let downtimes =
+            self.channels.iter().filter(|(_, channel)| channel.template.as_ref().is_some_and(|t| t.downtime));
         let incidents = self.channels.iter().filter(|(_, channel)| opens(channel));
         NotifyRules {
             homes: homes.collect(),
             incidents: incidents.map(|(name, _)| name.clone()).collect(),
+            downtimes: downtimes.map(|(name, _)| name.clone()).collect(),
             page: self.page.clone(),
             tell: self.tell.clone(),
         }
@@ -116,6 +121,16 @@ pub(crate) fn resolve_notice_templates(document: &mut CheckedDocument, mistakes:
         let channel = file.subsection(&format!("notify.channels.{name}"));
         if let Some(mut channel) = channel.filter(|channel| channel.has_valid_value("template")) {
             read.push((name.to_owned(), load_channel_template(&mut channel).unwrap_or_default()));
+        }
+    }
+    for list in ["page", "tell"] {
+        for (i, listed) in file.get_list(&format!("notify.{list}")).iter().enumerate() {
+            let is_listed = |name: &String| listed.as_str() == Some(name.as_str());
+            if let Some((name, _)) =
+                read.iter().find(|(name, template)| is_listed(name) && template["downtime"] == true)
+            {
+                file.report_mistake(&format!("notify.{list}.{i}"), downtime_channel_message(name));
+            }
         }
     }
     for (name, template) in read {
@@ -169,10 +184,16 @@ pub(crate) fn report_unknown_channels_in_policies(
     let channels: Vec<&str> = channels.into_iter().flat_map(|all| all.keys().map(String::as_str)).collect();
     for policy in policies {
         let own = policy.notify.page.iter().chain(&policy.notify.tell).flatten();
-        for name in own.filter(|name| !channels.contains(&name.0.as_str())) {
+        for ChannelName(name) in own {
+            let message = if !channels.contains(&name.as_str()) {
+                unknown_channel_message(name, &channels)
+            } else if document.json["notify"]["channels"][name]["template"]["downtime"] == true {
+                downtime_channel_message(name)
+            } else {
+                continue;
+            };
             mistakes.switch_to_file(format!("policy {}", policy.name));
-            mistakes
-                .add_mistake(SourcePosition::START, format!("notify: {}", unknown_channel_message(&name.0, &channels)));
+            mistakes.add_mistake(SourcePosition::START, format!("notify: {message}"));
         }
     }
 }
@@ -207,6 +228,10 @@ fn report_channel_mistakes(channel: &mut SectionChecker) {
             channel.report_mistake(key, "it belongs to a webhook; for mail it stands in smtp");
         }
     }
+}
+
+fn downtime_channel_message(name: &str) -> String {
+    format!("the channel {name} sets downtimes and notifies nobody; take it out of this list")
 }
 
 fn unknown_channel_message(name: &str, channels: &[&str]) -> String {

@@ -5,6 +5,7 @@
 
 pub(crate) mod case_texts;
 mod conversation;
+mod downtime;
 mod facts;
 mod planned;
 
@@ -49,6 +50,7 @@ const TITLE_MAX: usize = 160;
 
 pub(super) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecision) {
     let case = &context.case;
+    downtime::add_downtime_notice(context, decision);
     for entry in &context.journal {
         // Send a notice only the first time that a guest's failed moves are reported. A separate notice is sent if
         // pitlane gives the move up.
@@ -421,7 +423,19 @@ pub(crate) fn add_notice(
     let NoticeText { urgency, does, todo, facts, links_to, .. } = text;
     let facts = if facts.is_empty() { String::new() } else { facts.join("\n") + "\n\n" };
     let body = format!("{title}\n\n{facts}What pitlane does: {does}\n\nWhat to do: {todo}\n");
-    decision.notices.push(Notice { id, at: view.now, urgency, title, body, node, case, to, ends, links_to });
+    decision.notices.push(Notice {
+        id,
+        at: view.now,
+        urgency,
+        title,
+        body,
+        node,
+        case,
+        to,
+        ends,
+        links_to,
+        downtime: None,
+    });
     added
 }
 

@@ -8,6 +8,7 @@
 pub(crate) mod ambiguous_hosts;
 mod exporters;
 pub(crate) mod unknown_domain;
+mod webhook_hosts;
 
 use std::collections::BTreeMap;
 
@@ -81,6 +82,7 @@ fn find_node_named_by_labels(
         return Err(search.misfit.unwrap_or(UnmappedReason::CephWide { check: check.to_owned() }));
     }
     let non_member = search.match_labels_returning_first_non_member(labels, &rules.mapping);
+    let non_member = non_member.or(search.match_webhook_host_returning_non_member(labels, &rules.mapping));
     search.match_labels_against_node_map(labels, &rules.mapping);
     // A node label names a machine that is not a member, so reject the alert. The methods below would only find the
     // member that runs the exporter.

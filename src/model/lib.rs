@@ -45,3 +45,4 @@ pub mod time;
 pub mod typed_time;
 pub mod verdict;
 pub mod wait;
+pub mod webhook;

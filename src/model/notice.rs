@@ -93,6 +93,17 @@ pub struct Notice {
     /// The page on which the reader acts, if it is not the default of [`Notice::linked_page`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub links_to: Option<ConsolePage>,
+    /// Set if the notice starts a downtime in a monitoring system or, with `ends`, ends one.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub downtime: Option<NoticeDowntime>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NoticeDowntime {
+    /// The names under which the monitoring system may know the node and its BMC.
+    pub hosts: BTreeSet<String>,
+    /// When the downtime ends by itself.
+    pub until: Time,
 }
 
 impl Notice {
@@ -118,6 +129,18 @@ pub struct UndeliveredNotice {
     pub tries: u32,
     /// The time of the last attempt or, before the first, when the notice was stored.
     pub at: Time,
+}
+
+impl UndeliveredNotice {
+    /// Whether this notice would start a downtime that is already over, by its time or by an end among `undelivered`.
+    /// Sent after its end, it would hide alerts of a node that is back in service.
+    pub fn is_obsolete_downtime(&self, undelivered: &[Self], now: Time) -> bool {
+        let Some(downtime) = self.notice.downtime.as_ref().filter(|_| self.notice.ends.is_empty()) else {
+            return false;
+        };
+        let is_its_end = |other: &Self| other.channel == self.channel && other.notice.ends.contains(&self.notice.id);
+        downtime.until <= now || undelivered.iter().any(is_its_end)
+    }
 }
 
 /// A channel that has been refusing notices or not answering for a long time.
@@ -149,6 +172,9 @@ pub struct NotifyRules {
     /// Channels where a notice opens an incident, which has to be closed again.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub incidents: BTreeSet<ChannelName>,
+    /// Channels that set a downtime in a monitoring system, and get no other notices.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub downtimes: BTreeSet<ChannelName>,
 }
 
 /// The node or guest on which a channel runs.

@@ -14,6 +14,7 @@ use pitlane_model::seen::PortError;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::step::{StepAttempt, StepId, StepOutcome};
 use pitlane_model::time::Time;
+use pitlane_model::webhook::{ReportEffect, WebhookReport};
 
 use crate::IngestCounts;
 
@@ -61,6 +62,15 @@ pub trait StorePort: Send + Sync {
         vanished: Vec<EpisodeKey>,
         ended_at: Time,
     ) -> Result<IngestCounts, PortError>;
+
+    /// Durably applies another monitoring system's report, by [`WebhookReport::apply_to`]. It needs no lease, and
+    /// concurrent reports about one alert are applied one after the other.
+    ///
+    /// # Errors
+    /// The default refuses, for the stores that no webhook writes to.
+    async fn apply_webhook_report(&self, _report: WebhookReport, _now: Time) -> Result<ReportEffect, PortError> {
+        Err(PortError::NotConfigured("this store takes no reports of other monitoring systems".to_owned()))
+    }
 
     /// Durably stores an alert delivery that could not be parsed, for later inspection.
     async fn save_unreadable_alert_delivery(

@@ -73,18 +73,25 @@ impl NoticeDelivery {
     /// Delivers all due notices. Channels are served concurrently, each in the order in which its notices were stored.
     ///
     /// # Errors
-    /// Fails without sending anything if the outbox cannot be read.
+    /// Fails without sending anything if the outbox cannot be read, or an obsolete downtime cannot be removed from it.
     pub async fn deliver_due_notices(&self) -> Result<(), PortError> {
         if !lease::may_start_action(&*self.lease) {
             return Ok(());
         }
         let now = self.clock.now();
         let mut due: BTreeMap<ChannelName, Vec<UndeliveredNotice>> = BTreeMap::new();
-        for pending in self.outbox.list_undelivered().await?.into_iter().filter(|pending| is_attempt_due(pending, now))
-        {
+        let undelivered = self.outbox.list_undelivered().await?;
+        for pending in &undelivered {
+            if pending.is_obsolete_downtime(&undelivered, now) {
+                self.outbox.record_delivery(&pending.notice.id, &pending.channel, now, &Ok(())).await?;
+                continue;
+            }
+            if !is_attempt_due(pending, now) {
+                continue;
+            }
             let channel = due.entry(pending.channel.clone()).or_default();
             if channel.len() < BATCH_MAX {
-                channel.push(pending);
+                channel.push(pending.clone());
             }
         }
         join_all(due.into_iter().map(|(channel, pending)| self.deliver_to_channel(channel, pending))).await;

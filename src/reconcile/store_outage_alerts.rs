@@ -155,7 +155,19 @@ pub async fn page_operators_about_unserved_cluster(
 
 fn build_urgent_notice(id: NoticeId, clock: &dyn Clock, title: &str, body: String, to: Vec<ChannelName>) -> Notice {
     let (at, urgency, title) = (clock.now(), NoticeUrgency::Page, title.to_owned());
-    Notice { id, at, urgency, title, body, node: None, case: None, to, ends: Vec::new(), links_to: None }
+    Notice {
+        id,
+        at,
+        urgency,
+        title,
+        body,
+        node: None,
+        case: None,
+        to,
+        ends: Vec::new(),
+        links_to: None,
+        downtime: None,
+    }
 }
 
 #[cfg(test)]

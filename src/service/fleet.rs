@@ -92,7 +92,8 @@ fn fleet_alert_router(
 ) -> Router {
     let directory =
         cluster_services.first().map(|cluster_service| cluster_service.context.directory.clone()).unwrap_or_default();
-    directory.replace_directory(build_alert_directory(service, config, cluster_services, fleet_parts));
+    let current = build_alert_directory(service, config, cluster_services, fleet_parts);
+    directory.replace_directory(current.clone());
     let sinks = cluster_services.iter().filter_map(|cluster_service| {
         let (inbox, wake) = (cluster_service.context.stored.inbox.clone(), cluster_service.context.wake.clone());
         Some((cluster_service.name.clone()?, ClusterInbox { inbox, wake }))
@@ -106,6 +107,7 @@ fn fleet_alert_router(
     };
     let of_alerts = config.tokens.iter().filter(|t| t.role == Role::Alerts && t.clusters.is_none());
     let tokens = alertmanager::WebhookTokens::from_hashes(of_alerts.map(|token| token.sha256));
+    let reports = super::webhook::fleet_report_router(service, cluster_services, fleet_parts, current, tokens.clone());
     let (metrics, all) = (fleet_parts.metrics.clone(), cluster_services.clone());
     let on_outcome = Arc::new(move |answer: &IntakeOutcome| {
         count_alert_delivery(&metrics, answer);
@@ -129,6 +131,7 @@ fn fleet_alert_router(
         tokens,
         on_outcome,
     })
+    .merge(reports)
 }
 
 /// Builds the directory that assigns alerts to clusters. A cluster that could not be started is listed without its

@@ -32,6 +32,7 @@ pub mod telemetry;
 mod tickets;
 mod unavailable_clusters;
 mod wakes;
+mod webhook;
 mod wiring;
 
 use std::io::Write as _;
@@ -266,7 +267,7 @@ pub(crate) fn job_sheet_settings(config: &ClusterConfig, cluster: Option<&Cluste
     config.job_sheet_settings(&cluster.map(|cluster| format!("/clusters/{cluster}")).unwrap_or_default())
 }
 
-/// Builds the alert webhook's router, which counts its responses in the metrics.
+/// Builds the router of the alert webhooks, which count their responses in the metrics.
 fn alert_webhook_router(config: &ClusterConfig, context: &ClusterContext) -> axum::Router {
     let ClusterContext { stored, clock, metrics, wake, alerts_missed, .. } = context.clone();
     let intake = Arc::new(WebhookIntake::new(alertmanager::IntakeLimits::default(), alerts_missed));
@@ -277,7 +278,9 @@ fn alert_webhook_router(config: &ClusterConfig, context: &ClusterContext) -> axu
     let of_alerts = config.tokens.iter().filter(|token| token.role == Role::Alerts).filter(here);
     let tokens = alertmanager::WebhookTokens::from_hashes(of_alerts.map(|token| token.sha256));
     let on_outcome = Arc::new(move |answer: &IntakeOutcome| count_alert_delivery(&metrics, answer));
+    let reports = webhook::cluster_report_router(config, context, tokens.clone());
     alertmanager::webhook_router(WebhookState { store: stored.inbox, clock, wake, intake, tokens, on_outcome })
+        .merge(reports)
 }
 
 /// Records the response to an alert delivery in the metrics.

@@ -86,6 +86,7 @@ pub(crate) async fn send_test_notices(config: &ClusterConfig) -> Vec<(ChannelNam
         to: Vec::new(),
         ends: Vec::new(),
         links_to: None,
+        downtime: None,
     };
     let mut results = Vec::new();
     for (name, settings) in &config.notify.channels {

@@ -62,6 +62,7 @@ pub struct ServiceMetrics {
     overdue: IntGauge,
     unplaced: IntGaugeVec,
     deliveries: IntCounterVec,
+    webhook_reports: IntCounterVec,
     episodes: IntCounterVec,
     notices: IntCounterVec,
     silent: IntGauge,
@@ -170,6 +171,11 @@ impl ServiceMetrics {
             overdue: gauge("pitlane_owed_overdue", "Flags held for longer than was promised.")?,
             unplaced: gauges("pitlane_unplaced_alerts", "Alerts that lead to no fault.", &["why"])?,
             deliveries: counters("pitlane_deliveries_total", "Deliveries of alerts by outcome.", &["outcome"])?,
+            webhook_reports: counters(
+                "pitlane_webhook_reports_total",
+                "Reports of other monitoring systems by outcome.",
+                &["outcome"],
+            )?,
             episodes: counters("pitlane_episodes_total", "Alert firings reported to pitlane.", &["outcome"])?,
             notices: counters("pitlane_notices_total", "Notification delivery attempts by outcome.", &["outcome"])?,
             silent: gauge("pitlane_channels_silent", "Channels that notifications do not reach.")?,
@@ -308,6 +314,10 @@ impl ServiceMetrics {
             AlertDeliveryOutcome::NotStored => "not_stored",
         };
         self.deliveries.with_label_values(&[outcome]).inc();
+    }
+
+    pub(crate) fn count_webhook_report(&self, outcome: &str) {
+        self.webhook_reports.with_label_values(&[outcome]).inc();
     }
 
     /// Records the result of loading the configuration, at startup or on a reload.

@@ -94,6 +94,7 @@ pub fn fleet_router(fleet_context: FleetWebContext, alerts: Router) -> Router {
         .merge(sign_in_routes())
         .get("/sessions", Page(View), show_fleet_session_page)
         .with_webhook_access_rule("/alerts/alertmanager", Api(DeliverAlerts))
+        .with_webhook_access_rule("/alerts/webhook", Api(DeliverAlerts))
         .map_router(|router| router.method_not_allowed_fallback(error::method_not_allowed))
         .with_limits(BODY_MAX, RESPONSE_TIMEOUT)
         .into_guarded_router(fleet_context.clone(), AccessGate::from_ref(&fleet_context), alerts)

@@ -184,6 +184,8 @@ fn cluster_routes() -> Routes<WebState> {
         .get("/api/v1/owed", Api(View), api::get_debts)
         .get("/api/v1/observed", Api(View), api::get_last_recorded_turn)
         .get("/api/v1/alerts/unreadable", Api(View), api::get_unreadable_deliveries)
+        .get("/api/v1/alerts/webhook", Api(View), system::webhook_alerts::get_webhook_alerts)
+        .post("/api/v1/alerts/resolve", Api(Operate), system::webhook_alerts::post_alert_resolution)
         .get("/api/v1/news", Api(View), status_page::api::get_status_page)
         .post("/api/v1/news/posts", Api(Operate), status_page::api::post_status_update)
         .post("/api/v1/news/preview", Api(Operate), status_page::api::preview_status_update)
@@ -210,6 +212,7 @@ fn cluster_routes() -> Routes<WebState> {
         .merge(status_page::transfer::transfer_routes())
         .merge(system::system_page_routes())
         .with_webhook_access_rule("/alerts/alertmanager", Api(DeliverAlerts))
+        .with_webhook_access_rule("/alerts/webhook", Api(DeliverAlerts))
         // The ticket system's webhook checks a secret of its own.
         .with_webhook_access_rule("/tickets/hook/{secret}", Open)
         .with_webhook_access_rule("/tickets/hook", Open)

@@ -105,6 +105,7 @@ fn hostile_notice(id: &str) -> Notice {
         to: Vec::new(),
         ends: Vec::new(),
         links_to: None,
+        downtime: None,
     }
 }
 

@@ -91,6 +91,7 @@ fn page_notice(id: &str) -> Notice {
         to: vec!["oncall".into()],
         ends: Vec::new(),
         links_to: None,
+        downtime: None,
     }
 }
 

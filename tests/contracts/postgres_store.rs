@@ -60,6 +60,7 @@ fn page_notice(id: &str) -> Notice {
         to: vec![ChannelName("mail".into())].into_iter().collect(),
         ends: Vec::new(),
         links_to: None,
+        downtime: None,
     }
 }
 

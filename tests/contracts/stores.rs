@@ -287,6 +287,7 @@ fn sample_notice(case: Option<u64>, n: u8) -> Notice {
         to: (0..=n.min(1)).map(|n| ChannelName(format!("channel-{n}"))).collect(),
         ends: Vec::new(),
         links_to: None,
+        downtime: None,
     }
 }
 

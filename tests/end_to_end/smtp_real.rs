@@ -61,6 +61,7 @@ fn sample_notice() -> Notice {
         to: vec!["ops".into()],
         ends: Vec::new(),
         links_to: None,
+        downtime: None,
     }
 }
 

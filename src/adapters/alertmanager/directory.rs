@@ -31,7 +31,7 @@ pub struct ClusterDirectory {
 
 /// Why an alert cannot be assigned to a cluster, as a message for operators.
 #[derive(Debug, PartialEq, Eq)]
-pub(crate) enum NoCluster {
+pub enum NoCluster {
     /// The alert matches no cluster, or more than one.
     Refused(String),
     /// The alert may belong to a cluster whose members are not known yet.
@@ -48,7 +48,7 @@ impl ClusterDirectory {
     ///
     /// # Errors
     /// The alert does not identify exactly one cluster.
-    pub(crate) fn cluster_for_alert(&self, labels: &Labels) -> Result<&ClusterName, NoCluster> {
+    pub fn cluster_for_alert(&self, labels: &Labels) -> Result<&ClusterName, NoCluster> {
         if let Some((label, named)) = self.cluster_label_name_and_value(labels) {
             let known = self.clusters.keys().find(|name| name.as_str() == named);
             return known.ok_or_else(|| {

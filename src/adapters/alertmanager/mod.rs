@@ -20,7 +20,7 @@ mod sorter;
 
 pub use alerts::compute_fingerprint;
 pub(crate) use calls::AlertmanagerCall;
-pub use directory::{ClusterAlarms, ClusterDirectory, HasNode, SharedDirectory};
+pub use directory::{ClusterAlarms, ClusterDirectory, HasNode, NoCluster, SharedDirectory};
 pub use error::PollError;
 pub use intake::{IntakeLimits, IntakeOutcome, WebhookIntake};
 pub use parse::{NotADelivery, ParsedDelivery, UnreadableAlerts, parse_delivery};

@@ -46,6 +46,12 @@ impl WebhookTokens {
         Self(hashes.into_iter().collect())
     }
 
+    /// Whether the request comes with one of these tokens, or with a client certificate of the role `alerts`.
+    pub fn is_request_authorized(&self, request: &Request) -> bool {
+        request.extensions().get::<KnownClient>().is_some_and(|known| known.role == Role::Alerts)
+            || self.has_valid_bearer(request.headers())
+    }
+
     /// Compares against all hashes in constant time, so that timing reveals nothing about any token.
     fn has_valid_bearer(&self, headers: &HeaderMap) -> bool {
         let Some(token) = bearer_token(headers) else { return false };
@@ -61,8 +67,7 @@ pub fn webhook_router(state: WebhookState) -> Router {
 }
 
 async fn handle_delivery(State(receiver): State<WebhookState>, request: Request) -> Response {
-    let by_certificate = request.extensions().get::<KnownClient>().is_some_and(|known| known.role == Role::Alerts);
-    if !by_certificate && !receiver.tokens.has_valid_bearer(request.headers()) {
+    if !receiver.tokens.is_request_authorized(&request) {
         // Refuse before reading the body, so that unauthenticated senders cannot fill our memory.
         let challenge = [(header::WWW_AUTHENTICATE, HeaderValue::from_static("Bearer"))];
         return (StatusCode::UNAUTHORIZED, challenge, "a bearer token is needed\n").into_response();

@@ -5,6 +5,8 @@
 //! At some services, notices open incidents. There, a notice that reports the end of a problem closes that problem's
 //! incidents and opens no new one.
 
+mod downtime;
+
 use std::collections::BTreeMap;
 
 use async_trait::async_trait;
@@ -130,6 +132,9 @@ impl ServiceChannel {
     }
 
     async fn deliver_notice(&self, notice: &Notice) -> Result<(), ServiceChannelError> {
+        if self.template.downtime {
+            return self.set_or_end_downtime(notice).await;
+        }
         match &self.template.end {
             Some(_) if !notice.ends.is_empty() => self.close_incidents(notice, &notice.ends).await,
             _ => {
@@ -168,6 +173,20 @@ impl ServiceChannel {
             NoticeMethod::POST => Method::POST,
             NoticeMethod::PUT => Method::PUT,
         };
+        self.send_request_returning_response(method, path, Some(body), template_context).await.map(drop)
+    }
+
+    async fn send_request_returning_response(
+        &self,
+        method: Method,
+        path: &str,
+        body: Option<&str>,
+        template_context: &TemplateContext,
+    ) -> Result<Value, ServiceChannelError> {
+        let body = body.map(|body| template_context.render_json(body)).transpose()?;
+        if self.template.downtime && body.as_deref() == Some("null") {
+            return Ok(Value::Null);
+        }
         let mut headers = HeaderMap::from_iter([(CONTENT_TYPE, HeaderValue::from_static("application/json"))]);
         for (name, text) in &self.template.headers {
             let wrong = |_| {
@@ -184,7 +203,10 @@ impl ServiceChannel {
             }
         }
         let url = join_webhook_url(&self.webhook, &template_context.render_url(path)?);
-        let request = self.client.build_request(method, url).headers(headers).body(template_context.render_json(body)?);
+        let mut request = self.client.build_request(method, url).headers(headers);
+        if let Some(body) = body {
+            request = request.body(body);
+        }
         let answer = self
             .client
             .send(request)
@@ -193,7 +215,7 @@ impl ServiceChannel {
         let (status, text) = (answer.status(), String::from_utf8_lossy(answer.body()));
         let response_body = serde_json::from_str(&text).unwrap_or_else(|_| Value::from(text.trim()));
         if self.is_success_response(status, &response_body) {
-            return Ok(());
+            return Ok(response_body);
         }
         let why = first_non_empty_text(&response_body, &self.template.why)
             .or_else(|| scalar_to_string(&response_body))
@@ -241,6 +263,9 @@ impl Notifier for ServiceChannel {
 
     /// Sends a test notice, and closes the incident that it opens.
     async fn send_test_notice(&self, notice: &Notice) -> Result<(), PortError> {
+        if self.template.downtime {
+            return Ok(self.test_downtime_access(notice).await?);
+        }
         self.deliver_notice(notice).await?;
         Ok(self.close_incidents(notice, std::slice::from_ref(&notice.id)).await?)
     }
@@ -262,6 +287,7 @@ impl CustomerChannel for ServiceChannel {
             to: Vec::new(),
             ends: Vec::new(),
             links_to: None,
+            downtime: None,
         };
         let to = TemplateValue::from_serialize(Some(address).filter(|address| !address.is_empty()));
         let template_context =

@@ -26,7 +26,7 @@ pub(super) struct NodeMatchers {
 
 impl NodeMatchers {
     pub(super) fn new(mapping: &NodeMapping) -> Self {
-        let NodeMapping { node_labels, map, site: cluster_matcher } = mapping;
+        let NodeMapping { node_labels, map, site: cluster_matcher, .. } = mapping;
         let any = |names: &mut dyn Iterator<Item = &String>| {
             names.map(|name| regex::escape(name)).collect::<Vec<_>>().join("|")
         };
@@ -94,7 +94,7 @@ mod tests {
         let mapping = NodeMapping {
             node_labels: vec!["hostname".into()],
             map: [("10.0.0.21".into(), "pve2".into()), ("10.0.0.22".into(), "pve3".into())].into(),
-            site: AlertSite::default(),
+            ..NodeMapping::default()
         };
         let naming = NodeMatchers::new(&mapping);
         let asked =

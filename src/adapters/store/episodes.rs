@@ -65,6 +65,20 @@ pub(super) fn sync_active_alerts(
     Ok(count)
 }
 
+/// Stores these episodes as they are, including their labels, and wakes the loop if that changes any.
+pub(super) fn replace_episodes(tx: &mut dyn SqlTransaction, mut changed: Vec<AlertEpisode>) -> Result<(), StoreError> {
+    if changed.is_empty() {
+        return Ok(());
+    }
+    let mut stored = EpisodeBatch::load_for_update(tx, changed.iter().map(AlertEpisode::key))?;
+    changed.retain(|episode| !stored.episodes_with_fingerprint(&episode.fingerprint).contains(&episode));
+    if !changed.is_empty() {
+        tx.request_decision_loop_wake();
+    }
+    stored.apply_merge(firings::MergedEpisodes { change: EpisodeChange::Known, changed }, &mut IngestCounts::default());
+    stored.save_changes(tx)
+}
+
 /// Loads the alerts that are still firing or ended after `since`, ordered by start.
 pub(crate) fn load_episodes_since(tx: &mut dyn SqlTransaction, since: Time) -> Result<Vec<AlertEpisode>, StoreError> {
     reload_episodes_since(tx, since, &[])

@@ -30,6 +30,7 @@ mod sqlite;
 mod state;
 mod steps;
 mod unreadable;
+mod webhook_alerts;
 mod work_orders;
 
 pub use error::StoreError;

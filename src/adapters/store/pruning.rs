@@ -13,7 +13,7 @@ use super::documents::{DECISION_HISTORY, format_timestamp, timestamp_before};
 use super::error::StoreError;
 use super::meta::MetaTable;
 use super::sql::{SqlQuery, SqlTransaction, query};
-use super::{episodes, journal, notices, records};
+use super::{episodes, journal, notices, records, webhook_alerts};
 
 const PRUNE_INTERVAL: Duration = Duration::from_secs(3600);
 
@@ -92,6 +92,7 @@ pub(crate) fn prune_expired(
     for (_, delete) in EXPIRED_EPISODES {
         episodes::delete_episodes(tx, query!(delete, &horizon, ROWS_PER_PASS))?;
     }
+    webhook_alerts::prune_resolved_alerts(tx, now, ROWS_PER_PASS)?;
     let mut deletions = vec![query!(EXPIRED_REQUESTS.1, &horizon, ROWS_PER_PASS)];
     deletions.extend(notices::notice_pruning_queries(&horizon, ROWS_PER_PASS));
     if update_jump_guard_returning_may_delete(&mut meta, now) {

@@ -19,6 +19,7 @@ use pitlane_model::seen::PortError;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::step::{StepAttempt, StepId, StepOutcome};
 use pitlane_model::time::Time;
+use pitlane_model::webhook::{ReportEffect, WebhookReport};
 use pitlane_ports::{ArchivePort, Clock, CommitError, IngestCounts, NoticeOutbox, RecordPort, StorePort};
 
 use super::episode_cache::EpisodeCache;
@@ -29,7 +30,7 @@ use super::pruning::{self, RetentionPeriods};
 use super::rates::RatesCache;
 use super::sql::{SqlDatabase, SqlTransaction, TransactionMode};
 use super::work_orders::TicketBoard;
-use super::{episodes, journal, measurements, notices, records, requests, state, steps, unreadable};
+use super::{episodes, journal, measurements, notices, records, requests, state, steps, unreadable, webhook_alerts};
 
 /// One cluster's store in the database `D`. Cheap to clone.
 pub struct SqlStore<D> {
@@ -237,6 +238,11 @@ impl<D: SqlDatabase> StorePort for SqlStore<D> {
         // newer one.
         let write = move |tx: &mut dyn SqlTransaction| episodes::sync_active_alerts(tx, &listed, &gone, at);
         Ok(self.run_transaction(TransactionMode::Decide, "storing what fires", write).await?)
+    }
+
+    async fn apply_webhook_report(&self, report: WebhookReport, now: Time) -> Result<ReportEffect, PortError> {
+        let write = move |tx: &mut dyn SqlTransaction| webhook_alerts::apply_report(tx, &report, now);
+        Ok(self.run_transaction(TransactionMode::Ingest, "storing a report", write).await?)
     }
 
     async fn save_unreadable_alert_delivery(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError> {

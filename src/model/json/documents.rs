@@ -34,6 +34,7 @@ use crate::status_page::{
 };
 use crate::step::{StepOutcome, WorkOrder};
 use crate::verdict::Verdict;
+use crate::webhook::{WebhookAlert, WebhookAlertList};
 use crate::{impl_from_json, impl_to_json};
 
 macro_rules! impl_from_and_to_json {
@@ -80,6 +81,7 @@ impl_from_and_to_json!(
     StatusPost,
     StatusWithdrawal,
     VendorCase,
+    WebhookAlert,
 );
 
 // The static copy of the status page stores this type in its state file.
@@ -93,6 +95,7 @@ impl_from_and_to_json!(
     ConversationView,
     StoredPhoto,
     ActiveConfig,
+    WebhookAlertList,
     CaseReport,
     CaseReportList,
     CaseView,

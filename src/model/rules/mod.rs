@@ -126,6 +126,10 @@ pub struct NodeMapping {
     pub node_labels: Vec<String>,
     /// Maps a BMC address or chassis serial number to a node.
     pub map: BTreeMap<String, NodeName>,
+    /// The node of each host name and address in `bmc.nodes`, in lower case. It applies only to alerts of the plain
+    /// webhook, whose senders monitor a BMC as a host of its own.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub bmc_hosts: BTreeMap<String, NodeName>,
     /// How alerts identify this site if one Alertmanager serves several.
     #[serde(default)]
     pub site: AlertSite,
@@ -134,7 +138,12 @@ pub struct NodeMapping {
 impl Default for NodeMapping {
     fn default() -> Self {
         let labels = ["node", "nodename", "hostname", "pve_node"];
-        Self { node_labels: labels.map(str::to_owned).to_vec(), map: BTreeMap::new(), site: AlertSite::default() }
+        Self {
+            node_labels: labels.map(str::to_owned).to_vec(),
+            map: BTreeMap::new(),
+            bmc_hosts: BTreeMap::new(),
+            site: AlertSite::default(),
+        }
     }
 }
 

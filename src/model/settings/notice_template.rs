@@ -17,6 +17,13 @@ use super::ticket_template::JsonPointer;
 pub struct NoticeTemplate {
     /// What people call it.
     pub service: String,
+    /// The channel sets a downtime in a monitoring system while a node is worked on, and gets no other notifications.
+    /// `body` sets it and `end` ends it. A request whose body is `null` is not sent.
+    #[serde(default)]
+    pub downtime: bool,
+    /// For a downtime: the requests that are sent, in this order, before it is set and before it is ended.
+    #[serde(default)]
+    pub before: Vec<PreparatoryRequest>,
     #[serde(default)]
     pub method: NoticeMethod,
     /// Below the channel's `webhook`. Not given: the webhook itself.
@@ -44,6 +51,19 @@ pub enum NoticeMethod {
     #[default]
     POST,
     PUT,
+}
+
+/// A request that looks something up or prepares the next.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct PreparatoryRequest {
+    #[serde(default)]
+    pub path: String,
+    /// With a body the request is a POST, and without one a GET.
+    pub body: Option<String>,
+    /// Places in the response, by name. Later texts have what stands there as `found.NAME`, or none.
+    #[serde(default)]
+    pub keep: BTreeMap<String, JsonPointer>,
 }
 
 /// Closes one incident.

@@ -78,6 +78,7 @@ pub fn decide_reminders(
         case: None,
         to: rules.channels_for(urgency, None),
         ends: Vec::new(),
+        downtime: None,
         links_to: Some(ConsolePage::StatusPageEditor),
     };
     let mut out = TurnDecision::default();

@@ -23,6 +23,7 @@ const DELIVERY_LINE_CHARS: usize = 120;
 pub(super) async fn show_alerts_page(State(web_state): State<WebState>, ConsoleUser(caller): ConsoleUser) -> Markup {
     let (status, base) = (build_status(&web_state, &caller).await, web_state.base_path());
     let unreadable = web_state.archive.list_unreadable_deliveries(DELIVERIES_SHOWN).await;
+    let reported = super::webhook_alerts::render_webhook_alerts(&web_state, &caller).await;
     let firing: Vec<&Fault> = status.faults.iter().filter(|fault| fault.is_firing()).collect();
     let main = html! {
         (render_alerts_banner(&status, firing.len()))
@@ -39,6 +40,7 @@ pub(super) async fn show_alerts_page(State(web_state): State<WebState>, ConsoleU
             ul.list { @for alert in &status.unplaced { li { p { (words::to_sentence(&alert.to_string(), 600)) "." } } } }
             @if status.unplaced_more > 0 { p.dim { "And " (status.unplaced_more) " more like these." } }
         } }
+        (reported)
         section.card #unreadable data-live="unreadable" {
             h2 { "Deliveries that could not be read" }
             @match &unreadable {

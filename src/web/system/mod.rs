@@ -3,6 +3,7 @@
 mod alerts;
 mod audit;
 mod doctor;
+pub(crate) mod webhook_alerts;
 
 use std::time::Duration;
 
@@ -30,6 +31,7 @@ struct SystemPage {
 pub(crate) fn system_page_routes() -> Routes<WebState> {
     Routes::new()
         .get("/alerts", Page(View), alerts::show_alerts_page)
+        .post("/alerts/resolve", Page(Operate), webhook_alerts::submit_resolve_form)
         .get("/doctor", Page(View), doctor::show_doctor_page)
         .post("/doctor", Page(Operate), doctor::submit_doctor_form)
         .get("/audit", Page(View), audit::show_audit_page)

@@ -52,6 +52,7 @@ pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("See the plan and its hash", "pitlane plan pve2"),
     ("See what is failing", "pitlane alerts"),
     ("Find out why deliveries from Alertmanager are refused", "pitlane alerts --unreadable"),
+    ("Resolve an alert of Zabbix whose recovery was not reported", "pitlane alerts --resolve zabbix:23456"),
     ("See the health of every node's hardware", "pitlane hardware"),
     ("Show each part of a node, and what is not watched", "pitlane hardware pve2"),
     ("Save the report of a case", "pitlane report 12 > case-12.md"),

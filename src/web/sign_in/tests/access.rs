@@ -16,7 +16,9 @@ use crate::tests::body_text;
 use crate::tests_access::{TestCredentials, build_request};
 
 fn guarded_routes() -> Vec<AccessEntry> {
-    let is_served = |entry: &AccessEntry| entry.access != RouteAccess::Open && entry.path != "/alerts/alertmanager";
+    let is_served = |entry: &AccessEntry| {
+        entry.access != RouteAccess::Open && !["/alerts/alertmanager", "/alerts/webhook"].contains(&entry.path)
+    };
     crate::cluster_routes().table.into_iter().filter(is_served).collect()
 }
 

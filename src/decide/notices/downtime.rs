@@ -1,0 +1,87 @@
+//! Sets a downtime in other monitoring systems while a node is drained and worked on.
+//!
+//! A downtime also hides the recovery that the health checks wait for. So it ends as soon as the work is reported as
+//! done, the case is aborted or the node fails. Nothing waits for it, and safety never depends on it.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use pitlane_model::case::{Case, Handover, Phase};
+use pitlane_model::monitor::labels::AlertOrigin;
+use pitlane_model::notice::{Notice, NoticeDowntime, NoticeId, NoticeUrgency};
+use pitlane_model::state::TurnDecision;
+use pitlane_model::time::time_after;
+use pitlane_model::webhook::HOST_LABEL;
+
+use crate::time_box::compute_time_box;
+use crate::turn::CaseContext;
+use crate::view::DecisionView;
+
+/// A downtime ends by itself at the case's time limit, but not sooner than this: work that is reopened near the limit
+/// needs one too.
+const DOWNTIME_MIN: Duration = Duration::from_secs(3600);
+
+/// The stored ids of earlier notices say whether a downtime is set, so a repeated turn adds nothing.
+pub(crate) fn add_downtime_notice(context: &CaseContext, decision: &mut TurnDecision) {
+    let (case, view) = (&context.case, context.view);
+    if view.rules.notify.downtimes.is_empty() {
+        return;
+    }
+    let start_id = |number: usize| NoticeId(format!("downtime/case-{}/{number}", case.id));
+    let end_id = |number: usize| NoticeId(format!("{}/end", start_id(number)));
+    let mut number = 1;
+    while view.state.told.contains(&end_id(number)) {
+        number += 1;
+    }
+    let is_set = view.state.told.contains(&start_id(number));
+    let (id, ends, title) = match (is_set, needs_downtime(case)) {
+        (false, true) if context.ensure_not_observe_only().is_ok() => {
+            (start_id(number), Vec::new(), "is under maintenance")
+        }
+        (true, false) => (end_id(number), vec![start_id(number)], "is monitored again"),
+        _ => return,
+    };
+    let earliest_end = time_after(view.now, DOWNTIME_MIN);
+    let until = compute_time_box(case, view).map_or(earliest_end, |time_box| time_box.ends.max(earliest_end));
+    let title = format!("{} {title} (case {})", case.node, case.id);
+    decision.notices.push(Notice {
+        id,
+        at: view.now,
+        urgency: NoticeUrgency::Tell,
+        body: title.clone(),
+        title,
+        node: Some(case.node.clone()),
+        case: Some(case.id),
+        to: view.rules.notify.downtimes.iter().cloned().collect(),
+        ends,
+        links_to: None,
+        downtime: Some(NoticeDowntime { hosts: list_host_names(case, view), until }),
+    });
+}
+
+/// A node that keeps its guests during a disk repair gets no downtime, and neither does one that died: their alerts are
+/// real.
+fn needs_downtime(case: &Case) -> bool {
+    match &case.phase {
+        Phase::Draining { clearance, .. } => clearance.plan().in_place.is_empty(),
+        Phase::HandedOver { handover: Handover::Drained { .. }, claim: None, cancelled: None, .. } => true,
+        _ => false,
+    }
+}
+
+/// The names under which a monitoring system may know the node and its BMC.
+fn list_host_names(case: &Case, view: &DecisionView) -> BTreeSet<String> {
+    let mapping = &view.rules.mapping;
+    let mut names = BTreeSet::from([case.node.to_string()]);
+    names.extend(mapping.site.domains.iter().map(|domain| format!("{}.{domain}", case.node)));
+    let aliases =
+        mapping.map.iter().chain(mapping.bmc_hosts.iter().filter(|(name, _)| !mapping.map.contains_key(*name)));
+    names.extend(aliases.filter(|(_, node)| **node == case.node).map(|(name, _)| name.clone()));
+    let faults = view.derived.faults.iter().chain(&view.derived.repaired).filter(|fault| fault.key.node == case.node);
+    for episode in faults.flat_map(|fault| &fault.episodes) {
+        if AlertOrigin::of_labels(&episode.labels) == AlertOrigin::Webhook {
+            names.extend(episode.labels.get(HOST_LABEL).or(episode.labels.get("instance")).map(str::to_owned));
+        }
+    }
+    names
+}

@@ -1,0 +1,88 @@
+use std::collections::BTreeMap;
+
+use super::*;
+
+fn at_second(second: i64) -> Time {
+    Time::from_second(1_800_000_000 + second).expect("a time")
+}
+
+fn bad(part: &str, severity: ReportedSeverity) -> ReportedState {
+    let (host, kind, part) = ("pve1".to_owned(), "fan".to_owned(), part.to_owned());
+    ReportedState::Bad(ReportedProblem { host, address: None, kind, part, severity, text: format!("{severity:?}") })
+}
+
+fn warning() -> ReportedState {
+    bad("FAN3", ReportedSeverity::Warning)
+}
+
+/// Applies reports, each with its second of arrival and its sequence number. Returns the effects and the episodes.
+fn apply_all(reports: Vec<(i64, ReportedState, Option<u64>)>) -> (String, Vec<AlertEpisode>) {
+    let (mut stored, mut effects, mut episodes) = (None, Vec::new(), BTreeMap::new());
+    for (second, state, sequence) in reports {
+        let applied =
+            WebhookReport { id: "zabbix:7".into(), state, sequence }.apply_to(stored.as_ref(), at_second(second));
+        stored = applied.alert.or(stored);
+        effects.push(applied.effect.name());
+        episodes.extend(applied.episodes.into_iter().map(|episode| (episode.key(), episode)));
+    }
+    (effects.join(" "), episodes.into_values().collect())
+}
+
+#[test]
+fn repeats_and_changes_of_severity_are_one_firing_at_its_highest_severity() {
+    let critical = bad("FAN3", ReportedSeverity::Critical);
+    let (effects, episodes) = apply_all(vec![(0, warning(), None), (9, critical, None), (20, warning(), None)]);
+    assert_eq!(effects, "fired still_firing still_firing");
+    let [episode] = &episodes[..] else { panic!("{episodes:?}") };
+    assert_eq!((episode.starts_at, episode.ends_at), (at_second(0), None));
+    assert_eq!(episode.labels.get("severity"), Some("critical"));
+    assert_eq!(AlertOrigin::of_labels(&episode.labels), AlertOrigin::Webhook);
+}
+
+#[test]
+fn unknown_neither_raises_nor_resolves_nor_outdates() {
+    let unknown = || ReportedState::Unknown;
+    let (effects, episodes) =
+        apply_all(vec![(0, unknown(), Some(2)), (1, warning(), Some(1)), (2, unknown(), Some(9))]);
+    assert_eq!(effects, "not_firing fired still_firing");
+    assert!(episodes[0].is_firing());
+    let (effects, _) =
+        apply_all(vec![(0, warning(), Some(1)), (1, unknown(), Some(3)), (2, ReportedState::Good, Some(2))]);
+    assert_eq!(effects, "fired still_firing resolved");
+}
+
+#[test]
+fn a_late_retry_is_ignored_but_a_sender_that_counts_anew_is_heard() {
+    let good = || ReportedState::Good;
+    let (effects, _) = apply_all(vec![
+        (0, good(), Some(11)),
+        (5, warning(), Some(10)),
+        (9, warning(), Some(12)),
+        (15, good(), Some(11)),
+        (4000, good(), Some(1)),
+    ]);
+    assert_eq!(effects, "not_firing outdated fired outdated resolved");
+}
+
+#[test]
+fn each_return_is_a_firing_of_one_fingerprint_even_if_the_clock_goes_back() {
+    let by_hand = ReportedState::ResolvedBy(Person::from("alice"));
+    let (effects, episodes) = apply_all(vec![
+        (9, warning(), None),
+        (9, ReportedState::Good, None),
+        (9, warning(), None),
+        (3, by_hand, None),
+        (2, warning(), None),
+    ]);
+    assert_eq!(effects, "fired resolved fired resolved fired");
+    assert_eq!(episodes.iter().map(AlertEpisode::is_firing).collect::<Vec<_>>(), [false, false, true]);
+    assert!(episodes.iter().all(|episode| episode.fingerprint == episodes[0].fingerprint));
+}
+
+#[test]
+fn another_part_under_the_same_key_begins_its_own_firing() {
+    let (_, episodes) = apply_all(vec![(0, warning(), None), (600, bad("FAN4", ReportedSeverity::Warning), None)]);
+    let parts: Vec<_> = episodes.iter().map(|episode| (&episode.labels["component"], episode.is_firing())).collect();
+    assert_eq!(parts, [("FAN3", false), ("FAN4", true)]);
+    assert!(episodes[1].starts_at >= at_second(600));
+}
