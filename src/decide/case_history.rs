@@ -13,6 +13,7 @@ use pitlane_model::ids::CaseId;
 use pitlane_model::state::ArchivedCase;
 use pitlane_model::time::age_at;
 
+use super::part_names::is_same_fault;
 use super::view::DecisionView;
 
 /// The case's faults that an earlier case already repaired. Only repairs within the period `memory.within` of the
@@ -22,7 +23,7 @@ pub(crate) fn recurring_faults(case: &Case, view: &DecisionView) -> Vec<Recurrin
         let memory = &view.fault_policy(case, fault).ok()?.memory;
         let served = |earlier: &&ArchivedCase| {
             earlier.served
-                && earlier.faults.contains(fault)
+                && earlier.faults.iter().any(|repaired| is_same_fault(repaired, fault))
                 && is_within_window(view, earlier.closed_at, memory.within.0)
         };
         let cases: Vec<CaseId> =

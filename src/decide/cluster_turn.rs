@@ -71,6 +71,11 @@ impl<'a> ClusterTurn<'a> {
                 }
             }
         }
+        for (alias, fault) in &view.derived.aliases {
+            if let Some(context) = self.cases.iter_mut().find(|context| context.case.faults.contains(fault)) {
+                context.case.parts.aliases.insert(alias.clone(), fault.clone());
+            }
+        }
     }
 
     pub(crate) fn advance_outages(&mut self) {

@@ -1,5 +1,5 @@
 //! Maps the component that an alert names to a disk and its OSDs. Exporters name a disk `sdb`, `/dev/sdb`, `nvme1` or
-//! by its serial number, and Ceph's own alerts name the daemon.
+//! by its serial number, Ceph's own alerts name the daemon, and a BMC names the bay.
 //!
 //! The match must be exact: if two disks fit, neither is taken, and a disk without an OSD is reported as such.
 
@@ -8,10 +8,12 @@ use std::time::Duration;
 
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::OsdId;
+use pitlane_model::monitor::reading::MonitorSource;
 use pitlane_model::observed::{HardwarePart, PartInventory, PartKind};
 use pitlane_model::seen::Seen;
 use pitlane_model::wait::{ReadingSource, Wait};
 
+use super::part_names::{find_disk_serial, has_vanished, is_same_part_name, last_monitor_readings};
 use super::view::DecisionView;
 
 /// How old the parts list may be. It is read once a minute, and disks keep their names while the machine runs.
@@ -24,6 +26,8 @@ pub(crate) struct OsdDisk {
     pub osds: BTreeSet<OsdId>,
     /// For the technician: name, bay, model, serial, as far as they are known.
     pub text: String,
+    /// The running system does not list the disk; the monitor remembers it.
+    pub has_vanished: bool,
 }
 
 /// The disk that the fault is about.
@@ -50,25 +54,62 @@ pub(crate) fn check_osds_up(disk: &OsdDisk, view: &DecisionView) -> Result<(), W
 
 /// Finds the disk in the running system's parts list, which says which OSDs are on which disk.
 fn find_disk_by_name(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wait> {
-    let unknown = || Wait::DiskUnknown { node: key.node.clone(), disk: key.component.clone() };
     let listed = match view.seen.inventory.get(&key.node) {
         Some(lists) => &lists.proxmox,
         None => &Seen::NotAsked,
     };
     let cannot_see = |why| Wait::CannotSee { source: ReadingSource::Inventory, why };
     let parts = listed.fresh_value(view.now, INVENTORY_AGE_MAX).map_err(cannot_see)?;
-    let (serial, part) = find_disk_slot_and_part(parts, &key.component).ok_or_else(unknown)?;
-    if part.osds.is_empty() {
-        return Err(Wait::NoOsdOn { node: key.node.clone(), disk: key.component.clone() });
-    }
-    // Check with Ceph that each OSD belongs to this node's host.
-    for osd in &part.osds {
-        find_disk_by_osd(key, *osd, view)?;
-    }
+    let case = view.state.cases.iter().find(|case| case.node == key.node);
+    let known_serial = || find_disk_serial(key, case, view.seen);
+    let by_serial = || {
+        let serial = known_serial()?;
+        let mut disks = parts.parts.iter().filter(|(slot, _)| slot.kind == PartKind::Disk);
+        disks.find(|(slot, _)| is_same_part_name(&slot.slot, serial)).map(|(slot, part)| (slot.slot.as_str(), part))
+    };
+    let Some((serial, part)) = find_disk_slot_and_part(parts, &key.component).or_else(by_serial) else {
+        return find_unlisted_disk(key, known_serial(), parts, view);
+    };
+    check_osds_on_node(key, &part.osds, view)?;
     let path = part.path.as_deref().unwrap_or(&key.component);
     let known = [part.model.clone(), format!("serial {serial}")];
     let known = known.into_iter().filter(|word| !word.is_empty());
-    Ok(OsdDisk { osds: part.osds.clone(), text: format!("{path} ({})", known.collect::<Vec<_>>().join(", ")) })
+    let text = format!("{path} ({})", known.collect::<Vec<_>>().join(", "));
+    Ok(OsdDisk { osds: part.osds.clone(), text, has_vanished: false })
+}
+
+/// Finds a disk that has dropped off its bus, among those that the monitor remembers.
+fn find_unlisted_disk(
+    key: &FaultKey,
+    serial: Option<&str>,
+    listed: &PartInventory,
+    view: &DecisionView,
+) -> Result<OsdDisk, Wait> {
+    let remembered = |source| last_monitor_readings(view.seen, &key.node, source).iter();
+    if remembered(MonitorSource::ZfsPools).any(|pool| pool.name == key.component) {
+        return Err(Wait::NoOsdOn { node: key.node.clone(), disk: key.component.clone() });
+    }
+    let disk = remembered(MonitorSource::DiskList)
+        .find(|disk| has_vanished(disk) && serial.is_some_and(|serial| disk.serial.as_deref() == Some(serial)))
+        // An OSD id is used again, so it may belong to a healthy disk by now.
+        .filter(|disk| listed.parts.values().all(|part| part.osds.is_disjoint(&disk.osds)))
+        .ok_or_else(|| Wait::DiskUnknown { node: key.node.clone(), disk: key.component.clone() })?;
+    check_osds_on_node(key, &disk.osds, view)?;
+    let known = [
+        disk.model.clone(),
+        disk.serial.as_ref().map(|serial| format!("serial {serial}")),
+        disk.device.as_ref().map(|path| format!("last seen as {path}")),
+    ];
+    let text = format!("the missing disk ({})", known.into_iter().flatten().collect::<Vec<_>>().join(", "));
+    Ok(OsdDisk { osds: disk.osds.clone(), text, has_vanished: true })
+}
+
+/// Checks that the disk has OSDs, and with Ceph that each belongs to this node's host.
+fn check_osds_on_node(key: &FaultKey, osds: &BTreeSet<OsdId>, view: &DecisionView) -> Result<(), Wait> {
+    if osds.is_empty() {
+        return Err(Wait::NoOsdOn { node: key.node.clone(), disk: key.component.clone() });
+    }
+    osds.iter().try_for_each(|osd| find_disk_by_osd(key, *osd, view).map(drop))
 }
 
 /// Finds a disk by path, name or serial number, or by its controller, which is how some exporters name an NVMe drive.
@@ -99,5 +140,5 @@ fn find_disk_by_osd(key: &FaultKey, osd: OsdId, view: &DecisionView) -> Result<O
     if &osd_row.host != host {
         return Err(Wait::DiskElsewhere { osd, host: osd_row.host.clone() });
     }
-    Ok(OsdDisk { osds: [osd].into(), text: format!("the disk of OSD {osd}") })
+    Ok(OsdDisk { osds: [osd].into(), text: format!("the disk of OSD {osd}"), has_vanished: false })
 }

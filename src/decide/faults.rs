@@ -1,17 +1,20 @@
 //! Derives faults from alerts, and confirms them. Faults are not stored: they follow from the alert history, the
 //! members and the policies, so nothing has to be kept in sync.
 
+mod aliases;
+
 use std::collections::BTreeMap;
 
 use pitlane_model::alert::AlertEpisode;
 use pitlane_model::alert::matcher::Labels;
 use pitlane_model::fault::{Fault, FaultKey, UnmappedAlert, UnmappedReason};
-use pitlane_model::ids::PolicyName;
+use pitlane_model::ids::{NodeName, PolicyName};
 use pitlane_model::journal::JournalEvent;
+use pitlane_model::monitor::labels::AlertOrigin;
 use pitlane_model::observed::Observed;
 use pitlane_model::rules::{Policy, Rules};
 use pitlane_model::seen::{Seen, UnseenReason};
-use pitlane_model::state::ClosedCase;
+use pitlane_model::state::{ClosedCase, StoredState};
 use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::time::{Period, Time, age_at};
 use pitlane_model::wait::{ReadingSource, Wait};
@@ -28,6 +31,8 @@ pub(crate) struct DerivedFaults {
     pub repaired: Vec<Fault>,
     /// All faults whose policy detects alarm storms, including those of closed cases.
     pub correlatable: Vec<Fault>,
+    /// The other names of the faults that several sources report.
+    pub aliases: aliases::FaultAliases,
     pub unplaced: UnplacedAlerts,
     /// Why the list of faults may be incomplete.
     pub unseen: Option<Wait>,
@@ -44,14 +49,14 @@ pub(crate) fn derive_faults(
     seen: &Observed,
     cluster: ResolverCluster,
     rules: &Rules,
-    closed_cases: &[ClosedCase],
+    state: &StoredState,
 ) -> DerivedFaults {
     let mut unseen = None;
     let (mut faults, mut correlatable) = (EpisodesByFault::default(), EpisodesByFault::default());
     let mut repaired = EpisodesByFault::default();
     let mut unplaced = UnplacedAlerts::default();
     let (dealt_with, namesakes) = (
-        last_case_closing_time_by_fault(closed_cases),
+        last_case_closing_time_by_fault(&state.past),
         AmbiguousHostNames::from_episodes(&seen.episodes, &rules.mapping),
     );
     for episode in &seen.episodes {
@@ -80,10 +85,13 @@ pub(crate) fn derive_faults(
             Err(_) => {}
         }
     }
+    let faults = faults.into_sorted_faults();
+    let aliases = aliases::find_aliases(&faults, &state.cases, seen);
     DerivedFaults {
-        faults: faults.into_sorted_faults(),
+        faults: aliases::join_aliases(faults, &aliases),
         repaired: repaired.into_sorted_faults(),
-        correlatable: correlatable.into_sorted_faults(),
+        correlatable: aliases::join_aliases(correlatable.into_sorted_faults(), &aliases),
+        aliases,
         unplaced,
         unseen,
     }
@@ -145,11 +153,31 @@ pub fn map_alert_to_fault<'a>(
     rules: &'a Rules,
 ) -> Result<(FaultKey, &'a Policy), UnmappedReason> {
     let policy = rules.policies.iter().find(|policy| policy.matches_alert(labels)).ok_or(UnmappedReason::NoPolicy)?;
-    let node = resolve::resolve_node(labels, rules, cluster)?;
-    let part = policy.component_labels.iter().find_map(|label| labels.get(label)).unwrap_or_default();
+    let node = match AlertOrigin::of_labels(labels) {
+        AlertOrigin::Monitor => node_of_monitor_alert(labels, cluster)?,
+        AlertOrigin::Alertmanager | AlertOrigin::Webhook => resolve::resolve_node(labels, rules, cluster)?,
+    };
+    // A policy's `component_labels` describe a site's exporters. pitlane's own alerts always use `component`.
+    let own_part = || labels.get("component").filter(|_| AlertOrigin::of_labels(labels) != AlertOrigin::Alertmanager);
+    let part = policy.component_labels.iter().find_map(|label| labels.get(label)).or_else(own_part).unwrap_or_default();
     // Exporters write either `/dev/sdb` or `sdb` for the same disk.
     let component = sanitize_name(part.strip_prefix("/dev/").unwrap_or(part));
     Ok((FaultKey { node, class: policy.class.clone(), component }, policy))
+}
+
+/// The monitor names the node that it has read. The site's `mapping` is not consulted: it may ignore the label `node`, or
+/// map a value that is also the name of a part.
+fn node_of_monitor_alert(labels: &Labels, cluster: ResolverCluster) -> Result<NodeName, UnmappedReason> {
+    let node = NodeName::from(labels.get("node").ok_or(UnmappedReason::NoNode)?);
+    if cluster.members.nodes.contains_key(&node) {
+        return Ok(node);
+    }
+    Err(UnmappedReason::NotAMember { label: "node".to_owned(), value: node.to_string() })
+}
+
+/// Whether the built-in monitor or the plain webhook has reported the fault.
+pub(crate) fn has_own_alert(fault: &Fault) -> bool {
+    fault.episodes.iter().any(|episode| AlertOrigin::of_labels(&episode.labels) != AlertOrigin::Alertmanager)
 }
 
 /// For each fault, when the last case that contained it was closed. An alert received before that time belongs to the

@@ -99,6 +99,8 @@ pub(crate) fn find_disks_to_service(case: &Case, view: &DecisionView) -> Result<
     let mut found = known.clone();
     for key in faults_to_service(case, &known, view)? {
         match disks::find_faulty_disk(&key, view) {
+            // The disk was identified while it was still listed.
+            Ok(disk) if disk.has_vanished && disk.osds.is_subset(&known.osds) => {}
             Ok(disk) => {
                 found.osds.extend(disk.osds);
                 found.disks.insert(disk.text);

@@ -323,7 +323,8 @@ fn has_shrunk(size_before: u64, size_after: u64) -> bool {
     size_after < size_before - size_before / 100 * SHRINKS_PERCENT_MAX
 }
 
-/// Records that a person accepts a part's difference (`PS2`, `power supply PS2`) or gives up a source (`bmc`).
+/// Records that a person accepts a part's difference (`PS2`, `power supply PS2`), gives up a source (`bmc`), or
+/// accepts the repair of parts that no sensor reads (`sensor`).
 ///
 /// # Errors
 /// The name matches no part of the baseline, or several.
@@ -345,6 +346,11 @@ pub(super) fn accept_parts_difference(
     if let Some((_, source)) = source {
         parts.given_up.insert(source, accepted);
         context.record_event(JournalEvent::SourceGivenUp { source, by, reason });
+        return Ok(());
+    }
+    if part_or_source_name.eq_ignore_ascii_case("sensor") {
+        parts.accepted_without_sensor.extend(context.case.faults.iter().map(|fault| (fault.clone(), accepted.clone())));
+        context.record_event(JournalEvent::AcceptedWithoutSensor { by, reason });
         return Ok(());
     }
     if part_or_source_name.eq_ignore_ascii_case("osds") && !parts.osds.is_empty() {

@@ -26,6 +26,7 @@ mod notices;
 mod on_request;
 mod own_guest;
 mod part_health;
+mod part_names;
 mod pending_moves;
 mod phases;
 mod placement;

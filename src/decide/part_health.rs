@@ -1,19 +1,24 @@
-//! Combines what two sources report about a faulty part: the metrics, and the machine's BMC.
+//! Combines what the sources report about a faulty part: the metrics, the machine's BMC, and the built-in monitor.
 //!
 //! A part is good if one source sees it and none reports it as bad. Every source must be readable, because an
 //! unreadable one may know of a problem. So while the BMC is dead, an alarm cannot be dismissed as false and a repair
 //! cannot be proved.
+
+pub(crate) mod monitor;
 
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::observed::{PartInventory, PartKind, PartSource, SensorReading};
 use pitlane_model::rules::SensorQuery;
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
+use pitlane_model::time::Time;
 use pitlane_model::wait::{ReadingSource, Wait};
 
+use super::faults::has_own_alert;
 use super::inventory::{
     format_reading_age_suffix, max_age_of_parts_list, outdated_bmc_list_reason, unreadable_kind_wait,
 };
+use super::part_names::is_same_part_name;
 use super::view::DecisionView;
 
 /// Returns the part's current state, from every source that the policy names.
@@ -26,10 +31,57 @@ pub(super) fn part_reading(
     case: &Case,
     view: &DecisionView,
 ) -> Result<SensorReading, Wait> {
-    let metrics = if query.promql.is_empty() { None } else { Some(metrics_reading(fault, view)) };
+    let names = std::iter::once(fault).chain(case.aliases_of_fault(fault));
+    let metrics = names.filter(|_| !query.promql.is_empty()).map(|name| metrics_reading(name, view));
     let reads_bmc = query.bmc && !case.parts.given_up.contains_key(&PartSource::Bmc);
     let controller = if reads_bmc { bmc_reading(fault, case, view) } else { None };
-    combine_readings([metrics, controller].into_iter().flatten())
+    let monitored = monitor::monitor_reading(fault, query, case, view);
+    let reading = combine_readings(metrics.chain(controller).chain(monitored));
+    match reading {
+        // Each source gives its own reason, such as a missing Prometheus, which misleads where that is not the alert's source.
+        Err(wait) if has_no_sensor(&wait) && view.find_fault(fault)?.is_some_and(has_own_alert) => {
+            Err(part_not_found_wait(fault))
+        }
+        reading => reading,
+    }
+}
+
+/// The sources for the part of a case's fault. A policy that names none still has the monitor, if that lists the part.
+///
+/// # Errors
+/// The fault's policy is gone.
+pub(super) fn sensor_query_for_fault<'a>(
+    fault: &FaultKey,
+    case: &Case,
+    view: &DecisionView<'a>,
+) -> Result<Option<&'a SensorQuery>, Wait> {
+    static ONLY_THE_MONITOR: SensorQuery = SensorQuery { promql: Vec::new(), bmc: false };
+    let is_monitored = || {
+        let reading = monitor::monitor_reading(fault, &ONLY_THE_MONITOR, case, view);
+        reading.is_some_and(|reading| !reading.is_err_and(|wait| has_no_sensor(&wait)))
+    };
+    Ok(view.fault_policy(case, fault)?.sensor.as_ref().or_else(|| is_monitored().then_some(&ONLY_THE_MONITOR)))
+}
+
+/// Whether the reason for a missing reading is that no source knows the part, rather than that one cannot be read.
+pub(super) fn has_no_sensor(wait: &Wait) -> bool {
+    matches!(
+        wait,
+        Wait::CannotSee { why: UnseenReason::Unknown(PortError::NotFound(_) | PortError::NotConfigured(_)), .. }
+    )
+}
+
+fn part_not_found_wait(fault: &FaultKey) -> Wait {
+    let why = PortError::NotFound(format!("no sensor reports the health of {fault}"));
+    Wait::CannotSee { source: ReadingSource::Sensor, why: UnseenReason::Unknown(why) }
+}
+
+/// The time and the description of the event that is being checked. A reading from before it says nothing about it.
+fn checked_event(fault: &FaultKey, case: &Case, view: &DecisionView) -> (Option<Time>, &'static str) {
+    match &case.phase {
+        Phase::Proving { claim, .. } => (Some(claim.at), "the work was said to be done"),
+        _ => (view.find_fault(fault).ok().flatten().and_then(Fault::last_alert_ended_at), "the alert was resolved"),
+    }
 }
 
 type PartReadingResult = Result<SensorReading, Wait>;
@@ -86,10 +138,7 @@ fn bmc_reading(fault: &FaultKey, case: &Case, view: &DecisionView) -> Option<Par
         Err(why) => return Some(Err(cannot_see(why))),
     };
     // The BMC's list may be minutes old. It counts only if it was read after the event that is being checked.
-    let (since, than) = match &case.phase {
-        Phase::Proving { claim, .. } => (Some(claim.at), "the work was said to be done"),
-        _ => (view.find_fault(fault).ok().flatten().and_then(Fault::last_alert_ended_at), "the alert was resolved"),
-    };
+    let (since, than) = checked_event(fault, case, view);
     if seen.bmc.observed_at() < since {
         return Some(Err(cannot_see(outdated_bmc_list_reason(than))));
     }
@@ -118,8 +167,7 @@ fn reading_from_inventory(parts: &PartInventory, fault: &FaultKey) -> Option<Sen
     let kinds = part_kinds_of_class(&fault.class);
     let mut good_parts = 0_usize;
     for (key, part) in &parts.parts {
-        let meant =
-            fault.component.is_empty() || normalize_part_name(&key.slot) == normalize_part_name(&fault.component);
+        let meant = fault.component.is_empty() || is_same_part_name(&key.slot, &fault.component);
         match part.good {
             Some(good) if kinds.contains(&key.kind) && meant => {
                 if !good {
@@ -145,11 +193,6 @@ fn part_kinds_of_class(class: &str) -> &'static [PartKind] {
         "cpu" => &[PartKind::Cpu],
         _ => &[],
     }
-}
-
-/// Makes spellings such as `PS1 Status` and `ps1_status` compare equal.
-fn normalize_part_name(name: &str) -> String {
-    name.chars().filter(|c| c.is_alphanumeric()).map(|c| c.to_ascii_lowercase()).collect()
 }
 
 #[cfg(test)]

@@ -14,7 +14,7 @@ pub(crate) fn plan_reads(state: &StoredState) -> ReadPlan {
     let (mut read_plan, mut cases_ahead) = (ReadPlan::default(), 0);
     for case in &state.cases {
         if !matches!(case.phase, Phase::Draining { .. } | Phase::GivingBack { .. } | Phase::Closed { .. }) {
-            read_plan.faults.extend(case.faults.iter().cloned());
+            read_plan.faults.extend(case.faults_and_aliases().cloned());
         }
         let queued = queue::is_queued(case, cases_ahead);
         cases_ahead += usize::from(queue::is_queueable(case));

@@ -60,7 +60,7 @@ impl<'a> DecisionView<'a> {
         match base.cluster() {
             Ok(members) => {
                 let cluster = ResolverCluster { members, ceph: observed.ceph.last_value() };
-                let mut derived = faults::derive_faults(observed, cluster, rules, &state.past);
+                let mut derived = faults::derive_faults(observed, cluster, rules, state);
                 let storms = correlate::find_storms(&std::mem::take(&mut derived.correlatable), rules, now);
                 Self { derived: derived.into(), storms: storms.into(), ..base }
             }

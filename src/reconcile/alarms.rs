@@ -1,7 +1,8 @@
 //! Polls Alertmanager and stores the result before the alerts are loaded, so that a decision sees one consistent state.
 //!
 //! An alert's absence from a single poll is not enough to end it. Neither is its absence from only some of the
-//! Alertmanager instances.
+//! Alertmanager instances. Alerts of the built-in monitor and of the plain webhook are never in its list, so a poll
+//! leaves them alone.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering;
@@ -9,6 +10,7 @@ use std::time::Duration;
 
 use pitlane_model::alert::matcher::Labels;
 use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert, firings};
+use pitlane_model::monitor::labels::AlertOrigin;
 use pitlane_model::observed::{AlarmsView, Observed};
 use pitlane_model::rules::Rules;
 use pitlane_model::seen::{PortError, Seen};
@@ -47,7 +49,10 @@ pub(crate) async fn read_alerts(
         return Ok((polled.into_view(), episodes));
     };
     // Alerts that match no policy are ignored, and so is their absence.
-    let wanted = |labels: &Labels| rules.policies.iter().any(|policy| policy.matches_alert(labels));
+    let wanted = |labels: &Labels| {
+        AlertOrigin::of_labels(labels) == AlertOrigin::Alertmanager
+            && rules.policies.iter().any(|policy| policy.matches_alert(labels))
+    };
     let firing: BTreeSet<EpisodeKey> =
         episodes.iter().filter(|e| e.is_firing() && wanted(&e.labels)).map(AlertEpisode::key).collect();
     let window = rules.policies.iter().map(|policy| policy.confirm.within.0).max().unwrap_or_default();

@@ -8,10 +8,14 @@ use std::marker::PhantomData;
 use pitlane_model::alert::AlertEpisode;
 use pitlane_model::alert::labels::Labels;
 use pitlane_model::ids::Fingerprint;
+use pitlane_model::monitor::labels::ORIGIN_LABEL;
 use pitlane_model::time::Time;
 use serde::Deserialize;
 use serde::de::{self, DeserializeSeed, SeqAccess, Visitor};
 use serde_json::Value;
+
+/// What [`ORIGIN_LABEL`] is renamed to in an alert of Alertmanager. Prometheus renames conflicting labels the same way.
+const COPIED_ORIGIN_LABEL: &str = "exported_pitlane_origin";
 
 /// The maximum number of alerts in one HTTP body. The largest real bodies that were measured have 10,000 alerts in 4.6
 /// MB. A body of 64 MiB holds about 150,000.
@@ -88,13 +92,16 @@ impl RawAlert {
         // Truncate the start to milliseconds, the API's precision, so that an alert has the same key from the webhook
         // and from a poll.
         let starts_at = Time::from_millisecond(start.as_millisecond()).unwrap_or(start);
-        Ok(AlertEpisode {
-            fingerprint: self.given_or_computed_fingerprint(&labels),
-            labels,
-            starts_at,
-            received_at,
-            ends_at: None,
-        })
+        let (fingerprint, labels) = match labels.get(ORIGIN_LABEL) {
+            None => (self.given_or_computed_fingerprint(&labels), labels),
+            // A copy of one of pitlane's own alerts must neither pass as the original nor share its fingerprint.
+            Some(_) => {
+                let rename = |name| if name == ORIGIN_LABEL { COPIED_ORIGIN_LABEL } else { name };
+                let labels: Labels = labels.iter().map(|(name, value)| (rename(name), value)).collect();
+                (compute_fingerprint(&labels), labels)
+            }
+        };
+        Ok(AlertEpisode { fingerprint, labels, starts_at, received_at, ends_at: None })
     }
 
     /// The alert's end time; `None` if `endsAt` is not set.

@@ -110,7 +110,8 @@ fn parse_closed_cases(rows: &[SqlRow]) -> Result<Vec<ClosedCase>, StoreError> {
         if let Phase::Closed { at, ref ending, .. } = case.phase {
             let called_off = matches!(ending, case::CaseEnding::Aborted { .. });
             let drained_at = drained_at.filter(|_| case.counts_against_daily_limit());
-            let Case { id, node, faults, .. } = case;
+            let faults = case.faults_and_aliases().cloned().collect();
+            let Case { id, node, .. } = case;
             past.push(ClosedCase { case: id, node, faults, closed_at: at, drained_at, called_off });
         }
     }

@@ -64,10 +64,13 @@ pub(super) fn dismiss_false_alarm(context: &mut CaseContext) -> Result<Option<Ph
         if policy.respond.action == FaultResponse::InPlace && !served {
             // A disk that has dropped off its bus raises no alarm either, so check that it works.
             let unproved = |wait: Wait| Wait::QuietButUnproved { why: wait.to_string() };
-            let disk = disks::find_faulty_disk(key, context.view).map_err(unproved)?;
-            disks::check_osds_up(&disk, context.view).map_err(unproved)?;
+            match disks::find_faulty_disk(key, context.view) {
+                // The monitor notices if such a disk drops off, so its reading below is enough.
+                Err(Wait::NoOsdOn { .. }) if context.view.rules.monitor.proxmox => {}
+                disk => disks::check_osds_up(&disk.map_err(unproved)?, context.view).map_err(unproved)?,
+            }
         }
-        let Some(query) = &policy.sensor else {
+        let Some(query) = part_health::sensor_query_for_fault(key, &context.case, context.view)? else {
             return Err(Wait::QuietButUnproved { why: format!("policy {} names no sensor", policy.name) });
         };
         match part_health::part_reading(key, query, &context.case, context.view) {

@@ -5,11 +5,10 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use pitlane_model::case::{Case, CaseEnding, ClaimSource, Handover, Phase};
-use pitlane_model::fault::Fault;
+use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::OsdId;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::rules::{AlarmsSetup, ProofCheck};
-use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::state::ProofCheckStatus;
 use pitlane_model::text::words::{format_list, format_osds_with_is_or_are};
 use pitlane_model::time::{Time, age_at, time_after};
@@ -20,6 +19,7 @@ use crate::effects::{is_ticket_open_again, keep_flags_set_after_handover, releas
 use crate::in_place;
 use crate::inventory::{self, PartsMismatch};
 use crate::part_health;
+use crate::part_health::monitor::is_part_rebuilding;
 use crate::time_box::MAX_SOAK_AFTER_ABORT;
 use crate::turn::CaseContext;
 
@@ -257,18 +257,7 @@ fn run_proof_check(check: ProofCheck, context: &CaseContext) -> Result<(), Proof
     let (view, case) = (context.view, &context.case);
     match check {
         ProofCheck::AlertsClear => check_alerts_clear(context)?,
-        ProofCheck::SensorsOk => {
-            for key in &case.faults {
-                let of_fault = view.fault_policy(case, key)?;
-                let Some(query) = &of_fault.sensor else {
-                    return Err(ProofFailure::Elsewhere(format!("policy {} names no sensor", of_fault.name)));
-                };
-                let reading = part_health::part_reading(key, query, case, view)?;
-                if !reading.good {
-                    return Err(ProofFailure::Bad(format!("the sensor of {key} reads {}", reading.text)));
-                }
-            }
-        }
+        ProofCheck::SensorsOk => case.faults.iter().try_for_each(|key| check_sensor(key, context))?,
         ProofCheck::Inventory => {
             inventory::compare_parts_with_baseline(case, view).map_err(|mismatch| match mismatch {
                 PartsMismatch::Unseen(wait) => ProofFailure::Unseen(wait),
@@ -310,6 +299,27 @@ fn run_proof_check(check: ProofCheck, context: &CaseContext) -> Result<(), Proof
     Ok(())
 }
 
+fn check_sensor(fault: &FaultKey, context: &CaseContext) -> Result<(), ProofFailure> {
+    let (view, case) = (context.view, &context.case);
+    let is_accepted = case.parts.accepted_without_sensor.contains_key(fault);
+    let Some(query) = part_health::sensor_query_for_fault(fault, case, view)? else {
+        let text = format!("policy {} names no sensor", view.fault_policy(case, fault)?.name);
+        return if is_accepted { Ok(()) } else { Err(ProofFailure::Elsewhere(text)) };
+    };
+    match part_health::part_reading(fault, query, case, view) {
+        Ok(reading) if reading.good => Ok(()),
+        Ok(_) if is_part_rebuilding(fault, case, view) => Err(rebuilding_failure(fault)),
+        Ok(reading) => Err(ProofFailure::Bad(format!("the sensor of {fault} reads {}", reading.text))),
+        Err(wait) if is_accepted && part_health::has_no_sensor(&wait) => Ok(()),
+        Err(wait) => Err(wait.into()),
+    }
+}
+
+/// A resilver can take a day, and the technician cannot shorten it.
+fn rebuilding_failure(pool: &FaultKey) -> ProofFailure {
+    ProofFailure::Elsewhere(format!("pool {} of {} is resilvering", pool.component, pool.node))
+}
+
 /// Alert rules keep firing for a while after a repair. The proof waits for that without reopening the work order.
 fn check_alerts_clear(context: &CaseContext) -> Result<(), ProofFailure> {
     let view = context.view;
@@ -317,8 +327,13 @@ fn check_alerts_clear(context: &CaseContext) -> Result<(), ProofFailure> {
     if view.rules.alarms != AlarmsSetup::Delivered {
         view.listed_alarms()?;
     }
-    let failing = view.blocking_faults(&context.case)?;
-    let Some(first) = failing.first() else { return Ok(()) };
+    let (rebuilding, failing): (Vec<_>, Vec<_>) = view
+        .blocking_faults(&context.case)?
+        .into_iter()
+        .partition(|fault| is_part_rebuilding(&fault.key, &context.case, view));
+    let Some(first) = failing.first() else {
+        return rebuilding.first().map_or(Ok(()), |pool| Err(rebuilding_failure(&pool.key)));
+    };
     let fires = |fault: &Fault| format!("the alert fires: {}", fault.key);
     let patience = view.rules.limits.proof_patience.0;
     let in_extra_time = matches!(&context.case.phase, Phase::Proving { since, good_since: None, .. }
@@ -339,14 +354,11 @@ fn check_alerts_clear(context: &CaseContext) -> Result<(), ProofFailure> {
 /// # Errors
 /// The part has a sensor that cannot be read at the moment.
 fn has_good_sensor(fault: &Fault, context: &CaseContext) -> Result<bool, Wait> {
-    let sensor = context.view.fault_policy(&context.case, &fault.key)?.sensor.as_ref();
+    let sensor = part_health::sensor_query_for_fault(&fault.key, &context.case, context.view)?;
     let Some(query) = sensor.filter(|_| context.case.faults.contains(&fault.key)) else { return Ok(false) };
     match part_health::part_reading(&fault.key, query, &context.case, context.view) {
         Ok(reading) => Ok(reading.good),
-        Err(Wait::CannotSee {
-            why: UnseenReason::Unknown(PortError::NotFound(_) | PortError::NotConfigured(_)),
-            ..
-        }) => Ok(false),
+        Err(wait) if part_health::has_no_sensor(&wait) => Ok(false),
         Err(wait) => Err(wait),
     }
 }

@@ -5,6 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use super::Case;
+use crate::fault::FaultKey;
 use crate::ids::{OsdId, Person};
 use crate::observed::{HardwarePart, PartInventory, PartKey, PartKind, PartSource, pairs};
 use crate::time::Time;
@@ -40,6 +42,12 @@ pub struct CaseHardware {
     /// Whether the journal already records the baseline.
     #[serde(default)]
     pub told: bool,
+    /// Other names under which a second source reported a fault of the case, each with that fault.
+    #[serde(default, with = "pairs", skip_serializing_if = "BTreeMap::is_empty")]
+    pub aliases: BTreeMap<FaultKey, FaultKey>,
+    /// Faults whose repair a person has accepted for the case that no sensor reads the part.
+    #[serde(default, with = "pairs", skip_serializing_if = "BTreeMap::is_empty")]
+    pub accepted_without_sensor: BTreeMap<FaultKey, AcceptedDifference>,
 }
 
 /// One source's inventory before the work, and when it was read.
@@ -55,6 +63,22 @@ pub struct AcceptedDifference {
     pub by: Person,
     pub at: Time,
     pub reason: String,
+}
+
+impl Case {
+    /// Each alias with the fault that it stands for. A fault that has left the case takes its aliases with it.
+    pub fn fault_aliases(&self) -> impl Iterator<Item = (&FaultKey, &FaultKey)> {
+        self.parts.aliases.iter().filter(|(_, fault)| self.faults.contains(*fault))
+    }
+
+    pub fn aliases_of_fault<'a>(&'a self, fault: &'a FaultKey) -> impl Iterator<Item = &'a FaultKey> {
+        self.parts.aliases.iter().filter(move |(_, main)| *main == fault).map(|(alias, _)| alias)
+    }
+
+    /// The case's faults under all their names.
+    pub fn faults_and_aliases(&self) -> impl Iterator<Item = &FaultKey> {
+        self.faults.iter().chain(self.fault_aliases().map(|(alias, _)| alias))
+    }
 }
 
 impl CaseHardware {

@@ -233,6 +233,8 @@ pub enum JournalEvent {
     SourceGivenUp { source: PartSource, by: Person, reason: String },
     #[serde(rename = "osds-given-up")]
     OsdsGivenUp { osds: Vec<OsdId>, by: Person, reason: String },
+    #[serde(rename = "accepted-without-sensor")]
+    AcceptedWithoutSensor { by: Person, reason: String },
     #[serde(rename = "proof-begins")]
     ProofBegins { soak: Period },
     #[serde(rename = "proof-broken")]

@@ -343,6 +343,9 @@ impl fmt::Display for JournalEvent {
                 format_osd_ids(osds),
                 format_reason_as_suffix(reason)
             ),
+            Self::AcceptedWithoutSensor { by, reason } => {
+                write!(f, "{by} accepts the repair where no sensor reads the part{}.", format_reason_as_suffix(reason))
+            }
             Self::ProofBegins { soak } => write!(f, "All health checks pass; they must keep passing for {soak}."),
             Self::ProofBroken { why, .. } => write!(f, "Health checks failed: {why}."),
             Self::Proved { soak } => write!(f, "Verified: all health checks passed for {soak}."),

@@ -74,6 +74,9 @@ pub struct PartReading {
     /// Figures that the monitor compares with its thresholds and with earlier readings. `health` does not reflect them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub counters: BTreeMap<PartCounter, u64>,
+    /// A pool that is resilvering. It is not healthy yet, but needs only time.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_rebuilding: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -142,6 +145,7 @@ impl PartReading {
             device: None,
             osds: BTreeSet::new(),
             counters: BTreeMap::new(),
+            is_rebuilding: false,
         }
     }
 }

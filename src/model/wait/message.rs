@@ -20,6 +20,7 @@ impl fmt::Display for Wait {
             Self::AlarmNotListed { fault } => {
                 write!(f, "Alertmanager does not list {fault}, so the delivered alert may be stale")
             }
+            Self::FaultNotReported { fault } => write!(f, "the alert about {fault} is resolved"),
             Self::UnknownDomain { domain } => write!(
                 f,
                 "the alert comes from the domain {domain}, which is not known to belong to this cluster, so a drain \

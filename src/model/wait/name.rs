@@ -8,6 +8,7 @@ impl Wait {
         match self {
             // The reasons below concern alarms.
             Self::AlarmNotListed { .. } => "alarm-not-listed",
+            Self::FaultNotReported { .. } => "fault-not-reported",
             Self::UnknownDomain { .. } => "unknown-domain",
             Self::Unconfirmed { .. } => "unconfirmed",
             Self::QuietButUnproved { .. } => "quiet-but-unproved",

@@ -25,6 +25,9 @@ pub enum Wait {
     // The reasons below concern alarms.
     #[serde(rename = "alarm-not-listed")]
     AlarmNotListed { fault: FaultKey },
+    /// The monitor or the plain webhook has ended the alert, and it did not recur often enough to count as flapping.
+    #[serde(rename = "fault-not-reported")]
+    FaultNotReported { fault: FaultKey },
     #[serde(rename = "unknown-domain")]
     UnknownDomain { domain: String },
     #[serde(rename = "unconfirmed")]

@@ -27,6 +27,10 @@ impl Wait {
                 "see whether it still fires, and alertmanager.receiver; pitlane drain {} --when-clear does not need it",
                 fault.node
             ),
+            Self::FaultNotReported { fault } => format!(
+                "wait until the fault returns or counts as a false alarm; pitlane drain {} --when-clear does not need it",
+                fault.node
+            ),
             Self::UnknownDomain { .. } => {
                 "check that the alert is about this server; if the domain is yours, add it to mapping.domains"
                     .to_owned()

@@ -97,10 +97,12 @@ pub(super) fn remedy_for_storage_in_use(
 
 pub(super) fn unproved_check_remedy(check: ProofCheck, case: CaseArgument) -> String {
     match check {
-        ProofCheck::AlertsClear => "check that Alertmanager answers, and that no alert of the node fires".to_owned(),
-        ProofCheck::SensorsOk => {
-            format!("check the part and its sensor; pitlane accept {case} bmc --reason … continues without a BMC")
+        ProofCheck::AlertsClear => {
+            "check that no alert of the node fires, and that Alertmanager answers if one is configured".to_owned()
         }
+        ProofCheck::SensorsOk => format!(
+            "check the part and its sensor; pitlane accept {case} bmc (or sensor) --reason … continues without it"
+        ),
         ProofCheck::OsdsUp => format!(
             "ceph osd tree; bring them up, or make new ones; if fewer are meant: pitlane accept {case} osds --reason …"
         ),

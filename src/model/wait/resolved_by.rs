@@ -117,6 +117,7 @@ impl Wait {
             | Self::HelperLimit { .. } => ResolvedBy::OtherCase,
 
             Self::AlarmNotListed { .. }
+            | Self::FaultNotReported { .. }
             | Self::UnknownDomain { .. }
             | Self::QuietButUnproved { .. }
             | Self::TooManyAlarms { .. }

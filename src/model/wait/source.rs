@@ -35,6 +35,8 @@ pub enum ReadingSource {
     Places,
     Customers,
     Software,
+    /// The readings of the built-in hardware monitor.
+    Monitor,
 }
 
 impl ReadingSource {
@@ -50,6 +52,9 @@ impl ReadingSource {
             Self::Helper => "check the SSH key and that pitlane-hand is installed on the nodes".to_owned(),
             Self::Alarms => {
                 "check that every Alertmanager answers; pitlane drain NODE --when-clear does not need it".to_owned()
+            }
+            Self::Monitor => {
+                "pitlane doctor names the source that fails; pitlane drain NODE --when-clear does not need it".to_owned()
             }
             Self::Sensor => "check the sensor's source and the policy's sensor query".to_owned(),
             Self::Bmc => {
@@ -102,6 +107,7 @@ impl fmt::Display for ReadingSource {
             Self::Places => "the shared budgets",
             Self::Customers => "the list of customers",
             Self::Software => "the node's packages",
+            Self::Monitor => "the part's health",
         })
     }
 }

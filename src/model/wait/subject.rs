@@ -10,7 +10,7 @@ impl Wait {
     pub fn deduplication_key(&self) -> String {
         let name = self.name();
         match self {
-            Self::AlarmNotListed { fault } => format!("{name}/{fault}"),
+            Self::AlarmNotListed { fault } | Self::FaultNotReported { fault } => format!("{name}/{fault}"),
             Self::ProblemReported { number, .. } => format!("{name}/{number}"),
             Self::UnknownDomain { domain } => format!("{name}/{domain}"),
             Self::CorrelatedAlarms { class, .. } => format!("{name}/{class}"),

@@ -139,7 +139,8 @@ fn to_pool_reading(name: &str, pool: &SimZfsPool, now: Time) -> PartReading {
         None => String::new(),
     };
     let reading = PartReading::new(PartClass::ZfsPool, name, health, format!("{}{detail}", state.as_str()));
-    PartReading { device: faulty.map(|member| member.path.clone()), ..reading }
+    let device = faulty.map(|member| member.path.clone());
+    PartReading { device, is_rebuilding: pool.is_resilvering_at(now), ..reading }
 }
 
 fn to_part_class(kind: PartKind) -> Option<PartClass> {

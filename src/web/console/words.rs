@@ -121,6 +121,7 @@ pub(crate) fn format_journal_entry(line: &JournalLine, now: Time) -> String {
             | PersonOpened { .. }
             | PersonJoined { .. }
             | PartAccepted { .. }
+            | AcceptedWithoutSensor { .. }
             | Cancelled { .. }
             | CalledOffHalfway { .. }
             | CalledOffProving { .. }

@@ -15,6 +15,7 @@ use pitlane_model::time::Time;
 use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::flags::{may_step_take_effect_after, new_debt};
+use crate::part_names::find_disk_serial;
 use crate::turn::CaseContext;
 
 /// How old a BMC reading may be. A slow BMC takes two minutes to read while it also lists its parts.
@@ -115,10 +116,11 @@ fn locate_leds_to_light(context: &CaseContext, view: &BmcView) -> BTreeSet<Locat
     let Some(seen) = context.view.seen.inventory.get(&context.case.node) else { return targets };
     let (inside, outside) = (seen.proxmox.last_value(), seen.bmc.last_value());
     for fault in &context.case.faults {
-        let disk =
-            inside.and_then(|parts| parts.find_disk(&fault.component)).and_then(|(_, part)| part.serial.as_ref());
+        let listed = inside.and_then(|parts| parts.find_disk(&fault.component));
+        let disk = listed.and_then(|(_, part)| part.serial.as_deref());
+        let disk = disk.or_else(|| find_disk_serial(fault, Some(&context.case), context.view.seen));
         let bay = outside.zip(disk).and_then(|(parts, serial)| {
-            let same = |part: &pitlane_model::observed::HardwarePart| part.serial.as_ref() == Some(serial);
+            let same = |part: &pitlane_model::observed::HardwarePart| part.serial.as_deref() == Some(serial);
             parts.parts.iter().find(|(key, part)| key.kind == PartKind::Disk && same(part))
         });
         let bay = bay.map(|(key, _)| LocateTarget::Part(key.clone()));
