@@ -20,8 +20,6 @@ pub struct MonitorRules {
     /// Watch fans, power supplies, temperatures, memory, storage controllers and the event log of each BMC in
     /// `bmc.nodes`.
     pub bmc: bool,
-    /// Accept alerts from Zabbix, Icinga, Checkmk and other monitoring systems at `POST /alerts/webhook`.
-    pub webhook: bool,
     /// Accept the alerts of other monitoring systems, such as Zabbix, at `POST /alerts/webhook`.
     pub webhook: bool,
     /// How often the disk list, the ZFS pools, Ceph's device warnings, and each BMC's summary and event log are read.
@@ -115,7 +113,6 @@ impl Default for MonitorRules {
         Self {
             proxmox: false,
             bmc: false,
-            webhook: false,
             webhook: false,
             poll_every: Period::mins(1),
             // As often as smartd reads it.
