@@ -79,7 +79,7 @@ fn describe_step(step: &Step) -> String {
         OnOff::Off => "off",
     };
     match &step.action {
-        StepAction::Maintenance { node, to } => format!("HA maintenance of {node} {}", switch(to)),
+        StepAction::Maintenance { node, to, .. } => format!("HA maintenance of {node} {}", switch(to)),
         StepAction::Noout { host, to } => format!("noout on {host} {}", switch(to)),
         StepAction::FailMgr { mgr } => format!("Ceph's manager {mgr} hands over"),
         StepAction::Migrate { guest, name, from, to, how, .. } => {

@@ -34,6 +34,10 @@ pub struct ProxmoxSettings {
     #[serde(default)]
     #[schemars(with = "BTreeMap<NodeName, Vec<Sha256>>")]
     pub fingerprints: BTreeMap<NodeName, Vec<String>>,
+    /// Switch HA maintenance mode through the API on nodes that offer it (Proxmox VE 9.3), and through the helper on
+    /// others. The token then needs Sys.Modify on `/`, with which a thief could also destroy Ceph pools.
+    #[serde(default)]
+    pub maintenance_api: bool,
 }
 
 impl ProxmoxSettings {
@@ -55,7 +59,7 @@ pub struct ProxmoxEndpoint {
 }
 
 /// SSH access to the helper, a restricted script that runs as root on the nodes. It sets HA maintenance mode, which the
-/// API cannot do.
+/// API can do only since Proxmox VE 9.3, and only for a node that is online.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct HelperSettings {

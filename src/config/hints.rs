@@ -91,7 +91,11 @@ pub fn warn_if_no_source_of_alerts(config: &ClusterConfig) -> Option<&'static st
 fn add_missing_setting_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
     hints.extend(hints_that_block_drains(config));
     let mut hint = |text: &str| hints.push(text.to_owned());
-    if config.helper.is_none() {
+    if config.helper.is_none() && config.proxmox.as_ref().is_some_and(|proxmox| proxmox.maintenance_api) {
+        hint(
+            "no hand (the root helper): HA maintenance mode cannot be switched for a node that is offline or older than 9.3",
+        );
+    } else if config.helper.is_none() {
         hint("no hand (the root helper): HA maintenance mode cannot be set, so nodes with HA guests cannot be drained");
     }
     let monitor = &config.rules.monitor;

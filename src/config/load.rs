@@ -157,6 +157,7 @@ fn build_rules(file: &ConfigFile, policies: Vec<Policy>, calendars: Vec<Calendar
         policies,
         ceph: file.ceph.setup,
         helper: if file.helper.is_some() { HelperSetup::Installed } else { HelperSetup::Absent },
+        maintenance_api: file.proxmox.as_ref().is_some_and(|proxmox| proxmox.maintenance_api),
         alarms: if file.alertmanager.is_some() { AlarmsSetup::Polled } else { AlarmsSetup::Delivered },
         budgets: file.budgets.clone(),
         limits: file.limits.clone(),

@@ -134,6 +134,7 @@ pub fn minimal_rules(policies: Vec<Policy>) -> Rules {
         mapping: Default::default(),
         ceph: CephSetup::None,
         helper: HelperSetup::Absent,
+        maintenance_api: false,
         alarms: Default::default(),
         budgets: Default::default(),
         limits: Default::default(),

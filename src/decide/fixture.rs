@@ -72,6 +72,7 @@ pub(crate) fn test_rules() -> Rules {
         ceph: CephSetup::None,
         alarms: Default::default(),
         helper: Default::default(),
+        maintenance_api: false,
         budgets: Default::default(),
         limits: Default::default(),
         notify: Default::default(),

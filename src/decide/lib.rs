@@ -20,6 +20,7 @@ mod ha;
 mod in_place;
 mod inventory;
 pub mod learning;
+mod maintenance_route;
 mod migratability;
 mod nodes_out;
 mod notices;

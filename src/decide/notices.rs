@@ -8,6 +8,7 @@ mod conversation;
 mod downtime;
 mod facts;
 mod planned;
+mod token_expiry;
 
 use std::time::Duration;
 
@@ -345,6 +346,7 @@ pub(super) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDe
             );
         }
     }
+    token_expiry::add_token_expiry_notice(view, decision);
     if let Some(StoreBackupFailure { since, why }) = &view.seen.backup_fails {
         let text = notice_text(
             Tell,

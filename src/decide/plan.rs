@@ -387,9 +387,10 @@ fn check_memory_size_known(id: GuestId, guest: &Guest) -> Result<(), Wait> {
 }
 
 /// HA maintenance keeps HA from moving guests back onto the node. It is needed only if HA is in use, and possible only
-/// with the helper.
+/// with the helper or through the API.
 pub(crate) fn needs_ha_maintenance(view: &DecisionView) -> Result<bool, Wait> {
-    Ok(view.rules.helper == HelperSetup::Installed && view.ha_status()?.is_in_use())
+    let can_switch = view.rules.helper == HelperSetup::Installed || view.rules.maintenance_api;
+    Ok(can_switch && view.ha_status()?.is_in_use())
 }
 
 #[cfg(test)]

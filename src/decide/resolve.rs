@@ -354,6 +354,7 @@ mod tests {
             ceph: CephSetup::Hyperconverged,
             alarms: Default::default(),
             helper: Default::default(),
+            maintenance_api: false,
             budgets: Default::default(),
             limits: Default::default(),
             notify: Default::default(),

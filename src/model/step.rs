@@ -79,6 +79,9 @@ pub enum StepAction {
     Maintenance {
         node: NodeName,
         to: OnOff,
+        /// Try Proxmox's API before the helper.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        via_api: bool,
     },
     Noout {
         host: HostName,

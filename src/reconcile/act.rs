@@ -77,8 +77,8 @@ async fn perform_step_action(ports: &Ports, step: &Step) -> Result<Option<pitlan
             (None, Some(helper)) => helper.fail_mgr(mgr, avoid).await?,
             (None, None) => return Err(no_helper()),
         },
-        StepAction::Maintenance { node, to } => {
-            ports.helper.as_ref().ok_or_else(no_helper)?.set_maintenance(node, *to).await?;
+        StepAction::Maintenance { node, to, via_api } => {
+            super::maintenance::switch_maintenance(ports, node, *to, *via_api).await?;
         }
         StepAction::Noout { host, to } => match (&ports.ceph, &ports.helper) {
             (Some(ceph), _) => ceph.set_noout(host, *to).await?,

@@ -15,6 +15,7 @@ mod failure_reasons;
 mod heartbeat;
 mod lease;
 mod machines;
+mod maintenance;
 mod measure;
 mod migration_watch;
 mod monitor;
@@ -30,6 +31,7 @@ mod storage_readings;
 mod store_cache;
 pub mod store_outage_alerts;
 mod survey;
+mod token_expiry;
 mod turn;
 mod turn_gap;
 

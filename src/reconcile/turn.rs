@@ -16,7 +16,7 @@ use pitlane_ports::CommitError;
 use tracing::{error, info, warn};
 
 use crate::migration_watch::MigrationWatch;
-use crate::{Ports, Reconciler, TurnError, TurnInputs, act, budget_slots, drain_requests, observe};
+use crate::{Ports, Reconciler, TurnError, TurnInputs, act, budget_slots, drain_requests, observe, token_expiry};
 
 /// The maximum number of alerts that one turn logs as newly unmapped. The limit does not apply to the front ends, which
 /// show all unmapped alerts.
@@ -60,8 +60,12 @@ impl Reconciler {
     ) -> Result<Observed, TurnError> {
         let TurnInputs { ports, rules } = inputs;
         let read_plan = drain_requests::add_requested_nodes(pitlane_decide::plan_reads(state), &state.requests);
-        let mut observed =
-            observe::observe_all(ports, rules, &read_plan, state, previous).await.map_err(TurnError::Load)?;
+        let (observed, token) = tokio::join!(
+            observe::observe_all(ports, rules, &read_plan, state, previous),
+            token_expiry::refresh_token_expiry_if_due(ports, &read_plan.avoid, &previous.pve.token),
+        );
+        let mut observed = observed.map_err(TurnError::Load)?;
+        observed.pve.token = token;
         observed.backup_fails = self.backup_failure.lock_ignoring_poison().clone();
         self.reasons.lock().await.explain_failed_tasks(ports, state, &mut observed).await;
         Ok(observed)

@@ -209,6 +209,7 @@ fn no_call_destroys_anything() {
         "POST /api2/json/nodes/NODE/qemu/VMID/status/resume",
         "POST /api2/json/nodes/NODE/qemu/VMID/status/shutdown",
         "POST /api2/json/nodes/NODE/qemu/VMID/status/start",
+        "PUT /api2/json/nodes/NODE/maintenance",
     ];
     assert_eq!(write_calls(ExternalSystem::Proxmox), string_set(&proxmox));
     let ceph = ["run ceph mgr fail MGR", "run ceph osd set-group noout HOST", "run ceph osd unset-group noout HOST"];

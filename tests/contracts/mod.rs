@@ -37,6 +37,7 @@ mod postgres_records;
 mod postgres_retention;
 mod postgres_store;
 mod promtool;
+mod pve_9_3;
 mod pve_backups;
 mod pve_discovery;
 mod pve_fleet;

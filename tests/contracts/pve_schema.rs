@@ -6,6 +6,13 @@ use std::{collections::BTreeSet, fs, path::PathBuf};
 use pitlane::adapters::pve::call_list::{PveMajorVersion, UntypedCall, example_calls};
 use serde_json::Value;
 
+/// The schema is that of 9.2. `pve_9_3.rs` tests the calls that are newer.
+fn calls_of_version_9_2() -> Vec<UntypedCall> {
+    let mut calls = example_calls(PveMajorVersion::Nine);
+    calls.retain(|call| !["set_node_maintenance", "probe_node_maintenance"].contains(&call.name));
+    calls
+}
+
 fn schema_methods() -> Vec<Value> {
     let path = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/data/pve/schema.json");
     let mut schema: Value = serde_json::from_slice(&fs::read(path).expect("the schema")).expect("JSON");
@@ -72,7 +79,7 @@ fn value_error(parameter: &Value, value: &str) -> Option<String> {
 fn every_call_fits_the_schema() {
     let methods = schema_methods();
     let mistakes: Vec<String> =
-        example_calls(PveMajorVersion::Nine).iter().flat_map(|call| schema_violations(&methods, call)).collect();
+        calls_of_version_9_2().iter().flat_map(|call| schema_violations(&methods, call)).collect();
     assert!(mistakes.is_empty(), "{}", mistakes.join("\n"));
 }
 
@@ -96,7 +103,7 @@ fn calls_to_a_version_8_node_use_only_what_it_supports() {
 fn published_privileges_match_the_schema() {
     let methods = schema_methods();
     let mut compared = 0;
-    for call in example_calls(PveMajorVersion::Nine) {
+    for call in calls_of_version_9_2() {
         let (method, _) = find_method(&methods, &call).expect("checked above");
         let permissions = &method["permissions"];
         let check = &permissions["check"];

@@ -29,6 +29,7 @@ mod network;
 mod notice_links;
 pub mod pages;
 mod postgres_tls;
+mod proxmox_9_3;
 mod proxy;
 mod recovery;
 mod redmine_real;

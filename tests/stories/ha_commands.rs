@@ -28,6 +28,16 @@ pub fn apply_ha_command(world: &mut SimCluster, words: &[&str]) -> Option<Result
         ["helper", "allows", nodes] => {
             nodes.parse().map(|nodes| world.helper_max = nodes).map_err(|_| "how many nodes?".to_owned())
         }
+        ["token", "expires", "in", period] => period
+            .parse::<pitlane::model::time::Period>()
+            .map(|period| world.token_expires_at = Some(world.secs_from_now(period.0.as_secs())))
+            .map_err(|why| format!("{why}")),
+        ["token", "loses", privilege] => {
+            for granted in world.token.values_mut() {
+                granted.remove(*privilege);
+            }
+            Ok(())
+        }
         _ => return None,
     })
 }

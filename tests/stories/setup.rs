@@ -138,6 +138,13 @@ fn apply_setup_line(
             rules.helper = HelperSetup::Absent;
             builder.without_helper()
         }
+        // The operator opts in to HA maintenance through the API, and grants its privilege.
+        ["maintenance-api"] => {
+            rules.maintenance_api = true;
+            builder.with_change(|world| {
+                world.token.entry("/".to_owned()).or_default().insert("Sys.Modify".to_owned());
+            })
+        }
         ["mode", mode] => {
             rules.mode = parse_mode(mode)?;
             builder

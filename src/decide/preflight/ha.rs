@@ -1,11 +1,10 @@
 //! Checks that HA is working, that pitlane can put the node into HA maintenance, and that HA has a target for each of
 //! its guests.
 
-use std::collections::BTreeSet;
-
-use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{HaNodeState, PowerState, ReplicationJob};
 use pitlane_model::rules::HelperSetup;
+use pitlane_model::step::OnOff;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::age_at;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
@@ -13,6 +12,7 @@ use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::ha::is_failback_disabled;
+use crate::maintenance_route::{check_api_can_switch, other_nodes_in_maintenance};
 
 /// Proxmox itself considers a manager with an older timestamp dead.
 const DEAD_AFTER_SECS: u64 = 30;
@@ -44,17 +44,24 @@ fn evaluate_ha(context: &CheckContext) -> Result<CheckResult, Wait> {
         }
     }
     match context.view.rules.helper {
+        HelperSetup::Absent if context.view.rules.maintenance_api => {
+            match check_api_can_switch(context.view, context.node, OnOff::On) {
+                Err(blocker @ Wait::NoMaintenanceCall { .. }) => result.add_blocker(blocker),
+                seen => seen?,
+            }
+        }
         HelperSetup::Absent => {
             result.add_blocker(Wait::NoHelper {
                 what: "keep HA from filling the node again (HA maintenance)".to_owned(),
             });
         }
+        // The helper's limit applies even where the API would be used.
         HelperSetup::Installed => {
             let helper = context.view.fresh_value_or_wait(ReadingSource::Helper, &context.view.seen.helper)?;
             if !helper.quorate {
                 result.add_blocker(Wait::NoQuorum { member: helper.member.clone() });
             }
-            let (out, max) = (other_nodes_in_maintenance(context)?, helper.nodes_max.max(1));
+            let (out, max) = (other_nodes_in_maintenance(context.view, context.node)?, helper.nodes_max.max(1));
             if out.len() >= max as usize {
                 let out = out.into_iter().collect();
                 // The helper limits how many nodes may be in HA maintenance. If the budget is at least as strict as
@@ -76,17 +83,6 @@ fn evaluate_ha(context: &CheckContext) -> Result<CheckResult, Wait> {
         result.add_warning(Wait::HaRuleBroken { rule: rule.clone(), text: text.clone() });
     }
     Ok(result)
-}
-
-/// The other nodes that are in HA maintenance or about to be. The helper counts them all, including those that a person
-/// requested.
-fn other_nodes_in_maintenance(context: &CheckContext) -> Result<BTreeSet<NodeName>, Wait> {
-    let members = &context.view.cluster()?.nodes;
-    let requested = context.view.ha_status()?.nodes.iter();
-    let requested = requested.filter(|(name, node)| node.maintenance_requested && members.contains_key(*name));
-    let owed = context.view.state.cases.iter().filter(|case| case.owed.maintenance.is_some());
-    let all = requested.map(|(name, _)| name).chain(owed.map(|case| &case.node));
-    Ok(all.filter(|name| *name != context.node).cloned().collect())
 }
 
 /// Checks before the drain that every HA guest on the node has a target, because HA would silently do nothing.

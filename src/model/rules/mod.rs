@@ -38,6 +38,9 @@ pub struct Rules {
     pub ceph: CephSetup,
     #[serde(rename = "hand")]
     pub helper: HelperSetup,
+    /// HA maintenance is switched through Proxmox's API where that is possible.
+    #[serde(default)]
+    pub maintenance_api: bool,
     #[serde(default)]
     pub alarms: AlarmsSetup,
     pub budgets: Budgets,

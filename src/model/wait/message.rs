@@ -286,6 +286,13 @@ impl fmt::Display for Wait {
                 "without maintenance HA would bring guest {guest} to {node} at once, live; it has cpu: host, and {why}"
             ),
             Self::NoHelper { what } => write!(f, "the root helper is not installed, so pitlane cannot {what}"),
+            Self::NoMaintenanceCall { node, obstacle, .. } => {
+                write!(
+                    f,
+                    "the root helper is not installed, and the API cannot switch HA maintenance: {}",
+                    obstacle.describe(node)
+                )
+            }
             Self::HelperLimit { out, max } => write!(
                 f,
                 "the root helper keeps at most {} in maintenance, and has {}",

@@ -118,6 +118,7 @@ impl Wait {
             Self::HaStuck { .. } => "ha-stuck",
             Self::HaFailbackCpuMismatch { .. } => "ha-brings-home",
             Self::NoHelper { .. } => "no-hand",
+            Self::NoMaintenanceCall { .. } => "no-maintenance-call",
             Self::HelperLimit { .. } => "helper-limit",
 
             // The reasons below concern cluster members and quorum.

@@ -13,8 +13,10 @@ use crate::ids::{
 };
 use crate::notice::ChannelName;
 use crate::observed::GuestKind;
+use crate::observed::maintenance_api::MaintenanceCallObstacle;
 use crate::rules::ProofCheck;
 use crate::seen::UnseenReason;
+use crate::step::OnOff;
 use crate::step_key::StepKey;
 use crate::time::{Period, Time};
 
@@ -290,6 +292,9 @@ pub enum Wait {
     HaFailbackCpuMismatch { guest: GuestId, node: NodeName, why: String },
     #[serde(rename = "no-hand")]
     NoHelper { what: String },
+    /// There is no helper, and the API cannot switch the node's HA maintenance.
+    #[serde(rename = "no-maintenance-call")]
+    NoMaintenanceCall { node: NodeName, to: OnOff, obstacle: MaintenanceCallObstacle },
     /// The root helper refuses to put another node into maintenance mode, whatever the budget allows.
     #[serde(rename = "helper-limit")]
     HelperLimit { out: Vec<NodeName>, max: u32 },

@@ -1,8 +1,8 @@
 //! The remedy of each reason: plain instructions for a person, with the command where there is one.
 
 use super::remedy_parts::{
-    CaseArgument, NOTHING_TO_DO, calendar_remedy, failed_step_remedy, guest_lock_remedy, pitlane_on_node_remedy,
-    remedy_for_storage_in_use, unmovable_guest_remedy, unproved_check_remedy,
+    CaseArgument, NOTHING_TO_DO, calendar_remedy, failed_step_remedy, guest_lock_remedy, maintenance_call_remedy,
+    pitlane_on_node_remedy, remedy_for_storage_in_use, unmovable_guest_remedy, unproved_check_remedy,
 };
 use super::{BackupProblem, Wait};
 use crate::ceph_codes::health_code_advice;
@@ -246,6 +246,7 @@ impl Wait {
             Self::NoHelper { .. } => {
                 "install and configure the helper (pitlane-hand) with `pitlane init root@NODE`".to_owned()
             }
+            Self::NoMaintenanceCall { node, to, obstacle } => maintenance_call_remedy(node, *to, *obstacle),
             Self::HelperLimit { out, .. } => format!(
                 "wait until it is back, or allow one more, as root on a node: echo {} >/etc/pve/priv/pitlane-nodes-max",
                 out.len() + 1

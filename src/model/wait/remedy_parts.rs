@@ -5,6 +5,7 @@ use std::fmt;
 use crate::calendar::CalendarClosure;
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::observed::GuestKind;
+use crate::observed::maintenance_api::MaintenanceCallObstacle;
 use crate::rules::ProofCheck;
 use crate::step::OnOff;
 use crate::step_key::StepKey;
@@ -75,6 +76,21 @@ pub(super) fn guest_lock_remedy(
         "only when neither {place} nor another node runs a migration of guest {guest} (task lists): {program} unlock \
          {guest}, as root on {place}; then pitlane continues"
     )
+}
+
+pub(super) fn maintenance_call_remedy(node: &NodeName, to: OnOff, obstacle: MaintenanceCallObstacle) -> String {
+    let install_helper = "or install the helper with `pitlane init root@NODE`";
+    match (to, obstacle) {
+        (OnOff::Off, _) => format!(
+            "as root on a node that is online: ha-manager crm-command node-maintenance disable {node}; then pitlane \
+             continues"
+        ),
+        (OnOff::On, MaintenanceCallObstacle::TooOld) => format!("upgrade {node} to Proxmox VE 9.3, {install_helper}"),
+        (OnOff::On, MaintenanceCallObstacle::Offline) => format!("bring {node} back, {install_helper}"),
+        (OnOff::On, MaintenanceCallObstacle::NotPermitted) => {
+            "grant it: docs/reference/permissions.md#ha-maintenance-through-the-api".to_owned()
+        }
+    }
 }
 
 pub(super) fn pitlane_on_node_remedy(migrate_command: Option<&str>) -> String {

@@ -193,6 +193,7 @@ impl Wait {
             | Self::HaStuck { .. }
             | Self::HaFailbackCpuMismatch { .. }
             | Self::NoHelper { .. }
+            | Self::NoMaintenanceCall { .. }
             | Self::NoQuorum { .. }
             | Self::QuorumAtRisk { .. }
             | Self::NoSpareQuorum { .. }

@@ -140,6 +140,7 @@ impl Wait {
             | Self::AutoRebalance
             | Self::MaintenancePending
             | Self::MaintenanceStillOn
+            | Self::NoMaintenanceCall { .. }
             | Self::HelperLimit { .. }
             | Self::QuorumAtRisk { .. }
             | Self::NoSpareQuorum { .. }

@@ -153,3 +153,16 @@ pub struct ReplicationJobRow {
     pub fail_count: Option<PerlInt>,
     pub error: Option<PerlString>,
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_storage_for_only_some_volume_types_still_holds_disks() {
+        let json = r#"{"storage":"fabric","type":"nvmeof","content":"vm-vol,ct-vol,vm-state","portals":""}"#;
+        let row: StorageConfigRow = serde_json::from_str(json).expect("a storage");
+        assert_eq!(row.content_types().collect::<Vec<_>>(), ["images", "rootdir", "vm-state"]);
+        assert_eq!(row.server_addresses(), None);
+    }
+}

@@ -10,6 +10,7 @@ use std::time::Duration;
 use pitlane_model::case::{Handover, Phase};
 use pitlane_model::ids::HostName;
 use pitlane_model::journal::JournalEvent;
+use pitlane_model::observed::maintenance_api::MaintenanceCallObstacle;
 use pitlane_model::owed::Debt;
 use pitlane_model::seen::PortError;
 use pitlane_model::step::{OnOff, StepAction, StepOutcome};
@@ -17,6 +18,7 @@ use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Time, age_at, time_after};
 use pitlane_model::wait::Wait;
 
+use crate::maintenance_route::{check_no_request_is_under_way, is_request_queued, maintenance_step};
 use crate::nodes_out::check_nodes_out_budget;
 use crate::plan::needs_ha_maintenance;
 use crate::turn::CaseContext;
@@ -89,7 +91,10 @@ pub(crate) fn keep_node_in_ha_maintenance(context: &mut CaseContext) -> Result<(
         if ha.is_maintenance_requested(&node) {
             return if ha.is_in_maintenance(&node) { Ok(()) } else { Err(Wait::MaintenancePending) };
         }
+        check_no_request_is_under_way(context.view, &node)?;
         check_budget_for_new_flag(context)?;
+        // No debt is taken on for a step that cannot be made.
+        maintenance_step(context.view, &node, OnOff::On)?;
         context.case.owed.maintenance = Some(new_debt(context, "the node is being drained"));
         context.record_event(JournalEvent::MaintenanceAsked { node: node.clone() });
     }
@@ -114,12 +119,9 @@ pub(crate) fn keep_node_in_ha_maintenance(context: &mut CaseContext) -> Result<(
     if let Some(debt) = &mut context.case.owed.maintenance {
         debt.unsure |= ours;
     }
-    if !ha.is_maintenance_requested(&node) && !ha.is_in_maintenance(&node) {
-        context.plan_step_if_due(
-            &SET_MAINTENANCE,
-            StepAction::Maintenance { node: node.clone(), to: OnOff::On },
-            HA_SETTLE_TIME,
-        );
+    if !ha.is_maintenance_requested(&node) && !ha.is_in_maintenance(&node) && !is_request_queued(context.view, &node) {
+        let step = maintenance_step(context.view, &node, OnOff::On)?;
+        context.plan_step_if_due(&SET_MAINTENANCE, step, HA_SETTLE_TIME);
     }
     // For an offline node the request is enough; only an online node must show that maintenance is in effect.
     if ha.is_in_maintenance(&node) || (ha.is_maintenance_requested(&node) && !context.view.cluster()?.is_online(&node))
@@ -184,7 +186,11 @@ pub(crate) fn keep_flags_set_after_handover(context: &mut CaseContext) -> Result
         || matches!(context.case.phase, Phase::HandedOver { handover: Handover::Died { .. }, .. });
     let in_place = matches!(handover, Some(Handover::InPlace { .. }));
     if drained || context.case.owed.maintenance.is_some() {
-        keep_node_in_ha_maintenance(context)?;
+        match keep_node_in_ha_maintenance(context) {
+            // HA gives an offline node no guests, and the request is made when it is back. noout must not wait for that.
+            Err(Wait::NoMaintenanceCall { obstacle: MaintenanceCallObstacle::Offline, .. }) => {}
+            kept => kept?,
+        }
     }
     if !context.case.heal && (drained || in_place || context.case.owed.noout.is_some()) {
         hold_noout(context)?;
@@ -229,6 +235,10 @@ pub(crate) fn release_maintenance(context: &mut CaseContext) -> Result<(), Wait>
         context.record_event(JournalEvent::MaintenanceSetByOthers { node });
         return Ok(());
     }
+    // What is queued decides what remains to be done. It may be pitlane's own request to begin maintenance.
+    if ha.armed && is_request_queued(context.view, &node) {
+        return Err(Wait::MaintenanceStillOn);
+    }
     // An offline node cannot show that maintenance is over, so it is enough that the request is gone.
     let in_effect = ha.is_in_maintenance(&node) && context.view.cluster()?.is_online(&node);
     if !ha.is_maintenance_requested(&node) && !in_effect {
@@ -241,11 +251,8 @@ pub(crate) fn release_maintenance(context: &mut CaseContext) -> Result<(), Wait>
     }
     // A disarmed HA manager processes no commands, so send the step once, and again when HA is armed.
     if ha.is_maintenance_requested(&node) && (ha.armed || !context.was_tried_in_phase(&END_MAINTENANCE)) {
-        let planned = context.plan_step_if_due(
-            &END_MAINTENANCE,
-            StepAction::Maintenance { node: node.clone(), to: OnOff::Off },
-            HA_SETTLE_TIME,
-        );
+        let step = maintenance_step(context.view, &node, OnOff::Off)?;
+        let planned = context.plan_step_if_due(&END_MAINTENANCE, step, HA_SETTLE_TIME);
         if planned && !context.was_tried_in_phase(&END_MAINTENANCE) {
             context.record_event(JournalEvent::MaintenanceReturned { node });
         }

@@ -1,0 +1,71 @@
+//! The findings about the API token's expiry, and about HA maintenance through the API.
+
+use std::collections::BTreeMap;
+
+use pitlane_model::api::doctor::DoctorFindings;
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::maintenance_api::{MaintenanceCallObstacle, MaintenanceCallSupport};
+use pitlane_model::observed::token_expiry::TokenExpiryStage;
+use pitlane_model::seen::PortError;
+use pitlane_model::text::words::format_list;
+use pitlane_model::time::Time;
+
+use crate::backend::ProxmoxApiChecks;
+
+const SEE_PRIVILEGE: &str = "docs/reference/permissions.md#ha-maintenance-through-the-api";
+
+pub(super) fn add_proxmox_api_findings(checks: &ProxmoxApiChecks, has_helper: bool, findings: &mut DoctorFindings) {
+    let now = Time::now();
+    match &checks.token_expiry {
+        Ok(None) => {}
+        Ok(Some(expiry)) if expiry.stage_at(now) == Some(TokenExpiryStage::Days) => {
+            findings.missing.push(expiry.describe(now));
+        }
+        Ok(Some(expiry)) => findings.expiring.push(expiry.describe(now)),
+        Err(why) => findings.could_be_added.push(format!(
+            "proxmox: pitlane cannot warn before the token expires, for which it needs Sys.Audit on /access/groups: {why}"
+        )),
+    }
+    add_maintenance_call_findings(&checks.maintenance_calls, has_helper, findings);
+}
+
+fn add_maintenance_call_findings(
+    answers: &BTreeMap<NodeName, Result<MaintenanceCallSupport, PortError>>,
+    has_helper: bool,
+    findings: &mut DoctorFindings,
+) {
+    let nodes_answering = |support: MaintenanceCallSupport| -> Vec<&NodeName> {
+        answers.iter().filter(|(_, answer)| **answer == Ok(support)).map(|(node, _)| node).collect()
+    };
+    let offering = nodes_answering(MaintenanceCallSupport::Offered);
+    if !offering.is_empty() {
+        findings.works.push(format!(
+            "HA maintenance is switched through the API on {}; for this the token has Sys.Modify on /, with which a thief \
+             could also destroy Ceph pools and change backup jobs: {SEE_PRIVILEGE}",
+            format_list(offering)
+        ));
+    }
+    if !nodes_answering(MaintenanceCallSupport::Unavailable(MaintenanceCallObstacle::NotPermitted)).is_empty() {
+        findings.missing.push(format!(
+            "the token of Proxmox lacks Sys.Modify on /, which proxmox.maintenance_api needs; grant it with `pitlane init \
+             root@NODE --maintenance-api`, or remove that key: {SEE_PRIVILEGE}"
+        ));
+    }
+    let (list, consequence) = match has_helper {
+        true => (&mut findings.could_be_added, "the helper is used instead"),
+        false => (&mut findings.missing, "without the helper, no drain is possible there while HA manages guests"),
+    };
+    let too_old = nodes_answering(MaintenanceCallSupport::Unavailable(MaintenanceCallObstacle::TooOld));
+    if !too_old.is_empty() {
+        let nodes = format_list(too_old);
+        list.push(format!("HA maintenance through the API needs Proxmox VE 9.3 on {nodes}; {consequence}"));
+    }
+    for (node, answer) in answers {
+        let why = match answer {
+            Err(why) => why.to_string(),
+            Ok(MaintenanceCallSupport::Unavailable(MaintenanceCallObstacle::Offline)) => "it is offline".to_owned(),
+            Ok(_) => continue,
+        };
+        list.push(format!("{node} cannot be asked about HA maintenance through the API ({why}); {consequence}"));
+    }
+}

@@ -1,0 +1,86 @@
+//! HA maintenance through Proxmox's API: reads which nodes take the call, and makes it with the helper as the fallback.
+
+use std::time::Duration;
+
+use futures::future::join_all;
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::maintenance_api::{MaintenanceApiView, MaintenanceCallSupport};
+use pitlane_model::observed::{PveView, ReadPlan};
+use pitlane_model::rules::Rules;
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::step::OnOff;
+use pitlane_model::time::is_within_last;
+use pitlane_ports::MaintenanceCallError;
+use tokio::time::timeout;
+use tracing::info;
+
+use super::Ports;
+use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
+
+/// A node's answer changes only with an upgrade or a new role, and each probe is a line in its access log.
+const PROBE_AGAIN_AFTER: Duration = Duration::from_secs(60);
+
+/// Makes no call unless the operator has opted in and a node is read in detail.
+pub(super) async fn read_maintenance_api(
+    ports: &Ports,
+    rules: &Rules,
+    read_plan: &ReadPlan,
+    previous: &PveView,
+) -> MaintenanceApiView {
+    if !rules.maintenance_api || read_plan.nodes.is_empty() {
+        return MaintenanceApiView::default();
+    }
+    // A call to an offline node would hold up every turn.
+    let was_offline = |node: &NodeName| previous.first.last_value().is_some_and(|cluster| !cluster.is_online(node));
+    let mut probes = Vec::new();
+    for node in read_plan.nodes.iter().filter(|node| !was_offline(node)) {
+        probes.push(reuse_or_probe_call(ports, node, previous.maintenance.calls.get(node)));
+    }
+    let requests = read_with_timeout(ports, ports.pve.read_maintenance_requests(&read_plan.avoid));
+    let (calls, requests) = tokio::join!(join_all(probes), requests);
+    MaintenanceApiView { calls: calls.into_iter().collect(), requests }
+}
+
+async fn reuse_or_probe_call(
+    ports: &Ports,
+    node: &NodeName,
+    earlier: Option<&Seen<MaintenanceCallSupport>>,
+) -> (NodeName, Seen<MaintenanceCallSupport>) {
+    let is_recent = |at| is_within_last(ports.clock.now(), at, PROBE_AGAIN_AFTER);
+    let support = match earlier.filter(|seen| seen.observed_at().is_some_and(is_recent)) {
+        Some(recent) => recent.clone(),
+        None => read_with_timeout(ports, ports.pve.read_maintenance_call_support(node)).await,
+    };
+    (node.clone(), support)
+}
+
+async fn read_with_timeout<T>(ports: &Ports, read: impl Future<Output = Result<T, PortError>>) -> Seen<T> {
+    let at = ports.clock.now();
+    match timeout(SOURCE_TIMEOUT, read).await {
+        Ok(Ok(value)) => Seen::known(value, at),
+        Ok(Err(why)) => why.into(),
+        Err(_) => timed_out_reading("Proxmox"),
+    }
+}
+
+/// Falls back to the helper only if the API certainly did not execute the request. HA's refusal stands, a lost answer is
+/// settled by the next observation, and the helper's refusal never leads to the API.
+pub(super) async fn switch_maintenance(
+    ports: &Ports,
+    node: &NodeName,
+    to: OnOff,
+    via_api: bool,
+) -> Result<(), PortError> {
+    let mut no_way = "the root helper is not configured".to_owned();
+    if via_api {
+        match ports.pve.set_ha_maintenance(node, to).await {
+            Ok(()) => return Ok(()),
+            Err(MaintenanceCallError::Failed(error)) => return Err(error),
+            Err(MaintenanceCallError::NotExecuted(why)) => {
+                info!(node.name = %node, "the API cannot switch HA maintenance of {node}: {why}");
+                no_way = format!("{why}, and {no_way}");
+            }
+        }
+    }
+    ports.helper.as_ref().ok_or(PortError::NotConfigured(no_way))?.set_maintenance(node, to).await
+}

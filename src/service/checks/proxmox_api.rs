@@ -1,0 +1,43 @@
+//! For `doctor`: reads when the API token expires, and which nodes switch HA maintenance through the API.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use futures::future::join_all;
+use pitlane_adapters::pve::ProxmoxAdapter;
+use pitlane_cli::ProxmoxApiChecks;
+use pitlane_config::ClusterConfig;
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::maintenance_api::{MaintenanceCallObstacle, MaintenanceCallSupport};
+use pitlane_model::seen::PortError;
+use pitlane_ports::{Clock, PvePort as _};
+
+use super::inspection::connect_proxmox;
+
+/// Returns `None` if no cluster is configured.
+pub(super) async fn probe_proxmox_api(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<ProxmoxApiChecks> {
+    let (pve, nobody) = (connect_proxmox(config, clock)?, BTreeSet::new());
+    let calls =
+        async { if config.rules.maintenance_api { probe_maintenance_calls(&pve).await } else { BTreeMap::new() } };
+    let (token_expiry, maintenance_calls) = tokio::join!(pve.read_token_expiry(&nobody), calls);
+    Some(ProxmoxApiChecks { token_expiry, maintenance_calls })
+}
+
+async fn probe_maintenance_calls(
+    pve: &ProxmoxAdapter,
+) -> BTreeMap<NodeName, Result<MaintenanceCallSupport, PortError>> {
+    let nobody = BTreeSet::new();
+    let view = pve.observe_cluster(&nobody, &BTreeSet::new(), &nobody).await;
+    let Some(cluster) = view.first.last_value() else { return BTreeMap::new() };
+    let mut probes = Vec::new();
+    for (node, status) in &cluster.nodes {
+        probes.push(async move {
+            let support = match status.online {
+                true => pve.read_maintenance_call_support(node).await,
+                false => Ok(MaintenanceCallSupport::Unavailable(MaintenanceCallObstacle::Offline)),
+            };
+            (node.clone(), support)
+        });
+    }
+    join_all(probes).await.into_iter().collect()
+}

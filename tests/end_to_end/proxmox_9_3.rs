@@ -1,0 +1,63 @@
+//! The real program against a simulated Proxmox VE 9.3: HA maintenance without the helper, and an expiring token.
+
+use pitlane::model::time::Time;
+use pitlane::sim::SimCluster;
+
+use super::site::{EVENT_TIMEOUT, MANUAL_POLICY, TestSite};
+
+const CONFIG: &str = "  maintenance_api: true\nmode: approve\nceph: {setup: none}\npolicies: policies\n";
+
+/// pve3 is too old for the call.
+fn cluster_with_ha_guests() -> SimCluster {
+    let builder = SimCluster::builder(3).starting_at(Time::now()).with_vm(101, "pve1").with_vm(301, "pve3");
+    let mut world = builder.with_ha_guests(&[101, 301]).build();
+    world.nodes.values_mut().take(2).for_each(|node| node.version = "9.3.0".to_owned());
+    world.token.entry("/".to_owned()).or_default().insert("Sys.Modify".to_owned());
+    world
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn check_and_doctor_say_which_nodes_need_no_helper() {
+    let site = TestSite::new(cluster_with_ha_guests(), 1.0).await;
+    site.write_file("policies/manual.yaml", MANUAL_POLICY);
+    site.write_config(CONFIG);
+    let new = site.run_cli("alice", &["check", "pve1", "--standalone"]).await;
+    assert!(new.out.contains("YES"), "{new:?}");
+    let old = site.run_cli("alice", &["check", "pve3", "--standalone"]).await;
+    assert!(old.out.contains("NO") && old.out.contains("9.3"), "{old:?}");
+
+    let read_findings = async || {
+        let output = site.run_cli("alice", &["--json", "doctor"]).await;
+        serde_json::from_str::<serde_json::Value>(&output.out).expect("JSON")
+    };
+    let found = read_findings().await;
+    assert!(found["works"].to_string().contains("through the API on pve1 and pve2"), "{found}");
+    assert!(found["missing"].to_string().contains("needs Proxmox VE 9.3 on pve3"), "{found}");
+    assert!(!found["too_much"].to_string().contains("Sys.Modify"), "{found}");
+    site.world.lock().expect("unhurt").token.values_mut().for_each(|all| all.retain(|one| one != "Sys.Modify"));
+    let found = read_findings().await;
+    assert!(found["missing"].to_string().contains("lacks Sys.Modify on /"), "{found}");
+    assert!(site.world.lock().expect("unhurt").effects.is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn an_expiring_token_is_shown_by_status_doctor_and_a_metric() {
+    let mut world = cluster_with_ha_guests();
+    let expires_at = world.secs_from_now(3 * 86_400);
+    world.token_expires_at = Some(expires_at);
+    let mut site = TestSite::new(world, 1.0).await;
+    site.write_file("policies/manual.yaml", MANUAL_POLICY);
+    site.write_config(CONFIG);
+    site.start_service().await;
+    let read_status = async || site.run_cli("alice", &["status"]).await.out;
+    let status = site.wait_until("the warning", EVENT_TIMEOUT, read_status, |out| out.contains("TOKEN:")).await;
+    assert!(status.contains("pveum") && !status.contains("could delete data"), "{status}");
+    let doctor = site.run_cli("alice", &["--json", "doctor"]).await;
+    let found: serde_json::Value = serde_json::from_str(&doctor.out).expect("JSON");
+    assert!(found["missing"].to_string().contains("pveum user token modify pitlane@pve ctl --expire"), "{found}");
+
+    let request = reqwest::Client::new().get(format!("{}/metrics", site.url)).bearer_auth("alice");
+    let metrics = request.send().await.expect("an answer").text().await.expect("text");
+    let series = "pitlane_proxmox_token_expiry_timestamp_seconds{token=\"pitlane@pve!ctl\"}";
+    assert!(metrics.contains(&format!("{series} {}", expires_at.as_second())), "{metrics}");
+}
