@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use pitlane_model::seen::PortError;
+use pitlane_model::time::Period;
 use pitlane_net::http::{HttpCallError, HttpSetupError};
 use reqwest::StatusCode;
 
@@ -36,6 +37,11 @@ pub enum BmcError {
     // --- Errors in the response ---
     #[error("the BMC does not accept our account ({status} for {path})")]
     Unauthorised { path: String, status: StatusCode },
+    #[error(
+        "the BMC does not accept our account; check its user and password_file. To avoid a lockout, the next login is \
+         in {0}, or after a reload"
+    )]
+    LoginPaused(Period),
     #[error("the BMC wants a licence for {path}{why}")]
     Licence { path: String, why: String },
     #[error("the BMC's account lacks the right to read {path}{why}")]
@@ -48,6 +54,8 @@ pub enum BmcError {
     BadResponse(String),
     #[error("the BMC has no locate LED for {0} that can be read back")]
     NoLocatorLed(String),
+    #[error("the BMC offers no {0}")]
+    NotOffered(String),
     #[error("the BMC has no event log")]
     NoEventLog,
     #[error("the BMC's event log is full and may record nothing more; save its entries and clear it")]
@@ -80,6 +88,7 @@ impl From<BmcError> for PortError {
                 _ => Self::BadResponse(format!("{text}: {source}")),
             },
             BmcError::Unauthorised { .. }
+            | BmcError::LoginPaused(_)
             | BmcError::Licence { .. }
             | BmcError::Forbidden { .. }
             | BmcError::NoLocatorLed(_)
@@ -96,6 +105,7 @@ impl From<BmcError> for PortError {
             }
             BmcError::ProgramFailed { .. } => Self::Unreachable(text),
             BmcError::BadResponse(_) => Self::BadResponse(text),
+            BmcError::NotOffered(_) => Self::NotFound(text),
         }
     }
 }
