@@ -25,6 +25,7 @@ mod init;
 mod instances;
 mod kills;
 pub mod lab;
+mod monitor;
 mod network;
 mod notice_links;
 pub mod pages;

@@ -215,7 +215,7 @@ fn adapt_policy_for_test(shipped: &str) -> String {
 }
 
 /// Replaces the first occurrence of `key` and its value with `instead`.
-fn replace_setting(text: &mut String, key: &str, instead: &str) {
+pub fn replace_setting(text: &mut String, key: &str, instead: &str) {
     let at = text.find(key).unwrap_or_else(|| panic!("no {key}in\n{text}"));
     let end = text[at..].find([',', '}', '\n']).map_or(text.len(), |end| at + end);
     text.replace_range(at..end, instead);
