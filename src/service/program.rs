@@ -32,6 +32,7 @@ pub fn run_program() -> ExitCode {
         }
     };
     let exit = runtime.block_on(dispatch_command(&cli));
+    runtime.block_on(pitlane_adapters::bmc::log_out_of_all_bmcs());
     runtime.shutdown_timeout(SHUTDOWN_TIMEOUT);
     exit.into()
 }

@@ -153,7 +153,8 @@ fn only_listed_files_make_http_writes() {
     let wanted = [
         "src/adapters/alertmanager/calls.rs",
         "src/adapters/bmc/redfish/http.rs",
-        "src/adapters/bmc/redfish/mod.rs", // calls http.rs
+        "src/adapters/bmc/redfish/mod.rs",     // calls http.rs
+        "src/adapters/bmc/redfish/session.rs", // logs in and out
         "src/adapters/notify/service.rs",
         "src/adapters/notify/webhook.rs",
         "src/adapters/pve/calls.rs",
@@ -174,7 +175,7 @@ fn only_listed_files_make_http_writes() {
         "the command line asks our own service; src/net knows no system"
     );
     let redfish = program_sources().remove("src/adapters/bmc/redfish/http.rs").expect("there");
-    assert!(!redfish.contains("POST") && !redfish.contains("DELETE"), "power is a POST; nobody sends one");
+    assert!(!redfish.contains("POST") && !redfish.contains("DELETE"), "power is a POST; only the login sends one");
 }
 
 #[test]

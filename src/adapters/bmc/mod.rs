@@ -7,6 +7,7 @@ mod background;
 mod error;
 mod exclusive;
 mod ipmi;
+mod monitor;
 mod redfish;
 
 use std::collections::BTreeMap;
@@ -24,7 +25,7 @@ use pitlane_model::observed::{BmcView, LocateTarget, PartInventory};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::OnOff;
 use pitlane_ports::{BmcPort, Clock};
-pub use redfish::RedfishConfig;
+pub use redfish::{RedfishClient, RedfishConfig, RedfishRequest, RedfishTransport, log_out_of_all_bmcs};
 
 /// The deadline for a complete parts list. One drive may take eleven seconds, and the first sensor list minutes.
 const INVENTORY_TIMEOUT: Duration = Duration::from_secs(420);
@@ -47,7 +48,7 @@ pub enum BmcConfig {
 }
 
 enum BmcClient {
-    Redfish(Box<redfish::RedfishClient>),
+    Redfish(Box<RedfishClient>),
     Ipmi(ipmi::IpmiClient),
 }
 
@@ -92,7 +93,7 @@ impl BmcAdapter {
     ) -> Result<Self, BmcError> {
         let machine = |(node, config): (NodeName, BmcConfig)| {
             let controller = match config {
-                BmcConfig::Redfish(config) => BmcClient::Redfish(Box::new(redfish::RedfishClient::new(config)?)),
+                BmcConfig::Redfish(config) => BmcClient::Redfish(Box::new(RedfishClient::new(config)?)),
                 BmcConfig::Ipmi(config) => BmcClient::Ipmi(ipmi::IpmiClient::new(&node, config, &private_dir)?),
             };
             let machine = MachineBmc {

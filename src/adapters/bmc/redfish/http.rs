@@ -1,69 +1,84 @@
-//! Sends HTTP requests to one BMC, one at a time, and limits how much is read from it.
+//! Reads resources and collections from one BMC, and limits how much is read from it.
 
-use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
+use async_trait::async_trait;
 use bytes::Bytes;
 use http::Response;
-use pitlane_net::http::{HttpAuth, HttpCallError, HttpClient, HttpClientSettings};
-use reqwest::header::{ACCEPT, ETAG, HeaderValue, IF_MATCH};
-use reqwest::{Method, StatusCode, Url};
+use pitlane_net::http::HttpCallError;
+use reqwest::header::{ETAG, HeaderValue};
+use reqwest::{Method, StatusCode};
 use serde_json::Value;
+use tokio::time::Instant;
 
-use super::{ROOT, RedfishConfig};
 use crate::bmc::error::BmcError;
-use crate::bmc::exclusive::{self, BmcLock};
 
-/// GET and PATCH are the only HTTP methods that are ever sent to a BMC.
+/// Apart from logging in and out, GET and PATCH are the only HTTP methods that are ever sent to a BMC.
 pub(super) const READ: Method = Method::GET;
 pub(super) const CHANGE: Method = Method::PATCH;
 
 /// The most resources that one batch may read. A machine with 60 drives has about 200.
 const MAX_RESOURCES: usize = 400;
+const RESOURCE_BYTES_MAX: usize = 1 << 20;
+/// Supermicro's BMCs send all 4,096 entries of their log in one answer of about 3 MiB.
+pub(super) const LOG_PAGE_BYTES_MAX: usize = 8 << 20;
+/// The most parts in one collection or list. The largest servers have 192 memory slots.
+pub(super) const MEMBERS_MAX: usize = 256;
 /// The most characters kept of a BMC's error message.
 const REASON_MAX: usize = 200;
 /// The most pages that are read of one collection.
 const COLLECTION_PAGES_MAX: usize = 16;
-/// The deadline for one resource. Lenovo's BMCs take eleven seconds for a drive.
-const RESOURCE_TIMEOUT: Duration = Duration::from_secs(30);
-/// The deadline for reading the service root. A working BMC serves the root at once, so a short deadline detects a dead
-/// BMC early.
-const ROOT_TIMEOUT: Duration = Duration::from_secs(9);
 /// After this many unanswered requests in one batch, the whole BMC counts as down, not just single resources.
 const MAX_UNANSWERED: usize = 2;
 
-pub(super) struct RedfishHttp {
-    client: HttpClient,
-    base: Url,
-    bmc_lock: Arc<BmcLock>,
+pub struct RedfishRequest<'a> {
+    pub method: Method,
+    /// A link as the BMC gave it.
+    pub path: &'a str,
+    pub body: Option<&'a Value>,
+    pub etag: Option<HeaderValue>,
 }
 
-/// Counts the requests that one read of the status or of the parts list makes, so that their limits can be enforced.
+impl<'a> RedfishRequest<'a> {
+    pub(super) fn for_reading(path: &'a str) -> Self {
+        Self { method: READ, path, body: None, etag: None }
+    }
+}
+
+/// Carries requests to a BMC. The fuzz target replaces the network with it.
+#[async_trait]
+pub trait RedfishTransport: Send + Sync {
+    /// Returns the complete response, whatever its status.
+    async fn send_request(&self, request: &RedfishRequest<'_>) -> Result<Response<Bytes>, BmcError>;
+}
+
+pub(super) struct RedfishHttp {
+    transport: Box<dyn RedfishTransport>,
+    /// The BMC failed on a collection with `$expand`, although it should support that.
+    is_expand_broken: AtomicBool,
+}
+
+/// Counts the requests of one read, so that their limits can be enforced.
 pub(super) struct RequestBatch<'a> {
     http: &'a RedfishHttp,
     requests: AtomicUsize,
     unanswered: AtomicUsize,
+    began: Instant,
+    time_limit: Duration,
+    /// The value of `$expand` with which a collection comes with its members.
+    pub expand: Option<&'static str>,
 }
 
 impl RedfishHttp {
-    pub(super) fn new(config: RedfishConfig) -> Result<Self, BmcError> {
-        if !matches!(config.url.scheme(), "http" | "https") {
-            return Err(BmcError::Address(config.url.to_string()));
-        }
-        let client = HttpClient::new(HttpClientSettings {
-            trust: config.trust,
-            login: HttpAuth::Basic { user: config.user, password: config.password },
-            deadline: RESOURCE_TIMEOUT,
-            idle_timeout: Duration::from_secs(20),
-            ..HttpClientSettings::default()
-        })?;
-        let bmc_lock = exclusive::lock_for_address(config.url.authority());
-        Ok(Self { client, base: config.url, bmc_lock })
+    pub(super) fn new(transport: Box<dyn RedfishTransport>) -> Self {
+        Self { transport, is_expand_broken: AtomicBool::new(false) }
     }
 
-    pub(crate) fn begin_batch(&self) -> RequestBatch<'_> {
-        RequestBatch { http: self, requests: AtomicUsize::new(0), unanswered: AtomicUsize::new(0) }
+    /// After `time_limit` each request of the batch fails, so that what was read until then is not lost.
+    pub(crate) fn begin_batch(&self, time_limit: Duration) -> RequestBatch<'_> {
+        let (requests, unanswered) = (AtomicUsize::new(0), AtomicUsize::new(0));
+        RequestBatch { http: self, requests, unanswered, began: Instant::now(), time_limit, expand: None }
     }
 }
 
@@ -78,29 +93,33 @@ impl RequestBatch<'_> {
         &self,
         path: &str,
     ) -> Result<Option<(Value, Option<HeaderValue>)>, BmcError> {
-        self.requests.fetch_add(1, Ordering::Relaxed);
-        self.fail_if_request_limits_exceeded()?;
-        let response = self.send_request(READ, path, None, None).await?;
-        if matches!(response.status(), StatusCode::NOT_FOUND | StatusCode::GONE | StatusCode::METHOD_NOT_ALLOWED) {
-            return Ok(None);
-        }
-        let response = error_for_status(response, path)?;
+        let Some(response) = self.get_unparsed(path).await? else { return Ok(None) };
         let header = response.headers().get(ETAG).cloned();
-        let value: Value = serde_json::from_slice(response.body())
-            .map_err(|e| BmcError::BadResponse(format!("{path} is no JSON: {e}")))?;
-        if !value.is_object() {
-            return Err(BmcError::BadResponse(format!("{path} is no resource")));
-        }
+        let value = parse_resource(path, response.body())?;
         let inside = || value["@odata.etag"].as_str().and_then(|tag| tag.parse().ok());
         let tag = header.or_else(inside);
         Ok(Some((value, tag)))
     }
 
+    /// Returns the successful response for `path`, or `None` if there is no such resource.
+    pub(crate) async fn get_unparsed(&self, path: &str) -> Result<Option<Response<Bytes>>, BmcError> {
+        self.requests.fetch_add(1, Ordering::Relaxed);
+        self.fail_if_request_limits_exceeded()?;
+        let response = self.send_request(&RedfishRequest::for_reading(path)).await?;
+        if matches!(response.status(), StatusCode::NOT_FOUND | StatusCode::GONE | StatusCode::METHOD_NOT_ALLOWED) {
+            return Ok(None);
+        }
+        error_for_status(response, path).map(Some)
+    }
+
     /// # Errors
-    /// The BMC has stopped answering, or its tree has too many resources; the whole batch then fails.
+    /// The BMC has stopped answering, its time is over, or its tree has too many resources.
     pub(crate) fn fail_if_request_limits_exceeded(&self) -> Result<(), BmcError> {
         if self.requests.load(Ordering::Relaxed) > MAX_RESOURCES {
             return Err(BmcError::BadResponse(format!("its tree has more than {MAX_RESOURCES} resources")));
+        }
+        if self.began.elapsed() >= self.time_limit {
+            return Err(BmcError::TooSlow(self.time_limit));
         }
         if self.unanswered.load(Ordering::Relaxed) >= MAX_UNANSWERED {
             Err(BmcError::NoLongerAnswering)
@@ -132,20 +151,52 @@ impl RequestBatch<'_> {
         &self,
         link: &Value,
     ) -> Result<Vec<(String, Result<Value, BmcError>)>, BmcError> {
-        let mut links = Vec::new();
-        let mut page = self.follow_link(link).await?;
+        let first_page = self.read_expanded_if_possible(link).await?;
+        Ok(self.follow_links(&self.list_members(first_page).await?).await)
+    }
+
+    /// Returns the links to the members of the linked collection, without reading the members.
+    pub(crate) async fn member_links(&self, link: &Value) -> Result<Vec<Value>, BmcError> {
+        self.list_members(self.follow_link(link).await?).await
+    }
+
+    async fn list_members(&self, mut page: Option<Value>) -> Result<Vec<Value>, BmcError> {
+        let mut members = Vec::new();
         for _ in 0..COLLECTION_PAGES_MAX {
-            let Some(collection) = page else { return Ok(self.follow_links(&links).await) };
-            links.extend(collection["Members"].as_array().into_iter().flatten().cloned());
+            let Some(mut collection) = page else { return Ok(members) };
+            match collection["Members"].take() {
+                Value::Array(listed) => members.extend(listed),
+                Value::Null => {}
+                _ => return Err(BmcError::BadResponse("the members of a collection are no list".to_owned())),
+            }
+            if members.len() > MEMBERS_MAX {
+                return Err(BmcError::BadResponse(format!("a collection has more than {MEMBERS_MAX} members")));
+            }
             page = match collection["Members@odata.nextLink"].as_str() {
                 Some(next) => self.get_resource(next).await?,
                 None => None,
             };
         }
         match page {
-            None => Ok(self.follow_links(&links).await),
-            Some(_) => Err(BmcError::BadResponse("a collection has too many pages".to_owned())),
+            None => Ok(members),
+            Some(_) => Err(BmcError::BadResponse(format!("a collection has more than {COLLECTION_PAGES_MAX} pages"))),
         }
+    }
+
+    pub(crate) fn can_expand(&self) -> bool {
+        self.expand.is_some() && !self.http.is_expand_broken.load(Ordering::Relaxed)
+    }
+
+    async fn read_expanded_if_possible(&self, link: &Value) -> Result<Option<Value>, BmcError> {
+        let (Some(path), Some(expand)) = (link["@odata.id"].as_str(), self.expand.filter(|_| self.can_expand())) else {
+            return self.follow_link(link).await;
+        };
+        if let Ok(Some(collection)) = self.get_resource(&format!("{path}?$expand={expand}")).await {
+            return Ok(Some(collection));
+        }
+        let plain = self.get_resource(path).await?;
+        self.http.is_expand_broken.fetch_or(plain.is_some(), Ordering::Relaxed);
+        Ok(plain)
     }
 
     /// Reads every linked resource, and returns each result with the last segment of its path. The BMC listed these
@@ -155,8 +206,13 @@ impl RequestBatch<'_> {
         for link in links {
             let path = link["@odata.id"].as_str().unwrap_or_default();
             let gone = || BmcError::BadResponse(format!("{path:?} is listed and is not there"));
-            let resource = self.follow_link(link).await.and_then(|resource| resource.ok_or_else(gone));
-            all.push((path.rsplit('/').next().unwrap_or_default().to_owned(), resource));
+            let is_expanded = self.expand.is_some() && link["Status"].is_object();
+            let resource = if is_expanded {
+                Ok(link.clone())
+            } else {
+                self.follow_link(link).await.and_then(|resource| resource.ok_or_else(gone))
+            };
+            all.push((last_path_segment(path).to_owned(), resource));
         }
         all
     }
@@ -175,44 +231,39 @@ impl RequestBatch<'_> {
         tags.extend(strong.map(Some));
         tags.extend(etag.map(Some));
         loop {
-            let response = self.send_request(CHANGE, path, Some(change), tags.pop().flatten()).await?;
+            let request = RedfishRequest { method: CHANGE, path, body: Some(change), etag: tags.pop().flatten() };
+            let response = self.send_request(&request).await?;
             if response.status() != StatusCode::PRECONDITION_FAILED || tags.is_empty() {
                 return error_for_status(response, path).map(drop);
             }
         }
     }
 
-    async fn send_request(
-        &self,
-        method: Method,
-        path: &str,
-        body: Option<&Value>,
-        etag: Option<HeaderValue>,
-    ) -> Result<Response<Bytes>, BmcError> {
-        // Links come from the BMC. They may point to another of its resources, but never to another host.
-        if !path.starts_with('/') || path.starts_with("//") {
-            return Err(BmcError::BadResponse(format!("a link leads to {path:?}")));
-        }
-        let url = self.http.base.join(path).map_err(|_| BmcError::BadResponse(format!("a link leads to {path:?}")))?;
-        let mut request = self.http.client.build_request(method, url).header(ACCEPT, "application/json");
-        request = request.header("OData-Version", "4.0");
-        if let Some(body) = body {
-            request = request.json(body);
-        }
-        if let Some(etag) = etag {
-            request = request.header(IF_MATCH, etag);
-        }
-        let answer = {
-            let _alone = self.http.bmc_lock.lock().await;
-            let limit = if path == ROOT { ROOT_TIMEOUT } else { RESOURCE_TIMEOUT };
-            let answer = tokio::time::timeout(limit, self.http.client.send(request));
-            answer.await.unwrap_or(Err(HttpCallError::TooSlow(limit)))
-        };
-        answer.map_err(|failure| {
-            self.unanswered.fetch_add(1, Ordering::Relaxed);
-            BmcError::Call { path: path.to_owned(), failure }
+    async fn send_request(&self, request: &RedfishRequest<'_>) -> Result<Response<Bytes>, BmcError> {
+        let time_left = self.time_limit.saturating_sub(self.began.elapsed());
+        let answer = tokio::time::timeout(time_left, self.http.transport.send_request(request)).await;
+        answer.unwrap_or(Err(BmcError::TooSlow(self.time_limit))).inspect_err(|error| {
+            // A BMC that sends too much does answer, and its other resources may be readable.
+            if matches!(error, BmcError::Call { failure, .. } if !matches!(failure, HttpCallError::TooLarge(_))) {
+                self.unanswered.fetch_add(1, Ordering::Relaxed);
+            }
         })
     }
+}
+
+pub(super) fn last_path_segment(path: &str) -> &str {
+    path.trim_end_matches('/').rsplit('/').next().unwrap_or_default()
+}
+
+/// Parses a JSON object. The parser refuses more than 128 levels of nesting.
+pub(super) fn parse_resource(path: &str, body: &[u8]) -> Result<Value, BmcError> {
+    if body.len() > RESOURCE_BYTES_MAX {
+        return Err(BmcError::BadResponse(format!("{path} has more than {RESOURCE_BYTES_MAX} bytes")));
+    }
+    // Some BMCs copy the bytes of a part's serial number into the answer, whatever they are.
+    let value: Value = serde_json::from_str(&String::from_utf8_lossy(body))
+        .map_err(|e| BmcError::BadResponse(format!("{path} is no JSON: {e}")))?;
+    if value.is_object() { Ok(value) } else { Err(BmcError::BadResponse(format!("{path} is no resource"))) }
 }
 
 fn error_for_status(response: Response<Bytes>, path: &str) -> Result<Response<Bytes>, BmcError> {
@@ -233,7 +284,7 @@ fn error_for_status(response: Response<Bytes>, path: &str) -> Result<Response<By
 /// Formats the BMC's own error message as a suffix, such as `: Not licensed to perform this request
 /// (SMC.1.0.OemLicenseNotPassed, DCMS)`.
 fn format_bmc_error_as_suffix(body: &[u8]) -> String {
-    let answer: Value = serde_json::from_slice(body).unwrap_or_default();
+    let answer: Value = parse_resource("", body).unwrap_or_default();
     let info = &answer["error"]["@Message.ExtendedInfo"];
     // Some BMCs send a single message instead of a list.
     let info = info.get(0).unwrap_or(info);

@@ -7,15 +7,22 @@ use pitlane_model::observed::{HardwarePart, PartInventory, PartKey, PartKind};
 use pitlane_model::step::OnOff;
 use serde_json::Value;
 
-use super::http::RequestBatch;
+use super::http::{MEMBERS_MAX, RequestBatch};
 use super::locator_led::LocatorLed;
 use crate::bmc::error::BmcError;
+
+/// The most parts and empty slots in one read.
+const PARTS_MAX: usize = 1024;
 
 /// Collects the parts of one machine, and the resource paths of its drive bays.
 #[derive(Default)]
 pub(super) struct InventoryBuilder {
     inventory: PartInventory,
     bays: BTreeMap<PartKey, DriveBay>,
+    /// The resource of each part and each empty slot. The monitor makes its readings from them.
+    pub resources: Vec<(PartKey, Value)>,
+    /// The redundancy groups of the fans and of the power supplies.
+    pub redundancy: Vec<(PartKind, Value)>,
 }
 
 pub(super) struct DriveBay {
@@ -39,18 +46,46 @@ impl InventoryBuilder {
 
     /// Adds the part that a resource describes, unless the slot is empty. `name_properties` are the properties that may
     /// hold the part's name.
-    fn add_resource(&mut self, kind: PartKind, resource: &Value, name_properties: &[&str]) -> Option<PartKey> {
-        if is_part_absent(resource) {
+    pub(crate) fn add_resource(
+        &mut self,
+        kind: PartKind,
+        resource: &Value,
+        name_properties: &[&str],
+    ) -> Option<PartKey> {
+        let name = name_properties.iter().find_map(|name| text_property(resource, name)).unwrap_or("unnamed");
+        if self.resources.len() >= PARTS_MAX {
+            self.mark_unknown(&[kind], &BmcError::BadResponse(format!("it lists more than {PARTS_MAX} parts")));
             return None;
         }
-        let name = name_properties.iter().find_map(|name| text_property(resource, name)).unwrap_or("unnamed");
         // HPE gives all power supplies the same name, but reports their bay number.
         let bay = ["Hpe", "Hp"].iter().find_map(|oem| resource["Oem"][oem]["BayNumber"].as_u64());
         let name = match (kind, bay) {
             (PartKind::PowerSupply, Some(bay)) => format!("{name} {bay}"),
             _ => name.to_owned(),
         };
-        Some(self.add_part(kind, &name, part_from_resource(resource)))
+        if is_part_absent(resource) {
+            self.resources.push((PartKey::new(kind, name.as_str()), resource.clone()));
+            return None;
+        }
+        let key = self.add_part(kind, &name, part_from_resource(resource));
+        self.resources.push((key.clone(), resource.clone()));
+        Some(key)
+    }
+
+    /// Returns the objects of a list inside a resource. If anything else is there, that kind of part is unknown.
+    pub(crate) fn items_or_mark_unknown(&mut self, kind: PartKind, list: &Value) -> Vec<Value> {
+        let all = list.as_array().map(Vec::as_slice).unwrap_or_default();
+        let items: Vec<Value> = all.iter().filter(|item| item.is_object()).take(MEMBERS_MAX).cloned().collect();
+        if items.len() < all.len() || !(list.is_array() || list.is_null()) {
+            let why = format!("a list of parts is malformed or has more than {MEMBERS_MAX} members");
+            self.mark_unknown(&[kind], &BmcError::BadResponse(why));
+        }
+        items
+    }
+
+    fn add_redundancy(&mut self, kind: PartKind, groups: &Value) {
+        let groups = groups.as_array().into_iter().flatten().take(MEMBERS_MAX);
+        self.redundancy.extend(groups.map(|group| (kind, group.clone())));
     }
 
     /// Records that the list may be incomplete for these kinds of part.
@@ -65,7 +100,7 @@ impl InventoryBuilder {
         result.inspect_err(|why| self.mark_unknown(kinds, why)).ok()
     }
 
-    async fn read_collection_or_mark_unknown(
+    pub(crate) async fn read_collection_or_mark_unknown(
         &mut self,
         batch: &RequestBatch<'_>,
         kinds: &[PartKind],
@@ -76,7 +111,7 @@ impl InventoryBuilder {
         answers.into_iter().filter_map(|answer| self.ok_or_mark_unknown(kinds, answer)).collect()
     }
 
-    async fn follow_link_or_mark_unknown(
+    pub(crate) async fn follow_link_or_mark_unknown(
         &mut self,
         batch: &RequestBatch<'_>,
         kinds: &[PartKind],
@@ -103,10 +138,8 @@ pub(super) fn part_kinds_in_chassis(chassis_id: &str) -> Vec<PartKind> {
 /// Reads the properties that all kinds of resource have in common.
 pub(super) fn part_from_resource(resource: &Value) -> HardwarePart {
     let health = text_property(&resource["Status"], "Health");
-    let reading = resource["Reading"].as_f64().or_else(|| resource["ReadingCelsius"].as_f64());
+    let reading = measured_value(resource);
     let units = text_property(resource, "ReadingUnits").unwrap_or_default();
-    let low = resource["LowerThresholdCritical"].as_f64();
-    let below_threshold = reading.zip(low).is_some_and(|(reading, low)| reading < low);
     let mut text: Vec<String> = health.map(str::to_owned).into_iter().collect();
     text.extend(reading.map(|reading| format!("{reading} {units}").trim_end().to_owned()));
     let size = resource["CapacityBytes"]
@@ -118,11 +151,21 @@ pub(super) fn part_from_resource(resource: &Value) -> HardwarePart {
             .unwrap_or_default()
             .to_owned(),
         serial: text_property(resource, "SerialNumber").map(str::to_owned),
-        good: health.map(|health| health == "OK" && !below_threshold),
+        good: health.map(|health| health == "OK" && !is_below_critical_threshold(resource)),
         text: if text.is_empty() { "health not told".to_owned() } else { text.join(", ") },
         size: size.or_else(|| resource["TotalCores"].as_u64()),
         ..HardwarePart::default()
     }
+}
+
+fn measured_value(resource: &Value) -> Option<f64> {
+    resource["Reading"].as_f64().or_else(|| resource["ReadingCelsius"].as_f64())
+}
+
+pub(super) fn is_below_critical_threshold(resource: &Value) -> bool {
+    measured_value(resource)
+        .zip(resource["LowerThresholdCritical"].as_f64())
+        .is_some_and(|(reading, low)| reading < low)
 }
 
 /// Returns the serial numbers that identify the machine. For Dell that includes `SKU`, which holds the service tag on
@@ -134,14 +177,14 @@ pub(super) fn system_serials(system: &Value) -> std::collections::BTreeSet<Strin
     text_property(system, "SerialNumber").into_iter().chain(service_tag).map(str::to_owned).collect()
 }
 
-fn text_property<'a>(resource: &'a Value, name: &str) -> Option<&'a str> {
+pub(super) fn text_property<'a>(resource: &'a Value, name: &str) -> Option<&'a str> {
     let text = resource[name].as_str()?.trim();
     // Placeholders that vendors write for an unknown value.
     let placeholders = ["", "n/a", "na", "unknown", "not available", "none", "null"];
     (!placeholders.contains(&text.to_ascii_lowercase().as_str())).then_some(text)
 }
 
-fn is_part_absent(resource: &Value) -> bool {
+pub(super) fn is_part_absent(resource: &Value) -> bool {
     matches!(resource["Status"]["State"].as_str(), Some("Absent"))
 }
 
@@ -153,17 +196,21 @@ pub(super) async fn read_cooling(batch: &RequestBatch<'_>, chassis: &Value, part
     let mut fans = Vec::new();
     if let Some(thermal) = parts.follow_link_or_mark_unknown(batch, BOTH, &chassis["ThermalSubsystem"]).await {
         fans = parts.read_collection_or_mark_unknown(batch, FANS, &thermal["Fans"]).await;
+        if !fans.is_empty() {
+            parts.add_redundancy(PartKind::Fan, &thermal["FanRedundancy"]);
+        }
         if let Some(metrics) = parts.follow_link_or_mark_unknown(batch, SENSORS, &thermal["ThermalMetrics"]).await {
-            for reading in metrics["TemperatureReadingsCelsius"].as_array().into_iter().flatten() {
-                parts.add_resource(PartKind::Sensor, reading, &["DeviceName", "DataSourceUri"]);
+            for reading in parts.items_or_mark_unknown(PartKind::Sensor, &metrics["TemperatureReadingsCelsius"]) {
+                parts.add_resource(PartKind::Sensor, &reading, &["DeviceName", "DataSourceUri"]);
             }
         }
     }
     if fans.is_empty()
         && let Some(thermal) = parts.follow_link_or_mark_unknown(batch, BOTH, &chassis["Thermal"]).await
     {
-        fans = array_items(&thermal["Fans"]);
-        for temperature in array_items(&thermal["Temperatures"]) {
+        fans = parts.items_or_mark_unknown(PartKind::Fan, &thermal["Fans"]);
+        parts.add_redundancy(PartKind::Fan, &thermal["Redundancy"]);
+        for temperature in parts.items_or_mark_unknown(PartKind::Sensor, &thermal["Temperatures"]) {
             parts.add_resource(PartKind::Sensor, &temperature, &["Name", "MemberId"]);
         }
     }
@@ -175,14 +222,18 @@ pub(super) async fn read_cooling(batch: &RequestBatch<'_>, chassis: &Value, part
 /// Reads power supplies from `PowerSubsystem`, or from the older `Power` resource if `PowerSubsystem` lists none.
 pub(super) async fn read_power_supplies(batch: &RequestBatch<'_>, chassis: &Value, parts: &mut InventoryBuilder) {
     const KIND: &[PartKind] = &[PartKind::PowerSupply];
-    let mut supplies = match parts.follow_link_or_mark_unknown(batch, KIND, &chassis["PowerSubsystem"]).await {
-        Some(power) => parts.read_collection_or_mark_unknown(batch, KIND, &power["PowerSupplies"]).await,
-        None => Vec::new(),
-    };
+    let mut supplies = Vec::new();
+    if let Some(power) = parts.follow_link_or_mark_unknown(batch, KIND, &chassis["PowerSubsystem"]).await {
+        supplies = parts.read_collection_or_mark_unknown(batch, KIND, &power["PowerSupplies"]).await;
+        if !supplies.is_empty() {
+            parts.add_redundancy(PartKind::PowerSupply, &power["PowerSupplyRedundancy"]);
+        }
+    }
     if supplies.is_empty()
         && let Some(power) = parts.follow_link_or_mark_unknown(batch, KIND, &chassis["Power"]).await
     {
-        supplies = array_items(&power["PowerSupplies"]);
+        supplies = parts.items_or_mark_unknown(PartKind::PowerSupply, &power["PowerSupplies"]);
+        parts.add_redundancy(PartKind::PowerSupply, &power["Redundancy"]);
     }
     for supply in supplies {
         parts.add_resource(PartKind::PowerSupply, &supply, &["Name", "MemberId", "Id"]);
@@ -197,28 +248,32 @@ pub(super) async fn read_network_cards(batch: &RequestBatch<'_>, chassis: &Value
 
 /// Reads the parts that belong to the system resource: memory, processors and drives.
 pub(super) async fn read_system_parts(batch: &RequestBatch<'_>, system: &Value, parts: &mut InventoryBuilder) {
-    const DRIVES: &[PartKind] = &[PartKind::Disk];
-    for module in parts.read_collection_or_mark_unknown(batch, &[PartKind::Memory], &system["Memory"]).await {
-        parts.add_resource(PartKind::Memory, &module, &["DeviceLocator", "Id", "Name"]);
-    }
+    read_memory(batch, system, parts).await;
     for processor in parts.read_collection_or_mark_unknown(batch, &[PartKind::Cpu], &system["Processors"]).await {
         parts.add_resource(PartKind::Cpu, &processor, &["Socket", "Id", "Name"]);
     }
-    for storage in parts.read_collection_or_mark_unknown(batch, DRIVES, &system["Storage"]).await {
-        for (_, drive) in batch.follow_links(&array_items(&storage["Drives"])).await {
-            let Some(drive) = parts.ok_or_mark_unknown(DRIVES, drive) else { continue };
-            if let Some(key) = parts.add_resource(PartKind::Disk, &drive, &["Name", "Id"])
-                && let Some(path) = drive["@odata.id"].as_str()
-            {
-                let lit = LocatorLed::from_resource(&drive).map(|led| led.state);
-                parts.bays.insert(key, DriveBay { path: path.to_owned(), lit });
-            }
-        }
+    for storage in parts.read_collection_or_mark_unknown(batch, &[PartKind::Disk], &system["Storage"]).await {
+        read_drives(batch, &storage, parts).await;
     }
 }
 
-fn array_items(value: &Value) -> Vec<Value> {
-    value.as_array().cloned().unwrap_or_default()
+pub(super) async fn read_memory(batch: &RequestBatch<'_>, system: &Value, parts: &mut InventoryBuilder) {
+    for module in parts.read_collection_or_mark_unknown(batch, &[PartKind::Memory], &system["Memory"]).await {
+        parts.add_resource(PartKind::Memory, &module, &["DeviceLocator", "Id", "Name"]);
+    }
+}
+
+pub(super) async fn read_drives(batch: &RequestBatch<'_>, storage: &Value, parts: &mut InventoryBuilder) {
+    let links = parts.items_or_mark_unknown(PartKind::Disk, &storage["Drives"]);
+    for (_, drive) in batch.follow_links(&links).await {
+        let Some(drive) = parts.ok_or_mark_unknown(&[PartKind::Disk], drive) else { continue };
+        if let Some(key) = parts.add_resource(PartKind::Disk, &drive, &["Name", "Id"])
+            && let Some(path) = drive["@odata.id"].as_str()
+        {
+            let lit = LocatorLed::from_resource(&drive).map(|led| led.state);
+            parts.bays.insert(key, DriveBay { path: path.to_owned(), lit });
+        }
+    }
 }
 
 #[cfg(test)]

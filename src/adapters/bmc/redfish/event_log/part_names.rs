@@ -1,0 +1,177 @@
+//! Finds the part that a log entry is about, under the name that the readings give it.
+//!
+//! Vendors spell one part differently in the two places: `Power Supply 1` and `PS1 Status`, `DIMM_A1` and `DIMM A1`.
+//! Names are therefore compared as sequences of words and numbers, after synonyms were replaced.
+
+use std::collections::BTreeSet;
+
+use pitlane_model::monitor::reading::PartClass;
+use serde_json::Value;
+
+use super::entry::EntryMeaning;
+use crate::bmc::redfish::parts::text_property;
+use crate::bmc::redfish::readings::{ReadingsBuilder, redundancy_name};
+
+/// The parts of the last readings.
+#[derive(Default)]
+pub(in crate::bmc::redfish) struct KnownParts {
+    parts: Vec<KnownPart>,
+    read_classes: BTreeSet<PartClass>,
+}
+
+#[derive(Clone)]
+pub(in crate::bmc::redfish) struct KnownPart {
+    pub class: PartClass,
+    pub name: String,
+    path: Option<String>,
+    sensor_number: Option<u64>,
+    /// The ways in which a message may name the part, each as [`normalize_words`] returns it.
+    spellings: Vec<String>,
+}
+
+impl KnownPart {
+    pub(in crate::bmc::redfish) fn from_resource(class: PartClass, name: &str, resource: &Value) -> Self {
+        let mut spellings = vec![name.to_owned()];
+        // Supermicro's `P1-DIMMA1` is `DIMMA1(CPU1)` in its log.
+        if let Some((processor, slot)) = name.strip_prefix('P').and_then(|rest| rest.split_once('-')) {
+            spellings.push(format!("{slot} CPU {processor}"));
+        }
+        let location = &resource.get("PhysicalLocation").unwrap_or(&resource["Location"])["PartLocation"];
+        spellings.extend(text_property(location, "ServiceLabel").map(str::to_owned));
+        if class == PartClass::Disk {
+            spellings.extend(spellings_of_drive_bay(resource, location));
+        }
+        if class == PartClass::StorageController {
+            spellings.extend(text_property(resource, "Location").map(str::to_owned));
+        }
+        let spellings: BTreeSet<String> = spellings.iter().map(|spelling| normalize_words(spelling)).collect();
+        // A bare `Fan` would match every message about any fan.
+        let is_specific =
+            |words: &String| !words.trim().is_empty() && designator_words(class).iter().all(|it| *it != words.trim());
+        Self {
+            class,
+            name: name.to_owned(),
+            path: resource["@odata.id"].as_str().map(str::to_owned),
+            sensor_number: resource["SensorNumber"].as_u64(),
+            spellings: spellings.into_iter().filter(is_specific).collect(),
+        }
+    }
+}
+
+fn spellings_of_drive_bay(drive: &Value, location: &Value) -> Vec<String> {
+    let mut spellings = Vec::new();
+    // HPE: `Slot=1:Port=4I:Box=1:Bay=2`, or `4I:1:2` in its own storage tree.
+    let label = text_property(location, "ServiceLabel").unwrap_or_default();
+    spellings.extend(label.find("Box").map(|start| label[start..].to_owned()));
+    if let [_, drive_box, bay] = text_property(drive, "Location").unwrap_or_default().split(':').collect::<Vec<_>>()[..]
+    {
+        spellings.push(format!("Box {drive_box} Bay {bay}"));
+    }
+    // Dell: `Disk.Bay.3:Enclosure.Internal.0-1`.
+    let id = text_property(drive, "Id").unwrap_or_default();
+    let bay = id.strip_prefix("Disk.Bay.").and_then(|rest| rest.split(':').next()?.parse::<u64>().ok());
+    spellings.extend(bay.or(location["LocationOrdinalValue"].as_u64()).map(|bay| format!("Drive {bay}")));
+    spellings
+}
+
+impl KnownParts {
+    /// Replaces the parts of `classes`. Parts that a read no longer lists are kept up to a limit, because the entry about
+    /// a part that was pulled is read after it is gone.
+    pub(in crate::bmc::redfish) fn update(&mut self, classes: &[PartClass], read: &ReadingsBuilder) {
+        const KEPT_MAX: usize = 2048;
+        let listed: BTreeSet<_> = read.known_parts.iter().map(|part| (part.class, part.name.as_str())).collect();
+        self.parts.retain(|old| !listed.contains(&(old.class, old.name.as_str())));
+        self.parts.splice(..0, read.known_parts.iter().cloned());
+        self.parts.truncate(KEPT_MAX);
+        self.read_classes.extend(classes);
+    }
+
+    pub(super) fn has_read_class(&self, class: PartClass) -> bool {
+        self.read_classes.contains(&class)
+    }
+
+    /// Returns the name in the readings, or else the entry's own name for the part, which may be empty.
+    pub(super) fn name_of_part(&self, entry: &EntryMeaning) -> String {
+        if entry.is_about_redundancy {
+            return redundancy_name(entry.class).to_owned();
+        }
+        let of_class = || self.parts.iter().filter(|part| part.class == entry.class);
+        let words =
+            normalize_words(&format!("{} ; {}", entry.sensor_name.as_deref().unwrap_or_default(), entry.message));
+        let match_length =
+            |part: &KnownPart| part.spellings.iter().filter(|it| words.contains(it.as_str())).map(String::len).max();
+        let longest = of_class().filter_map(match_length).max();
+        let by_path = only_name(of_class().filter(|part| part.path.is_some() && part.path == entry.origin));
+        let by_words = || only_name(of_class().filter(|part| longest.is_some() && match_length(part) == longest));
+        let by_number = || {
+            only_name(
+                of_class().filter(|part| part.sensor_number.is_some() && part.sensor_number == entry.sensor_number),
+            )
+        };
+        let known = by_path.or_else(by_words).or_else(by_number).map(str::to_owned);
+        known.or_else(|| entry.sensor_name.clone()).or_else(|| find_designator(entry.class, &words)).unwrap_or_default()
+    }
+}
+
+/// Returns the parts' name if they agree on one.
+fn only_name<'a>(mut parts: impl Iterator<Item = &'a KnownPart>) -> Option<&'a str> {
+    let first = parts.next()?;
+    parts.all(|other| other.name == first.name).then_some(first.name.as_str())
+}
+
+/// The words, after [`normalize_words`], that stand before a part's number.
+fn designator_words(class: PartClass) -> &'static [&'static str] {
+    match class {
+        PartClass::Fan => &["fan"],
+        PartClass::PowerSupply => &["ps"],
+        PartClass::Memory => &["dimm", "memory"],
+        PartClass::Disk => &["disk", "bay"],
+        PartClass::Temperature => &["temp"],
+        _ => &["controller"],
+    }
+}
+
+/// Returns a name such as `FAN 3` for a part that no reading lists, so that its fault and its end still meet.
+fn find_designator(class: PartClass, words: &str) -> Option<String> {
+    let words: Vec<&str> = words.split_whitespace().collect();
+    let is_designator = |pair: &&[&str]| {
+        designator_words(class).contains(&pair[0]) && pair[1].len() <= 4 && pair[1].parse::<u32>().is_ok()
+    };
+    words.windows(2).find(is_designator).map(|pair| pair.join(" ").to_ascii_uppercase())
+}
+
+/// Splits text into lower-case words and numbers, each between two spaces, and replaces synonyms.
+pub(super) fn normalize_words(text: &str) -> String {
+    let mut spaced = String::with_capacity(text.len());
+    let mut previous = ' ';
+    for c in text.chars().take(600).map(|c| if c.is_ascii_alphanumeric() { c.to_ascii_lowercase() } else { ' ' }) {
+        if c.is_ascii_digit() != previous.is_ascii_digit() {
+            spaced.push(' ');
+        }
+        spaced.push(c);
+        previous = c;
+    }
+    let mut words = String::from(" ");
+    for word in spaced.split_whitespace() {
+        let word = match word {
+            "system" | "board" | "status" | "tach" | "rpm" | "the" | "socket" => continue,
+            "psu" | "pws" | "powersupply" | "hpeserverpowersupply" | "hpserverpowersupply" => "ps",
+            "supply" | "supplies" if words.ends_with(" power ") => {
+                words.truncate(words.len() - "power ".len());
+                "ps"
+            }
+            "processor" | "proc" => "cpu",
+            "drive" | "drives" | "hdd" => "disk",
+            "temperature" => "temp",
+            "fans" => "fan",
+            // `01` is `1`.
+            number if number.starts_with('0') => {
+                Some(number.trim_start_matches('0')).filter(|it| !it.is_empty()).unwrap_or("0")
+            }
+            other => other,
+        };
+        words.push_str(word);
+        words.push(' ');
+    }
+    words
+}

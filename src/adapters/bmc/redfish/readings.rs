@@ -1,0 +1,210 @@
+//! Converts the resources of parts to the monitor's readings. The parts have the names of the parts list.
+
+use std::collections::BTreeSet;
+
+use pitlane_model::monitor::reading::{PartClass, PartCounter, PartHealth, PartReading, PartReadings};
+use pitlane_model::observed::PartKind;
+use pitlane_model::text::sanitize::{join_into_one_line, sanitize_name};
+use serde_json::Value;
+
+use super::event_log::KnownPart;
+use super::parts::{self, InventoryBuilder, text_property};
+use super::vendor::hpe_properties;
+
+/// The readings of one read, and what identifies each part in the event log.
+#[derive(Default)]
+pub(super) struct ReadingsBuilder {
+    pub readings: PartReadings,
+    pub known_parts: Vec<KnownPart>,
+}
+
+impl ReadingsBuilder {
+    pub(super) fn from_inventory(mut parts: InventoryBuilder) -> Self {
+        let mut builder = Self::default();
+        let (empty_slots, present): (Vec<_>, Vec<_>) =
+            std::mem::take(&mut parts.resources).into_iter().partition(|(_, resource)| parts::is_part_absent(resource));
+        for (key, resource) in present.iter().chain(&empty_slots) {
+            // An empty slot may have the same name as a part, which must keep it.
+            if let Some(class) = class_of_kind(key.kind).filter(|class| !builder.has_part(*class, &key.slot)) {
+                builder.add_resource(class, &key.slot, resource);
+            }
+        }
+        for (kind, group) in std::mem::take(&mut parts.redundancy) {
+            builder.add_redundancy(kind, &group);
+        }
+        for (kind, why) in parts.into_inventory_and_bays().0.unseen {
+            if let Some(class) = class_of_kind(kind) {
+                builder.mark_unread(class, &why);
+            }
+        }
+        builder
+    }
+
+    /// Adds a part. If its name is taken, a number is appended.
+    pub(super) fn add_resource(&mut self, class: PartClass, name: &str, resource: &Value) {
+        let name = self.unused_name(class, name);
+        self.known_parts.push(KnownPart::from_resource(class, &name, resource));
+        self.readings.parts.push(reading_from_resource(class, name, resource));
+    }
+
+    fn add_redundancy(&mut self, kind: PartKind, group: &Value) {
+        let Some(class) = class_of_kind(kind).filter(|_| group["Status"].is_object()) else { return };
+        // Redundancy that is switched off is the operator's choice.
+        let (health, text) = match (group["Status"]["State"].as_str(), status_health(group)) {
+            (Some("Disabled" | "Absent"), _) => (PartHealth::Unknown, "not configured"),
+            (_, PartHealth::Good) => (PartHealth::Good, "redundant"),
+            (_, PartHealth::Unknown) => (PartHealth::Unknown, "no health reported"),
+            (_, health) => (health, "redundancy is reduced or lost"),
+        };
+        let name = self.unused_name(class, redundancy_name(class));
+        self.readings.parts.push(PartReading::new(class, name, health, text));
+    }
+
+    fn has_part(&self, class: PartClass, name: &str) -> bool {
+        self.readings.parts.iter().any(|part| part.class == class && part.name == name)
+    }
+
+    fn unused_name(&self, class: PartClass, wanted: &str) -> String {
+        let wanted = sanitize_name(wanted);
+        let of_class = self.readings.parts.iter().filter(|part| part.class == class);
+        let taken: BTreeSet<&str> = of_class.map(|part| part.name.as_str()).collect();
+        let mut name = wanted.clone();
+        let mut number = 1;
+        while taken.contains(name.as_str()) {
+            number += 1;
+            name = format!("{wanted} #{number}");
+        }
+        name
+    }
+
+    pub(super) fn mark_unread(&mut self, class: PartClass, why: &str) {
+        self.readings.unread.entry(class).or_insert_with(|| join_into_one_line(why));
+    }
+
+    /// For parts that stop or disappear while the server is not running: what `is_caused_by_standstill` accepts is no
+    /// fault, and neither is a part that is missing from the list.
+    pub(super) fn excuse_standstill(&mut self, classes: &[PartClass], is_caused_by_standstill: fn(PartHealth) -> bool) {
+        for part in self.readings.parts.iter_mut().filter(|part| classes.contains(&part.class)) {
+            if is_caused_by_standstill(part.health) {
+                part.health = PartHealth::Unknown;
+            }
+        }
+        for class in classes {
+            self.mark_unread(*class, "the server is powered off or still starting");
+        }
+    }
+}
+
+/// The name of the reading for the redundancy of all fans or all power supplies.
+pub(super) fn redundancy_name(class: PartClass) -> &'static str {
+    if class == PartClass::Fan { "Fan redundancy" } else { "Power supply redundancy" }
+}
+
+fn class_of_kind(kind: PartKind) -> Option<PartClass> {
+    match kind {
+        PartKind::Fan => Some(PartClass::Fan),
+        PartKind::PowerSupply => Some(PartClass::PowerSupply),
+        PartKind::Sensor => Some(PartClass::Temperature),
+        PartKind::Memory => Some(PartClass::Memory),
+        PartKind::Disk => Some(PartClass::Disk),
+        _ => None,
+    }
+}
+
+/// Whether the server is off, or on its way off or on. A BMC that does not say counts as running.
+pub(super) fn is_powered_off(system: &Value) -> bool {
+    matches!(system["PowerState"].as_str(), Some("Off" | "PoweringOff" | "PoweringOn"))
+}
+
+/// HPE's BMCs list no disks until the power-on self test has found them.
+pub(super) fn is_discovering_devices(system: &Value) -> bool {
+    matches!(hpe_properties(system)["PostState"].as_str(), Some("Reset" | "InPost" | "InPostDiscoveryStart"))
+}
+
+/// Converts a value of `Health`, `HealthRollup` or `Severity`.
+pub(super) fn parse_health(word: &Value) -> PartHealth {
+    match word.as_str().unwrap_or_default().to_ascii_lowercase().as_str() {
+        "ok" | "normal" | "informational" => PartHealth::Good,
+        "warning" | "caution" | "degraded" => PartHealth::Warning,
+        "critical" | "fatal" | "failed" => PartHealth::Critical,
+        _ => PartHealth::Unknown,
+    }
+}
+
+fn status_health(resource: &Value) -> PartHealth {
+    parse_health(&resource["Status"]["Health"])
+}
+
+pub(super) fn worse_health(one: PartHealth, other: PartHealth) -> PartHealth {
+    let rank = |health: &PartHealth| match health {
+        PartHealth::Unknown => 0,
+        PartHealth::Absent => 1,
+        PartHealth::Good => 2,
+        PartHealth::Warning => 3,
+        PartHealth::Critical => 4,
+    };
+    std::cmp::max_by_key(one, other, rank)
+}
+
+pub(super) fn is_fault(health: PartHealth) -> bool {
+    matches!(health, PartHealth::Warning | PartHealth::Critical)
+}
+
+pub(super) fn reading_from_resource(class: PartClass, name: String, resource: &Value) -> PartReading {
+    if parts::is_part_absent(resource) {
+        return PartReading::new(class, name, PartHealth::Absent, "empty slot");
+    }
+    let mut health = status_health(resource);
+    let mut notes: Vec<String> = text_property(&resource["Status"], "Health").map(str::to_owned).into_iter().collect();
+    notes.extend(format_measurement(class, resource));
+    let mut add_finding = |found: PartHealth, note: &str| {
+        health = worse_health(health, found);
+        notes.push(note.to_owned());
+    };
+    // A spare fan stands still on purpose.
+    let is_in_use = matches!(resource["Status"]["State"].as_str(), None | Some("Enabled"));
+    if class == PartClass::Fan && is_in_use && parts::is_below_critical_threshold(resource) {
+        add_finding(PartHealth::Critical, "below its critical threshold");
+    }
+    if resource["FailurePredicted"] == true {
+        add_finding(PartHealth::Warning, "failure predicted");
+    }
+    let cache_health = status_health(&resource["CacheSummary"]);
+    if is_fault(cache_health) {
+        add_finding(cache_health, "its cache is faulty");
+    }
+    let life_left = life_left_percent(resource);
+    notes.extend(life_left.map(|percent| format!("{percent} % life left")));
+    let text = if notes.is_empty() { "no health reported".to_owned() } else { sanitize_name(&notes.join(", ")) };
+    let part = parts::part_from_resource(resource);
+    PartReading {
+        model: Some(sanitize_name(&part.model)).filter(|model| !model.is_empty()),
+        serial: part.serial.as_deref().map(sanitize_name),
+        counters: life_left.map(|percent| (PartCounter::LifeLeftPercent, percent)).into_iter().collect(),
+        ..PartReading::new(class, name, health, text)
+    }
+}
+
+fn format_measurement(class: PartClass, resource: &Value) -> Option<String> {
+    let reading = resource["Reading"].as_f64();
+    match class {
+        PartClass::Temperature => {
+            resource["ReadingCelsius"].as_f64().or(reading).map(|celsius| format!("{celsius} °C"))
+        }
+        PartClass::Fan => {
+            let speed = &resource["SpeedPercent"];
+            let is_percent = resource["ReadingUnits"] == "Percent";
+            let rpm = speed["SpeedRPM"].as_f64().or(reading.filter(|_| !is_percent));
+            let percent = speed["Reading"].as_f64().or(reading).or(resource["CurrentReading"].as_f64());
+            rpm.map(|rpm| format!("{rpm} rpm")).or_else(|| percent.map(|percent| format!("{percent} %")))
+        }
+        _ => None,
+    }
+}
+
+/// For spinning disks some BMCs report 0 or 255 instead of nothing.
+fn life_left_percent(drive: &Value) -> Option<u64> {
+    let from_use = || drive["SSDEnduranceUtilizationPercentage"].as_f64().map(|used| (100.0 - used).max(0.0));
+    let left = drive["PredictedMediaLifeLeftPercent"].as_f64().or_else(from_use)?;
+    (drive["MediaType"] != "HDD" && (0.0..=100.0).contains(&left)).then_some(left as u64)
+}

@@ -1,0 +1,221 @@
+//! Reads what the monitor asks for at every poll: overall health, fans, temperatures and power supplies.
+//!
+//! The links to them are remembered, so most BMCs get three requests: the system, `Thermal` and `Power`.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use pitlane_model::locks::MutexExt;
+use pitlane_model::monitor::reading::{PartClass, PartHealth, PartReading, PartReadings};
+use pitlane_model::observed::PartKind;
+use serde_json::Value;
+use tokio::time::Instant;
+
+use super::RedfishClient;
+use super::http::RequestBatch;
+use super::parts::{self, InventoryBuilder};
+use super::readings::{self, ReadingsBuilder, parse_health, worse_health};
+use super::vendor::{BmcVendor, hpe_properties};
+use crate::bmc::error::BmcError;
+
+/// Two resources that never arrive take a minute, and the rest is still read after one.
+const SUMMARY_TIMEOUT: Duration = Duration::from_secs(60);
+/// How long links are remembered. A firmware update may add or move resources.
+const LAYOUT_MAX_AGE: Duration = Duration::from_secs(3600);
+const CHASSIS_LINKS: [&str; 5] = ["Thermal", "ThermalSubsystem", "Power", "PowerSubsystem", "Sensors"];
+pub(super) const SUMMARY_CLASSES: [PartClass; 3] = [PartClass::Fan, PartClass::PowerSupply, PartClass::Temperature];
+
+/// Where one machine's resources are.
+pub(super) struct MachineLayout {
+    pub vendor: BmcVendor,
+    pub expand: Option<&'static str>,
+    pub managers: Value,
+    system_path: String,
+    /// Each chassis, reduced to its [`CHASSIS_LINKS`].
+    chassis: Vec<Value>,
+    /// The chassis that could not be read: their kinds of part, and why.
+    unread: Vec<(Vec<PartKind>, BmcError)>,
+    found_at: Instant,
+    /// The classes that the last summary could not read. If others fail, the links may have changed.
+    unread_classes: Mutex<Option<BTreeSet<PartClass>>>,
+}
+
+impl RedfishClient {
+    /// # Errors
+    /// The system's own resource cannot be read. Other failures are listed in the result.
+    pub async fn read_summary(&self) -> Result<PartReadings, BmcError> {
+        let mut batch = self.http.begin_batch(SUMMARY_TIMEOUT);
+        let (layout, mut system) = self.read_system(&mut batch).await?;
+        let mut builder = ReadingsBuilder::from_inventory(read_chassis_parts(&batch, &layout).await);
+        let is_fan_suspect = |part: &PartReading| part.class == PartClass::Fan && readings::is_fault(part.health);
+        // The server may have been switched off since its power state was read.
+        if builder.readings.parts.iter().any(is_fan_suspect)
+            && !readings::is_powered_off(&system)
+            && let Ok(Some(current)) = batch.get_resource(&layout.system_path).await
+        {
+            system = current;
+        }
+        if readings::is_powered_off(&system) {
+            builder.excuse_standstill(&[PartClass::Fan, PartClass::PowerSupply], |_| true);
+            builder.excuse_standstill(&[PartClass::Temperature], |health| health == PartHealth::Absent);
+        }
+        builder.readings.parts.push(overall_health(&system));
+        let unread: BTreeSet<PartClass> = builder.readings.unread.keys().copied().collect();
+        let before = layout.unread_classes.lock_ignoring_poison().replace(unread.clone());
+        if before.is_some_and(|before| !unread.is_subset(&before)) {
+            self.forget_layout();
+        }
+        self.known_parts.lock_ignoring_poison().update(&SUMMARY_CLASSES, &builder);
+        Ok(builder.readings)
+    }
+
+    /// Reads the system's resource by its remembered link, or else finds it from the service root.
+    pub(super) async fn read_system(
+        &self,
+        batch: &mut RequestBatch<'_>,
+    ) -> Result<(Arc<MachineLayout>, Value), BmcError> {
+        let remembered = self.layout.lock_ignoring_poison().clone();
+        if let Some(layout) = remembered.filter(|layout| layout.found_at.elapsed() < LAYOUT_MAX_AGE) {
+            // Until the BMC answers again it is asked for its root, which has a shorter deadline.
+            if let Some(system) = batch.get_resource(&layout.system_path).await.inspect_err(|_| self.forget_layout())? {
+                batch.expand = layout.expand;
+                return Ok((layout, system));
+            }
+        }
+        let tree = self.read_partial_resource_tree(batch).await?;
+        let no_path = || BmcError::BadResponse("its system has no @odata.id".to_owned());
+        let system_path = tree.system["@odata.id"].as_str().ok_or_else(no_path)?.to_owned();
+        let vendor = BmcVendor::of_machine(&tree.root, &tree.system);
+        let unread = tree.unread.into_iter().map(|chassis| (parts::part_kinds_in_chassis(&chassis.id), chassis.why));
+        let layout = Arc::new(MachineLayout {
+            vendor,
+            expand: vendor.expand_query(&tree.root),
+            managers: tree.root["Managers"].clone(),
+            chassis: links_of_own_chassis(&tree.chassis, &system_path),
+            system_path,
+            unread: unread.filter(|(kinds, _)| kinds.contains(&PartKind::Fan)).collect(),
+            found_at: Instant::now(),
+            unread_classes: Mutex::default(),
+        });
+        *self.layout.lock_ignoring_poison() = layout.unread.is_empty().then(|| Arc::clone(&layout));
+        batch.expand = layout.expand;
+        Ok((layout, tree.system))
+    }
+
+    fn forget_layout(&self) {
+        *self.layout.lock_ignoring_poison() = None;
+    }
+}
+
+/// Leaves out the chassis of a BMC's other systems, and those that only repeat the links of another.
+fn links_of_own_chassis(all_chassis: &[Value], system_path: &str) -> Vec<Value> {
+    let is_own_system = |link: &Value| {
+        link["@odata.id"].as_str().map(|path| path.trim_end_matches('/')) == Some(system_path.trim_end_matches('/'))
+    };
+    let mut own = Vec::new();
+    for chassis in all_chassis {
+        let systems = chassis["Links"]["ComputerSystems"].as_array().filter(|systems| !systems.is_empty());
+        let links: Value =
+            CHASSIS_LINKS.into_iter().filter_map(|name| Some((name, chassis.get(name)?.clone()))).collect();
+        if systems.is_none_or(|systems| systems.iter().any(is_own_system)) && !own.contains(&links) {
+            own.push(links);
+        }
+    }
+    own
+}
+
+async fn read_chassis_parts(batch: &RequestBatch<'_>, layout: &MachineLayout) -> InventoryBuilder {
+    let mut parts = InventoryBuilder::default();
+    for (kinds, why) in &layout.unread {
+        parts.mark_unknown(kinds, why);
+    }
+    for chassis in &layout.chassis {
+        let first = parts.resources.len();
+        parts::read_cooling(batch, chassis, &mut parts).await;
+        parts::read_power_supplies(batch, chassis, &mut parts).await;
+        add_health_of_temperatures(batch, chassis, first, &mut parts).await;
+    }
+    // A BMC that is starting lists nothing for a while. That must not look as if every part had been pulled.
+    for (kind, name) in
+        [(PartKind::Fan, "fans"), (PartKind::Sensor, "temperatures"), (PartKind::PowerSupply, "power supplies")]
+    {
+        if !parts.resources.iter().any(|(key, _)| key.kind == kind) {
+            parts.mark_unknown(&[kind], &BmcError::NotOffered(name.to_owned()));
+        }
+    }
+    parts
+}
+
+/// `ThermalSubsystem` lists temperatures without their health. This takes it from `Thermal` if the BMC still has that,
+/// or else from each sensor. `first` is the index of the chassis's first resource.
+async fn add_health_of_temperatures(
+    batch: &RequestBatch<'_>,
+    chassis: &Value,
+    first: usize,
+    parts: &mut InventoryBuilder,
+) {
+    const KIND: &[PartKind] = &[PartKind::Sensor];
+    let lacks_health = |index: &usize| {
+        let (key, resource) = &parts.resources[*index];
+        key.kind == PartKind::Sensor && !resource["Status"].is_object() && resource["DataSourceUri"].is_string()
+    };
+    let excerpts: Vec<usize> = (first..parts.resources.len()).filter(lacks_health).collect();
+    if excerpts.is_empty() {
+        return;
+    }
+    let sensors = match parts.follow_link_or_mark_unknown(batch, KIND, &chassis["Thermal"]).await {
+        Some(thermal) => parts.items_or_mark_unknown(PartKind::Sensor, &thermal["Temperatures"]),
+        None if batch.can_expand() => batch.collection_members(&chassis["Sensors"]).await.unwrap_or_default(),
+        None => Vec::new(),
+    };
+    for index in excerpts {
+        let (key, excerpt) = &parts.resources[index];
+        let link = serde_json::json!({"@odata.id": excerpt["DataSourceUri"]});
+        let is_same = |sensor: &&Value| sensor["@odata.id"] == link["@odata.id"] || sensor["Name"] == key.slot.as_str();
+        let listed = sensors.iter().find(is_same).cloned();
+        let sensor = match listed {
+            Some(sensor) => Some(sensor),
+            None => parts.follow_link_or_mark_unknown(batch, KIND, &link).await,
+        };
+        if let Some(sensor) = sensor {
+            parts.resources[index].1 = sensor;
+        }
+    }
+}
+
+/// Combines the system's health with its rollups. The text names the subsystems that are not well.
+fn overall_health(system: &Value) -> PartReading {
+    let health_of = |resource: &Value| {
+        // Dell also spells it with a capital U.
+        let words = ["Health", "HealthRollup", "HealthRollUp"].map(|name| parse_health(&resource["Status"][name]));
+        words.into_iter().fold(PartHealth::Unknown, worse_health)
+    };
+    let aggregate = &hpe_properties(system)["AggregateHealthStatus"];
+    let subsystems = [
+        ("memory", &system["MemorySummary"]),
+        ("processors", &system["ProcessorSummary"]),
+        ("memory", &aggregate["Memory"]),
+        ("storage", &aggregate["Storage"]),
+        ("storage battery", &aggregate["SmartStorageBattery"]),
+    ];
+    let mut health = health_of(system);
+    let mut faulty = BTreeSet::new();
+    for (name, subsystem) in subsystems {
+        health = worse_health(health, health_of(subsystem));
+        if readings::is_fault(health_of(subsystem)) {
+            faulty.insert(name);
+        }
+    }
+    let word = match health {
+        PartHealth::Good => "OK",
+        PartHealth::Warning => "Warning",
+        PartHealth::Critical => "Critical",
+        PartHealth::Absent | PartHealth::Unknown => "no health reported",
+    };
+    let text =
+        if faulty.is_empty() { word.to_owned() } else { format!("{word}: {}", Vec::from_iter(faulty).join(", ")) };
+    // Some BMCs count the stopped fans of a server that is off against its health.
+    let is_excused = readings::is_powered_off(system) && readings::is_fault(health);
+    PartReading::new(PartClass::System, "System", if is_excused { PartHealth::Unknown } else { health }, text)
+}
