@@ -27,6 +27,19 @@ paths:
       responses:
         "200": {description: The verdict and the plan, content: {application/json: {schema: {$ref: "#/components/schemas/Judged"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/nodes/{node}/hardware:
+    get:
+      summary: Like /api/v1/hardware, for one node
+      parameters: [{$ref: "#/components/parameters/node"}]
+      responses:
+        "200": {description: The report with this node only, content: {application/json: {schema: {$ref: "#/components/schemas/HardwareReport"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/hardware:
+    get:
+      summary: Each node's parts with their health, source and age, and what is not watched
+      responses:
+        "200": {description: The monitor's last readings, content: {application/json: {schema: {$ref: "#/components/schemas/HardwareReport"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/faults:
     get:
       summary: Each part that failed lately, and when
@@ -480,6 +493,83 @@ components:
       type: object
       required: [node, class, component]
       properties: {node: {type: string}, class: {type: string}, component: {type: string}}
+    HardwareReport:
+      type: object
+      required: [now, monitor, senders, led_by, nodes]
+      properties:
+        now: {$ref: "#/components/schemas/Time"}
+        monitor: {type: boolean, description: Whether the built-in monitor is switched on}
+        senders:
+          description: Whether Alertmanager is polled, and whether anybody may deliver alerts
+          type: object
+          required: [alertmanager, webhook]
+          properties: {alertmanager: {type: boolean}, webhook: {type: boolean}}
+        led_by: {type: [string, "null"], description: "The other instance that leads, and has the readings; `nodes` is then empty"}
+        nodes:
+          type: array
+          items:
+            type: object
+            required: [node, health, groups, sources, not_watched]
+            properties:
+              node: {type: string}
+              health: {$ref: "#/components/schemas/PartHealth"}
+              groups:
+                type: array
+                items:
+                  type: object
+                  required: [class, health, parts]
+                  properties:
+                    class: {enum: [fan, power-supply, temperature, memory, storage-controller, disk, zfs-pool, system, null]}
+                    health: {$ref: "#/components/schemas/PartHealth"}
+                    parts: {type: array, items: {$ref: "#/components/schemas/WatchedPart"}}
+              sources:
+                type: array
+                items:
+                  type: object
+                  required: [source, state, read_at, every, failure]
+                  properties:
+                    source: {$ref: "#/components/schemas/MonitorSource"}
+                    state: {enum: [current, pending, old, failed, absent]}
+                    read_at: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
+                    every: {type: string}
+                    failure: {type: [string, "null"]}
+              not_watched:
+                type: array
+                items:
+                  type: object
+                  required: [kind, what, why, remedy]
+                  properties:
+                    kind: {enum: [monitor-off, no-bmc, no-answer, incomplete, not-offered, no-smart, behind-controller, no-event-log, ignored, never-watched]}
+                    what: {type: string}
+                    why: {type: string}
+                    remedy: {type: string}
+    MonitorSource: {enum: [disk-list, smart, zfs-pools, ceph-devices, bmc-summary, bmc-details, bmc-event-log]}
+    PartHealth: {enum: [good, warning, critical, absent, unknown]}
+    WatchedPart:
+      type: object
+      required: [name, health, ignored, alert_since, findings]
+      properties:
+        name: {type: string}
+        health: {$ref: "#/components/schemas/PartHealth"}
+        ignored: {type: boolean}
+        alert_since: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
+        model: {type: [string, "null"]}
+        serial: {type: [string, "null"]}
+        device: {type: [string, "null"]}
+        osds: {type: array, items: {type: integer}}
+        counters: {type: object, additionalProperties: {type: integer}, description: "pending-sectors, reallocated-sectors, media-errors, life-left-percent"}
+        findings:
+          description: What each source says. The worst of those that count is the part's health
+          type: array
+          items:
+            type: object
+            required: [source, health, text, at, counts]
+            properties:
+              source: {oneOf: [{$ref: "#/components/schemas/MonitorSource"}, {enum: [alertmanager, webhook, monitor]}]}
+              health: {$ref: "#/components/schemas/PartHealth"}
+              text: {type: string}
+              at: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
+              counts: {type: boolean, description: "False if the reading is too old, or was good and its source has failed since"}
     PartHistory:
       type: object
       required: [node, class, component, fires, dealt_with, failed]

@@ -122,6 +122,16 @@ groups:
           manual: docs/how-to/troubleshooting.md
           action: "pitlane status has the date, or the new fingerprint. Trust the certificate's authority, or pin the new one."
 
+      - alert: PitlaneHardwareUnwatched
+        # Only with the built-in monitor. A node in maintenance may be switched off.
+        expr: min without (source) (pitlane_monitor_source_up) == 0 unless pitlane_node_maintenance
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: "pitlane cannot read all the hardware of {{ $labels.node }}, so a fault may go unnoticed"
+          manual: docs/how-to/troubleshooting.md#hardware-is-not-watched
+          action: "pitlane hardware names the source that does not answer, and what to do."
+
       - alert: PitlaneCannotNotify
         expr: pitlane_channels_silent > 0
         for: 5m

@@ -24,6 +24,8 @@ tests:
       - {series: 'pitlane_config_last_reload_successful{job="pitlane", instance="a"}', values: '1x600'}
       - {series: 'pitlane_store_last_backup_timestamp_seconds{job="pitlane", instance="a"}', values: '0+60x600'}
       - {series: 'pitlane_pinned_certificate_expiry_timestamp_seconds{job="pitlane", instance="a", node="pve1"}', values: '4000000x600'}
+      - {series: 'pitlane_monitor_source_up{job="pitlane", instance="a", node="pve1", source="smart"}', values: '1x59 0x120 1x420'}
+      - {series: 'pitlane_node_maintenance{job="pitlane", instance="a", node="pve1"}', values: '_x50 1x120 stale'}
       - {series: 'pitlane_channels_silent{job="pitlane", instance="a"}', values: '0x600'}
     promql_expr_test:
       - expr: count_over_time(ALERTS{alertstate="firing"}[10h])
@@ -49,6 +51,8 @@ tests:
       - {series: 'pitlane_config_last_reload_successful{job="pitlane", instance="a"}', values: '0x3000'}
       - {series: 'pitlane_store_last_backup_timestamp_seconds{job="pitlane", instance="a", cluster="uncopied"}', values: '60x3000'}
       - {series: 'pitlane_pinned_certificate_expiry_timestamp_seconds{job="pitlane", instance="a", cluster="pinned", node="pve1"}', values: '4000000x3000'}
+      - {series: 'pitlane_monitor_source_up{job="pitlane", instance="a", cluster="deaf", node="pve1", source="smart"}', values: '1x3000'}
+      - {series: 'pitlane_monitor_source_up{job="pitlane", instance="a", cluster="deaf", node="pve1", source="bmc-summary"}', values: '0x3000'}
       - {series: 'pitlane_channels_silent{job="pitlane", instance="a", cluster="mute"}', values: '1x3000'}
       - {series: 'pitlane_recovery_cards{job="pitlane", instance="a", cluster="risky", colour="red"}', values: '2x3000'}
       - {series: 'pitlane_recovery_read_timestamp_seconds{job="pitlane", instance="a", cluster="unread"}', values: '60x3000'}
@@ -72,6 +76,7 @@ tests:
           - {value: 1, labels: '{alertname="PitlaneReloadRefused", instance="a", severity="warning"}'}
           - {value: 1, labels: '{alertname="PitlaneBackupOld", cluster="uncopied", instance="a", severity="warning"}'}
           - {value: 1, labels: '{alertname="PitlaneCertificatePinEnds", cluster="pinned", instance="a", node="pve1", severity="warning"}'}
+          - {value: 1, labels: '{alertname="PitlaneHardwareUnwatched", cluster="deaf", instance="a", node="pve1", severity="warning"}'}
           - {value: 1, labels: '{alertname="PitlaneCannotNotify", cluster="mute", instance="a", severity="critical"}'}
           - {value: 1, labels: '{alertname="PitlaneRedCards", cluster="risky", instance="a", severity="warning"}'}
           - {value: 1, labels: '{alertname="PitlaneCardsOld", cluster="unread", instance="a", severity="warning"}'}

@@ -6,7 +6,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use pitlane_config::{ClusterConfig, StoreLocation};
+use pitlane_config::{BmcNode, ClusterConfig, StoreLocation};
 use pitlane_model::api::call_catalog::ExternalCall;
 use pitlane_model::api::certificate_pin::PinState;
 use pitlane_model::api::coverage::SensorCoverage;
@@ -56,6 +56,9 @@ pub trait LocalBackend: Send + Sync {
 
     /// For `doctor`: queries the configured systems, and sends no notice.
     async fn diagnose_systems(&self, config: &ClusterConfig) -> Diagnosis;
+
+    /// For `init`: signs in to a BMC that is not configured yet, and checks that the account may read its sensors.
+    async fn test_bmc_login(&self, node: &NodeName, bmc: &BmcNode) -> Result<(), PortError>;
 
     /// Checks the certificate of each server whose fingerprint is pinned in the configuration. The results are keyed by
     /// member name or configuration key.

@@ -13,6 +13,7 @@ use serde_json::json;
 use super::Printer;
 use super::args::DiscoverArgs;
 use super::exit::CliError;
+use super::init::MonitorSetup;
 
 /// What was discovered about a cluster, independent of Proxmox's wire formats.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
@@ -84,6 +85,8 @@ pub(crate) struct ExistingSetup {
     pub domains: BTreeSet<String>,
     /// Where pitlane itself runs.
     pub runs_on: DeclaredLocation,
+    /// Set if the hardware monitor is wanted.
+    pub monitor: Option<MonitorSetup>,
 }
 
 /// Prints the configuration; with `--json`, also the discovered facts.
@@ -190,7 +193,13 @@ pub(crate) fn render_config_yaml(
         line(&text);
     }
     line("");
-    line("# Sensors are read here; without it checks with sensors_ok never pass.");
+    line("# pitlane can watch disks and BMCs itself: docs/how-to/monitor-hardware.md");
+    match &existing.monitor {
+        Some(monitor) => monitor.render_config_lines().iter().for_each(|text| line(text)),
+        None => line("# monitor: {proxmox: true, bmc: true}"),
+    }
+    line("");
+    line("# Optional: confirm and verify the alerts of your exporters by their sensors.");
     line("# prometheus: {url: \"http://127.0.0.1:9090\"}");
     line("");
     line("http:");

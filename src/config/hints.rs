@@ -103,7 +103,7 @@ fn add_missing_setting_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
         hint(warning);
     }
     // A site that names a source of its own has no need of Prometheus or Alertmanager.
-    let has_other_source = monitor.is_enabled();
+    let has_other_source = monitor.is_enabled() || monitor.webhook;
     if config.prometheus.is_none() && !has_other_source {
         hint("no prometheus: sensors cannot be read, so checks with sensors_ok never pass");
     }

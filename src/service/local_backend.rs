@@ -10,7 +10,7 @@ use pitlane_cli::{
     CliError, CommandOutput, ConnectionTestResults, Diagnosis, DiscoverArgs, DiscoveredCluster, DiscoveryError,
     LocalBackend, StatusPageCopy, StoreCommand,
 };
-use pitlane_config::{ClusterConfig, StoreLocation};
+use pitlane_config::{BmcNode, ClusterConfig, StoreLocation};
 use pitlane_model::api::call_catalog::ExternalCall;
 use pitlane_model::api::certificate_pin::PinState;
 use pitlane_model::api::views::VerdictWithPlan;
@@ -85,6 +85,11 @@ impl LocalBackend for InProcessBackend {
 
     async fn diagnose_systems(&self, config: &ClusterConfig) -> Diagnosis {
         checks::diagnose_systems(config, Arc::new(SystemClock)).await
+    }
+
+    async fn test_bmc_login(&self, node: &NodeName, bmc: &BmcNode) -> Result<(), PortError> {
+        let only = BTreeMap::from([(node.clone(), bmc.clone())]);
+        checks::test_bmc_logins(&only, true, Arc::new(SystemClock)).await?.into_values().collect()
     }
 
     async fn certificate_pin_states_by_server(&self, config: &ClusterConfig) -> BTreeMap<String, PinState> {

@@ -165,7 +165,7 @@ pub(super) fn build_prometheus_client(
 }
 
 fn build_bmc_port(config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Result<Option<Arc<dyn BmcPort>>, CliError> {
-    let nodes = bmc_configs(config)?;
+    let nodes = bmc_configs(&config.bmc.nodes)?;
     if nodes.is_empty() {
         return Ok(None);
     }
@@ -195,9 +195,9 @@ pub(super) fn build_alarm_port(
     Ok(Some(Arc::new(alertmanagers)))
 }
 
-pub(super) fn bmc_configs(config: &ClusterConfig) -> Result<BTreeMap<NodeName, BmcConfig>, CliError> {
+pub(super) fn bmc_configs(bmcs: &BTreeMap<NodeName, BmcNode>) -> Result<BTreeMap<NodeName, BmcConfig>, CliError> {
     let mut nodes = BTreeMap::new();
-    for (node, settings) in &config.bmc.nodes {
+    for (node, settings) in bmcs {
         let BmcNode { redfish, ipmi, user, password, ca_pem, fingerprint, system, workarounds, cipher_suite } =
             settings.clone();
         let password = password.0;

@@ -76,6 +76,22 @@ pub struct InitArgs {
     /// Where pitlane itself runs: outside, the ID of a guest, or the name of a node. Asked if not given.
     #[arg(long, value_name = "PLACE", conflicts_with_all = ["print", "undo"])]
     pub runs_on: Option<String>,
+    /// Let pitlane watch disks and ZFS pools itself. Asked if there is a terminal and no configuration yet.
+    #[arg(long, conflicts_with_all = ["print", "undo"])]
+    pub monitor: bool,
+    /// Also watch this node's BMC: NODE=https://ADDRESS for Redfish, or NODE=ipmi://ADDRESS. Repeat it for each node.
+    /// Each login is tested. It implies --monitor.
+    #[arg(long, value_name = "NODE=ADDRESS", requires_all = ["bmc_user", "bmc_password_file"], conflicts_with_all = ["print", "undo"])]
+    pub bmc: Vec<String>,
+    /// pitlane's account on the BMCs. It needs only to read.
+    #[arg(long, value_name = "USER", requires = "bmc")]
+    pub bmc_user: Option<String>,
+    /// A file with that account's password; `-` reads from standard input.
+    #[arg(long, value_name = "FILE", requires = "bmc")]
+    pub bmc_password_file: Option<PathBuf>,
+    /// Trust the certificate with this fingerprint for the node's BMC. Without it, an untrusted one is shown.
+    #[arg(long, value_name = "NODE=SHA256", requires = "bmc")]
+    pub bmc_fingerprint: Vec<String>,
     /// Do not ask for confirmation.
     #[arg(long)]
     pub yes: bool,

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 /// The keys of the settings whose values `init` discovers or whose files it creates. The endpoints are compared
 /// separately.
-const DISCOVERED_KEYS: [&str; 8] = [
+const DISCOVERED_KEYS: [&str; 10] = [
     "self",
     "policies",
     "proxmox.token_file",
@@ -15,6 +15,8 @@ const DISCOVERED_KEYS: [&str; 8] = [
     "hand",
     "ceph",
     "http.tokens_file",
+    "monitor",
+    "bmc",
 ];
 
 pub(crate) fn differing_config_keys(existing_config: &str, discovered_config: &str) -> Vec<&'static str> {

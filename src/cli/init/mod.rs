@@ -7,11 +7,14 @@ mod config_dir;
 mod config_output;
 mod dns_names;
 mod first_operator;
+mod monitor;
 mod runs_on;
 mod script_output;
+mod terminal;
 mod undo;
 
 pub(crate) use config_dir::service_uid_gid;
+pub(crate) use monitor::MonitorSetup;
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, IsTerminal as _, Write as _};
 use std::path::Path;
@@ -66,6 +69,7 @@ pub(crate) async fn run_init(
         )
         .await;
     }
+    let monitor_options = monitor::read_monitor_options(args)?;
     match (&args.member, &args.answer) {
         (Some(member), None) => ask_for_confirmation(member, CONFIRMATION_TEXT, args.yes)?,
         (None, None) if !args.print => {
@@ -78,7 +82,7 @@ pub(crate) async fn run_init(
     }
     let config_dir = ConfigDir::open(dir)?;
     let again = "The same command continues where it stopped; pitlane init --undo root@NODE removes what was created";
-    run_until_interrupted(perform_setup(global, args, &config_dir, backend, printer), again).await
+    run_until_interrupted(perform_setup(global, args, monitor_options, &config_dir, backend, printer), again).await
 }
 
 /// Runs `work`. On Ctrl-C it fails with `resume_hint`, which says how to resume.
@@ -93,6 +97,7 @@ async fn run_until_interrupted(work: impl Future<Output = CliResult>, resume_hin
 async fn perform_setup(
     global: &GlobalArgs,
     args: &InitArgs,
+    monitor_options: Option<MonitorSetup>,
     config_dir: &ConfigDir,
     backend: &dyn LocalBackend,
     printer: Printer,
@@ -140,6 +145,7 @@ async fn perform_setup(
         api_ca_file: discover_args.api_ca_file.as_ref().map(|_| "pve-root-ca.pem".into()),
         ..discover_args
     };
+    let members: Vec<_> = found.nodes.keys().collect();
     let ready = ExistingSetup {
         helper: !sections.get("known_hosts").is_none_or(String::is_empty),
         ceph_key: config_dir.has_file("secrets/ceph.client.pitlane.keyring"),
@@ -148,8 +154,10 @@ async fn perform_setup(
         fingerprints: parse_section_key_values(&sections, "fingerprints"),
         urls,
         domains: dns_names::parse_member_dns_domains(&sections),
-        runs_on: runs_on::determine_own_location(global, args, &found.nodes.keys().collect::<Vec<_>>()).await?,
+        runs_on: runs_on::determine_own_location(global, args, &members).await?,
+        monitor: monitor::determine_monitor_setup(monitor_options, (global, args), &members, backend, printer).await?,
     };
+    ready.monitor.iter().try_for_each(|monitor| monitor.write_password_files(config_dir))?;
     let written =
         config_output::write_discovered_config(global, config_dir, &render_config_yaml(&found, &in_file, &ready))?;
     printer.print_hint(&format!("\n{}\n", written.text));
@@ -166,10 +174,11 @@ async fn perform_setup(
     if args.answer.is_some() {
         printer.print_hint("\nThe script's output holds secrets: delete it here and on the node.");
     }
-    printer.print_hint(&format!(
-        "\nStart the service: {}\nThen connect your alerts: docs/start/put-into-service.md#2-connect-your-alerts",
-        systemd_unit::instructions_for_starting_service()
-    ));
+    let next = match ready.monitor {
+        Some(_) => "Then see what it watches, and what it does not: pitlane hardware",
+        None => "Then connect your alerts: docs/start/put-into-service.md#2-connect-your-alerts",
+    };
+    printer.print_hint(&format!("\nStart the service: {}\n{next}", systemd_unit::instructions_for_starting_service()));
     Ok(CliExit::Done)
 }
 

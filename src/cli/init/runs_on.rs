@@ -7,6 +7,7 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::rules::DeclaredLocation;
 use pitlane_model::text::words::format_list;
 
+use super::terminal::read_stdin_line;
 use super::{GlobalArgs, InitArgs, usage_error};
 use crate::exit::CliError;
 
@@ -40,13 +41,6 @@ pub(crate) async fn determine_own_location(
 fn configured_location(global: &GlobalArgs) -> Option<DeclaredLocation> {
     let service = pitlane_config::load_service_config(&global.config).ok()?;
     Some(service.find_cluster(global.cluster.as_deref()).ok()?.rules.own.declared.clone())
-}
-
-/// Returns an empty string at the end of the input. Reads on a separate thread so that Ctrl-C still ends the program.
-async fn read_stdin_line() -> String {
-    let (sender, receiver) = tokio::sync::oneshot::channel();
-    std::thread::spawn(move || sender.send(std::io::stdin().lines().next().and_then(Result::ok)));
-    receiver.await.ok().flatten().unwrap_or_default()
 }
 
 fn parse_own_location(text: &str, members: &[&NodeName]) -> Result<DeclaredLocation, String> {

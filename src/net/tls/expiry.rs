@@ -1,4 +1,4 @@
-//! Reads the certificate of a server that is trusted by its fingerprint. Only the TLS handshake is made; no request is sent.
+//! Reads the certificate of a server, to compare it with a pin. Only the TLS handshake is made; no request is sent.
 
 use std::net::SocketAddr;
 use std::sync::Arc;
@@ -23,10 +23,24 @@ const UTC_TIME: u8 = 0x17;
 /// Connects and reports whether the server's certificate still matches its pinned fingerprint, and when it expires.
 /// Returns `None` if nothing is pinned or the server does not answer.
 pub async fn fetch_pin_state(url: &str, dns_override: Option<SocketAddr>, trust: &TlsTrust) -> Option<PinState> {
-    let url: http::Uri = url.parse().ok()?;
-    if !matches!(trust, TlsTrust::Pinned(_)) || url.scheme_str() != Some("https") {
+    if !matches!(trust, TlsTrust::Pinned(_)) {
         return None;
     }
+    make_tls_handshake(url, dns_override, trust).await?.unwrap_or_else(|error| pin_mismatch_from_error(&error))
+}
+
+/// Whether the server answers with a certificate that this host's certificate authorities vouch for.
+pub async fn is_trusted_by_system(url: &str) -> bool {
+    matches!(make_tls_handshake(url, None, &TlsTrust::System).await, Some(Ok(_)))
+}
+
+/// Returns `None` if the URL is not one of HTTPS, or the server does not answer in time.
+async fn make_tls_handshake(
+    url: &str,
+    dns_override: Option<SocketAddr>,
+    trust: &TlsTrust,
+) -> Option<std::io::Result<Option<PinState>>> {
+    let url = url.parse::<http::Uri>().ok().filter(|url| url.scheme_str() == Some("https"))?;
     let host = url.host()?.trim_matches(['[', ']']);
     let name = ServerName::try_from(host.to_owned()).ok()?;
     let connector = TlsConnector::from(Arc::new(trust.client_config(None).ok()?));
@@ -40,7 +54,7 @@ pub async fn fetch_pin_state(url: &str, dns_override: Option<SocketAddr>, trust:
         let _ = stream.shutdown().await;
         Ok::<_, std::io::Error>(state)
     };
-    tokio::time::timeout(HANDSHAKE_MAX, handshake).await.ok()?.unwrap_or_else(|error| pin_mismatch_from_error(&error))
+    tokio::time::timeout(HANDSHAKE_MAX, handshake).await.ok()
 }
 
 fn pin_mismatch_from_error(error: &std::io::Error) -> Option<PinState> {

@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
-pub use expiry::fetch_pin_state;
+pub use expiry::{fetch_pin_state, is_trusted_by_system};
 pub use pins::{BadFingerprint, CertificateFingerprint, NotPinned};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::text::encoding::strip_byte_order_mark;

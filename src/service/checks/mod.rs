@@ -1,12 +1,14 @@
 //! The checks of outside systems that the commands `doctor` and `config check --send` run. The checks run concurrently.
 //! They change nothing, except that `config check --send` sends test notices.
 
+mod bmc;
 mod inspection;
 mod reachability;
 mod sensors;
 
 use std::sync::Arc;
 
+pub(crate) use bmc::test_bmc_logins;
 pub(crate) use inspection::probe_pin_states_by_server;
 use pitlane_adapters::pve::ProxmoxAdapter;
 use pitlane_cli::{ConnectionTestResults, Diagnosis, SystemChecks, TicketCheckResult};

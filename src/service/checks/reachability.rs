@@ -2,19 +2,15 @@
 //! customer list and the identity providers.
 
 use std::collections::BTreeMap;
-use std::os::unix::fs::DirBuilderExt as _;
 use std::sync::Arc;
 
-use futures::future::join_all;
-use pitlane_adapters::bmc::BmcAdapter;
-use pitlane_cli::CliError;
 use pitlane_config::{ClusterConfig, Mistake, TableReport};
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_ports::{Clock, random_hex};
+use pitlane_ports::Clock;
 
 use crate::service::customer_list::CustomerListSource;
 use crate::service::identity_providers::probe_identity_providers;
-use crate::service::{command_failed_error, wiring};
+use crate::service::wiring;
 
 /// The result of each check, keyed by its section of the configuration.
 pub(crate) type ReachabilityResults = BTreeMap<String, Result<(), PortError>>;
@@ -23,13 +19,11 @@ pub(crate) async fn probe_reachability_of_systems(
     config: &ClusterConfig,
     clock: Arc<dyn Clock>,
 ) -> ReachabilityResults {
-    let unfit = |error: CliError| Err(PortError::NotConfigured(error.text));
-    let (providers, alertmanager, bmcs) = tokio::join!(
+    let (providers, alertmanager, mut answers) = tokio::join!(
         probe_identity_providers(config),
         probe_alertmanagers_if_configured(config, clock.clone()),
         probe_bmc_reachability(config, clock.clone())
     );
-    let mut answers: ReachabilityResults = bmcs.unwrap_or_else(|error| [("bmc".to_owned(), unfit(error))].into());
     answers.extend(providers);
     answers.extend(alertmanager.map(|answer| ("alertmanager".to_owned(), answer)));
     answers
@@ -61,31 +55,11 @@ pub(crate) async fn probe_alertmanagers_if_configured(
     })
 }
 
-async fn probe_bmc_reachability(
-    config: &ClusterConfig,
-    clock: Arc<dyn Clock>,
-) -> Result<ReachabilityResults, CliError> {
-    let nodes = wiring::bmc_configs(config)?;
-    if nodes.is_empty() {
-        return Ok(ReachabilityResults::new());
+async fn probe_bmc_reachability(config: &ClusterConfig, clock: Arc<dyn Clock>) -> ReachabilityResults {
+    match super::test_bmc_logins(&config.bmc.nodes, config.rules.monitor.bmc, clock).await {
+        Ok(logins) => logins.into_iter().map(|(node, result)| (format!("bmc.nodes.{node}"), result)).collect(),
+        Err(why) => [("bmc".to_owned(), Err(why))].into(),
     }
-    let names: Vec<_> = nodes.keys().cloned().collect();
-    // Use a temporary directory for the BMC adapter, because its usual one in the state directory belongs to the
-    // running service.
-    let private = std::env::temp_dir().join(format!("pitlane-{}", random_hex::<8>()));
-    std::fs::DirBuilder::new().mode(0o700).create(&private).map_err(|why| command_failed_error("bmc", why))?;
-    let answers = match BmcAdapter::new(nodes, private.clone(), clock) {
-        Ok(bmcs) => {
-            let bmcs = &bmcs;
-            let ask = |node| async move {
-                (format!("bmc.nodes.{node}"), observation_to_result(bmcs.read_status_now(&node).await))
-            };
-            Ok(join_all(names.into_iter().map(ask)).await.into_iter().collect())
-        }
-        Err(why) => Err(command_failed_error("bmc", why)),
-    };
-    let _ = std::fs::remove_dir_all(&private);
-    answers
 }
 
 fn observation_to_result<T>(observation: Seen<T>) -> Result<(), PortError> {

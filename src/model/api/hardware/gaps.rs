@@ -96,6 +96,11 @@ fn find_unanswered_sources(sources: &[WatchedSource]) -> Vec<WatchGap> {
             let (why, remedy) = match (&first.failure, state) {
                 (_, SourceState::Pending) => ("the first reading has not arrived yet".to_owned(), "wait a few minutes"),
                 (None, _) => (format!("the last reading from {system} is too old"), "see pitlane status and the log"),
+                // The BMC's other sources come first, so they answer.
+                (Some(why), _) if first.source == MonitorSource::BmcEventLog => (
+                    format!("the BMC's event log cannot be used ({why})"),
+                    "if the log is full, save it and clear it on the BMC; otherwise check the account's rights",
+                ),
                 (Some(why), _) if is_bmc => {
                     (format!("the BMC cannot be read ({why})"), "check its address and account with pitlane doctor")
                 }
@@ -112,7 +117,9 @@ fn find_unanswered_sources(sources: &[WatchedSource]) -> Vec<WatchGap> {
 
 fn find_incomplete_readings(hardware: &NodeHardware, sources: &[WatchedSource]) -> Vec<WatchGap> {
     let mut gaps = Vec::new();
-    for watched in sources.iter().filter(|watched| watched.state == SourceState::Current) {
+    // Disks without SMART data are named one by one instead.
+    let is_answering = |one: &&WatchedSource| one.state == SourceState::Current && one.source != MonitorSource::Smart;
+    for watched in sources.iter().filter(is_answering) {
         let unread = hardware.sources.get(&watched.source).into_iter().flat_map(|status| &status.readings.unread);
         for (class, why) in unread {
             let (what, remedy) = match watched.source {
@@ -196,7 +203,7 @@ fn find_disks_without_smart(hardware: &NodeHardware, sources: &[WatchedSource]) 
         WatchGap::new(
             WatchGapKind::NoSmart,
             format!("the health of {}", format_list(names)),
-            "SMART gives no answer, as is usual for a RAID volume or a USB disk",
+            "there is no SMART data, because it has not been read yet, or the disk is a RAID volume or hangs",
             "try smartctl -H on the node; the disks of a RAID volume are watched through the BMC",
         )
     })

@@ -1,0 +1,123 @@
+//! Reads a BMC's address as a person writes it, and finds the settings with which the login works.
+
+use async_trait::async_trait;
+use pitlane_config::{BmcNode, Secret};
+use pitlane_model::api::certificate_pin::PinState;
+use pitlane_model::ids::NodeName;
+use pitlane_model::seen::PortError;
+use pitlane_net::tls::{TlsTrust, fetch_pin_state};
+
+use crate::LocalBackend;
+
+/// Recent BMCs accept only this one, and older ones only the default.
+const RECENT_CIPHER_SUITE: u8 = 17;
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum BmcAddress {
+    Redfish(String),
+    Ipmi(String),
+}
+
+impl BmcAddress {
+    /// The protocol is never guessed, because IPMI protects the password less well. An error does not repeat the text,
+    /// which may hold a password.
+    pub(super) fn parse(text: &str) -> Result<Self, &'static str> {
+        let usage = "write https://ADDRESS for Redfish, or ipmi://ADDRESS for IPMI";
+        let (scheme, rest) = text.trim().split_once("://").ok_or(usage)?;
+        // A path is dropped: it is that of a page in the BMC's web UI, or /redfish/v1.
+        let host = rest.split(['/', '?', '#']).next().unwrap_or_default();
+        if rest.contains('@') {
+            return Err("write the address without a user and password");
+        }
+        if host.parse::<http::uri::Authority>().is_err() || host.starts_with(['-', ':']) || host.contains(',') {
+            return Err(usage);
+        }
+        match scheme.to_ascii_lowercase().as_str() {
+            "https" => Ok(Self::Redfish(format!("https://{host}"))),
+            "ipmi" => Ok(Self::Ipmi(host.to_owned())),
+            _ => Err(usage),
+        }
+    }
+}
+
+pub(super) fn build_bmc_settings(address: BmcAddress, user: &str, password: &str) -> BmcNode {
+    let (redfish, ipmi) = match address {
+        BmcAddress::Redfish(url) => (Some(url), None),
+        BmcAddress::Ipmi(host) => (None, Some(host)),
+    };
+    BmcNode {
+        redfish,
+        ipmi,
+        user: user.to_owned(),
+        password: Secret(password.to_owned()),
+        ca_pem: None,
+        fingerprint: None,
+        system: None,
+        cipher_suite: None,
+        workarounds: Vec::new(),
+    }
+}
+
+#[async_trait]
+pub(super) trait BmcTester: Sync {
+    async fn try_login(&self, node: &NodeName, bmc: &BmcNode) -> Result<(), PortError>;
+
+    /// The fingerprint of the certificate at `url`, unless this host's certificate authorities trust it. It sends no
+    /// request.
+    async fn find_untrusted_fingerprint(&self, url: &str) -> Option<String>;
+}
+
+pub(super) struct SystemBmcTester<'a>(pub &'a dyn LocalBackend);
+
+#[async_trait]
+impl BmcTester for SystemBmcTester<'_> {
+    async fn try_login(&self, node: &NodeName, bmc: &BmcNode) -> Result<(), PortError> {
+        self.0.test_bmc_login(node, bmc).await
+    }
+
+    async fn find_untrusted_fingerprint(&self, url: &str) -> Option<String> {
+        if pitlane_net::tls::is_trusted_by_system(url).await {
+            return None;
+        }
+        // No certificate has this fingerprint, so the server's own is reported.
+        let nothing = TlsTrust::from_config(None, &["00".repeat(32)]).ok()?;
+        match fetch_pin_state(url, None, &nothing).await? {
+            PinState::Replaced { sha256 } => Some(sha256),
+            PinState::Matches { .. } => None,
+        }
+    }
+}
+
+#[derive(Debug)]
+pub(super) enum LoginFailure {
+    /// No password was sent. Holds the certificate's fingerprint, for a person to confirm.
+    UntrustedCertificate(String),
+    Other(PortError),
+}
+
+/// Returns the settings with which the login worked.
+pub(super) async fn test_bmc_login(
+    tester: &dyn BmcTester,
+    node: &NodeName,
+    bmc: BmcNode,
+) -> Result<BmcNode, LoginFailure> {
+    if let (Some(url), None) = (&bmc.redfish, &bmc.fingerprint)
+        && let Some(fingerprint) = tester.find_untrusted_fingerprint(url).await
+    {
+        return Err(LoginFailure::UntrustedCertificate(fingerprint));
+    }
+    let why = match tester.try_login(node, &bmc).await {
+        Ok(()) => return Ok(bmc),
+        Err(why) => why,
+    };
+    // A refused password is not sent again, because BMCs lock an account after a few attempts.
+    if bmc.ipmi.is_some() && matches!(why, PortError::Unreachable(_) | PortError::BadResponse(_)) {
+        let recent = BmcNode { cipher_suite: Some(RECENT_CIPHER_SUITE), ..bmc };
+        match tester.try_login(node, &recent).await {
+            Ok(()) => return Ok(recent),
+            Err(refusal @ PortError::Refused(_)) => return Err(LoginFailure::Other(refusal)),
+            Err(_) => {}
+        }
+    }
+    Err(LoginFailure::Other(why))
+}

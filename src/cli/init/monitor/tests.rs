@@ -1,0 +1,127 @@
+use std::collections::VecDeque;
+use std::sync::Mutex;
+
+use async_trait::async_trait;
+use clap::Parser as _;
+use pitlane_model::seen::PortError;
+
+use super::*;
+use crate::init::terminal::Questions;
+use crate::{CliArgs, CliCommand};
+
+/// Every BMC has a self-signed certificate and the password `right`. The IPMI host `recent` needs cipher suite 17.
+#[derive(Default)]
+struct FakeBmcs {
+    logins: Mutex<Vec<String>>,
+}
+
+fn fake_fingerprint() -> String {
+    ["AB"; 32].join(":")
+}
+
+#[async_trait]
+impl BmcTester for FakeBmcs {
+    async fn try_login(&self, node: &NodeName, bmc: &BmcNode) -> Result<(), PortError> {
+        self.logins.lock().expect("no panic").push(format!("{node} {}", bmc.password.0));
+        if bmc.ipmi.as_deref() == Some("recent") && bmc.cipher_suite != Some(17) {
+            return Err(PortError::Unreachable("cipher suite id unavailable".into()));
+        }
+        if bmc.password.0 == "right" { Ok(()) } else { Err(PortError::Refused("password invalid".into())) }
+    }
+
+    async fn find_untrusted_fingerprint(&self, _: &str) -> Option<String> {
+        Some(fake_fingerprint())
+    }
+}
+
+struct ScriptedAnswers(VecDeque<&'static str>);
+
+#[async_trait]
+impl Questions for ScriptedAnswers {
+    async fn ask_line(&mut self, _: &str) -> String {
+        self.0.pop_front().unwrap_or_default().to_owned()
+    }
+
+    async fn ask_password(&mut self, question: &str) -> String {
+        self.ask_line(question).await
+    }
+
+    fn print_line(&mut self, _: &str) {}
+}
+
+/// Plays the dialogue for pve1 to pve3 with answers that are separated by `|`. Returns the logins that were tried, too.
+async fn answer_dialogue(answers: &'static str) -> (Option<MonitorSetup>, Vec<String>) {
+    let (members, bmcs) = (["pve1", "pve2", "pve3"].map(NodeName::from), FakeBmcs::default());
+    let mut answers = ScriptedAnswers(answers.split('|').collect());
+    let setup = dialogue::ask_for_monitor_setup(&members.each_ref(), &bmcs, &mut answers).await;
+    (setup, bmcs.logins.into_inner().expect("no panic"))
+}
+
+#[tokio::test]
+async fn the_monitor_stays_off_unless_the_answer_is_yes() {
+    assert!(answer_dialogue("").await.0.is_none());
+    for answers in ["y", "y|y", "y|y|end|ipmi://old||right"] {
+        let setup = answer_dialogue(answers).await.0.expect("switched on");
+        assert_eq!(setup.render_config_lines(), ["monitor: {proxmox: true}"], "{answers}");
+    }
+}
+
+#[tokio::test]
+async fn only_logins_that_worked_are_written() {
+    let answers =
+        "y|y|192.0.2.1|https://bmc1/login.html|ro|wrong|y|https://bmc1|ro|right|y|ipmi://recent|||ipmi://old||wrong|";
+    let (setup, logins) = answer_dialogue(answers).await;
+    assert_eq!(logins, ["pve1 wrong", "pve1 right", "pve2 right", "pve2 right", "pve3 wrong"]);
+    let expected = format!(
+        r#"monitor: {{proxmox: true, bmc: true}}
+bmc:
+  nodes:
+    "pve1":
+      redfish: "https://bmc1"
+      user: "ro"
+      password_file: "secrets/bmc-pve1"
+      fingerprint: "{}"
+    "pve2":
+      ipmi: "recent"
+      user: "ro"
+      password_file: "secrets/bmc-pve2"
+      cipher_suite: 17"#,
+        fake_fingerprint()
+    );
+    assert_eq!(setup.expect("switched on").render_config_lines().join("\n"), expected);
+}
+
+#[tokio::test]
+async fn no_password_goes_to_a_certificate_that_was_not_confirmed() {
+    let (setup, logins) = answer_dialogue("y|y|https://bmc1||right|n").await;
+    assert!(setup.expect("switched on").bmcs.is_empty() && logins.is_empty(), "{logins:?}");
+}
+
+#[tokio::test]
+async fn mistakes_in_the_options_name_the_option_and_the_remedy() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let file = dir.path().join("password");
+    std::fs::write(&file, "right\r\n").expect("ours");
+    let run = async |options: &str| {
+        let line = format!("pitlane init pve1 --bmc-user ro --bmc-password-file {} {options}", file.display());
+        let Some(CliCommand::Init(args)) = CliArgs::parse_from(line.split(' ')).command else { panic!("{line}") };
+        let setup = read_monitor_options(&args)?.expect("--bmc asks for the monitor");
+        test_bmcs_from_options(setup, &[&"pve1".into()], &FakeBmcs::default()).await
+    };
+    let pinned = format!("--bmc-fingerprint pve1={}", fake_fingerprint());
+    for (options, expected) in [
+        ("--bmc https://bmc1", "write --bmc pve1=https://"),
+        ("--bmc pve1=192.0.2.21", "https://ADDRESS for Redfish, or ipmi://ADDRESS"),
+        ("--bmc pve1=http://bmc1", "https://ADDRESS for Redfish"),
+        ("--bmc pve1=https://ro:secret@bmc1", "without a user and password"),
+        ("--bmc pve1=ipmi://a --bmc pve1=ipmi://b", "names pve1 twice"),
+        ("--bmc pve9=ipmi://old", "its nodes are pve1"),
+        ("--bmc pve1=https://bmc1 --bmc-fingerprint pve1=AB", "is not a SHA-256 fingerprint"),
+        (&format!("--bmc pve1=ipmi://old {pinned}"), "it needs --bmc pve1=https://"),
+        ("--bmc pve1=https://bmc1 --yes", pinned.as_str()),
+    ] {
+        let error = run(options).await.expect_err(options);
+        assert!(error.text.contains(expected) && !error.text.contains("secret"), "{options}: {error}");
+    }
+    assert_eq!(run(&format!("--bmc pve1=https://bmc1 {pinned}")).await.expect("it works").bmcs.len(), 1);
+}

@@ -1,0 +1,66 @@
+//! Tests the logins of BMCs, for `doctor` and `init`.
+
+use std::collections::BTreeMap;
+use std::os::unix::fs::DirBuilderExt as _;
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::join_all;
+use pitlane_adapters::bmc::BmcAdapter;
+use pitlane_config::BmcNode;
+use pitlane_model::ids::NodeName;
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_ports::{BmcMonitorPort as _, Clock, random_hex};
+
+use crate::service::wiring;
+
+/// A refusal comes at once, whereas the first list of sensors can take minutes.
+const SENSOR_REFUSAL_WITHIN: Duration = Duration::from_secs(8);
+
+/// Signs in to each BMC. With `reads_sensors`, the account must also be able to read what the monitor needs.
+///
+/// # Errors
+/// The settings cannot be used at all.
+pub(crate) async fn test_bmc_logins(
+    settings: &BTreeMap<NodeName, BmcNode>,
+    reads_sensors: bool,
+    clock: Arc<dyn Clock>,
+) -> Result<BTreeMap<NodeName, Result<(), PortError>>, PortError> {
+    let configs = wiring::bmc_configs(settings).map_err(|error| PortError::NotConfigured(error.text))?;
+    if configs.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+    // The adapter's usual directory in the state directory belongs to the running service.
+    let private = std::env::temp_dir().join(format!("pitlane-{}", random_hex::<8>()));
+    let created = std::fs::DirBuilder::new().mode(0o700).create(&private);
+    created.map_err(|why| PortError::NotConfigured(format!("{}: {why}", private.display())))?;
+    let _removed_at_the_end = TemporaryDir(private.clone());
+    let bmcs = &BmcAdapter::new(configs, private, clock)?;
+    let test = |node: NodeName| async move {
+        let result = test_one_login(bmcs, &node, reads_sensors).await;
+        (node, result)
+    };
+    Ok(join_all(settings.keys().cloned().map(test)).await.into_iter().collect())
+}
+
+async fn test_one_login(bmcs: &BmcAdapter, node: &NodeName, reads_sensors: bool) -> Result<(), PortError> {
+    if let Seen::Unknown { why } = bmcs.read_status_now(node).await {
+        return Err(why);
+    }
+    if !reads_sensors {
+        return Ok(());
+    }
+    match tokio::time::timeout(SENSOR_REFUSAL_WITHIN, bmcs.read_summary(node)).await {
+        Ok(Err(why @ (PortError::Refused(_) | PortError::NotConfigured(_)))) => Err(why),
+        _ => Ok(()),
+    }
+}
+
+/// Removes the directory, which holds passwords, also if the test is cancelled.
+struct TemporaryDir(std::path::PathBuf);
+
+impl Drop for TemporaryDir {
+    fn drop(&mut self) {
+        let _ = std::fs::remove_dir_all(&self.0);
+    }
+}
