@@ -277,8 +277,8 @@ pub enum CliCommand {
         /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]
         case: CaseRef,
-        /// A missing part by its name; `bmc` for a BMC that cannot be read; `osds` if fewer OSDs than before are
-        /// intended; `led` for an LED that cannot be switched off.
+        /// A missing part by its name; `bmc` for a BMC that cannot be read; `sensor` for a repaired part that no sensor
+        /// reads; `osds` if fewer OSDs than before are intended; `led` for an LED that cannot be switched off.
         part: String,
         /// Why; it is recorded in the journal.
         #[arg(long)]

@@ -2,8 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::alert::AlertEpisode;
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::ids::CaseId;
+use pitlane_model::monitor::labels::ORIGIN_LABEL;
+use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading, PartReadings};
+use pitlane_model::monitor::status::SourceStatus;
 use pitlane_model::observed::{
     ClusterSnapshot, Guest, GuestKind, HaRules, HaView, NodeCapacity, NodeDetail, NodeStatus, Observed, PowerState,
     PveTask, ShutdownState, TaskEnd, TokenPrivileges,
@@ -214,4 +218,42 @@ pub(crate) fn draining_phase(start_secs: u64, plan: Plan) -> Phase {
     let clearance = DrainClearance::from_verdict(&verdict, plan, None).expect("nothing stands in the way");
     let (course, failed_at) = (Vec::new(), BTreeMap::new());
     Phase::Draining { since: secs_after_noon(start_secs), clearance, empty: None, course, failed_at }
+}
+
+/// A firing alert about a part of `pve2`, received at `start_secs`. `origin` is empty for one of Alertmanager.
+pub(crate) fn part_alert(origin: &str, class: &str, component: &str, start_secs: u64) -> AlertEpisode {
+    let labels = [("node", "pve2"), ("alarm_class", class), ("component", component), (ORIGIN_LABEL, origin)];
+    let (labels, at) =
+        (labels.into_iter().filter(|(_, value)| !value.is_empty()).collect(), secs_after_noon(start_secs));
+    let fingerprint = format!("{origin}/{class}/{component}").into();
+    AlertEpisode { fingerprint, labels, starts_at: at, received_at: at, ends_at: None }
+}
+
+/// [`test_rules`] with one policy for each of the classes `fan` and `disk`.
+pub(crate) fn rules_for_fans_and_disks() -> Rules {
+    let rules = test_rules();
+    let policies = ["fan", "disk"].map(|class| Policy {
+        name: class.into(),
+        class: class.into(),
+        matchers: vec![format!("alarm_class=\"{class}\"").parse().expect("a matcher")],
+        component_labels: vec!["component".to_owned()],
+        ..rules.policies[0].clone()
+    });
+    Rules { policies: policies.into(), ..rules }
+}
+
+/// Sets what a source of the monitor read of `pve2`, `age_secs` ago. It stays fresh for five minutes.
+pub(crate) fn set_monitor_readings(seen: &mut Observed, source: MonitorSource, age_secs: u64, parts: Vec<PartReading>) {
+    let status = SourceStatus {
+        readings: PartReadings { parts, ..PartReadings::default() },
+        read_at: Some(secs_after_noon(NOW - age_secs)),
+        max_age: Period::mins(5),
+        failure: None,
+    };
+    seen.hardware.entry("pve2".into()).or_default().sources_mut().insert(source, status);
+}
+
+pub(crate) fn disk_reading(serial: &str, device: &str, health: PartHealth) -> PartReading {
+    let reading = PartReading::new(PartClass::Disk, serial, health, format!("{health:?}"));
+    PartReading { serial: Some(serial.to_owned()), device: Some(device.to_owned()), ..reading }
 }

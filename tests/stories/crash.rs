@@ -45,6 +45,8 @@ const LETTERS_SCRIPT: &str = include_str!("crash-letters.script");
 const ROUND_SCRIPT: &str = include_str!("crash-round.script");
 /// Saved recovery info, a red card, and the recovery plan for a dead node.
 const RECOVERY_SCRIPT: &str = include_str!("crash-recovery.script");
+/// The monitor finds a fan's short stops in the event log.
+const MONITOR_SCRIPT: &str = include_str!("crash-monitor.script");
 
 /// Plays the script with these crashes, and with random failures if a seed is given. Returns the end state, without the
 /// counts of actions, which may differ, and the number of crash points passed.
@@ -73,13 +75,14 @@ fn play_to_end_state(
         let left = runner.describe_final_state().await?;
         let kept: Vec<&str> = left.lines().filter(|line| !line.starts_with("pitlane did")).collect();
 let red = runner.store.recorded_notices().iter().filter(|notice| notice.id.0.starts_with("red-cards/")).count();
+        let own_episodes = runner.count_own_episodes().await?;
         let (orders, silences) = {
             let world = runner.ports.lock_cluster();
             (world.board.orders.len(), world.silences.len())
         };
         Ok((
             format!(
-                "{}\nwork orders in all: {orders}\nsilences in all: {silences}\nuntold: {untold}\nletters: {letters:?}\nred cards: {red}",
+                "{}\nwork orders in all: {orders}\nsilences in all: {silences}\nuntold: {untold}\nletters: {letters:?}\nred cards: {red}\nown episodes: {own_episodes}",
                 kept.join("\n")
             ),
             runner.crashes.points_passed(),
@@ -138,6 +141,14 @@ fn a_crash_at_any_point_of_a_recovery_pages_and_writes_once() {
         .expect("the story ends without deaths");
     assert!(end.contains("red cards: 1") && end.matches("[Example]").count() == 2, "{end}");
     check_crashes_at_every_point(RECOVERY_SCRIPT);
+}
+
+#[test]
+fn a_crash_at_any_point_of_the_monitor_counts_each_log_entry_once() {
+    let (end, _) = play_to_end_state(&parse_script(MONITOR_SCRIPT), CrashInjector::never_crashing(), None)
+        .expect("the story ends without deaths");
+    assert!(end.ends_with("own episodes: 4") && end.contains("case 1 pve2: preparing"), "{end}");
+    check_crashes_at_every_point(MONITOR_SCRIPT);
 }
 
 fn check_crashes_at_every_point(text: &str) {

@@ -13,6 +13,7 @@ use pitlane::model::alert::silence::{DesiredSilence, SilencesView};
 use pitlane::model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert};
 use pitlane::model::fault::FaultKey;
 use pitlane::model::ids::{CaseId, GuestId, HostName, NodeName, RequestId, TicketRef, Upid};
+use pitlane::model::monitor::record::MonitorRecord;
 use pitlane::model::notice::Notice;
 use pitlane::model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane::model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
@@ -22,7 +23,7 @@ use pitlane::model::observed::{
     OkToStop, PartInventory, PveTask, PveView, ReplicationJob, SensorReading, TaskLog, WorkOrderView,
 };
 use pitlane::model::rates::MeasuredMigration;
-use pitlane::model::record::{RecordFilter, RecordWrite};
+use pitlane::model::record::{Record, RecordFilter, RecordWrite};
 use pitlane::model::request::{OperatorRequest, RequestReply};
 use pitlane::model::rounds::HelperJob;
 use pitlane::model::rounds::software::NodeSoftware;
@@ -417,7 +418,7 @@ impl StorePort for CrashingPorts {
     }
 
     async fn ingest_alerts(&self, episodes: Vec<AlertEpisode>) -> Result<IngestCounts, PortError> {
-        self.store.ingest_alerts(episodes).await
+        self.with_crash_points(self.store.ingest_alerts(episodes)).await
     }
 
     async fn sync_active_alerts(
@@ -461,6 +462,9 @@ impl RecordPort for CrashingPorts {
     }
 
     async fn compare_and_write_record(&self, expected: Option<String>, write: RecordWrite) -> Result<bool, PortError> {
+        if write.kind == MonitorRecord::KIND {
+            return self.with_crash_points(self.store.compare_and_write_record(expected, write)).await;
+        }
         self.store.compare_and_write_record(expected, write).await
     }
 }

@@ -7,6 +7,7 @@ use pitlane::model::rules::{AttemptLimit, Rules};
 use pitlane::model::time::{Period, time_after};
 
 use crate::stories::external_events::apply_external_event;
+use crate::stories::hardware_events::apply_hardware_event;
 use crate::stories::harness::StoryRunner;
 use crate::stories::script::ScriptEvent;
 use crate::stories::setup::{parse_mode, parse_number};
@@ -33,6 +34,12 @@ impl StoryRunner {
         match words {
             ["alarm" | "clears" | "repeated" | "stale" | "resolves" | "flaps" | "sensor", ..] => {
                 self.play_alarm_event(words).await
+            }
+            ["hardware", node, rest @ ..] => apply_hardware_event(&mut self.ports.lock_cluster(), node, rest),
+            ["reports", rest @ ..] => self.play_webhook_report(rest).await,
+            ["faults"] => {
+                self.remark_faults();
+                Ok(())
             }
             ["ask", rest @ ..] => self.submit_request(rest).await,
             ["check", node] => self.remark_check_result(node).await,

@@ -191,6 +191,7 @@ impl StoryRunner {
                 // The service runs these tasks in the background. Here they follow each turn, so that the history is
                 // deterministic.
                 self.reconciler.measure_migrations().await;
+                self.reconciler.run_due_monitor_reads().await;
                 self.reconciler.renew_recovery_catalog().await.map_err(TurnError::Commit)?;
                 // Sending fails while a story's customer list is down; the history shows which letters arrived.
                 let _ = self.reconciler.send_letters_and_report_if_more().await;
@@ -418,17 +419,18 @@ pub fn build_ports(
 ) -> Ports {
     let crashing = Arc::new(CrashingPorts::new(ports.clone(), Arc::clone(store), Arc::clone(crashes)));
     let has_helper = rules.helper == HelperSetup::Installed;
+    let has_prometheus = rules.alarms == AlarmsSetup::Polled || !(rules.monitor.is_enabled() || rules.monitor.webhook);
     Ports {
         pve: crashing.clone(),
         helper: has_helper.then(|| crashing.clone() as Arc<dyn pitlane::ports::HelperPort>),
         ceph: (rules.ceph == CephSetup::Hyperconverged).then(|| crashing.clone() as Arc<dyn pitlane::ports::CephPort>),
-        sensors: Some(crashing.clone()),
+        sensors: has_prometheus.then(|| crashing.clone() as Arc<dyn pitlane::ports::SensorPort>),
         alarms: (rules.alarms == AlarmsSetup::Polled).then(|| crashing.clone() as Arc<dyn pitlane::ports::AlarmPort>),
         alerts_missed: Arc::clone(missed),
         lease: Arc::new(pitlane::ports::FileLock),
         bmc: Some(crashing.clone()),
-        disk_monitor: None,
-        bmc_monitor: None,
+        disk_monitor: Some(Arc::new(ports.clone())),
+        bmc_monitor: Some(Arc::new(ports.clone())),
         tickets: crashing.clone(),
         store: crashing.clone(),
         clock: crate::stories::clock::ProcessClock::new(ports),

@@ -21,6 +21,7 @@ mod external_events;
 mod giving_back;
 mod guest_programs;
 mod ha_commands;
+mod hardware_events;
 pub mod harness;
 mod infrastructure_commands;
 mod learning;

@@ -33,7 +33,10 @@ pub fn build_cluster_and_rules(script: &StoryScript) -> Result<(SimCluster, Rule
             (_, None) => return Err("a script begins with: nodes N".to_owned()),
         };
     }
-    Ok((builder.ok_or("a script begins with: nodes N")?.build(), rules))
+    let world = builder.ok_or("a script begins with: nodes N")?.build();
+    let with_bmc = world.machines.iter().filter(|(_, machine)| machine.bmc.is_some());
+    rules.monitor.bmc_nodes = with_bmc.map(|(node, _)| node.clone()).collect();
+    Ok((world, rules))
 }
 
 fn shipped_policies_in_act_mode() -> Vec<Policy> {
@@ -66,6 +69,10 @@ fn apply_setup_line(
         ["begins", at] => builder.starting_at(at.parse().map_err(|why| format!("{why}"))?),
         // Gives every machine a BMC that pitlane can query.
         ["bmc"] => builder.with_bmcs(),
+        ["monitor", sources @ ..] => {
+            crate::stories::hardware_events::enable_monitor_sources(sources, rules)?;
+            builder
+        }
         ["move-within", within] => {
             let within = within.parse().map_err(|why| format!("{why}"))?;
             rules.policies.iter_mut().for_each(|p| p.respond.move_within = Some(within));

@@ -293,6 +293,14 @@ mod tests {
     }
 
     #[test]
+    fn a_copy_of_an_own_alert_passes_neither_for_it_nor_under_its_fingerprint() {
+        let alert = FIRING.replace(r#""labels":{"#, r#""fingerprint":"00ff","labels":{"pitlane_origin":"monitor","#);
+        let copy = parse_alerts(&alert).episodes.remove(0);
+        assert_eq!(copy.labels.iter().collect::<Vec<_>>(), [("exported_pitlane_origin", "monitor"), ("node", "a")]);
+        assert_ne!(copy.fingerprint.as_str(), "00ff");
+    }
+
+    #[test]
     fn an_invalid_fingerprint_is_recomputed_from_the_labels() {
         let known_by = |value: &str| {
             let alert = FIRING.replace("{\"status", &format!("{{\"fingerprint\":{value},\"status"));

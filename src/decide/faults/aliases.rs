@@ -66,3 +66,6 @@ fn first_reported<'a>(faults: &[&'a Fault]) -> Option<&'a FaultKey> {
     let first = faults.iter().min_by_key(|fault| fault.episodes.iter().map(|episode| episode.received_at).min());
     first.map(|fault| &fault.key)
 }
+
+#[cfg(test)]
+mod tests;

@@ -148,6 +148,8 @@ impl<'a> PartSearch<'a> {
 
     fn judge_reading(&self, part: &PartReading, source: MonitorSource) -> PartReadingResult {
         match part.health {
+            // A mirror to which a disk was attached is `ONLINE` long before that disk has the data.
+            _ if part.is_rebuilding => Ok(SensorReading { good: false, text: part.text.clone() }),
             // The end of a fault in the log is an event of the past, and says nothing about the present.
             PartHealth::Good if source == MonitorSource::BmcEventLog => self.read_unlisted_part(),
             PartHealth::Good => Ok(good_reading(&format!("{} reads {}", part.name, part.text))),
@@ -249,3 +251,6 @@ impl<'a> PartSearch<'a> {
 fn good_reading(text: &str) -> SensorReading {
     SensorReading { good: true, text: text.to_owned() }
 }
+
+#[cfg(test)]
+mod tests;

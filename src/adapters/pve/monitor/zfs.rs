@@ -38,13 +38,16 @@ pub(super) fn pool_reading_from_status(
         PartHealth::Good if !details.is_empty() => PartHealth::Warning,
         health => health,
     };
-    if status.scan.as_deref().is_some_and(|scan| scan.starts_with("resilver") && scan.contains("in progress")) {
+    let is_rebuilding =
+        status.scan.as_deref().is_some_and(|scan| scan.starts_with("resilver") && scan.contains("in progress"));
+    if is_rebuilding {
         details.push("resilver in progress".to_owned());
     }
     let state = &*status.state;
     let text = if details.is_empty() { state.to_owned() } else { format!("{state}: {}", details.join("; ")) };
     let member = faulty.iter().find(|device| device.is_leaf).map(|device| device.path);
     PartReading {
+        is_rebuilding,
         device: member.map(sanitize_name),
         serial: member.and_then(|path| find_serial_in_path(path, disks)),
         ..PartReading::new(PartClass::ZfsPool, sanitize_name(name), health, sanitize_name(&text))
