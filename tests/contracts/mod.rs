@@ -7,6 +7,7 @@ mod alert_placement;
 mod alertmanager_poll;
 mod alertmanager_silences;
 mod amtool;
+mod bmc_ipmi;
 mod bmc_redfish;
 #[path = "../bench/turns/bodies.rs"]
 mod bodies;

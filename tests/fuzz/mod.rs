@@ -20,6 +20,8 @@ mod configuration;
 mod customers;
 #[path = "targets/icalendar.rs"]
 mod icalendar;
+#[path = "targets/ipmi_output.rs"]
+mod ipmi_output;
 #[path = "targets/migration_log.rs"]
 mod migration_log;
 #[path = "targets/planner.rs"]

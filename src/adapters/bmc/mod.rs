@@ -18,7 +18,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use background::BackgroundReader;
 pub use error::BmcError;
-pub use ipmi::IpmiConfig;
+pub use ipmi::{IpmiConfig, ipmi_parsers};
 use pitlane_model::api::call_catalog::ExternalCall;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{BmcView, LocateTarget, PartInventory};

@@ -3,6 +3,7 @@
 
 mod fan_story;
 mod ipmi;
+mod ipmi_adapter;
 
 use std::fs;
 use std::path::Path;

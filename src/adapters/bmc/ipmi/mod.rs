@@ -10,6 +10,13 @@ mod sel_records;
 mod sensors;
 mod states;
 
+/// The parsers of FreeIPMI's output, which the fuzzer calls without starting a program.
+pub mod ipmi_parsers {
+    pub use super::sel_cursor::SelCursor;
+    pub use super::sel_records::{SelOverview, SelRecord, parse_hex_dump, parse_overview};
+    pub use super::sensors::SensorDirectory;
+}
+
 use std::ffi::OsString;
 use std::io::Write;
 use std::os::unix::fs::{DirBuilderExt, OpenOptionsExt};

@@ -25,7 +25,7 @@ const INSUFFICIENT_PRIVILEGE: u8 = 0xd4;
 
 /// One record, laid out as in section 32.1 of the IPMI 2.0 specification.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct SelRecord([u8; RECORD_SIZE as usize]);
+pub struct SelRecord([u8; RECORD_SIZE as usize]);
 
 /// A record about a watched part.
 pub(super) struct SensorEvent {
@@ -80,7 +80,7 @@ impl SelRecord {
 }
 
 /// Parses the output of `ipmi-sel --hex-dump`: a line for each record, with each byte in square brackets.
-pub(super) fn parse_hex_dump(text: &str) -> Result<Vec<SelRecord>, BmcError> {
+pub fn parse_hex_dump(text: &str) -> Result<Vec<SelRecord>, BmcError> {
     let parse_line = |(index, line): (usize, &str)| {
         let bytes = line.split('[').skip(1).map(|rest| u8::from_str_radix(rest.split_once(']')?.0, 16).ok());
         let record = bytes.collect::<Option<Vec<u8>>>().and_then(|bytes| bytes.try_into().ok());
@@ -92,7 +92,7 @@ pub(super) fn parse_hex_dump(text: &str) -> Result<Vec<SelRecord>, BmcError> {
 
 /// What one short session tells about the log.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct SelOverview {
+pub struct SelOverview {
     pub count: usize,
     /// There is no room for another record, or the BMC says that it dropped one.
     pub is_full: bool,
@@ -110,7 +110,7 @@ pub(super) fn format_overview_requests(known: Option<&SelRecord>) -> String {
 }
 
 /// Parses `ipmi-raw`'s answers to [`format_overview_requests`]. Each is `rcvd:`, the command, the completion code and data.
-pub(super) fn parse_overview(text: &str) -> Result<SelOverview, BmcError> {
+pub fn parse_overview(text: &str) -> Result<SelOverview, BmcError> {
     let malformed = || BmcError::BadResponse("its description of the event log is malformed".to_owned());
     let parse_answer = |line: &str| -> Option<Vec<u8>> {
         line.strip_prefix("rcvd:")?.split_whitespace().map(|byte| u8::from_str_radix(byte, 16).ok()).collect()

@@ -33,11 +33,11 @@ struct SensorDefinition {
 
 /// What each sensor of a BMC is, by record id. It changes only with the hardware or the firmware.
 #[derive(Debug, Default)]
-pub(super) struct SensorDirectory(BTreeMap<u16, SensorDefinition>);
+pub struct SensorDirectory(BTreeMap<u16, SensorDefinition>);
 
 impl SensorDirectory {
     /// Parses the output of `ipmi-sensors --verbose`: a block of `key: value` lines for each sensor.
-    pub(super) fn from_verbose_output(text: &str) -> Result<Self, BmcError> {
+    pub fn from_verbose_output(text: &str) -> Result<Self, BmcError> {
         let mut sensors = BTreeMap::new();
         let mut names = BTreeSet::new();
         for block in format!("\n{text}").split("\nRecord ID: ").skip(1) {
@@ -56,7 +56,7 @@ impl SensorDirectory {
             let owner = code("Sensor Owner ID").zip(code("Sensor Owner LUN"));
             let address = owner.zip(number).map(|((owner, lun), number)| SensorAddress { owner, lun, number });
             let mut part_name = sanitize_name(printed_name);
-            if !names.insert((kind.map(|kind| kind.class), part_name.clone())) {
+            while !names.insert((kind.map(|kind| kind.class), part_name.clone())) {
                 part_name = name_repeated_sensor(&part_name, &id.to_string());
             }
             sensors.insert(id, SensorDefinition { printed_name: printed_name.to_owned(), part_name, address, kind });
@@ -76,7 +76,7 @@ impl SensorDirectory {
     ///
     /// # Errors
     /// A line is malformed, or names a sensor that this directory lacks.
-    pub(super) fn parse_readings(&self, text: &str) -> Result<Vec<PartReading>, BmcError> {
+    pub fn parse_readings(&self, text: &str) -> Result<Vec<PartReading>, BmcError> {
         let mut seen = BTreeSet::new();
         let mut parts = Vec::new();
         let mut unreadable = Vec::new();

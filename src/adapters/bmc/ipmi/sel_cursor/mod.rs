@@ -24,7 +24,7 @@ const FAULTY_SENSORS_MAX: usize = 256;
 
 /// How far the log has been read. It is saved as [`LogPosition::mark`].
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct SelCursor {
+pub struct SelCursor {
     /// The last record that was read.
     pub last: Option<SelRecord>,
     /// The log's first record at that time. While it is there, the log has not been cleared.
@@ -43,7 +43,7 @@ impl SelCursor {
     }
 
     /// Returns `None` for a position that was not saved for IPMI, as after a change from Redfish.
-    pub(super) fn from_position(position: &LogPosition) -> Option<Self> {
+    pub fn from_position(position: &LogPosition) -> Option<Self> {
         if *position == LogPosition::default() {
             return Some(Self::default());
         }
@@ -65,7 +65,7 @@ impl SelCursor {
     }
 
     /// Returns the records that follow this cursor, from a dump of the whole log or of its end.
-    pub(super) fn select_new_records(&self, mut dump: Vec<SelRecord>) -> Vec<SelRecord> {
+    pub fn select_new_records(&self, mut dump: Vec<SelRecord>) -> Vec<SelRecord> {
         let Some(known) = self.last else { return dump };
         // Some BMCs number their records anew when they drop the oldest.
         let renumbered = || dump.iter().rposition(|record| record.has_same_content(&known));
@@ -80,7 +80,7 @@ impl SelCursor {
     }
 
     /// Moves past one page of `records`, which are the log's new ones.
-    pub(super) fn read_page(mut self, log: &SelOverview, records: &[SelRecord], sensors: &SensorDirectory) -> LogPage {
+    pub fn read_page(mut self, log: &SelOverview, records: &[SelRecord], sensors: &SensorDirectory) -> LogPage {
         let (page, rest) = records.split_at(find_page_end(records));
         let power_changes: Vec<Time> =
             records.iter().filter(|record| record.is_power_change()).filter_map(SelRecord::created).collect();
@@ -192,3 +192,6 @@ fn are_close(one: Option<Time>, other: Option<Time>, seconds: i64) -> bool {
         _ => one == other,
     }
 }
+
+#[cfg(test)]
+mod tests;
