@@ -22,6 +22,7 @@ mod inventory;
 pub mod learning;
 mod maintenance_route;
 mod migratability;
+pub mod monitor;
 mod nodes_out;
 mod notices;
 mod on_request;

@@ -119,6 +119,7 @@ pub struct Reconciler {
     letters: tokio::sync::Mutex<customers::LetterSender>,
     /// Locked while the recovery info is refreshed. A turn never takes this lock.
     recovery_refresh: tokio::sync::Mutex<recovery::LastRenewal>,
+    monitor: monitor::HardwareMonitor,
     /// The reasons why Proxmox tasks failed.
     reasons: tokio::sync::Mutex<failure_reasons::FailureReasons>,
     /// Polls running migrations between turns, to notice when one ends.
@@ -156,6 +157,7 @@ impl Reconciler {
             delivery: Arc::default(),
             letters: Default::default(),
             recovery_refresh: Default::default(),
+            monitor: Default::default(),
             quick_look,
             log_reader,
             reasons,
@@ -211,8 +213,8 @@ impl Reconciler {
         self.log_reader.lock().await.read_new_logs(&inputs.ports, &snapshot).await;
     }
 
-    /// Runs turns until `stop`. A running turn is completed. The background tasks for measurements, letters and
-    /// recovery info are cancelled.
+    /// Runs turns until `stop`. A running turn is completed. The background tasks for measurements, letters,
+    /// recovery info and hardware monitoring are cancelled.
     pub async fn run(&self, stop: CancellationToken) {
         let mut snapshot = self.snapshot.subscribe();
         let learning = async {
@@ -225,6 +227,7 @@ impl Reconciler {
             () = learning => {}
             () = self.run_letter_sender() => {}
             () = self.maintain_recovery_catalog() => {}
+            () = self.run_monitor() => {}
         }
     }
 

@@ -66,6 +66,7 @@ impl Reconciler {
         );
         let mut observed = observed.map_err(TurnError::Load)?;
         observed.pve.token = token;
+        observed.hardware = self.monitored_hardware(inputs, &observed);
         observed.backup_fails = self.backup_failure.lock_ignoring_poison().clone();
         self.reasons.lock().await.explain_failed_tasks(ports, state, &mut observed).await;
         Ok(observed)

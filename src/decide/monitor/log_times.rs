@@ -1,0 +1,31 @@
+//! Dates log entries by pitlane's clock. A BMC's clock may be years off, but it measures the time between its entries
+//! correctly.
+
+use std::time::Duration;
+
+use pitlane_model::time::{Time, age_at, time_after};
+
+/// If the log was read within this time, apart from the poll interval, its new entries count as having just happened.
+/// It covers the age of the stored time of the last read, and a restart.
+pub(super) const TIMELY_WITHIN: Duration = Duration::from_secs(15 * 60);
+
+/// Returns a time for each entry, in order and never after `now`. `created` has the BMC's times.
+///
+/// After a long gap, a clock that fits the gap is trusted. Otherwise the entries are dated as early as they can be, so
+/// that an old burst does not count as a recent one.
+pub(super) fn date_entries(created: &[Option<Time>], last_read_at: Time, now: Time, poll_every: Duration) -> Vec<Time> {
+    let (mut offsets, mut span, mut previous) = (Vec::new(), Duration::ZERO, None);
+    for time in created {
+        span += time.zip(previous).map_or(Duration::ZERO, |(time, previous)| age_at(time, previous));
+        previous = time.or(previous);
+        offsets.push(span);
+    }
+    let latest_start = now.checked_sub(span).unwrap_or(Time::UNIX_EPOCH).max(Time::UNIX_EPOCH);
+    let fits_gap = |time: &Time| time_after(*time, TIMELY_WITHIN) >= last_read_at && age_at(*time, now) < TIMELY_WITHIN;
+    let start = match created.first().copied().flatten().filter(fits_gap) {
+        _ if age_at(now, last_read_at) <= TIMELY_WITHIN + poll_every => latest_start,
+        Some(by_bmc_clock) => by_bmc_clock.min(latest_start),
+        None => last_read_at.min(latest_start),
+    };
+    offsets.into_iter().map(|offset| time_after(start, offset).min(now)).collect()
+}

@@ -1,0 +1,212 @@
+//! Remembers which parts a node has. Only that memory tells a part that vanished from a slot that was always empty.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading, PartReadings};
+use pitlane_model::monitor::record::{FindingSeverity, PartId, TrackedPart};
+use pitlane_model::time::format_timestamp;
+
+use super::condition::is_excused;
+use super::node::NodeMonitor;
+use super::readings::{part_id, raise_finding};
+use super::{MonitorTime, ReadStart};
+
+/// A part counts as gone when two reads miss it. The second follows this soon, so that the alert is not a poll late.
+const SECOND_READ_AFTER: Duration = Duration::from_secs(15);
+
+impl NodeMonitor {
+    /// Notes the parts that are there, and lets a new one take the place of one that is gone.
+    pub(super) fn remember_parts(&mut self, source: MonitorSource, readings: &mut PartReadings) {
+        let mut arrivals = Vec::new();
+        for reading in &mut readings.parts {
+            let (id, looks_empty) = (part_id(reading), self.looks_like_empty_ipmi_slot(reading));
+            let part = self.record.parts.entry(id.clone()).or_default();
+            if looks_empty && part.listed_by.is_none() && part.logged.is_none() {
+                part.is_assumed_empty = true;
+                reading.health = PartHealth::Absent;
+                reading.text = format!("{}; taken for an empty slot, because it has never read good", reading.text);
+            }
+            if !is_present(source, reading) {
+                continue;
+            }
+            part.is_assumed_empty = false;
+            if part.listed_by.is_none() && is_remembered(source, id.class) {
+                part.listed_by = Some(source);
+                arrivals.push(id);
+            }
+            if part.listed_by.is_none_or(|lister| lister == source) {
+                update_identity(part, reading);
+                if part.missing_since.take().is_some() && source == MonitorSource::DiskList {
+                    part.findings.remove(&source);
+                }
+            }
+        }
+        for arrival in &arrivals {
+            self.replace_part_by_arrival(source, arrival, readings);
+        }
+        self.link_disks_to_proxmox_names();
+    }
+
+    /// A disk is replaced by one with another serial number, and a firmware update renames sensors. Both look like one
+    /// part that goes and one that comes.
+    fn replace_part_by_arrival(&mut self, source: MonitorSource, arrival: &PartId, readings: &PartReadings) {
+        let can_replace = |new: &&TrackedPart| !self.is_ignored(arrival) && !is_named_by_path(arrival, new);
+        let Some(new) = self.record.parts.get(arrival).filter(can_replace) else { return };
+        let listing = |id: &PartId| readings.parts.iter().find(|one| one.class == id.class && one.name == id.name);
+        let peers = || {
+            let is_peer = |id: &PartId, part: &TrackedPart| id.class == arrival.class && part.listed_by == Some(source);
+            self.record.parts.iter().filter(move |(id, part)| *id != arrival && is_peer(id, part))
+        };
+        let is_gone = |id: &PartId, part: &TrackedPart| match listing(id) {
+            None => part.missing_since.is_some() || !readings.unread.contains_key(&id.class),
+            // A slot that is listed as empty is explained only by the same part in another slot.
+            Some(slot) => slot.health == PartHealth::Absent && part.serial.is_some() && part.serial == new.serial,
+        };
+        let likeness = |part: &TrackedPart| (!part.osds.is_disjoint(&new.osds), !part.findings.is_empty());
+        let gone = peers().filter(|(id, part)| is_gone(id, part)).max_by_key(|(_, part)| likeness(part));
+        let faulty = peers().find(|(_, part)| !part.findings.is_empty() && !part.has_successor);
+        match (gone.map(|(id, _)| id.clone()), faulty.map(|(id, _)| id.clone())) {
+            (Some(gone), _) => drop(self.record.parts.remove(&gone)),
+            (None, Some(faulty)) if source == MonitorSource::DiskList => {
+                self.record.parts.entry(faulty).or_default().has_successor = true;
+            }
+            _ => {}
+        }
+    }
+
+    /// Finds Proxmox's name for the disks that the BMC or Ceph reports.
+    fn link_disks_to_proxmox_names(&mut self) {
+        let is_proxmox_disk = |part: &TrackedPart| part.listed_by == Some(MonitorSource::DiskList);
+        let proxmox_name = |disk: &TrackedPart| {
+            let is_same_disk = |id: &PartId, listed: &TrackedPart| {
+                disk.serial.as_ref().is_some_and(|serial| serial.eq_ignore_ascii_case(&id.name))
+                    || !disk.osds.is_disjoint(&listed.osds)
+            };
+            let mut listed = self.record.parts.iter().filter(|(_, part)| is_proxmox_disk(part));
+            listed.find(|(id, part)| is_same_disk(id, part)).map(|(id, _)| id.name.clone())
+        };
+        let unlinked = self
+            .record
+            .parts
+            .iter()
+            .filter(|(id, part)| id.class == PartClass::Disk && !is_proxmox_disk(part) && part.alias.is_none());
+        let links: Vec<_> = unlinked.filter_map(|(id, part)| Some((id.clone(), proxmox_name(part)?))).collect();
+        for (id, name) in links {
+            self.record.parts.entry(id).or_default().alias = Some(name);
+        }
+    }
+
+    /// Deals with the remembered parts that the readings do not show, and adds them to the readings.
+    pub(super) fn track_missing_parts(
+        &mut self,
+        source: MonitorSource,
+        readings: &mut PartReadings,
+        start: ReadStart,
+        time: MonitorTime,
+    ) {
+        self.mark_emptied_classes_unread(source, readings);
+        let shown: BTreeSet<PartId> =
+            readings.parts.iter().filter(|reading| reading.health != PartHealth::Absent).map(part_id).collect();
+        let concerns_source =
+            |part: &TrackedPart| part.listed_by == Some(source) || part.findings.contains_key(&source);
+        let unshown = self.record.parts.iter().filter(|(id, part)| concerns_source(part) && !shown.contains(*id));
+        let unshown: Vec<PartId> = unshown.map(|(id, _)| id.clone()).collect();
+        self.missed_once.retain(|(missed_by, id)| *missed_by != source || unshown.contains(id));
+        for id in unshown {
+            let is_listed_as_absent = readings.parts.iter().any(|one| one.class == id.class && one.name == id.name);
+            let is_conclusive = is_listed_as_absent || !readings.unread.contains_key(&id.class);
+            let is_expected =
+                source != MonitorSource::CephDevices && is_excused(start.condition.max(self.condition), id.class);
+            if is_expected {
+                self.missed_once.remove(&(source, id.clone()));
+            } else if is_conclusive {
+                self.record_miss(source, &id, time);
+            }
+            if let Some(part) = self.record.parts.get(&id).filter(|part| part.listed_by == Some(source)) {
+                readings.parts.retain(|one| one.class != id.class || one.name != id.name);
+                readings.parts.push(reading_of_unshown_part(&id, part));
+            }
+        }
+    }
+
+    /// A BMC that is starting lists no parts. No running server loses all of its fans, supplies or memory at once.
+    fn mark_emptied_classes_unread(&self, source: MonitorSource, readings: &mut PartReadings) {
+        let remembered = || self.record.parts.iter().filter(|(_, part)| part.listed_by == Some(source));
+        let classes: BTreeSet<PartClass> = remembered().map(|(id, _)| id.class).collect();
+        for class in classes.into_iter().filter(|_| source.is_from_bmc()) {
+            let shows_one = readings.parts.iter().any(|one| one.class == class && one.health != PartHealth::Absent);
+            if !shows_one && remembered().filter(|(id, _)| id.class == class).count() > 1 {
+                readings.parts.retain(|one| one.class != class);
+                readings.unread.entry(class).or_insert_with(|| "the BMC lists none of these parts".to_owned());
+            }
+        }
+    }
+
+    fn record_miss(&mut self, source: MonitorSource, id: &PartId, time: MonitorTime) {
+        let (is_ignored, has_log) = (self.is_ignored(id), self.record.log.is_some());
+        let Some(part) = self.record.parts.get_mut(id).filter(|part| {
+            // Another source's finding about a missing part can still end.
+            part.missing_since.is_none() || part.listed_by != Some(source)
+        }) else {
+            return;
+        };
+        // Ceph lists only the devices that it warns about, so one read is enough.
+        if source != MonitorSource::CephDevices && self.missed_once.insert((source, id.clone())) {
+            self.request_read_at(source, time.elapsed + SECOND_READ_AFTER.min(self.rules.poll_every.0));
+        } else if part.listed_by != Some(source) {
+            part.findings.remove(&source);
+        } else if is_ignored || part.has_successor || is_named_by_path(id, part) {
+            self.record.parts.remove(id);
+        } else {
+            part.missing_since = Some(time.now);
+            raise_finding(part, source, FindingSeverity::Critical, has_log);
+        }
+    }
+}
+
+fn is_present(source: MonitorSource, reading: &PartReading) -> bool {
+    match reading.health {
+        PartHealth::Absent => false,
+        // Proxmox's list has no health. A BMC also lists sensors of empty slots without one.
+        PartHealth::Unknown => source == MonitorSource::DiskList,
+        PartHealth::Good | PartHealth::Warning | PartHealth::Critical => true,
+    }
+}
+
+/// Temperature sensors come and go with the parts that they measure, and pools are destroyed on purpose.
+fn is_remembered(source: MonitorSource, class: PartClass) -> bool {
+    source != MonitorSource::CephDevices
+        && !matches!(class, PartClass::Temperature | PartClass::System | PartClass::ZfsPool)
+}
+
+/// A disk without a serial number cannot be recognized after a reboot.
+fn is_named_by_path(id: &PartId, part: &TrackedPart) -> bool {
+    part.device.as_ref().is_some_and(|path| *path == id.name || path.strip_prefix("/dev/") == Some(id.name.as_str()))
+}
+
+fn update_identity(part: &mut TrackedPart, reading: &PartReading) {
+    if reading.serial.is_some() && part.serial != reading.serial {
+        // Another part is in the slot.
+        part.serial.clone_from(&reading.serial);
+        part.counters.clear();
+        part.alias = None;
+    }
+    part.model.clone_from(&reading.model);
+    part.device.clone_from(&reading.device);
+    part.osds.clone_from(&reading.osds);
+}
+
+fn reading_of_unshown_part(id: &PartId, part: &TrackedPart) -> PartReading {
+    let (health, text) = match part.missing_since {
+        Some(since) => (PartHealth::Critical, format!("missing since {}", format_timestamp(since))),
+        None => (PartHealth::Unknown, "not found in the last read".to_owned()),
+    };
+    PartReading {
+        model: part.model.clone(),
+        serial: part.serial.clone(),
+        device: part.device.clone(),
+        osds: part.osds.clone(),
+        ..PartReading::new(id.class, id.name.clone(), health, text)
+    }
+}

@@ -1,0 +1,124 @@
+//! Reads the SMART data of a node's disks, one disk at a time, and presents them as one source.
+
+use std::time::Duration;
+
+use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading, PartReadings};
+use pitlane_model::seen::PortError;
+use pitlane_model::time::Time;
+
+use super::node::NodeMonitor;
+use super::readings::{finding_severity, part_id, sanitize_reading};
+use super::schedule::{CLOSE_WATCH_FACTOR, ReadTimer, seed_from_name};
+use super::{MonitorTime, NodeRead, ReadStart};
+
+pub(super) struct SmartDisk {
+    pub timer: ReadTimer,
+    schedule_seed: u64,
+    /// When the last read began, whether it succeeded or not. A disk that hangs must not make the others look old.
+    asked_at: Option<Time>,
+    failure: Option<PortError>,
+    /// The last answer, or the disk as listed, with unknown health.
+    reading: PartReading,
+}
+
+impl NodeMonitor {
+    /// Makes the disks to read those that Proxmox lists. A new disk is due at once.
+    pub(super) fn follow_disk_list(&mut self, listed: &[&PartReading], is_complete: bool) {
+        self.disks.retain(|name, _| !is_complete || listed.iter().any(|disk| disk.name == *name));
+        for disk in listed {
+            let known = self.disks.entry(disk.name.clone()).or_insert_with(|| SmartDisk {
+                timer: ReadTimer::default(),
+                schedule_seed: seed_from_name(&disk.name),
+                asked_at: None,
+                failure: None,
+                reading: with_unknown_health(disk, "not read yet"),
+            });
+            known.reading.device.clone_from(&disk.device);
+            known.reading.osds.clone_from(&disk.osds);
+        }
+        self.publish_smart_readings();
+    }
+
+    pub(super) fn start_smart_read(&mut self, elapsed: Duration) -> Option<NodeRead> {
+        let is_running = |source| self.timers.get(&source).is_some_and(ReadTimer::is_running);
+        // Device paths may have changed since the last list, for example in a reboot.
+        let awaits_list = self.timers.get(&MonitorSource::DiskList).is_none_or(ReadTimer::is_running);
+        if !self.may_read_source(MonitorSource::Smart) || is_running(MonitorSource::Smart) || awaits_list {
+            return None;
+        }
+        let (usual_interval, is_awaited) = (self.rules.smart_every.0, self.waiting_phase.is_some());
+        let is_due = |disk: &SmartDisk| {
+            let is_suspect = finding_severity(disk.reading.health).is_some() || disk.timer.has_failed();
+            let interval = if is_awaited || is_suspect { usual_interval / CLOSE_WATCH_FACTOR } else { usual_interval };
+            disk.timer.is_due(elapsed, interval, disk.schedule_seed)
+        };
+        // A disk that failed last time may hang again, so it comes after the others.
+        let due = self.disks.values_mut().filter(|disk| is_due(disk));
+        let disk = due.min_by_key(|disk| (disk.timer.has_failed(), disk.asked_at))?;
+        disk.timer.record_start(elapsed);
+        self.timers.entry(MonitorSource::Smart).or_default().record_start(elapsed);
+        let mut listed = with_unknown_health(&disk.reading, "");
+        listed.counters.clear();
+        Some(NodeRead::Smart(Box::new(listed)))
+    }
+
+    pub(super) fn apply_smart(
+        &mut self,
+        asked: &PartReading,
+        start: ReadStart,
+        answer: Result<PartReading, PortError>,
+        time: MonitorTime,
+    ) {
+        let Some(disk) = self.disks.get_mut(&asked.name) else { return };
+        disk.timer.record_finish(answer.as_ref().err());
+        if disk.reading.device != asked.device {
+            // The path was another disk's by the time it was read.
+            disk.timer.request_at(time.elapsed);
+            return;
+        }
+        (disk.asked_at, disk.failure) = (Some(start.at), answer.as_ref().err().cloned());
+        let answer = answer.unwrap_or_else(|why| with_unknown_health(asked, &why.to_string()));
+        let PartReading { health, text, counters, .. } = answer;
+        let mut reading = sanitize_reading(PartReading { health, text, counters, ..asked.clone() });
+        if self.record.parts.contains_key(&part_id(&reading)) {
+            self.judge_reading(MonitorSource::Smart, &mut reading, start, time);
+        }
+        if let Some(disk) = self.disks.get_mut(&asked.name) {
+            disk.reading = reading;
+        }
+        self.publish_smart_readings();
+        self.update_alerts(time.now, time.now);
+    }
+
+    /// Has a disk read at once, because another source has begun to report it.
+    pub(super) fn request_smart_read(&mut self, name: &str, elapsed: Duration) {
+        if let Some(disk) = self.disks.get_mut(name) {
+            disk.timer.request_at(elapsed);
+        }
+    }
+
+    fn publish_smart_readings(&mut self) {
+        let disks = || self.disks.values();
+        let mut readings =
+            PartReadings { parts: disks().map(|disk| disk.reading.clone()).collect(), ..Default::default() };
+        if let Some(disk) = disks().find(|disk| disk.failure.is_some() || disk.asked_at.is_none()) {
+            readings.unread.insert(PartClass::Disk, format!("{}: {}", disk.reading.name, disk.reading.text));
+        }
+        let has_answer = disks().any(|disk| disk.asked_at.is_some() && disk.failure.is_none());
+        let failure = match disks().find_map(|disk| disk.failure.clone()) {
+            _ if has_answer => None,
+            Some(why) => Some(why),
+            None if self.disks.is_empty() => Some(PortError::NotFound("Proxmox lists no disk to watch".to_owned())),
+            None => Some(PortError::NotYet("no disk has been read".to_owned())),
+        };
+        let read_at = disks().filter_map(|disk| disk.asked_at).min().filter(|_| has_answer);
+        self.publish_readings(MonitorSource::Smart, readings, read_at);
+        if let Some(why) = failure {
+            self.publish_failure(MonitorSource::Smart, why);
+        }
+    }
+}
+
+fn with_unknown_health(disk: &PartReading, text: &str) -> PartReading {
+    PartReading { health: PartHealth::Unknown, text: text.to_owned(), ..disk.clone() }
+}

@@ -1,0 +1,43 @@
+//! Makes the call for one of the monitor's reads.
+
+use std::time::Duration;
+
+use pitlane_decide::monitor::{NodeRead, ReadAnswer, ReadTarget};
+use pitlane_model::seen::PortError;
+
+use crate::Ports;
+
+/// These deadlines are longer than the adapters' own. Proxmox gives up a call to another node after 30 s, and the call
+/// may wait as long for a connection.
+const PROXMOX_DEADLINE: Duration = Duration::from_secs(120);
+/// The first read over IPMI downloads the BMC's list of sensors, and starts again from the beginning if it is cut off.
+const BMC_DEADLINE: Duration = Duration::from_secs(480);
+/// Some BMCs take five seconds for each memory module.
+const BMC_DETAILS_DEADLINE: Duration = Duration::from_secs(900);
+
+pub(super) async fn read_with_deadline(ports: &Ports, target: &ReadTarget) -> Result<ReadAnswer, PortError> {
+    let (system, deadline) = match target {
+        ReadTarget::Node(_, NodeRead::BmcDetails) => ("the BMC", BMC_DETAILS_DEADLINE),
+        ReadTarget::Node(_, read) if read.source().is_from_bmc() => ("the BMC", BMC_DEADLINE),
+        _ => ("Proxmox", PROXMOX_DEADLINE),
+    };
+    let too_slow = |_| Err(PortError::TooSlow(format!("{system} did not answer within {} s", deadline.as_secs())));
+    tokio::time::timeout(deadline, call_port(ports, target)).await.unwrap_or_else(too_slow)
+}
+
+async fn call_port(ports: &Ports, target: &ReadTarget) -> Result<ReadAnswer, PortError> {
+    let switched_off = || PortError::NotConfigured("this source of the monitor is switched off".to_owned());
+    let disks = || ports.disk_monitor.as_deref().ok_or_else(switched_off);
+    let bmcs = || ports.bmc_monitor.as_deref().ok_or_else(switched_off);
+    let ReadTarget::Node(node, read) = target else {
+        return disks()?.read_ceph_device_warnings().await.map(ReadAnswer::PartsByNode);
+    };
+    match read {
+        NodeRead::DiskList => disks()?.list_disks(node).await.map(ReadAnswer::Parts),
+        NodeRead::Smart(disk) => disks()?.read_smart(node, disk).await.map(|disk| ReadAnswer::Disk(Box::new(disk))),
+        NodeRead::ZfsPools => disks()?.read_zfs_pools(node).await.map(ReadAnswer::Parts),
+        NodeRead::BmcSummary => bmcs()?.read_summary(node).await.map(ReadAnswer::Parts),
+        NodeRead::BmcDetails => bmcs()?.read_details(node).await.map(ReadAnswer::Parts),
+        NodeRead::BmcEventLog(after) => bmcs()?.read_event_log(node, after.as_ref()).await.map(ReadAnswer::Log),
+    }
+}
