@@ -15,7 +15,9 @@ use pitlane_cli::CliError;
 use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, ProxmoxSettings};
 use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::ids::NodeName;
-use pitlane_ports::{AlarmPort, BmcPort, CephPort, Clock, HelperPort, LetterPorts, SensorPort};
+use pitlane_ports::{
+    AlarmPort, BmcMonitorPort, BmcPort, CephPort, Clock, DiskMonitorPort, HelperPort, LetterPorts, SensorPort,
+};
 use pitlane_reconcile::Ports;
 
 use super::connection::{build_client_certificate, build_http_auth, build_tls_trust};
@@ -79,17 +81,21 @@ pub(crate) fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -
     })?;
     let pve = ProxmoxAdapter::with_https(proxmox_settings(proxmox)?, clock.clone())
         .map_err(|e| command_failed_error("proxmox", e))?;
+    // One adapter serves both ports of a system, so that a BMC has one session.
+    let (pve, bmcs) = (Arc::new(pve), build_bmc_adapter(config, &clock)?);
+    // Only the service monitors. A command would leave alerts behind that nothing ends.
+    let is_service = context.is_long_running();
     let ports = Ports {
-        pve: Arc::new(pve),
+        pve: pve.clone(),
         helper: build_ssh_helper(config, &clock).map(|helper| Arc::new(helper) as Arc<dyn HelperPort>),
         ceph: build_ceph_client(config, &clock).map(|ceph| Arc::new(ceph) as Arc<dyn CephPort>),
         sensors: build_sensor_port(config, &clock)?,
         alarms: build_alarm_port(config, clock.clone())?.map(|all| filter_alarms_by_cluster(all, context)),
         alerts_missed: context.alerts_missed.clone(),
         lease: stored.lease.clone(),
-        bmc: build_bmc_port(config, &clock)?,
-        disk_monitor: None,
-        bmc_monitor: None,
+        bmc: bmcs.clone().map(|bmcs| bmcs as Arc<dyn BmcPort>),
+        disk_monitor: is_service.then_some(pve as Arc<dyn DiskMonitorPort>),
+        bmc_monitor: bmcs.filter(|_| is_service).map(|bmcs| bmcs as Arc<dyn BmcMonitorPort>),
         tickets: tickets.build_ticket_port(board),
         store: stored.store.clone(),
         clock,
@@ -99,7 +105,7 @@ pub(crate) fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -
         mailing: super::customers::build_letter_ports(config, context)?,
         kill_files: config.kill_files.clone(),
     };
-    if context.is_long_running() {
+    if is_service {
         super::table_copies::log_tables_and_keep_copies(config);
     }
     Ok(Adapters { ports, tickets, jobs: super::job_sheet_settings(config, context.cluster.as_ref()) })
@@ -164,7 +170,7 @@ pub(super) fn build_prometheus_client(
     Ok(Some(prometheus.with_node_mapping(&config.rules.mapping)))
 }
 
-fn build_bmc_port(config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Result<Option<Arc<dyn BmcPort>>, CliError> {
+fn build_bmc_adapter(config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Result<Option<Arc<BmcAdapter>>, CliError> {
     let nodes = bmc_configs(&config.bmc.nodes)?;
     if nodes.is_empty() {
         return Ok(None);
