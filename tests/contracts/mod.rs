@@ -41,6 +41,8 @@ mod promtool;
 mod pve_9_3;
 mod pve_backups;
 mod pve_discovery;
+mod pve_disk_calls;
+mod pve_disks;
 mod pve_fleet;
 mod pve_loopback;
 mod pve_reads;

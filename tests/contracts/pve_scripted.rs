@@ -40,7 +40,8 @@ pub enum ScriptedReply {
 struct ScriptRule {
     /// If set, the rule applies only to requests sent to this member.
     via: Option<&'static str>,
-    /// The method and path, such as `GET /cluster/status`. A trailing `*` matches anything.
+    /// The method and path, such as `GET /cluster/status`. A trailing `*` matches anything. The query is compared
+    /// only if it is given.
     call: String,
     reply: ScriptedReply,
 }
@@ -76,11 +77,11 @@ impl ScriptedCluster {
             .count()
     }
 
-    fn find_reply(&self, member: &str, call: &str) -> ScriptedReply {
+    fn find_reply(&self, member: &str, call: &str, query: &str) -> ScriptedReply {
         let fits = |rule: &&ScriptRule| {
             let path = match rule.call.strip_suffix('*') {
                 Some(prefix) => call.starts_with(prefix),
-                None => call == rule.call,
+                None => call == rule.call || rule.call.split_once('?') == Some((call, query)),
             };
             path && rule.via.is_none_or(|via| via == member)
         };
@@ -105,7 +106,7 @@ impl HttpTransport for ScriptedCluster {
         let line = format!("{}: {call} {form}", endpoint.node).trim_end().to_owned();
         self.log.lock().expect("no test panics while holding it").push(line);
         let node = endpoint.node.clone();
-        match self.find_reply(&endpoint.node, &call) {
+        match self.find_reply(&endpoint.node, &call, request.uri().query().unwrap_or_default()) {
             ScriptedReply::Data(data) => Ok(http_response(200, "OK", &json!({ "data": data }).to_string())),
             ScriptedReply::Page(data, total) => {
                 Ok(http_response(200, "OK", &json!({ "data": data, "total": total }).to_string()))

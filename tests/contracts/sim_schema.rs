@@ -35,6 +35,9 @@ const SERVED_CALLS: &[(&str, &str)] = &[
     ("GET", "/nodes/{node}/ceph/osd"),
     ("GET", "/nodes/{node}/ceph/status"),
     ("GET", "/nodes/{node}/disks/list"),
+    ("GET", "/nodes/{node}/disks/smart"),
+    ("GET", "/nodes/{node}/disks/zfs"),
+    ("GET", "/nodes/{node}/disks/zfs/{name}"),
     ("GET", "/nodes/{node}/lxc"),
     ("GET", "/nodes/{node}/lxc/{vmid}/config"),
     ("GET", "/nodes/{node}/lxc/{vmid}/migrate"),
@@ -100,6 +103,7 @@ fn example_path(method: &Value) -> String {
         .replace("{vmid}", vmid)
         .replace("{sid}", "vm:101")
         .replace("{userid}", "root@pam")
+        .replace("zfs/{name}", "zfs/rpool")
         .replace("{flag}", "noout")
         .replace("{storage}", "pbs")
         .replace("{upid}", "UPID:pve2:00000999:00000001:6B022200:qmstart:999:root@pam:")
@@ -122,7 +126,9 @@ fn root_token() -> SimApiToken {
 
 async fn start_lab() -> ApiLab {
     let options = pitlane::sim::http::SimApiOptions { speed: 0.0, tokens: vec![root_token()], ..Default::default() };
-    ApiLab::start_with_options(recorded_cluster(), options).await
+    let mut world = recorded_cluster();
+    world.add_zfs_mirror(&"pve2".into(), "rpool", &["sda"]).expect("the boot disk");
+    ApiLab::start_with_options(world, options).await
 }
 
 /// Calls the method, with the parameters in the body for POST and PUT and in the query otherwise.
@@ -232,7 +238,11 @@ async fn answers_have_the_types_of_the_schema() {
             continue; // Task responses are compared with the recordings instead.
         }
         let safety = [("service", "osd"), ("id", "0"), ("action", "stop")];
-        let params: &[(&str, &str)] = if path.ends_with("cmd-safety") { &safety } else { &[] };
+        let params: &[(&str, &str)] = match path.rsplit('/').next() {
+            Some("cmd-safety") => &safety,
+            Some("smart") => &[("disk", "/dev/sda")],
+            _ => &[],
+        };
         let response = call_method(&lab, &method, params).await;
         if path == "/cluster/ha/groups" {
             assert_eq!(response.status, 500);

@@ -26,6 +26,7 @@ mod instances;
 mod kills;
 pub mod lab;
 mod monitor;
+mod monitor_disks;
 mod network;
 mod notice_links;
 pub mod pages;

@@ -28,6 +28,8 @@ mod migration_log;
 mod planner;
 #[path = "targets/policies.rs"]
 mod policies;
+#[path = "targets/pve_disks.rs"]
+mod pve_disks;
 #[path = "targets/tables.rs"]
 mod tables;
 #[path = "targets/typed_time.rs"]

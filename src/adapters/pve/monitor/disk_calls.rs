@@ -83,7 +83,8 @@ impl DiskCallSender {
         };
         self.check_workers_are_free(node, &description)?;
         match self.client.send_background_read(call, route, BODY_BYTES_MAX).await {
-            Err(PveError::Proxy { failure: ProxyFailure::NoAnswer, .. } | PveError::TooSlow { .. }) => {
+            // Proxmox gives up before our own deadline. If that passes, the member hangs rather than the node.
+            Err(PveError::Proxy { failure: ProxyFailure::NoAnswer, .. }) => {
                 let error = DiskCallError::Unanswered(format!("{description}: no answer in time; a disk may hang"));
                 let call = UnansweredCall { node: node.clone(), description, at: Instant::now() };
                 self.unanswered.lock_ignoring_poison().push(call);

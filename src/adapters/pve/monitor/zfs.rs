@@ -10,6 +10,7 @@ use crate::pve::wire::{PerlStat, ZfsDeviceRow, ZfsPoolRow, ZfsPoolStatusResponse
 /// The states of a device that does not work as it should. Proxmox also puts other words in the place of the state, so
 /// the good states cannot be listed instead.
 const FAULTY_STATES: [&str; 5] = ["DEGRADED", "FAULTED", "OFFLINE", "REMOVED", "UNAVAIL"];
+const DISK_LINKS: &str = "/dev/disk/by-id/";
 
 /// A device that is faulty or has errors.
 struct FaultyDevice<'a> {
@@ -30,26 +31,25 @@ pub(super) fn pool_reading_from_status(
         collect_faulty_devices(device, &mut faulty);
     }
     faulty.sort_by_key(|device| device.is_working);
-    let mut details: Vec<String> = faulty.iter().map(|device| device.description.clone()).collect();
     // Such as `2 data errors, use '-v' for a list`.
     let data_errors = status.errors.as_deref().filter(|errors| errors.starts_with(|c: char| c.is_ascii_digit()));
-    details.extend(data_errors.and_then(|errors| errors.split(',').next()).map(str::to_owned));
+    let data_errors = data_errors.and_then(|errors| errors.split(',').next());
+    let details: Vec<&str> =
+        data_errors.into_iter().chain(faulty.iter().map(|device| device.description.as_str())).collect();
     let health = match health_of_state(&status.state) {
         PartHealth::Good if !details.is_empty() => PartHealth::Warning,
         health => health,
     };
     let is_rebuilding =
         status.scan.as_deref().is_some_and(|scan| scan.starts_with("resilver") && scan.contains("in progress"));
-    if is_rebuilding {
-        details.push("resilver in progress".to_owned());
-    }
-    let state = &*status.state;
-    let text = if details.is_empty() { state.to_owned() } else { format!("{state}: {}", details.join("; ")) };
+    let state = format!("{}{}", &*status.state, if is_rebuilding { ", resilver in progress" } else { "" });
+    let text = if details.is_empty() { state } else { format!("{state}: {}", details.join("; ")) };
     let member = faulty.iter().find(|device| device.is_leaf).map(|device| device.path);
     PartReading {
         is_rebuilding,
         device: member.map(sanitize_name),
         serial: member.and_then(|path| find_serial_in_path(path, disks)),
+        is_rebuilding,
         ..PartReading::new(PartClass::ZfsPool, sanitize_name(name), health, sanitize_name(&text))
     }
 }
@@ -92,11 +92,12 @@ fn collect_faulty_devices<'a>(device: &'a ZfsDeviceRow, found: &mut Vec<FaultyDe
     let counters = [("read", device.read), ("write", device.write), ("checksum", device.cksum)];
     let is_above_zero = |count: &Option<PerlStat>| count.and_then(|count| count.0).is_some_and(|count| count > 0.0);
     let errors: Vec<&str> = counters.iter().filter(|(_, count)| is_above_zero(count)).map(|(kind, _)| *kind).collect();
+    let name = path.strip_prefix(DISK_LINKS).unwrap_or(path);
     let description = match (state, errors.is_empty()) {
         (None, true) => return,
-        (None, false) => format!("{path} has {} errors", format_list(errors)),
-        (Some(state), true) => format!("{path} is {state}"),
-        (Some(state), false) => format!("{path} is {state} with {} errors", format_list(errors)),
+        (None, false) => format!("{name} has {} errors", format_list(errors)),
+        (Some(state), true) => format!("{name} is {state}"),
+        (Some(state), false) => format!("{name} is {state} with {} errors", format_list(errors)),
     };
     found.push(FaultyDevice { path, is_leaf: children.is_empty(), is_working: state.is_none(), description });
 }
@@ -104,7 +105,7 @@ fn collect_faulty_devices<'a>(device: &'a ZfsDeviceRow, found: &mut Vec<FaultyDe
 /// Finds the disk that a path such as `/dev/disk/by-id/ata-MODEL_SERIAL-part3` names. `/dev/sdb3` is not resolved,
 /// because the letter of a disk that is gone may belong to another one.
 fn find_serial_in_path(path: &str, disks: &[PartReading]) -> Option<String> {
-    let link = path.strip_prefix("/dev/disk/by-id/")?;
+    let link = path.strip_prefix(DISK_LINKS)?;
     let link = link.rsplit_once("-part").map_or(link, |(disk, _)| disk);
     // udev appends the namespace to the links of NVMe drives.
     let is_in_link =

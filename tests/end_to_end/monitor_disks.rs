@@ -1,0 +1,95 @@
+//! Tests the built-in monitor's reads through Proxmox, with the real program in front of the simulated API. There is no
+//! Prometheus and no Alertmanager.
+
+use pitlane::model::ids::NodeName;
+use pitlane::model::time::Time;
+use pitlane::sim::SimCluster;
+use pitlane::sim::world::disk_health::SimZfsState;
+use serde_json::Value;
+
+use crate::end_to_end::site::{EVENT_TIMEOUT, QUICK_CONFIG, TestSite};
+
+/// Three nodes, each with a boot mirror `rpool` and a third disk `NODE-DATA`.
+fn cluster_with_boot_mirrors() -> SimCluster {
+    let mut world = SimCluster::builder(3).starting_at(Time::now()).with_vm(101, "pve1").with_vm(201, "pve2").build();
+    for node in ["pve1", "pve2", "pve3"].map(NodeName::from) {
+        world.add_disk(&node, &format!("{node}-MIRROR"), "/dev/sdx");
+        world.add_disk(&node, &format!("{node}-DATA"), "/dev/sdy");
+        world.add_zfs_mirror(&node, "rpool", &["sda", "sdx"]).expect("both disks exist");
+    }
+    world
+}
+
+/// Starts pitlane with the shipped disk policy, which here confirms a fault after a second instead of ten minutes.
+async fn start_monitored_site(world: SimCluster) -> TestSite {
+    // At normal speed, a hanging disk takes Proxmox's ten seconds.
+    let mut site = TestSite::new(world, 1.0).await;
+    let policy = include_str!("../../policies/disk.yaml").replace("steady_for: 10m", "steady_for: 1s");
+    site.write_file("policies/disk.yaml", &policy);
+    site.write_config(&format!(
+        "mode: approve\n{QUICK_CONFIG}ceph: {{setup: none}}\nmonitor: {{proxmox: true, poll_every: 1s, smart_every: 1s}}\n"
+    ));
+    site.start_service().await;
+    site
+}
+
+fn degrade_mirror(world: &mut SimCluster, node: &str) {
+    world.change_zfs_member(&node.into(), "sdx", |member| member.state = SimZfsState::Faulted).expect("a member");
+}
+
+fn fail_data_disk(world: &mut SimCluster, node: &str) {
+    world.change_smart_data(&node.into(), "sdy", |smart| smart.has_failed = true).expect("a disk");
+}
+
+/// Waits until the node has a case whose fault the disk policy has confirmed, and returns that case.
+async fn wait_for_disk_case(site: &TestSite, node: &str, component: &str) -> Value {
+    let find_case = async || {
+        let cases = site.api_get("/api/v1/cases").await?;
+        let id = cases.as_array()?.iter().find(|case| case["node"] == node)?["id"].as_u64()?;
+        Some((site.api_get(&format!("/api/v1/cases/{id}")).await?["case"].take(), site.case_journal(id).await))
+    };
+    let is_confirmed = |found: &Option<(Value, String)>| {
+        found.as_ref().is_some_and(|(_, journal)| journal.contains(component) && journal.contains("failing for"))
+    };
+    let found = site.wait_until(&format!("{node} has a case for {component}"), EVENT_TIMEOUT, find_case, is_confirmed);
+    let (case, journal) = found.await.expect("it was just seen");
+    println!("{case}\n{journal}");
+    case
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_degraded_mirror_and_a_failing_disk_go_to_the_disk_policy() {
+    let site = start_monitored_site(cluster_with_boot_mirrors()).await;
+    let is_all_good = |report: &Option<Value>| {
+        let nodes = report.as_ref().and_then(|report| report["nodes"].as_array());
+        nodes.is_some_and(|nodes| nodes.len() == 3 && nodes.iter().all(|node| node["health"] == "good"))
+    };
+    site.wait_until("all is read", EVENT_TIMEOUT, async || site.api_get("/api/v1/hardware").await, is_all_good).await;
+    {
+        let mut world = site.world.lock().expect("unhurt");
+        degrade_mirror(&mut world, "pve1");
+        fail_data_disk(&mut world, "pve2");
+    }
+    wait_for_disk_case(&site, "pve1", "rpool").await;
+    wait_for_disk_case(&site, "pve2", "pve2-DATA").await;
+    let output = site.run_cli("bob", &["hardware", "pve1"]).await;
+    assert!(output.out.contains("/dev/sdx is FAULTED"), "{output:?}");
+    assert_eq!(site.api_get("/api/v1/cases/3").await, None, "the healthy node has no case");
+    assert!(site.displaced_guests().is_empty(), "a disk is replaced without a drain");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn hanging_disks_delay_neither_other_nodes_nor_their_own_nodes_pools() {
+    let (mut world, node) = (cluster_with_boot_mirrors(), NodeName::from("pve1"));
+    // Together they hang for longer than the test waits. pve1 is also the member through which all calls go.
+    for letter in 'b'..='w' {
+        let serial = format!("HANGS-{letter}");
+        world.add_disk(&node, &serial, &format!("/dev/sd{letter}"));
+        world.change_smart_data(&node, &serial, |smart| smart.hangs = true).expect("it was just added");
+    }
+    fail_data_disk(&mut world, "pve3");
+    degrade_mirror(&mut world, "pve1");
+    let site = start_monitored_site(world).await;
+    wait_for_disk_case(&site, "pve3", "pve3-DATA").await;
+    wait_for_disk_case(&site, "pve1", "rpool").await;
+}
