@@ -13,6 +13,7 @@ proxmox:
     - {node: pve3, url: "https://192.0.2.13:8006"}
   token_file: secrets/proxmox       # or token_env: NAME
   ca_file: pve-root-ca.pem          # or fingerprints: {pve1: ["AB:CD:…"], …}, one entry for each endpoint
+  # maintenance_api: false          # true: HA maintenance through the API of Proxmox VE 9.3; needs Sys.Modify on /
 
 hand:                               # the helper; asked in this order, and never on the node being drained
   members:
