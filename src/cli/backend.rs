@@ -14,6 +14,8 @@ use pitlane_model::api::rights::{CephRights, TokenRights};
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::notice::ChannelName;
+use pitlane_model::observed::maintenance_api::MaintenanceCallSupport;
+use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::observed::{HelperVersion, TokenPrivileges};
 use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::seen::PortError;
@@ -117,6 +119,8 @@ pub struct Diagnosis {
     pub reachability: BTreeMap<String, Result<(), PortError>>,
     /// The Proxmox API token's privileges on each path; `None` if the cluster does not respond.
     pub privileges: Option<TokenPrivileges>,
+    /// `None` if no cluster is configured.
+    pub proxmox_api: Option<ProxmoxApiChecks>,
     /// The state of each pinned certificate, keyed by member name or configuration key.
     pub pins: BTreeMap<String, PinState>,
     /// The names of firing alerts about members that Alertmanager does not route to pitlane. It is filled only if the
@@ -124,6 +128,13 @@ pub struct Diagnosis {
     pub unrouted_alerts: BTreeSet<String>,
     /// What `customers.url` serves, with the notes about it.
     pub customer_list: Option<(pitlane_config::TableReport, Vec<pitlane_config::Mistake>)>,
+}
+
+/// What Proxmox says about the token's expiry and about HA maintenance through its API.
+pub struct ProxmoxApiChecks {
+    pub token_expiry: Result<Option<TokenExpiry>, PortError>,
+    /// Empty unless `proxmox.maintenance_api` is set.
+    pub maintenance_calls: BTreeMap<NodeName, Result<MaintenanceCallSupport, PortError>>,
 }
 
 /// A command's result, as text and as JSON.

@@ -76,6 +76,8 @@ pub(crate) struct ExistingSetup {
     pub tokens: bool,
     /// Whether the directory `policies` exists.
     pub policies: bool,
+    /// Whether the token was given the privilege to switch HA maintenance.
+    pub maintenance_api: bool,
     /// The certificate fingerprints of members whose certificates are not signed by the cluster's authority.
     pub fingerprints: BTreeMap<String, String>,
     /// Each member's URL. It is empty unless this machine's certificate authorities trust the certificates of all
@@ -147,6 +149,9 @@ pub(crate) fn render_config_yaml(
         line(&format!("    - {{node: {node}, url: {url:?}}}"));
     }
     line(&format!("  token_file: {:?}", args.api_token_file.display().to_string()));
+    if existing.maintenance_api {
+        line("  maintenance_api: true       # HA maintenance through the API where a node offers it");
+    }
     match (&args.api_ca_file, &args.fingerprint) {
         (Some(file), _) => line(&format!("  ca_file: {:?}", file.display().to_string())),
         (None, Some(pin)) => {

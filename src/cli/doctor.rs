@@ -3,6 +3,7 @@
 //! sends a notice to each channel.
 
 mod privileges;
+mod proxmox_api;
 
 use std::path::Path;
 
@@ -130,11 +131,16 @@ async fn add_external_system_findings(
         systems,
         reachability: answers,
         privileges: granted,
+        proxmox_api: api_checks,
         pins,
         unrouted_alerts: unrouted,
         customer_list,
     } = backend.diagnose_systems(config).await;
     let SystemChecks { token_rights: rights, ceph_rights: ceph, helpers, sensors, tickets } = systems;
+    // If Proxmox does not answer, that is reported once, below.
+    if let (Some(checks), Some(Ok(_))) = (&api_checks, &rights) {
+        proxmox_api::add_proxmox_api_findings(checks, config.helper.is_some(), findings);
+    }
     let DoctorFindings { works, missing, expiring, too_much, could_be_added, .. } = findings;
     match rights {
         Some(Ok(found)) => {

@@ -65,7 +65,9 @@ pub use args::{
     AuditCommand, CliArgs, CliCommand, ConfigCommand, DemoArgs, DiscoverArgs, DrainArgs, GlobalArgs, PolicyCommand,
     StoreCommand, expand_drain_flag,
 };
-pub use backend::{CommandOutput, ConnectionTestResults, Diagnosis, LocalBackend, SystemChecks, TicketCheckResult};
+pub use backend::{
+    CommandOutput, ConnectionTestResults, Diagnosis, LocalBackend, ProxmoxApiChecks, SystemChecks, TicketCheckResult,
+};
 pub use case_ref::CaseRef;
 pub use complete::handle_completion_request;
 pub use discover::{DiscoveredCeph, DiscoveredCluster, DiscoveryError};

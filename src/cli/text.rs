@@ -153,6 +153,7 @@ pub(crate) fn format_status(status: &ServiceStatus) -> String {
     for (node, why) in &status.not_asked {
         out.push_str(&format!("{node} is not queried: {why}.\n"));
     }
+    out.extend(status.token_warning.iter().map(|line| format!("TOKEN: {line}\n")));
     out.extend(status.pin_warnings.iter().map(|line| format!("CERTIFICATE: {line}.\n")));
     out.extend(status.token.iter().map(format_token_problems));
     if let Some(config) = &status.config {

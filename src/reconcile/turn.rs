@@ -146,6 +146,7 @@ fn new_snapshot(
         failing: None,
         led_by: None,
         backup_privileges_accepted: rules.are_backup_privileges_accepted(),
+        maintenance_privilege_accepted: rules.maintenance_api,
     }
 }
 

@@ -9,19 +9,20 @@ use pitlane_model::api::views::TurnSnapshot;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 
-/// Logs missing or excessive privileges and expiring pinned certificates whenever the findings change.
+/// Logs missing or excessive privileges and an expiring token or pinned certificate whenever the findings change.
 pub(crate) async fn log_privilege_and_pin_warnings(
     mut snapshot: watch::Receiver<Arc<TurnSnapshot>>,
     stop: CancellationToken,
 ) {
     let mut lines = TokenRights::default();
-    let mut pins_logged = Vec::new();
+    let mut expiring_logged = Vec::new();
     loop {
-        let pins = snapshot.borrow().certificate_pin_warnings();
-        for line in pins.iter().filter(|line| !pins_logged.contains(*line)) {
+        let mut expiring = snapshot.borrow().certificate_pin_warnings();
+        expiring.extend(snapshot.borrow().token_expiry_warning());
+        for line in expiring.iter().filter(|line| !expiring_logged.contains(*line)) {
             tracing::warn!("{line}");
         }
-        pins_logged = pins;
+        expiring_logged = expiring;
         let found = snapshot.borrow_and_update().token_rights(&REQUIRED_PRIVILEGES);
         if let Some(found) = found.filter(|found| *found != lines) {
             for line in found.describe_problems() {

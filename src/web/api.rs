@@ -82,6 +82,7 @@ pub(crate) async fn build_status(web_state: &WebState, caller: &Caller) -> Servi
         nodes: snapshot.node_situations(),
         not_asked: snapshot.skipped_members.clone(),
         pin_warnings: snapshot.certificate_pin_warnings(),
+        token_warning: snapshot.token_expiry_warning(),
         token: snapshot.token_rights(web_state.needed_rights),
         // Ignore a store error, so that the status still shows what the last turn knew.
         unreadable: web_state.archive.list_unreadable_deliveries(0).await.ok().map(|all| all.count),

@@ -166,6 +166,55 @@ async fn one_script_and_its_answer_lead_to_a_verdict_for_each_node() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_maintenance_privilege_is_granted_only_on_request() {
+    let mut world = small_cluster(1);
+    world.nodes.values_mut().for_each(|node| node.address = "127.0.0.9".to_owned());
+    let site = TestSite::new(world, 1.0).await;
+    let root = site.path("member");
+    create_member_root(&root, &site.api.ca_pem);
+    run_on_member(&root, &run_pitlane_init(&site, &["--print"]).await.1);
+    assert!(!root.join("role.PitlaneMaintenance").exists());
+
+    let (_, script, _) = run_pitlane_init(&site, &["--print", "--maintenance-api"]).await;
+    site.write_file("answer", &run_on_member(&root, &script));
+    let asked = fs::read_to_string(root.join("asked")).expect("there");
+    assert!(asked.contains("acl modify / --users pitlane@pve --roles PitlaneMaintenance --propagate 0"), "{asked}");
+    let endpoint = &site.api.endpoints[&NodeName::from("pve1")];
+    let (code, _, err) = run_pitlane_init(&site, &["--endpoint", endpoint, "--answer", "answer"]).await;
+    let file = fs::read_to_string(site.path("new/pitlane.yaml")).expect(&err);
+    assert!(code == Some(0) && file.contains("\n  maintenance_api: true"), "{file}{err}");
+
+    run_on_member(&root, &run_pitlane_init(&site, &["--undo", "--print"]).await.1);
+    assert!(!root.join("role.PitlaneMaintenance").exists());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_new_token_follows_the_datacenters_token_policy() {
+    let site = TestSite::new(small_cluster(1), 1.0).await;
+    let root = site.path("member");
+    create_member_root(&root, &site.api.ca_pem);
+    let with_options = r#"[ "$2" != /cluster/options ] || exec cat "$PITLANE_INIT_ROOT/options""#;
+    site.write_file("member/bin/pvesh", &PVESH_STUB.replacen('\n', &format!("\n{with_options}\n"), 1));
+    fs::set_permissions(root.join("bin/pvesh"), PermissionsExt::from_mode(0o755)).expect("ours");
+    let (_, script, _) = run_pitlane_init(&site, &["--print"]).await;
+    for (options, full_days, is_separated) in [
+        ("{}", None, false),
+        (r#"{"token-policy":{"max-lifetime":2592000,"require-expiry":1}}"#, Some(29), false),
+        (r#"{"token-policy":"require-expiry=1,require-privilege-separation=1"}"#, Some(364), true),
+    ] {
+        site.write_file("member/options", options);
+        site.write_file("member/asked", "");
+        run_on_member(&root, &script);
+        let asked = fs::read_to_string(root.join("asked")).expect("there");
+        let ends = asked.split_once("--expire ").and_then(|(_, rest)| rest.split(' ').next()?.parse::<i64>().ok());
+        let days = ends.map(|ends| (ends - pitlane::model::time::Time::now().as_second() - 1) / 86_400);
+        assert_eq!(days, full_days, "{asked}");
+        assert_eq!(asked.contains("--privsep 1"), is_separated, "{asked}");
+        assert_eq!(asked.contains("/vms --tokens pitlane@pve!ctl --roles PitlaneDrain"), is_separated, "{asked}");
+    }
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_stored_token_is_deleted_only_if_proxmox_rejects_it() {
     let site = TestSite::new(small_cluster(1), 1.0).await;
     let root = site.path("member");

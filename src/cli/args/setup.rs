@@ -92,6 +92,10 @@ pub struct InitArgs {
     /// Trust the certificate with this fingerprint for the node's BMC. Without it, an untrusted one is shown.
     #[arg(long, value_name = "NODE=SHA256", requires = "bmc")]
     pub bmc_fingerprint: Vec<String>,
+    /// Switch HA maintenance through the API of Proxmox VE 9.3. This gives the token Sys.Modify on /, with which a
+    /// thief could also destroy Ceph pools.
+    #[arg(long, conflicts_with = "undo")]
+    pub maintenance_api: bool,
     /// Do not ask for confirmation.
     #[arg(long)]
     pub yes: bool,

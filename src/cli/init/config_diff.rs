@@ -6,12 +6,13 @@ use serde_json::Value;
 
 /// The keys of the settings whose values `init` discovers or whose files it creates. The endpoints are compared
 /// separately.
-const DISCOVERED_KEYS: [&str; 10] = [
+const DISCOVERED_KEYS: [&str; 11] = [
     "self",
     "policies",
     "proxmox.token_file",
     "proxmox.ca_file",
     "proxmox.fingerprints",
+    "proxmox.maintenance_api",
     "hand",
     "ceph",
     "http.tokens_file",

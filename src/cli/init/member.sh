@@ -11,6 +11,7 @@
 #   TOKEN=NAME    the API token to make; empty: pitlane has one already
 #   HERE=NAME     the machine that pitlane runs on
 #   ID=HEX        tells this installation of pitlane from others
+#   MAINTENANCE=1 also a role with Sys.Modify on /, for HA maintenance through the API; empty: none
 #   KEY=LINE      the public SSH key
 #   HELPER=TEXT   the helper script
 set -eu
@@ -22,8 +23,30 @@ role() { pveum role add "$1" --privs "$2" 2>/dev/null || pveum role modify "$1" 
 role PitlaneAudit "$AUDIT"
 role PitlaneDrain "$AUDIT,VM.Migrate,VM.PowerMgmt"
 pveum user list --output-format json | grep -q '"pitlane@pve"' || pveum user add pitlane@pve --comment "node maintenance"
-pveum acl modify / --users pitlane@pve --roles PitlaneAudit
-pveum acl modify /vms --users pitlane@pve --roles PitlaneDrain
+if [ -n "$MAINTENANCE" ]; then
+    say "role PitlaneMaintenance, with Sys.Modify on /"
+    role PitlaneMaintenance Sys.Modify
+    echo granted | answer maintenance-api
+fi
+grant_roles() { # --users|--tokens name
+    pveum acl modify / "$1" "$2" --roles PitlaneAudit
+    pveum acl modify /vms "$1" "$2" --roles PitlaneDrain
+    # Without propagation, the privilege does not reach the nodes' own settings.
+    [ -z "$MAINTENANCE" ] || pveum acl modify / "$1" "$2" --roles PitlaneMaintenance --propagate 0
+}
+grant_roles --users pitlane@pve
+# What the datacenter's token policy (Proxmox VE 9.3) asks of a new token: privilege separation as 0 or 1, then its lifetime in
+# seconds, 0 for no end. The lifetime stays a little below the limit.
+token_terms() {
+    pvesh get /cluster/options --output-format json | perl -MJSON::PP -e '
+        my $options = decode_json(do { local $/; <STDIN> });
+        my $policy = ref $options eq "HASH" && $options->{"token-policy"} || {};
+        $policy = { map { (split /=/, $_, 2)[0, 1] } split /,/, $policy } unless ref $policy;
+        my ($separate, $ends) = map { ($policy->{$_} // "") =~ /^(1|yes|on|true)$/i ? 1 : 0 }
+            "require-privilege-separation", "require-expiry";
+        my $longest = ($policy->{"max-lifetime"} // "") =~ /^(\d+)$/ ? $1 : 0;
+        print "$separate ", $longest > 120 ? $longest - 60 : $longest || $ends * 365 * 86400'
+}
 if [ -n "$TOKEN" ]; then
     # Another installation's token is not ours to make anew: it would lose its access.
     known=$(pveum user token list pitlane@pve --output-format json) || fail "pveum does not list the tokens of pitlane@pve"
@@ -33,13 +56,26 @@ if [ -n "$TOKEN" ]; then
         print 1 if grep { $_->{tokenid} eq $name && ($_->{comment} // "") !~ /\b$id\b/ } @$all' "$TOKEN" "$ID")
     [ -z "$others" ] || TOKEN=$TOKEN-$ID
     say "API token pitlane@pve!$TOKEN"
+    terms=$(token_terms) || fail "pvesh does not show the datacenter's options"
+    set -- --privsep "${terms% *}" --comment "$HERE $ID"
+    if [ "${terms#* }" != 0 ]; then
+        ends=$(($(date +%s) + ${terms#* }))
+        set -- "$@" --expire "$ends"
+        say "the datacenter's token policy lets it expire on $(date -d "@$ends" +%F); pitlane warns three weeks ahead"
+    fi
     # Its secret is shown once. If it is there already, nobody knows the secret any more.
     pveum user token remove pitlane@pve "$TOKEN" >/dev/null 2>&1 || :
-    made=$(pveum user token add pitlane@pve "$TOKEN" --privsep 0 --comment "$HERE $ID" --output-format json)
+    made=$(pveum user token add pitlane@pve "$TOKEN" "$@" --output-format json)
     secret=$(printf '%s' "$made" | sed -n 's/.*"value" *: *"\([^"]*\)".*/\1/p')
     [ -n "$secret" ] || fail "pveum gave no secret for the token"
     printf 'pitlane@pve!%s=%s\n' "$TOKEN" "$secret" | answer proxmox
 fi
+# A token with privilege separation has only the roles that are given to it, too.
+for name in $(pveum user token list pitlane@pve --output-format json | perl -MJSON::PP -e '
+    my $id = shift;
+    print "$_->{tokenid}\n" for grep { $_->{privsep} && ($_->{comment} // "") =~ /\b$id\b/ } @{ decode_json(do { local $/; <STDIN> }) }' "$ID"); do
+    grant_roles --tokens "pitlane@pve!$name"
+done
 answer pve-root-ca.pem <"$PVE/pve-root-ca.pem"
 
 # Its complaints go to $why, for a mistake to be told by the last of them.

@@ -46,6 +46,9 @@ const CONFIRMATION_TEXT: &str = "as root, pitlane will make:
   /usr/local/sbin/pitlane-hand on every node, and an SSH key that can run only this helper: it switches HA maintenance mode on and off
 It begins in mode observe, in which pitlane uses these to read, and changes nothing.
 To read every command first: pitlane init --print";
+const MAINTENANCE_CONFIRMATION_TEXT: &str = "
+With --maintenance-api the token also gets Sys.Modify on /. pitlane uses it only for HA maintenance mode, but a thief could
+destroy Ceph pools and change backup jobs with it: docs/reference/permissions.md#ha-maintenance-through-the-api";
 /// The API token's name; its user is `pitlane@pve`.
 const TOKEN_NAME: &str = "ctl";
 
@@ -71,7 +74,10 @@ pub(crate) async fn run_init(
     }
     let monitor_options = monitor::read_monitor_options(args)?;
     match (&args.member, &args.answer) {
-        (Some(member), None) => ask_for_confirmation(member, CONFIRMATION_TEXT, args.yes)?,
+        (Some(member), None) => {
+            let more = if args.maintenance_api { MAINTENANCE_CONFIRMATION_TEXT } else { "" };
+            ask_for_confirmation(member, &format!("{CONFIRMATION_TEXT}{more}"), args.yes)?;
+        }
         (None, None) if !args.print => {
             return Err(usage_error(
                 "which cluster? Name one of its nodes: pitlane init root@192.0.2.11\nWithout a root login from here: pitlane init \
@@ -103,7 +109,8 @@ async fn perform_setup(
     printer: Printer,
 ) -> CliResult {
     let key = read_or_generate_ssh_public_key(config_dir).await?;
-    let script = assemble_script(MEMBER_SCRIPT, &setup_script_variables(&key, !config_dir.has_file("secrets/proxmox")));
+    let variables = setup_script_variables(&key, !config_dir.has_file("secrets/proxmox"), args.maintenance_api);
+    let script = assemble_script(MEMBER_SCRIPT, &variables);
     if args.print {
         let _ = std::io::stdout().write_all(script.as_bytes());
         return Ok(CliExit::Done);
@@ -151,6 +158,7 @@ async fn perform_setup(
         ceph_key: config_dir.has_file("secrets/ceph.client.pitlane.keyring"),
         tokens: config_dir.has_file("tokens.yaml"),
         policies: true,
+        maintenance_api: args.maintenance_api || sections.contains_key("maintenance-api"),
         fingerprints: parse_section_key_values(&sections, "fingerprints"),
         urls,
         domains: dns_names::parse_member_dns_domains(&sections),
@@ -242,7 +250,8 @@ fn assemble_script(template: &str, variable_assignments: &str) -> String {
     format!("{comment}{variable_assignments}set -eu\n{shared}{rest}")
 }
 
-fn setup_script_variables(ssh_public_key: &str, needs_token: bool) -> String {
+fn setup_script_variables(ssh_public_key: &str, needs_token: bool, maintenance_api: bool) -> String {
+    let maintenance = if maintenance_api { "1" } else { "" };
     let quoted = |text: &str| format!("'{}'", text.replace('\'', r"'\''"));
     let token = if needs_token { TOKEN_NAME } else { "" };
     let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
@@ -250,7 +259,7 @@ fn setup_script_variables(ssh_public_key: &str, needs_token: bool) -> String {
     // Derive the id of this pitlane installation from its public SSH key, because host names need not be unique.
     let id = hex::encode(&Sha256::digest(ssh_public_key)[..4]);
     format!(
-        "TOKEN={token}\nHERE={}\nID={id}\nKEY={}\nHELPER={}\n",
+        "TOKEN={token}\nHERE={}\nID={id}\nMAINTENANCE={maintenance}\nKEY={}\nHELPER={}\n",
         quoted(&here),
         quoted(ssh_public_key),
         quoted(HELPER_SCRIPT)

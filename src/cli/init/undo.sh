@@ -15,7 +15,7 @@ if pveum user list --output-format json | grep -q '"pitlane@pve"'; then
     done
     pveum user delete pitlane@pve
 fi
-for role in PitlaneAudit PitlaneDrain PitlaneBackups; do
+for role in PitlaneAudit PitlaneDrain PitlaneBackups PitlaneMaintenance; do
     pveum role list --output-format json | grep -q "\"$role\"" || continue
     if pveum acl list --output-format json | grep -q "\"$role\""; then
         say "the role $role stays: somebody else has it"

@@ -4,9 +4,10 @@
 use serde::{Deserialize, Serialize};
 
 use crate::observed::TokenPrivileges;
+use crate::observed::maintenance_api::MAINTENANCE_PRIVILEGE;
 
 /// Privileges with which a token could destroy data or escalate its rights, each with an explanation. pitlane needs
-/// none of them, except for the two that are required to list backups.
+/// none of them, except for the two that list backups and the one for HA maintenance through the API.
 pub(crate) const DESTRUCTIVE_PRIVILEGES: [(&str, &str); 12] = [
     ("Sys.Modify", "stops other users' tasks, changes nodes, and removes parts of Ceph"),
     ("Sys.Console", "opens a root shell, and removes resources of HA"),
@@ -63,6 +64,9 @@ pub struct TokenRights {
     /// The dangerous privileges in `too_much` without which Proxmox does not list backups.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     needed_for_backups: Vec<String>,
+    /// The entry of `too_much` without which the API does not switch HA maintenance.
+    #[serde(skip)]
+    needed_for_maintenance: Option<String>,
 }
 
 impl TokenRights {
@@ -80,6 +84,11 @@ impl TokenRights {
             (!paths.is_empty()).then(|| format!("{privilege} on {}: {how}", paths.join(", ")))
         };
         let for_backups = DESTRUCTIVE_PRIVILEGES.iter().filter(|(privilege, _)| BACKUP_PRIVILEGES.contains(privilege));
+        let (modify, root) = MAINTENANCE_PRIVILEGE;
+        let for_maintenance = DESTRUCTIVE_PRIVILEGES
+            .iter()
+            .find(|(privilege, _)| *privilege == modify)
+            .filter(|_| privileges.has_privilege(modify, root));
         Self {
             lacks: lacks.map(|(privilege, path)| format!("{privilege} on {path}")).collect(),
             also_lacks: missing_optional_privileges_with_path_and_effect(privileges)
@@ -87,6 +96,7 @@ impl TokenRights {
                 .collect(),
             too_much: DESTRUCTIVE_PRIVILEGES.iter().filter_map(describe_if_granted).collect(),
             needed_for_backups: for_backups.filter_map(describe_if_granted).collect(),
+            needed_for_maintenance: for_maintenance.and_then(describe_if_granted),
         }
     }
 
@@ -94,6 +104,12 @@ impl TokenRights {
     pub fn allow_backup_privileges(&mut self) {
         self.too_much.retain(|line| !self.needed_for_backups.contains(line));
         self.needed_for_backups.clear();
+    }
+
+    /// Accepts the destructive privilege that HA maintenance through the API needs, if it is granted where it is needed.
+    pub fn allow_maintenance_privilege(&mut self) {
+        let accepted = self.needed_for_maintenance.take();
+        self.too_much.retain(|line| Some(line) != accepted.as_ref());
     }
 
     /// Whether the token suffices for a drain and could not destroy anything if it were stolen.
@@ -200,6 +216,16 @@ mod tests {
         found.allow_backup_privileges();
         assert_eq!(found.describe_problems(), lines[..1]);
         assert_eq!(found.too_much, ["Datastore.Allocate on /: removes storages, volumes and backups"]);
+    }
+
+    #[test]
+    fn opting_in_to_the_maintenance_call_accepts_only_sys_modify_on_the_root() {
+        for (path, still_reported) in [("/", 1), ("/nodes", 2)] {
+            let mut found =
+                TokenRights::from_privileges(&token_privileges(&[(path, &["Sys.Modify", "Sys.Console"])]), &[]);
+            found.allow_maintenance_privilege();
+            assert_eq!(found.too_much.len(), still_reported, "{found:?}");
+        }
     }
 
     #[test]

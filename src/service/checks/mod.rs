@@ -3,6 +3,7 @@
 
 mod bmc;
 mod inspection;
+mod proxmox_api;
 mod reachability;
 mod sensors;
 
@@ -33,15 +34,16 @@ pub(crate) async fn test_connections(config: &ClusterConfig, clock: Arc<dyn Cloc
 }
 
 pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Diagnosis {
-    let (systems, reachability, privileges, pins, unrouted_alerts, customer_list) = tokio::join!(
+    let (systems, reachability, privileges, proxmox_api, pins, unrouted_alerts, customer_list) = tokio::join!(
         probe_outside_systems(config, clock.clone()),
         reachability::probe_reachability_of_systems(config, clock.clone()),
         inspection::fetch_privileges(config, clock.clone()),
+        proxmox_api::probe_proxmox_api(config, clock.clone()),
         probe_pin_states_by_server(config, clock.clone()),
         inspection::find_unrouted_alert_names(config, clock.clone()),
         reachability::probe_customer_list_url(config),
     );
-    Diagnosis { systems, reachability, privileges, pins, unrouted_alerts, customer_list }
+    Diagnosis { systems, reachability, privileges, proxmox_api, pins, unrouted_alerts, customer_list }
 }
 
 async fn probe_outside_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> SystemChecks {
@@ -69,6 +71,9 @@ async fn fetch_proxmox_token_rights(
         let mut rights = TokenRights::from_privileges(&pve.fetch_privileges().await?, &REQUIRED_PRIVILEGES);
         if config.rules.are_backup_privileges_accepted() {
             rights.allow_backup_privileges();
+        }
+        if config.rules.maintenance_api {
+            rights.allow_maintenance_privilege();
         }
         Ok(rights)
     };

@@ -68,6 +68,7 @@ fn list_known_problems(status: &ServiceStatus) -> Vec<String> {
     let mut problems = describe_service_problems(status);
     problems.extend(status.token.iter().flat_map(|rights| rights.describe_problems()));
     problems.extend(status.pin_warnings.iter().cloned());
+    problems.extend(status.token_warning.clone());
     problems.extend(status.not_asked.iter().map(|(node, why)| format!("{node} is not polled: {why}")));
     problems.extend(status.config.iter().flat_map(|config| config.tickets_lack.iter().cloned()));
     problems

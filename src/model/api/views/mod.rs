@@ -70,6 +70,8 @@ pub struct TurnSnapshot {
     pub last_seen: Option<Arc<LastKnownCluster>>,
     /// Whether the configuration accepts the privileges that listing backups takes.
     pub backup_privileges_accepted: bool,
+    /// Whether the configuration accepts the privilege that HA maintenance through the API takes.
+    pub maintenance_privilege_accepted: bool,
 }
 
 impl TurnSnapshot {
@@ -89,7 +91,16 @@ impl TurnSnapshot {
         if self.backup_privileges_accepted {
             rights.allow_backup_privileges();
         }
+        if self.maintenance_privilege_accepted {
+            rights.allow_maintenance_privilege();
+        }
         Some(rights)
+    }
+
+    /// A warning, with the remedy, if the Proxmox token expires soon or has expired.
+    pub fn token_expiry_warning(&self) -> Option<String> {
+        let expiry = self.observed.pve.token.expiry.as_ref()?;
+        expiry.stage_at(self.turn_at).map(|_| expiry.describe(self.turn_at))
     }
 
     /// A warning for each member whose pinned certificate was replaced or will be soon.
@@ -112,6 +123,7 @@ impl TurnSnapshot {
             led_by: None,
             last_seen: None,
             backup_privileges_accepted: false,
+            maintenance_privilege_accepted: false,
         }
     }
 
@@ -219,6 +231,9 @@ pub struct ServiceStatus {
     /// Pinned certificates of members that were replaced or will be soon, each with what to do.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub pin_warnings: Vec<String>,
+    /// Set if the Proxmox token expires soon or has expired, with what to do.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub token_warning: Option<String>,
     /// The missing and the dangerous privileges of the Proxmox token; `None` if they have not been read yet.
     pub token: Option<TokenRights>,
     /// The number of stored webhook deliveries that could not be parsed; `None` if the store could not be read.
