@@ -48,6 +48,8 @@ pub(super) struct DemoEnvironment {
     /// The fraction of a simulated second that has not been applied to the cluster yet.
     fraction: Cell<Duration>,
     saved_at: Cell<Instant>,
+    /// The scripted maintenance is about a site with Alertmanager, so the monitor starts only after it.
+    is_monitor_allowed: Cell<bool>,
     clock_lock: Arc<RwLock<()>>,
     api: SimApiServer,
     loop_ports: Ports,
@@ -97,8 +99,8 @@ impl DemoEnvironment {
             alerts_missed: Arc::default(),
             lease: Arc::new(pitlane_ports::FileLock),
             bmc: Some(Arc::new(ports.clone())),
-            disk_monitor: None,
-            bmc_monitor: None,
+            disk_monitor: Some(Arc::new(ports.clone())),
+            bmc_monitor: Some(Arc::new(ports.clone())),
             tickets: Arc::new(store.ticket_board()),
             store: Arc::new(store.clone()),
             clock: clock.clone(),
@@ -157,6 +159,7 @@ impl DemoEnvironment {
             status_page,
             fraction: Cell::default(),
             saved_at: Cell::new(Instant::now()),
+            is_monitor_allowed: Cell::new(false),
             clock_lock,
             api,
             loop_ports,
@@ -187,8 +190,18 @@ impl DemoEnvironment {
         }
     }
 
+    /// Switches the monitor on as configured. The first turn tells it the nodes.
+    pub(super) async fn start_monitor(&self) -> anyhow::Result<()> {
+        self.is_monitor_allowed.set(true);
+        self.reload_configuration();
+        self.run_turn().await.map(drop)
+    }
+
     fn apply_configuration(&self, config: ClusterConfig) {
-        let rules = scene::demo_rules(config.rules.clone());
+        let mut rules = scene::demo_rules(config.rules.clone());
+        if !self.is_monitor_allowed.get() {
+            (rules.monitor.proxmox, rules.monitor.bmc) = (false, false);
+        }
         self.reconciler.replace_inputs(self.loop_ports.clone(), rules.clone());
         let alert_tokens = config.tokens.iter().filter(|token| token.role == Role::Alerts);
         let alerts = alertmanager::webhook_router(WebhookState {

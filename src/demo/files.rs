@@ -69,8 +69,8 @@ pub(super) fn write_configuration(dir: &Path, api: &SimApiServer, listen: Socket
     let config = format!(
         "\
 # The demo's configuration. Each start writes it again; until then, `pitlane reload` applies your changes to the
-# mode, budgets, limits, packing, policies and tokens.
-# Ceph, the helper, sensors, customers and the status page are simulated inside the demo, so they have no section
+# mode, budgets, limits, packing, monitor, policies and tokens.
+# Ceph, the helper, sensors, BMCs, customers and the status page are simulated inside the demo, so they have no section
 # here, and `pitlane config check` misses them. In every policy the demo asks for approval, may shut down a guest
 # that cannot migrate, and soaks for at most 20 minutes.
 mode: approve
@@ -85,6 +85,7 @@ proxmox:
 http:
   listen: {listen}
   tokens_file: tokens.yaml
+monitor: {{proxmox: true, bmc: true}}
 budgets:
   drains_per_day_max: 20
   attempts_per_node: {{max: 10, within: 1d}}

@@ -27,6 +27,7 @@ Then try these, or press the buttons on the page Demo:
   pitlane demo plan-maintenance   customers are notified; read: demo mails
   pitlane demo rolling-update     one node after the other gets a new kernel
   pitlane demo skip 2d            move the demo's clock forward
+  pitlane hardware pve1           each part's health, and what is not watched
   pitlane drain pve4 --reason 'new firmware' --yes --wait
 
 Ctrl-C ends the demo.";
@@ -217,7 +218,7 @@ impl DemoNarrator {
         out!(self, "The status page for customers is at {status_page}/");
         out!(self, "The technician's token is {TECHNICIAN_TOKEN}, and Alertmanager's is {ALERTS_TOKEN}.");
         out!(self, "The configuration, policies and tokens are in {dir}");
-        out!(self, "Ceph, the helper and the sensors are simulated and need no configuration, so");
+        out!(self, "Ceph, the helper, sensors and BMCs are simulated and need no configuration, so");
         out!(self, "`config check` reports them as missing.");
         out!(self, "\nIn another shell:\n");
         let [token_file, config] = [token_file, config].map(|path| quote_for_shell(&path));

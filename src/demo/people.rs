@@ -5,10 +5,14 @@
 
 use anyhow::{Context, ensure};
 use http::Method;
+use pitlane_model::alert::AlertEpisode;
 use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::NodeName;
+use pitlane_model::monitor::labels::AlertOrigin;
+use pitlane_model::monitor::reading::PartHealth;
+use pitlane_model::observed::{PartKey, PartKind};
 use pitlane_model::time::{Time, age_at};
 use pitlane_net::http::{HttpClient, HttpClientSettings};
 use pitlane_net::tls::TlsTrust;
@@ -54,7 +58,7 @@ impl DemoActors {
             for (fault, starts_at) in firing_faults_with_start_times(snapshot, &case.node) {
                 // A part without a simulated sensor is one whose alert the user sends and resolves.
                 if ports.lock_cluster().sensors.contains_key(&fault) {
-                    ports.lock_cluster().set_sensor(&fault, SimSensorState::Good);
+                    set_part_broken(&mut ports.lock_cluster(), &fault, false);
                     let now = ports.lock_cluster().now;
                     self.send_alert(&fault, starts_at, Some(now)).await?;
                 }
@@ -245,8 +249,22 @@ fn seconds_before(now: Time, secs: u64) -> Time {
 /// The fault and start time of each alert of the node that is still firing. The start time is needed to resolve that
 /// alert.
 fn firing_faults_with_start_times(snapshot: &TurnSnapshot, node: &NodeName) -> Vec<(FaultKey, Time)> {
+    // The monitor ends its own alerts.
+    let is_delivered_and_firing =
+        |e: &&AlertEpisode| e.is_firing() && AlertOrigin::of_labels(&e.labels) == AlertOrigin::Alertmanager;
     let of_node = snapshot.display.faults.iter().filter(|fault| &fault.key.node == node);
     of_node
-        .flat_map(|fault| fault.episodes.iter().filter(|e| e.is_firing()).map(|e| (fault.key.clone(), e.starts_at)))
+        .flat_map(|fault| {
+            fault.episodes.iter().filter(is_delivered_and_firing).map(|e| (fault.key.clone(), e.starts_at))
+        })
         .collect()
+}
+
+/// Breaks or repairs a part for its sensor in Prometheus, and a fan also for the BMC.
+pub(super) fn set_part_broken(world: &mut SimCluster, fault: &FaultKey, is_broken: bool) {
+    world.set_sensor(fault, if is_broken { SimSensorState::Bad } else { SimSensorState::Good });
+    if fault.class == "fan" {
+        let health = if is_broken { PartHealth::Critical } else { PartHealth::Good };
+        world.set_bmc_part_health(&fault.node, &PartKey::new(PartKind::Fan, fault.component.clone()), health);
+    }
 }

@@ -14,10 +14,10 @@ use pitlane_model::rounds::RoundRequest;
 use pitlane_model::time::{Period, Time, age_at, format_in_days, time_after};
 use pitlane_model::typed_time::read_duration;
 use pitlane_ports::{StorePort, random_hex};
-use pitlane_sim::world::SimSensorState;
 
 use super::environment::DemoEnvironment;
 use super::files::ROLLING_UPDATE_FILE;
+use super::people::set_part_broken;
 use super::to_anyhow;
 
 /// One day more than the week of notice that customers get by default.
@@ -80,7 +80,7 @@ impl DemoEnvironment {
             return Err(not_possible(why));
         }
         let fault = FaultKey { node: node.clone(), class: class.to_owned(), component: part.to_owned() };
-        self.ports.lock_cluster().set_sensor(&fault, SimSensorState::Bad);
+        set_part_broken(&mut self.ports.lock_cluster(), &fault, true);
         self.save_sim_cluster()?;
         self.actors.send_alert(&fault, self.now(), None).await.map_err(not_possible)?;
         let confirmed = |turn: &TurnSnapshot| {

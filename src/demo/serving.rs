@@ -52,6 +52,8 @@ impl DemoEnvironment {
     /// The service does this work in tasks beside the loop. Here it follows each turn, so that it keeps up with a clock
     /// that skips.
     pub(super) async fn run_turn_and_background_work(&self) -> anyhow::Result<Duration> {
+        // The monitor reads first, so that the turn after a skip shows current readings.
+        self.reconciler.run_due_monitor_reads().await;
         let interval = self.run_turn().await?;
         self.reconciler.measure_migrations().await;
         self.reconciler.renew_recovery_catalog().await.map_err(to_anyhow)?;

@@ -4,6 +4,7 @@ pub(crate) mod browser;
 mod case_page;
 mod commands;
 pub(super) mod fakes;
+mod hardware;
 mod readiness;
 mod refusals;
 

@@ -15,6 +15,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
 
+import hardware
 import layout
 from axe_playwright_python.sync_playwright import Axe  # type: ignore[import-untyped, import-not-found, unused-ignore]
 from conversation import Conversation, use_the_command_line
@@ -208,12 +209,14 @@ def with_scripts(walk: Walk) -> None:
     walk.look("quiet", "/")
     walk.describe("quiet")
     walk.look("node", "/nodes/pve4")
+    hardware.good_parts_are_folded(walk.screens[1][1], f"{walk.base}/nodes/pve4", walk.judge)
     page = walk.visitor(1440, "light")
     fan = Fan(page.request, walk.base, walk.token, "pve4")
     case = until_approval(walk, page, fan, looks=True)
     walk.look("needs-you", "/")
     walk.describe("approval")
     walk.look("approval", case)
+    hardware.both_sources_of_a_bad_part_are_shown(page, f"{walk.base}/nodes/pve4", Fan.PART)
     walk.look("cases", "/cases")
     layout.an_outdated_approval_is_withdrawn(page, walk.base + case)
     layout.the_case_is_short(page, walk.base + case)

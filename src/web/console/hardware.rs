@@ -144,10 +144,14 @@ fn describe_finding(part: &WatchedPart, finding: &PartFinding, now: Time) -> Str
     if part.findings.len() == 1 && finding.counts && finding.health == part.health {
         return text;
     }
-    let verb = if finding.counts { "says" } else { "last said" };
-    let text = if text.is_empty() { text } else { format!(": {text}") };
+    let earlier = if finding.counts { "" } else { "last reading was " };
+    let text = if text.is_empty() { text } else { format!(", {text}") };
     let age = finding.at.map(|at| format!(" ({})", formatting::format_time_ago(now, at))).unwrap_or_default();
-    format!("{} {verb} {}{text}{age}", capitalize_first(finding.source.label()), describe_part_health(finding.health))
+    format!(
+        "{}: {earlier}{}{text}{age}",
+        capitalize_first(finding.source.label()),
+        describe_part_health(finding.health)
+    )
 }
 
 fn render_disk_table(group: &PartGroup, now: Time) -> Markup {

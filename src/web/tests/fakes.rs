@@ -148,6 +148,10 @@ pub(crate) struct WebFixture {
 }
 
 impl WebFixture {
+    pub(crate) fn change_snapshot(&self, change: impl FnOnce(&mut TurnSnapshot)) {
+        self.snapshot_sender.send_modify(|snapshot| change(Arc::make_mut(snapshot)));
+    }
+
     /// Makes the last turn report the cluster as unreachable.
     pub(crate) fn make_cluster_unreachable(&self, reason: &str) {
         let reason = PortError::Unreachable(reason.into());

@@ -32,7 +32,7 @@ const STAND_INS: &[(&str, &[&str])] = &[
 /// How often a read-only command is repeated, each time half a simulated minute later.
 const WAITS_MAX: usize = 20;
 /// Commands that change nothing, and may therefore be repeated.
-const READ_ONLY_COMMANDS: [&str; 17] = [
+const READ_ONLY_COMMANDS: [&str; 18] = [
     "alerts",
     "cases",
     "check",
@@ -40,6 +40,7 @@ const READ_ONLY_COMMANDS: [&str; 17] = [
     "customers calls",
     "customers ledger",
     "customers preview",
+    "hardware",
     "news",
     "nodes",
     "owed",
