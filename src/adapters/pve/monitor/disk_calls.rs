@@ -81,7 +81,7 @@ impl DiskCallSender {
         let Some(node) = &call.executes_on else {
             return self.client.send_background_read(call, route, BODY_BYTES_MAX).await.map_err(DiskCallError::Failed);
         };
-        self.check_workers_are_free(node, &description)?;
+        self.check_workers_are_free(node, &description, Instant::now())?;
         match self.client.send_background_read(call, route, BODY_BYTES_MAX).await {
             // Proxmox gives up before our own deadline. If that passes, the member hangs rather than the node.
             Err(PveError::Proxy { failure: ProxyFailure::NoAnswer, .. }) => {
@@ -98,9 +98,9 @@ impl DiskCallSender {
         self.queues.lock_ignoring_poison().entry((node, queue)).or_insert_with(|| Arc::new(Semaphore::new(1))).clone()
     }
 
-    fn check_workers_are_free(&self, node: &str, description: &str) -> Result<(), DiskCallError> {
+    fn check_workers_are_free(&self, node: &str, description: &str, now: Instant) -> Result<(), DiskCallError> {
         let mut unanswered = self.unanswered.lock_ignoring_poison();
-        unanswered.retain(|call| call.at.elapsed() < WORKER_BLOCKED_FOR);
+        unanswered.retain(|call| now < call.at + WORKER_BLOCKED_FOR);
         let blocked: Vec<&UnansweredCall> = unanswered.iter().filter(|call| call.node == node).collect();
         let retry = format!("asked again within {} minutes", WORKER_BLOCKED_FOR.as_secs() / 60);
         if blocked.iter().any(|call| call.description == description) {
@@ -136,5 +136,22 @@ impl From<DiskCallError> for PortError {
             DiskCallError::Unanswered(text) | DiskCallError::NodeBusy(text) => PortError::TooSlow(text),
             DiskCallError::Failed(error) => error.into(),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::pve::{ApiToken, HttpsTransport, PveCallLimits, PveConnectionLimits};
+
+    #[test]
+    fn an_unanswered_call_is_sent_again_after_the_pause() {
+        let transport = Arc::new(HttpsTransport::new([], PveConnectionLimits::default()).expect("no endpoints"));
+        let client = PveClient::new(Vec::new(), transport, ApiToken::new("a@b!c", "secret"), PveCallLimits::default());
+        let (sender, at) = (DiskCallSender::new(Arc::new(client)), Instant::now());
+        let call = UnansweredCall { node: "pve1".to_owned(), description: "GET /x".to_owned(), at };
+        sender.unanswered.lock_ignoring_poison().push(call);
+        assert!(sender.check_workers_are_free("pve1", "GET /x", at + WORKER_BLOCKED_FOR / 2).is_err());
+        assert!(sender.check_workers_are_free("pve1", "GET /x", at + WORKER_BLOCKED_FOR).is_ok());
     }
 }

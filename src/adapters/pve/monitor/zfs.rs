@@ -46,7 +46,6 @@ pub(super) fn pool_reading_from_status(
     let text = if details.is_empty() { state } else { format!("{state}: {}", details.join("; ")) };
     let member = faulty.iter().find(|device| device.is_leaf).map(|device| device.path);
     PartReading {
-        is_rebuilding,
         device: member.map(sanitize_name),
         serial: member.and_then(|path| find_serial_in_path(path, disks)),
         is_rebuilding,
