@@ -105,6 +105,8 @@ async fn sensors_are_judged_by_their_states_and_named_as_in_the_parts_list() {
         ("Drive 0", Warning, "failure predicted"),
     ];
     assert_eq!(list_parts_not_good(&readings), expected);
+    let is_occupied = |name: &str| readings.parts.iter().any(|part| part.name == name && part.is_slot_occupied);
+    assert_eq!(["FAN2", "PS1 Status", "PS2 Status"].map(is_occupied), [true, false, true]);
     let inventory = bmc.adapter.read_inventory_now(&"pve1".into()).await;
     let slots = inventory.last_value().expect("a parts list").parts.keys().map(|key| key.slot.as_str());
     let listed: BTreeSet<&str> = slots.filter(|slot| !slot.ends_with("Input Power")).collect();

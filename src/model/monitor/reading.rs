@@ -77,6 +77,9 @@ pub struct PartReading {
     /// A pool that is resilvering. It is not healthy yet, but needs only time.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_rebuilding: bool,
+    /// An IPMI sensor shows that its slot holds a part. Otherwise a critical reading may be that of an empty slot.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_slot_occupied: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -146,6 +149,7 @@ impl PartReading {
             osds: BTreeSet::new(),
             counters: BTreeMap::new(),
             is_rebuilding: false,
+            is_slot_occupied: false,
         }
     }
 }

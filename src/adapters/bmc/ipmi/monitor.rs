@@ -63,7 +63,7 @@ impl IpmiClient {
             // The sensors may have changed with the hardware or the firmware.
             _ => self.read_sensor_directory().await?.parse_readings(&output)?,
         };
-        if self.is_off_or_starting(&parts).await? {
+        if self.is_off_or_starting(&parts).await {
             for part in parts.iter_mut().filter(|part| is_suspect_while_off(part)) {
                 (part.health, part.text) = (PartHealth::Unknown, "the server is off or starting".to_owned());
             }
@@ -97,24 +97,29 @@ impl IpmiClient {
             None => self.read_sensor_directory().await?,
         };
         let mut page = cursor.read_page(&log, &records, &sensors);
-        if page.events.iter().any(is_fan_fault) && self.read_status().await?.power == Some(OnOff::Off) {
+        if page.events.iter().any(is_fan_fault) && self.is_server_off().await {
             drop_open_fan_faults(&mut page.events);
         }
         Ok(page)
     }
 
     /// Asks for the power state only if it could explain a reading that is new.
-    async fn is_off_or_starting(&self, parts: &[PartReading]) -> Result<bool, BmcError> {
+    async fn is_off_or_starting(&self, parts: &[PartReading]) -> bool {
         let suspects = parts.iter().filter(|part| is_suspect_while_off(part));
         let suspects: Vec<(String, PartHealth)> = suspects.map(|part| (part.name.clone(), part.health)).collect();
         let is_known = self.monitor_cache.lock_ignoring_poison().suspects_while_on == suspects;
         let needs_power_state = !suspects.is_empty() && !is_known;
-        let is_off = needs_power_state && self.read_status().await?.power == Some(OnOff::Off);
+        let is_off = needs_power_state && self.is_server_off().await;
         let mut cache = self.monitor_cache.lock_ignoring_poison();
         // At the first poll after the server was switched on, its fans may not have spun up.
         let is_off_or_starting = std::mem::replace(&mut cache.was_off, is_off) || is_off;
         cache.suspects_while_on = if is_off_or_starting { Vec::new() } else { suspects };
-        Ok(is_off_or_starting)
+        is_off_or_starting
+    }
+
+    /// A BMC that does not tell its power state must not hide a fault, so its server counts as on.
+    async fn is_server_off(&self) -> bool {
+        self.read_status().await.is_ok_and(|status| status.power == Some(OnOff::Off))
     }
 
     fn cached_sensors(&self) -> Option<Arc<SensorDirectory>> {

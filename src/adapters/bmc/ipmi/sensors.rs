@@ -99,7 +99,12 @@ impl SensorDirectory {
                 unreadable.push(parts.len());
             }
             let (health, text) = judge_reading(kind, bits, value, units);
-            parts.push(PartReading::new(kind.class, &sensor.part_name, health, text));
+            let is_slot_occupied = bits.is_some_and(|bits| kind.shows_presence(bits))
+                || (kind.has_thresholds() && value.parse::<f64>().is_ok_and(|number| number > 0.0));
+            parts.push(PartReading {
+                is_slot_occupied,
+                ..PartReading::new(kind.class, &sensor.part_name, health, text)
+            });
         }
         if seen.is_empty() {
             return Err(no_sensors_error());

@@ -133,6 +133,10 @@ impl SensorKind {
         self.reading_type == THRESHOLD
     }
 
+    pub(super) fn shows_presence(self, bits: u16) -> bool {
+        self.has_presence_bit && bits & PRESENT != 0
+    }
+
     /// The bits of a part that is there and good.
     pub(super) fn healthy_bits(self) -> u16 {
         if self.has_presence_bit { PRESENT } else { 0 }

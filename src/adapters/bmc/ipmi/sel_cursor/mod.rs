@@ -131,7 +131,8 @@ impl SelCursor {
             before = PartHealth::Good;
         }
         changes.add_change(&key, before, new_event(health, text));
-        if health == PartHealth::Good {
+        // A memory error is an incident that no entry ends, and must not hide the next one.
+        if health == PartHealth::Good || kind.class == PartClass::Memory {
             self.faults.remove(&key);
         } else if self.faults.len() < FAULTY_SENSORS_MAX || self.faults.contains_key(&key) {
             self.faults.insert(key, change.bits);
@@ -168,7 +169,9 @@ impl HealthChanges {
             && are_close(self.events[index].created, event.created, SAME_CHANGE_SECONDS)
         {
             let earlier = &mut self.events[index];
-            (earlier.health, earlier.text) = (event.health, event.text);
+            if !is_worse || rank_health(event.health) >= rank_health(earlier.health) {
+                (earlier.health, earlier.text) = (event.health, event.text);
+            }
             return;
         }
         self.latest.insert(sensor.to_owned(), (self.events.len(), is_worse));

@@ -47,7 +47,7 @@ fn list_health(page: &LogPage) -> Vec<PartHealth> {
 #[test]
 fn each_fault_is_one_beginning_and_one_end() {
     let supply = |direction, offset| [0x08, direction, offset];
-    let cases: [(&[EventCodes], &[PartHealth]); 10] = [
+    let cases: [(&[EventCodes], &[PartHealth]); 11] = [
         (&[FAN_SLOW, FAN_CRITICAL, FAN_CRITICAL_ENDS, FAN_SLOW_ENDS], &[Critical, Good]),
         (&[FAN_CRITICAL, FAN_SLOW, FAN_SLOW_ENDS, FAN_CRITICAL_ENDS], &[Critical, Good]),
         (&[FAN_SLOW, FAN_CRITICAL, FAN_CRITICAL_ENDS], &[Critical, Warning]),
@@ -58,6 +58,8 @@ fn each_fault_is_one_beginning_and_one_end() {
         (&[FAN_CRITICAL, POWER_OFF, FAN_CRITICAL_ENDS], &[]),
         (&[supply(0xef, 0), supply(0x6f, 0)], &[Absent, Good]),
         (&[supply(0x6f, 3), supply(0x6f, 1), supply(0xef, 3)], &[Critical]),
+        // An uncorrectable memory error, then a correctable one.
+        (&[[0x0c, 0x6f, 1], [0x0c, 0x6f, 0]], &[Critical]),
         // Redundancy lost, then fully redundant.
         (&[supply(0x0b, 1), supply(0x0b, 0)], &[Critical, Good]),
     ];
@@ -73,6 +75,14 @@ fn a_fault_ends_with_its_last_threshold_even_on_a_later_page() {
     let mut cursor = SelCursor::default();
     let pages = [2, 3, 4].map(|length| list_health(&read_next_page(&mut cursor, &log[..length], false)));
     assert_eq!(pages, [vec![Critical], vec![], vec![Good]]);
+}
+
+#[test]
+fn a_memory_error_does_not_hide_later_ones() {
+    let log = new_log(&[[0x0c, 0x6f, 1], [0x0c, 0x6f, 2], [0x0c, 0x6f, 0]]);
+    let mut cursor = SelCursor::default();
+    let pages = [1, 2, 3].map(|length| list_health(&read_next_page(&mut cursor, &log[..length], false)));
+    assert_eq!(pages, [[Critical], [Critical], [Warning]]);
 }
 
 #[test]
