@@ -107,6 +107,8 @@ pub(crate) fn find_disks_to_service(case: &Case, view: &DecisionView) -> Result<
             }
             // The disk has probably been pulled already; its identity is recorded from before.
             Err(Wait::DiskUnknown { .. }) if is_in_place_repair_under_way(case) && !known.osds.is_empty() => {}
+            // Its OSD was destroyed for the swap. That must not hide a second disk that fails meanwhile.
+            Err(Wait::NoOsdOn { .. }) if matches!(case.phase, Phase::HandedOver { .. }) => {}
             Err(wait) => return Err(wait),
         }
     }
