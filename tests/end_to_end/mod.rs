@@ -27,6 +27,7 @@ mod kills;
 pub mod lab;
 mod monitor;
 mod monitor_disks;
+mod monitoring_systems;
 mod network;
 mod notice_links;
 pub mod pages;

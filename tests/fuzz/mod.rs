@@ -38,3 +38,5 @@ mod typed_time;
 mod upid;
 #[path = "targets/webhook.rs"]
 mod webhook;
+#[path = "targets/webhook_report.rs"]
+mod webhook_report;

@@ -43,6 +43,11 @@ const PROMETHEUS: [(&str, &str); 7] = docs!(
     "prometheus/pitlane.test.yaml",
 );
 
+const MONITORING_OBJECTS: [(&str, &str); 2] =
+    docs!("monitoring/icinga2-pitlane.conf", "monitoring/zabbix-media-type.yaml");
+const CHECKMK_SCRIPT: &str = include_str!("../../../docs/monitoring/checkmk-notify-pitlane");
+const ICINGA_SCRIPT: &str = include_str!("../../../docs/monitoring/icinga2-notify-pitlane");
+
 const DASHBOARD: &str = include_str!("../../../docs/grafana/pitlane.json");
 const EXAMPLE: &str = include_str!("../../../docs/pitlane.example.yaml");
 const SYSTEMD_UNIT: &str = include_str!("../../../docs/pitlane.service");
@@ -80,6 +85,12 @@ pub(crate) fn bundled_files() -> Vec<BundledFile> {
     all.extend(CALENDARS.into_iter().map(explained));
     all.extend(CALENDAR_TESTS.into_iter().map(tests));
     all.extend(PROMETHEUS.into_iter().map(explained));
+    all.extend(MONITORING_OBJECTS.into_iter().map(explained));
+    let scripts = [
+        file("monitoring/checkmk-notify-pitlane", "The notification script for Checkmk", CHECKMK_SCRIPT),
+        file("monitoring/icinga2-notify-pitlane", "The notification script for Icinga 2", ICINGA_SCRIPT),
+    ];
+    all.extend(scripts.map(|script| BundledFile { program: true, ..script }));
     all.push(file("grafana/pitlane.json", "A dashboard for Grafana", DASHBOARD));
     all.extend(SHIPPED_NOTICE_TEMPLATES.into_iter().map(template("notices")));
     all.extend(SHIPPED_TICKET_TEMPLATES.into_iter().map(template("tickets")));
@@ -124,7 +135,15 @@ mod tests {
     fn every_file_that_the_documentation_offers_is_bundled() {
         let carried: BTreeSet<String> = bundled_files().into_iter().map(|file| file.path).collect();
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
-        for directory in ["policies", "docs/prometheus", "docs/grafana", "docs/notices", "docs/tickets", "docs/texts"] {
+        for directory in [
+            "policies",
+            "docs/prometheus",
+            "docs/grafana",
+            "docs/monitoring",
+            "docs/notices",
+            "docs/tickets",
+            "docs/texts",
+        ] {
             for entry in std::fs::read_dir(root.join(directory)).expect("it is there") {
                 let name = entry.expect("readable").file_name().into_string().expect("text");
                 let path = format!("{}/{name}", directory.trim_start_matches("docs/"));

@@ -85,3 +85,42 @@ fn list_host_names(case: &Case, view: &DecisionView) -> BTreeSet<String> {
     }
     names
 }
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::case::CaseEnding;
+    use pitlane_model::rules::{AutomationMode, Rules};
+    use pitlane_model::state::StoredState;
+
+    use super::*;
+    use crate::fixture::{
+        case_in_phase, draining_phase, empty_test_plan, observed_cluster, secs_after_noon, test_rules,
+    };
+
+    /// Runs one turn in each phase, and returns the id of the notice that each adds.
+    fn notice_ids_in_phases(mut rules: Rules, phases: Vec<Phase>) -> Vec<String> {
+        rules.notify.downtimes = ["zabbix".into()].into();
+        let (mut state, seen, mut ids) = (StoredState::default(), observed_cluster(), Vec::new());
+        for phase in phases {
+            let (view, mut decision) = (DecisionView::new(&state, &seen, &rules), TurnDecision::default());
+            add_downtime_notice(&CaseContext::new(&view, case_in_phase(phase)), &mut decision);
+            ids.push(decision.notices.iter().map(|notice| notice.id.0.replace("downtime/case-1/", "")).collect());
+            state.told.extend(decision.notices.into_iter().map(|notice| notice.id));
+        }
+        ids
+    }
+
+    #[test]
+    fn a_downtime_is_set_once_and_ends_when_the_case_is_aborted_or_the_node_fails() {
+        let (since, draining) = (secs_after_noon(0), || draining_phase(0, empty_test_plan()));
+        let why = CaseEnding::Aborted { by: "alice".into(), reason: String::new() };
+        let aborted = Phase::GivingBack { since, why, clean_since: None, handover: None, course: Vec::new() };
+        let failed = || Phase::Stranded { since, cancelled: None };
+        let phases = vec![Phase::Confirming { since }, draining(), draining(), failed(), failed(), draining(), aborted];
+        assert_eq!(notice_ids_in_phases(test_rules(), phases), ["", "1", "", "1/end", "", "2", "2/end"]);
+        assert_eq!(
+            notice_ids_in_phases(Rules { mode: AutomationMode::Observe, ..test_rules() }, vec![draining()]),
+            [""]
+        );
+    }
+}
