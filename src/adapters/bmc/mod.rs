@@ -49,7 +49,7 @@ pub enum BmcConfig {
 
 enum BmcClient {
     Redfish(Box<RedfishClient>),
-    Ipmi(ipmi::IpmiClient),
+    Ipmi(Box<ipmi::IpmiClient>),
 }
 
 impl BmcClient {
@@ -94,7 +94,9 @@ impl BmcAdapter {
         let machine = |(node, config): (NodeName, BmcConfig)| {
             let controller = match config {
                 BmcConfig::Redfish(config) => BmcClient::Redfish(Box::new(RedfishClient::new(config)?)),
-                BmcConfig::Ipmi(config) => BmcClient::Ipmi(ipmi::IpmiClient::new(&node, config, &private_dir)?),
+                BmcConfig::Ipmi(config) => {
+                    BmcClient::Ipmi(Box::new(ipmi::IpmiClient::new(&node, config, &private_dir)?))
+                }
             };
             let machine = MachineBmc {
                 controller: Arc::new(controller),
