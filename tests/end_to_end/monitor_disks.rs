@@ -7,6 +7,7 @@ use pitlane::sim::SimCluster;
 use pitlane::sim::world::disk_health::SimZfsState;
 use serde_json::Value;
 
+use crate::end_to_end::helper_labs::set_up_simulated_ceph;
 use crate::end_to_end::site::{EVENT_TIMEOUT, QUICK_CONFIG, TestSite};
 
 /// Three nodes, each with a boot mirror `rpool` and a third disk `NODE-DATA`.
@@ -22,12 +23,14 @@ fn cluster_with_boot_mirrors() -> SimCluster {
 
 /// Starts pitlane with the shipped disk policy, which here confirms a fault after a second instead of ten minutes.
 async fn start_monitored_site(world: SimCluster) -> TestSite {
+    let has_ceph = world.ceph.is_some();
     // At normal speed, a hanging disk takes Proxmox's ten seconds.
     let mut site = TestSite::new(world, 1.0).await;
     let policy = include_str!("../../policies/disk.yaml").replace("steady_for: 10m", "steady_for: 1s");
     site.write_file("policies/disk.yaml", &policy);
+    let ceph = if has_ceph { set_up_simulated_ceph(&site, "pve1") } else { "ceph: {setup: none}\n".to_owned() };
     site.write_config(&format!(
-        "mode: approve\n{QUICK_CONFIG}ceph: {{setup: none}}\nmonitor: {{proxmox: true, poll_every: 1s, smart_every: 1s}}\n"
+        "mode: approve\n{QUICK_CONFIG}{ceph}monitor: {{proxmox: true, poll_every: 1s, smart_every: 1s}}\n"
     ));
     site.start_service().await;
     site
@@ -41,19 +44,19 @@ fn fail_data_disk(world: &mut SimCluster, node: &str) {
     world.change_smart_data(&node.into(), "sdy", |smart| smart.has_failed = true).expect("a disk");
 }
 
-/// Waits until the node has a case whose fault the disk policy has confirmed, and returns that case.
-async fn wait_for_disk_case(site: &TestSite, node: &str, component: &str) -> Value {
+/// Waits until the node has a case whose fault the disk policy has confirmed, and returns its id.
+async fn wait_for_disk_case(site: &TestSite, node: &str, component: &str) -> u64 {
     let find_case = async || {
         let cases = site.api_get("/api/v1/cases").await?;
         let id = cases.as_array()?.iter().find(|case| case["node"] == node)?["id"].as_u64()?;
-        Some((site.api_get(&format!("/api/v1/cases/{id}")).await?["case"].take(), site.case_journal(id).await))
+        Some((id, site.case_journal(id).await))
     };
-    let is_confirmed = |found: &Option<(Value, String)>| {
-        found.as_ref().is_some_and(|(_, journal)| journal.contains(component) && journal.contains("failing for"))
-    };
-    let found = site.wait_until(&format!("{node} has a case for {component}"), EVENT_TIMEOUT, find_case, is_confirmed);
-    let (case, journal) = found.await.expect("it was just seen");
-    println!("{case}\n{journal}");
+    let confirmation = format!("{component} has been failing for");
+    let is_confirmed =
+        |found: &Option<(u64, String)>| found.as_ref().is_some_and(|(_, journal)| journal.contains(&confirmation));
+    let what = format!("{node} has a case for {component}");
+    let (case, journal) = site.wait_until(&what, EVENT_TIMEOUT, find_case, is_confirmed).await.expect("just seen");
+    println!("{journal}");
     case
 }
 
@@ -92,4 +95,16 @@ async fn hanging_disks_delay_neither_other_nodes_nor_their_own_nodes_pools() {
     let site = start_monitored_site(world).await;
     wait_for_disk_case(&site, "pve3", "pve3-DATA").await;
     wait_for_disk_case(&site, "pve1", "rpool").await;
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_disk_that_ceph_expects_to_fail_gets_a_plan_for_its_osd() {
+    let mut world = SimCluster::builder(3).starting_at(Time::now()).with_vm(101, "pve1").with_ceph(1).build();
+    let node = NodeName::from("pve2");
+    world.set_ceph_device_warning(&node, "sdb", true).expect("the disk of its OSD");
+    let serial = world.find_disk(&node, "sdb").and_then(|disk| disk.serial.clone()).expect("a serial number");
+    let site = start_monitored_site(world).await;
+    let path = format!("/api/v1/cases/{}", wait_for_disk_case(&site, "pve2", &serial).await);
+    let has_plan = |view: &Option<Value>| view.as_ref().is_some_and(|view| view["case"]["phase"]["shown"].is_string());
+    site.wait_until("a replacement is proposed", EVENT_TIMEOUT, async || site.api_get(&path).await, has_plan).await;
 }

@@ -47,10 +47,12 @@ pub(in crate::pve) enum DiskCallError {
     Failed(PveError),
 }
 
+/// The executing node, which is `None` for calls about the cluster, and one of its queues.
+type QueueKey = (Option<String>, DiskCallQueue);
+
 pub(in crate::pve) struct DiskCallSender {
     client: Arc<PveClient>,
-    /// By executing node; `None` for calls about the cluster.
-    queues: Mutex<BTreeMap<(Option<String>, DiskCallQueue), Arc<Semaphore>>>,
+    queues: Mutex<BTreeMap<QueueKey, Arc<Semaphore>>>,
     unanswered: Mutex<Vec<UnansweredCall>>,
 }
 
