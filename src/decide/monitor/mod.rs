@@ -254,3 +254,6 @@ impl ClusterMonitor {
         names.into_iter().filter_map(hardware_of).collect()
     }
 }
+
+#[cfg(test)]
+mod tests;
