@@ -22,6 +22,7 @@ mod helper_labs;
 mod helper_real;
 mod host_failures;
 mod init;
+mod init_monitor;
 mod instances;
 mod kills;
 pub mod lab;

@@ -12,11 +12,9 @@ use crate::LocalBackend;
 /// Recent BMCs accept only this one, and older ones only the default.
 const RECENT_CIPHER_SUITE: u8 = 17;
 
-#[derive(Debug, PartialEq, Eq)]
-pub(super) enum BmcAddress {
-    Redfish(String),
-    Ipmi(String),
-}
+/// A BMC's settings without its account.
+#[derive(Debug)]
+pub(super) struct BmcAddress(BmcNode);
 
 impl BmcAddress {
     /// The protocol is never guessed, because IPMI protects the password less well. An error does not repeat the text,
@@ -32,29 +30,36 @@ impl BmcAddress {
         if host.parse::<http::uri::Authority>().is_err() || host.starts_with(['-', ':']) || host.contains(',') {
             return Err(usage);
         }
-        match scheme.to_ascii_lowercase().as_str() {
-            "https" => Ok(Self::Redfish(format!("https://{host}"))),
-            "ipmi" => Ok(Self::Ipmi(host.to_owned())),
-            _ => Err(usage),
+        let mut bmc = BmcNode {
+            redfish: None,
+            ipmi: None,
+            user: String::new(),
+            password: Secret::default(),
+            ca_pem: None,
+            fingerprint: None,
+            system: None,
+            cipher_suite: None,
+            workarounds: Vec::new(),
+        };
+        let setting = rest.split_once('?').map(|(_, query)| query);
+        match (scheme.to_ascii_lowercase().as_str(), setting) {
+            ("https", _) => {
+                bmc.redfish = Some(format!("https://{host}"));
+                bmc.system = setting.and_then(|query| query.strip_prefix("system=")).map(str::to_owned);
+            }
+            ("ipmi", None) => bmc.ipmi = Some(host.to_owned()),
+            ("ipmi", Some(query)) => {
+                let flags =
+                    query.strip_prefix("workarounds=").ok_or("only ?workarounds=FLAG,FLAG may follow the address")?;
+                (bmc.ipmi, bmc.workarounds) = (Some(host.to_owned()), flags.split(',').map(str::to_owned).collect());
+            }
+            _ => return Err(usage),
         }
+        Ok(Self(bmc))
     }
-}
 
-pub(super) fn build_bmc_settings(address: BmcAddress, user: &str, password: &str) -> BmcNode {
-    let (redfish, ipmi) = match address {
-        BmcAddress::Redfish(url) => (Some(url), None),
-        BmcAddress::Ipmi(host) => (None, Some(host)),
-    };
-    BmcNode {
-        redfish,
-        ipmi,
-        user: user.to_owned(),
-        password: Secret(password.to_owned()),
-        ca_pem: None,
-        fingerprint: None,
-        system: None,
-        cipher_suite: None,
-        workarounds: Vec::new(),
+    pub(super) fn with_account(self, user: &str, password: &str) -> BmcNode {
+        BmcNode { user: user.to_owned(), password: Secret(password.to_owned()), ..self.0 }
     }
 }
 
@@ -92,7 +97,8 @@ impl BmcTester for SystemBmcTester<'_> {
 pub(super) enum LoginFailure {
     /// No password was sent. Holds the certificate's fingerprint, for a person to confirm.
     UntrustedCertificate(String),
-    Other(PortError),
+    /// Holds the reason, for people.
+    Other(String),
 }
 
 /// Returns the settings with which the login worked.
@@ -110,14 +116,21 @@ pub(super) async fn test_bmc_login(
         Ok(()) => return Ok(bmc),
         Err(why) => why,
     };
+    let needs_workaround_hint = bmc.ipmi.is_some() && bmc.workarounds.is_empty();
+    let describe = |why: PortError| match why {
+        PortError::Refused(_) if needs_workaround_hint => LoginFailure::Other(format!(
+            "{why}; if the account is right, the BMC may need ipmi://ADDRESS?workarounds=opensesspriv"
+        )),
+        why => LoginFailure::Other(why.to_string()),
+    };
     // A refused password is not sent again, because BMCs lock an account after a few attempts.
     if bmc.ipmi.is_some() && matches!(why, PortError::Unreachable(_) | PortError::BadResponse(_)) {
         let recent = BmcNode { cipher_suite: Some(RECENT_CIPHER_SUITE), ..bmc };
         match tester.try_login(node, &recent).await {
             Ok(()) => return Ok(recent),
-            Err(refusal @ PortError::Refused(_)) => return Err(LoginFailure::Other(refusal)),
+            Err(refusal @ PortError::Refused(_)) => return Err(describe(refusal)),
             Err(_) => {}
         }
     }
-    Err(LoginFailure::Other(why))
+    Err(describe(why))
 }

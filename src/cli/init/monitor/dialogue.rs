@@ -3,7 +3,7 @@
 use pitlane_config::BmcNode;
 use pitlane_model::ids::NodeName;
 
-use super::bmc_login::{BmcAddress, BmcTester, LoginFailure, build_bmc_settings, test_bmc_login};
+use super::bmc_login::{BmcAddress, BmcTester, LoginFailure, test_bmc_login};
 use super::{MonitorSetup, is_valid_password};
 use crate::init::terminal::Questions;
 
@@ -75,7 +75,7 @@ async fn ask_for_account(
     if !is_valid_password(password) {
         return Err("The password is empty, or has a control character".to_owned());
     }
-    Ok(build_bmc_settings(address, user, password))
+    Ok(address.with_account(user, password))
 }
 
 async fn confirm_certificate_and_test_login(

@@ -9,7 +9,7 @@ mod tests;
 use std::collections::BTreeMap;
 use std::io::IsTerminal as _;
 
-use bmc_login::{BmcAddress, BmcTester, LoginFailure, SystemBmcTester, build_bmc_settings, test_bmc_login};
+use bmc_login::{BmcAddress, BmcTester, LoginFailure, SystemBmcTester, test_bmc_login};
 use futures::future::join_all;
 use pitlane_config::BmcNode;
 use pitlane_model::ids::NodeName;
@@ -51,7 +51,7 @@ pub(super) fn read_monitor_options(args: &InitArgs) -> Result<Option<MonitorSetu
     for option in &args.bmc {
         let (node, address) = split_node_option("--bmc", option, "https://192.0.2.21")?;
         let address = BmcAddress::parse(address).map_err(|why| usage_error(format!("--bmc {node}: {why}")))?;
-        if bmcs.insert(node.clone(), build_bmc_settings(address, user, password)).is_some() {
+        if bmcs.insert(node.clone(), address.with_account(user, password)).is_some() {
             return Err(usage_error(format!("--bmc names {node} twice; a node has one BMC")));
         }
     }
@@ -158,6 +158,8 @@ impl MonitorSetup {
                 ("password_file", json!(password_file_name(node))),
                 ("fingerprint", json!(bmc.fingerprint)),
                 ("cipher_suite", json!(bmc.cipher_suite)),
+                ("system", json!(bmc.system)),
+                ("workarounds", json!((!bmc.workarounds.is_empty()).then_some(&bmc.workarounds))),
             ];
             let set = settings.into_iter().filter(|(_, value)| !value.is_null());
             lines.extend(set.map(|(key, value)| format!("      {key}: {value}")));
