@@ -184,6 +184,19 @@ paths:
       responses:
         "200": {description: The newest, content: {application/json: {schema: {$ref: "#/components/schemas/Unreadable"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/alerts/webhook:
+    get:
+      summary: The firing alerts that other monitoring systems reported
+      responses:
+        "200": {description: At most 1000, content: {application/json: {schema: {$ref: "#/components/schemas/WebhookAlerts"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/alerts/resolve:
+    post:
+      summary: Resolve such an alert, because the report of its recovery was lost
+      requestBody: {required: true, content: {application/json: {schema: {type: object, required: [id], properties: {id: {type: string, description: "SOURCE:KEY"}}}}}}
+      responses:
+        "200": {description: Resolved, content: {application/json: {schema: {type: object, required: [resolved], properties: {resolved: {type: string}}}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/news:
     get:
       summary: The status page, the shifts and the copy
@@ -315,6 +328,18 @@ paths:
       summary: Alertmanager's webhook
       requestBody: {required: true, content: {application/json: {schema: {type: object}}}}
       responses: {"200": {description: Stored}, default: {$ref: "#/components/responses/Error"}}
+  /alerts/webhook:
+    post:
+      summary: The plain webhook for other monitoring systems; needs monitor.webhook
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/WebhookReport"}}}}
+      responses:
+        "200":
+          description: Stored
+          content: {application/json: {schema: {type: object, required: [outcome], properties: {outcome: {enum: [fired, still_firing, resolved, not_firing, outdated]}}}}}
+        "400":
+          description: The report has mistakes
+          content: {application/json: {schema: {type: object, required: [error, mistakes], properties: {outcome: {const: malformed}, error: {type: string}, mistakes: {type: array, items: {type: string}}}}}}
+        default: {$ref: "#/components/responses/Error"}
   /metrics:
     get:
       summary: Metrics for Prometheus
@@ -929,6 +954,54 @@ components:
       type: object
       required: [case, node, owed, shell]
       properties: {case: {type: integer}, node: {type: string}, owed: {type: object}, shell: {type: array, items: {type: string}}}
+    WebhookReport:
+      type: object
+      required: [source, key, state]
+      additionalProperties: false
+      properties:
+        source: {type: string, pattern: '^[A-Za-z0-9._-]{1,63}$'}
+        key: {type: string, minLength: 1, maxLength: 512, description: The same in all reports about one alert}
+        state: {enum: [bad, good, unknown]}
+        host: {type: string, maxLength: 255, description: The node or its BMC; required for bad}
+        address: {type: [string, "null"], maxLength: 255}
+        kind: {type: string, pattern: '^[A-Za-z0-9._-]{0,63}$', default: unknown, description: Becomes the label alarm_class}
+        part: {type: string}
+        severity: {enum: [info, warning, critical], default: warning}
+        text: {type: string}
+        sequence: {type: [integer, string, "null"], minimum: 0, description: Grows with each change; a lower number marks a late retry}
+        cluster: {type: string}
+    WebhookAlerts:
+      type: object
+      required: [count, alerts]
+      properties:
+        count: {type: integer}
+        alerts:
+          type: array
+          items:
+            type: object
+            required: [id, reported_at, firing]
+            properties:
+              id: {type: string, description: "SOURCE:KEY"}
+              reported_at: {$ref: "#/components/schemas/Time"}
+              sequence: {type: [integer, "null"]}
+              firing:
+                type: object
+                required: [problem, since, is_unknown]
+                properties:
+                  since: {$ref: "#/components/schemas/Time"}
+                  is_unknown: {type: boolean, description: The sender cannot check the part at present}
+                  ended_at: {type: "null"}
+                  resolved_by: {type: "null"}
+                  problem:
+                    type: object
+                    required: [host, kind, part, severity, text]
+                    properties:
+                      host: {type: string}
+                      address: {type: [string, "null"]}
+                      kind: {type: string}
+                      part: {type: string}
+                      severity: {enum: [info, warning, critical]}
+                      text: {type: string}
     Unreadable:
       type: object
       required: [count, newest]

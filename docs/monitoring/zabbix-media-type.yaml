@@ -44,7 +44,7 @@ zabbix_export:
         function kindOfIpmiSensor(sensor) {
             if (/temp/i.test(sensor)) return 'temperature';
             if (/fan/i.test(sensor)) return 'fan';
-            return /^PSU? ?\d|power supply/i.test(sensor) ? 'psu' : 'bmc';
+            return /\bPSU? ?\d|power.supply/i.test(sensor) ? 'psu' : 'bmc';
         }
 
         // The kind of part by the tags of the stock templates, or "none" if the problem is not a hardware fault.
@@ -67,19 +67,18 @@ zabbix_export:
             if (isAbout(/^(physicaldisk|disk|drive)$/) && !/responses|latency/i.test(name)) return 'disk';
             if (isAbout(/^memory$/) && /dimm|\becc\b|module|(critical|warning) state/i.test(name)) return 'ecc';
             if (isAbout(/^network$/) && /adapter has/i.test(name)) return 'nic';
-            if (isAbout(/^environment$/) && /^IPMI/.test(name)) return kindOfIpmiSensor(tagValues(tags, 'sensor')[0] || name);
+            if (isAbout(/^environment$/) && /^IPMI/.test(name)) return kindOfIpmiSensor(tagValues(tags, 'sensor') + ' ' + name);
             if (isAbout(/^(system|health)$/) && /(system|server)( status)? is in/i.test(name)) return 'bmc';
             return 'none';
         }
 
-        // Most stock templates name the part only in the problem's name, in one of these ways:
+        // The stock templates name the part only in the problem's name, in one of these ways:
         // "Dell R750: Fan [Fan 3] is in a critical state", "Fan 3: Fan is in critical state", "Dell R740: Fan 3 is in ...".
-        function nameOfPart(tags, name) {
-            var tagged = tagValues(tags, 'sensor').concat(tagValues(tags, 'diskname'))[0];
-            var bracketed = /\[([^\]]+)\](:| is | has )/.exec(name);
-            if (tagged || bracketed) return tagged || bracketed[1];
+        function nameOfPart(name) {
+            var marked = /\[([^\]]+)\](:| is | has )/.exec(name) || /^IPMI: (.+) value is /.exec(name);
+            if (marked) return marked[1];
             var pieces = name.replace(/^(Cisco|Dell|HPE?|IBM|Lenovo|Supermicro)\b[^:]*: /, '').split(': ');
-            return pieces.length > 1 ? pieces.slice(0, -1).join(': ') : pieces[0].split(/ is | has | \[/)[0];
+            return pieces.length > 1 ? pieces.slice(0, -1).join(': ') : pieces[0].split(/ (is|has|failed|S\.M\.A\.R\.T|(Non-)?Critical)\b/)[0];
         }
 
         function buildReport(event) {
@@ -96,7 +95,7 @@ zabbix_export:
             return {
                 source: event.source, key: event.trigger_id, state: 'bad', sequence: event.event_id,
                 host: event.host, address: resolved(event.address),
-                kind: kind, part: tagValues(tags, 'pitlane_part')[0] || nameOfPart(tags, event.name),
+                kind: kind, part: tagValues(tags, 'pitlane_part')[0] || nameOfPart(event.name),
                 severity: severity, text: event.name
             };
         }

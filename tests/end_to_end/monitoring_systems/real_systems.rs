@@ -1,8 +1,10 @@
 //! Debian's Zabbix and Icinga 2 with the shipped recipes, from a failed fan to the node's return to service.
 
+use std::process::Command;
+
 use pitlane::model::time::Time;
 use pitlane::ports::Notifier;
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use super::{ALERTS_TOKEN, BMC_ADDRESS, list_webhook_alerts, prepare_site, wait_for_firing_faults, webhook_config};
 use crate::contracts::downtimes::{build_downtime_channel, downtime_notice};
@@ -117,4 +119,48 @@ async fn icinga_raises_and_ends_an_alert_and_gets_its_downtime() {
     site.wait_until("UNKNOWN arrives", EVENT_TIMEOUT, async || list_webhook_alerts(&site).await, is_unknown).await;
     repair_fan_during_downtime(&site, &icinga).await;
     repeat_downtime_notices(&site, &icinga).await;
+}
+
+#[test]
+#[ignore = "needs Zabbix; the stage monitoring_systems runs it"]
+fn zabbixs_media_type_finds_kind_and_part_in_the_problems_of_the_stock_templates() {
+    let media_type = include_str!("../../../docs/monitoring/zabbix-media-type.yaml");
+    let script = media_type.split_once("script: |").expect("a script").1;
+    let functions = script.split_once("var event = ").expect("the main part").0;
+    let dir = tempfile::tempdir().expect("a directory");
+    let file = dir.path().join("script.js");
+    let main =
+        "var report = buildReport(JSON.parse(value)); return report ? report.kind + ': ' + report.part : 'none';";
+    std::fs::write(&file, format!("{functions}{main}")).expect("writes");
+    for (name, tags, expected) in [
+        ("Dell R740: System Board Fan1 is in critical state", "component=fan", "fan: System Board Fan1"),
+        ("Dell R750: Power supply [PS1 Status] is in a critical state", "component=power", "psu: PS1 Status"),
+        ("Dell R740: Disk 0:1:2 S.M.A.R.T. failed", "component=storage component=physicaldisk", "disk: Disk 0:1:2"),
+        ("Disk 1(a): Virtual disk failed", "component=disk component=storage", "raid: Disk 1(a)"),
+        (
+            "Slot 0: Disk array controller is in warning state",
+            "component=array component=disk",
+            "storage-controller: Slot 0",
+        ),
+        (
+            "Memory-4: The temperature sensor is too hot",
+            "component=memory component=temperature",
+            "temperature: Memory-4",
+        ),
+        ("IPMI: SYS_3 value is below critical low", "component=environment sensor=fan", "fan: SYS_3"),
+        ("SMART [sda]: Disk self-test is not passed", "component=health diskname=sda", "disk: sda"),
+        ("SMART [sda]: Device open failed", "component=storage diskname=sda", "none"),
+        ("Lack of available memory", "component=memory scope=capacity", "none"),
+        ("Proxmox: Node [pve1] high memory usage", "component=memory scope=performance", "none"),
+        ("High CPU utilization", "component=cpu scope=performance", "none"),
+        ("sda: Disk read/write request responses are too high", "component=storage disk=sda", "none"),
+        ("Pump 1: stopped", "pitlane_kind=pump pitlane_part=P1", "pump: P1"),
+    ] {
+        let tags = tags.split(' ').filter_map(|tag| tag.split_once('='));
+        let tags: Value = tags.map(|(tag, value)| json!({"tag": tag, "value": value})).collect();
+        let event = json!({"event_source": "0", "event_value": "1", "name": name, "tags": tags.to_string()});
+        let output = Command::new("zabbix_js").arg("-s").arg(&file).args(["-p", &event.to_string()]).output();
+        let output = output.expect("tests/lab/install monitoring-systems adds zabbix_js");
+        assert_eq!(String::from_utf8_lossy(&output.stdout).trim(), expected, "{name}: {output:?}");
+    }
 }
