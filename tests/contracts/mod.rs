@@ -55,6 +55,8 @@ mod pve_server;
 mod pve_summaries;
 mod pve_timelines;
 mod pve_writes;
+mod redfish_monitor;
+pub mod redfish_server;
 mod refusal_recordings;
 mod rt_recordings;
 mod sign_in_oidc;

@@ -30,6 +30,8 @@ mod planner;
 mod policies;
 #[path = "targets/pve_disks.rs"]
 mod pve_disks;
+#[path = "targets/redfish.rs"]
+mod redfish;
 #[path = "targets/tables.rs"]
 mod tables;
 #[path = "targets/typed_time.rs"]

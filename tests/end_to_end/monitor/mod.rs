@@ -4,6 +4,7 @@
 mod fan_story;
 mod ipmi;
 mod ipmi_adapter;
+mod redfish;
 
 use std::fs;
 use std::path::Path;

@@ -90,11 +90,12 @@ fn interpret_entry(entry: &Value, is_repaired: bool) -> Option<EntryMeaning> {
     let message = text_property(entry, "Message").or_else(|| text_property(entry, "MessageId")).unwrap_or_default();
     let words = normalize_words(message);
     let codes = IpmiEventCodes::from_entry(entry);
+    let origin = entry["Links"].get("OriginOfCondition").unwrap_or(&entry["OriginOfCondition"])["@odata.id"].as_str();
     let class = match (codes, enumerated_value(&entry["SensorType"]).filter(|name| !name.eq_ignore_ascii_case("oem"))) {
         (Some(codes), _) if codes.sensor_type < 0xc0 => codes.part_class(),
         (_, Some(sensor_type)) => class_of_sensor_type(sensor_type),
         _ if is_about_other_subsystem(entry) => None,
-        _ => class_of_message(&words),
+        _ => origin.and_then(class_of_origin).or_else(|| class_of_message(&words)),
     };
     // A presence sensor may belong to any class of part.
     let is_general = enumerated_value(&entry["SensorType"]).is_some_and(|name| name.contains("Presence"));
@@ -107,7 +108,6 @@ fn interpret_entry(entry: &Value, is_repaired: bool) -> Option<EntryMeaning> {
     };
     let is_about_redundancy = matches!(class, PartClass::Fan | PartClass::PowerSupply)
         && (words.contains(" redundan") || codes.is_some_and(|codes| codes.event_type == REDUNDANCY_EVENT));
-    let origin = entry["Links"].get("OriginOfCondition").unwrap_or(&entry["OriginOfCondition"]);
     (health != PartHealth::Unknown).then(|| EntryMeaning {
         class,
         health,
@@ -115,7 +115,7 @@ fn interpret_entry(entry: &Value, is_repaired: bool) -> Option<EntryMeaning> {
         is_about_redundancy,
         sensor_name: sensor_name(entry).map(sanitize_name),
         sensor_number: entry["SensorNumber"].as_u64(),
-        origin: origin["@odata.id"].as_str().map(str::to_owned),
+        origin: origin.map(str::to_owned),
     })
 }
 
@@ -137,6 +137,19 @@ fn class_of_sensor_type(sensor_type: &str) -> Option<PartClass> {
         "ps" | "ps converter" | "power unit" | "powerunit" => Some(PartClass::PowerSupply),
         "memory" => Some(PartClass::Memory),
         "disk slot bay" | "disk slot" => Some(PartClass::Disk),
+        _ => None,
+    }
+}
+
+/// Goes by the collection that the resource belongs to.
+fn class_of_origin(path: &str) -> Option<PartClass> {
+    match path.trim_end_matches('/').rsplit('/').nth(1)? {
+        "Fans" => Some(PartClass::Fan),
+        "Temperatures" => Some(PartClass::Temperature),
+        "PowerSupplies" => Some(PartClass::PowerSupply),
+        "Memory" => Some(PartClass::Memory),
+        "Drives" => Some(PartClass::Disk),
+        "Controllers" | "StorageControllers" => Some(PartClass::StorageController),
         _ => None,
     }
 }

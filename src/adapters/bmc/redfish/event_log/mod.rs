@@ -5,6 +5,7 @@ mod pages;
 mod part_names;
 mod position;
 
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 pub(super) use part_names::{KnownPart, KnownParts};
@@ -73,7 +74,7 @@ impl RedfishClient {
         }
         let mut events = self.name_parts(new.events).await;
         self.drop_fans_stopped_by_power_off(&mut events).await;
-        Ok(LogPage { events, position: new.position, has_more: new.has_more })
+        Ok(LogPage { events: end_faults_that_begin_again(events), position: new.position, has_more: new.has_more })
     }
 
     async fn find_log(&self, batch: &mut RequestBatch<'_>) -> Result<LogLocation, BmcError> {
@@ -165,6 +166,27 @@ impl RedfishClient {
             }
         }
     }
+}
+
+/// Some BMCs log only the beginning of a fault. If the same entry comes again, the fault must have ended in between.
+fn end_faults_that_begin_again(events: Vec<LogEvent>) -> Vec<LogEvent> {
+    let mut all = Vec::with_capacity(events.len());
+    let mut open: BTreeMap<(PartClass, String), Vec<String>> = BTreeMap::new();
+    for event in events {
+        let texts = open.entry((event.class, event.part.clone())).or_default();
+        let is_repeated =
+            texts.contains(&event.text) && SUMMARY_CLASSES.contains(&event.class) && !event.part.is_empty();
+        if event.health == PartHealth::Good {
+            texts.clear();
+        } else if is_repeated {
+            all.push(LogEvent { id: format!("{}.before", event.id), health: PartHealth::Good, ..event.clone() });
+            *texts = vec![event.text.clone()];
+        } else {
+            texts.push(event.text.clone());
+        }
+        all.push(event);
+    }
+    all
 }
 
 /// The ids of the system's log services that record hardware faults.

@@ -160,6 +160,7 @@ pub(super) fn normalize_words(text: &str) -> String {
                 words.truncate(words.len() - "power ".len());
                 "ps"
             }
+            "bay" if words.ends_with(" ps ") => continue,
             "processor" | "proc" => "cpu",
             "drive" | "drives" | "hdd" => "disk",
             "temperature" => "temp",

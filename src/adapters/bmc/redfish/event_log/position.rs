@@ -105,15 +105,18 @@ impl LogMark {
         }
     }
 
-    /// Replaces the watched entries with those among `read`. An empty log changes nothing, since it may come back.
+    /// Watches the newest of `read`. While there is room, entries that are not listed stay, since they may come back.
     fn watch_entries(&mut self, read: &[ListedEntry]) {
         let state_of = |listed: &ListedEntry| {
             let entry = listed.entry.as_ref()?;
             let repetition = entry.repetition?;
             Some((watch_key(&listed.id, entry), (repetition.count, repetition.is_repaired)))
         };
-        if !read.is_empty() {
-            self.watched = read.iter().rev().filter_map(state_of).take(WATCHED_MAX).collect();
+        let before = std::mem::take(&mut self.watched);
+        for (key, state) in read.iter().rev().filter_map(state_of).chain(before) {
+            if self.watched.len() < WATCHED_MAX {
+                self.watched.entry(key).or_insert(state);
+            }
         }
     }
 }
