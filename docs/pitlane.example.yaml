@@ -57,6 +57,11 @@ alertmanager:                       # asked which alerts fire; without this sect
 #     pve1: {redfish: "https://192.0.2.21", user: pitlane, password_file: secrets/bmc, fingerprint: "AB:CD:…"}
 #     pve2: {ipmi: 192.0.2.22, user: pitlane, password_file: secrets/bmc, workarounds: [opensesspriv]}
 
+# monitor:                          # watch the hardware without Prometheus: docs/reference/hardware-monitoring.md
+#   proxmox: true                   # disks, ZFS pools and Ceph's device warnings
+#   bmc: true                       # fans, power supplies, temperatures, memory and the event log of the BMCs above
+#   ignore: [{node: pve2, part: PS2}]
+
 notify:                             # who is paged, and who is informed: docs/integrations/notifications.md
   channels:
     oncall: {webhook: "https://oncall.example.org/pitlane"}   # token_file, ca_file, … as above

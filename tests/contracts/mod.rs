@@ -30,6 +30,7 @@ mod helper_ssh;
 mod left_firing;
 mod limits;
 mod migration_logs;
+mod monitor_loop;
 mod notify_forms;
 pub mod notify_services;
 mod notify_webhook;

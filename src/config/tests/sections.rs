@@ -411,3 +411,27 @@ fn a_missing_configuration_says_so() {
     let said = load_cluster_config("nowhere/pitlane.yaml".as_ref()).expect_err("must be refused").to_string();
     assert!(said.starts_with("nowhere/pitlane.yaml:1:1: cannot read "), "{said}");
 }
+
+#[test]
+fn the_monitor_is_off_by_default_and_knows_the_configured_bmcs() {
+    assert!(!load_valid_config(VALID_CONFIG).rules.monitor.is_enabled());
+    let text = "monitor: {bmc: true, poll_every: 30s, disks: {life_left_percent: 5}, ignore: [{class: power-supply}]}\n\
+                bmc: {nodes: {pve2: {ipmi: 192.0.2.22, user: pitlane, password_file: word}}}\n";
+    let monitor = load_valid_config(text).rules.monitor.clone();
+    assert_eq!((monitor.bmc, monitor.proxmox, monitor.poll_every), (true, false, Period::secs(30)));
+    assert!(monitor.bmc_nodes.contains("pve2") && monitor.bmc_endpoints.contains_key("pve2"));
+    assert_each_edit_causes_one_mistake(
+        text,
+        &[
+            ("30s", "0s", "monitor.poll_every"),
+            ("percent: 5", "percent: 100", "monitor.disks.life_left_percent"),
+            ("power-supply", "power-suply", "power-supply"),
+            ("{class: power-supply}", "{}", "it would ignore every part of every node"),
+            ("{class: power-supply}", "{clas: fan}", "class"),
+            ("bmc: true", "bmc_nodes: [pve1]", "bmc_nodes"),
+        ],
+        |text| load_config_and_format_mistakes(text, &FILES),
+    );
+    let notes = super::load_config_and_format_notes("monitor: {bmc: true}\n", &FILES);
+    assert!(notes.contains("no BMC is configured, so none is watched"), "{notes}");
+}

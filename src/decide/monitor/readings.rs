@@ -212,6 +212,7 @@ impl NodeMonitor {
         matches!(self.record.bmc, Some(BmcEndpoint::Ipmi(_)))
             && matches!(reading.class, PartClass::Fan | PartClass::PowerSupply)
             && reading.health == PartHealth::Critical
+            && !reading.is_slot_occupied
     }
 }
 

@@ -96,16 +96,17 @@ fn a_fan_that_is_critical_from_the_start_is_an_empty_slot_only_over_ipmi() {
     let mut ipmi = TestServer::unread();
     ipmi.rules.bmc_endpoints.insert(NODE.into(), BmcEndpoint::Ipmi("192.0.2.21".into()));
     ipmi.part_mut("FAN1").health = Critical;
+    *ipmi.part_mut("PS1") = PartReading { health: Critical, is_slot_occupied: true, ..ipmi.part_mut("PS1").clone() };
     ipmi.run_for(120);
     ipmi.set_health_and_log_it("FAN1", Critical);
     ipmi.run_for(120);
-    ipmi.assert_no_alert();
+    assert_eq!(ipmi.alerts(), ["psu PS1 critical"], "a part that is present is no empty slot");
     assert_eq!(ipmi.shown_health(BmcSummary, "FAN1"), Some(Absent));
     for health in [Good, Critical] {
         ipmi.part_mut("FAN1").health = health;
         ipmi.run_for(60);
     }
-    assert_eq!(ipmi.alerts(), ["fan FAN1 critical"]);
+    assert_eq!(ipmi.alerts(), ["psu PS1 critical", "fan FAN1 critical"]);
 }
 
 #[test]
