@@ -193,7 +193,7 @@ async fn bad_output_is_refused_with_its_reason() {
     let cases = [
         ("exec yes", "more than 1048576 bytes", "more than 1048576 bytes"),
         ("[ ${0##*/} = ipmi-raw ] || exec yes", "more than 1048576 bytes", "more than 2097152 bytes"),
-        ("exit", "no sensor at all", "malformed"),
+        ("exit 0", "no sensor at all", "malformed"),
         (sensors, "more than 2000 sensors", "malformed"),
         ("[ ${0##*/} = ipmi-raw ] || { echo 'RID:[01]'; exit; }", "no sensor at all", "line 1 of the event log"),
         ("[ ${0##*/} = ipmi-raw ] || { head -n 3 log-records.txt; exit; }", "no sensor at all", "incomplete"),

@@ -16,7 +16,7 @@ const PAUSE_BETWEEN_STOPS: Duration = Duration::from_secs(1);
 const CASE_STEP_TIMEOUT: Duration = Duration::from_secs(240);
 
 /// The fan stops three times for five seconds between two polls; the node is drained, repaired and returned. That takes
-/// about two minutes. `set_fan_running` stops or starts the fan that the BMC calls `fan`, and logs that.
+/// about three minutes. `set_fan_running` stops or starts the fan that the BMC calls `fan`, and logs that.
 pub(super) async fn run_intermittent_fan_story(
     describe_bmc: impl FnOnce(&TestSite) -> String,
     fan: &str,
@@ -59,7 +59,7 @@ async fn wait_for_drain_plan(site: &TestSite, fan: &str) -> String {
     let plan = async || Some(site.api_get("/api/v1/cases/1").await?["case"]["phase"]["shown"].as_str()?.to_owned());
     let plan = site.wait_until("a drain is proposed", EVENT_TIMEOUT, plan, Option::is_some).await;
     let journal = site.case_journal(1).await;
-    assert!(journal.contains(fan) && journal.contains("failed 3 times within 1h"), "{journal}");
+    assert!(journal.contains(fan) && journal.contains("failed 3 times within 45s"), "{journal}");
     assert!(site.displaced_guests().is_empty(), "no guest moves without approval");
     plan.expect("it was just seen")
 }
@@ -89,7 +89,7 @@ async fn assert_node_returned(site: &TestSite) {
     site.wait_for_phase(1, "closed", CASE_STEP_TIMEOUT).await;
     let journal = site.case_journal(1).await;
     println!("{journal}");
-    assert!(journal.contains("Verified: all health checks passed for 5s"), "{journal}");
+    assert!(journal.contains("Verified: all health checks passed for 45s"), "{journal}");
     assert_eq!(site.api.safety_violation(), None);
     assert!(site.displaced_guests().is_empty(), "{:?}\n{journal}", site.displaced_guests());
     assert_eq!(site.work_orders(), [(1, "closed".to_owned())]);
