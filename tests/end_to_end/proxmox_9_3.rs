@@ -3,7 +3,7 @@
 use pitlane::model::time::Time;
 use pitlane::sim::SimCluster;
 
-use super::site::{EVENT_TIMEOUT, MANUAL_POLICY, TestSite};
+use super::site::{EVENT_TIMEOUT, MANUAL_POLICY, QUICK_CONFIG, TestSite};
 
 const CONFIG: &str = "  maintenance_api: true\nmode: approve\nceph: {setup: none}\npolicies: policies\n";
 
@@ -45,6 +45,7 @@ async fn an_expiring_token_is_shown_by_status_doctor_and_a_metric() {
     let mut world = cluster_with_ha_guests();
     let expires_at = world.secs_from_now(3 * 86_400);
     world.token_expires_at = Some(expires_at);
+    world.token.values_mut().for_each(|all| all.retain(|one| one != "VM.Backup" && one != "Datastore.AllocateSpace"));
     let mut site = TestSite::new(world, 1.0).await;
     site.write_file("policies/manual.yaml", MANUAL_POLICY);
     site.write_config(CONFIG);
@@ -60,4 +61,23 @@ async fn an_expiring_token_is_shown_by_status_doctor_and_a_metric() {
     let metrics = request.send().await.expect("an answer").text().await.expect("text");
     let series = "pitlane_proxmox_token_expiry_timestamp_seconds{token=\"pitlane@pve!ctl\"}";
     assert!(metrics.contains(&format!("{series} {}", expires_at.as_second())), "{metrics}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: tests/run long_end_to_end"]
+async fn a_node_with_ha_guests_is_drained_and_returned_without_the_helper() {
+    let mut site = TestSite::new(cluster_with_ha_guests(), 5.0).await;
+    site.world.lock().expect("unhurt").nodes.values_mut().for_each(|node| node.version = "9.3.0".to_owned());
+    site.write_file("policies/manual.yaml", MANUAL_POLICY);
+    site.write_config(&CONFIG.replace("policies: policies\n", QUICK_CONFIG));
+    site.start_service().await;
+    let asked = site.run_cli("alice", &["drain", "pve1", "--yes", "--reason", "firmware"]).await;
+    assert_eq!(asked.code, 0, "{asked:?}");
+    site.wait_for_phase(1, "handed-over", EVENT_TIMEOUT).await;
+    assert!(site.world.lock().expect("unhurt").ha.is_maintenance_requested(&"pve1".into()));
+    let done = site.run_cli("tom", &["done", "1", "--note", "firmware is new"]).await;
+    assert_eq!(done.code, 0, "{done:?}");
+    site.wait_for_phase(1, "closed", 2 * EVENT_TIMEOUT).await;
+    assert!(site.displaced_guests().is_empty(), "{}", site.case_journal(1).await);
+    assert!(!site.world.lock().expect("unhurt").ha.is_maintenance_requested(&"pve1".into()));
 }

@@ -41,6 +41,8 @@ const ABORTED_SCRIPT: &str = include_str!("crash-aborted.script");
 const STRANDED_SCRIPT: &str = include_str!("crash-stranded.script");
 /// Planned work with letters to customers.
 const LETTERS_SCRIPT: &str = include_str!("crash-letters.script");
+/// HA maintenance through the API, without the helper.
+const MAINTENANCE_API_SCRIPT: &str = include_str!("crash-maintenance-api.script");
 /// A round that installs and reboots.
 const ROUND_SCRIPT: &str = include_str!("crash-round.script");
 /// Saved recovery info, a red card, and the recovery plan for a dead node.
@@ -107,6 +109,11 @@ fn a_crash_at_any_point_of_an_in_place_repair_leaves_the_same_state() {
 #[test]
 fn a_crash_at_any_point_while_making_room_leaves_the_same_state() {
     check_crashes_at_every_point(MAKE_ROOM_SCRIPT);
+}
+
+#[test]
+fn a_crash_at_any_point_of_maintenance_through_the_api_leaves_the_same_state() {
+    check_crashes_at_every_point(MAINTENANCE_API_SCRIPT);
 }
 
 #[test]

@@ -17,7 +17,7 @@ pub fn assert_linked_and_explained(notice: &Notice) {
         ("fault", _) => format!("/nodes/{node}"),
         ("outage" | "old-disks", _) => format!("/recovery/{node}"),
         ("red-cards" | "trial", _) => "/recovery".to_owned(),
-        ("storm" | "blind" | "clock" | "backup" | "channel", _) => "/".to_owned(),
+        ("storm" | "blind" | "clock" | "backup" | "token" | "channel", _) => "/".to_owned(),
         _ => panic!("{id} is a new kind of notice; say here to which page it links"),
     };
     assert_eq!(link, expected, "the link of {id}");

@@ -344,6 +344,13 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
             "keeps its changes in place; HA accepts no requests and moves no guests.",
             wait.remedy_for_case(id),
         ),
+        JournalEvent::Waits { wait: wait @ Wait::NoMaintenanceCall { .. } } => notice_text(
+            Tell,
+            "no-maintenance-call",
+            format!("{node}: HA maintenance cannot be switched, and the case cannot go on"),
+            &format!("waits, because {wait}."),
+            wait.remedy_for_case(id),
+        ),
         JournalEvent::Waits { wait: Wait::Approval { hash } } => notice_text(
             Tell,
             &format!("approve-{}", hash.short_form()),
