@@ -105,16 +105,16 @@ impl MonitoredSite {
     }
 }
 
-/// Copies the shipped policies. Only the fan policy's soak is shortened, and the window in which failures count,
-/// which may not be longer.
+/// Copies the shipped policies. Only the times of the fan policy are changed.
 fn copy_shipped_policies(site: &TestSite) {
     for entry in fs::read_dir(Path::new(env!("CARGO_MANIFEST_DIR")).join("policies")).expect("the shipped policies") {
         let entry = entry.expect("a file");
         let name = entry.file_name().to_string_lossy().into_owned();
         let mut text = fs::read_to_string(entry.path()).expect("a policy");
         if name == "fan.yaml" {
-            replace_setting(&mut text, "soak: ", "soak: 45s");
-            replace_setting(&mut text, "within: ", "within: 45s");
+            for key in ["steady_for: ", "within: ", "soak: "] {
+                replace_setting(&mut text, key, &format!("{key}45s"));
+            }
         }
         site.write_file(&format!("policies/{name}"), &text);
     }
