@@ -1,7 +1,8 @@
 //! Reads the machines' hardware: parts, locate LEDs and power.
 //!
 //! Listing parts is slow, so it is done at most once a minute; in between, the last list is reused with its original
-//! time. A BMC may take minutes, so its list is read in the background and picked up when it is ready.
+//! time. A BMC may take minutes, and so may the SMART data of many disks. Both are read in the background and picked up
+//! when they are ready.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -41,29 +42,36 @@ pub(super) async fn read_inventories(
                 && (off || seen.proxmox != Seen::NotAsked)
         });
         let mut seen = match known {
-            Some(seen) if !is_bmc_read_pending(seen) => seen.clone(),
+            Some(seen) if !is_read_pending(&seen.bmc, seen.asked_at) => seen.clone(),
             Some(seen) => NodeInventories { bmc: read_bmc_inventory(ports, node, timeout).await, ..seen.clone() },
             None => read_node_inventories(ports, node, &read_plan.avoid, off, now, timeout).await,
         };
-        // After a configuration reload, the BMC adapter has no list of parts until it has read one again. Keep the
-        // previous list, which is used while it is still fresh.
-        if let (
-            Seen::Unknown { why: PortError::NotYet(_) },
-            Some(NodeInventories { bmc: bmc @ Seen::Known { .. }, .. }),
-        ) = (&seen.bmc, previous.inventory.get(node))
-        {
-            seen.bmc = bmc.clone();
+        if !off && known.is_some_and(|known| is_read_pending(&known.proxmox, known.asked_at)) {
+            seen.proxmox =
+                read_with_timeout("Proxmox", timeout, ports.pve.read_inventory(node, &read_plan.avoid)).await;
+        }
+        if let Some(previous) = previous.inventory.get(node) {
+            keep_list_until_next_is_read(&mut seen.proxmox, &previous.proxmox);
+            keep_list_until_next_is_read(&mut seen.bmc, &previous.bmc);
         }
         (node.clone(), seen)
     });
     join_all(answers).await.into_iter().collect()
 }
 
-/// Whether the BMC's list of parts is still being read. That is so if there is no list yet, or if the list is older
-/// than the request for it.
-fn is_bmc_read_pending(inventories: &NodeInventories) -> bool {
-    match &inventories.bmc {
-        Seen::Known { at, .. } => *at < inventories.asked_at,
+/// An adapter has no list while it reads SMART data, or after a configuration reload. The previous list is used as long
+/// as it is fresh.
+fn keep_list_until_next_is_read(list: &mut Seen<PartInventory>, previous: &Seen<PartInventory>) {
+    if matches!((&*list, previous), (Seen::Unknown { why: PortError::NotYet(_) }, Seen::Known { .. })) {
+        *list = previous.clone();
+    }
+}
+
+/// Whether a list of parts is still being read. That is so if there is no list yet, or if the list is older than the
+/// request for it.
+fn is_read_pending(list: &Seen<PartInventory>, asked_at: Time) -> bool {
+    match list {
+        Seen::Known { at, .. } => *at < asked_at,
         Seen::Unknown { why } => matches!(why, PortError::NotYet(_)),
         Seen::NotAsked => false,
     }

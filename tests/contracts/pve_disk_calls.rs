@@ -132,17 +132,20 @@ async fn the_parts_list_has_the_health_of_each_disk() {
 
 #[tokio::test]
 async fn a_node_whose_disks_take_longer_than_a_turn_gets_a_complete_list_later() {
-    let slow = ScriptedReply::Slow(Duration::from_millis(300), recorded_disk_data("smart-ata-failed"));
-    let adapter = patient_adapter(&Arc::new(cluster_with_disks().with_reply(SMART, slow)), Duration::from_secs(1));
+    let slow = ScriptedReply::Slow(Duration::from_millis(200), recorded_disk_data("smart-ata-failed"));
+    let script = Arc::new(cluster_with_disks().with_reply(SMART, slow));
+    let adapter = patient_adapter(&script, Duration::from_secs(1));
     read_parts(&adapter).await.expect_err("a list without the health of some disks would pass health checks");
     let later = async {
         loop {
             if let Ok(parts) = read_parts(&adapter).await {
                 return parts;
             }
+            tokio::time::sleep(Duration::from_millis(20)).await;
         }
     };
     assert_eq!(health_of_disks(&tokio::time::timeout(WAIT_MAX, later).await.expect("a list")), [Some(false); 4]);
+    assert_eq!((script.count_requests(SMART), script.count_requests("GET /nodes/pve1/disks/list")), (4, 2));
 }
 
 #[tokio::test]

@@ -51,7 +51,7 @@ async fn wait_for_disk_case(site: &TestSite, node: &str, component: &str) -> u64
         let id = cases.as_array()?.iter().find(|case| case["node"] == node)?["id"].as_u64()?;
         Some((id, site.case_journal(id).await))
     };
-    let confirmation = format!("{component} has been failing for");
+    let confirmation = format!("{component} of {node} has been failing for");
     let is_confirmed =
         |found: &Option<(u64, String)>| found.as_ref().is_some_and(|(_, journal)| journal.contains(&confirmation));
     let what = format!("{node} has a case for {component}");
@@ -107,4 +107,19 @@ async fn a_disk_that_ceph_expects_to_fail_gets_a_plan_for_its_osd() {
     let path = format!("/api/v1/cases/{}", wait_for_disk_case(&site, "pve2", &serial).await);
     let has_plan = |view: &Option<Value>| view.as_ref().is_some_and(|view| view["case"]["phase"]["shown"].is_string());
     site.wait_until("a replacement is proposed", EVENT_TIMEOUT, async || site.api_get(&path).await, has_plan).await;
+}
+
+/// The parts list then takes longer than a turn waits, and the next regular one is a minute away.
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "long: tests/run long_end_to_end"]
+async fn a_hanging_disk_does_not_keep_its_node_from_listing_its_parts() {
+    let mut world = cluster_with_boot_mirrors();
+    world.change_smart_data(&"pve2".into(), "sdx", |smart| smart.hangs = true).expect("a disk");
+    fail_data_disk(&mut world, "pve2");
+    let site = start_monitored_site(world).await;
+    let case = wait_for_disk_case(&site, "pve2", "pve2-DATA").await;
+    let has_found_disk = |journal: &String| journal.contains("carries no OSD");
+    let limit = std::time::Duration::from_secs(50);
+    site.wait_until("the disk is in the parts list", limit, async || site.case_journal(case).await, has_found_disk)
+        .await;
 }

@@ -36,7 +36,8 @@ async fn fetch_part_lists(
     node: &NodeName,
     avoided_nodes: &BTreeSet<NodeName>,
 ) -> Result<(PartInventory, Time), PortError> {
-    let (now, scan_until) = (pve.clock.now(), Instant::now() + pve.observation_timeout * 9 / 10);
+    pve.disk_health.check_no_slow_scan_runs(node)?;
+    let (now, scan_until) = (pve.clock.now(), Instant::now() + pve.observation_timeout / 4);
     let route = MemberRoute::excluding_nodes(avoided_nodes);
     let name = node.as_str();
     let (disks, network, status) = (calls::node_disks(name), calls::node_network(name), calls::node_status(name));
