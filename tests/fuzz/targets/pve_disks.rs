@@ -58,10 +58,26 @@ async fn read_all_sources(data: &str) -> Vec<PartReading> {
     lists.into_iter().flatten().chain(warnings.into_values()).flat_map(|readings| readings.parts).chain(smart).collect()
 }
 
-fuzz_target!(|data: &str| {
+fn check_readings(data: &str) {
     for part in RUNTIME.with(|runtime| runtime.block_on(read_all_sources(data))) {
         for text in [Some(part.name), Some(part.text), part.model, part.serial, part.device].into_iter().flatten() {
             assert!(text.chars().count() <= 210 && !text.contains(char::is_control), "{text:?}");
         }
     }
+}
+
+fuzz_target!(|data: &str| {
+    check_readings(data);
 });
+
+#[test]
+fn survives_damaged_recordings() {
+    let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/data/pve/disks");
+    for name in ["smart-ata-pending", "smart-nvme-failed", "smart-sas-failing", "zfs-written", "ceph-muted"] {
+        let recording = std::fs::read_to_string(format!("{folder}/{name}.json")).expect("a recording");
+        let insertions = ["é", "\\n", "\\u001b", "99999999999999999999", " (", ":"].into_iter().cycle();
+        for (at, insertion) in (0..recording.len()).step_by(7).zip(insertions) {
+            check_readings(&format!("{}{insertion}{}", &recording[..at], &recording[at..]));
+        }
+    }
+}
