@@ -71,6 +71,12 @@ pub struct ChannelSettings {
     guest: Option<u32>,
 }
 
+impl ChannelSettings {
+    pub(crate) fn is_for_downtimes(&self) -> bool {
+        self.template.as_ref().is_some_and(|template| template.downtime)
+    }
+}
+
 impl NotifySettings {
     pub(crate) fn to_rules(&self) -> NotifyRules {
         let home = |channel: &ChannelSettings| match (&channel.node, channel.guest) {
@@ -80,8 +86,7 @@ impl NotifySettings {
         let homes = self.channels.iter().filter_map(|(name, channel)| Some((name.clone(), home(channel)?)));
         let opens =
             |channel: &ChannelSettings| channel.template.as_ref().is_some_and(|t| t.end.is_some() && !t.downtime);
-        let downtimes =
-            self.channels.iter().filter(|(_, channel)| channel.template.as_ref().is_some_and(|t| t.downtime));
+        let downtimes = self.channels.iter().filter(|(_, channel)| channel.is_for_downtimes());
         let incidents = self.channels.iter().filter(|(_, channel)| opens(channel));
         NotifyRules {
             homes: homes.collect(),

@@ -156,6 +156,7 @@ fn only_listed_files_make_http_writes() {
         "src/adapters/bmc/redfish/mod.rs",     // calls http.rs
         "src/adapters/bmc/redfish/session.rs", // logs in and out
         "src/adapters/notify/service.rs",
+        "src/adapters/notify/service/downtime.rs", // calls service.rs
         "src/adapters/notify/webhook.rs",
         "src/adapters/pve/calls.rs",
         "src/adapters/pve/request.rs", // encodes the parameters for each method

@@ -47,7 +47,8 @@ impl CustomerListReader {
     /// Returns `None` if no customers are configured.
     pub fn from_config(file: &ConfigFile, texts: Arc<Translations>) -> Option<Self> {
         let (customers, zone) = (file.customers.as_ref()?, file.public.as_ref()?.zone.clone());
-        let webhooks = file.notify.channels.iter().filter(|(_, channel)| channel.smtp.is_none());
+        let webhooks =
+            file.notify.channels.iter().filter(|(_, channel)| channel.smtp.is_none() && !channel.is_for_downtimes());
         let webhooks = webhooks.map(|(name, _)| name.clone()).collect();
         let routes = RouteParser { relays: customers.mail.clone(), webhooks };
         Some(Self { routes, zone, texts, rules: customers.rules.clone() })

@@ -84,6 +84,26 @@ fn all_mistakes_of_all_channels_come_at_once() {
 }
 
 #[test]
+fn a_downtime_channel_needs_its_login_and_is_no_recipient() {
+    let good = "notify:
+  channels:
+    icinga: {webhook: 'https://a.example', template: icinga-downtime, token_file: token, values: {user: pitlane}}
+  page: []
+";
+    let rules = load_config_with_files(good, &FILES).unwrap_or_else(|mistakes| panic!("{mistakes}")).rules.notify;
+    assert!(rules.downtimes.len() == 1 && rules.incidents.is_empty(), "{rules:?}");
+    assert_each_edit_causes_one_mistake(
+        good,
+        &[
+            ("page: []", "page: [icinga]", "the channel icinga sets downtimes and notifies nobody"),
+            (", token_file: token", "", "Icinga needs token_file"),
+            (", values: {user: pitlane}", "", "Icinga needs values.user"),
+        ],
+        |text| load_config_and_format_mistakes(text, &FILES),
+    );
+}
+
+#[test]
 fn every_shipped_template_is_valid_and_documented() {
     let manual = include_str!("../../../docs/integrations/notifications.md");
     for (name, _) in SHIPPED_NOTICE_TEMPLATES {
