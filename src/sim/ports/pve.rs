@@ -5,23 +5,21 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use async_trait::async_trait;
 use jiff::SignedDuration;
-use pitlane_model::customers::parse_customer_id_from_notes;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
 use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::observed::{
-    self, BackupJob, ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestLiveState, GuestSetup, NodeDetail,
-    NodeSurvey, PartInventory, PveView, ReplicationJob, ShutdownState, TaskEnd, TaskLog, TokenPrivileges,
+    self, BackupJob, ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestSetup, NodeDetail, NodeSurvey, PartInventory,
+    PveView, ReplicationJob, ShutdownState, TaskEnd, TaskLog, TokenPrivileges,
 };
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::OnOff;
 use pitlane_ports::{MaintenanceCallError, MigrationRequest, PvePort};
 
+use super::guest_detail::read_guest_detail;
 use super::{SimulatedPorts, pick_reachable_member};
-use crate::world::build::{CD_DRIVE, DEFAULT_BRIDGE};
-use crate::world::migrate::SimTargetObstacle;
 use crate::world::{PortCall, SimActor, SimCluster, SimMigrateCall, SimNodeState, SimTask, SimTaskState};
 
 /// Tasks that ended longer ago than this are not listed.
@@ -447,66 +445,6 @@ pub(super) fn to_observed_task(world: &SimCluster, task: &SimTask) -> observed::
             }
         },
     }
-}
-
-fn read_guest_detail(
-    world: &SimCluster,
-    called_member: &NodeName,
-    node: &NodeName,
-    id: GuestId,
-) -> Result<GuestDetail, PortError> {
-    world.proxy_to_node(called_member, node)?;
-    let guest = world.find_guest_on(node, id, None)?;
-    // The query for migration preconditions fails if the guest is locked. The error is ignored, because the guest's
-    // details report the lock anyway.
-    let not_allowed = world.migration_preconditions(called_member, node, id).map(|p| p.not_allowed).unwrap_or_default();
-    let is_qemu = guest.kind == GuestKind::Qemu;
-    Ok(GuestDetail {
-        live: Some(GuestLiveState {
-            power: guest.power_state(),
-            qemu: is_qemu.then(|| guest.run.qemu_status().to_owned()),
-            lock: guest.lock.clone(),
-            machine: guest.machine.clone().filter(|_| guest.is_active()),
-        }),
-        onboot: guest.onboot,
-        devices: devices_preventing_migration(world, id, guest),
-        local_disks: guest.local_disks.clone(),
-        local_cdrom: guest.local_cdrom.clone(),
-        cdrom_drive: guest.local_cdrom.as_ref().map(|_| CD_DRIVE.to_owned()),
-        snapshots: match guest.snapshots.is_empty() {
-            true => BTreeMap::new(),
-            false => guest.local_disks.keys().map(|disk| (disk.clone(), guest.snapshots.clone())).collect(),
-        },
-        replicas: if guest.local_disks.is_empty() { Vec::new() } else { world.replication_jobs(id) },
-        unreplicated: guest.unreplicated.clone(),
-        backup_bytes: world.guest_setup(id, guest).backup_bytes(),
-        identity: world.guest_identity(id, guest),
-        hookscript: guest.hookscript.as_ref().map(|(script, _)| script.clone()),
-        bridges: [guest.bridge.clone().unwrap_or_else(|| DEFAULT_BRIDGE.to_owned())].into(),
-        storages: world.guest_storages(guest).into_iter().collect(),
-        addresses: world.guest_setup(id, guest).ip_addresses().map(str::to_owned).collect(),
-        macs: world.guest_identity(id, guest).macs,
-        requirements: world.guest_requirements(guest),
-        tags: guest.tags.iter().cloned().collect(),
-        customer: guest.notes.as_deref().and_then(parse_customer_id_from_notes),
-        refused: not_allowed
-            .into_iter()
-            .map(|(node, why)| match why {
-                SimTargetObstacle::Storage(storage) => (node, format!("storage {storage} is not available there")),
-                SimTargetObstacle::Unmapped(keys) => (node, format!("device {} is not mapped there", keys.join(", "))),
-                SimTargetObstacle::Apart(other) => (node, format!("must not meet HA guest {other}")),
-            })
-            .collect(),
-    })
-}
-
-/// Returns the devices that tie the guest to its node, from its configuration and its migration preconditions. Mapped
-/// devices that can be migrated live are left out.
-fn devices_preventing_migration(world: &SimCluster, id: GuestId, guest: &crate::world::SimGuest) -> Vec<String> {
-    let mapped = guest.hardware.mapped.iter().filter(|(_, name)| !world.is_mapping_live_migratable(name));
-    let others: BTreeSet<String> =
-        mapped.map(|(key, _)| key.clone()).chain(world.local_resource_names(id, guest)).collect();
-    guest.devices.iter().cloned().chain(others).collect()
 }
 
 impl SimCluster {

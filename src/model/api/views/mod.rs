@@ -2,6 +2,7 @@
 //!
 //! Nothing here is an input to a decision. Everything is a copy that records when it was true.
 
+mod access;
 mod clusters;
 mod history;
 mod moves;
@@ -83,30 +84,6 @@ impl TurnSnapshot {
     /// The cluster's members according to the last observation.
     pub fn member_names(&self) -> Vec<NodeName> {
         self.observed.pve.first.last_value().map(|seen| seen.nodes.keys().cloned().collect()).unwrap_or_default()
-    }
-
-    /// Checks the Proxmox token's privileges. Returns `None` if they have not been read yet.
-    pub fn token_rights(&self, needed_privileges: &[(&str, &str)]) -> Option<TokenRights> {
-        let mut rights = TokenRights::from_privileges(self.observed.pve.privileges.last_value()?, needed_privileges);
-        if self.backup_privileges_accepted {
-            rights.allow_backup_privileges();
-        }
-        if self.maintenance_privilege_accepted {
-            rights.allow_maintenance_privilege();
-        }
-        Some(rights)
-    }
-
-    /// A warning, with the remedy, if the Proxmox token expires soon or has expired.
-    pub fn token_expiry_warning(&self) -> Option<String> {
-        let expiry = self.observed.pve.token.expiry.as_ref()?;
-        expiry.stage_at(self.turn_at).map(|_| expiry.describe(self.turn_at))
-    }
-
-    /// A warning for each member whose pinned certificate was replaced or will be soon.
-    pub fn certificate_pin_warnings(&self) -> Vec<String> {
-        let ending = self.pins.iter().filter(|(_, pin)| pin.needs_attention(self.turn_at));
-        ending.map(|(node, pin)| pin.describe(node.as_str())).collect()
     }
 
     /// The snapshot before the first turn: nothing is known, and the service is not ready.

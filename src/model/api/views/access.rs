@@ -1,0 +1,30 @@
+//! What the last turn found about pitlane's access to the cluster: its token, and the pinned certificates.
+
+use super::TurnSnapshot;
+use crate::api::rights::TokenRights;
+
+impl TurnSnapshot {
+    /// Checks the Proxmox token's privileges. Returns `None` if they have not been read yet.
+    pub fn token_rights(&self, needed_privileges: &[(&str, &str)]) -> Option<TokenRights> {
+        let mut rights = TokenRights::from_privileges(self.observed.pve.privileges.last_value()?, needed_privileges);
+        if self.backup_privileges_accepted {
+            rights.allow_backup_privileges();
+        }
+        if self.maintenance_privilege_accepted {
+            rights.allow_maintenance_privilege();
+        }
+        Some(rights)
+    }
+
+    /// A warning, with the remedy, if the Proxmox token expires soon or has expired.
+    pub fn token_expiry_warning(&self) -> Option<String> {
+        let expiry = self.observed.pve.token.expiry.as_ref()?;
+        expiry.stage_at(self.turn_at).map(|_| expiry.describe(self.turn_at))
+    }
+
+    /// A warning for each member whose pinned certificate was replaced or will be soon.
+    pub fn certificate_pin_warnings(&self) -> Vec<String> {
+        let ending = self.pins.iter().filter(|(_, pin)| pin.needs_attention(self.turn_at));
+        ending.map(|(node, pin)| pin.describe(node.as_str())).collect()
+    }
+}
