@@ -98,7 +98,8 @@ impl DemoEnvironment {
             alarms: None,
             alerts_missed: Arc::default(),
             lease: Arc::new(pitlane_ports::FileLock),
-            bmc: Some(Arc::new(ports.clone())),
+            // Only the monitor reads the BMCs, so that the user confirms by hand that a dead node is off.
+            bmc: None,
             disk_monitor: Some(Arc::new(ports.clone())),
             bmc_monitor: Some(Arc::new(ports.clone())),
             tickets: Arc::new(store.ticket_board()),
@@ -192,6 +193,7 @@ impl DemoEnvironment {
 
     /// Switches the monitor on as configured. The first turn tells it the nodes.
     pub(super) async fn start_monitor(&self) -> anyhow::Result<()> {
+        scene::add_missing_bmcs(&mut self.ports.lock_cluster());
         self.is_monitor_allowed.set(true);
         self.reload_configuration();
         self.run_turn().await.map(drop)

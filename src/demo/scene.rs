@@ -11,7 +11,7 @@ use pitlane_model::rules::{AutomationMode, CephSetup, ContainerPolicy, HelperSet
 use pitlane_model::time::{Period, Time};
 use pitlane_sim::SimCluster;
 use pitlane_sim::world::hardware::cpu_flags_of_x86_64_level;
-use pitlane_sim::world::{GIB, SimRunState};
+use pitlane_sim::world::{GIB, SimBmc, SimRunState};
 
 /// The node whose fan fails.
 pub(crate) const FAULTY_NODE: &str = "pve2";
@@ -89,6 +89,13 @@ pub(crate) fn build_demo_cluster(start: Option<Time>) -> SimCluster {
     });
     // Guest 207 has the passed-through device; the operator's approval of the plan allows shutting it down.
     builder.with_ha_guests(&ha).with_change(|world| world.safety.may_shut_down = [GuestId(207)].into()).build()
+}
+
+/// Gives each node a BMC, also in a cluster that an earlier run saved without.
+pub(crate) fn add_missing_bmcs(cluster: &mut SimCluster) {
+    for machine in cluster.machines.values_mut() {
+        machine.bmc.get_or_insert_with(SimBmc::with_default_parts);
+    }
 }
 
 /// Reads the cluster that an earlier run of the demo saved.

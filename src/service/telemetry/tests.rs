@@ -1,9 +1,11 @@
 use pitlane_model::case::{Case, CaseOrigin, Handover, Phase};
 use pitlane_model::ids::CaseId;
+use pitlane_model::monitor::reading::MonitorSource;
+use pitlane_model::monitor::status::{NodeHardware, SourceStatus};
 use pitlane_model::observed::HelperView;
 use pitlane_model::owed::{Debt, Owed};
 use pitlane_model::seen::Seen;
-use pitlane_model::time::Time;
+use pitlane_model::time::{Period, Time};
 use pitlane_model::wait::Wait;
 
 use super::*;
@@ -132,6 +134,9 @@ fn every_metric_that_operators_are_shown_exists() {
     snapshot
         .pins
         .insert("pve1".into(), pitlane_model::api::certificate_pin::PinState::Replaced { sha256: String::new() });
+    let smart = SourceStatus { readings: Default::default(), read_at: None, max_age: Period::mins(1), failure: None };
+    let hardware = NodeHardware { sources: [(MonitorSource::Smart, smart)].into() };
+    snapshot.observed.hardware.insert("pve1".into(), hardware.into());
     metrics.record_turn(Duration::from_millis(20), &snapshot);
     metrics.record_read(ReadingSource::Ceph, Ok(()));
     metrics.count_notice_attempt(&Ok(()));

@@ -73,7 +73,7 @@ impl SlowBmcInventory {
 
 impl SimBmc {
     /// Returns a BMC with six fans, two power supplies and four memory modules.
-    pub(crate) fn with_default_parts() -> Self {
+    pub fn with_default_parts() -> Self {
         let part = |text: &str, serial: Option<String>| HardwarePart {
             good: Some(true),
             text: text.to_owned(),

@@ -105,9 +105,12 @@ impl HardwareReport {
         Some(format!("Instance {leader} manages the cluster and reads its hardware; ask that instance."))
     }
 
-    /// Each distinct gap with the nodes that have it, in the order of their first appearance.
+    /// Each distinct gap with the nodes that have it, ordered by kind.
     pub fn group_gaps_by_nodes(&self) -> Vec<(&WatchGap, Vec<&NodeName>)> {
-        group_nodes_by_value(self.nodes.iter().flat_map(|view| view.not_watched.iter().map(|gap| (gap, &view.node))))
+        let gaps = self.nodes.iter().flat_map(|view| view.not_watched.iter().map(|gap| (gap, &view.node)));
+        let mut groups = group_nodes_by_value(gaps);
+        groups.sort_by_key(|(gap, _)| gap.kind);
+        groups
     }
 
     /// Names some of the report's nodes: `every node`, or a list.
@@ -137,7 +140,7 @@ impl AlertSenders {
     pub fn describe_cover(self) -> &'static str {
         match (self.alertmanager, self.webhook) {
             (true, _) => "Alertmanager may report such a fault, if your exporters and rules cover it.",
-            (false, true) => "Such a fault opens a case only if your monitoring system delivers an alert for it.",
+            (false, true) => "Such a fault opens a case only if another system delivers an alert for it.",
             (false, false) => "Such a fault opens no case.",
         }
     }

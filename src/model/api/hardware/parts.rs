@@ -290,8 +290,11 @@ fn describe_reading(source: MonitorSource, status: &SourceStatus, reading: &Part
 
 fn add_fault(parts: &mut PartsByClass, fault: &Fault, now: Time) {
     let class = PART_CLASSES.into_iter().find(|class| class.alarm_class() == fault.key.class);
+    let is_listed_system =
+        |name: &str| parts.get(&class).is_some_and(|listed| listed.iter().any(|part| part.has_name(name)));
     let name = match (class, fault.key.component.as_str()) {
         (_, "") => fault.key.class.clone(),
+        (Some(PartClass::System), component) if !is_listed_system(component) => format!("BMC {component}"),
         (Some(_), component) => component.to_owned(),
         (None, component) => format!("{} {component}", fault.key.class),
     };
