@@ -1,4 +1,5 @@
-//! `pitlane init` sets up the hardware monitor, with OpenIPMI's simulator as a node's BMC, and `doctor` checks the result.
+//! `pitlane init` sets up the hardware monitor, with OpenIPMI's simulator and a served Redfish tree as BMCs, and
+//! `doctor` checks the result.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -11,6 +12,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use super::init::{create_member_root, run_on_member};
 use super::lab::LabEnvironment;
 use super::site::{EVENT_TIMEOUT, TestSite, small_cluster};
+use crate::contracts::redfish_server::{RedfishServer, ServedVendor};
 
 const CONFIG: &str = "new/pitlane.yaml";
 
@@ -83,15 +85,18 @@ impl NewInstallation {
 async fn options_write_the_monitor_only_if_every_login_works() {
     let new = NewInstallation::prepare().await;
     let (password, bmc) = (new.lab.get_fact("password"), format!("pve1={}", new.bmc_address));
-    // The simulated Proxmox stands in for a BMC whose certificate the system does not trust.
-    let untrusted = format!("pve2={}", new.endpoint);
-    let (code, output) = new.run_init_with_bmcs("wrong", &["--bmc", &bmc, "--bmc", &untrusted]).await;
-    let remedy = format!("--bmc-fingerprint pve2={}", new.site.api.fingerprints[&NodeName::from("pve1")]);
+    let redfish = RedfishServer::start(ServedVendor::Dell).await;
+    redfish.lock_state().password = password.clone();
+    let (self_signed, pin) = (format!("pve2={}", redfish.url()), format!("pve2={}", redfish.fingerprint()));
+    let (code, output) = new.run_init_with_bmcs("wrong", &["--bmc", &bmc, "--bmc", &self_signed]).await;
+    let remedy = format!("--bmc-fingerprint {pin}");
+    assert!(redfish.take_requests().is_empty(), "nothing is sent before the certificate is confirmed");
     assert!(code == Some(1) && output.contains("pve1: refused") && output.contains(&remedy), "{remedy}: {output}");
     assert!(!new.site.path(CONFIG).exists() && !new.site.path("new/secrets/bmc-pve1").exists());
 
-    let (code, output) = new.run_init_with_bmcs(&password, &["--bmc", &bmc]).await;
-    assert!(code == Some(0) && output.contains("The BMC login works for pve1."), "{output}");
+    let (code, output) =
+        new.run_init_with_bmcs(&password, &["--bmc", &bmc, "--bmc", &self_signed, "--bmc-fingerprint", &pin]).await;
+    assert!(code == Some(0) && output.contains("The BMC login works for pve1 and pve2."), "{output}");
     assert!(
         new.read_config().contains("\nmonitor: {proxmox: true, bmc: true}\n") && !new.read_config().contains(&password)
     );
@@ -100,7 +105,8 @@ async fn options_write_the_monitor_only_if_every_login_works() {
     let (code, output) = new.run_pitlane(&["config", "check"]).await;
     assert!(code == Some(0) && !output.contains("prometheus") && !output.contains("alert"), "{output}");
     let (_, output) = new.run_pitlane(&["doctor"]).await;
-    assert!(output.contains("bmc.nodes.pve1 answers"), "{output}");
+    assert!(output.contains("bmc.nodes.pve1 answers") && output.contains("bmc.nodes.pve2 answers"), "{output}");
+    assert!(redfish.lock_state().open_sessions.is_empty(), "init and doctor sign out");
     new.site.write_file("new/secrets/bmc-pve1", "changed\n");
     let (_, output) = new.run_pitlane(&["doctor"]).await;
     assert!(output.contains("bmc.nodes.pve1: refused"), "{output}");
