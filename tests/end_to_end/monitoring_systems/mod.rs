@@ -15,7 +15,7 @@ const BMC_ADDRESS: &str = "127.0.10.1";
 
 const FAN_POLICY: &str = r#"policy: fan
 match: ['alarm_class="fan"', 'severity=~"warning|critical"']
-confirm: {steady_for: 1s, or_episodes: 3, within: 1h, clears_after: 1m}
+confirm: {steady_for: 1s, or_episodes: 3, within: 2s, clears_after: 1m}
 respond: {action: drain, mode: approve, time_box: 4h, containers: restart}
 work_order: {title: "{{ node }}: {{ component }}", checklist: [replace the fan]}
 prove: {soak: 2s, checks: [alerts_clear, node_services]}
