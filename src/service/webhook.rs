@@ -20,7 +20,8 @@ use super::telemetry::ServiceMetrics;
 
 /// The webhook of one cluster. The address names the cluster, so a report's field `cluster` must not name another.
 pub(super) fn cluster_report_router(config: &ClusterConfig, context: &ClusterContext, tokens: WebhookTokens) -> Router {
-    let (inbox, site) = (report_inbox(context), config.rules.mapping.site.clone());
+    let (inbox, mut site) = (report_inbox(context), config.rules.mapping.site.clone());
+    site.clusters.extend(context.cluster.iter().map(ClusterName::to_string));
     let route = move |parsed: &ParsedReport| {
         let labels: Labels = parsed.cluster.iter().map(|name| ("cluster", name)).collect();
         match site.foreign_cluster_name(&labels) {

@@ -152,7 +152,8 @@ async fn a_fleet_finds_the_cluster_of_a_report_and_never_guesses() {
     site.wait_until("both clusters' nodes are known", EVENT_TIMEOUT, send, |answer| answer == "200 fired").await;
     let mut ambiguous = bad_fan("2", "pve1");
     assert_eq!(send_report(&site, "/alerts/webhook", &ambiguous).await, "422 no_cluster");
-    assert_eq!(site.api_get("/api/v1/alerts/unreadable").await.expect("an answer")["count"], 1);
+    let kept = site.api_get("/api/v1/alerts/unreadable").await.expect("an answer");
+    assert_eq!(kept["newest"][0]["beginning"], ambiguous.to_string());
     ambiguous["cluster"] = "berlin".into();
     assert_eq!(send_report(&site, "/alerts/webhook", &ambiguous).await, "200 fired");
     assert_eq!(send_report(&site, "/clusters/paris/alerts/webhook", &ambiguous).await, "422 no_cluster");
