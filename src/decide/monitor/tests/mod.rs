@@ -1,4 +1,4 @@
-//! Runs the monitor against a scripted server, second by second, and compares the episodes that it delivers.
+//! Runs the monitor against a scripted server, in simulated time, and compares the episodes that it delivers.
 
 mod disks;
 mod event_log;
@@ -107,8 +107,10 @@ impl TestServer {
 
     fn run_for(&mut self, secs: u64) {
         self.monitor.follow_cluster(&self.rules, &self.members, &self.state, self.time());
-        for _ in 0..secs {
-            self.secs += 1;
+        // Long runs take larger steps, which keeps the tests quick.
+        let step = if secs >= 300 && secs.is_multiple_of(10) { 10 } else { 1 };
+        for _ in 0..secs / step {
+            self.secs += step;
             self.run_due_reads();
         }
     }

@@ -261,3 +261,44 @@ fn a_healthy_server_does_not_change_its_record() {
     server.run_for(2 * HOUR);
     assert_eq!(server.monitor.record_of(&NODE.into()).cloned(), before);
 }
+
+#[test]
+fn a_removal_that_was_accepted_during_the_work_never_fires() {
+    let mut server = TestServer::watched();
+    server.hand_over(Handover::Halfway);
+    server.part_mut("PS2").health = Absent;
+    server.run_for(120);
+    server.report_work_done();
+    let accepted = AcceptedDifference { by: "alice".into(), at: server.time().now, reason: "sold".into() };
+    server.state.cases[0].parts.accepted.insert(PartKey { kind: PartKind::PowerSupply, slot: "PS2".into() }, accepted);
+    server.run_for(120);
+    server.assert_no_alert();
+}
+
+#[test]
+fn a_pool_that_resilvers_after_the_work_is_no_new_fault() {
+    let mut server = TestServer::watched();
+    server.hand_over(Handover::Halfway);
+    (server.part_mut("rpool").health, server.part_mut("rpool").is_rebuilding) = (Warning, true);
+    server.report_work_done();
+    server.run_for(120);
+    server.assert_no_alert();
+    server.part_mut("rpool").is_rebuilding = false;
+    server.run_for(60);
+    assert_eq!(server.alerts(), ["zfs rpool warning"]);
+}
+
+#[test]
+fn a_late_answer_of_the_bmc_from_before_a_reload_is_dropped() {
+    let mut server = TestServer::watched();
+    server.hanging.insert(BmcSummary);
+    server.run_for(60);
+    server.rules.bmc_endpoints.insert(NODE.into(), BmcEndpoint::Redfish("https://192.0.2.22".into()));
+    server.run_for(1);
+    let parts = vec![PartReading::new(PartClass::Fan, "of another server", Critical, "0 rpm")];
+    let answer = ReadAnswer::Parts(PartReadings { parts, unread: BTreeMap::new() });
+    let (read, time) = (server.unanswered.remove(0), server.time());
+    server.monitor.finish_read(read, Ok(answer), time);
+    server.run_for(1);
+    server.assert_no_alert();
+}
