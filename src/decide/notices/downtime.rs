@@ -10,7 +10,7 @@ use pitlane_model::case::{Case, Handover, Phase};
 use pitlane_model::monitor::labels::AlertOrigin;
 use pitlane_model::notice::{Notice, NoticeDowntime, NoticeId, NoticeUrgency};
 use pitlane_model::state::TurnDecision;
-use pitlane_model::time::time_after;
+use pitlane_model::time::{Time, time_after};
 use pitlane_model::webhook::HOST_LABEL;
 
 use crate::time_box::compute_time_box;
@@ -41,8 +41,7 @@ pub(crate) fn add_downtime_notice(context: &CaseContext, decision: &mut TurnDeci
         (true, false) => (end_id(number), vec![start_id(number)], "is monitored again"),
         _ => return,
     };
-    let earliest_end = time_after(view.now, DOWNTIME_MIN);
-    let until = compute_time_box(case, view).map_or(earliest_end, |time_box| time_box.ends.max(earliest_end));
+    let until = find_time_limit(case, view).unwrap_or(view.now).max(time_after(view.now, DOWNTIME_MIN));
     let title = format!("{} {title} (case {})", case.node, case.id);
     decision.notices.push(Notice {
         id,
@@ -57,6 +56,12 @@ pub(crate) fn add_downtime_notice(context: &CaseContext, decision: &mut TurnDeci
         links_to: None,
         downtime: Some(NoticeDowntime { hosts: list_host_names(case, view), until }),
     });
+}
+
+/// A case has a time box only from its first change to the cluster, which may come after the drain's first turn.
+fn find_time_limit(case: &Case, view: &DecisionView) -> Option<Time> {
+    let known = compute_time_box(case, view).map(|time_box| time_box.ends).or(case.schedule.date.map(|date| date.ends));
+    known.or_else(|| Some(time_after(view.now, view.case_policy(case).ok()?.respond.time_box.0)))
 }
 
 /// A node that keeps its guests during a disk repair gets no downtime, and neither does one that died: their alerts are
