@@ -54,8 +54,16 @@ async fn raise_fan_alert(site: &TestSite, lab: &LabEnvironment) {
     ask_lab(lab, "noise", &[]);
 }
 
-/// The fan recovers during the downtime, which must hide that only until the technician is done.
-async fn repair_fan_during_downtime(site: &TestSite, lab: &LabEnvironment) {
+async fn start_icinga_with_failed_fan() -> (TestSite, LabEnvironment) {
+    let mut site = prepare_site("").await;
+    let icinga = start_lab("icinga-lab", &site, &[]);
+    let channel = format!("template: icinga-downtime, values: {{user: pitlane}}, ca_file: '{}'", icinga.get_fact("ca"));
+    start_with_downtime_channel(&mut site, &icinga, &channel).await;
+    raise_fan_alert(&site, &icinga).await;
+    (site, icinga)
+}
+
+async fn hand_over_node_in_downtime(site: &TestSite, lab: &LabEnvironment) {
     let poll = async || {
         site.api_get("/api/v1/cases/1")
             .await
@@ -70,7 +78,11 @@ async fn repair_fan_during_downtime(site: &TestSite, lab: &LabEnvironment) {
     let alerts = list_webhook_alerts(site).await;
     assert_eq!(alerts.len(), 1, "load is no alert, and an acknowledgement or a downtime resolves none: {alerts:?}");
     assert_eq!(alerts[0]["firing"]["problem"]["severity"], "critical");
+}
 
+/// The fan recovers during the downtime, which must hide that only until the technician is done.
+async fn repair_fan_during_downtime(site: &TestSite, lab: &LabEnvironment) {
+    hand_over_node_in_downtime(site, lab).await;
     ask_lab(lab, "fan", &["good"]);
     run_as_operator(site, &["done", "1"]).await;
     wait_for_downtimes(site, lab, 0).await;
@@ -108,12 +120,18 @@ async fn zabbix_raises_and_ends_an_alert_and_gets_its_maintenance_period() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs Icinga; the stage monitoring_systems runs it"]
+async fn icingas_downtime_ends_when_the_case_is_aborted_after_the_hand_over() {
+    let (site, icinga) = start_icinga_with_failed_fan().await;
+    hand_over_node_in_downtime(&site, &icinga).await;
+    run_as_operator(&site, &["abort", "1", "--reason", "no spare fan"]).await;
+    wait_for_downtimes(&site, &icinga, 0).await;
+    assert_eq!(list_webhook_alerts(&site).await.len(), 1);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs Icinga; the stage monitoring_systems runs it"]
 async fn icinga_raises_and_ends_an_alert_and_gets_its_downtime() {
-    let mut site = prepare_site("").await;
-    let icinga = start_lab("icinga-lab", &site, &[]);
-    let channel = format!("template: icinga-downtime, values: {{user: pitlane}}, ca_file: '{}'", icinga.get_fact("ca"));
-    start_with_downtime_channel(&mut site, &icinga, &channel).await;
-    raise_fan_alert(&site, &icinga).await;
+    let (site, icinga) = start_icinga_with_failed_fan().await;
     ask_lab(&icinga, "fan", &["unknown"]);
     let is_unknown = |alerts: &Vec<Value>| alerts.first().is_some_and(|alert| alert["firing"]["is_unknown"] == true);
     site.wait_until("UNKNOWN arrives", EVENT_TIMEOUT, async || list_webhook_alerts(&site).await, is_unknown).await;
