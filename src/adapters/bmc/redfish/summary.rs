@@ -66,7 +66,9 @@ impl RedfishClient {
         if before.is_some_and(|before| !unread.is_subset(&before)) {
             self.forget_layout();
         }
-        self.known_parts.lock_ignoring_poison().update(&SUMMARY_CLASSES, &builder);
+        self.known_parts
+            .lock_ignoring_poison()
+            .update(&[SUMMARY_CLASSES.as_slice(), &[PartClass::System]].concat(), &builder);
         Ok(builder.readings)
     }
 

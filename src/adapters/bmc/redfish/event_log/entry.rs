@@ -27,6 +27,7 @@ pub(super) struct LogEntry {
 
 #[derive(Clone)]
 pub(super) struct EntryMeaning {
+    /// [`PartClass::System`] if the entry has only a sensor's name, whose class the readings may know.
     pub class: PartClass,
     pub health: PartHealth,
     pub message: String,
@@ -95,7 +96,10 @@ fn interpret_entry(entry: &Value, is_repaired: bool) -> Option<EntryMeaning> {
         (Some(codes), _) if codes.sensor_type < 0xc0 => codes.part_class(),
         (_, Some(sensor_type)) => class_of_sensor_type(sensor_type),
         _ if is_about_other_subsystem(entry) => None,
-        _ => origin.and_then(class_of_origin).or_else(|| class_of_message(&words)),
+        _ => origin
+            .and_then(class_of_origin)
+            .or_else(|| class_of_message(&words))
+            .or_else(|| sensor_name(entry).map(|_| PartClass::System)),
     };
     // A presence sensor may belong to any class of part.
     let is_general = enumerated_value(&entry["SensorType"]).is_some_and(|name| name.contains("Presence"));

@@ -111,22 +111,19 @@ impl RedfishClient {
                 .any(|event| classes.contains(&event.meaning.class) && !known.has_read_class(event.meaning.class))
         };
         // If that fails, the entry's own name for the part must do: a fault under another name beats a lost one.
-        if needs_names_of(&SUMMARY_CLASSES) {
+        if needs_names_of(&SUMMARY_CLASSES) || needs_names_of(&[PartClass::System]) {
             let _ = self.read_summary().await;
         }
         if needs_names_of(&DETAIL_CLASSES) {
             let _ = tokio::time::timeout(PART_NAMES_TIMEOUT, self.read_details()).await;
         }
         let known = self.known_parts.lock_ignoring_poison();
-        let name_part = |UnnamedEvent { id, created, meaning }| LogEvent {
-            id,
-            created,
-            class: meaning.class,
-            part: known.name_of_part(&meaning),
-            health: meaning.health,
-            text: meaning.message,
+        let name_part = |UnnamedEvent { id, created, meaning }| {
+            let meaning = known.resolve_class(meaning)?;
+            let part = known.name_of_part(&meaning);
+            Some(LogEvent { id, created, class: meaning.class, part, health: meaning.health, text: meaning.message })
         };
-        events.into_iter().map(name_part).collect()
+        events.into_iter().filter_map(name_part).collect()
     }
 
     /// Some BMCs log each fan as failed when the server is switched off. Faults that ended before are kept.

@@ -90,6 +90,16 @@ impl KnownParts {
         self.read_classes.contains(&class)
     }
 
+    /// Returns the entry with the class of its part. `None` for a sensor that the readings do not have, such as a voltage.
+    pub(super) fn resolve_class(&self, entry: EntryMeaning) -> Option<EntryMeaning> {
+        if entry.class != PartClass::System {
+            return Some(entry);
+        }
+        let sensor = normalize_words(entry.sensor_name.as_deref()?);
+        let class = self.parts.iter().find(|part| part.spellings.contains(&sensor))?.class;
+        Some(EntryMeaning { class, ..entry })
+    }
+
     /// Returns the name in the readings, or else the entry's own name for the part, which may be empty.
     pub(super) fn name_of_part(&self, entry: &EntryMeaning) -> String {
         if entry.is_about_redundancy {
