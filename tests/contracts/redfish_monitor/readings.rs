@@ -96,6 +96,17 @@ async fn the_newer_schema_gets_the_health_of_a_temperature_from_its_sensor() {
     let bmc = MonitoredBmc::start(OpenBmc).await;
     bmc.server.lock_state().resource_mut("Chassis", "/Sensors/inlet")["Status"]["Health"] = json!("Warning");
     assert_eq!(list_faults(&bmc.read_summary().await), [("inlet", Warning)]);
+
+    // iLO 6 names no sensor there, but still has the older resource.
+    let bmc = MonitoredBmc::start(OpenBmc).await;
+    {
+        let (mut state, path) = (bmc.server.lock_state(), OpenBmc.resource_path("Chassis", "/Thermal"));
+        state.resource_mut("Chassis", "/ThermalSubsystem/ThermalMetrics")["TemperatureReadingsCelsius"] =
+            json!([{"DeviceName": "inlet"}]);
+        state.resource_mut("Chassis", "")["Thermal"] = json!({"@odata.id": path});
+        state.tree.insert(path, json!({"Temperatures": [{"Name": "inlet", "Status": {"Health": "Critical"}}]}));
+    }
+    assert_eq!(list_faults(&bmc.read_summary().await), [("inlet", Critical)]);
 }
 
 #[tokio::test]

@@ -160,7 +160,8 @@ async fn add_health_of_temperatures(
     const KIND: &[PartKind] = &[PartKind::Sensor];
     let lacks_health = |index: &usize| {
         let (key, resource) = &parts.resources[*index];
-        key.kind == PartKind::Sensor && !resource["Status"].is_object() && resource["DataSourceUri"].is_string()
+        let is_excerpt = resource["DeviceName"].is_string() || resource["DataSourceUri"].is_string();
+        key.kind == PartKind::Sensor && is_excerpt && !resource["Status"].is_object()
     };
     let excerpts: Vec<usize> = (first..parts.resources.len()).filter(lacks_health).collect();
     if excerpts.is_empty() {
@@ -174,7 +175,9 @@ async fn add_health_of_temperatures(
     for index in excerpts {
         let (key, excerpt) = &parts.resources[index];
         let link = serde_json::json!({"@odata.id": excerpt["DataSourceUri"]});
-        let is_same = |sensor: &&Value| sensor["@odata.id"] == link["@odata.id"] || sensor["Name"] == key.slot.as_str();
+        let is_same = |sensor: &&Value| {
+            sensor["Name"] == key.slot.as_str() || sensor.get("@odata.id") == Some(&link["@odata.id"])
+        };
         let listed = sensors.iter().find(is_same).cloned();
         let sensor = match listed {
             Some(sensor) => Some(sensor),

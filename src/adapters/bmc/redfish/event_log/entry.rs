@@ -90,6 +90,10 @@ fn parse_time(value: &Value) -> Option<Time> {
 fn interpret_entry(entry: &Value, is_repaired: bool) -> Option<EntryMeaning> {
     let message = text_property(entry, "Message").or_else(|| text_property(entry, "MessageId")).unwrap_or_default();
     let words = normalize_words(message);
+    // HPE rates it as critical when an operator erases a disk.
+    if words.contains(" changed to erasing ") {
+        return None;
+    }
     let codes = IpmiEventCodes::from_entry(entry);
     let origin = entry["Links"].get("OriginOfCondition").unwrap_or(&entry["OriginOfCondition"])["@odata.id"].as_str();
     let class = match (codes, enumerated_value(&entry["SensorType"]).filter(|name| !name.eq_ignore_ascii_case("oem"))) {

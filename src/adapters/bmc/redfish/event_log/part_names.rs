@@ -41,6 +41,13 @@ impl KnownPart {
         if class == PartClass::Disk {
             spellings.extend(spellings_of_drive_bay(resource, location));
         }
+        // HPE's newer schema gives all power supplies one name, and has the bay in the id.
+        if class == PartClass::PowerSupply && resource["Name"] == "HpeServerPowerSupply" {
+            spellings.extend(text_property(resource, "Id").map(|bay| format!("Power Supply {bay}")));
+        }
+        if class == PartClass::Temperature {
+            spellings.extend(resource["SensorNumber"].as_u64().map(|number| format!("Temperature Sensor {number}")));
+        }
         if class == PartClass::StorageController {
             spellings.extend(text_property(resource, "Location").map(str::to_owned));
         }
