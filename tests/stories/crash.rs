@@ -154,7 +154,7 @@ fn a_crash_at_any_point_of_a_recovery_pages_and_writes_once() {
 fn a_crash_at_any_point_of_the_monitor_counts_each_log_entry_once() {
     let (end, _) = play_to_end_state(&parse_script(MONITOR_SCRIPT), CrashInjector::never_crashing(), None)
         .expect("the story ends without deaths");
-    assert!(end.ends_with("own episodes: 4") && end.contains("case 1 pve2: preparing"), "{end}");
+    assert!(end.ends_with("own episodes: 3") && end.contains("case 1 pve2: preparing"), "{end}");
     check_crashes_at_every_point(MONITOR_SCRIPT);
 }
 

@@ -9,6 +9,7 @@ use pitlane::model::rules::{
     AlarmsSetup, AttemptLimit, AutomationMode, CephSetup, ContainerPolicy, CorrelationRule, CorrelationScope,
     FaultResponse, HelperSetup, ImmovablePolicy, NPlusOne, OnOverrun, Policy, RecurrenceRule, Rules,
 };
+use pitlane::model::time::Period;
 use pitlane::sim::SimCluster;
 use pitlane::sim::world::{GIB, SimClusterBuilder};
 
@@ -71,6 +72,18 @@ fn apply_setup_line(
         ["bmc"] => builder.with_bmcs(),
         ["monitor", sources @ ..] => {
             crate::stories::hardware_events::enable_monitor_sources(sources, rules)?;
+            builder
+        }
+        ["poll-every", interval] => {
+            rules.monitor.poll_every = interval.parse().map_err(|why| format!("{why}"))?;
+            builder
+        }
+        // Shortens the waits of a story that is not about them, since each simulated minute costs six turns.
+        ["short-waits"] => {
+            for confirm in rules.policies.iter_mut().map(|policy| &mut policy.confirm) {
+                (confirm.steady_for, confirm.clears_after) = (confirm.steady_for.min(Period::mins(3)), Period::mins(8));
+            }
+            rules.limits.proof_patience = Period::mins(4);
             builder
         }
         ["move-within", within] => {

@@ -174,7 +174,8 @@ impl<'a> PartSearch<'a> {
         if sources.iter().any(has_sensor) {
             return Err(part_not_found_wait(self.fault));
         }
-        for (_, status) in &sources {
+        // A full log stays unreadable until somebody clears it, and must not hold up a fault that it never reported.
+        for (_, status) in sources.iter().filter(|(source, _)| *source != MonitorSource::BmcEventLog) {
             ensure_fresh(status, self.view.now)?;
         }
         let is_complete =

@@ -8,7 +8,7 @@ use pitlane_model::alert::AlertEpisode;
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::fault::Fault;
 use pitlane_model::monitor::labels::AlertOrigin;
-use pitlane_model::monitor::reading::{PartClass, PartHealth, PartReading};
+use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading};
 use pitlane_model::observed::AlarmsView;
 use pitlane_model::rules::AlarmsSetup;
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
@@ -20,7 +20,7 @@ use pitlane_model::wait::Wait;
 use super::context::{CheckContext, CheckResult};
 use crate::faults::{count_firings_in_window, has_own_alert};
 use crate::part_health::monitor::{cannot_see_monitor, ensure_fresh};
-use crate::part_names::is_same_part_name;
+use crate::part_names::{is_same_part_name, last_monitor_readings};
 use crate::view::DecisionView;
 
 pub(super) fn check_alarms(context: &CheckContext) -> VerdictCheck {
@@ -139,11 +139,14 @@ fn first_confirmation(answers: impl Iterator<Item = SourceAnswer>) -> SourceAnsw
 fn ask_monitor(fault: &Fault, episode: &AlertEpisode, view: &DecisionView) -> SourceAnswer {
     let label = |name| episode.labels.get(name).unwrap_or_default();
     let sources = view.seen.hardware.get(&fault.key.node).into_iter().flat_map(|hardware| &hardware.sources);
-    // A disk that the BMC or Ceph reports alerts under its serial number, if Proxmox lists it too.
     let is_alerts_name = |name: &String| is_same_part_name(&sanitize_name(name), &sanitize_name(label("component")));
+    // A disk that the BMC or Ceph reports alerts under Proxmox's name for it, which is found by serial number or OSD.
+    let listed_disks = last_monitor_readings(view.seen, &fault.key.node, MonitorSource::DiskList);
+    let disk = listed_disks.iter().find(|disk| is_alerts_name(&disk.name));
     let is_meant = |part: &&PartReading| {
         part.class.alarm_class() == label("alarm_class")
-            && [Some(&part.name), part.serial.as_ref()].into_iter().flatten().any(is_alerts_name)
+            && ([Some(&part.name), part.serial.as_ref()].into_iter().flatten().any(is_alerts_name)
+                || disk.is_some_and(|disk| !disk.osds.is_disjoint(&part.osds)))
     };
     let mut answers = Vec::new();
     for (source, status) in sources {

@@ -193,7 +193,11 @@ fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wait> {
         {
             format!("after {reason}: {why}")
         }
-        CaseOrigin::Person { by, reason, .. } => format!("asked for by {by}: {reason}"),
+        CaseOrigin::Person { by, reason, .. } if case.faults.is_empty() => format!("asked for by {by}: {reason}"),
+        // A person has the node drained for a disk that cannot be replaced in place. The technician must learn which.
+        CaseOrigin::Person { by, reason, .. } => {
+            format!("asked for by {by}: {reason}\nFaulty: {}", format_list(&case.faults))
+        }
     };
     // The text never calls it "safe" to switch the machine off. That answer is valid only at the moment when the
     // technician asks pitlane.
