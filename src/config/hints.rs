@@ -78,7 +78,9 @@ pub fn hints_that_block_drains(config: &ClusterConfig) -> Vec<String> {
 
 /// Returns a warning if no alert can reach pitlane in any way.
 pub fn warn_if_no_source_of_alerts(config: &ClusterConfig) -> Option<&'static str> {
-    let has_source = config.rules.monitor.is_enabled()
+    let monitor = &config.rules.monitor;
+    let has_source = monitor.proxmox
+        || (monitor.bmc && !monitor.bmc_nodes.is_empty())
         || config.alertmanager.is_some()
         || config.http.has_alert_certificates()
         || config.tokens.iter().any(|token| token.role.has_right(AccessRight::DeliverAlerts));

@@ -10,7 +10,7 @@ use pitlane::model::text::sanitize::quote_for_shell;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 
 use super::init::{create_member_root, run_on_member};
-use super::lab::LabEnvironment;
+use super::lab::{LabEnvironment, write_script};
 use super::site::{EVENT_TIMEOUT, TestSite, small_cluster};
 use crate::contracts::redfish_server::{RedfishServer, ServedVendor};
 
@@ -76,6 +76,34 @@ impl NewInstallation {
         self.run_pitlane(&[&init[..], &account, bmcs].concat()).await
     }
 
+    /// Types each answer when its question appears, and expects no further question. Returns what the terminal showed.
+    async fn run_init_at_terminal(&self, answers: &[(&str, &str)]) -> String {
+        // In place of a login on the node, this prints what the setup script printed there.
+        write_script(&self.site.path("member/bin/ssh"), "cat >/dev/null; cat answer");
+        let program = quote_for_shell(env!("CARGO_BIN_EXE_pitlane"));
+        let line = format!("PATH=$PWD/member/bin:$PATH {program} init root@pve1 --endpoint {}", self.endpoint);
+        let mut terminal = self.build_command("script");
+        terminal
+            .args(["-qec", &line, "/dev/null"])
+            .env("SHELL", "/bin/sh")
+            .stdin(Stdio::piped())
+            .stdout(Stdio::piped());
+        let mut child = terminal.spawn().expect("script, of the package bsdutils");
+        let (mut keyboard, mut screen) = (child.stdin.take().expect("piped"), child.stdout.take().expect("piped"));
+        let mut shown = Vec::new();
+        for (question, answer) in answers {
+            while !shown.ends_with(question.as_bytes()) {
+                let read = tokio::time::timeout(EVENT_TIMEOUT, screen.read_buf(&mut shown)).await;
+                assert!(matches!(read, Ok(Ok(1..))), "no {question:?} in {}", String::from_utf8_lossy(&shown));
+            }
+            keyboard.write_all(format!("{answer}\n").as_bytes()).await.expect("it reads");
+        }
+        let has_ended = tokio::time::timeout(EVENT_TIMEOUT, screen.read_to_end(&mut shown)).await.is_ok();
+        let shown = String::from_utf8_lossy(&shown).into_owned();
+        assert!(has_ended && child.wait().await.expect("ours").success(), "{shown}");
+        shown
+    }
+
     fn read_config(&self) -> String {
         fs::read_to_string(self.site.path(CONFIG)).expect("it was written")
     }
@@ -115,38 +143,26 @@ async fn options_write_the_monitor_only_if_every_login_works() {
 #[tokio::test(flavor = "multi_thread")]
 async fn at_a_terminal_init_asks_for_the_bmcs_and_hides_the_password() {
     let new = NewInstallation::prepare().await;
-    let program = quote_for_shell(env!("CARGO_BIN_EXE_pitlane"));
-    let line = format!("{program} init --answer answer --runs-on outside --endpoint {}", new.endpoint);
-    let mut terminal = new.build_command("script");
-    terminal.args(["-qec", &line, "/dev/null"]).stdin(Stdio::piped()).stdout(Stdio::piped());
-    let mut child = terminal.spawn().expect("script, of the package bsdutils");
-    let (mut keyboard, mut screen) = (child.stdin.take().expect("piped"), child.stdout.take().expect("piped"));
-    let (password, mut shown) = (new.lab.get_fact("password"), Vec::new());
-    for (question, answer) in [
-        ("Switch this on? [y/N] ", "y"),
+    let password = new.lab.get_fact("password");
+    let answers = [
+        ("answer m in place of y.\r\nGo on? [y/N] ", "m"),
+        ("Enter leaves it open: ", "y"),
         ("is enough. [y/N] ", "y"),
         ("BMC of pve1: ", &new.bmc_address),
         ("User [pitlane]: ", ""),
         ("Password: ", &password),
         ("BMC of pve2: ", "end"),
-    ] {
-        while !shown.ends_with(question.as_bytes()) {
-            let read = tokio::time::timeout(EVENT_TIMEOUT, screen.read_buf(&mut shown)).await;
-            assert!(matches!(read, Ok(Ok(1..))), "no {question:?} in {}", String::from_utf8_lossy(&shown));
-        }
-        keyboard.write_all(format!("{answer}\n").as_bytes()).await.expect("it reads");
-    }
-    screen.read_to_end(&mut shown).await.expect("it ends");
-    let shown = String::from_utf8_lossy(&shown);
-    assert!(child.wait().await.expect("it ends").success() && !shown.contains(&password), "{shown}");
+    ];
+    let shown = new.run_init_at_terminal(&answers).await;
+    assert!(!shown.contains(&password), "{shown}");
     assert!(new.read_config().contains("password_file: \"secrets/bmc-pve1\""), "{}", new.read_config());
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn without_being_asked_the_monitor_stays_off_and_doctor_warns() {
+async fn with_two_times_yes_the_monitor_stays_off_and_doctor_warns() {
     let new = NewInstallation::prepare().await;
-    let (code, output) = new.run_pitlane(&["init", "--answer", "answer", "--endpoint", &new.endpoint]).await;
-    assert!(code == Some(0) && !new.read_config().contains("\nmonitor:"), "{output}");
+    let shown = new.run_init_at_terminal(&[("Go on? [y/N] ", "y"), ("Enter leaves it open: ", "y")]).await;
+    assert!(!new.read_config().contains("\nmonitor:"), "{shown}");
     let (_, output) = new.run_pitlane(&["doctor"]).await;
     assert!(output.contains("Not watched:\n  - no source of alerts"), "{output}");
 

@@ -76,7 +76,7 @@ pub struct InitArgs {
     /// Where pitlane itself runs: outside, the ID of a guest, or the name of a node. Asked if not given.
     #[arg(long, value_name = "PLACE", conflicts_with_all = ["print", "undo"])]
     pub runs_on: Option<String>,
-    /// Let pitlane watch disks and ZFS pools itself. Asked if there is a terminal and no configuration yet.
+    /// Let pitlane watch disks and ZFS pools itself. At a terminal, and without --yes, it asks for the nodes' BMCs.
     #[arg(long, conflicts_with_all = ["print", "undo"])]
     pub monitor: bool,
     /// Also watch this node's BMC: NODE=https://ADDRESS for Redfish, or NODE=ipmi://ADDRESS. Repeat it for each node.

@@ -49,6 +49,11 @@ To read every command first: pitlane init --print";
 const MAINTENANCE_CONFIRMATION_TEXT: &str = "
 With --maintenance-api the token also gets Sys.Modify on /. pitlane uses it only for HA maintenance mode, but a thief could
 destroy Ceph pools and change backup jobs with it: docs/reference/permissions.md#ha-maintenance-through-the-api";
+/// Part of the confirmation, because a question of its own would stall scripts that type a fixed list of answers.
+const MONITOR_OFFER: &str = "
+
+pitlane can also watch the hardware itself, without Prometheus: disks and ZFS pools through Proxmox; fans, power supplies
+and memory through each node's BMC. It only reads. To set that up as well, answer m in place of y.";
 /// The API token's name; its user is `pitlane@pve`.
 const TOKEN_NAME: &str = "ctl";
 
@@ -72,11 +77,16 @@ pub(crate) async fn run_init(
         )
         .await;
     }
-    let monitor_options = monitor::read_monitor_options(args)?;
+    let mut monitor_options = monitor::read_monitor_options(args)?;
     match (&args.member, &args.answer) {
         (Some(member), None) => {
             let more = if args.maintenance_api { MAINTENANCE_CONFIRMATION_TEXT } else { "" };
-            ask_for_confirmation(member, &format!("{CONFIRMATION_TEXT}{more}"), args.yes)?;
+            let offer = if monitor_options.is_none() { MONITOR_OFFER } else { "" };
+            if ask_for_answer(member, &format!("{CONFIRMATION_TEXT}{more}{offer}"), args.yes, &["y", "yes", "m"])?
+                == "m"
+            {
+                monitor_options.get_or_insert_default();
+            }
         }
         (None, None) if !args.print => {
             return Err(usage_error(
@@ -163,7 +173,7 @@ async fn perform_setup(
         urls,
         domains: dns_names::parse_member_dns_domains(&sections),
         runs_on: runs_on::determine_own_location(global, args, &members).await?,
-        monitor: monitor::determine_monitor_setup(monitor_options, (global, args), &members, backend, printer).await?,
+        monitor: monitor::determine_monitor_setup(monitor_options, args, &members, backend, printer).await?,
     };
     ready.monitor.iter().try_for_each(|monitor| monitor.write_password_files(config_dir))?;
     let written =
@@ -184,7 +194,9 @@ async fn perform_setup(
     }
     let next = match ready.monitor {
         Some(_) => "Then see what it watches, and what it does not: pitlane hardware",
-        None => "Then connect your alerts: docs/start/put-into-service.md#2-connect-your-alerts",
+        None => {
+            "Then connect your alerts, or switch the monitor on: docs/start/put-into-service.md#2-connect-your-alerts"
+        }
     };
     printer.print_hint(&format!("\nStart the service: {}\n{next}", systemd_unit::instructions_for_starting_service()));
     Ok(CliExit::Done)
@@ -268,8 +280,13 @@ fn setup_script_variables(ssh_public_key: &str, needs_token: bool, maintenance_a
 
 /// Asks the user to confirm, unless `--yes` was given.
 fn ask_for_confirmation(member: &str, question: &str, skip_prompt: bool) -> Result<(), CliError> {
+    ask_for_answer(member, question, skip_prompt, &["y", "yes"]).map(drop)
+}
+
+/// Returns which of the `consents` the user typed; any other answer refuses. `--yes` counts as `y`.
+fn ask_for_answer(member: &str, question: &str, skip_prompt: bool, consents: &[&str]) -> Result<String, CliError> {
     if skip_prompt {
-        return Ok(());
+        return Ok("y".to_owned());
     }
     if !std::io::stdin().is_terminal() {
         return Err(usage_error(format!(
@@ -281,8 +298,9 @@ fn ask_for_confirmation(member: &str, question: &str, skip_prompt: bool) -> Resu
     let _ = err.flush();
     let mut line = String::new();
     let read = std::io::stdin().lock().read_line(&mut line);
-    if read.is_ok() && matches!(line.trim().to_ascii_lowercase().as_str(), "y" | "yes") {
-        return Ok(());
+    let answer = line.trim().to_ascii_lowercase();
+    if read.is_ok() && consents.contains(&answer.as_str()) {
+        return Ok(answer);
     }
     Err(CliError::new(CliExit::Refused, "nothing was changed"))
 }

@@ -1,4 +1,4 @@
-//! Asks at the terminal whether pitlane should watch the hardware, and for each node's BMC.
+//! Asks at the terminal for each node's BMC.
 
 use pitlane_config::BmcNode;
 use pitlane_model::ids::NodeName;
@@ -7,26 +7,19 @@ use super::bmc_login::{BmcAddress, BmcTester, LoginFailure, test_bmc_login};
 use super::{MonitorSetup, is_valid_password};
 use crate::init::terminal::Questions;
 
-const MONITOR_QUESTION: &str = "
-pitlane can watch the hardware itself, without Prometheus: disks and ZFS pools through Proxmox; fans, power supplies and
-memory through each node's BMC. It only reads. Switch this on?";
 const BMC_QUESTION: &str =
-    "Do the nodes have BMCs (iDRAC, iLO, XClarity, IPMI) with an account for pitlane? Read-only is enough.";
+    "\nDo the nodes have BMCs (iDRAC, iLO, XClarity, IPMI) with an account for pitlane? Read-only is enough.";
 const ADDRESS_HELP: &str =
     "Write https://ADDRESS for Redfish, or ipmi://ADDRESS for IPMI. Enter skips a node, and `end` all the rest.";
 
-/// Returns `None` if the monitor is not wanted.
-pub(super) async fn ask_for_monitor_setup(
+pub(super) async fn ask_for_bmcs(
     members: &[&NodeName],
     tester: &dyn BmcTester,
     questions: &mut dyn Questions,
-) -> Option<MonitorSetup> {
-    if !questions.ask_yes_or_no(MONITOR_QUESTION).await {
-        return None;
-    }
+) -> MonitorSetup {
     let mut setup = MonitorSetup::default();
     if !questions.ask_yes_or_no(BMC_QUESTION).await {
-        return Some(setup);
+        return setup;
     }
     questions.print_line(ADDRESS_HELP);
     let mut last_working: Option<BmcNode> = None;
@@ -35,7 +28,7 @@ pub(super) async fn ask_for_monitor_setup(
             let answer = questions.ask_line(&format!("BMC of {node}: ")).await;
             let address = match (answer.trim(), BmcAddress::parse(&answer)) {
                 ("", _) => break,
-                ("end", _) => return Some(setup),
+                ("end", _) => return setup,
                 (_, Ok(address)) => address,
                 (_, Err(why)) => {
                     questions.print_line(&format!("  That is no BMC address: {why}."));
@@ -57,7 +50,7 @@ pub(super) async fn ask_for_monitor_setup(
             }
         }
     }
-    Some(setup)
+    setup
 }
 
 async fn ask_for_account(

@@ -19,7 +19,7 @@ use serde_json::json;
 
 use super::config_dir::ConfigDir;
 use super::terminal::TerminalQuestions;
-use super::{GlobalArgs, InitArgs, LocalBackend, Printer, usage_error};
+use super::{InitArgs, LocalBackend, Printer, usage_error};
 use crate::exit::{CliError, CliExit};
 use crate::input;
 
@@ -75,26 +75,24 @@ fn is_valid_password(password: &str) -> bool {
     !password.is_empty() && !password.contains(|c: char| c.is_control() && c != '\t')
 }
 
-/// Tests what the options asked for. Without options, it asks if there is a terminal and no configuration yet.
+/// Tests the BMCs of the options. If the monitor is wanted without any, it asks for them at the terminal.
 pub(super) async fn determine_monitor_setup(
-    from_options: Option<MonitorSetup>,
-    (global, args): (&GlobalArgs, &InitArgs),
+    wanted: Option<MonitorSetup>,
+    args: &InitArgs,
     members: &[&NodeName],
     backend: &dyn LocalBackend,
     printer: Printer,
 ) -> Result<Option<MonitorSetup>, CliError> {
-    let tester = SystemBmcTester(backend);
-    if let Some(setup) = from_options {
+    let (Some(setup), tester) = (wanted, SystemBmcTester(backend)) else { return Ok(None) };
+    if !setup.bmcs.is_empty() {
         let tested = test_bmcs_from_options(setup, members, &tester).await?;
-        if !tested.bmcs.is_empty() {
-            printer.print_hint(&format!("The BMC login works for {}.", format_list(tested.bmcs.keys())));
-        }
+        printer.print_hint(&format!("The BMC login works for {}.", format_list(tested.bmcs.keys())));
         return Ok(Some(tested));
     }
-    if global.config.exists() || args.yes || !std::io::stdin().is_terminal() {
-        return Ok(None);
+    if args.yes || !std::io::stdin().is_terminal() {
+        return Ok(Some(setup));
     }
-    Ok(dialogue::ask_for_monitor_setup(members, &tester, &mut TerminalQuestions).await)
+    Ok(Some(dialogue::ask_for_bmcs(members, &tester, &mut TerminalQuestions).await))
 }
 
 async fn test_bmcs_from_options(

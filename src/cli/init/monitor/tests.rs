@@ -50,18 +50,17 @@ impl Questions for ScriptedAnswers {
 }
 
 /// Plays the dialogue for pve1 to pve3 with answers that are separated by `|`. Returns the logins that were tried, too.
-async fn answer_dialogue(answers: &'static str) -> (Option<MonitorSetup>, Vec<String>) {
+async fn answer_dialogue(answers: &'static str) -> (MonitorSetup, Vec<String>) {
     let (members, bmcs) = (["pve1", "pve2", "pve3"].map(NodeName::from), FakeBmcs::default());
     let mut answers = ScriptedAnswers(answers.split('|').collect());
-    let setup = dialogue::ask_for_monitor_setup(&members.each_ref(), &bmcs, &mut answers).await;
+    let setup = dialogue::ask_for_bmcs(&members.each_ref(), &bmcs, &mut answers).await;
     (setup, bmcs.logins.into_inner().expect("no panic"))
 }
 
 #[tokio::test]
-async fn the_monitor_stays_off_unless_the_answer_is_yes() {
-    assert!(answer_dialogue("").await.0.is_none());
-    for answers in ["y", "y|y", "y|y|end|ipmi://old||right"] {
-        let setup = answer_dialogue(answers).await.0.expect("switched on");
+async fn without_a_bmc_only_proxmox_is_watched() {
+    for answers in ["", "y", "y|end|ipmi://old||right"] {
+        let setup = answer_dialogue(answers).await.0;
         assert_eq!(setup.render_config_lines(), ["monitor: {proxmox: true}"], "{answers}");
     }
 }
@@ -69,7 +68,7 @@ async fn the_monitor_stays_off_unless_the_answer_is_yes() {
 #[tokio::test]
 async fn only_logins_that_worked_are_written() {
     let answers =
-        "y|y|192.0.2.1|https://bmc1/login.html|ro|wrong|y|https://bmc1|ro|right|y|ipmi://recent|||ipmi://old||wrong|";
+        "y|192.0.2.1|https://bmc1/login.html|ro|wrong|y|https://bmc1|ro|right|y|ipmi://recent|||ipmi://old||wrong|";
     let (setup, logins) = answer_dialogue(answers).await;
     assert_eq!(logins, ["pve1 wrong", "pve1 right", "pve2 right", "pve2 right", "pve3 wrong"]);
     let expected = format!(
@@ -88,13 +87,13 @@ bmc:
       cipher_suite: 17"#,
         fake_fingerprint()
     );
-    assert_eq!(setup.expect("switched on").render_config_lines().join("\n"), expected);
+    assert_eq!(setup.render_config_lines().join("\n"), expected);
 }
 
 #[tokio::test]
 async fn no_password_goes_to_a_certificate_that_was_not_confirmed() {
-    let (setup, logins) = answer_dialogue("y|y|https://bmc1||right|n").await;
-    assert!(setup.expect("switched on").bmcs.is_empty() && logins.is_empty(), "{logins:?}");
+    let (setup, logins) = answer_dialogue("y|https://bmc1||right|n").await;
+    assert!(setup.bmcs.is_empty() && logins.is_empty(), "{logins:?}");
 }
 
 #[tokio::test]
