@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use pitlane::model::ids::NodeName;
+use pitlane::model::time::Time;
 use serde_json::Value;
 
 use super::MonitoredSite;
@@ -23,6 +24,8 @@ pub(super) async fn run_intermittent_fan_story(
     set_fan_running: impl Fn(bool),
 ) {
     let monitored = MonitoredSite::start(POLL_INTERVAL, describe_bmc).await;
+    // The first poll is at the start, and the regular ones begin at any time within an interval of it.
+    monitored.wait_for_poll_after(Time::now()).await;
     let last_poll = monitored.fetch_poll_times().await;
     for _ in 0..3 {
         set_fan_running(false);
