@@ -17,6 +17,8 @@ mod kills;
 mod load;
 #[path = "../minimal_ports.rs"]
 mod minimal_ports;
+#[path = "../process_usage.rs"]
+mod process_usage;
 #[path = "../rules.rs"]
 mod rules;
 mod server;

@@ -7,6 +7,7 @@ use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
 use super::load::LoadTarget;
+use super::process_usage::{read_cpu_seconds, read_memory_mib};
 
 /// The token of a server that runs on loopback for a few seconds. Its hash below is `printf %s alerts | sha256sum`.
 const TOKEN: &str = "alerts";
@@ -123,35 +124,20 @@ fn is_responding(port: u16, path: &str) -> bool {
 }
 
 impl ServerProcess {
-    fn read_proc_file(&self, what: &str) -> String {
-        fs::read_to_string(format!("/proc/{}/{what}", self.child.id())).expect("the server runs")
-    }
-
-    /// Returns the CPU seconds that the process and its ended children have used.
     pub fn cpu_seconds(&self) -> f64 {
-        let stat = self.read_proc_file("stat");
-        let fields = stat.rsplit(") ").next().expect("a name in brackets").split(' ');
-        let ticks: u64 = fields.skip(11).take(4).map(|field| field.parse::<u64>().expect("a count")).sum();
-        // The kernel counts a hundred ticks a second on every Linux that we build for.
-        ticks as f64 / 100.0
-    }
-
-    fn status_field_mib(&self, field: &str) -> f64 {
-        let status = self.read_proc_file("status");
-        let line = status.lines().find_map(|line| line.strip_prefix(field)).expect("a field");
-        line.trim_start_matches(':').trim().trim_end_matches(" kB").trim().parse::<f64>().expect("a size") / 1024.0
+        read_cpu_seconds(&self.child)
     }
 
     pub fn resident_mib(&self) -> f64 {
-        self.status_field_mib("VmRSS")
+        read_memory_mib(&self.child, "VmRSS")
     }
 
     /// Returns the resident memory that is not backed by a file.
     pub fn anonymous_mib(&self) -> f64 {
-        self.status_field_mib("RssAnon")
+        read_memory_mib(&self.child, "RssAnon")
     }
 
     pub fn peak_resident_mib(&self) -> f64 {
-        self.status_field_mib("VmHWM")
+        read_memory_mib(&self.child, "VmHWM")
     }
 }
