@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use pitlane_model::case::{Case, Handover, Phase};
-use pitlane_model::monitor::reading::{MonitorSource, PartClass};
+use pitlane_model::case::{Handover, Phase, PhaseName};
+use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading};
 use pitlane_model::monitor::record::{NodeCondition, PartId, TrackedPart};
 use pitlane_model::observed::PartSource;
 use pitlane_model::seen::PortError;
@@ -67,7 +67,10 @@ impl NodeMonitor {
             log.condition = log.condition.max(condition);
         }
         (self.condition, self.is_online, self.waiting_phase) = (condition, is_online, waiting_phase);
-        self.forget_explained_parts(case, state, time.elapsed);
+        self.accepted_parts =
+            case.iter().flat_map(|case| case.parts.accepted.keys()).map(|key| key.slot.clone()).collect();
+        self.given_up_lists = case.iter().flat_map(|case| case.parts.given_up.keys().copied()).collect();
+        self.forget_explained_parts(state, time.elapsed);
         needs_all_reads
     }
 
@@ -96,21 +99,13 @@ impl NodeMonitor {
     }
 
     /// Forgets a missing part once a person has dealt with it, so that its empty slot is like any other.
-    fn forget_explained_parts(&mut self, case: Option<&Case>, state: &StoredState, elapsed: Duration) {
+    fn forget_explained_parts(&mut self, state: &StoredState, elapsed: Duration) {
         let is_explained = |id: &PartId, part: &TrackedPart| {
             let Some(missing_since) = part.missing_since else { return false };
-            let is_named =
-                |name: &str| part.alias.iter().chain([&id.name]).any(|own_name| own_name.eq_ignore_ascii_case(name));
-            let is_from_bmc = part.listed_by.is_some_and(MonitorSource::is_from_bmc);
-            let list = if is_from_bmc { PartSource::Bmc } else { PartSource::Proxmox };
-            let is_accepted = case.is_some_and(|case| {
-                case.parts.given_up.contains_key(&list) || case.parts.accepted.keys().any(|key| is_named(&key.slot))
-            });
             let mut closed_since =
                 state.past.iter().filter(|past| past.node == self.record.node && past.closed_at >= missing_since);
-            is_accepted
-                || self.is_ignored(id)
-                || closed_since.any(|past| past.faults.iter().any(|fault| is_named(&fault.component)))
+            self.may_be_missing(id)
+                || closed_since.any(|past| past.faults.iter().any(|fault| has_name(id, part, &fault.component)))
         };
         let explained = self.record.parts.iter().filter(|(id, part)| is_explained(id, part));
         for id in explained.map(|(id, _)| id.clone()).collect::<Vec<_>>() {
@@ -119,4 +114,25 @@ impl NodeMonitor {
             }
         }
     }
+
+    /// Whether an operator has said that the part's absence is no fault.
+    pub(super) fn may_be_missing(&self, id: &PartId) -> bool {
+        let is_accepted = |part: &TrackedPart| {
+            let is_from_bmc = part.listed_by.is_some_and(MonitorSource::is_from_bmc);
+            self.given_up_lists.contains(if is_from_bmc { &PartSource::Bmc } else { &PartSource::Proxmox })
+                || self.accepted_parts.iter().any(|name| has_name(id, part, name))
+        };
+        self.is_ignored(id) || self.record.parts.get(id).is_some_and(is_accepted)
+    }
+
+    /// A pool resilvers after a disk was replaced. If it is still degraded afterwards, that is a fault.
+    pub(super) fn is_rebuilding_after_work(&self, reading: &PartReading) -> bool {
+        reading.is_rebuilding
+            && reading.health == PartHealth::Warning
+            && self.waiting_phase.is_some_and(|(phase, _)| phase == PhaseName::Proving)
+    }
+}
+
+fn has_name(id: &PartId, part: &TrackedPart, name: &str) -> bool {
+    part.alias.iter().chain([&id.name]).any(|own_name| own_name.eq_ignore_ascii_case(name))
 }

@@ -9,6 +9,7 @@ use pitlane_model::monitor::reading::{MonitorSource, PartHealth, PartReadings};
 use pitlane_model::monitor::record::{MonitorRecord, NodeCondition, PartId, TrackedPart};
 use pitlane_model::monitor::rules::MonitorRules;
 use pitlane_model::monitor::status::{SharedNodeHardware, SourceStatus};
+use pitlane_model::observed::PartSource;
 use pitlane_model::seen::PortError;
 use pitlane_model::time::{Time, age_at};
 
@@ -26,6 +27,11 @@ pub(super) struct NodeMonitor {
     pub is_online: bool,
     /// The phase of the node's case and its start, while that phase waits for readings.
     pub waiting_phase: Option<(PhaseName, Time)>,
+    /// The parts and the lists of parts whose differences an operator has accepted in the node's case.
+    pub accepted_parts: Vec<String>,
+    pub given_up_lists: Vec<PartSource>,
+    /// When a reload gave the node another BMC. Reads that began earlier went to the old one.
+    pub bmc_replaced_at: Option<Time>,
     pub timers: BTreeMap<MonitorSource, ReadTimer>,
     /// Spreads this node's reads against those of the others.
     pub schedule_seed: u64,
@@ -53,6 +59,9 @@ impl NodeMonitor {
             condition: NodeCondition::InService,
             is_online: true,
             waiting_phase: None,
+            accepted_parts: Vec::new(),
+            given_up_lists: Vec::new(),
+            bmc_replaced_at: None,
             timers: BTreeMap::new(),
             disks: BTreeMap::new(),
             missed_once: BTreeSet::new(),
@@ -93,6 +102,9 @@ impl NodeMonitor {
         }
         let bmc = rules.bmc_endpoints.get(&node);
         let is_other_bmc = self.record.bmc.as_ref() != bmc;
+        if is_other_bmc && self.record.bmc.is_some() {
+            self.bmc_replaced_at = Some(time.now);
+        }
         self.record.bmc = bmc.cloned();
         for source in MonitorSource::ALL {
             if !self.is_source_enabled(source) || (is_other_bmc && source.is_from_bmc()) {
@@ -129,7 +141,9 @@ impl NodeMonitor {
     ) {
         let source = read.source();
         self.timers.entry(source).or_default().record_finish(answer.as_ref().err());
-        if !self.is_source_enabled(source) {
+        let is_from_old_bmc =
+            source.is_from_bmc() && self.bmc_replaced_at.is_some_and(|at| start.at < at && at <= time.now);
+        if !self.is_source_enabled(source) || is_from_old_bmc {
             return;
         }
         if source == MonitorSource::BmcSummary {

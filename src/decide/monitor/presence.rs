@@ -144,7 +144,7 @@ impl NodeMonitor {
     }
 
     fn record_miss(&mut self, source: MonitorSource, id: &PartId, time: MonitorTime) {
-        let (is_ignored, has_log) = (self.is_ignored(id), self.record.log.is_some());
+        let (may_be_missing, has_log) = (self.may_be_missing(id), self.record.log.is_some());
         let Some(part) = self.record.parts.get_mut(id).filter(|part| {
             // Another source's finding about a missing part can still end.
             part.missing_since.is_none() || part.listed_by != Some(source)
@@ -156,7 +156,7 @@ impl NodeMonitor {
             self.request_read_at(source, time.elapsed + SECOND_READ_AFTER.min(self.rules.poll_every.0));
         } else if part.listed_by != Some(source) {
             part.findings.remove(&source);
-        } else if is_ignored || part.has_successor || is_named_by_path(id, part) {
+        } else if may_be_missing || part.has_successor || is_named_by_path(id, part) {
             self.record.parts.remove(id);
         } else {
             part.missing_since = Some(time.now);

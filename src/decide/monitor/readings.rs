@@ -134,7 +134,9 @@ impl NodeMonitor {
         let is_explained = id.class == PartClass::System && self.is_system_health_explained();
         let awaits_details = id.class == PartClass::System
             && self.timers.get(&MonitorSource::BmcDetails).is_none_or(ReadTimer::is_answer_pending);
-        let (has_log, condition) = (self.record.log.is_some(), start.condition.max(self.condition));
+        let is_expected =
+            is_excused(start.condition.max(self.condition), id.class) || self.is_rebuilding_after_work(reading);
+        let has_log = self.record.log.is_some();
         let part = self.record.parts.entry(id.clone()).or_default();
         if id.class == PartClass::Disk {
             apply_thresholds(reading, &mut part.counters, &self.rules.disks, time.now);
@@ -150,7 +152,7 @@ impl NodeMonitor {
             && lags_behind_log(part, start);
         if predates_logged_end {
             self.recheck_details_after_lag(source, time.elapsed);
-        } else if !is_excused(condition, id.class) && !awaits_details {
+        } else if !is_expected && !awaits_details {
             let is_new = raise_finding(part, source, severity, has_log);
             if is_new && id.class == PartClass::Disk && source != MonitorSource::Smart {
                 let name = self.alert_id_of_part(&id).name;
