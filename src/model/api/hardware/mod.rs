@@ -16,7 +16,7 @@ pub use sources::{SourceState, WatchedSource};
 
 use super::views::TurnSnapshot;
 use crate::ids::NodeName;
-use crate::monitor::reading::PartHealth;
+use crate::monitor::reading::{PartClass, PartHealth};
 use crate::monitor::rules::MonitorRules;
 use crate::monitor::status::NodeHardware;
 use crate::text::words::format_list;
@@ -147,10 +147,15 @@ impl AlertSenders {
 }
 
 impl NodeHardwareView {
-    /// The parts with a warning or worse, worst class first. Ignored parts are left out.
+    /// The parts with a warning or worse, worst class first. Ignored parts are left out, and so is a bad overall health
+    /// that another part explains.
     pub fn bad_parts(&self) -> impl Iterator<Item = (&PartGroup, &WatchedPart)> {
         let parts = self.groups.iter().flat_map(|group| group.parts.iter().map(move |part| (group, part)));
-        parts.filter(|(_, part)| part.is_bad())
+        let is_system = |group: &PartGroup| group.class == Some(PartClass::System);
+        let is_explained = self.groups.iter().any(|group| !is_system(group) && parts::is_bad_health(group.health));
+        parts.filter(move |(group, part)| {
+            part.is_bad() && !(is_explained && is_system(group) && part.alert_since.is_none())
+        })
     }
 
     /// Whether the monitor reads this node, and every source has a current reading.

@@ -161,6 +161,16 @@ fn each_cause_of_a_gap_is_reported_as_its_kind() {
 }
 
 #[test]
+fn a_bad_overall_health_is_named_only_if_no_part_explains_it() {
+    let mut node = TestNode::healthy();
+    node.source_mut(BmcSummary).readings.parts.push(PartReading::new(PartClass::System, "System", Critical, ""));
+    let named = |view: NodeHardwareView| -> Vec<_> { view.bad_parts().map(|(_, part)| part.name.clone()).collect() };
+    assert_eq!(named(node.build_view()), ["System"]);
+    node.source_mut(BmcSummary).readings.parts[0].health = Warning;
+    assert_eq!(named(node.build_view()), ["FAN1"]);
+}
+
+#[test]
 fn an_ignored_part_does_not_make_its_node_faulty() {
     let mut node = TestNode::healthy();
     node.source_mut(BmcSummary).readings.parts[0].health = Critical;
