@@ -9,15 +9,15 @@ use serde_json::Value;
 use super::MonitoredSite;
 use crate::end_to_end::site::{EVENT_TIMEOUT, TestSite};
 
-/// Leaves room for three stops between two polls.
-const POLL_INTERVAL: Duration = Duration::from_secs(40);
+/// The default. It leaves room for three stops between two polls, even on a busy machine.
+const POLL_INTERVAL: Duration = Duration::from_secs(60);
 const STOP_DURATION: Duration = Duration::from_secs(5);
 const PAUSE_BETWEEN_STOPS: Duration = Duration::from_secs(1);
 /// A case reads the parts list at most once a minute.
 const CASE_STEP_TIMEOUT: Duration = Duration::from_secs(240);
 
 /// The fan stops three times for five seconds between two polls; the node is drained, repaired and returned. That takes
-/// about three minutes. `set_fan_running` stops or starts the fan that the BMC calls `fan`, and logs that.
+/// about four minutes. `set_fan_running` stops or starts the fan that the BMC calls `fan`, and logs that.
 pub(super) async fn run_intermittent_fan_story(
     describe_bmc: impl FnOnce(&TestSite) -> String,
     fan: &str,
