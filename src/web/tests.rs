@@ -24,7 +24,9 @@ use tower::ServiceExt;
 use crate::AcceptedTokens;
 
 pub(super) async fn send_request(fixture: &WebFixture, request: Request<Body>) -> Response<Body> {
-    let alerts = Router::new().route("/alerts/alertmanager", post(|| async { "stored" }));
+    let alerts = Router::new()
+        .route("/alerts/alertmanager", post(|| async { "stored" }))
+        .route("/alerts/webhook", post(|| async { "stored" }));
     // Use a fresh rate limiter for each request, so that a test's wrong tokens do not lock it out.
     let app = super::WebContext { rate_limiter: Default::default(), ..fixture.app.clone() };
     super::cluster_router(app, alerts).oneshot(request).await.expect("a router always answers")

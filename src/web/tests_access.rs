@@ -122,10 +122,14 @@ async fn each_route_admits_exactly_the_roles_in_the_access_table() {
 /// Adapters build the webhook routes. A route that is missing from the access table is closed to everybody.
 #[test]
 fn every_webhook_route_is_in_the_access_table() {
-    let sources = [include_str!("../adapters/alertmanager/route.rs"), include_str!("../adapters/tickets/hook.rs")];
+    let sources = [
+        include_str!("../adapters/alertmanager/route.rs"),
+        include_str!("../adapters/webhook/route.rs"),
+        include_str!("../adapters/tickets/hook.rs"),
+    ];
     let routed = sources.iter().flat_map(|text| text.split(".route(\"").skip(1));
     let routed: Vec<&str> = routed.filter_map(|rest| rest.split('"').next()).collect();
-    assert_eq!(routed.len(), 3, "{routed:?}");
+    assert_eq!(routed.len(), 4, "{routed:?}");
     let table = crate::cluster_routes().table;
     for path in routed {
         assert!(table.iter().any(|entry| entry.path == path), "{path} has no entry");
