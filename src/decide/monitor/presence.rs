@@ -1,6 +1,6 @@
 //! Remembers which parts a node has. Only that memory tells a part that vanished from a slot that was always empty.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading, PartReadings};
@@ -42,31 +42,56 @@ impl NodeMonitor {
                 }
             }
         }
-        for arrival in &arrivals {
-            self.replace_part_by_arrival(source, arrival, readings);
+        if !arrivals.is_empty() {
+            let predecessors = self.find_replaceable_parts(source, readings);
+            arrivals.iter().for_each(|arrival| self.replace_part_by_arrival(source, arrival, &predecessors));
         }
         self.link_disks_to_proxmox_names();
     }
 
+    /// The remembered parts that are faulty or not shown, with the health under which the readings list them.
+    fn find_replaceable_parts(
+        &self,
+        source: MonitorSource,
+        readings: &PartReadings,
+    ) -> Vec<(PartId, Option<PartHealth>)> {
+        let listed: BTreeMap<PartId, PartHealth> =
+            readings.parts.iter().map(|one| (part_id(one), one.health)).collect();
+        let remembered = self.record.parts.iter().filter(|(_, part)| part.listed_by == Some(source));
+        let replaceable = remembered.filter_map(|(id, part)| {
+            let health = listed.get(id).copied();
+            let is_replaceable = match health {
+                None => part.missing_since.is_some() || !readings.unread.contains_key(&id.class),
+                Some(health) => health == PartHealth::Absent || !part.findings.is_empty(),
+            };
+            is_replaceable.then(|| (id.clone(), health))
+        });
+        replaceable.collect()
+    }
+
     /// A disk is replaced by one with another serial number, and a firmware update renames sensors. Both look like one
     /// part that goes and one that comes.
-    fn replace_part_by_arrival(&mut self, source: MonitorSource, arrival: &PartId, readings: &PartReadings) {
+    fn replace_part_by_arrival(
+        &mut self,
+        source: MonitorSource,
+        arrival: &PartId,
+        replaceable: &[(PartId, Option<PartHealth>)],
+    ) {
         let can_replace = |new: &&TrackedPart| !self.is_ignored(arrival) && !is_named_by_path(arrival, new);
         let Some(new) = self.record.parts.get(arrival).filter(can_replace) else { return };
-        let listing = |id: &PartId| readings.parts.iter().find(|one| one.class == id.class && one.name == id.name);
         let peers = || {
-            let is_peer = |id: &PartId, part: &TrackedPart| id.class == arrival.class && part.listed_by == Some(source);
-            self.record.parts.iter().filter(move |(id, part)| *id != arrival && is_peer(id, part))
+            let of_class = replaceable.iter().filter(|(id, _)| id.class == arrival.class && id != arrival);
+            of_class.filter_map(|(id, health)| Some((id, self.record.parts.get(id)?, *health)))
         };
-        let is_gone = |id: &PartId, part: &TrackedPart| match listing(id) {
-            None => part.missing_since.is_some() || !readings.unread.contains_key(&id.class),
-            // A slot that is listed as empty is explained only by the same part in another slot.
-            Some(slot) => slot.health == PartHealth::Absent && part.serial.is_some() && part.serial == new.serial,
+        // A slot that is listed as empty is explained only by the same part in another slot.
+        let is_gone = |part: &TrackedPart, health: Option<PartHealth>| {
+            health.is_none()
+                || (health == Some(PartHealth::Absent) && part.serial.is_some() && part.serial == new.serial)
         };
         let likeness = |part: &TrackedPart| (!part.osds.is_disjoint(&new.osds), !part.findings.is_empty());
-        let gone = peers().filter(|(id, part)| is_gone(id, part)).max_by_key(|(_, part)| likeness(part));
-        let faulty = peers().find(|(_, part)| !part.findings.is_empty() && !part.has_successor);
-        match (gone.map(|(id, _)| id.clone()), faulty.map(|(id, _)| id.clone())) {
+        let gone = peers().filter(|(_, part, health)| is_gone(part, *health)).max_by_key(|(_, part, _)| likeness(part));
+        let faulty = peers().find(|(_, part, _)| !part.findings.is_empty() && !part.has_successor);
+        match (gone.map(|(id, ..)| id.clone()), faulty.map(|(id, ..)| id.clone())) {
             (Some(gone), _) => drop(self.record.parts.remove(&gone)),
             (None, Some(faulty)) if source == MonitorSource::DiskList => {
                 self.record.parts.entry(faulty).or_default().has_successor = true;
