@@ -122,6 +122,16 @@ groups:
           manual: docs/how-to/troubleshooting.md
           action: "pitlane status has the date, or the new fingerprint. Trust the certificate's authority, or pin the new one."
 
+      - alert: PitlaneTokenExpires
+        # Only if the API token or its user has an end. pitlane's own warning begins at the same time.
+        expr: pitlane_proxmox_token_expiry_timestamp_seconds - time() < 21 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "the Proxmox API token {{ $labels.token }} expires soon, or has expired; pitlane cannot read the cluster without it"
+          manual: docs/reference/permissions.md#renew-the-token
+          action: "pitlane status has the date, and the command that extends the token."
+
       - alert: PitlaneHardwareUnwatched
         # Only with the built-in monitor. A node in maintenance may be switched off.
         expr: min without (source) (pitlane_monitor_source_up) == 0 unless pitlane_node_maintenance

@@ -24,6 +24,7 @@ tests:
       - {series: 'pitlane_config_last_reload_successful{job="pitlane", instance="a"}', values: '1x600'}
       - {series: 'pitlane_store_last_backup_timestamp_seconds{job="pitlane", instance="a"}', values: '0+60x600'}
       - {series: 'pitlane_pinned_certificate_expiry_timestamp_seconds{job="pitlane", instance="a", node="pve1"}', values: '4000000x600'}
+      - {series: 'pitlane_proxmox_token_expiry_timestamp_seconds{job="pitlane", instance="a", token="pitlane@pve!ctl"}', values: '1900000x600'}
       - {series: 'pitlane_monitor_source_up{job="pitlane", instance="a", node="pve1", source="smart"}', values: '1x59 0x120 1x420'}
       - {series: 'pitlane_node_maintenance{job="pitlane", instance="a", node="pve1"}', values: '_x50 1x120 stale'}
       - {series: 'pitlane_channels_silent{job="pitlane", instance="a"}', values: '0x600'}
@@ -51,6 +52,7 @@ tests:
       - {series: 'pitlane_config_last_reload_successful{job="pitlane", instance="a"}', values: '0x3000'}
       - {series: 'pitlane_store_last_backup_timestamp_seconds{job="pitlane", instance="a", cluster="uncopied"}', values: '60x3000'}
       - {series: 'pitlane_pinned_certificate_expiry_timestamp_seconds{job="pitlane", instance="a", cluster="pinned", node="pve1"}', values: '4000000x3000'}
+      - {series: 'pitlane_proxmox_token_expiry_timestamp_seconds{job="pitlane", instance="a", cluster="expiring", token="pitlane@pve!ctl"}', values: '1900000x3000'}
       - {series: 'pitlane_monitor_source_up{job="pitlane", instance="a", cluster="deaf", node="pve1", source="smart"}', values: '1x3000'}
       - {series: 'pitlane_monitor_source_up{job="pitlane", instance="a", cluster="deaf", node="pve1", source="bmc-summary"}', values: '0x3000'}
       - {series: 'pitlane_channels_silent{job="pitlane", instance="a", cluster="mute"}', values: '1x3000'}
@@ -76,6 +78,7 @@ tests:
           - {value: 1, labels: '{alertname="PitlaneReloadRefused", instance="a", severity="warning"}'}
           - {value: 1, labels: '{alertname="PitlaneBackupOld", cluster="uncopied", instance="a", severity="warning"}'}
           - {value: 1, labels: '{alertname="PitlaneCertificatePinEnds", cluster="pinned", instance="a", node="pve1", severity="warning"}'}
+          - {value: 1, labels: '{alertname="PitlaneTokenExpires", cluster="expiring", instance="a", severity="warning"}'}
           - {value: 1, labels: '{alertname="PitlaneHardwareUnwatched", cluster="deaf", instance="a", node="pve1", severity="warning"}'}
           - {value: 1, labels: '{alertname="PitlaneCannotNotify", cluster="mute", instance="a", severity="critical"}'}
           - {value: 1, labels: '{alertname="PitlaneRedCards", cluster="risky", instance="a", severity="warning"}'}

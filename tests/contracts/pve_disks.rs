@@ -167,6 +167,15 @@ async fn smart_data_gives_health_and_counters() {
 }
 
 #[tokio::test]
+async fn a_wear_indicator_that_may_count_upwards_is_not_taken_for_the_life_left() {
+    for (id, life_left) in [("230", None), ("233", Some(1))] {
+        let wear = json!({"id": id, "name": "Media_Wearout_Indicator", "value": 1, "fail": "-", "raw": "0"});
+        let disk = read_smart(json!({"health": "PASSED", "attributes": [wear]})).await.expect("a reading");
+        assert_eq!(disk.counters.get(&LifeLeftPercent).copied(), life_left, "{id}");
+    }
+}
+
+#[tokio::test]
 async fn a_pool_names_its_faulty_member() {
     let cases = [
         ("online", Good, "ONLINE", None),

@@ -3,6 +3,7 @@ use pitlane_model::ids::CaseId;
 use pitlane_model::monitor::reading::MonitorSource;
 use pitlane_model::monitor::status::{NodeHardware, SourceStatus};
 use pitlane_model::observed::HelperView;
+use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::owed::{Debt, Owed};
 use pitlane_model::seen::Seen;
 use pitlane_model::time::{Period, Time};
@@ -134,6 +135,8 @@ fn every_metric_that_operators_are_shown_exists() {
     snapshot
         .pins
         .insert("pve1".into(), pitlane_model::api::certificate_pin::PinState::Replaced { sha256: String::new() });
+    snapshot.observed.pve.token.expiry =
+        Some(TokenExpiry { token: "pitlane@pve!ctl".to_owned(), expires_at: snapshot.turn_at, ends_with_user: false });
     let smart = SourceStatus { readings: Default::default(), read_at: None, max_age: Period::mins(1), failure: None };
     let hardware = NodeHardware { sources: [(MonitorSource::Smart, smart)].into() };
     snapshot.observed.hardware.insert("pve1".into(), hardware.into());

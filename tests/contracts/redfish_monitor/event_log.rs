@@ -6,6 +6,7 @@ use pitlane::model::seen::PortError;
 use serde_json::{Value, json};
 
 use super::MonitoredBmc;
+use crate::contracts::redfish_server::BrokenAnswer;
 use crate::contracts::redfish_server::ServedVendor::{self, Dell, Hpe, Lenovo, Supermicro};
 
 const NONE: [&str; 0] = [];
@@ -171,4 +172,19 @@ async fn a_full_or_missing_log_is_reported() {
     bmc.server.lock_state().resource_mut("Systems", "")["LogServices"].take();
     bmc.restart_adapter();
     assert!(matches!(bmc.try_read_log().await, Err(PortError::NotFound(_))), "the manager's Log1 is about logins");
+}
+
+#[tokio::test]
+async fn the_pages_of_ilo_4_are_followed_by_their_numbers() {
+    let (mut bmc, path) = (MonitoredBmc::start(Hpe).await, Hpe.log_path());
+    bmc.append_harmless_entries(2);
+    bmc.read_ended_faults().await;
+    bmc.stop_fan_briefly(2, 1);
+    let log = bmc.server.lock_state().log.clone();
+    let first = json!({"Members": log[..2], "Members@odata.count": 2, "Total": 3, "links": {"NextPage": {"page": 2}}});
+    let second = json!({"Members": log[2..], "Members@odata.count": 1, "Total": 3});
+    bmc.break_path(path, BrokenAnswer::Status(200, first.to_string()));
+    bmc.break_path(&format!("{path}?page=2"), BrokenAnswer::Status(200, second.to_string()));
+    assert_eq!(bmc.read_ended_faults().await, ["Fan 2"]);
+    assert_eq!(bmc.read_ended_faults().await, NONE);
 }

@@ -130,3 +130,44 @@ async fn a_bmc_that_hangs_delays_no_other() {
         summary = well.read_summary() => assert!(summary.unread.is_empty()),
     }
 }
+
+#[tokio::test]
+async fn a_missing_page_or_an_overlong_link_makes_no_part_vanish() {
+    let bmc = MonitoredBmc::start(Dell).await;
+    for (count, next, reason) in [
+        (3, "/gone".to_owned(), None),
+        (4, "/gone".to_owned(), Some("is not there")),
+        (4, "/x".repeat(300), Some("a link has more than 512 bytes")),
+    ] {
+        {
+            let mut state = bmc.server.lock_state();
+            let memory = state.resource_mut("Systems", "/Memory");
+            (memory["Members@odata.count"], memory["Members@odata.nextLink"]) = (json!(count), json!(next));
+        }
+        let why = bmc.read_details().await.unread.remove(&PartClass::Memory);
+        assert_eq!(why.is_some(), reason.is_some(), "{why:?}");
+        assert!(why.as_ref().zip(reason).is_none_or(|(why, reason)| why.contains(reason)), "{why:?}");
+    }
+}
+
+#[tokio::test]
+async fn many_large_resources_are_not_all_kept_in_memory() {
+    let bmc = MonitoredBmc::start(Dell).await;
+    bmc.break_path("/large", successful_answer(json!({"Id": "1", "Description": "x".repeat(1_000_000)})));
+    let members = repeat_in_list("Members", r#"{"@odata.id": "/large"}"#, 200);
+    bmc.break_path(&Dell.resource_path("Systems", "/Memory"), members);
+    assert!(bmc.read_details().await.unread[&PartClass::Memory].contains("more than 8388608 bytes"));
+    assert_eq!(bmc.server.take_requests().iter().filter(|request| request.ends_with("/large")).count(), 9);
+}
+
+#[tokio::test]
+async fn a_log_with_a_missing_page_is_not_taken_for_a_short_one() {
+    let mut bmc = MonitoredBmc::start(Supermicro).await;
+    bmc.server.lock_state().log_page_size = 5;
+    bmc.append_harmless_entries(5);
+    bmc.stop_fan_briefly(1, 1);
+    bmc.break_path(&format!("{}?$skip=5", Supermicro.log_path()), BrokenAnswer::Status(404, String::new()));
+    assert!(matches!(bmc.try_read_log().await, Err(PortError::BadResponse(_))));
+    bmc.server.lock_state().broken.clear();
+    assert!(bmc.read_ended_faults().await.is_empty(), "the stop is older than the first read");
+}

@@ -203,3 +203,43 @@ async fn lenovos_active_log_is_a_reading_and_no_history() {
     assert_eq!(list_faults(&bmc.read_details().await), [("DIMM 2", Warning)]);
     assert_eq!(bmc.try_read_log().await.expect("a page").events, []);
 }
+
+#[tokio::test]
+async fn a_part_that_does_not_work_is_not_good_although_the_bmc_rates_it_ok() {
+    let bmc = MonitoredBmc::start(Dell).await;
+    {
+        let mut state = bmc.server.lock_state();
+        let fan = &mut state.resource_mut("Chassis", "/Thermal")["Fans"][0];
+        (fan["Reading"], fan["LowerThresholdCritical"]) = (json!(0), json!(null));
+        state.resource_mut("Chassis", "/Power")["PowerSupplies"][1]["Status"]["State"] = json!("UnavailableOffline");
+    }
+    let summary = bmc.read_summary().await;
+    assert_eq!(["System Board Fan1A", "PS2 Status"].map(|name| find_part(&summary, name).health), [Unknown; 2]);
+}
+
+#[tokio::test]
+async fn no_life_left_counts_only_for_an_ssd() {
+    let bmc = MonitoredBmc::start(Dell).await;
+    for (media, life_left) in [(json!("SSD"), Some(0)), (json!("SMR"), None), (json!(null), None)] {
+        {
+            let mut state = bmc.server.lock_state();
+            let drive = state.resource_mut("Systems", "/Storage/1/Drives/1");
+            (drive["MediaType"], drive["PredictedMediaLifeLeftPercent"]) = (media.clone(), json!(0));
+        }
+        let details = bmc.read_details().await;
+        let counters = &find_part(&details, "Solid State Disk 0:1:1").counters;
+        assert_eq!(counters.get(&PartCounter::LifeLeftPercent).copied(), life_left, "{media}");
+    }
+}
+
+#[tokio::test]
+async fn memory_of_ilo_4_has_its_health_in_a_property_of_its_own() {
+    let bmc = MonitoredBmc::start(Hpe).await;
+    for (id, status) in [("1", "GoodInUse"), ("2", "Degraded")] {
+        let path = Hpe.resource_path("Systems", &format!("/Memory/{id}"));
+        let module = json!({"@odata.id": path, "Id": id, "DIMMStatus": status});
+        bmc.server.lock_state().tree.insert(path, module);
+    }
+    let details = bmc.read_details().await;
+    assert_eq!(["1", "2"].map(|name| find_part(&details, name).health), [Good, Warning]);
+}

@@ -21,6 +21,10 @@ pub(super) const CHANGE: Method = Method::PATCH;
 /// The most resources that one batch may read. A machine with 60 drives has about 200.
 const MAX_RESOURCES: usize = 400;
 const RESOURCE_BYTES_MAX: usize = 1 << 20;
+/// The most that one batch may parse. Its resources stay in memory until it ends, and a large one has 20 KiB.
+const BATCH_BYTES_MAX: usize = 8 << 20;
+/// The longest link that is followed or kept. Links are quoted in errors, and a log has one or two for each entry.
+pub(super) const LINK_BYTES_MAX: usize = 512;
 /// Supermicro's BMCs send all 4,096 entries of their log in one answer of about 3 MiB.
 pub(super) const LOG_PAGE_BYTES_MAX: usize = 8 << 20;
 /// The most parts in one collection or list. The largest servers have 192 memory slots.
@@ -64,6 +68,7 @@ pub(super) struct RequestBatch<'a> {
     http: &'a RedfishHttp,
     requests: AtomicUsize,
     unanswered: AtomicUsize,
+    parsed_bytes: AtomicUsize,
     began: Instant,
     time_limit: Duration,
     /// The value of `$expand` with which a collection comes with its members.
@@ -77,8 +82,8 @@ impl RedfishHttp {
 
     /// After `time_limit` each request of the batch fails, so that what was read until then is not lost.
     pub(crate) fn begin_batch(&self, time_limit: Duration) -> RequestBatch<'_> {
-        let (requests, unanswered) = (AtomicUsize::new(0), AtomicUsize::new(0));
-        RequestBatch { http: self, requests, unanswered, began: Instant::now(), time_limit, expand: None }
+        let [requests, unanswered, parsed_bytes] = [0; 3].map(AtomicUsize::new);
+        RequestBatch { http: self, requests, unanswered, parsed_bytes, began: Instant::now(), time_limit, expand: None }
     }
 }
 
@@ -96,6 +101,7 @@ impl RequestBatch<'_> {
         let Some(response) = self.get_unparsed(path).await? else { return Ok(None) };
         let header = response.headers().get(ETAG).cloned();
         let value = parse_resource(path, response.body())?;
+        self.parsed_bytes.fetch_add(response.body().len(), Ordering::Relaxed);
         let inside = || value["@odata.etag"].as_str().and_then(|tag| tag.parse().ok());
         let tag = header.or_else(inside);
         Ok(Some((value, tag)))
@@ -105,6 +111,7 @@ impl RequestBatch<'_> {
     pub(crate) async fn get_unparsed(&self, path: &str) -> Result<Option<Response<Bytes>>, BmcError> {
         self.requests.fetch_add(1, Ordering::Relaxed);
         self.fail_if_request_limits_exceeded()?;
+        check_link_length(path)?;
         let response = self.send_request(&RedfishRequest::for_reading(path)).await?;
         if matches!(response.status(), StatusCode::NOT_FOUND | StatusCode::GONE | StatusCode::METHOD_NOT_ALLOWED) {
             return Ok(None);
@@ -113,10 +120,13 @@ impl RequestBatch<'_> {
     }
 
     /// # Errors
-    /// The BMC has stopped answering, its time is over, or its tree has too many resources.
+    /// The BMC has stopped answering, its time is over, or its tree is too large.
     pub(crate) fn fail_if_request_limits_exceeded(&self) -> Result<(), BmcError> {
         if self.requests.load(Ordering::Relaxed) > MAX_RESOURCES {
             return Err(BmcError::BadResponse(format!("its tree has more than {MAX_RESOURCES} resources")));
+        }
+        if self.parsed_bytes.load(Ordering::Relaxed) > BATCH_BYTES_MAX {
+            return Err(BmcError::BadResponse(format!("its tree has more than {BATCH_BYTES_MAX} bytes")));
         }
         if self.began.elapsed() >= self.time_limit {
             return Err(BmcError::TooSlow(self.time_limit));
@@ -176,6 +186,11 @@ impl RequestBatch<'_> {
                 Some(next) => self.get_resource(next).await?,
                 None => None,
             };
+            // Some BMCs link to a page behind the last one. Any other missing page would make its parts vanish.
+            let is_short = collection["Members@odata.count"].as_u64().is_some_and(|count| count > members.len() as u64);
+            if page.is_none() && is_short && collection["Members@odata.nextLink"].is_string() {
+                return Err(BmcError::BadResponse("a page of a collection is listed and is not there".to_owned()));
+            }
         }
         match page {
             None => Ok(members),
@@ -249,6 +264,13 @@ impl RequestBatch<'_> {
             }
         })
     }
+}
+
+fn check_link_length(link: &str) -> Result<(), BmcError> {
+    if link.len() > LINK_BYTES_MAX {
+        return Err(BmcError::BadResponse(format!("a link has more than {LINK_BYTES_MAX} bytes")));
+    }
+    Ok(())
 }
 
 pub(super) fn last_path_segment(path: &str) -> &str {

@@ -154,8 +154,9 @@ pub(super) fn reading_from_resource(class: PartClass, name: String, resource: &V
     if parts::is_part_absent(resource) {
         return PartReading::new(class, name, PartHealth::Absent, "empty slot");
     }
-    let mut health = status_health(resource);
-    let mut notes: Vec<String> = text_property(&resource["Status"], "Health").map(str::to_owned).into_iter().collect();
+    let mut health = reported_health(class, resource);
+    let rating = text_property(&resource["Status"], "Health").or_else(|| text_property(resource, "DIMMStatus"));
+    let mut notes: Vec<String> = rating.map(str::to_owned).into_iter().collect();
     notes.extend(format_measurement(class, resource));
     let mut add_finding = |found: PartHealth, note: &str| {
         health = worse_health(health, found);
@@ -185,6 +186,23 @@ pub(super) fn reading_from_resource(class: PartClass, name: String, resource: &V
     }
 }
 
+/// The BMC's own rating. `OK` counts only for a part that works: one that stands still must not pass as repaired.
+fn reported_health(class: PartClass, resource: &Value) -> PartHealth {
+    let is_offline = resource["Status"]["State"] == "UnavailableOffline";
+    let speed = [&resource["SpeedPercent"]["SpeedRPM"], &resource["Reading"]].into_iter().find_map(Value::as_f64);
+    let is_stopped_fan = class == PartClass::Fan && speed.is_some_and(|speed| speed <= 0.0);
+    match status_health(resource) {
+        PartHealth::Good if is_offline || is_stopped_fan => PartHealth::Unknown,
+        // iLO 4 gives its memory modules no `Status`.
+        PartHealth::Unknown => match resource["DIMMStatus"].as_str() {
+            Some("GoodInUse") => PartHealth::Good,
+            Some("Degraded") => PartHealth::Warning,
+            _ => PartHealth::Unknown,
+        },
+        health => health,
+    }
+}
+
 fn format_measurement(class: PartClass, resource: &Value) -> Option<String> {
     let reading = resource["Reading"].as_f64();
     match class {
@@ -202,9 +220,14 @@ fn format_measurement(class: PartClass, resource: &Value) -> Option<String> {
     }
 }
 
-/// For spinning disks some BMCs report 0 or 255 instead of nothing.
+/// For spinning disks some BMCs report 0 or 255 instead of nothing, so 0 counts only for a disk that is known to be an SSD.
 fn life_left_percent(drive: &Value) -> Option<u64> {
     let from_use = || drive["SSDEnduranceUtilizationPercentage"].as_f64().map(|used| (100.0 - used).max(0.0));
     let left = drive["PredictedMediaLifeLeftPercent"].as_f64().or_else(from_use)?;
-    (drive["MediaType"] != "HDD" && (0.0..=100.0).contains(&left)).then_some(left as u64)
+    let wears_out = match drive["MediaType"].as_str() {
+        Some("SSD") => true,
+        Some("HDD" | "SMR") => false,
+        _ => left > 0.0,
+    };
+    (wears_out && (0.0..=100.0).contains(&left)).then_some(left as u64)
 }

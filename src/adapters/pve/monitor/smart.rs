@@ -26,6 +26,10 @@ const WEAR_ATTRIBUTES: [&str; 13] = [
     "Perc_Rated_Life_Used",
 ];
 
+/// The id of WD's and SanDisk's `Media_Wearout_Indicator`. It rises from 1 with some firmware and falls from 100 with
+/// other, so a new disk cannot be told from a worn one.
+const AMBIGUOUS_WEAR_ID: i64 = 230;
+
 /// The ATA attributes whose raw value is a count of defects: the id, and a part of smartctl's name for it. The name
 /// matters because vendors reuse ids. For example, 197 is `Current_Pending_ECC_Cnt` on Crucial's SSDs, where it
 /// alternates between 0 and 1 on a healthy disk.
@@ -80,7 +84,10 @@ impl SmartReport {
                 self.findings.push(format!("{} is below its threshold", &*attribute.name));
             }
         }
-        let wear = WEAR_ATTRIBUTES.iter().find_map(|name| attributes.iter().find(|row| row.name.contains(name)));
+        let is_ambiguous =
+            |row: &SmartAttributeRow| row.id.0 == AMBIGUOUS_WEAR_ID && &*row.name == "Media_Wearout_Indicator";
+        let find_row = |name: &&str| attributes.iter().find(|row| row.name.contains(*name) && !is_ambiguous(row));
+        let wear = WEAR_ATTRIBUTES.iter().find_map(find_row);
         if let Some(left) = wear.and_then(|attribute| attribute.value?.0) {
             self.set_life_left(left);
         }

@@ -92,8 +92,9 @@ impl SelCursor {
         let has_overwritten = self.was_full && !page.is_empty() && records.len() < log.count;
         self.overwrites = log.is_full && (self.overwrites || has_overwritten);
         self.was_full = log.is_full && rest.is_empty();
-        self.first = log.first;
-        self.last = page.last().copied().or(log.last);
+        // The log of a BMC that is starting may look empty. Its old entries must not count as new when they come back.
+        self.first = log.first.or(self.first);
+        self.last = page.last().copied().or(log.last).or(self.last);
         self.to_page(changes.events, !rest.is_empty())
     }
 

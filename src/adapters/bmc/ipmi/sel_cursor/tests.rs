@@ -107,6 +107,16 @@ fn only_new_records_are_selected_however_the_log_has_changed() {
 }
 
 #[test]
+fn a_log_that_is_empty_for_a_while_does_not_repeat_its_entries() {
+    let log = new_log(&[FAN_CRITICAL, FAN_CRITICAL_ENDS, FAN_CRITICAL]);
+    let mut cursor = SelCursor::at_end_of_log(&describe_log(&log[..2], false));
+    let pages = [0, 2, 3, 0].map(|length| list_health(&read_next_page(&mut cursor, &log[..length], false)));
+    assert_eq!(pages, [vec![], vec![], vec![Critical], vec![]]);
+    let after_clearing = [new_record(1, 60, FAN_CRITICAL_ENDS)];
+    assert_eq!(list_health(&read_next_page(&mut cursor, &after_clearing, false)), [Good]);
+}
+
+#[test]
 fn a_full_log_counts_as_recording_only_after_it_has_overwritten_a_record() {
     let log = new_log(&[BOOT; 7]);
     let mut cursor = SelCursor::default();

@@ -11,6 +11,7 @@ use serde_json::Value;
 use sha2::{Digest, Sha256};
 
 use super::part_names::normalize_words;
+use crate::bmc::redfish::http::LINK_BYTES_MAX;
 use crate::bmc::redfish::parts::text_property;
 use crate::bmc::redfish::readings::{is_fault, parse_health};
 use crate::bmc::redfish::vendor::hpe_properties;
@@ -123,7 +124,7 @@ fn interpret_entry(entry: &Value, is_repaired: bool) -> Option<EntryMeaning> {
         is_about_redundancy,
         sensor_name: sensor_name(entry).map(sanitize_name),
         sensor_number: entry["SensorNumber"].as_u64(),
-        origin: origin.map(str::to_owned),
+        origin: origin.filter(|path| path.len() <= LINK_BYTES_MAX).map(str::to_owned),
     })
 }
 
@@ -243,7 +244,8 @@ fn is_recovery(entry: &Value, words: &str) -> bool {
     // OpenBMC reports the way back as a crossing in the other direction.
     let is_threshold_event =
         words.contains(" threshold ") || entry["MessageId"].as_str().is_some_and(|id| id.contains("Threshold"));
-    is_threshold_event || contains_any(words, &PHRASES)
+    let is_negated = contains_any(words, &[" not ", " non redundant ", " no longer redundant ", " no longer present "]);
+    is_threshold_event || (contains_any(words, &PHRASES) && !is_negated)
 }
 
 /// HPE replaces the severity of a repaired entry with OK.

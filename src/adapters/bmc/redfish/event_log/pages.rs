@@ -8,7 +8,7 @@ use serde_json::value::RawValue;
 
 use super::entry::LogEntry;
 use crate::bmc::error::BmcError;
-use crate::bmc::redfish::http::{RequestBatch, last_path_segment, parse_resource};
+use crate::bmc::redfish::http::{LINK_BYTES_MAX, RequestBatch, last_path_segment, parse_resource};
 
 /// The largest logs have 4,096 entries, and Dell's pages have 50.
 const PAGES_MAX: usize = 128;
@@ -42,6 +42,21 @@ struct UnparsedPage<'a> {
     next_link: Value,
     #[serde(rename = "@odata.nextLink", default)]
     old_next_link: Value,
+    /// iLO 4 has the size of the whole log here, and the number of the next page in `links`.
+    #[serde(rename = "Total", default)]
+    hpe_total: Value,
+    #[serde(rename = "links", default)]
+    hpe_links: Value,
+}
+
+impl UnparsedPage<'_> {
+    fn link_to_next_page(&self, own_link: &str) -> Option<String> {
+        let standard = self.next_link.as_str().or(self.old_next_link.as_str()).filter(|link| !link.is_empty());
+        standard.map(str::to_owned).or_else(|| {
+            let number = self.hpe_links["NextPage"]["page"].as_u64()?;
+            Some(format!("{}?page={number}", own_link.split('?').next()?))
+        })
+    }
 }
 
 /// What was read of a log.
@@ -59,7 +74,7 @@ impl ListedEntry {
     /// Returns `None` for a member that has no id or is no object.
     fn from_member(member: &RawValue) -> Option<Self> {
         let resource = parse_resource("", member.get().as_bytes()).ok()?;
-        let path = resource["@odata.id"].as_str().unwrap_or_default();
+        let path = resource["@odata.id"].as_str().filter(|path| path.len() <= LINK_BYTES_MAX).unwrap_or_default();
         let id = match &resource["Id"] {
             Value::String(id) => id.clone(),
             Value::Number(id) => id.to_string(),
@@ -109,19 +124,15 @@ pub(super) async fn read_page(batch: &RequestBatch<'_>, path: &str) -> Result<Op
     if page.members.is_none() && page.total != 0 {
         return Err(BmcError::BadResponse(format!("{path} is no list of log entries: it has no members")));
     }
+    let (total, next_link) = (page.hpe_total.as_u64().or(page.total.as_u64()), page.link_to_next_page(path));
     let members = page.members.unwrap_or_default();
     if members.len() > ENTRIES_MAX {
         return Err(too_many_entries_error());
     }
     Ok(Some(EntriesPage {
         entries: members.into_iter().filter_map(ListedEntry::from_member).collect(),
-        total: page.total.as_u64(),
-        next_link: page
-            .next_link
-            .as_str()
-            .or(page.old_next_link.as_str())
-            .filter(|link| !link.is_empty())
-            .map(str::to_owned),
+        total,
+        next_link,
     }))
 }
 
@@ -159,15 +170,17 @@ pub(super) async fn read_listing(
             if has_all || total.is_none() {
                 break;
             }
-            return Err(BmcError::BadResponse(format!("the pages of its event log repeat at {next}")));
+            return Err(BmcError::BadResponse("the pages of its event log repeat".to_owned()));
         }
         if pages_read == PAGES_MAX {
             return Err(BmcError::BadResponse(format!("its event log has more than {PAGES_MAX} pages")));
         }
         page = match read_page(batch, &next).await {
             Ok(Some(page)) => page,
-            Ok(None) => break,
             // Some BMCs link to a page behind the last one, and refuse it.
+            Ok(None) if has_all || total.is_none() => break,
+            // Taken for the whole log, the pages so far would make the old entries behind them look new later.
+            Ok(None) => return Err(BmcError::BadResponse("a page of its event log is not there".to_owned())),
             Err(why) if has_all && why.is_single_resource_error() => break,
             Err(why) => return Err(why),
         };
