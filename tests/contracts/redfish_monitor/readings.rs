@@ -202,6 +202,12 @@ async fn lenovos_active_log_is_a_reading_and_no_history() {
     bmc.server.lock_state().resource_mut("Systems", "/LogServices/ActiveLog/Entries")["Members"] = json!([entry]);
     assert_eq!(list_faults(&bmc.read_details().await), [("DIMM 2", Warning)]);
     assert_eq!(bmc.try_read_log().await.expect("a page").events, []);
+    // A failure must not end the fault. An account that may never read this log still sees the parts' own health.
+    for (status, health) in [(503, Unknown), (403, Good)] {
+        let path = Lenovo.resource_path("Systems", "/LogServices/ActiveLog/Entries");
+        bmc.break_path(&path, BrokenAnswer::Status(status, String::new()));
+        assert_eq!(find_part(&bmc.read_details().await, "DIMM 2").health, health, "{status}");
+    }
 }
 
 #[tokio::test]

@@ -12,6 +12,7 @@ pub(super) use part_names::{KnownPart, KnownParts};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::monitor::event_log::{LogEvent, LogPage, LogPosition};
 use pitlane_model::monitor::reading::{PartClass, PartHealth, PartReadings};
+use pitlane_model::text::sanitize::join_into_one_line;
 use position::{LogMark, UnnamedEvent};
 use serde_json::Value;
 
@@ -149,9 +150,18 @@ impl RedfishClient {
     /// Lenovo's `ActiveLog` lists what is wrong at present, so it is a reading and no history. It knows of faults, such
     /// as a memory module's predicted failure, that the part's own health does not show.
     pub(super) async fn apply_active_log(&self, batch: &RequestBatch<'_>, system: &Value, readings: &mut PartReadings) {
-        let Ok(Some(service)) = find_log_service(batch, system, &["ActiveLog"]).await else { return };
-        let Some(path) = service["Entries"]["@odata.id"].as_str() else { return };
-        let Ok(Some(listing)) = pages::read_listing(batch, path, |_| false).await else { return };
+        let listing = match read_active_log(batch, system).await {
+            Ok(Some(listing)) => listing,
+            Ok(None) | Err(BmcError::Forbidden { .. } | BmcError::Licence { .. }) => return,
+            // A good reading would end the alert of a fault that only this log shows.
+            Err(why) => {
+                for part in readings.parts.iter_mut().filter(|part| part.health == PartHealth::Good) {
+                    part.health = PartHealth::Unknown;
+                    readings.unread.entry(part.class).or_insert_with(|| join_into_one_line(&why.to_string()));
+                }
+                return;
+            }
+        };
         let known = self.known_parts.lock_ignoring_poison();
         for meaning in listing.entries.into_iter().filter_map(|listed| listed.entry?.meaning) {
             let name = known.name_of_part(&meaning);
@@ -162,6 +172,14 @@ impl RedfishClient {
                 (part.health, part.text) = (meaning.health, meaning.message);
             }
         }
+    }
+}
+
+async fn read_active_log(batch: &RequestBatch<'_>, system: &Value) -> Result<Option<pages::LogListing>, BmcError> {
+    let service = find_log_service(batch, system, &["ActiveLog"]).await?.unwrap_or_default();
+    match service["Entries"]["@odata.id"].as_str() {
+        Some(path) => pages::read_listing(batch, path, |_| false).await,
+        None => Ok(None),
     }
 }
 
