@@ -54,6 +54,14 @@ pub(crate) fn last_monitor_readings<'a>(
     status.map_or(&[], |status| &status.readings.parts)
 }
 
+/// Whether the fault names a disk or bay that the monitor reads through the BMC.
+pub(crate) fn is_disk_monitored_by_bmc(fault: &FaultKey, seen: &Observed) -> bool {
+    [MonitorSource::BmcSummary, MonitorSource::BmcDetails]
+        .into_iter()
+        .flat_map(|source| last_monitor_readings(seen, &fault.node, source))
+        .any(|part| part.class == PartClass::Disk && is_same_part_name(&part.name, &fault.component))
+}
+
 /// Whether an entry of [`MonitorSource::DiskList`] is a disk that has dropped out of Proxmox's list.
 pub(crate) fn has_vanished(listed_disk: &PartReading) -> bool {
     matches!(listed_disk.health, PartHealth::Critical | PartHealth::Absent)

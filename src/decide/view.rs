@@ -10,10 +10,12 @@ use std::time::Duration;
 
 pub(crate) use ceph::HostFlagOwner;
 pub(super) use ceph::unknown_daemon_host_wait;
+use pitlane_model::alert::AlertEpisode;
 use pitlane_model::alert::silence::SilencesView;
 use pitlane_model::case::Case;
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::monitor::labels::AlertOrigin;
 use pitlane_model::observed::{
     AlarmsView, ClusterSnapshot, GuestDetail, HaRules, HaView, NodeDetail, NodeSurvey, Observed,
 };
@@ -200,13 +202,24 @@ impl<'a> DecisionView<'a> {
 
     /// Returns all firing faults that keep the case's node from returning to service.
     pub(crate) fn blocking_faults(&self, case: &Case) -> Result<Vec<&Fault>, Wait> {
-        let drains = |fault: &Fault| {
-            self.rules.find_policy(&fault.policy).is_some_and(|policy| policy.respond.action.needs_case())
+        Ok(self.all_faults()?.iter().filter(|fault| fault.is_firing() && self.may_fault_block(case, fault)).collect())
+    }
+
+    /// Returns a fault that would have blocked the node's return after `since`, had a turn seen it firing. A stop from a
+    /// BMC's log has ended by the time it is stored, whereas Alertmanager's alerts outlast a turn.
+    pub(crate) fn first_brief_fault_after(&self, case: &Case, since: Time) -> Result<Option<&Fault>, Wait> {
+        let is_brief = |episode: &AlertEpisode| {
+            episode.received_at > since
+                && !episode.is_firing()
+                && AlertOrigin::of_labels(&episode.labels) != AlertOrigin::Alertmanager
         };
-        let of_case = |fault: &&Fault| {
-            fault.key.node == case.node && fault.is_firing() && (case.faults.contains(&fault.key) || drains(fault))
-        };
-        Ok(self.all_faults()?.iter().filter(of_case).collect())
+        let mut faults = self.all_faults()?.iter();
+        Ok(faults.find(|fault| self.may_fault_block(case, fault) && fault.episodes.iter().any(is_brief)))
+    }
+
+    fn may_fault_block(&self, case: &Case, fault: &Fault) -> bool {
+        let drains = || self.rules.find_policy(&fault.policy).is_some_and(|policy| policy.respond.action.needs_case());
+        fault.key.node == case.node && (case.faults.contains(&fault.key) || drains())
     }
 
     pub(crate) fn case_policy(&self, case: &Case) -> Result<&'a Policy, Wait> {

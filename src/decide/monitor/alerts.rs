@@ -7,7 +7,7 @@ use std::time::Duration;
 use pitlane_model::alert::AlertEpisode;
 use pitlane_model::alert::labels::Labels;
 use pitlane_model::ids::NodeName;
-use pitlane_model::monitor::labels::{AlertOrigin, ORIGIN_LABEL};
+use pitlane_model::monitor::labels::{AlertOrigin, BMC_UNREACHABLE_ALERT, ORIGIN_LABEL};
 use pitlane_model::monitor::reading::PartClass;
 use pitlane_model::monitor::record::{FindingSeverity, PartId, TrackedAlert};
 use pitlane_model::text::hex;
@@ -114,7 +114,7 @@ fn labels_of_alert(node: &NodeName, id: &PartId, severity: FindingSeverity) -> L
         PartClass::StorageController => "StorageControllerUnhealthy",
         PartClass::Disk => "DiskUnhealthy",
         PartClass::ZfsPool => "ZfsPoolUnhealthy",
-        PartClass::System if id.name == BMC_CONNECTION => "BmcUnreachable",
+        PartClass::System if id.name == BMC_CONNECTION => BMC_UNREACHABLE_ALERT,
         PartClass::System => "SystemUnhealthy",
     };
     let severity = match severity {

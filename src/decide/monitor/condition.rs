@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use pitlane_model::case::{Handover, Phase, PhaseName};
+use pitlane_model::case::{Case, Handover, Phase, PhaseName, Worker};
 use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading};
 use pitlane_model::monitor::record::{NodeCondition, PartId, TrackedPart};
 use pitlane_model::observed::PartSource;
@@ -32,6 +32,11 @@ fn is_work(condition: NodeCondition) -> bool {
     matches!(condition, NodeCondition::DiskWork | NodeCondition::HandedOver)
 }
 
+/// A rolling update reboots the node, but nobody opens it. So it repairs no part, and explains no memory error.
+fn is_updated_unattended(case: &Case) -> bool {
+    matches!(case.worker(), Worker::Helper(work) if !work.is_stuck()) && case.owed.work_order.is_none()
+}
+
 impl NodeMonitor {
     /// Returns whether all sources are to be read at once.
     pub(super) fn follow_cases_and_report_if_reading_all(
@@ -44,6 +49,7 @@ impl NodeMonitor {
         let phase = case.map(|case| &case.phase);
         let condition = match phase {
             Some(Phase::HandedOver { handover: Handover::InPlace { .. }, .. }) if is_online => NodeCondition::DiskWork,
+            Some(Phase::HandedOver { .. }) if case.is_some_and(is_updated_unattended) => NodeCondition::Offline,
             Some(Phase::HandedOver { .. }) => NodeCondition::HandedOver,
             _ if is_online => NodeCondition::InService,
             _ => NodeCondition::Offline,

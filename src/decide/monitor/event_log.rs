@@ -83,8 +83,9 @@ impl NodeMonitor {
                 }
                 continue;
             }
-            // A memory error is a common reason why a node is offline, and is logged only then.
-            let explains_crash = condition == NodeCondition::Offline && id.class == PartClass::Memory;
+            // An uncorrectable memory error is a common reason why a node is offline, and is logged only then.
+            let is_uncorrectable = id.class == PartClass::Memory && event.health == PartHealth::Critical;
+            let explains_crash = condition == NodeCondition::Offline && is_uncorrectable;
             if (is_excused(condition, id.class) && !explains_crash) || counted.contains(&id) {
                 continue;
             }

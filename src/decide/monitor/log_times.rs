@@ -1,5 +1,5 @@
 //! Dates log entries by pitlane's clock. A BMC's clock may be years off, but it measures the time between its entries
-//! correctly.
+//! correctly unless it is set.
 
 use std::time::Duration;
 
@@ -15,8 +15,11 @@ pub(super) const TIMELY_WITHIN: Duration = Duration::from_secs(15 * 60);
 /// that an old burst does not count as a recent one.
 pub(super) fn date_entries(created: &[Option<Time>], last_read_at: Time, now: Time, poll_every: Duration) -> Vec<Time> {
     let (mut offsets, mut span, mut previous) = (Vec::new(), Duration::ZERO, None);
+    // A longer step is the BMC's clock being set, as when a server boots and the clock leaves 1970.
+    let step_max = age_at(now, last_read_at) + TIMELY_WITHIN;
     for time in created {
-        span += time.zip(previous).map_or(Duration::ZERO, |(time, previous)| age_at(time, previous));
+        let step = time.zip(previous).map(|(time, previous)| age_at(time, previous));
+        span += step.filter(|step| *step <= step_max).unwrap_or_default();
         previous = time.or(previous);
         offsets.push(span);
     }

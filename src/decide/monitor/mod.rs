@@ -125,6 +125,7 @@ impl ClusterMonitor {
             self.nodes.entry(name.clone()).or_insert_with(|| NodeMonitor::new(name.clone()));
         }
         for (name, node) in &mut self.nodes {
+            node.drop_times_in_future(time.now);
             node.follow_rules(&self.rules, members.nodes.contains_key(name), time);
             if node.follow_cases_and_report_if_reading_all(members.is_online(name), state, time) {
                 self.ceph.request_at(time.elapsed);

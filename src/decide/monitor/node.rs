@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
 use pitlane_model::case::PhaseName;
 use pitlane_model::ids::NodeName;
@@ -16,6 +17,9 @@ use pitlane_model::time::{Time, age_at};
 use super::schedule::{self, ReadTimer};
 use super::smart::SmartDisk;
 use super::{MonitorTime, NodeRead, ReadAnswer, ReadStart};
+
+/// An alert's times can be some milliseconds ahead, because each is later than the one before.
+const CLOCK_SET_BACK_MIN: Duration = Duration::from_secs(60);
 
 /// Only `record` survives a restart. The rest is learned again from the first reads.
 pub(super) struct NodeMonitor {
@@ -87,6 +91,18 @@ impl NodeMonitor {
     pub(super) fn is_ignored(&self, id: &PartId) -> bool {
         let alias = self.record.parts.get(id).and_then(|part| part.alias.as_ref());
         alias.into_iter().chain([&id.name]).any(|name| self.rules.is_part_ignored(&self.record.node, id.class, name))
+    }
+
+    /// Follows a clock that was set back. Readings and log entries that seem older than these times would be ignored
+    /// until it has caught up.
+    pub(super) fn drop_times_in_future(&mut self, now: Time) {
+        for logged in self.record.parts.values_mut().filter_map(|part| part.logged.as_mut()) {
+            (logged.at, logged.read_at) = (logged.at.min(now), logged.read_at.min(now));
+        }
+        self.record
+            .alerts
+            .retain(|_, alert| !alert.firing.is_empty() || age_at(alert.changed_at, now) < CLOCK_SET_BACK_MIN);
+        self.silent_since = self.silent_since.map(|since| since.min(now));
     }
 
     /// Switches sources on and off. What a source has found goes with it, or its alerts would fire for ever.

@@ -31,6 +31,8 @@ impl NodeMonitor {
                 continue;
             }
             part.is_assumed_empty = false;
+            // A disk that has recovered is in use beside the new one, so its loss is a fault again.
+            part.has_successor &= !part.findings.is_empty();
             if part.listed_by.is_none() && is_remembered(source, id.class) {
                 part.listed_by = Some(source);
                 arrivals.push(id);
@@ -43,7 +45,9 @@ impl NodeMonitor {
             }
         }
         if !arrivals.is_empty() {
-            let predecessors = self.find_replaceable_parts(source, readings);
+            let mut predecessors = self.find_replaceable_parts(source, readings);
+            // Ceph may have reported a disk before the first list. Those that are listed with it do not replace it.
+            predecessors.retain(|(id, _)| !arrivals.contains(id));
             arrivals.iter().for_each(|arrival| self.replace_part_by_arrival(source, arrival, &predecessors));
         }
         self.link_disks_to_proxmox_names();
@@ -80,7 +84,7 @@ impl NodeMonitor {
         let can_replace = |new: &&TrackedPart| !self.is_ignored(arrival) && !is_named_by_path(arrival, new);
         let Some(new) = self.record.parts.get(arrival).filter(can_replace) else { return };
         let peers = || {
-            let of_class = replaceable.iter().filter(|(id, _)| id.class == arrival.class && id != arrival);
+            let of_class = replaceable.iter().filter(|(id, _)| id.class == arrival.class);
             of_class.filter_map(|(id, health)| Some((id, self.record.parts.get(id)?, *health)))
         };
         // A slot that is listed as empty is explained only by the same part in another slot.

@@ -14,6 +14,7 @@ use crate::faults::count_firings_in_window;
 use crate::in_place::{find_confirmed_fault, initial_in_place_state};
 use crate::inventory::{self, PartsMismatch};
 use crate::part_health;
+use crate::part_names::is_disk_monitored_by_bmc;
 use crate::turn::CaseContext;
 
 pub(super) fn run_confirming_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
@@ -67,6 +68,8 @@ pub(super) fn dismiss_false_alarm(context: &mut CaseContext) -> Result<Option<Ph
             match disks::find_faulty_disk(key, context.view) {
                 // The monitor notices if such a disk drops off, so its reading below is enough.
                 Err(Wait::NoOsdOn { .. }) if context.view.rules.monitor.proxmox => {}
+                // The same holds for a disk behind a RAID controller, which only the BMC sees.
+                Err(Wait::DiskUnknown { .. }) if is_disk_monitored_by_bmc(key, context.view.seen) => {}
                 disk => disks::check_osds_up(&disk.map_err(unproved)?, context.view).map_err(unproved)?,
             }
         }

@@ -68,7 +68,8 @@ fn stop_return_if_fault_recurs(context: &mut CaseContext) -> Result<Option<Phase
     else {
         return Ok(None);
     };
-    let Some(fault) = context.view.first_blocking_fault(&context.case)?.map(|fault| fault.key.clone()) else {
+    let brief = context.view.first_brief_fault_after(&context.case, context.case.phase.since())?;
+    let Some(fault) = context.view.first_blocking_fault(&context.case)?.or(brief).map(|fault| fault.key.clone()) else {
         return Ok(None);
     };
     let in_place = matches!(&context.case.phase, Phase::GivingBack { handover: Some(Handover::InPlace { .. }), .. });

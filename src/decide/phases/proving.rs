@@ -327,6 +327,11 @@ fn check_alerts_clear(context: &CaseContext) -> Result<(), ProofFailure> {
     if view.rules.alarms != AlarmsSetup::Delivered {
         view.listed_alarms()?;
     }
+    if let Phase::Proving { good_since: Some(since), .. } = &context.case.phase
+        && let Some(fault) = view.first_brief_fault_after(&context.case, *since)?
+    {
+        return Err(ProofFailure::Bad(format!("the alert fired briefly: {}", fault.key)));
+    }
     let (rebuilding, failing): (Vec<_>, Vec<_>) = view
         .blocking_faults(&context.case)?
         .into_iter()

@@ -4,8 +4,10 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use pitlane_model::alert::AlertEpisode;
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
+use pitlane_model::monitor::labels::is_about_silent_bmc;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::verdict::{CheckName, VerdictCheck};
@@ -89,8 +91,11 @@ fn count_drains_in_last_day(case: Option<&Case>, view: &DecisionView) -> u32 {
     u32::try_from(closed + open).unwrap_or(u32::MAX)
 }
 
+/// Silent BMCs do not count: one switch of the management network silences them all, and no server is the worse for it.
 fn nodes_with_firing_faults(view: &DecisionView) -> Result<BTreeSet<NodeName>, Wait> {
-    Ok(view.all_faults()?.iter().filter(|fault| fault.is_firing()).map(|fault| fault.key.node.clone()).collect())
+    let is_counted = |episode: &AlertEpisode| episode.is_firing() && !is_about_silent_bmc(&episode.labels);
+    let faults = view.all_faults()?.iter().filter(|fault| fault.episodes.iter().any(is_counted));
+    Ok(faults.map(|fault| fault.key.node.clone()).collect())
 }
 
 #[cfg(test)]

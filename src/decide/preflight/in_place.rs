@@ -32,7 +32,7 @@ pub(crate) fn verdict_for_disk_service(
     let context = CheckContext { node: &case.node, case: Some(case), view, planned: Err(unplanned) };
     let disks = find_disks_to_service(case, view);
     let osds = disks.as_ref().map(|disks| &disks.osds).map_err(Wait::clone);
-    let checks = vec![
+    let mut checks = vec![
         context.finish_check(CheckName::Disks, &view.seen.ceph, evaluate_disks(&disks)),
         context.finish_check(CheckName::Quorum, &view.seen.pve.first, evaluate_membership(&context)),
         budgets::check_budgets(&context),
@@ -53,6 +53,13 @@ pub(crate) fn verdict_for_disk_service(
         context.finish_check(CheckName::Redundancy, &view.seen.ceph, evaluate_remaining_copies(&context, &osds)),
         super::window::evaluate_work_window_check(&context, view.case_policy(case)),
     ];
+    if !view.has_ceph() && disks.is_err() {
+        // The check of the disks says what is to be done. These would only add that Ceph is not configured.
+        let asks_ceph = [CheckName::CephHealth, CheckName::OkToStop, CheckName::Redundancy];
+        for check in checks.iter_mut().filter(|check| asks_ceph.contains(&check.name)) {
+            *check = context.not_applicable_check(check.name, "configured: no Ceph on the nodes");
+        }
+    }
     let verdict = Verdict { node: case.node.clone(), at: view.now, checks, cards: Vec::new() };
     let plan = disks.and_then(|disks| Ok((in_place_plan(case, &disks, &verdict, view)?, disks)));
     (verdict, plan)

@@ -1,9 +1,16 @@
-//! The label that tells pitlane's own alerts from those of Alertmanager.
+//! The labels that tell pitlane's own alerts from those of Alertmanager, and a silent BMC from a faulty part.
 
 use crate::alert::labels::Labels;
 
 /// Names where an alert comes from. Alerts of Alertmanager do not have it.
 pub const ORIGIN_LABEL: &str = "pitlane_origin";
+/// The `alertname` of the monitor's alert about a BMC that does not answer.
+pub const BMC_UNREACHABLE_ALERT: &str = "BmcUnreachable";
+
+/// Whether the alert says only that a BMC does not answer, be it the monitor's or an exporter's.
+pub fn is_about_silent_bmc(labels: &Labels) -> bool {
+    labels.get("alertname") == Some(BMC_UNREACHABLE_ALERT) || labels.get("alarm_class") == Some("bmc_unreachable")
+}
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum AlertOrigin {

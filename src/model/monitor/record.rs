@@ -130,6 +130,7 @@ pub enum NodeCondition {
     InService,
     /// A technician replaces disks while the node runs.
     DiskWork,
+    /// Also while a rolling update may reboot it.
     Offline,
     HandedOver,
 }

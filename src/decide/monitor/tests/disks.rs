@@ -142,3 +142,27 @@ fn an_ignored_disk_is_not_woken_and_replaces_no_other() {
         |target: &ReadTarget| matches!(target, ReadTarget::Node(_, NodeRead::Smart(disk)) if disk.name == "S3");
     assert!(!server.reads.iter().any(|(_, target)| is_read_of_s3(target)));
 }
+
+#[test]
+fn a_disk_that_recovered_beside_a_new_one_is_missed_when_it_vanishes() {
+    let mut server = TestServer::unread();
+    server.part_mut("S2").health = Warning;
+    server.run_for(5);
+    server.readings_mut(DiskList).parts.push(good_disk("S3", "/dev/sdc"));
+    server.run_for(60);
+    server.part_mut("S2").health = Good;
+    server.run_for(600);
+    server.unlist_part("S2");
+    server.run_for(120);
+    assert_eq!(server.alerts(), ["disk S2 warning ended", "disk S2 critical"]);
+}
+
+#[test]
+fn the_disks_of_the_first_list_do_not_replace_one_that_ceph_reported_before() {
+    let mut server = TestServer::unread();
+    server.readings_mut(CephDevices).parts.push(PartReading { health: Warning, ..good_disk("S2", "/dev/sdb") });
+    server.run_for(5);
+    server.unlist_part("S2");
+    server.run_for(120);
+    assert_eq!(server.shown_health(DiskList, "S2"), Some(Critical));
+}

@@ -159,3 +159,44 @@ fn a_flood_of_entries_is_read_in_portions_and_names_a_limited_number_of_parts() 
     server.run_for(120);
     assert_eq!(server.alerts().len(), 100);
 }
+
+#[test]
+fn entries_from_before_the_bmcs_clock_was_set_are_recent_too() {
+    let mut server = TestServer::watched();
+    server.log_entry_at(0, Memory, "A1", Critical);
+    log_three_stops_from(&mut server, 0);
+    server.bmc_epoch = secs_after_noon(0);
+    server.log_entry_at(server.secs, Fan, "FAN2", Good);
+    server.run_for(60);
+    assert_eq!(server.firings_in_last_hour(), 3);
+    assert!(server.alerts().contains(&"ecc A1 critical".to_owned()), "{:?}", server.alerts());
+}
+
+#[test]
+fn faults_are_noticed_after_pitlanes_clock_was_set_back() {
+    for is_logged in [true, false] {
+        let mut server = TestServer::watched();
+        server.secs += 10 * HOUR;
+        server.run_through_next_poll();
+        server.stop_fan_briefly();
+        server.run_for(60);
+        // The test's two clocks are one, so only a restart can set it back.
+        server.restart_after(0);
+        server.secs -= 5 * HOUR;
+        match is_logged {
+            true => server.stop_fan_briefly(),
+            false => server.part_mut("FAN1").health = Critical,
+        }
+        server.run_for(180);
+        assert_eq!(server.alerts().len(), 2, "is logged: {is_logged}");
+    }
+}
+
+#[test]
+fn a_correctable_memory_error_of_a_booting_node_raises_nothing() {
+    let mut server = TestServer::watched();
+    server.set_online(false);
+    server.log_entry_at(server.secs, Memory, "A1", Warning);
+    server.run_for(120);
+    server.assert_no_alert();
+}
