@@ -140,6 +140,14 @@ async fn hpes_entries_change_in_place_and_may_have_no_time() {
 }
 
 #[tokio::test]
+async fn a_stop_that_crosses_two_thresholds_is_one_critical_fault() {
+    let mut bmc = start_with_old_entries(Dell, 0).await;
+    bmc.stop_fan_briefly(2, 2);
+    let events = bmc.try_read_log().await.expect("a page").events;
+    assert_eq!(events.iter().map(|event| event.health).collect::<Vec<_>>(), [Critical, Good, Critical, Good]);
+}
+
+#[tokio::test]
 async fn a_fault_that_is_logged_again_without_its_end_counts_again() {
     let mut bmc = start_with_old_entries(Supermicro, 0).await;
     for is_running in [false, false, false, true] {

@@ -75,7 +75,11 @@ impl RedfishClient {
         }
         let mut events = self.name_parts(new.events).await;
         self.drop_fans_stopped_by_power_off(&mut events).await;
-        Ok(LogPage { events: end_faults_that_begin_again(events), position: new.position, has_more: new.has_more })
+        Ok(LogPage {
+            events: merge_threshold_crossings(end_faults_that_begin_again(events)),
+            position: new.position,
+            has_more: new.has_more,
+        })
     }
 
     async fn find_log(&self, batch: &mut RequestBatch<'_>) -> Result<LogLocation, BmcError> {
@@ -202,6 +206,24 @@ fn end_faults_that_begin_again(events: Vec<LogEvent>) -> Vec<LogEvent> {
         all.push(event);
     }
     all
+}
+
+/// A fan that stops crosses its warning threshold on the way to the critical one. That is one fault, a critical one.
+fn merge_threshold_crossings(events: Vec<LogEvent>) -> Vec<LogEvent> {
+    let mut next_health = BTreeMap::new();
+    let mut merged = Vec::with_capacity(events.len());
+    for event in events.into_iter().rev() {
+        let part = (event.class, event.part.clone());
+        let is_on_the_way = event.health == PartHealth::Warning
+            && SUMMARY_CLASSES.contains(&event.class)
+            && next_health.get(&part) == Some(&PartHealth::Critical);
+        if !is_on_the_way {
+            next_health.insert(part, event.health);
+            merged.push(event);
+        }
+    }
+    merged.reverse();
+    merged
 }
 
 /// The ids of the system's log services that record hardware faults.
