@@ -34,7 +34,7 @@ pub(super) struct NodeMonitor {
     /// The parts and the lists of parts whose differences an operator has accepted in the node's case.
     pub accepted_parts: Vec<String>,
     pub given_up_lists: Vec<PartSource>,
-    /// When a reload gave the node another BMC. Reads that began earlier went to the old one.
+    /// When a reload gave the node another BMC. Reads that had begun by then went to the old one.
     pub bmc_replaced_at: Option<Time>,
     pub timers: BTreeMap<MonitorSource, ReadTimer>,
     /// Spreads this node's reads against those of the others.
@@ -158,7 +158,7 @@ impl NodeMonitor {
         let source = read.source();
         self.timers.entry(source).or_default().record_finish(answer.as_ref().err());
         let is_from_old_bmc =
-            source.is_from_bmc() && self.bmc_replaced_at.is_some_and(|at| start.at < at && at <= time.now);
+            source.is_from_bmc() && self.bmc_replaced_at.is_some_and(|at| start.at <= at && at <= time.now);
         if !self.is_source_enabled(source) || is_from_old_bmc {
             return;
         }
