@@ -60,10 +60,10 @@ fn summarize_sources(view: &NodeHardwareView, main_source: MonitorSource, now: T
     let mut same_system = view.sources.iter().filter(|one| one.source.is_from_bmc() == main_source.is_from_bmc());
     match (
         main.read_at.filter(|_| main.state == SourceState::Current),
-        same_system.find(|one| one.state.is_unanswered()),
+        same_system.find(|one| !one.is_completely_read()),
     ) {
         (Some(at), None) => format_age(now, at),
-        (Some(at), Some(other)) => format!("{}; {}: {}", format_age(now, at), other.label(), other.state.label()),
+        (Some(at), Some(other)) => format!("{}; {}: {}", format_age(now, at), other.label(), other.describe_state()),
         (None, _) => main.state.label().to_owned(),
     }
 }
@@ -100,7 +100,12 @@ fn format_node_hardware(view: &NodeHardwareView, now: Time) -> String {
         let mut rows = table_with_header(["source", "state", "read", "every"]);
         for source in &view.sources {
             let read = source.read_at.map_or_else(|| "-".to_owned(), |at| format_age(now, at));
-            rows.add_row([source.label().to_owned(), source.state.label().to_owned(), read, source.every.to_string()]);
+            rows.add_row([
+                source.label().to_owned(),
+                source.describe_state().to_owned(),
+                read,
+                source.every.to_string(),
+            ]);
         }
         out = format!("{out}\n{}", render_table(rows));
     }
@@ -110,7 +115,12 @@ fn format_node_hardware(view: &NodeHardwareView, now: Time) -> String {
 /// One row for each source; only the first names the part.
 fn format_part_rows(group: &PartGroup, part: &WatchedPart, now: Time) -> Vec<[String; 5]> {
     let health = if part.ignored && !part.is_bad() { "ignored" } else { describe_part_health(part.health) };
-    let mut first = Some((group.describe_part(part), health.to_owned()));
+    // `monitor.ignore` needs a disk's serial number, because its device name changes.
+    let name = match part.display_name() == part.name {
+        true => group.describe_part(part),
+        false => format!("{} ({})", group.describe_part(part), part.name),
+    };
+    let mut first = Some((name, health.to_owned()));
     let row = |finding: &PartFinding| {
         let (name, health) = first.take().unwrap_or_default();
         let age = finding.at.map_or_else(|| "-".to_owned(), |at| format_age(now, at));
@@ -127,5 +137,7 @@ fn format_gaps(report: &HardwareReport) -> String {
         let (what, remedy) = (capitalize_first(&gap.what), capitalize_first(&gap.remedy));
         out.push_str(&format!("  - {what}{place}: {}. {remedy}.\n", gap.why));
     }
-    fit_to_terminal(&format!("{out}{}\n", report.senders.describe_cover()))
+    out.push_str(&format!("{}\n", report.senders.describe_cover()));
+    out.extend(report.ignore_warnings.iter().map(|warning| format!("Warning: {warning}.\n")));
+    fit_to_terminal(&out)
 }

@@ -218,7 +218,7 @@ fn format_incomplete_alert_list_warning(why: &str) -> String {
 fn format_alert_lines(status: &ServiceStatus) -> String {
     let mut out = String::new();
     for fault in status.faults.iter().filter(|fault| fault.is_firing()) {
-        out.push_str(&format!("Fails: {}.\n", fault.key));
+        out.push_str(&format!("{}.\n", fault.describe_failure()));
     }
     for alert in &status.unplaced {
         out.push_str(&format!("{alert}.\n"));

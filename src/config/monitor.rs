@@ -1,6 +1,7 @@
 //! Completes and checks the section `monitor` with the rest of the file.
 
 use pitlane_model::monitor::rules::{BmcEndpoint, MonitorRules};
+use pitlane_model::time::Period;
 
 use super::bmc::BmcNode;
 use super::file::ConfigFile;
@@ -23,12 +24,27 @@ pub(crate) fn report_monitor_section_mistakes(file: &mut SectionChecker) {
     if file.get("monitor.bmc") == Some(true) && lacks_bmcs {
         file.add_note("monitor.bmc", "no BMC is configured, so none is watched; list them under bmc.nodes");
     }
+    note_frequent_reads(file);
     for index in 0..file.get_list("monitor.ignore").len() {
         let entry = format!("monitor.ignore.{index}");
         let has_no_key = file.child_keys(&entry).is_empty()
             && !["node", "class", "part"].iter().any(|key| file.is_key_in_file(&format!("{entry}.{key}")));
         if file.has_valid_value(&entry) && has_no_key {
             file.report_mistake(&entry, "it would ignore every part of every node; write node, class or part");
+        }
+    }
+}
+
+fn note_frequent_reads(file: &mut SectionChecker) {
+    let (bmcs, nodes) = ("BMCs, which can then hang or refuse logins", "the nodes and their disks");
+    for (key, least, switch, loaded) in [
+        ("monitor.poll_every", Period::secs(30), "monitor.bmc", bmcs),
+        ("monitor.details_every", Period::mins(5), "monitor.bmc", bmcs),
+        ("monitor.poll_every", Period::secs(10), "monitor.proxmox", nodes),
+        ("monitor.smart_every", Period::mins(1), "monitor.proxmox", nodes),
+    ] {
+        if file.get(switch) == Some(true) && file.get::<Period>(key).is_some_and(|every| every.0 < least.0) {
+            file.add_note(key, format!("reading this often puts load on {loaded}; write {least} or more"));
         }
     }
 }

@@ -73,6 +73,11 @@ fn simplify_schema_defaults_for_editors(schema: &mut Value, definitions: &Value)
     }
 }
 
+/// Whether `written` is `word` with an ending, as `monitoring` is for `monitor`.
+fn is_longer_form_of_word(written: &str, word: &str) -> bool {
+    word.len() > 3 && written.strip_prefix(word).is_some_and(|ending| ending.chars().all(|c| c.is_ascii_lowercase()))
+}
+
 /// The type name in a `$ref`.
 fn ref_type_name(reference: &str) -> &str {
     reference.trim_start_matches("#/$defs/")
@@ -193,12 +198,19 @@ impl<'s> SchemaChecker<'s, '_> {
         let (key, whole) = (&entry.key, join_key_path(path, &entry.key));
         let file = known_keys.iter().copied().find(|known_keys| known_keys.strip_suffix("_file") == Some(key));
         let near = file.or_else(|| closest_match(key, known_keys.iter().copied()));
+        let near = near.or_else(|| known_keys.iter().copied().find(|known| is_longer_form_of_word(key, known)));
+        // YAML reads `key:value` as one word.
+        let unspaced = key.split_once(':').filter(|(name, _)| known_keys.contains(name));
+        let near = unspaced.map(|(name, _)| name).or(near);
         self.misspelt.extend(near.map(|near| join_key_path(path, near)));
         let secret = ["token", "secret", "password", "apitoken", "api_token"];
         let text = match near {
             _ if secret.contains(&key.to_ascii_lowercase().as_str()) => {
                 let name = near.map(|near| format!(" as {near}")).unwrap_or_default();
                 format!("{whole}: secrets do not belong in this file; put it in a file of its own and name that{name}")
+            }
+            Some(name) if unspaced.is_some() => {
+                format!("{whole} is not known; write a space after the colon: {name}: {}", &key[name.len() + 1..])
             }
             Some(near) => format!("{whole} is not known; did you mean {near}?"),
             None => format!("{whole} is not known; known here: {}", known_keys.join(", ")),

@@ -1,5 +1,6 @@
 //! Reads the body of a report, and names all of its mistakes at once.
 
+use pitlane_model::monitor::reading::PartClass;
 use pitlane_model::text::sanitize::{is_deceptive_char, join_into_one_line};
 use pitlane_model::webhook::{ReportedProblem, ReportedSeverity, ReportedState, WebhookReport};
 use serde_json::{Map, Value};
@@ -9,6 +10,9 @@ pub const REPORT_BYTES_MAX: usize = 64 * 1024;
 
 const FIELDS: [&str; 11] =
     ["source", "key", "state", "host", "address", "kind", "part", "severity", "text", "sequence", "cluster"];
+/// The kinds that the manual lists for the shipped policies.
+const KNOWN_KINDS: [&str; 10] =
+    ["fan", "psu", "temperature", "ecc", "disk", "raid", "zfs", "storage-controller", "nic", "bmc"];
 const WORD_CHARS_MAX: usize = 63;
 /// Enough for a host name and a service name together. A key is indexed, and PostgreSQL limits that to 2,700 bytes.
 const KEY_CHARS_MAX: usize = 512;
@@ -22,6 +26,26 @@ pub struct ParsedReport {
     pub report: WebhookReport,
     /// The cluster of a fleet that the sender names.
     pub cluster: Option<String>,
+}
+
+impl ParsedReport {
+    /// What the sender should know about a report that is valid, but probably has no effect.
+    pub fn describe_warning(&self) -> Option<String> {
+        let ReportedState::Bad(problem) = &self.report.state else { return None };
+        (!KNOWN_KINDS.contains(&problem.kind.as_str())).then(|| {
+            let (kind, known) = (quote_value(&problem.kind), KNOWN_KINDS.join(", "));
+            format!(
+                "kind is {kind}, so the alert starts nothing unless a policy matches it; the known kinds are {known}"
+            )
+        })
+    }
+}
+
+/// Gives a class of `monitor.ignore` the name that policies match.
+fn normalize_kind(written: &str) -> String {
+    let kind = written.to_ascii_lowercase();
+    let class = serde_json::from_value::<PartClass>(Value::from(kind.as_str()));
+    class.map_or(kind, |class| class.alarm_class().to_owned())
 }
 
 /// # Errors
@@ -70,7 +94,7 @@ impl FieldReader<'_> {
         ReportedProblem {
             host: self.read_name("host", NAME_CHARS_MAX).unwrap_or_default(),
             address: self.read_name("address", NAME_CHARS_MAX),
-            kind: self.read_word("kind").map_or_else(|| "unknown".to_owned(), |kind| kind.to_ascii_lowercase()),
+            kind: self.read_word("kind").map_or_else(|| "unknown".to_owned(), |kind| normalize_kind(&kind)),
             part: self.read_shortened_line("part", NAME_CHARS_MAX),
             severity: severity.unwrap_or(ReportedSeverity::Warning),
             text: self.read_shortened_line("text", TEXT_CHARS_MAX),
@@ -195,6 +219,18 @@ mod tests {
         assert_eq!(state("UNKNOWN"), Some(("icinga:7".to_owned(), ReportedState::Unknown)));
         for other in ["", "ok", "DOWNTIMESTART", "ACKNOWLEDGEMENT"] {
             assert_eq!(state(other), None, "{other}");
+        }
+    }
+
+    #[test]
+    fn a_kind_has_both_spellings_and_an_unknown_one_gets_a_warning() {
+        let spellings =
+            [("Power-Supply", "psu"), ("psu", "psu"), ("memory", "ecc"), ("zfs-pool", "zfs"), ("system", "bmc")];
+        for (written, kind) in spellings.into_iter().chain([("nic", "nic"), ("gpu", "gpu")]) {
+            let body = json!({"source": "s", "key": "k", "state": "bad", "host": "pve1", "kind": written});
+            let parsed = parse_report(body.to_string().as_bytes()).expect("a report");
+            assert!(matches!(&parsed.report.state, ReportedState::Bad(problem) if problem.kind == kind), "{written}");
+            assert_eq!(parsed.describe_warning().is_some(), kind == "gpu", "{written}");
         }
     }
 

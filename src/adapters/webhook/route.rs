@@ -120,18 +120,26 @@ async fn handle_report(State(state): State<ReportState>, request: Request) -> Re
     }
     let mut body = Vec::new();
     let reading = tokio::time::timeout(BODY_TIMEOUT, read_body_into(&mut body, request.into_body())).await;
+    let mut warning = None;
     let outcome = match reading {
         _ if !state.is_enabled => ReportOutcome::SwitchedOff,
         _ if body.len() > REPORT_BYTES_MAX => ReportOutcome::TooLarge,
         Err(_) | Ok(Err(_)) => ReportOutcome::Incomplete,
         Ok(Ok(())) => match parse_report(&body) {
-            Ok(parsed) => deliver_report(&state, &parsed).await,
+            Ok(parsed) => {
+                warning = parsed.describe_warning();
+                deliver_report(&state, &parsed).await
+            }
             Err(mistakes) => ReportOutcome::Malformed(mistakes),
         },
     };
     (state.on_outcome)(&outcome);
     let Some((status, why)) = outcome.describe_refusal() else {
-        return axum::Json(json!({"outcome": outcome.name()})).into_response();
+        let mut answer = json!({"outcome": outcome.name()});
+        if let Some(warning) = warning {
+            answer["warning"] = json!(warning);
+        }
+        return axum::Json(answer).into_response();
     };
     tracing::warn!("a report to /alerts/webhook was refused: {why}");
     if state.is_enabled {

@@ -429,9 +429,26 @@ fn the_monitor_is_off_by_default_and_knows_the_configured_bmcs() {
             ("{class: power-supply}", "{}", "it would ignore every part of every node"),
             ("{class: power-supply}", "{clas: fan}", "class"),
             ("bmc: true", "bmc_nodes: [pve1]", "bmc_nodes"),
+            ("bmc: true", "bmc:true", "write a space after the colon: bmc: true"),
+            ("monitor:", "monitoring:", "did you mean monitor?"),
         ],
         |text| load_config_and_format_mistakes(text, &FILES),
     );
     let notes = super::load_config_and_format_notes("monitor: {bmc: true}\n", &FILES);
     assert!(notes.contains("no BMC is configured, so none is watched"), "{notes}");
+    for (every, has_note) in [("1s", true), ("30s", false)] {
+        let notes = super::load_config_and_format_notes(&text.replace("30s", every), &FILES);
+        assert_eq!(notes.contains("puts load on BMCs"), has_note, "{notes}");
+    }
+}
+
+#[test]
+fn an_ignored_class_has_both_spellings() {
+    let class_of = |name: &str| {
+        let config = load_valid_config(&format!("monitor: {{ignore: [{{class: {name}}}]}}\n"));
+        config.rules.monitor.ignore[0].class.expect("a class")
+    };
+    for name in ["fan", "power-supply", "temperature", "memory", "storage-controller", "disk", "zfs-pool", "system"] {
+        assert_eq!(class_of(class_of(name).alarm_class()), class_of(name));
+    }
 }

@@ -7,7 +7,7 @@ use std::time::Duration;
 use pitlane_model::alert::AlertEpisode;
 use pitlane_model::alert::labels::Labels;
 use pitlane_model::ids::NodeName;
-use pitlane_model::monitor::labels::{AlertOrigin, BMC_UNREACHABLE_ALERT, ORIGIN_LABEL};
+use pitlane_model::monitor::labels::{AlertOrigin, BMC_CONNECTION_PART, BMC_UNREACHABLE_ALERT, ORIGIN_LABEL};
 use pitlane_model::monitor::reading::PartClass;
 use pitlane_model::monitor::record::{FindingSeverity, PartId, TrackedAlert};
 use pitlane_model::text::hex;
@@ -16,8 +16,6 @@ use sha2::{Digest as _, Sha256};
 
 use super::node::NodeMonitor;
 
-/// The component of the alert about a BMC that does not answer.
-const BMC_CONNECTION: &str = "connection";
 /// How long the end of an alert is remembered, so that a log entry that arrives late is not dated before it.
 const ENDED_KEPT: Duration = Duration::from_secs(24 * 3600);
 
@@ -65,7 +63,7 @@ impl NodeMonitor {
             }
         }
         if self.record.is_bmc_silent {
-            let connection = PartId { class: PartClass::System, name: BMC_CONNECTION.to_owned() };
+            let connection = PartId { class: PartClass::System, name: BMC_CONNECTION_PART.to_owned() };
             if !self.is_ignored(&connection) {
                 wanted.insert(connection, FindingSeverity::Warning);
             }
@@ -114,7 +112,7 @@ fn labels_of_alert(node: &NodeName, id: &PartId, severity: FindingSeverity) -> L
         PartClass::StorageController => "StorageControllerUnhealthy",
         PartClass::Disk => "DiskUnhealthy",
         PartClass::ZfsPool => "ZfsPoolUnhealthy",
-        PartClass::System if id.name == BMC_CONNECTION => BMC_UNREACHABLE_ALERT,
+        PartClass::System if id.name == BMC_CONNECTION_PART => BMC_UNREACHABLE_ALERT,
         PartClass::System => "SystemUnhealthy",
     };
     let severity = match severity {

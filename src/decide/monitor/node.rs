@@ -93,6 +93,15 @@ impl NodeMonitor {
         alias.into_iter().chain([&id.name]).any(|name| self.rules.is_part_ignored(&self.record.node, id.class, name))
     }
 
+    /// The ignored ones of `parts`, under each of their names. They show which entries of `monitor.ignore` have an effect.
+    pub(super) fn list_ignored_parts(&self, parts: impl Iterator<Item = PartId>) -> BTreeSet<PartId> {
+        let with_alias = |id: PartId| {
+            let alias = self.record.parts.get(&id).and_then(|part| part.alias.clone());
+            alias.map(|name| PartId { class: id.class, name }).into_iter().chain([id])
+        };
+        parts.filter(|id| self.is_ignored(id)).flat_map(with_alias).collect()
+    }
+
     /// Follows a clock that was set back. Readings and log entries that seem older than these times would be ignored
     /// until it has caught up.
     pub(super) fn drop_times_in_future(&mut self, now: Time) {
@@ -130,6 +139,7 @@ impl NodeMonitor {
     }
 
     pub(super) fn forget_source(&mut self, source: MonitorSource) {
+        self.hardware.set_ignored_parts(source, BTreeSet::new());
         self.record.parts.retain(|_, part| part.listed_by != Some(source));
         for part in self.record.parts.values_mut() {
             part.findings.remove(&source);
@@ -170,6 +180,9 @@ impl NodeMonitor {
             (NodeRead::Smart(disk), Err(why)) => self.apply_smart(disk, start, Err(why), time),
             (NodeRead::BmcEventLog(after), Ok(ReadAnswer::Log(page))) => {
                 self.apply_log_page(after.as_ref(), start, page, time);
+                let logged = self.record.parts.iter().filter(|(_, part)| part.logged.is_some());
+                let ignored = self.list_ignored_parts(logged.map(|(id, _)| id.clone()));
+                self.hardware.set_ignored_parts(source, ignored);
             }
             (_, Ok(ReadAnswer::Parts(readings))) => self.apply_parts_answer(source, start, Ok(readings), time),
             (_, Err(why)) => self.apply_parts_answer(source, start, Err(why), time),

@@ -76,6 +76,8 @@ impl NodeMonitor {
         if source == MonitorSource::BmcDetails {
             self.has_fault_in_details = self.record.parts.values().any(|part| part.findings.contains_key(&source));
         }
+        let ignored = self.list_ignored_parts(readings.parts.iter().map(part_id));
+        self.hardware.set_ignored_parts(source, ignored);
         readings.parts.retain(|reading| !self.is_ignored(&part_id(reading)));
         readings.parts.shrink_to_fit();
         self.publish_readings(source, readings, Some(start.at));

@@ -5,7 +5,7 @@
 use pitlane_model::case::{CaseEnding, Phase};
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::rules::{FaultResponse, ProofCheck};
-use pitlane_model::time::age_at;
+use pitlane_model::time::{age_at, time_after};
 use pitlane_model::wait::Wait;
 
 use super::presence::detect_node_death;
@@ -100,11 +100,15 @@ fn has_inventory_check(context: &CaseContext) -> Result<bool, Wait> {
 
 fn unconfirmed_alarm_wait(context: &CaseContext) -> Result<Wait, Wait> {
     let policy = context.view.case_policy(&context.case)?;
-    let mut episodes = 0;
+    let (mut episodes, mut is_firing, mut clears_at) = (0, false, None);
     for key in &context.case.faults {
         if let Some(fault) = context.view.find_fault(key)? {
             episodes = episodes.max(count_firings_in_window(fault, policy, context.view.now));
+            let clears_after = context.view.fault_policy(&context.case, key)?.confirm.clears_after;
+            is_firing |= fault.is_firing();
+            clears_at = clears_at.max(fault.last_alert_ended_at().map(|end| time_after(end, clears_after.0)));
         }
     }
-    Ok(Wait::Unconfirmed { episodes, needed: policy.confirm.or_episodes, steady_for: policy.confirm.steady_for })
+    let (needed, steady_for) = (policy.confirm.or_episodes, policy.confirm.steady_for);
+    Ok(Wait::Unconfirmed { episodes, needed, steady_for, clears_at: clears_at.filter(|_| !is_firing) })
 }

@@ -29,6 +29,7 @@ impl DoctorFindings {
             return;
         }
         self.not_watched.extend(report.describe_other_leader());
+        self.could_be_added.extend(report.ignore_warnings.iter().cloned());
         let watched = report.nodes.iter().map(|view| (list_watched_classes(view), &view.node));
         for (classes, nodes) in group_nodes_by_value(watched.filter(|(classes, _)| !classes.is_empty())) {
             self.works.push(format!(

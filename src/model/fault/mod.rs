@@ -13,6 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::alert::AlertEpisode;
 use super::ids::{Fingerprint, NodeName, PolicyName};
+use super::monitor::labels::is_about_silent_bmc;
 use super::text::sanitize::sanitize_name;
 use super::time::Time;
 
@@ -47,6 +48,15 @@ pub struct Fault {
 impl Fault {
     pub fn is_firing(&self) -> bool {
         self.episodes.iter().any(AlertEpisode::is_firing)
+    }
+
+    /// The line for a firing fault in a list of alerts.
+    pub fn describe_failure(&self) -> String {
+        let mut firing = self.episodes.iter().filter(|episode| episode.is_firing());
+        match firing.all(|episode| is_about_silent_bmc(&episode.labels)) {
+            true => format!("The BMC of {} does not answer", self.key.node),
+            false => format!("Fails: {}", self.key),
+        }
     }
 
     /// The earliest start among the fault's alerts that are still firing.
@@ -201,6 +211,15 @@ mod tests {
 
     fn test_time_at_second(second: i64) -> Time {
         Time::from_second(1_800_000_000 + second).expect("in range")
+    }
+
+    #[test]
+    fn a_silent_bmc_is_not_described_as_a_failed_part() {
+        for (alert, line) in [("BmcUnreachable", "The BMC of pve2 does not answer"), ("Other", "Fails: bmc of pve2")] {
+            let episode = AlertEpisode { labels: Labels::from([("alertname", alert)]), ..test_episode("1", 0, None) };
+            let key = FaultKey { node: "pve2".into(), class: "bmc".to_owned(), component: String::new() };
+            assert_eq!(Fault { key, policy: "bmc".into(), episodes: vec![episode] }.describe_failure(), line);
+        }
     }
 
     fn test_episode(fingerprint: &str, start_second: i64, end_second: Option<i64>) -> AlertEpisode {

@@ -6,6 +6,8 @@ use crate::alert::labels::Labels;
 pub const ORIGIN_LABEL: &str = "pitlane_origin";
 /// The `alertname` of the monitor's alert about a BMC that does not answer.
 pub const BMC_UNREACHABLE_ALERT: &str = "BmcUnreachable";
+/// The `component` of that alert.
+pub const BMC_CONNECTION_PART: &str = "connection";
 
 /// Whether the alert says only that a BMC does not answer, be it the monitor's or an exporter's.
 pub fn is_about_silent_bmc(labels: &Labels) -> bool {

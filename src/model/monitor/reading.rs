@@ -27,16 +27,24 @@ pub enum MonitorSource {
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "kebab-case")]
+// Each class also goes by its `alarm_class`.
+#[schemars(extend("enum" = [
+    "fan", "power-supply", "psu", "temperature", "memory", "ecc", "storage-controller", "disk", "zfs-pool", "zfs", "system", "bmc"
+]))]
 pub enum PartClass {
     Fan,
     // A power supply, or the redundancy of all of them.
+    #[serde(alias = "psu")]
     PowerSupply,
     Temperature,
+    #[serde(alias = "ecc")]
     Memory,
     StorageController,
     Disk,
+    #[serde(alias = "zfs")]
     ZfsPool,
     // The BMC's overall health. A change calls for the details.
+    #[serde(alias = "bmc")]
     System,
 }
 

@@ -37,7 +37,7 @@ pub struct MonitorRules {
     pub bmc_silent_after: Period,
     /// When a disk's SMART counters raise an alert. A disk that reports itself as failing always does.
     pub disks: DiskThresholds,
-    /// Parts that raise no alert. An entry applies to the parts that match all of its keys.
+    /// Parts for which the monitor raises no alert; the alerts of other senders still count. An entry applies to the parts that match all of its keys.
     pub ignore: Vec<IgnoredParts>,
     /// From `bmc.nodes`.
     #[schemars(skip)]
@@ -82,9 +82,9 @@ pub struct DiskThresholds {
 pub struct IgnoredParts {
     /// The node's name. Default: every node.
     pub node: Option<NodeName>,
-    /// The kind of part; `system` is the BMC itself. Default: every kind.
+    /// The kind of part; `system` or `bmc` is the BMC itself. Default: every kind.
     pub class: Option<PartClass>,
-    /// The part's name, as in the label `component` of its alert. Default: every part.
+    /// The part's name, as in the label `component` of its alert; for a disk, its serial number. Default: every part.
     pub part: Option<String>,
 }
 
@@ -100,11 +100,18 @@ impl MonitorRules {
     }
 
     pub fn is_part_ignored(&self, node: &NodeName, class: PartClass, part: &str) -> bool {
-        self.ignore.iter().any(|entry| {
-            entry.node.as_ref().is_none_or(|ignored| ignored == node)
-                && entry.class.is_none_or(|ignored| ignored == class)
-                && entry.part.as_ref().is_none_or(|ignored| ignored.eq_ignore_ascii_case(part))
-        })
+        self.ignore.iter().any(|entry| entry.applies_to_node(node) && entry.matches_part(class, part))
+    }
+}
+
+impl IgnoredParts {
+    pub fn applies_to_node(&self, node: &NodeName) -> bool {
+        self.node.as_ref().is_none_or(|ignored| ignored == node)
+    }
+
+    pub fn matches_part(&self, class: PartClass, part: &str) -> bool {
+        self.class.is_none_or(|ignored| ignored == class)
+            && self.part.as_ref().is_none_or(|ignored| ignored.eq_ignore_ascii_case(part))
     }
 }
 

@@ -1,12 +1,13 @@
 //! What the monitor knows of a node now. Health checks and the front ends read it.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Deref;
 use std::sync::Arc;
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 use super::reading::{MonitorSource, PartReadings};
+use super::record::PartId;
 use crate::seen::PortError;
 use crate::time::{Period, Time};
 
@@ -14,6 +15,9 @@ use crate::time::{Period, Time};
 pub struct NodeHardware {
     /// The sources that are switched on for this node.
     pub sources: BTreeMap<MonitorSource, SourceStatus>,
+    /// The parts that `monitor.ignore` kept out of each source's last readings.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub ignored: BTreeMap<MonitorSource, BTreeSet<PartId>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -37,6 +41,14 @@ impl SharedNodeHardware {
     /// Gives access for a change, which the other clones do not see.
     pub fn sources_mut(&mut self) -> &mut BTreeMap<MonitorSource, SourceStatus> {
         &mut Arc::make_mut(&mut self.0).sources
+    }
+
+    pub fn set_ignored_parts(&mut self, source: MonitorSource, parts: BTreeSet<PartId>) {
+        if !parts.is_empty() {
+            Arc::make_mut(&mut self.0).ignored.insert(source, parts);
+        } else if self.ignored.contains_key(&source) {
+            Arc::make_mut(&mut self.0).ignored.remove(&source);
+        }
     }
 }
 

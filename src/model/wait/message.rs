@@ -26,7 +26,13 @@ impl fmt::Display for Wait {
                 "the alert comes from the domain {domain}, which is not known to belong to this cluster, so a drain \
                  needs approval"
             ),
-            Self::Unconfirmed { episodes, needed, steady_for } => {
+            Self::Unconfirmed { episodes, needed, clears_at: Some(clears_at), .. } => write!(
+                f,
+                "the alert has ended ({episodes} of {needed} episodes seen); if it stays quiet and a sensor shows that \
+                 the part is good, the case closes at {}",
+                format_timestamp(*clears_at)
+            ),
+            Self::Unconfirmed { episodes, needed, steady_for, clears_at: None } => {
                 write!(f, "{episodes} of {needed} episodes seen, not yet steady for {steady_for}")
             }
             Self::QuietButUnproved { why } => {

@@ -33,7 +33,14 @@ pub enum Wait {
     #[serde(rename = "unknown-domain")]
     UnknownDomain { domain: String },
     #[serde(rename = "unconfirmed")]
-    Unconfirmed { episodes: u32, needed: u32, steady_for: Period },
+    Unconfirmed {
+        episodes: u32,
+        needed: u32,
+        steady_for: Period,
+        /// Set while none of the case's alerts fires: from when it can be closed as a false alarm.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        clears_at: Option<Time>,
+    },
     #[serde(rename = "quiet-but-unproved")]
     QuietButUnproved { why: String },
     #[serde(rename = "many-alarm")]

@@ -138,7 +138,10 @@ mod tests {
             (MonitorSource::Smart, status(PartClass::Disk, PartHealth::Good, 100, None)),
             (MonitorSource::ZfsPools, SourceStatus { readings: PartReadings::default(), ..no_zfs }),
         ];
-        snapshot.observed.hardware.insert("pve1".into(), NodeHardware { sources: sources.into() }.into());
+        snapshot
+            .observed
+            .hardware
+            .insert("pve1".into(), NodeHardware { sources: sources.into(), ..Default::default() }.into());
         metrics.update_gauges(&snapshot);
         let text = metrics.encode_text();
         for line in [

@@ -138,7 +138,7 @@ fn every_metric_that_operators_are_shown_exists() {
     snapshot.observed.pve.token.expiry =
         Some(TokenExpiry { token: "pitlane@pve!ctl".to_owned(), expires_at: snapshot.turn_at, ends_with_user: false });
     let smart = SourceStatus { readings: Default::default(), read_at: None, max_age: Period::mins(1), failure: None };
-    let hardware = NodeHardware { sources: [(MonitorSource::Smart, smart)].into() };
+    let hardware = NodeHardware { sources: [(MonitorSource::Smart, smart)].into(), ..Default::default() };
     snapshot.observed.hardware.insert("pve1".into(), hardware.into());
     metrics.record_turn(Duration::from_millis(20), &snapshot);
     metrics.record_read(ReadingSource::Ceph, Ok(()));

@@ -189,6 +189,7 @@ pub(super) fn render_coverage_cards(report: &HardwareReport) -> Markup {
         section.card id="not-watched" {
             h2 { "Not watched" }
             p.dim { (report.senders.describe_cover()) }
+            @for warning in &report.ignore_warnings { p { (warning) "." } }
             ul.list.why { @for gap in &view.not_watched {
                 li.eye { (StatusMark::Unknown.render_icon()) div {
                     b { (words::to_sentence(&gap.what, TEXT_MAX)) }
@@ -201,17 +202,17 @@ pub(super) fn render_coverage_cards(report: &HardwareReport) -> Markup {
 }
 
 fn render_source_card(view: &NodeHardwareView, now: Time) -> Markup {
-    let unanswered = view.sources.iter().filter(|source| source.state.is_unanswered()).count();
+    let unanswered = view.sources.iter().filter(|source| !source.is_completely_read()).count();
     html! { section.card {
         div.head { h2 { "Sources" } @if unanswered > 0 { small { (format_count(unanswered, "source")) " unknown" } } }
         ul.list { @for source in &view.sources {
             @let mark = match source.state {
-                SourceState::Current => StatusMark::Good,
+                SourceState::Current if !source.incomplete => StatusMark::Good,
                 SourceState::Absent => StatusMark::NotStarted,
-                SourceState::Pending | SourceState::Old | SourceState::Failed => StatusMark::Unknown,
+                SourceState::Current | SourceState::Pending | SourceState::Old | SourceState::Failed => StatusMark::Unknown,
             };
             li { (mark.render_inline(source.label())) " " small {
-                @if source.state != SourceState::Current { (source.state.label()) }
+                @if source.state != SourceState::Current { (source.state.label()) } @else if source.incomplete { (source.describe_state()) ", " }
                 @if source.state != SourceState::Absent {
                     @if let Some(at) = source.read_at { @if source.state != SourceState::Current { "; last read " } (formatting::format_time_ago(now, at)) }
                     ", every " (formatting::format_duration(source.every.0.as_secs()))

@@ -29,7 +29,10 @@ fn fixture_with_fan(health: PartHealth, text: &str) -> WebFixture {
         (MonitorSource::BmcEventLog, status(Vec::new())),
     ];
     fixture.change_snapshot(|snapshot| {
-        snapshot.observed.hardware.insert("pve1".into(), NodeHardware { sources: sources.into() }.into());
+        snapshot
+            .observed
+            .hardware
+            .insert("pve1".into(), NodeHardware { sources: sources.into(), ..Default::default() }.into());
     });
     fixture
 }

@@ -36,9 +36,11 @@ async fn an_alert_fires_once_survives_a_kill_and_ends_by_its_key_or_by_hand() {
     assert_eq!(answers, [&["200 fired"][..], &["200 still_firing"; 7]].concat());
     let mut unknown_kind = bad_fan("5", "pve2");
     unknown_kind["kind"] = "gpu".into();
-    for report in [bad_fan("2", "pve2"), bad_fan("3", "rack7-ilo"), bad_fan("4", "stranger"), unknown_kind] {
+    for report in [bad_fan("2", "pve2"), bad_fan("3", "rack7-ilo"), bad_fan("4", "stranger")] {
         assert_eq!(send_report(&site, "/alerts/webhook", &report).await, "200 fired");
     }
+    let (_, answer) = post_body(&site, "/alerts/webhook", ALERTS_TOKEN, unknown_kind.to_string()).await;
+    assert!(answer["outcome"] == "fired" && answer["warning"].to_string().contains("kinds are fan, psu"), "{answer}");
     site.kill_service().await;
     site.start_service().await;
     let status = wait_for_firing_faults(&site, &["pve1 fan FAN3", "pve2 fan FAN3", "pve3 fan FAN3"]).await;

@@ -141,6 +141,9 @@ fn an_ignored_disk_is_not_woken_and_replaces_no_other() {
     let is_read_of_s3 =
         |target: &ReadTarget| matches!(target, ReadTarget::Node(_, NodeRead::Smart(disk)) if disk.name == "S3");
     assert!(!server.reads.iter().any(|(_, target)| is_read_of_s3(target)));
+    let hardware = server.monitor.hardware_of_members(&server.rules, server.members.nodes.keys());
+    let ignored = hardware.values().flat_map(|node| node.ignored.values().flatten());
+    assert_eq!(ignored.map(|id| id.name.as_str()).collect::<Vec<_>>(), ["S3"]);
 }
 
 #[test]

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::ignore_entries::has_effect_on_node;
 use super::parts::class_title;
 use super::sources::{SourceState, WatchedSource};
 use crate::ids::NodeName;
@@ -57,7 +58,7 @@ pub(super) fn find_watch_gaps(
     gaps.extend(find_incomplete_readings(hardware, sources));
     gaps.extend(find_what_the_bmc_lacks(hardware, sources));
     gaps.extend(find_disks_without_smart(hardware, sources));
-    let ignored = rules.ignore.iter().filter(|entry| entry.node.as_ref().is_none_or(|only| only == node));
+    let ignored = rules.ignore.iter().filter(|entry| has_effect_on_node(entry, node, hardware));
     gaps.extend(ignored.filter(|_| rules.is_enabled()).map(describe_ignored_parts));
     gaps.push(WatchGap::new(
         WatchGapKind::NeverWatched,
@@ -101,12 +102,14 @@ fn find_unanswered_sources(sources: &[WatchedSource]) -> Vec<WatchGap> {
                     format!("the BMC's event log cannot be used ({why})"),
                     "if the log is full, save it and clear it on the BMC; otherwise check the account's rights",
                 ),
-                (Some(why), _) if is_bmc => {
-                    (format!("the BMC cannot be read ({why})"), "check its address and account with pitlane doctor")
-                }
-                (Some(why), _) => {
-                    (format!("Proxmox cannot be read ({why})"), "check the node, and the API token with pitlane doctor")
-                }
+                (Some(why), _) if is_bmc => (
+                    format!("the BMC cannot be read ({why})"),
+                    "check that it answers, and its address and account in bmc.nodes",
+                ),
+                (Some(why), _) => (
+                    format!("Proxmox cannot be read ({why})"),
+                    "check that the node answers, and the rights of the API token",
+                ),
             };
             let what = format_list(alike().flat_map(WatchedSource::describe_subjects));
             gaps.push(WatchGap::new(WatchGapKind::NoAnswer, what, why, remedy));
@@ -215,5 +218,10 @@ fn describe_ignored_parts(entry: &IgnoredParts) -> WatchGap {
         (Some(class), None) => class_title(class).to_owned(),
         (None, None) => "all parts".to_owned(),
     };
-    WatchGap::new(WatchGapKind::Ignored, what, "monitor.ignore has such an entry", "remove it to get alerts again")
+    WatchGap::new(
+        WatchGapKind::Ignored,
+        what,
+        "monitor.ignore stops the monitor's alerts, but not those of Alertmanager or the webhook",
+        "remove the entry to watch again, or turn the other alerts off at their sender",
+    )
 }

@@ -2,6 +2,7 @@
 //! the API, the node's page, the metrics and `doctor` all show this view.
 
 mod gaps;
+mod ignore_entries;
 mod parts;
 mod sources;
 #[cfg(test)]
@@ -33,6 +34,9 @@ pub struct HardwareReport {
     /// The instance that leads the cluster, if it is another one. Only the leader has readings, so `nodes` is empty.
     pub led_by: Option<String>,
     pub nodes: Vec<NodeHardwareView>,
+    /// A sentence for each entry of `monitor.ignore` that matches no node or no part.
+    #[serde(default)]
+    pub ignore_warnings: Vec<String>,
 }
 
 /// The other ways in which alerts can reach pitlane. It cannot tell which parts they cover.
@@ -47,7 +51,7 @@ pub struct AlertSenders {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeHardwareView {
     pub node: NodeName,
-    /// The worst health of its parts. It is good only if every source has a current reading.
+    /// The worst health of its parts. It is good only if every source has a current and complete reading.
     pub health: PartHealth,
     /// The parts by class, worst class first.
     pub groups: Vec<PartGroup>,
@@ -69,6 +73,10 @@ impl TurnSnapshot {
         let last_seen = self.last_seen.iter().flat_map(|last| last.cluster.nodes.keys());
         let mut names: BTreeSet<NodeName> = self.observed.hardware.keys().chain(last_seen).cloned().collect();
         names.extend(self.member_names());
+        let ignore_warnings = match rules.is_enabled() && self.led_by.is_none() {
+            true => ignore_entries::describe_ineffective_entries(rules, &names, &self.observed.hardware, only_node),
+            false => Vec::new(),
+        };
         names.retain(|node| self.led_by.is_none() && only_node.is_none_or(|only| only == node));
         HardwareReport {
             now,
@@ -76,6 +84,7 @@ impl TurnSnapshot {
             senders,
             led_by: self.led_by.clone(),
             nodes: names.into_iter().map(|node| self.describe_node_hardware(node, rules, now)).collect(),
+            ignore_warnings,
         }
     }
 
@@ -89,7 +98,7 @@ impl TurnSnapshot {
         let not_watched = gaps::find_watch_gaps(&node, hardware, &sources, rules);
         let health = match parts::worst_health(groups.iter().map(|group| group.health)) {
             health if parts::is_bad_health(health) => health,
-            _ if sources.iter().any(|source| source.state.is_unanswered()) => PartHealth::Unknown,
+            _ if !sources.iter().all(WatchedSource::is_completely_read) => PartHealth::Unknown,
             // A part that never has a reading, such as a disk without SMART, is listed as not watched.
             _ if groups.iter().any(|group| group.count_parts(PartHealth::Good) > 0) => PartHealth::Good,
             _ => PartHealth::Unknown,
@@ -158,9 +167,9 @@ impl NodeHardwareView {
         })
     }
 
-    /// Whether the monitor reads this node, and every source has a current reading.
+    /// Whether the monitor reads this node, and every source has a current and complete reading.
     pub fn is_completely_read(&self) -> bool {
-        !self.sources.is_empty() && !self.sources.iter().any(|source| source.state.is_unanswered())
+        !self.sources.is_empty() && self.sources.iter().all(WatchedSource::is_completely_read)
     }
 }
 

@@ -20,6 +20,9 @@ pub struct WatchedSource {
     pub every: Period,
     /// Why its last read failed.
     pub failure: Option<String>,
+    /// Its last reading lacks some parts, such as the disks that have not been asked yet.
+    #[serde(default)]
+    pub incomplete: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -72,6 +75,15 @@ impl WatchedSource {
         source_label(self.source)
     }
 
+    /// Whether nothing that this source would report is unknown.
+    pub fn is_completely_read(&self) -> bool {
+        self.state == SourceState::Absent || (self.state == SourceState::Current && !self.incomplete)
+    }
+
+    pub fn describe_state(&self) -> &'static str {
+        if self.state == SourceState::Current && self.incomplete { "partly read" } else { self.state.label() }
+    }
+
     /// What is unknown while this source does not answer.
     pub fn describe_subjects(&self) -> &'static [&'static str] {
         match self.source {
@@ -117,6 +129,7 @@ pub(super) fn list_watched_sources(
                 _ => rules.poll_every,
             },
             failure: failure.map(|why| join_into_one_line(&why.to_string())),
+            incomplete: status.is_some_and(|status| !status.readings.unread.is_empty()),
         }
     };
     MonitorSource::ALL.into_iter().filter(|source| rules.is_source_enabled(node, *source)).map(describe).collect()

@@ -47,7 +47,7 @@ impl TestNode {
         });
         let monitor =
             MonitorRules { proxmox: true, bmc: true, bmc_nodes: ["pve1".into()].into(), ..Default::default() };
-        Self { hardware: NodeHardware { sources: sources.into() }, monitor, faults: Vec::new() }
+        Self { hardware: NodeHardware { sources: sources.into(), ..Default::default() }, monitor, faults: Vec::new() }
     }
 
     fn source_mut(&mut self, source: MonitorSource) -> &mut SourceStatus {
@@ -188,4 +188,42 @@ fn doctor_names_what_is_watched_and_what_is_not() {
     assert!(
         findings.not_watched[0].starts_with("on pve1, fans, power supplies and temperatures: the BMC cannot be read")
     );
+}
+
+#[test]
+fn a_node_is_not_good_while_a_source_is_partly_read() {
+    for source in MonitorSource::ALL {
+        let mut node = TestNode::healthy();
+        node.source_mut(source).readings.unread = [(Disk, "S2: not read yet".into())].into();
+        let view = node.build_view();
+        assert_eq!((view.health, view.is_completely_read()), (Unknown, false), "{source:?}");
+    }
+}
+
+#[test]
+fn an_ignore_entry_is_shown_as_effective_only_if_it_matches() {
+    for (node_name, part, warning) in [
+        (Some("pve1"), "s9", None),
+        (None, "FAN1", None),
+        (None, "connection", None),
+        (Some("pve1"), "sda", Some("write its serial number, S1")),
+        (None, "/dev/sda", Some("write its serial number, S1")),
+        (Some("pve1"), "NOPE", Some("{node: pve1, part: NOPE} matches no part")),
+        (Some("pve33"), "FAN1", Some("pve33 is not a node of this cluster")),
+    ] {
+        let mut node = TestNode::healthy();
+        let left_out = crate::monitor::record::PartId { class: Disk, name: "S9".into() };
+        node.hardware.ignored.insert(DiskList, [left_out].into());
+        node.monitor.ignore =
+            vec![IgnoredParts { node: node_name.map(Into::into), class: None, part: Some(part.into()) }];
+        let (report, mut findings) = (node.build_report(), DoctorFindings::default());
+        findings.add_hardware_coverage(&report);
+        let is_listed = report.nodes[0].not_watched.iter().any(|gap| gap.kind == WatchGapKind::Ignored);
+        assert_eq!((is_listed, findings.could_be_added.is_empty()), (warning.is_none(), warning.is_none()), "{part}");
+        assert!(
+            findings.could_be_added.concat().contains(warning.unwrap_or_default()),
+            "{:?}",
+            findings.could_be_added
+        );
+    }
 }
