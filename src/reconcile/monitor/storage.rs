@@ -15,7 +15,7 @@ use pitlane_model::monitor::labels::AlertOrigin;
 use pitlane_model::monitor::record::{LogReadTimes, MonitorRecord};
 use pitlane_model::record::{Record, RecordFilter};
 use pitlane_model::seen::PortError;
-use pitlane_model::time::{Time, is_within_last};
+use pitlane_model::time::{Time, age_at, is_within_last};
 use tracing::{info, warn};
 
 use crate::{Ports, Reconciler, TurnInputs, lease};
@@ -161,9 +161,13 @@ impl Reconciler {
             self.wake.notify_one();
             for episode in episodes {
                 let label = |name| episode.labels.get(name).unwrap_or_default();
-                let state = if episode.is_firing() { "fires" } else { "is resolved" };
+                // A fault that began and ended between two polls is delivered only once, with its end.
+                let state = match episode.ends_at {
+                    None => "fires".to_owned(),
+                    Some(end) => format!("fired for {} s and is resolved", age_at(end, episode.starts_at).as_secs()),
+                };
                 info!(
-                    "hardware monitor: {} {state} for {} of {}",
+                    "hardware monitor: {} about {} of {} {state}",
                     label("alertname"),
                     label("component"),
                     label("node")
