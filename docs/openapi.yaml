@@ -335,7 +335,7 @@ paths:
       responses:
         "200":
           description: Stored
-          content: {application/json: {schema: {type: object, required: [outcome], properties: {outcome: {enum: [fired, still_firing, resolved, not_firing, outdated]}}}}}
+          content: {application/json: {schema: {type: object, required: [outcome], properties: {outcome: {enum: [fired, still_firing, resolved, not_firing, outdated]}, warning: {type: string, description: Why a valid report probably has no effect}}}}}
         "400":
           description: The report has mistakes
           content: {application/json: {schema: {type: object, required: [error, mistakes], properties: {outcome: {const: malformed}, error: {type: string}, mistakes: {type: array, items: {type: string}}}}}}
@@ -520,7 +520,7 @@ components:
       properties: {node: {type: string}, class: {type: string}, component: {type: string}}
     HardwareReport:
       type: object
-      required: [now, monitor, senders, led_by, nodes]
+      required: [now, monitor, senders, led_by, nodes, ignore_warnings]
       properties:
         now: {$ref: "#/components/schemas/Time"}
         monitor: {type: boolean, description: Whether the built-in monitor is switched on}
@@ -530,6 +530,7 @@ components:
           required: [alertmanager, webhook]
           properties: {alertmanager: {type: boolean}, webhook: {type: boolean}}
         led_by: {type: [string, "null"], description: "The other instance that leads, and has the readings; `nodes` is then empty"}
+        ignore_warnings: {type: array, items: {type: string}, description: "A sentence for each entry of `monitor.ignore` that matches no node or no part"}
         nodes:
           type: array
           items:
@@ -551,10 +552,11 @@ components:
                 type: array
                 items:
                   type: object
-                  required: [source, state, read_at, every, failure]
+                  required: [source, state, incomplete, read_at, every, failure]
                   properties:
                     source: {$ref: "#/components/schemas/MonitorSource"}
                     state: {enum: [current, pending, old, failed, absent]}
+                    incomplete: {type: boolean, description: The last reading lacks some parts}
                     read_at: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
                     every: {type: string}
                     failure: {type: [string, "null"]}
