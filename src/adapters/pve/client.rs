@@ -162,7 +162,7 @@ impl PveClient {
         route: &MemberRoute,
         body_bytes_max: usize,
     ) -> Result<T, PveError> {
-        let until = Instant::now() + call.deadline.unwrap_or(self.limits.deadline);
+        let until = Instant::now() + self.deadline_of_call(call);
         let request = call.to_http(&self.token)?;
         let mut endpoints = self.ordered_endpoints(route);
         let preferred = self.observed_member.lock_ignoring_poison().clone();
@@ -200,7 +200,7 @@ impl PveClient {
         call: &PveCall<T>,
         route: &MemberRoute,
     ) -> Result<(String, http::Response<Bytes>), PveError> {
-        let until = Instant::now() + call.deadline.unwrap_or(self.limits.deadline);
+        let until = Instant::now() + self.deadline_of_call(call);
         let request = call.to_http(&self.token)?;
         let mut attempts = Vec::new();
         for endpoint in &self.ordered_endpoints(route) {
@@ -220,6 +220,14 @@ impl PveClient {
         Err(if attempts.is_empty() { self.no_endpoint_error(call) } else { PveError::Unreachable { call, attempts } })
     }
 
+    fn deadline_of_call<T>(&self, call: &PveCall<T>) -> Duration {
+        call.deadline.unwrap_or(self.limits.deadline)
+    }
+
+    fn too_slow_error<T>(&self, call: &PveCall<T>) -> PveError {
+        PveError::TooSlow { call: call.to_string(), deadline: self.deadline_of_call(call) }
+    }
+
     /// Tries one endpoint. The outer error is final; the inner one is a transport error, after which another endpoint
     /// may be tried.
     async fn send_call_to_endpoint<T>(
@@ -229,8 +237,6 @@ impl PveClient {
         endpoint: &PveEndpoint,
         until: Instant,
     ) -> Result<Result<http::Response<Bytes>, TransportError>, PveError> {
-        let deadline = call.deadline.unwrap_or(self.limits.deadline);
-        let too_slow = || PveError::TooSlow { call: call.to_string(), deadline };
         let slots = self.call_semaphore_for_node(call.executes_on.as_ref().unwrap_or(&endpoint.node));
         // The slot is acquired before anything is sent, so a busy node never causes an unknown outcome.
         let Ok(slot) = timeout_at(until, slots.acquire()).await else {
@@ -238,7 +244,7 @@ impl PveClient {
             let why = TransportError { node: endpoint.node.clone(), failure };
             return Err(PveError::Unreachable { call: call.to_string(), attempts: vec![why] });
         };
-        let _place = slot.map_err(|_| too_slow())?; // the semaphore is never closed
+        let _place = slot.map_err(|_| self.too_slow_error(call))?; // the semaphore is never closed
         self.send_request_until(call, request, endpoint, until).await
     }
 
@@ -249,14 +255,12 @@ impl PveClient {
         endpoint: &PveEndpoint,
         until: Instant,
     ) -> Result<Result<http::Response<Bytes>, TransportError>, PveError> {
-        let deadline = call.deadline.unwrap_or(self.limits.deadline);
-        let too_slow = || PveError::TooSlow { call: call.to_string(), deadline };
         let send = || timeout_at(until, self.transport.send_request(endpoint, request.clone()));
-        let first = send().await.map_err(|_| too_slow())?;
+        let first = send().await.map_err(|_| self.too_slow_error(call))?;
         // Repeat a read once if the connection was closed, because the server closes idle connections without warning.
         // Reads are safe to repeat.
         if call.is_read() && matches!(first, Err(TransportError { failure: HttpCallError::Closed(_), .. })) {
-            return send().await.map_err(|_| too_slow());
+            return send().await.map_err(|_| self.too_slow_error(call));
         }
         Ok(first)
     }
