@@ -80,7 +80,7 @@ pub fn hints_that_block_drains(config: &ClusterConfig) -> Vec<String> {
 pub fn warn_if_no_source_of_alerts(config: &ClusterConfig) -> Option<&'static str> {
     let monitor = &config.rules.monitor;
     let has_source = monitor.proxmox
-        || (monitor.bmc && !monitor.bmc_nodes.is_empty())
+        || (monitor.bmc && !monitor.bmc_endpoints.is_empty())
         || config.alertmanager.is_some()
         || config.http.has_alert_certificates()
         || config.tokens.iter().any(|token| token.role.has_right(AccessRight::DeliverAlerts));

@@ -13,7 +13,6 @@ pub(crate) fn build_monitor_rules(file: &ConfigFile) -> MonitorRules {
         None => BmcEndpoint::Redfish(bmc.redfish.clone().unwrap_or_default()),
     };
     MonitorRules {
-        bmc_nodes: file.bmc.nodes.keys().cloned().collect(),
         bmc_endpoints: file.bmc.nodes.iter().map(|(node, bmc)| (node.clone(), endpoint(bmc))).collect(),
         ..file.monitor.clone()
     }

@@ -120,7 +120,7 @@ pub(crate) fn demo_rules(mut rules: Rules) -> Rules {
     (rules.ceph, rules.helper) = (CephSetup::Hyperconverged, HelperSetup::Installed);
     (rules.public, rules.rounds.allowed) = (true, true);
     rules.recovery.service = Some(super::status_page::SERVICES[0].to_owned());
-    rules.monitor.bmc_nodes = machine_locations().into_keys().collect();
+    rules.monitor.bmc_endpoints = SimBmc::endpoints_of_nodes(machine_locations().into_keys());
     rules.recovery.machines = machine_locations().into();
     // The guests without an owner are the company's own.
     rules.customers = Some(CustomerRules { unowned: NoAnswerRule::GoOn, ..CustomerRules::default() });

@@ -20,6 +20,7 @@ use pitlane::model::time::{Period, Time};
 use pitlane::ports::{BmcMonitorPort, FileLock, NoLease, RecordPort, StorePort};
 use pitlane::reconcile::{Ports, Reconciler};
 use pitlane::service::telemetry::ServiceMetrics;
+use pitlane::sim::world::SimBmc;
 use pitlane::sim::{SimCluster, SimulatedPorts};
 use tokio_util::sync::CancellationToken;
 
@@ -69,8 +70,8 @@ impl MonitoredCluster {
             mailing: None,
             kill_files: Vec::new(),
         };
-        let bmc_nodes = nodes.iter().map(|node| NodeName::from(*node)).collect();
-        let monitor = MonitorRules { bmc: true, bmc_nodes, ..MonitorRules::default() };
+        let bmc_endpoints = SimBmc::endpoints_of_nodes(nodes.iter().map(|node| NodeName::from(*node)));
+        let monitor = MonitorRules { bmc: true, bmc_endpoints, ..MonitorRules::default() };
         let rules = Rules { monitor, ..minimal_rules(load_policies(None, &mut Default::default())) };
         Self { world, store, ports, rules }
     }

@@ -11,7 +11,7 @@ use pitlane::model::rules::{
 };
 use pitlane::model::time::Period;
 use pitlane::sim::SimCluster;
-use pitlane::sim::world::{GIB, SimClusterBuilder};
+use pitlane::sim::world::{GIB, SimBmc, SimClusterBuilder};
 
 use crate::stories::script::StoryScript;
 
@@ -36,7 +36,7 @@ pub fn build_cluster_and_rules(script: &StoryScript) -> Result<(SimCluster, Rule
     }
     let world = builder.ok_or("a script begins with: nodes N")?.build();
     let with_bmc = world.machines.iter().filter(|(_, machine)| machine.bmc.is_some());
-    rules.monitor.bmc_nodes = with_bmc.map(|(node, _)| node.clone()).collect();
+    rules.monitor.bmc_endpoints = SimBmc::endpoints_of_nodes(with_bmc.map(|(node, _)| node.clone()));
     Ok((world, rules))
 }
 

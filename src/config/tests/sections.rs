@@ -419,7 +419,7 @@ fn the_monitor_is_off_by_default_and_knows_the_configured_bmcs() {
                 bmc: {nodes: {pve2: {ipmi: 192.0.2.22, user: pitlane, password_file: word}}}\n";
     let monitor = load_valid_config(text).rules.monitor.clone();
     assert_eq!((monitor.bmc, monitor.proxmox, monitor.poll_every), (true, false, Period::secs(30)));
-    assert!(monitor.bmc_nodes.contains("pve2") && monitor.bmc_endpoints.contains_key("pve2"));
+    assert!(monitor.bmc_endpoints.contains_key("pve2"));
     assert_each_edit_causes_one_mistake(
         text,
         &[
@@ -428,7 +428,7 @@ fn the_monitor_is_off_by_default_and_knows_the_configured_bmcs() {
             ("power-supply", "power-suply", "power-supply"),
             ("{class: power-supply}", "{}", "it would ignore every part of every node"),
             ("{class: power-supply}", "{clas: fan}", "class"),
-            ("bmc: true", "bmc_nodes: [pve1]", "bmc_nodes"),
+            ("bmc: true", "bmc_endpoints: [pve1]", "bmc_endpoints"),
             ("bmc: true", "bmc:true", "write a space after the colon: bmc: true"),
             ("monitor:", "monitoring:", "did you mean monitor?"),
         ],

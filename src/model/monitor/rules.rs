@@ -1,6 +1,6 @@
 //! The section `monitor` of the configuration.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -39,9 +39,6 @@ pub struct MonitorRules {
     pub disks: DiskThresholds,
     /// Parts for which the monitor raises no alert; the alerts of other senders still count. An entry applies to the parts that match all of its keys.
     pub ignore: Vec<IgnoredParts>,
-    /// From `bmc.nodes`.
-    #[schemars(skip)]
-    pub bmc_nodes: BTreeSet<NodeName>,
     /// From `bmc.nodes`.
     #[schemars(skip)]
     pub bmc_endpoints: BTreeMap<NodeName, BmcEndpoint>,
@@ -96,7 +93,7 @@ impl MonitorRules {
 
     /// Whether the configuration switches this source on for the node.
     pub fn is_source_enabled(&self, node: &NodeName, source: MonitorSource) -> bool {
-        if source.is_from_bmc() { self.bmc && self.bmc_nodes.contains(node) } else { self.proxmox }
+        if source.is_from_bmc() { self.bmc && self.bmc_endpoints.contains_key(node) } else { self.proxmox }
     }
 
     pub fn is_part_ignored(&self, node: &NodeName, class: PartClass, part: &str) -> bool {
@@ -129,7 +126,6 @@ impl Default for MonitorRules {
             bmc_silent_after: Period::mins(5),
             disks: DiskThresholds::default(),
             ignore: Vec::new(),
-            bmc_nodes: BTreeSet::new(),
             bmc_endpoints: BTreeMap::new(),
         }
     }

@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::NodeName;
+use pitlane_model::monitor::rules::BmcEndpoint;
 use pitlane_model::observed::{BmcView, HardwarePart, LocateTarget, PartInventory, PartKey, PartKind};
 use pitlane_model::seen::PortError;
 use pitlane_model::step::OnOff;
@@ -72,6 +73,12 @@ impl SlowBmcInventory {
 }
 
 impl SimBmc {
+    /// Returns the addresses that a configuration would give for these nodes' BMCs. Nothing connects to them.
+    pub fn endpoints_of_nodes(nodes: impl IntoIterator<Item = NodeName>) -> BTreeMap<NodeName, BmcEndpoint> {
+        let endpoint = |node: &NodeName| BmcEndpoint::Redfish(format!("https://{node}-bmc.example.org"));
+        nodes.into_iter().map(|node| (node.clone(), endpoint(&node))).collect()
+    }
+
     /// Returns a BMC with six fans, two power supplies and four memory modules.
     pub fn with_default_parts() -> Self {
         let part = |text: &str, serial: Option<String>| HardwarePart {

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use axum::http::StatusCode;
 use pitlane_model::api::access::Role;
 use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading, PartReadings};
-use pitlane_model::monitor::rules::MonitorRules;
+use pitlane_model::monitor::rules::{BmcEndpoint, MonitorRules};
 use pitlane_model::monitor::status::{NodeHardware, SourceStatus};
 use pitlane_model::time::Period;
 use serde_json::{Value, json};
@@ -15,8 +15,11 @@ use super::fakes::{WebFixture, time_after_noon, web_fixture};
 
 fn fixture_with_fan(health: PartHealth, text: &str) -> WebFixture {
     let mut fixture = web_fixture();
-    Arc::make_mut(&mut fixture.app.rules).monitor =
-        MonitorRules { bmc: true, bmc_nodes: ["pve1".into()].into(), ..MonitorRules::default() };
+    Arc::make_mut(&mut fixture.app.rules).monitor = MonitorRules {
+        bmc: true,
+        bmc_endpoints: [("pve1".into(), BmcEndpoint::Redfish("https://192.0.2.21".into()))].into(),
+        ..MonitorRules::default()
+    };
     let status = |parts| SourceStatus {
         readings: PartReadings { parts, unread: [].into() },
         read_at: Some(time_after_noon(0)),

@@ -73,7 +73,6 @@ impl TestServer {
         let rules = MonitorRules {
             proxmox: true,
             bmc: true,
-            bmc_nodes: [NODE.into()].into(),
             bmc_endpoints: [(NODE.into(), BmcEndpoint::Redfish("https://192.0.2.21".into()))].into(),
             ..MonitorRules::default()
         };

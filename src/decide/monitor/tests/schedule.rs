@@ -63,8 +63,16 @@ fn a_hundred_nodes_are_spread_over_the_interval_and_hanging_reads_stop_none() {
     let mut server = TestServer::unread();
     let member = server.members.nodes[NODE].clone();
     server.members.nodes = (0..100).map(|index| (format!("pve{index}").as_str().into(), member.clone())).collect();
-    server.rules =
-        MonitorRules { bmc: true, bmc_nodes: server.members.nodes.keys().cloned().collect(), ..Default::default() };
+    server.rules = MonitorRules {
+        bmc: true,
+        bmc_endpoints: server
+            .members
+            .nodes
+            .keys()
+            .map(|node| (node.clone(), BmcEndpoint::Redfish("https://192.0.2.21".into())))
+            .collect(),
+        ..Default::default()
+    };
     server.hanging.insert(BmcDetails);
     server.run_for(1);
     assert_eq!(server.unanswered.len(), 16, "the first reads do not all start at once");

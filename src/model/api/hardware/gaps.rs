@@ -75,7 +75,7 @@ fn find_unconfigured_sources(node: &NodeName, rules: &MonitorRules) -> Vec<Watch
         let (what, why) = ("disks, ZFS pools and Ceph's device warnings", "monitoring through Proxmox is off");
         gaps.push(WatchGap::new(WatchGapKind::MonitorOff, what, why, "set monitor.proxmox: true"));
     }
-    let (kind, why, remedy) = match (rules.bmc, rules.bmc_nodes.contains(node)) {
+    let (kind, why, remedy) = match (rules.bmc, rules.bmc_endpoints.contains_key(node)) {
         (true, true) => return gaps,
         (true, false) => (WatchGapKind::NoBmc, "no BMC is configured", "add the node's BMC to bmc.nodes"),
         (false, true) => (WatchGapKind::MonitorOff, "monitoring through the BMC is off", "set monitor.bmc: true"),

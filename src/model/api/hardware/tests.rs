@@ -7,7 +7,7 @@ use crate::monitor::reading::MonitorSource::{BmcDetails, BmcEventLog, BmcSummary
 use crate::monitor::reading::PartClass::{Disk, Fan, Memory, PowerSupply, StorageController, Temperature};
 use crate::monitor::reading::PartHealth::{Critical, Good, Unknown, Warning};
 use crate::monitor::reading::{MonitorSource, PartClass, PartReading, PartReadings};
-use crate::monitor::rules::{IgnoredParts, MonitorRules};
+use crate::monitor::rules::{BmcEndpoint, IgnoredParts, MonitorRules};
 use crate::monitor::status::SourceStatus;
 use crate::seen::PortError;
 use crate::time::Period;
@@ -45,8 +45,12 @@ impl TestNode {
             }
             _ => (source, status(&[])),
         });
-        let monitor =
-            MonitorRules { proxmox: true, bmc: true, bmc_nodes: ["pve1".into()].into(), ..Default::default() };
+        let monitor = MonitorRules {
+            proxmox: true,
+            bmc: true,
+            bmc_endpoints: [("pve1".into(), BmcEndpoint::Redfish("https://192.0.2.21".into()))].into(),
+            ..Default::default()
+        };
         Self { hardware: NodeHardware { sources: sources.into(), ..Default::default() }, monitor, faults: Vec::new() }
     }
 
@@ -143,7 +147,7 @@ fn each_cause_of_a_gap_is_reported_as_its_kind() {
         (|node| node.source_mut(ZfsPools).failure = not_found(), &[]),
         (|node| node.monitor = MonitorRules::default(), &[MonitorOff, NoBmc]),
         (|node| node.monitor.bmc = false, &[MonitorOff]),
-        (|node| node.monitor.bmc_nodes.clear(), &[NoBmc]),
+        (|node| node.monitor.bmc_endpoints.clear(), &[NoBmc]),
         (|node| node.hardware.sources.clear(), &[NoAnswer, NoAnswer]),
         (|node| node.source_mut(BmcSummary).failure = Some(PortError::Refused("401".into())), &[NoAnswer]),
         (|node| node.source_mut(BmcDetails).readings.parts.clear(), &[NotOffered, BehindController]),
