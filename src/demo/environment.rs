@@ -100,6 +100,7 @@ impl DemoEnvironment {
             lease: Arc::new(pitlane_ports::FileLock),
             // Only the monitor reads the BMCs, so that the user confirms by hand that a dead node is off.
             bmc: None,
+            restore: None,
             disk_monitor: Some(Arc::new(ports.clone())),
             bmc_monitor: Some(Arc::new(ports.clone())),
             tickets: Arc::new(store.ticket_board()),

@@ -18,6 +18,7 @@ mod notices;
 mod pve;
 mod random;
 mod records;
+mod restore;
 mod service;
 mod shared_budgets;
 mod sign_in;
@@ -41,6 +42,7 @@ pub use notices::{NoticeOutbox, Notifier};
 pub use pve::{MaintenanceCallError, MigrationRequest, PvePort};
 pub use random::random_hex;
 pub use records::RecordPort;
+pub use restore::RestorePort;
 pub use service::{ConfigPort, DoctorPort, LiveQueries};
 pub use shared_budgets::{SharedBudgetPort, SlotClaimResult};
 pub use sign_in::{

@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use pitlane_model::seen::PortError;
 use pitlane_model::step::{Step, StepAction, StepOutcome};
+use pitlane_model::time::Time;
 use pitlane_ports::{MigrationRequest, SilenceSelector};
 use tracing::{Instrument, info, info_span, warn};
 
@@ -52,19 +53,27 @@ pub(crate) async fn end_leaked_silences(ports: &Ports, silence_ids: &BTreeSet<St
     }
 }
 
-/// Executes one step, unless it is too late or the lease is gone. A late step may contradict a newer decision.
 async fn execute_step(ports: &Ports, step: &Step) -> StepOutcome {
+    match run_if_allowed(ports, step.not_after, perform_step_action(ports, step)).await {
+        None => StepOutcome::Expired,
+        Some(Ok(ticket)) => StepOutcome::Done { ticket },
+        Some(Err(error)) => StepOutcome::Failed { trouble: error },
+    }
+}
+
+/// Runs an action that changes the cluster. Returns `None` without starting it if it is too late, a kill file exists or
+/// the lease is gone. These are checked before every action, so that the kill switch stops the very next one.
+pub(crate) async fn run_if_allowed<T>(
+    ports: &Ports,
+    not_after: Time,
+    action: impl Future<Output = Result<T, PortError>>,
+) -> Option<Result<T, PortError>> {
     super::clock_check::correct_clock_if_jumped(ports).await;
-    // The deadline, the kill switch and the lease are checked before every step, so that the kill switch stops the very
-    // next one.
-    let late = ports.clock.now() > step.not_after;
+    let late = ports.clock.now() > not_after;
     if late || super::observe::has_kill_file(ports).await || !lease::may_start_action(&*ports.lease) {
-        return StepOutcome::Expired;
+        return None;
     }
-    match lease::run_within_lease(&*ports.lease, ACTION_TIMEOUT, perform_step_action(ports, step)).await {
-        Ok(Ok(ticket)) => StepOutcome::Done { ticket },
-        Ok(Err(error)) | Err(error) => StepOutcome::Failed { trouble: error },
-    }
+    Some(lease::run_within_lease(&*ports.lease, ACTION_TIMEOUT, action).await.flatten())
 }
 
 async fn perform_step_action(ports: &Ports, step: &Step) -> Result<Option<pitlane_model::ids::TicketRef>, PortError> {

@@ -23,6 +23,7 @@ mod observe;
 mod on_request;
 mod read_only;
 mod recovery;
+mod restore_jobs;
 mod rounds;
 mod silences;
 mod sleep;
@@ -55,7 +56,7 @@ use pitlane_model::seen::PortError;
 use pitlane_model::time::Time;
 use pitlane_ports::{
     AlarmPort, BmcMonitorPort, BmcPort, CephPort, Clock, DiskMonitorPort, HelperPort, LeaseCheck, LetterPorts,
-    LiveQueries, LoopMetrics, PvePort, RecordPort, SensorPort, SharedBudgetPort, StorePort, TicketPort,
+    LiveQueries, LoopMetrics, PvePort, RecordPort, RestorePort, SensorPort, SharedBudgetPort, StorePort, TicketPort,
 };
 pub use recovery::load_recovery_catalog;
 pub use stagger::TurnOffset;
@@ -74,6 +75,8 @@ const TURN_PAUSE_MIN: Duration = Duration::from_secs(1);
 pub struct Ports {
     pub pve: Arc<dyn PvePort>,
     pub helper: Option<Arc<dyn HelperPort>>,
+    /// The script `pitlane-restore`, if it has a key.
+    pub restore: Option<Arc<dyn RestorePort>>,
     pub ceph: Option<Arc<dyn CephPort>>,
     pub sensors: Option<Arc<dyn SensorPort>>,
     pub alarms: Option<Arc<dyn AlarmPort>>,

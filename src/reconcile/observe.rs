@@ -67,6 +67,7 @@ pub(crate) async fn observe_all(
         customers,
         software,
         running_tasks,
+        restore_jobs,
         kill_file,
     ) = tokio::join!(
         alarms::read_alerts(ports, rules, previous, since),
@@ -99,6 +100,7 @@ pub(crate) async fn observe_all(
         read_customers(ports, state),
         rounds::refresh_stale_software_readings(ports, read_plan, previous),
         rounds::read_running_tasks(ports, read_plan),
+        super::restore_jobs::read_restore_jobs(ports, read_plan),
         has_kill_file(ports),
     );
     let (alarms, mut episodes) = poll?;
@@ -128,6 +130,7 @@ pub(crate) async fn observe_all(
         inventory,
         bmc,
         hardware: BTreeMap::new(),
+        restore_jobs,
         surveys,
         storage,
         places,

@@ -80,6 +80,7 @@ impl Reconciler {
             self.delivery.notify_one();
         }
         act::execute_steps(ports, &decision.steps).await;
+        crate::restore_jobs::make_restore_calls(ports, &decision.restore_calls).await;
         act::end_leaked_silences(ports, &decision.leaked).await;
     }
 

@@ -94,6 +94,7 @@ pub(crate) fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -
         alerts_missed: context.alerts_missed.clone(),
         lease: stored.lease.clone(),
         bmc: bmcs.clone().map(|bmcs| bmcs as Arc<dyn BmcPort>),
+        restore: None,
         disk_monitor: is_service.then_some(pve as Arc<dyn DiskMonitorPort>),
         bmc_monitor: bmcs.filter(|_| is_service).map(|bmcs| bmcs as Arc<dyn BmcMonitorPort>),
         tickets: tickets.build_ticket_port(board),

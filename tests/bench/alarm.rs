@@ -156,6 +156,7 @@ fn build_loop_ports(ports: &SimulatedPorts, store: &SqliteStore, watch: &Arc<Loo
         alerts_missed: Arc::default(),
         lease: Arc::new(pitlane::ports::FileLock),
         bmc: None,
+        restore: None,
         disk_monitor: None,
         bmc_monitor: None,
         tickets: Arc::new(ports.clone()),

@@ -18,6 +18,7 @@ pub fn minimal_ports(ports: &SimulatedPorts, store: &SqliteStore) -> Ports {
         alerts_missed: Arc::default(),
         lease: Arc::new(FileLock),
         bmc: None,
+        restore: None,
         disk_monitor: None,
         bmc_monitor: None,
         tickets: Arc::new(store.ticket_board()),

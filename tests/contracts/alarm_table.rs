@@ -183,6 +183,7 @@ async fn describe_decisions(recording: &AlarmRecording, how: AlarmsSetup) -> Str
         alerts_missed: Arc::default(),
         lease: Arc::new(pitlane::ports::FileLock),
         bmc: None,
+        restore: None,
         disk_monitor: None,
         bmc_monitor: None,
         tickets: Arc::new(ports.clone()),

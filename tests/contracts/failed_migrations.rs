@@ -61,6 +61,7 @@ impl HttpLoopFixture {
             alerts_missed: Arc::default(),
             lease: Arc::new(pitlane::ports::FileLock),
             bmc: None,
+            restore: None,
             disk_monitor: None,
             bmc_monitor: None,
             tickets: Arc::new(ports.clone()),

@@ -59,6 +59,7 @@ impl MonitoredCluster {
             alerts_missed: Arc::default(),
             lease: Arc::new(FileLock),
             bmc: None,
+            restore: None,
             disk_monitor: None,
             bmc_monitor: Some(Arc::new(world.clone())),
             tickets: Arc::new(world.clone()),

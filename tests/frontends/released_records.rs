@@ -214,6 +214,7 @@ where
         alerts_missed: Arc::default(),
         lease: Arc::new(FileLock),
         bmc: None,
+        restore: None,
         disk_monitor: None,
         bmc_monitor: None,
         tickets: cluster.clone(),

@@ -429,6 +429,7 @@ pub fn build_ports(
         alerts_missed: Arc::clone(missed),
         lease: Arc::new(pitlane::ports::FileLock),
         bmc: Some(crashing.clone()),
+        restore: None,
         disk_monitor: Some(Arc::new(ports.clone())),
         bmc_monitor: Some(Arc::new(ports.clone())),
         tickets: crashing.clone(),

@@ -92,6 +92,9 @@ pub struct Observed {
     /// What the built-in monitor last read of each node. Empty if it is switched off.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub hardware: BTreeMap<NodeName, SharedNodeHardware>,
+    /// The jobs of `pitlane-restore` on the nodes in the read plan.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub restore_jobs: BTreeMap<NodeName, Seen<crate::recovery::NodeRestoreJobs>>,
     /// Backups, replication and processors for the nodes in the read plan.
     #[serde(default)]
     pub surveys: BTreeMap<NodeName, NodeSurvey>,
@@ -174,6 +177,7 @@ impl Observed {
             inventory: BTreeMap::new(),
             bmc: BTreeMap::new(),
             hardware: BTreeMap::new(),
+            restore_jobs: BTreeMap::new(),
             surveys: BTreeMap::new(),
             storage: StorageReadings::default(),
             places: Seen::NotAsked,
@@ -235,6 +239,9 @@ pub struct ReadPlan {
     pub software: BTreeMap<NodeName, Period>,
     #[serde(default)]
     pub running_tasks: bool,
+    /// Nodes whose jobs of `pitlane-restore` are to be read.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub restore_jobs: BTreeSet<NodeName>,
 }
 
 /// The state of the root helper, as reported by one quorate member.

@@ -1,5 +1,5 @@
-//! Recovery: how each guest is restored when its node or storage has failed. pitlane plans and tracks the recovery;
-//! operators run the commands.
+//! Recovery: how each guest is restored when its node or storage has failed. pitlane plans and tracks the recovery.
+//! Operators run its steps as printed commands, or approve that the script `pitlane-restore` runs them.
 
 mod card;
 mod finding;
@@ -9,8 +9,10 @@ mod outage;
 mod outage_states;
 mod recovery_info;
 mod request;
+mod restore_job;
 mod restore_plan;
 mod restore_progress;
+mod restore_step;
 mod rules;
 mod stored_outage;
 mod text;
@@ -25,8 +27,12 @@ pub use outage::{GuestOutcome, GuestRestore, Outage, RestoreResult};
 pub use outage_states::{NodeAvailability, OutageResponse};
 pub use recovery_info::{BackupCopy, ClusterSetup, GuestRecoveryInfo, RecoveryCatalog, RestoreTest};
 pub use request::RecoveryRequest;
+pub use restore_job::{
+    NodeRestoreJobs, RestoreCall, RestoreCallAction, RestoreJob, RestoreJobState, RestoreJobStatus, RestoreRefusal,
+};
 pub use restore_plan::{DataState, RestoreMethod, RestorePlan, StartDoubt};
 pub use restore_progress::RestoreProgress;
+pub use restore_step::{BackupSearch, DiskEntry, MigrationMode, RestoreStep};
 pub use rules::{DeclaredRate, RecoveryRules};
 pub use vendor::{VendorCase, VendorEntry};
 pub use view::{

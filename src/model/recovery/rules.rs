@@ -46,6 +46,10 @@ pub struct RecoveryRules {
     pub accept: BTreeSet<GuestId>,
     /// How often you are reminded to run a restore test; `0s` for never.
     pub trial_every: Period,
+    /// True if the SSH key for `pitlane-restore` (`hand.restore_key`) is configured. Without it pitlane only prints commands.
+    #[schemars(skip)]
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_restore_key: bool,
     /// From `jobs.machines`.
     #[schemars(skip)]
     pub machines: MachineDirectory,
@@ -90,6 +94,7 @@ impl Default for RecoveryRules {
             promised: BTreeMap::new(),
             accept: BTreeSet::new(),
             trial_every: Period::hours(7 * 24),
+            has_restore_key: false,
             machines: MachineDirectory::default(),
             service: None,
         }

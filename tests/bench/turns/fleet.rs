@@ -124,6 +124,7 @@ pub fn build_reconciler(
         alerts_missed: Arc::default(),
         lease: Arc::new(pitlane::ports::FileLock),
         bmc: None,
+        restore: None,
         disk_monitor: None,
         bmc_monitor: None,
         tickets,

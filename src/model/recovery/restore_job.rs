@@ -1,0 +1,124 @@
+//! The jobs of the script `pitlane-restore`, and what a node reports of them. The JSON forms are the script's input and
+//! output, so names and fields must not change.
+//!
+//! A node runs each job ID once, and reports every job that it received, even a refused one. So a job that is stored but
+//! not reported can always be sent again, and the outcome of the call itself need not be stored.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::RestoreStep;
+use crate::ids::{GuestId, NodeName};
+use crate::observed::GuestKind;
+use crate::time::Time;
+
+/// Steps for one guest, which one node runs in order until the first failure.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RestoreJob {
+    /// Up to 63 letters, digits, dots and hyphens, derived from stored state. It also marks a test copy.
+    pub id: String,
+    /// The node that runs the job. Any other node rejects it.
+    pub node: NodeName,
+    pub guest: GuestId,
+    pub kind: GuestKind,
+    /// The ID of the copy, in a restore test or its cleanup. However such a job ends, the script then removes the copy,
+    /// if it made it.
+    pub copy: Option<GuestId>,
+    pub steps: Vec<RestoreStep>,
+}
+
+/// A call of the script. It is made after the decision is committed, and may be repeated.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RestoreCall {
+    pub action: RestoreCallAction,
+    /// The call is not made after this time.
+    pub not_after: Time,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum RestoreCallAction {
+    Begin(RestoreJob),
+    /// Ends a running restore test, and removes its copy. Any other running job goes on. An ID that was never begun is
+    /// used up and reported as cancelled, so that a late `Begin` does nothing.
+    Cancel {
+        node: NodeName,
+        id: String,
+    },
+}
+
+/// The script's answer to `restore-look`.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeRestoreJobs {
+    /// The version of the script.
+    pub restore: u64,
+    pub node: String,
+    /// The running jobs and the newest ended ones, by ID.
+    pub jobs: BTreeMap<String, RestoreJobStatus>,
+    /// The test copies that the script has made on this node and not yet removed, with the ID of the job that made each.
+    pub copies: BTreeMap<GuestId, String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RestoreJobStatus {
+    pub state: RestoreJobState,
+    /// How many steps have succeeded. This is also the index of the step that runs or has failed.
+    pub steps_done: usize,
+    /// The progress of a restore, if its log shows any.
+    pub percent: Option<u8>,
+    /// The backup that `FindBackup` chose.
+    pub backup: Option<String>,
+    /// The duration of a `Restore` or `RestoreCopy` that succeeded.
+    pub restore_millis: Option<u64>,
+    /// The time from the start of the copy until it answered; `None` if it did not.
+    pub boot_millis: Option<u64>,
+    /// Set if the state is `Failed` and the script itself refused, rather than a Proxmox command failing.
+    pub refusal: Option<RestoreRefusal>,
+    /// For people: why the job failed, or why the copy's boot was not seen.
+    pub reason: Option<String>,
+    /// The last lines of the job's log.
+    pub lines: Vec<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum RestoreJobState {
+    Running,
+    Succeeded,
+    Failed,
+    Cancelled,
+    /// The job's process ended without a result, as in a reboot.
+    Lost,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum RestoreRefusal {
+    NoQuorum,
+    /// The guest's node is online. Such a node gives up a guest only in a job that runs on it, and only if it cannot read
+    /// one of the guest's disks.
+    NodeOnline,
+    HaGuest,
+    /// The configuration file is not where the step expects it.
+    ConfigGone,
+    /// The guest's configuration is not the one that the plan was made for.
+    GuestChanged,
+    GuestRuns,
+    /// A guest, a file or a volume already has the ID or name.
+    WouldOverwrite,
+    /// The backup is not listed, or is another guest's.
+    BackupUnusable,
+    ReplicaUnusable,
+    /// The script has not taken this guest from a failed node, or has not made this copy.
+    NotOurs,
+    /// The copy cannot be cut off from production, so it was not started.
+    NotIsolated,
+    /// Another job for the same guest or copy runs.
+    Busy,
+    /// The node's own settings do not allow the job.
+    NotAllowed,
+    /// A cause that this release does not know.
+    #[serde(other)]
+    Other,
+}

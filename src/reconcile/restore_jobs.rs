@@ -1,0 +1,52 @@
+//! Reads and starts the jobs of the script `pitlane-restore`.
+
+use std::collections::BTreeMap;
+
+use futures::future::join_all;
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::ReadPlan;
+use pitlane_model::recovery::{NodeRestoreJobs, RestoreCall, RestoreCallAction};
+use pitlane_model::seen::{PortError, Seen};
+use tracing::warn;
+
+use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
+use super::{Ports, act};
+
+pub(super) async fn read_restore_jobs(ports: &Ports, plan: &ReadPlan) -> BTreeMap<NodeName, Seen<NodeRestoreJobs>> {
+    let readings = plan.restore_jobs.iter().map(|node| async move { (node.clone(), read_jobs_of(node, ports).await) });
+    join_all(readings).await.into_iter().collect()
+}
+
+async fn read_jobs_of(node: &NodeName, ports: &Ports) -> Seen<NodeRestoreJobs> {
+    let Some(script) = &ports.restore else { return missing_key().into() };
+    let at = ports.clock.now();
+    match tokio::time::timeout(SOURCE_TIMEOUT, script.read_restore_jobs(node)).await {
+        Ok(answer) => answer.map_or_else(Seen::from, |jobs| Seen::known(jobs, at)),
+        Err(_) => timed_out_reading(node.as_str()),
+    }
+}
+
+/// Makes the calls of a committed decision, in order. If one fails, the next turn sees that the node does not report the
+/// job, and sends it again.
+pub(crate) async fn make_restore_calls(ports: &Ports, calls: &[RestoreCall]) {
+    for call in calls {
+        if let Some(Err(error)) = act::run_if_allowed(ports, call.not_after, make_call(ports, &call.action)).await {
+            match &call.action {
+                RestoreCallAction::Begin(job) => warn!("job {} could not be started on {}: {error}", job.id, job.node),
+                RestoreCallAction::Cancel { node, id } => warn!("job {id} could not be cancelled on {node}: {error}"),
+            }
+        }
+    }
+}
+
+async fn make_call(ports: &Ports, action: &RestoreCallAction) -> Result<(), PortError> {
+    let script = ports.restore.as_ref().ok_or_else(missing_key)?;
+    match action {
+        RestoreCallAction::Begin(job) => script.begin_restore_job(job).await,
+        RestoreCallAction::Cancel { node, id } => script.cancel_restore_job(node, id).await,
+    }
+}
+
+fn missing_key() -> PortError {
+    PortError::NotConfigured("hand.restore_key is not configured".to_owned())
+}
