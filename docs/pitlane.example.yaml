@@ -22,6 +22,7 @@ hand:                               # the helper; asked in this order, and never
     - {node: pve3, address: 192.0.2.13}   # port: 22
   key: secrets/hand
   # work_key: secrets/work          # a second key, for rolling updates: docs/reference/rolling-update-access.md
+  # restore_key: secrets/restore    # a third key, for restore tests and recoveries: docs/reference/restore-access.md
   known_hosts: known_hosts
   # user: root
 

@@ -26,6 +26,7 @@ pub fn list_possible_external_calls() -> Vec<ExternalCall> {
     let mut all = [
         pve::call_list::list_possible_proxmox_calls(),
         helper::HelperVerb::list_possible_calls(),
+        helper::SshRestoreScript::list_possible_calls(),
         ceph::CephCommand::list_possible_calls(),
         bmc::list_possible_bmc_calls(),
         sensors::list_possible_prometheus_calls(),

@@ -75,6 +75,10 @@ pub struct HelperSettings {
     /// A second private key, whose forced command is `pitlane-work`. Rolling updates need it.
     #[schemars(extend("format" = "ssh-key-path"))]
     pub work_key: Option<PathBuf>,
+    /// A private key of its own, whose forced command is `pitlane-restore`. With it, pitlane runs restore tests and
+    /// approved recoveries itself. Without it, pitlane prints the commands.
+    #[schemars(extend("format" = "ssh-key-path"))]
+    pub restore_key: Option<PathBuf>,
     /// A `known_hosts` file with the nodes' SSH host keys.
     #[schemars(extend("format" = "known-hosts-path"))]
     pub known_hosts: PathBuf,
@@ -155,6 +159,14 @@ pub(crate) fn report_cluster_section_mistakes(checker: &mut SectionChecker) {
             helper.report_mistake(
                 "work_key",
                 "a key has one forced command; make a second key (docs/reference/rolling-update-access.md)",
+            );
+        }
+        let is_shared =
+            ["key", "work_key"].into_iter().any(|other| helper.get_str(other) == helper.get_str("restore_key"));
+        if helper.has_valid_value("restore_key") && is_shared {
+            helper.report_mistake(
+                "restore_key",
+                "a key has one forced command; make another key (docs/reference/restore-access.md)",
             );
         }
     }

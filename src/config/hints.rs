@@ -209,7 +209,10 @@ fn add_secret_file_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
         let shown = file.display();
         if mode & 0o007 != 0 {
             hints.push(format!("{key}: every user of this host can access {shown} (mode {mode:04o}); chmod 0600 it"));
-        } else if (key == "hand.key" || key == "hand.work_key") && mode & 0o077 != 0 && about.uid() != 0 {
+        } else if ["hand.key", "hand.work_key", "hand.restore_key"].iter().any(|name| key == *name)
+            && mode & 0o077 != 0
+            && about.uid() != 0
+        {
             hints.push(format!(
                 "{key}: ssh refuses a key that its owner's group may read, {shown} (mode {mode:04o}); chmod 0600 it"
             ));

@@ -7,7 +7,7 @@ use std::time::Duration;
 use pitlane_adapters::alertmanager::{self, Alertmanagers, AlertmanagersConfig};
 use pitlane_adapters::bmc::{BmcAdapter, BmcConfig, IpmiConfig, RedfishConfig};
 use pitlane_adapters::ceph::{self, CephClient, CephProgram};
-use pitlane_adapters::helper::{self, HelperConfig, SshHelper};
+use pitlane_adapters::helper::{self, HelperConfig, SshHelper, SshRestoreScript};
 use pitlane_adapters::pve::{self, ApiToken, DiscoveryTrust, ProxmoxAdapter, TlsTrust};
 use pitlane_adapters::sensors::{PrometheusClient, PrometheusConfig};
 use pitlane_adapters::tickets::{JobLinkTickets, TeamTickets};
@@ -16,7 +16,8 @@ use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, ProxmoxSettin
 use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::ids::NodeName;
 use pitlane_ports::{
-    AlarmPort, BmcMonitorPort, BmcPort, CephPort, Clock, DiskMonitorPort, HelperPort, LetterPorts, SensorPort,
+    AlarmPort, BmcMonitorPort, BmcPort, CephPort, Clock, DiskMonitorPort, HelperPort, LetterPorts, RestorePort,
+    SensorPort,
 };
 use pitlane_reconcile::Ports;
 
@@ -94,7 +95,7 @@ pub(crate) fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -
         alerts_missed: context.alerts_missed.clone(),
         lease: stored.lease.clone(),
         bmc: bmcs.clone().map(|bmcs| bmcs as Arc<dyn BmcPort>),
-        restore: None,
+        restore: build_restore_script(config).map(|script| Arc::new(script) as Arc<dyn RestorePort>),
         disk_monitor: is_service.then_some(pve as Arc<dyn DiskMonitorPort>),
         bmc_monitor: bmcs.filter(|_| is_service).map(|bmcs| bmcs as Arc<dyn BmcMonitorPort>),
         tickets: tickets.build_ticket_port(board),
@@ -119,13 +120,22 @@ fn filter_alarms_by_cluster(unfiltered: Arc<dyn AlarmPort>, context: &ClusterCon
 }
 
 pub(super) fn build_ssh_helper(config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Option<SshHelper> {
+    Some(SshHelper::new(build_helper_config(config)?, clock.clone()))
+}
+
+pub(super) fn build_restore_script(config: &ClusterConfig) -> Option<SshRestoreScript> {
+    let key = config.helper.as_ref()?.restore_key.clone()?;
+    Some(SshRestoreScript::new(HelperConfig { key, ..build_helper_config(config)? }))
+}
+
+fn build_helper_config(config: &ClusterConfig) -> Option<HelperConfig> {
     let settings = config.helper.as_ref()?;
     let member = |m: &HelperMemberSettings| helper::HelperMember {
         node: m.node.clone(),
         address: m.address.clone(),
         port: m.port,
     };
-    let settings = HelperConfig {
+    Some(HelperConfig {
         ssh: "/usr/bin/ssh".into(),
         key: settings.key.clone(),
         work_key: settings.work_key.clone(),
@@ -134,8 +144,7 @@ pub(super) fn build_ssh_helper(config: &ClusterConfig, clock: &Arc<dyn Clock>) -
         members: settings.members.iter().map(member).collect(),
         call_timeout: HELPER_CALL_TIMEOUT,
         total_timeout: HELPER_REQUEST_TIMEOUT,
-    };
-    Some(SshHelper::new(settings, clock.clone()))
+    })
 }
 
 pub(super) fn build_ceph_client(config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Option<CephClient> {

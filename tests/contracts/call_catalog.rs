@@ -222,6 +222,8 @@ fn no_call_destroys_anything() {
         "run pitlane-hand mgr-fail MGR",
         "run pitlane-hand noout off HOST",
         "run pitlane-hand noout on HOST",
+        "run pitlane-restore restore-begin",
+        "run pitlane-restore restore-cancel ID",
         "run pitlane-work work-begin ID reboot",
         "run pitlane-work work-begin ID script NAME HASH",
         "run pitlane-work work-begin ID upgrade HASH",

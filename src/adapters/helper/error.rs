@@ -47,7 +47,11 @@ impl HelperError {
     pub(crate) fn from_output(member: &NodeName, request: &str, output: &ChildOutput) -> Self {
         let member = member.clone();
         let text = last_error_line(&output.stderr);
-        let text = text.trim_start_matches("pitlane-hand: ").trim_start_matches("pitlane-work: ").to_owned();
+        let text = ["pitlane-hand: ", "pitlane-work: ", "pitlane-restore: "]
+            .iter()
+            .find_map(|script| text.strip_prefix(script))
+            .unwrap_or(&text)
+            .to_owned();
         match output.rc {
             1 => Self::Tool { member, text },
             2 => Self::Usage { member, asked: request.to_owned() },

@@ -8,6 +8,7 @@
 //! The script itself is `src/adapters/helper/pitlane-hand`; its header lists the verbs and the exit codes.
 
 mod error;
+mod restore;
 mod rounds;
 mod ssh;
 mod verb;
@@ -25,6 +26,7 @@ use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::OnOff;
 use pitlane_ports::{Clock, HelperPort};
+pub use restore::SshRestoreScript;
 use serde::Deserialize;
 pub use ssh::{HelperConfig, HelperMember};
 use tokio::time::Instant;

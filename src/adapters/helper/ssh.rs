@@ -67,8 +67,22 @@ impl HelperConfig {
         command: &[&str],
         limit: Duration,
     ) -> Result<ChildOutput, HelperError> {
-        let mut args: Vec<OsString> = ["-F", "/dev/null", "-T", "-n", "-i"].map(Into::into).into();
-        args.push(self.key.clone().into_os_string());
+        self.run_over_ssh_with_input(member, command, "", limit).await
+    }
+
+    /// Like [`Self::run_over_ssh`], with a text for the command's standard input.
+    pub(crate) async fn run_over_ssh_with_input(
+        &self,
+        member: &HelperMember,
+        command: &[&str],
+        input: &str,
+        limit: Duration,
+    ) -> Result<ChildOutput, HelperError> {
+        let mut args: Vec<OsString> = ["-F", "/dev/null", "-T"].map(Into::into).into();
+        if input.is_empty() {
+            args.push("-n".into());
+        }
+        args.extend(["-i".into(), self.key.clone().into_os_string()]);
         for option in SSH_OPTIONS {
             args.extend(["-o".into(), option.into()]);
         }
@@ -77,7 +91,7 @@ impl HelperConfig {
         args.extend(["-p".into(), member.port.to_string().into()]);
         args.extend(["-l".into(), self.user.clone().into(), "--".into(), member.address.clone().into()]);
         args.extend(command.iter().map(Into::into));
-        let call = ChildInvocation { program: &self.ssh, args, input: "", limit, output_max: OUTPUT_MAX };
+        let call = ChildInvocation { program: &self.ssh, args, input, limit, output_max: OUTPUT_MAX };
         run_child(call).await.map_err(|source| match source {
             ChildError::TooSlow { limit } => HelperError::TooSlow { member: member.node.clone(), limit },
             source => HelperError::Ssh { member: member.node.clone(), source },
