@@ -1020,7 +1020,7 @@ components:
       required: [ask]
       properties:
         ask: {enum: [drain, schedule, proceed, approve, abort, done, note, conversation, retire, accept, heal, retry, pause, resume, round, recovery, vendor]}
-        recovery: {enum: [begin, "off", done, failed, skip, close, tried]}
+        recovery: {enum: [begin, "off", done, failed, skip, close, tried, test]}
         storages: {type: array, items: {type: string}}
         serial: {type: string}
         from: {type: string}
@@ -1068,6 +1068,7 @@ components:
         plan: {anyOf: [{$ref: "#/components/schemas/RecoveryPlan"}, {type: "null"}]}
         trial: {anyOf: [{$ref: "#/components/schemas/TrialPlan"}, {type: "null"}]}
         trials: {type: array, items: {$ref: "#/components/schemas/Trial"}}
+        tests: {$ref: "#/components/schemas/RestoreTestSchedule"}
     GuestCard:
       type: object
       properties:
@@ -1081,6 +1082,7 @@ components:
         promised: {$ref: "#/components/schemas/Span"}
         lost: {type: string}
         backup: {type: object, required: [backup]}
+        last_test: {$ref: "#/components/schemas/Trial"}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
         disks: {type: array, items: {$ref: "#/components/schemas/Disk"}}
         start_order: {type: [integer, "null"]}
@@ -1183,6 +1185,44 @@ components:
         took: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
         at: {$ref: "#/components/schemas/Time"}
         by: {type: string}
+        automatic:
+          description: Absent if an operator ran the test and reported it.
+          type: object
+          properties:
+            result: {enum: [answered, boot-not-seen, failed]}
+            node: {type: string}
+            backup: {type: [string, "null"]}
+            boot: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
+            reason: {type: [string, "null"]}
+    RestoreTestSchedule:
+      description: The automatic restore tests. Absent if they are off and no copy is left.
+      type: object
+      properties:
+        enabled: {type: boolean}
+        running: {type: array, items: {$ref: "#/components/schemas/RunningRestoreTest"}}
+        next:
+          type: [object, "null"]
+          properties:
+            guest: {type: integer}
+            name: {type: string}
+            not_before: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
+        waits: {type: [string, "null"], description: Why no test starts at the moment.}
+        untestable:
+          type: array
+          items: {type: object, properties: {guest: {type: integer}, name: {type: string}, reason: {type: string}}}
+    RunningRestoreTest:
+      description: A test whose copy may exist.
+      type: object
+      properties:
+        guest: {type: integer}
+        name: {type: string}
+        node: {type: string}
+        copy: {type: integer}
+        storage: {type: string}
+        started_at: {$ref: "#/components/schemas/Time"}
+        stage: {enum: [starting, restoring, booting, removing-copy]}
+        percent: {type: [integer, "null"]}
+        problem: {type: [string, "null"]}
     GuestOutcome:
       type: object
       properties:

@@ -161,6 +161,7 @@ impl RequestKind {
                 RecoveryRequest::Done { guest } => format!("recovery done {guest}"),
                 RecoveryRequest::Failed { guest, .. } => format!("recovery failed {guest}"),
                 RecoveryRequest::Skip { guest, .. } => format!("recovery skip {guest}"),
+                RecoveryRequest::Test { guest } => format!("recovery test {guest}"),
                 RecoveryRequest::Tried { guest, .. } => format!("recovery tried {guest}"),
             },
         }

@@ -5,6 +5,8 @@
 
 use std::time::Duration;
 
+use pitlane_model::record::Record as _;
+use pitlane_model::recovery::PastRestoreTest;
 use pitlane_model::state::ARCHIVED_AGE_MAX;
 use pitlane_model::time::{Time, time_after};
 
@@ -97,6 +99,8 @@ pub(crate) fn prune_expired(
     deletions.extend(notices::notice_pruning_queries(&horizon, ROWS_PER_PASS));
     if update_jump_guard_returning_may_delete(&mut meta, now) {
         deletions.push(records::record_pruning_query(&timestamp_before(now, ARCHIVED_AGE_MAX.0)));
+        let oldest_test = timestamp_before(now, PastRestoreTest::KEPT_FOR.0);
+        deletions.push(records::deletion_up_to_key_query(PastRestoreTest::KIND, &oldest_test));
         more |= queue_history_deletions_returning_has_more(tx, &mut meta, retention_periods, now, &mut deletions)?;
     }
     if !more {

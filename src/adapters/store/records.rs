@@ -104,7 +104,11 @@ pub(super) fn delete_records_up_to_key(
     kind: &str,
     last_key: &str,
 ) -> Result<(), StoreError> {
-    tx.execute(query!("DELETE FROM records WHERE cluster = ?1 AND kind = ?2 AND key <= ?3", kind, last_key))
+    tx.execute(deletion_up_to_key_query(kind, last_key))
+}
+
+pub(super) fn deletion_up_to_key_query(kind: &str, last_key: &str) -> SqlQuery {
+    query!("DELETE FROM records WHERE cluster = ?1 AND kind = ?2 AND key <= ?3", kind, last_key)
 }
 
 pub(crate) fn open_case_records_query() -> SqlQuery {

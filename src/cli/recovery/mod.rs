@@ -199,6 +199,7 @@ pub(crate) async fn describe_recovery_after(
             return Ok(format!("The recovery of {node} is closed.\nThe state of all nodes: pitlane nodes\n"));
         }
         RecoveryRequest::Done { guest }
+        | RecoveryRequest::Test { guest }
         | RecoveryRequest::Failed { guest, .. }
         | RecoveryRequest::Skip { guest, .. }
         | RecoveryRequest::Tried { guest, .. } => *guest,

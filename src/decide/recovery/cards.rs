@@ -9,6 +9,7 @@ use pitlane_model::time::{Period, Time, age_at};
 use super::capacity::RecoveryCapacity;
 use super::facts::RecoveryFacts;
 use super::findings::CardInputs;
+use super::rates::newest_test_of;
 use super::restore_planner::RestorePlanner;
 use super::{forecast, plan};
 
@@ -68,6 +69,7 @@ fn build_card(
     };
     GuestCard {
         promised: facts.rules.promised_recovery_time(&recovery_info),
+        last_test: newest_test_of(&recovery_info, facts.view.state).cloned(),
         guest: recovery_info.guest,
         name: recovery_info.name,
         node: recovery_info.node,

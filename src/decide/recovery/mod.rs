@@ -118,6 +118,7 @@ pub fn build_recovery_view(
         plan: query.node.as_ref().and_then(|node| instructions::build_recovery_plan(node, &facts)),
         trial: restore_test::next_restore_test(query.trial, &facts),
         trials,
+        tests: None,
     }
 }
 

@@ -3,7 +3,8 @@
 use std::cmp::Reverse;
 
 use pitlane_model::observed::storage_name_of_volume;
-use pitlane_model::recovery::RestoreTime;
+use pitlane_model::recovery::{GuestRecoveryInfo, RestoreTest, RestoreTime};
+use pitlane_model::state::StoredState;
 use pitlane_model::text::words::format_size;
 use pitlane_model::time::Period;
 
@@ -32,6 +33,12 @@ pub(crate) fn estimate_restore_time(
         (None, Some(rate)) => restore_time_at_rate(bytes, rate, "as declared"),
         (None, None) => unknown(format!("no rate from {source_storage} to {target_storage} is measured or declared")),
     }
+}
+
+/// The guest's newest restore test. A test of an earlier guest with the same ID does not count.
+pub(crate) fn newest_test_of<'s>(recovery_info: &GuestRecoveryInfo, state: &'s StoredState) -> Option<&'s RestoreTest> {
+    let is_own = |test: &&RestoreTest| test.guest == recovery_info.guest && Some(test.at) >= recovery_info.created_at;
+    state.trials.iter().filter(is_own).max_by_key(|test| test.at)
 }
 
 pub(crate) fn restore_time_at_rate(bytes: u64, bytes_per_sec: u64, rate_origin: &str) -> RestoreTime {

@@ -4,7 +4,6 @@ use pitlane_model::case::{CaseOrigin, Phase};
 use pitlane_model::ids::{CaseId, GuestId, NodeName, Person};
 use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::observed::PowerState;
-use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{Outage, OutageResponse, RecoveryRequest, RestoreProgress, RestoreResult, RestoreTest};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::step::OnOff;
@@ -70,6 +69,7 @@ pub(crate) fn apply_recovery_request<'a>(
         }
         RecoveryRequest::Failed { guest, reason } => request.record_guest_result(*guest, None, reason),
         RecoveryRequest::Close { node } => request.close_outage(node),
+        RecoveryRequest::Test { .. } => Err("automatic restore tests are off".to_owned()),
         RecoveryRequest::Tried { guest, from, to, took } => request.record_restore_test(*guest, from, to, *took),
     }
 }
@@ -315,8 +315,9 @@ impl RecoveryRequestHandler<'_> {
             took: duration,
             at,
             by: self.by.clone(),
+            automatic: None,
         };
-        self.out.records.push(trial.to_write());
+        self.out.records.extend(trial.to_writes_with_history());
         self.out.notes.push(JournalEntry { at, case: None, what: JournalEvent::RestoreTried { trial } });
         Ok(None)
     }

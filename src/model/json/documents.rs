@@ -20,7 +20,8 @@ use crate::monitor::record::{LogReadTimes, MonitorRecord};
 use crate::notice::Notice;
 use crate::rates::MeasuredMigration;
 use crate::recovery::{
-    CardCounts, ClusterSetup, GuestRecoveryInfo, Outage, RecoveryView, RestoreTest, RestoreTestPlan, VendorCase,
+    CardCounts, ClusterSetup, GuestRecoveryInfo, Outage, PastRestoreTest, RecoveryView, RestoreTest, RestoreTestPlan,
+    VendorCase,
 };
 use crate::report::{CaseReport, CaseReportList};
 use crate::request::{OperatorRequest, RequestKind, RequestReply};
@@ -74,6 +75,7 @@ impl_from_and_to_json!(
     ObservedDays,
     OperatorShift,
     Outage,
+    PastRestoreTest,
     PublicMaintenance,
     RestoreTest,
     Round,

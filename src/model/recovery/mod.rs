@@ -15,6 +15,8 @@ mod restore_progress;
 mod restore_step;
 mod rules;
 mod stored_outage;
+mod test_result;
+mod test_schedule;
 mod text;
 mod vendor;
 mod view;
@@ -25,7 +27,7 @@ pub use history::{GuestHistory, KnownGuest};
 pub use losses::{LostDisk, RecoveryLosses};
 pub use outage::{GuestOutcome, GuestRestore, Outage, RestoreResult};
 pub use outage_states::{NodeAvailability, OutageResponse};
-pub use recovery_info::{BackupCopy, ClusterSetup, GuestRecoveryInfo, RecoveryCatalog, RestoreTest};
+pub use recovery_info::{BackupCopy, ClusterSetup, GuestRecoveryInfo, RecoveryCatalog};
 pub use request::RecoveryRequest;
 pub use restore_job::{
     NodeRestoreJobs, RestoreCall, RestoreCallAction, RestoreJob, RestoreJobState, RestoreJobStatus, RestoreRefusal,
@@ -34,6 +36,8 @@ pub use restore_plan::{DataState, RestoreMethod, RestorePlan, StartDoubt};
 pub use restore_progress::RestoreProgress;
 pub use restore_step::{BackupSearch, DiskEntry, MigrationMode, RestoreStep};
 pub use rules::{DeclaredRate, RecoveryRules};
+pub use test_result::{AutomaticTestDetails, PastRestoreTest, RestoreTest, RestoreTestResult};
+pub use test_schedule::{NextRestoreTest, RestoreTestSchedule, RestoreTestStage, RunningRestoreTest, UntestableGuest};
 pub use vendor::{VendorCase, VendorEntry};
 pub use view::{
     GuestCard, GuestRestoreState, GuestRestoreView, NodeOffEvidence, RecoveryAction, RecoveryInstruction, RecoveryPlan,

@@ -7,14 +7,14 @@ use serde::{Deserialize, Deserializer, Serialize};
 
 use super::{FindingKind, GuestHistory, KnownGuest};
 use crate::customers::CustomerId;
-use crate::ids::{GuestId, NodeName, Person};
+use crate::ids::{GuestId, NodeName};
 use crate::observed::{
     AddressSet, BackupJob, CephView, CorosyncVotes, Guest, GuestBackup, GuestKind, GuestSetup, HaRules,
     NodeCapabilities, NodeStatus, PowerState, ReplicationJob, StorageDefinition, TokenPrivileges,
 };
 use crate::record::Record;
 use crate::text::sanitize::sanitize_name;
-use crate::time::{Period, Time};
+use crate::time::Time;
 
 /// The recovery info of all guests. It is too large to load in every turn, so it is read on demand.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -98,19 +98,6 @@ pub struct ClusterSetup {
     pub reminded_at: Option<Time>,
     /// Whether operators are paged, which requires a channel and a mode other than `observe`.
     pub pages: bool,
-}
-
-/// A restore test that an operator ran. `decide` stores the newest one for each guest and pair of storages.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct RestoreTest {
-    pub guest: GuestId,
-    pub from: String,
-    pub to: String,
-    pub bytes: u64,
-    /// The duration; `None` if the test failed.
-    pub took: Option<Period>,
-    pub at: Time,
-    pub by: Person,
 }
 
 impl GuestRecoveryInfo {
@@ -216,13 +203,5 @@ impl Record for ClusterSetup {
 
     fn key(&self) -> String {
         Self::KIND.to_owned()
-    }
-}
-
-impl Record for RestoreTest {
-    const KIND: &'static str = "restore-trial";
-
-    fn key(&self) -> String {
-        format!("{}/{}/{}", self.guest, self.from, self.to)
     }
 }

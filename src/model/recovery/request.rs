@@ -42,6 +42,10 @@ pub enum RecoveryRequest {
         to: String,
         took: Option<Period>,
     },
+    /// Starts an automatic restore test of the guest, whatever the calendar and the daily budget say.
+    Test {
+        guest: GuestId,
+    },
 }
 
 impl RecoveryRequest {
@@ -50,7 +54,7 @@ impl RecoveryRequest {
         match self {
             Self::Begin { node, storages } => storages.iter().map(String::as_str).chain([node.as_str()]).collect(),
             Self::Off { node, serial } => vec![node.as_str(), serial],
-            Self::Done { .. } => Vec::new(),
+            Self::Done { .. } | Self::Test { .. } => Vec::new(),
             Self::Failed { reason, .. } | Self::Skip { reason, .. } => vec![reason],
             Self::Close { node } => vec![node.as_str()],
             Self::Tried { from, to, .. } => vec![from, to],

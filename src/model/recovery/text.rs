@@ -2,9 +2,9 @@
 
 use std::fmt;
 
-use super::{GuestRestoreView, RecoveryInstruction, RecoveryPlan, RestoreTest, RestoreTestPlan};
+use super::{GuestRestoreView, RecoveryInstruction, RecoveryPlan, RestoreTestPlan};
 use crate::text::sanitize::join_into_one_line;
-use crate::text::words::{capitalize_first, format_size};
+use crate::text::words::capitalize_first;
 use crate::time::format_timestamp;
 
 impl fmt::Display for RecoveryPlan {
@@ -76,15 +76,5 @@ impl fmt::Display for RestoreTestPlan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "Restore test of {} ({}).", self.guest, self.name)?;
         self.steps.iter().try_for_each(|step| write!(f, "{step}"))
-    }
-}
-
-impl fmt::Display for RestoreTest {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{} ran a restore test of {} from {} to {}: ", self.by, self.guest, self.from, self.to)?;
-        match self.took {
-            Some(took) => write!(f, "{} in {took}", format_size(self.bytes)),
-            None => f.write_str("it failed"),
-        }
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{CardColour, LastBackup, RecoveryFinding, RestorePlan, RestoreTest};
+use super::{CardColour, LastBackup, RecoveryFinding, RestorePlan, RestoreTest, RestoreTestSchedule};
 use crate::customers::CustomerId;
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::observed::GuestDisk;
@@ -31,6 +31,9 @@ pub struct RecoveryView {
     pub trial: Option<RestoreTestPlan>,
     /// The recorded restore tests, newest first.
     pub trials: Vec<RestoreTest>,
+    /// The automatic restore tests; `None` if they are off and no copy is left.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tests: Option<RestoreTestSchedule>,
 }
 
 /// How a guest would be recovered if its node failed now.
@@ -50,6 +53,9 @@ pub struct GuestCard {
     pub lost: String,
     /// The backup that would remain if the guest's storage were lost too.
     pub backup: LastBackup,
+    /// The guest's newest restore test.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub last_test: Option<RestoreTest>,
     pub findings: Vec<RecoveryFinding>,
     pub disks: Vec<GuestDisk>,
     pub start_order: Option<u32>,

@@ -65,6 +65,7 @@ fn view_with_guests(red: u32, green: u32) -> RecoveryView {
             promised: Some(Period::mins(30)),
             lost: "only memory".into(),
             backup: LastBackup::Missing,
+            last_test: None,
             findings: late.then_some(finding).into_iter().collect(),
             disks: Vec::new(),
             start_order: None,
@@ -99,6 +100,7 @@ async fn sums_come_first_and_green_guests_are_folded() {
         took,
         at: time_after_noon(secs),
         by: "mara".into(),
+        automatic: None,
     };
     view.trials = vec![test(1000, None, 9), test(1001, Some(Period::mins(4)), 5), test(1000, Some(Period::mins(4)), 1)];
     let page = open_page(&fixture_showing(view), "/recovery").await;

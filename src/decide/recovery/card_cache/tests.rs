@@ -215,6 +215,7 @@ fn change_at_random(cluster: &mut TestCluster, node_count: u32, rng: &mut StdRng
             took: rng.random_bool(0.7).then_some(Period::mins(5)),
             at: cluster.seen.at,
             by: "alice".into(),
+            automatic: None,
         }),
         7 => {
             let votes = (1..=node_count).map(|number| (node_name(number), rng.random_range(1..4))).collect();

@@ -1,0 +1,71 @@
+//! The state of the automatic restore tests, as the command line, the API and the pages show it.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::ids::{GuestId, NodeName};
+use crate::time::Time;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RestoreTestSchedule {
+    /// False if automatic tests are off, and only the copy of an earlier test remains to be removed.
+    pub enabled: bool,
+    /// The tests whose copy may exist. At most one runs; the others only wait for the removal of their copy.
+    pub running: Vec<RunningRestoreTest>,
+    pub next: Option<NextRestoreTest>,
+    /// Why no test starts at the moment, as a clause: `pve2 is being drained`.
+    pub waits: Option<String>,
+    /// The guests that are due and cannot be tested.
+    pub untestable: Vec<UntestableGuest>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RunningRestoreTest {
+    pub guest: GuestId,
+    pub name: String,
+    pub node: NodeName,
+    pub copy: GuestId,
+    pub storage: String,
+    pub started_at: Time,
+    pub stage: RestoreTestStage,
+    /// The progress of the restore.
+    pub percent: Option<u8>,
+    /// Why the test is being cancelled, or why its copy is not removed yet.
+    pub problem: Option<String>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum RestoreTestStage {
+    Starting,
+    Restoring,
+    Booting,
+    RemovingCopy,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NextRestoreTest {
+    pub guest: GuestId,
+    pub name: String,
+    /// When the guest is due and the calendar and the budget allow its test; `None` if the calendar does not open.
+    pub not_before: Option<Time>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct UntestableGuest {
+    pub guest: GuestId,
+    pub name: String,
+    pub reason: String,
+}
+
+impl fmt::Display for RestoreTestStage {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(match self {
+            Self::Starting => "starting",
+            Self::Restoring => "restoring",
+            Self::Booting => "booting",
+            Self::RemovingCopy => "removing the copy",
+        })
+    }
+}
