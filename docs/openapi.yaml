@@ -1020,9 +1020,10 @@ components:
       required: [ask]
       properties:
         ask: {enum: [drain, schedule, proceed, approve, abort, done, note, conversation, retire, accept, heal, retry, pause, resume, round, recovery, vendor]}
-        recovery: {enum: [begin, "off", done, failed, skip, close, tried, test]}
+        recovery: {enum: [begin, "off", approve, retry, stop, done, failed, skip, close, tried, test]}
         storages: {type: array, items: {type: string}}
         serial: {type: string}
+        plan: {type: string, minLength: 12, description: The hash of the recovery plan that is approved}
         from: {type: string}
         to: {type: string}
         took: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
@@ -1138,6 +1139,49 @@ components:
         home: {type: array, items: {$ref: "#/components/schemas/Advice"}}
         away: {type: array, items: {type: integer}, description: "Guests that are on other nodes and have not moved back. Left out if there are none"}
         unowned: {type: array, items: {type: integer}, description: "Guests that are down and whose owner is unknown, so that nobody is notified. Left out if there are none"}
+        approval: {$ref: "#/components/schemas/RecoveryApprovalState"}
+    RecoveryApprovalState:
+      description: Whether pitlane may bring the guests back. Present during an outage if hand.restore_key is set
+      type: object
+      properties:
+        offer:
+          description: What can be approved now
+          type: [object, "null"]
+          properties:
+            hash: {type: string}
+            guests: {type: array, items: {type: integer}}
+            data_loss: {type: string}
+            last_back_at: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
+            first_approver: {type: [string, "null"], description: Set if a second person still has to approve}
+        why_no_offer: {type: [string, "null"]}
+        given:
+          type: array
+          items:
+            type: object
+            properties:
+              by: {type: string}
+              second: {type: [string, "null"]}
+              at: {$ref: "#/components/schemas/Time"}
+              hash: {type: string}
+        held_back: {type: [string, "null"], description: Why no approved guest is begun at the moment}
+    GuestExecution:
+      description: pitlane's part in the recovery of one guest
+      type: object
+      required: [stage]
+      properties:
+        stage: {enum: [needs-person, offered, queued, running, finished, failed]}
+        why: {type: string}
+        waits_for: {type: string}
+        node: {type: string}
+        since: {$ref: "#/components/schemas/Time"}
+        at: {$ref: "#/components/schemas/Time"}
+        step: {type: string}
+        steps_done: {type: integer}
+        steps: {type: integer}
+        percent: {type: [integer, "null"]}
+        cause: {type: string}
+        lines: {type: array, items: {type: string}, description: The last lines of the job's log}
+        has_next_copy: {type: boolean}
     Witness:
       type: object
       properties:
@@ -1167,6 +1211,10 @@ components:
         lost: {type: string}
         notes: {type: array, items: {type: string}}
         todo: {anyOf: [{$ref: "#/components/schemas/Advice"}, {type: "null"}]}
+        way_back: {$ref: "#/components/schemas/WayBack"}
+        data_loss: {$ref: "#/components/schemas/Span"}
+        promised: {$ref: "#/components/schemas/Span"}
+        execution: {$ref: "#/components/schemas/GuestExecution"}
     TrialPlan:
       type: object
       properties:

@@ -123,7 +123,9 @@ impl RequestKind {
                 | Self::Note { .. }
                 | Self::Vendor { .. }
                 | Self::Round(RoundRequest::Pause { .. } | RoundRequest::Stop { .. })
-                | Self::Recovery(RecoveryRequest::Failed { .. } | RecoveryRequest::Tried { .. })
+                | Self::Recovery(
+                    RecoveryRequest::Stop { .. } | RecoveryRequest::Failed { .. } | RecoveryRequest::Tried { .. }
+                )
         )
     }
 
@@ -157,6 +159,9 @@ impl RequestKind {
             Self::Recovery(request) => match request {
                 RecoveryRequest::Begin { node, .. } => format!("recovery begin {node}"),
                 RecoveryRequest::Off { node, .. } => format!("recovery off {node}"),
+                RecoveryRequest::Approve { node, .. } => format!("recovery approve {node}"),
+                RecoveryRequest::Retry { guest } => format!("recovery retry {guest}"),
+                RecoveryRequest::Stop { node } => format!("recovery stop {node}"),
                 RecoveryRequest::Close { node } => format!("recovery close {node}"),
                 RecoveryRequest::Done { guest } => format!("recovery done {guest}"),
                 RecoveryRequest::Failed { guest, .. } => format!("recovery failed {guest}"),

@@ -189,6 +189,7 @@ pub(crate) async fn describe_recovery_after(
             let confirmed = format!("{node} counts as off: you have confirmed it with its serial number.\n");
             return Ok(confirmed + &headline + &format_plan_command(node));
         }
+        RecoveryRequest::Approve { node, .. } | RecoveryRequest::Stop { node } => return Ok(format_plan_command(node)),
         RecoveryRequest::Begin { node, .. } => {
             let Some(plan) = fetch_plan(node).await? else { return Ok(format_plan_command(node)) };
             let advice = RecoveryInstruction::for_unowned_guests(&plan.unowned);
@@ -200,6 +201,7 @@ pub(crate) async fn describe_recovery_after(
         }
         RecoveryRequest::Done { guest }
         | RecoveryRequest::Test { guest }
+        | RecoveryRequest::Retry { guest }
         | RecoveryRequest::Failed { guest, .. }
         | RecoveryRequest::Skip { guest, .. }
         | RecoveryRequest::Tried { guest, .. } => *guest,

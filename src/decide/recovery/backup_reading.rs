@@ -104,6 +104,10 @@ pub(crate) fn waiting_for_backups_view(
         lost: DataState::Unknown.describe_loss(outage.since, &[]),
         notes: Vec::new(),
         todo: Some(RecoveryInstruction::new(text, [])),
+        way_back: None,
+        data_loss: None,
+        promised: facts.rules.promised_recovery_time(&restore.recovery_info),
+        execution: None,
     })
 }
 

@@ -7,7 +7,7 @@ use pitlane_model::recovery::{
     RecoveryPlan, RestoreMethod, RestoreResult,
 };
 use pitlane_model::text::words::{capitalize_first, format_count, format_list};
-use pitlane_model::time::{age_at, format_timestamp};
+use pitlane_model::time::{Period, age_at, format_timestamp};
 
 use super::capacity::RecoveryCapacity;
 use super::facts::RecoveryFacts;
@@ -47,6 +47,7 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
         offline: outage.is_node_offline(),
         case: outage.case,
         begun: outage.response.was_begun(),
+        approval: None,
         unowned: owners::unowned_guests(outage, view),
         first: if open {
             builder.initial_instructions()
@@ -91,6 +92,7 @@ fn plan_for_hypothetical_outage(node: &NodeName, is_offline: bool, facts: &Recov
         offline: is_offline,
         case: None,
         begun: false,
+        approval: None,
         unowned: Vec::new(),
         first: no_quorum_advice(facts)
             .into_iter()
@@ -212,6 +214,8 @@ impl InstructionBuilder<'_> {
             notes.extend(backup_reading::notes_on_backup_list_freshness(restore, self.outage, self.facts));
         }
         let stays = state.is_open() && !planned;
+        let follows_plan =
+            restore.has_restore_method() && (planned || restore.progress.result() == Some(RestoreResult::Elsewhere));
         GuestRestoreView {
             guest: recovery_info.guest,
             name: recovery_info.name.clone(),
@@ -230,6 +234,15 @@ impl InstructionBuilder<'_> {
             },
             notes,
             todo,
+            way_back: follows_plan.then(|| way.clone()),
+            data_loss: match way.data {
+                DataState::AsOf(copied) if follows_plan => {
+                    Some(Period::rounded_up_to_minutes(age_at(self.outage.since, copied)))
+                }
+                _ => None,
+            },
+            promised: self.facts.rules.promised_recovery_time(recovery_info),
+            execution: None,
         }
     }
 

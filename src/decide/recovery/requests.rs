@@ -68,6 +68,9 @@ pub(crate) fn apply_recovery_request<'a>(
             request.record_guest_result(*guest, Some(RestoreResult::Skipped), reason)
         }
         RecoveryRequest::Failed { guest, reason } => request.record_guest_result(*guest, None, reason),
+        RecoveryRequest::Approve { .. } | RecoveryRequest::Retry { .. } | RecoveryRequest::Stop { .. } => {
+            Err("pitlane has no key for pitlane-restore; set hand.restore_key".to_owned())
+        }
         RecoveryRequest::Close { node } => request.close_outage(node),
         RecoveryRequest::Test { .. } => Err("automatic restore tests are off".to_owned()),
         RecoveryRequest::Tried { guest, from, to, took } => request.record_restore_test(*guest, from, to, *took),

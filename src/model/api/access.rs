@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use crate::ids::ClusterName;
+use crate::recovery::RecoveryRequest;
 use crate::request::RequestKind;
 use crate::rounds::RoundRequest;
 
@@ -66,7 +67,9 @@ impl AccessRight {
             RequestKind::Done { .. } | RequestKind::Note { .. } | RequestKind::Vendor { .. } => Self::Report,
             RequestKind::Conversation { action, .. } if action.is_by_operator() => Self::Operate,
             RequestKind::Conversation { .. } => Self::Report,
-            RequestKind::Approve { .. } | RequestKind::Round(RoundRequest::Approve { .. }) => Self::Approve,
+            RequestKind::Approve { .. }
+            | RequestKind::Round(RoundRequest::Approve { .. })
+            | RequestKind::Recovery(RecoveryRequest::Approve { .. }) => Self::Approve,
             RequestKind::Drain { .. }
             | RequestKind::Schedule { .. }
             | RequestKind::Proceed { .. }

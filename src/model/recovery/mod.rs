@@ -2,6 +2,7 @@
 //! Operators run its steps as printed commands, or approve that the script `pitlane-restore` runs them.
 
 mod card;
+mod execution_view;
 mod finding;
 mod history;
 mod losses;
@@ -22,6 +23,7 @@ mod vendor;
 mod view;
 
 pub use card::{FoundBackup, LastBackup, RecoverabilityCard, ReplicaState, ReplicaSummary, RestoreTime};
+pub use execution_view::{GuestExecutionView, RecoveryApproval, RecoveryApprovalView, RecoveryOffer};
 pub use finding::{CardColour, CardCounts, FindingKind, RecoveryFinding, explain_red_count};
 pub use history::{GuestHistory, KnownGuest};
 pub use losses::{LostDisk, RecoveryLosses};

@@ -1,8 +1,8 @@
-//! Operators' requests about a recovery. None of them changes the cluster.
+//! Operators' requests about a recovery.
 
 use serde::{Deserialize, Serialize};
 
-use crate::ids::{GuestId, NodeName};
+use crate::ids::{GuestId, NodeName, PlanHash};
 use crate::time::Period;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -19,6 +19,19 @@ pub enum RecoveryRequest {
     Off {
         node: NodeName,
         serial: String,
+    },
+    /// Lets pitlane bring back the guests of the plan with this hash, and begins the recovery if nobody has.
+    Approve {
+        node: NodeName,
+        plan: PlanHash,
+    },
+    /// Runs what remains of a guest's failed job.
+    Retry {
+        guest: GuestId,
+    },
+    /// Withdraws the approval for the guests that pitlane has not begun.
+    Stop {
+        node: NodeName,
     },
     Done {
         guest: GuestId,
@@ -53,10 +66,11 @@ impl RecoveryRequest {
     pub fn user_texts(&self) -> Vec<&str> {
         match self {
             Self::Begin { node, storages } => storages.iter().map(String::as_str).chain([node.as_str()]).collect(),
+            Self::Approve { node, plan } => vec![node.as_str(), plan.as_str()],
             Self::Off { node, serial } => vec![node.as_str(), serial],
-            Self::Done { .. } | Self::Test { .. } => Vec::new(),
+            Self::Retry { .. } | Self::Done { .. } | Self::Test { .. } => Vec::new(),
             Self::Failed { reason, .. } | Self::Skip { reason, .. } => vec![reason],
-            Self::Close { node } => vec![node.as_str()],
+            Self::Stop { node } | Self::Close { node } => vec![node.as_str()],
             Self::Tried { from, to, .. } => vec![from, to],
         }
     }

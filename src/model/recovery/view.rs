@@ -4,7 +4,10 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{CardColour, LastBackup, RecoveryFinding, RestorePlan, RestoreTest, RestoreTestSchedule};
+use super::{
+    CardColour, GuestExecutionView, LastBackup, RecoveryApprovalView, RecoveryFinding, RestorePlan, RestoreTest,
+    RestoreTestSchedule,
+};
 use crate::customers::CustomerId;
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::observed::GuestDisk;
@@ -83,6 +86,9 @@ pub struct RecoveryPlan {
     /// The guests that are down and whose owner is unknown, so that nobody is told.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unowned: Vec<GuestId>,
+    /// Set during an outage if pitlane has the key for `pitlane-restore`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub approval: Option<RecoveryApprovalView>,
 }
 
 /// One source of evidence, and whether it proves that the guests are not running on their node.
@@ -106,6 +112,18 @@ pub struct GuestRestoreView {
     pub lost: String,
     pub notes: Vec<String>,
     pub todo: Option<RecoveryInstruction>,
+    /// The method, target and data behind `way` and `lost`; `None` if the guest has no plan, or did not follow it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub way_back: Option<RestorePlan>,
+    /// The age of the backup or replica at the time of the failure; `None` if no data is lost or the age is unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub data_loss: Option<Period>,
+    /// The recovery time that the guest's owner was promised, counted from the failure.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub promised: Option<Period>,
+    /// `None` without the key for `pitlane-restore`, and for a guest that is left to HA, stays, or came back otherwise.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub execution: Option<GuestExecutionView>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,0 +1,68 @@
+//! What the command line, the API and the web UI show of a recovery that pitlane carries out itself.
+
+use serde::{Deserialize, Serialize};
+
+use crate::ids::{GuestId, NodeName, Person, PlanHash};
+use crate::time::Time;
+
+/// Whether pitlane may bring the guests of an outage back.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecoveryApprovalView {
+    /// What can be approved now. A guest that was planned again needs a new offer, so there can be one beside `given`.
+    pub offer: Option<RecoveryOffer>,
+    /// Why there is no offer, although guests wait for an approval.
+    pub why_no_offer: Option<String>,
+    /// The approvals so far, oldest first.
+    pub given: Vec<RecoveryApproval>,
+    /// Why pitlane begins none of the approved guests at the moment, such as a pause.
+    pub held_back: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecoveryOffer {
+    pub hash: PlanHash,
+    /// The guests that the approval covers, in the plan's order.
+    pub guests: Vec<GuestId>,
+    /// The data that they lose, in whole sentences.
+    pub data_loss: String,
+    /// When the last of them would run if the plan were approved now.
+    pub last_back_at: Option<Time>,
+    /// Set if the policy requires two people, and this one has approved.
+    pub first_approver: Option<Person>,
+}
+
+/// An approval that is complete.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecoveryApproval {
+    pub by: Person,
+    /// The second approver, if the policy requires two.
+    pub second: Option<Person>,
+    pub at: Time,
+    pub hash: PlanHash,
+}
+
+/// pitlane's part in the recovery of one guest.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "stage")]
+pub enum GuestExecutionView {
+    /// pitlane cannot bring the guest back. The line's `todo` says what a person does.
+    NeedsPerson { why: String },
+    /// pitlane brings the guest back once the plan is approved.
+    Offered,
+    /// The guest is approved. `waits_for` completes the sentence "It waits for …".
+    Queued { waits_for: String },
+    /// `step` is a phrase such as "restoring the backup". `percent` is the progress of a restore.
+    Running { node: NodeName, since: Time, step: String, steps_done: usize, steps: usize, percent: Option<u8> },
+    /// The job has succeeded. The line is done once the guest has been listed as running for a moment.
+    Finished { at: Time },
+    /// `lines` end the job's log. `recovery retry` runs what remains. If `has_next_copy`, `recovery failed` plans with
+    /// another backup.
+    Failed { node: NodeName, at: Time, step: String, cause: String, lines: Vec<String>, has_next_copy: bool },
+}
+
+impl GuestExecutionView {
+    /// Whether pitlane is working on the guest or is about to.
+    pub fn is_in_progress(&self) -> bool {
+        matches!(self, Self::Queued { .. } | Self::Running { .. } | Self::Finished { .. })
+    }
+}
