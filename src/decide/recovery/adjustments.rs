@@ -1,22 +1,21 @@
-//! The commands that adjust a guest's configuration between its move or restore and its start, so that it starts on its
-//! new node and can migrate from there. Each command can be repeated, and none frees a volume that holds data.
+//! The steps that adjust a guest's configuration between its move or restore and its start, so that it starts on its new
+//! node and can migrate from there. Each step can be repeated, and none frees a volume that holds data.
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{GuestDisk, GuestKind, storage_name_of_volume};
-use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod};
-use pitlane_model::text::sanitize::quote_for_shell;
+use pitlane_model::recovery::{DiskEntry, GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod, RestoreStep};
 
 use super::backups::LostResources;
-use super::commands;
 use super::facts::RecoveryFacts;
+use super::steps;
 
-/// The commands for root on `node`, to be run once the guest's configuration file is there.
-pub(crate) fn commands_to_adjust_guest_config(
+/// The steps for `node`, to be run once the guest's configuration file is there.
+pub(crate) fn steps_to_adjust_guest_config(
     restore: &GuestRestore,
     node: &NodeName,
     outage: &Outage,
     facts: &RecoveryFacts,
-) -> Vec<String> {
+) -> Vec<RestoreStep> {
     let guest = GuestAdjuster {
         restore,
         recovery_info: &restore.recovery_info,
@@ -25,8 +24,8 @@ pub(crate) fn commands_to_adjust_guest_config(
         facts,
     };
     match restore.restore_plan.way {
-        RestoreMethod::Restore { .. } => guest.commands_after_restore(outage),
-        RestoreMethod::Move | RestoreMethod::Replica { .. } => guest.commands_after_move(),
+        RestoreMethod::Restore { .. } => guest.steps_after_restore(outage),
+        RestoreMethod::Move | RestoreMethod::Replica { .. } => guest.steps_after_move(),
         RestoreMethod::Ha | RestoreMethod::None { .. } => Vec::new(),
     }
 }
@@ -40,56 +39,51 @@ struct GuestAdjuster<'a> {
 }
 
 impl GuestAdjuster<'_> {
-    fn commands_after_move(&self) -> Vec<String> {
-        let (recovery_info, id, program) =
-            (self.recovery_info, self.recovery_info.guest, self.recovery_info.kind.cli_command());
+    fn steps_after_move(&self) -> Vec<RestoreStep> {
+        let setup = &self.recovery_info.setup;
         let (left_out, kept): (Vec<&GuestDisk>, Vec<_>) =
-            recovery_info.setup.disks.iter().partition(|disk| self.restore.restore_plan.without.contains(&disk.key));
-        let removed = left_out.iter().filter(|disk| !disk.is_firmware_state());
-        let mut all = with_protection_lifted(
-            recovery_info,
-            removed.map(|disk| format!("{program} set {id} --delete {}", quote_for_shell(&disk.key))).collect(),
-        );
+            setup.disks.iter().partition(|disk| self.restore.restore_plan.without.contains(&disk.key));
+        let keys: Vec<_> =
+            left_out.iter().filter(|disk| !disk.is_firmware_state()).map(|disk| disk.key.clone()).collect();
+        let mut all =
+            Vec::from_iter((!keys.is_empty()).then_some(RestoreStep::DetachDisks { keys, protected: setup.protected }));
         if let Some(storage) = kept.first().map(|disk| disk.storage_name()) {
-            for disk in left_out.iter().filter(|disk| disk.is_firmware_state()) {
-                let new = volume_with_options(recovery_info, &disk.key, &format!("{storage}:1"));
-                all.push(self.command_to_replace_drive(&disk.key, &disk.volume, &new));
-            }
+            all.extend(left_out.iter().filter(|disk| disk.is_firmware_state()).map(|disk| RestoreStep::ReplaceDrive {
+                old_volume: disk.volume.clone(),
+                new: entry_with_old_options(self.recovery_info, &disk.key, format!("{storage}:1")),
+            }));
             // If the node has the drive's storage, starting the guest regenerates the cloud-init drive.
-            let unreachable =
-                recovery_info.setup.cloudinit.iter().filter(|(_, volume)| !self.new_node_has_storage_of(volume));
-            all.extend(unreachable.map(|(key, old)| {
-                self.command_to_replace_drive(key, old, &quote_for_shell(&format!("{storage}:cloudinit")))
+            let unreachable = setup.cloudinit.iter().filter(|(_, volume)| !self.new_node_has_storage_of(volume));
+            all.extend(unreachable.map(|(key, old)| RestoreStep::ReplaceDrive {
+                old_volume: old.clone(),
+                new: DiskEntry { key: key.clone(), volume: format!("{storage}:cloudinit"), options: None },
             }));
         }
-        let left_out = left_out.iter().map(|disk| &disk.volume);
-        all.extend(
-            left_out.chain(self.unreachable_unused_volumes()).map(|volume| self.command_to_forget_volume(volume)),
-        );
-        let images = recovery_info.setup.discs.iter().filter(|(_, image)| !self.is_volume_reachable(image));
-        all.extend(images.map(|(drive, _)| command_to_eject_cd(recovery_info, drive)));
+        // An entry for a volume that the node lacks would make migrations and replication fail.
+        let missing = left_out.iter().map(|disk| &disk.volume).chain(self.unreachable_unused_volumes());
+        all.extend(missing.map(|volume| RestoreStep::ForgetVolume { volume: volume.clone() }));
+        let images = setup.discs.iter().filter(|(_, image)| !self.is_volume_reachable(image));
+        all.extend(images.map(|(drive, _)| RestoreStep::EjectCd { key: drive.clone() }));
         all
     }
 
-    /// The restored configuration comes from the backup, which pitlane cannot read, so the commands read it themselves.
-    fn commands_after_restore(&self, outage: &Outage) -> Vec<String> {
+    /// The restored configuration comes from the backup, which pitlane cannot read, so the steps read it themselves.
+    fn steps_after_restore(&self, outage: &Outage) -> Vec<RestoreStep> {
         let recovery_info = self.recovery_info;
         let whole = recovery_info.setup.disks.iter().filter(|disk| {
             !recovery_info.is_disk_in_backup(disk, self.restore.restore_plan.data)
                 && self.is_volume_reachable(&disk.volume)
         });
-        let mut all = commands_to_attach_disks(recovery_info, whole);
+        let mut all = Vec::from_iter(step_to_attach_disks(recovery_info, whole));
         if recovery_info.kind == GuestKind::Qemu {
+            // A backup may name images that are on another node or were deleted since.
             let kept = recovery_info.setup.discs.values().filter(|image| self.is_volume_reachable(image));
-            all.push(command_to_eject_images(&recovery_info.guest.to_string(), kept));
+            all.push(RestoreStep::EjectImages { kept: kept.cloned().collect() });
         }
-        let (before, after) =
-            (commands::first_parked_config_path(self.restore, outage), commands::config_path(recovery_info, self.node));
-        all.extend([
-            r#"settings() { sed -E '/^\[/,$d; /^(vmgenid|parent|lock):/d' "$1" | sort; }"#.to_owned(),
-            "echo 'Settings before the fault (<) and as restored (>):'".to_owned(),
-            format!("diff <(settings {before}) <(settings {after}) || true"),
-        ]);
+        all.push(RestoreStep::ShowChanges {
+            outage: steps::parked_outage_name(outage),
+            parked_on: self.restore.failed.is_empty().then(|| self.restore.folder.clone()),
+        });
         all
     }
 
@@ -101,24 +95,6 @@ impl GuestAdjuster<'_> {
             !self.is_volume_reachable(volume)
                 && (!is_replica || self.facts.cluster.is_storage_shared(storage_name_of_volume(volume)))
         })
-    }
-
-    /// The command that removes an unused volume from the guest's configuration. An entry for a volume that the node
-    /// lacks would make migrations and replication fail. The command edits the file, because `--delete unused0` would
-    /// also free the volume.
-    fn command_to_forget_volume(&self, volume: &str) -> String {
-        let script = quote_for_shell(&format!("\\|^unused[0-9]*: {volume}$|d"));
-        format!("sed -i {script} {}", commands::config_path(self.recovery_info, self.node))
-    }
-
-    /// The command that replaces a drive, which Proxmox allows even on a protected machine. It first looks for the old
-    /// volume, so that a second run does not replace the new drive.
-    fn command_to_replace_drive(&self, drive_key: &str, old_volume: &str, new_volume: &str) -> String {
-        let (id, entry) = (self.recovery_info.guest, quote_for_shell(&format!("{drive_key}: {old_volume}")));
-        format!(
-            "if qm config {id} | grep -qF {entry}; then qm set {id} --{} {new_volume}; fi",
-            quote_for_shell(drive_key)
-        )
     }
 
     fn new_node_has_storage_of(&self, volume: &str) -> bool {
@@ -143,55 +119,19 @@ pub(crate) fn node_can_use_storage(
     row.is_some_and(|row| !row.inactive || facts.servers.contains_key(storage)) && !loss.storages.contains(storage)
 }
 
-/// The commands that attach these disks under their old keys, with their old options.
-pub(crate) fn commands_to_attach_disks<'d>(
+/// The step that attaches these disks under their old keys, with their old options; `None` if there is none to attach.
+pub(crate) fn step_to_attach_disks<'d>(
     recovery_info: &GuestRecoveryInfo,
     disks: impl IntoIterator<Item = &'d GuestDisk>,
-) -> Vec<String> {
-    let (id, program, is_container) =
-        (recovery_info.guest, recovery_info.kind.cli_command(), recovery_info.kind == GuestKind::Lxc);
+) -> Option<RestoreStep> {
+    let (setup, is_container) = (&recovery_info.setup, recovery_info.kind == GuestKind::Lxc);
     // A mount point needs its path, which records from earlier releases lack.
-    let known =
-        disks.into_iter().filter(|disk| !is_container || recovery_info.setup.drive_options.contains_key(&disk.key));
-    let commands = known.map(|disk| {
-        format!(
-            "{program} set {id} --{} {}",
-            quote_for_shell(&disk.key),
-            volume_with_options(recovery_info, &disk.key, &disk.volume)
-        )
-    });
-    if is_container { with_protection_lifted(recovery_info, commands.collect()) } else { commands.collect() }
+    let known = disks.into_iter().filter(|disk| !is_container || setup.drive_options.contains_key(&disk.key));
+    let disks: Vec<_> =
+        known.map(|disk| entry_with_old_options(recovery_info, &disk.key, disk.volume.clone())).collect();
+    (!disks.is_empty()).then_some(RestoreStep::AttachDisks { disks, protected: setup.protected })
 }
 
-pub(crate) fn command_to_eject_cd(recovery_info: &GuestRecoveryInfo, drive: &str) -> String {
-    format!("qm set {} --{} none,media=cdrom", recovery_info.guest, quote_for_shell(drive))
-}
-
-/// A command that empties a restored machine's CD drives, except the cloud-init drive and the `kept` images. A backup
-/// may name images that are on another node or were deleted since.
-pub(crate) fn command_to_eject_images<'i>(guest_id: &str, kept_images: impl IntoIterator<Item = &'i String>) -> String {
-    let kept_images: String = kept_images.into_iter().map(|image| format!(" -e {}", quote_for_shell(image))).collect();
-    let others = format!("grep -vF -e ': none,' -e vm-{guest_id}-cloudinit{kept_images}");
-    let keys = r"sed -nE 's/^((ide|sata|scsi)[0-9]+): .*media=cdrom.*/\1/p'";
-    format!(
-        "for key in $(qm config {guest_id} | {others} | {keys}); do qm set {guest_id} \"--$key\" none,media=cdrom; done"
-    )
-}
-
-/// Wraps the commands so that the guest's protection is lifted while they run and restored however they end. The script
-/// asks Proxmox whether the guest is protected, because the saved configuration may be an hour old. A final command
-/// restores the protection in case an earlier run was killed.
-fn with_protection_lifted(recovery_info: &GuestRecoveryInfo, commands: Vec<String>) -> Vec<String> {
-    if commands.is_empty() {
-        return commands;
-    }
-    let (id, program) = (recovery_info.guest, recovery_info.kind.cli_command());
-    let set = format!("{program} set {id} --protection");
-    let lift = format!("if {program} config {id} | grep -q '^protection: 1'; then trap '{set} 1' EXIT; {set} 0; fi");
-    [lift].into_iter().chain(commands).chain(recovery_info.setup.protected.then(|| format!("{set} 1"))).collect()
-}
-
-fn volume_with_options(recovery_info: &GuestRecoveryInfo, drive_key: &str, volume: &str) -> String {
-    let options = recovery_info.setup.drive_options.get(drive_key).map(|options| format!(",{options}"));
-    quote_for_shell(&format!("{volume}{}", options.unwrap_or_default()))
+fn entry_with_old_options(recovery_info: &GuestRecoveryInfo, key: &str, volume: String) -> DiskEntry {
+    DiskEntry { key: key.to_owned(), volume, options: recovery_info.setup.drive_options.get(key).cloned() }
 }

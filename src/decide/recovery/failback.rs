@@ -16,8 +16,9 @@ use pitlane_model::recovery::{
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::format_list;
 
-use super::commands;
+use super::commands::{self, StepPrinter};
 use super::facts::RecoveryFacts;
+use super::steps;
 use crate::turn::CaseContext;
 
 /// Whether the guest continues from a copy or without a disk, so that its old disks hold data that exists nowhere else.
@@ -155,7 +156,9 @@ fn advice_before_node_boots(outage: &Outage, guests_on_node: &[(&GuestRestore, &
         );
         all.push(RecoveryInstruction::new(
             text,
-            [commands::commands_to_park_config(restore, node, outage).join(" && ")],
+            [StepPrinter::for_guest(&restore.recovery_info, node)
+                .print_step(&steps::park_config(restore, node, outage))
+                .join(" && ")],
         ));
     }
     all
@@ -170,7 +173,8 @@ fn replication_advice(outage: &Outage, facts: &RecoveryFacts) -> Vec<RecoveryIns
             && (has_active_replication(restore, facts)
                 || (restore.restore_plan.way == RestoreMethod::Ha && &now.node == node))
         {
-            hold.extend(commands::commands_to_disable_replication(&restore.recovery_info));
+            let printer = StepPrinter::for_guest(&restore.recovery_info, node);
+            hold.extend(steps::disable_replication(&restore.recovery_info).flat_map(|step| printer.print_step(&step)));
         }
         let held = now.replicas.iter().filter(|job| job.disabled && !restore.progress.is_open());
         release.extend(held.map(|job| format!("pvesr enable {}", quote_for_shell(&job.job))));

@@ -354,56 +354,28 @@ impl InstructionBuilder<'_> {
         listed_guest: Option<&Guest>,
     ) -> (GuestRestoreState, RecoveryInstruction) {
         let (recovery_info, node) = (&restore.recovery_info, &self.outage.node);
-        let (own, parked) = (
-            commands::config_path(recovery_info, node),
-            commands::parked_config_path(recovery_info, node, self.outage, 0),
-        );
-        let back = match listed_guest {
-            _ if self.facts.view.cluster().is_err() => {
-                return (GuestRestoreState::Waits, RecoveryInstruction::new("The cluster cannot be read.", []));
-            }
-            Some(listed_guest)
-                if &listed_guest.node == node
-                    && (recovery_info.setup.onboot || !recovery_info.runs)
-                    && listed_guest.lock.is_none() =>
+        if self.facts.view.cluster().is_err() {
+            return (GuestRestoreState::Waits, RecoveryInstruction::new("The cluster cannot be read.", []));
+        }
+        let is_ready_at_home = listed_guest.is_some_and(|listed| &listed.node == node && listed.lock.is_none());
+        if is_ready_at_home && (recovery_info.setup.onboot || !recovery_info.runs) {
+            let start = commands::command_to_start_guest(recovery_info);
+            let text = format!("It stays on {node}. If it should run and does not: {start}");
+            return (GuestRestoreState::Waits, RecoveryInstruction::new(text, []));
+        }
+        let Some(steps) = super::steps::steps_to_start_at_home(restore, listed_guest, self.outage) else {
+            let own = commands::config_path(recovery_info, node);
+            let mut text = format!(
+                "Its newest disks are on {node}, and its file is not. Make sure that it runs nowhere. If it has a parked file, park the present \
+                 one and use the oldest. Move the file to {own}, and start it there."
+            );
+            for disk in recovery_info.setup.disks.iter().filter(|disk| restore.restore_plan.without.contains(&disk.key))
             {
-                return (
-                    GuestRestoreState::Waits,
-                    RecoveryInstruction::new(
-                        format!(
-                            "It stays on {node}. If it should run and does not: {}",
-                            commands::command_to_start_guest(recovery_info)
-                        ),
-                        [],
-                    ),
-                );
+                text.push_str(&format!(" Before the start, see that {} is {}.", disk.key, disk.volume));
             }
-            Some(listed_guest) if &listed_guest.node == node => Vec::from_iter(
-                listed_guest
-                    .lock
-                    .as_ref()
-                    .map(|_| format!("{} unlock {}", recovery_info.kind.cli_command(), recovery_info.guest)),
-            ),
-            None if restore.failed.is_empty() && &restore.folder == node => {
-                commands::commands_to_move_file(&parked, &own).into()
-            }
-            _ => {
-                let mut text = format!(
-                    "Its newest disks are on {node}, and its file is not. Make sure that it runs nowhere. If it has a parked file, park the present \
-                     one and use the oldest. Move the file to {own}, and start it there."
-                );
-                for disk in
-                    recovery_info.setup.disks.iter().filter(|disk| restore.restore_plan.without.contains(&disk.key))
-                {
-                    text.push_str(&format!(" Before the start, see that {} is {}.", disk.key, disk.volume));
-                }
-                return (GuestRestoreState::NoWay, RecoveryInstruction::new(text, []));
-            }
+            return (GuestRestoreState::NoWay, RecoveryInstruction::new(text, []));
         };
-        let block = commands::wrap_commands_in_shell_block(
-            node,
-            back.into_iter().chain(recovery_info.runs.then(|| commands::command_to_start_guest(recovery_info))),
-        );
+        let block = commands::shell_block_for_steps(recovery_info, node, &steps);
         (
             GuestRestoreState::Ready,
             RecoveryInstruction::new(format!("Its own disks are back. As root on {node}:"), block),

@@ -1,6 +1,7 @@
 //! Recovery from a dead node or storage. `catalog` saves the guests' recovery info, which a dead node cannot provide;
 //! `plan` makes a recovery plan from it; `outages` tracks the plan during an outage. A guest's card is its entry in the
-//! plan for a hypothetical failure of its node. This module produces no steps: people run the commands.
+//! plan for a hypothetical failure of its node. `steps` lists what brings a guest back, for
+//! the `commands` that people paste and for the script `pitlane-restore`.
 
 mod adjustments;
 mod announcements;
@@ -15,7 +16,6 @@ mod catalog;
 mod commands;
 mod facts;
 mod failback;
-mod find_backup;
 mod findings;
 mod forecast;
 mod guest_identity;
@@ -36,6 +36,7 @@ mod red_cards;
 mod requests;
 mod restore_planner;
 mod restore_test;
+mod steps;
 pub(super) mod vendor;
 pub(super) mod verdict;
 

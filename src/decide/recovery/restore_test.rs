@@ -2,28 +2,25 @@
 //! restores.
 
 use pitlane_model::ids::GuestId;
-use pitlane_model::observed::GuestKind;
 use pitlane_model::recovery::{
-    GuestRecoveryInfo, RecoveryAction, RecoveryCatalog, RecoveryInstruction, RestoreMethod, RestoreTestPlan,
+    GuestRecoveryInfo, RecoveryAction, RecoveryCatalog, RecoveryInstruction, RestoreMethod, RestoreStep,
+    RestoreTestPlan,
 };
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::time::age_at;
 
 use super::capacity::RecoveryCapacity;
+use super::commands::{self, StepPrinter};
 use super::facts::RecoveryFacts;
-use super::find_backup::commands_to_find_backup;
 use super::notices;
 use super::restore_planner::RestorePlanner;
-use super::{adjustments, commands};
+use super::steps;
 use crate::view::DecisionView;
 
 /// Added to the guest's ID to get the ID of its restored test copy. The IDs that Proxmox assigns automatically are
 /// below a million.
 const COPY_ID_OFFSET: u32 = 9_000_000;
-/// A command that prints the configuration keys through which a copy could affect production: network cards, devices,
-/// scripts and host paths.
-const LIST_UNSAFE_KEYS: &str = r"sed -nE 's/^((net|hostpci|usb|parallel|virtiofs|dev)[0-9]+|hookscript|cicustom|args):.*/\1/p; s/^((mp|serial)[0-9]+): \/.*/\1/p'";
 
 /// Plans a test of `guest`, or else of the guest that has gone longest without one. Ties go to guests that depend on a
 /// restore, then to the smallest.
@@ -64,20 +61,12 @@ fn plan_restore_test(
     let (RestoreMethod::Restore { from, volume, to }, Some(node), None) = (way.way, way.target, way.obstacle) else {
         return None;
     };
-    let (guest, program) = (recovery_info.guest, recovery_info.kind.cli_command());
-    let copy =
-        (COPY_ID_OFFSET + guest.0 % COPY_ID_OFFSET..).find(|id| !facts.guests.contains_key(&GuestId(*id)))?.to_string();
-    let mut block = commands_to_find_backup(recovery_info, &from, volume.as_ref());
-    block.extend([
-        format!("time {} --unique 1", commands::command_to_restore_backup(recovery_info.kind, &copy, &to)),
-        format!("{program} set {copy} --onboot 0 --protection 0"),
-        format!("config=$({program} config {copy})"),
-        format!("for key in $(echo \"$config\" | {LIST_UNSAFE_KEYS}); do {program} set {copy} --delete \"$key\"; done"),
-        // `pct` cannot remove raw `lxc.*` mounts, network cards and hooks, so a copy that has any is not started.
-        r#"test -z "$(echo "$config" | grep -E '^lxc\.(mount|net|hook)')""#.to_owned(),
-    ]);
-    block.extend((recovery_info.kind == GuestKind::Qemu).then(|| adjustments::command_to_eject_images(&copy, [])));
-    block.push(format!("{program} start {copy}"));
+    let guest = recovery_info.guest;
+    let copy = (COPY_ID_OFFSET + guest.0 % COPY_ID_OFFSET..).map(GuestId).find(|id| !facts.guests.contains_key(id))?;
+    let printer = StepPrinter::for_copy(recovery_info, &node, copy);
+    let (removal, block): (Vec<_>, Vec<_>) = steps::restore_test_steps(recovery_info, &from, volume.as_ref(), &to, 0)
+        .into_iter()
+        .partition(|step| *step == RestoreStep::RemoveCopy);
     let tried = format!(
         "pitlane recovery tried {guest} --from {} --to {} --took TIME",
         quote_for_shell(&from),
@@ -88,17 +77,14 @@ fn plan_restore_test(
             format!(
                 "As root on {node}, at a quiet hour. The copy has no network, and the guest itself is not touched:"
             ),
-            commands::wrap_commands_in_shell_block(&node, block),
+            commands::wrap_commands_in_shell_block(&node, printer.print_steps(&block)),
         ),
         RecoveryInstruction::new(
             "See in its console that it boots. Then note the \"real\" time, such as 12m30s, or write --failed:",
             [tried],
         )
         .with_action(RecoveryAction::RecordRestoreTest),
-        RecoveryInstruction::new(
-            format!("Remove the copy, on {node}:"),
-            [format!("{program} stop {copy}; {program} destroy {copy}")],
-        ),
+        RecoveryInstruction::new(format!("Remove the copy, on {node}:"), printer.print_steps(&removal)),
     ];
     Some(RestoreTestPlan { guest, name: recovery_info.name.clone(), from, to, steps })
 }

@@ -4,14 +4,16 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{Guest, GuestKind, PowerState, storage_name_of_volume};
-use pitlane_model::recovery::{DataState, GuestRecoveryInfo, GuestRestore, RecoveryInstruction};
+use pitlane_model::recovery::{
+    DataState, GuestRecoveryInfo, GuestRestore, MigrationMode, RecoveryInstruction, RestoreStep,
+};
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::format_list;
 
 use super::cloudinit_volume_left_at_home;
 use crate::ha;
+use crate::recovery::commands::{self, StepPrinter};
 use crate::recovery::facts::RecoveryFacts;
-use crate::recovery::{adjustments, commands};
 
 /// Returns one piece of advice per source node and warning. Proxmox passes the migration of an HA guest on to HA, so
 /// these guests get the same commands. Without a rule that prefers their original node, HA does not move them back.
@@ -145,9 +147,10 @@ impl ReturningGuest<'_> {
         block.extend(
             runs.then(|| format!("{} shutdown {} || true", recovery_info.kind.cli_command(), recovery_info.guest)),
         );
-        block.extend(commands::commands_to_ensure_stopped(recovery_info, node, false));
-        block.extend(self.commands_to_eject_cds());
-        block.push(format!("mv {here} {}", commands::config_path(recovery_info, home)));
+        let mut steps = vec![RestoreStep::AssertStopped { node: node.clone() }];
+        steps.extend(self.steps_to_eject_cds());
+        steps.push(RestoreStep::MoveConfig { from: node.clone(), to: home.clone() });
+        block.extend(StepPrinter::for_guest(recovery_info, node).print_steps(&steps));
         block.extend(
             runs.then(|| format!("pvesh create {}/status/start", commands::quoted_guest_api_path(recovery_info, home))),
         );
@@ -178,40 +181,39 @@ impl ReturningGuest<'_> {
     }
 
     fn migration_commands(&self) -> Vec<String> {
-        let (id, home) = (self.current.guest, quote_for_shell(self.home.as_str()));
         // Delete the replication jobs with `--force`. Otherwise Proxmox only marks a job for removal, which blocks the
         // migration, and the job's cleanup deletes the old disks.
         let jobs = self.current.replicas.iter().filter(|_| self.restore.is_from_backup());
         let mut all: Vec<_> = jobs.map(|job| format!("pvesr delete {} --force", quote_for_shell(&job.job))).collect();
-        all.extend(self.commands_to_eject_cds());
-        let copies_disks = self.restore.restore_plan.data != DataState::Whole || self.has_local_disks();
-        let is_off = self.listed.power == PowerState::Stopped;
-        let (command, option) = match self.current.kind {
-            GuestKind::Qemu if is_off => (format!("qm migrate {id} {home}"), "targetstorage"),
-            GuestKind::Lxc if is_off => (format!("pct migrate {id} {home}"), "target-storage"),
-            GuestKind::Qemu if copies_disks => {
-                (format!("qm migrate {id} {home} --online --with-local-disks"), "targetstorage")
-            }
-            GuestKind::Qemu => (format!("qm migrate {id} {home} --online"), "targetstorage"),
-            GuestKind::Lxc => (format!("pct migrate {id} {home} --restart"), "target-storage"),
-        };
-        let mapping = self.storage_mapping_argument().map(|mapping| format!(" --{option} {mapping}"));
-        all.push(command + &mapping.unwrap_or_default());
+        all.extend(StepPrinter::for_guest(self.current, &self.listed.node).print_steps(&self.migration_steps()));
         all
     }
 
-    /// The `from:to` storage pairs for migrating the guest home. A restore may have put disks on a local storage that
-    /// the home node does not have. Those disks are mapped to a storage that the guest used at home.
-    fn storage_mapping_argument(&self) -> Option<String> {
-        let before = self.restore.recovery_info.setup.disk_storages();
-        let target = before.iter().find(|storage| self.is_local_storage(storage)).or(before.first())?;
-        let pairs: Vec<_> = self.storages_missing_at_home().iter().map(|from| format!("{from}:{target}")).collect();
-        (!pairs.is_empty()).then(|| quote_for_shell(&pairs.join(",")))
+    fn migration_steps(&self) -> Vec<RestoreStep> {
+        let copies_disks = self.restore.restore_plan.data != DataState::Whole || self.has_local_disks();
+        let how = match self.current.kind {
+            _ if self.listed.power == PowerState::Stopped => MigrationMode::Offline,
+            GuestKind::Qemu if copies_disks => MigrationMode::OnlineWithLocalDisks,
+            GuestKind::Qemu => MigrationMode::Online,
+            GuestKind::Lxc => MigrationMode::Restart,
+        };
+        let migrate = RestoreStep::Migrate { to: self.home.clone(), how, storages: self.storage_mapping() };
+        self.steps_to_eject_cds().chain([migrate]).collect()
     }
 
-    fn commands_to_eject_cds(&self) -> impl Iterator<Item = String> {
+    /// A restore may have put disks on a local storage that the home node does not have. Those disks are mapped to a
+    /// storage that the guest used at home.
+    fn storage_mapping(&self) -> BTreeMap<String, String> {
+        let before = self.restore.recovery_info.setup.disk_storages();
+        let Some(target) = before.iter().find(|storage| self.is_local_storage(storage)).or(before.first()) else {
+            return BTreeMap::new();
+        };
+        self.storages_missing_at_home().into_iter().map(|from| (from, target.clone())).collect()
+    }
+
+    fn steps_to_eject_cds(&self) -> impl Iterator<Item = RestoreStep> {
         let local =
             self.current.setup.discs.iter().filter(|(_, image)| self.is_local_storage(storage_name_of_volume(image)));
-        local.map(|(drive, _)| adjustments::command_to_eject_cd(self.current, drive))
+        local.map(|(drive, _)| RestoreStep::EjectCd { key: drive.clone() })
     }
 }

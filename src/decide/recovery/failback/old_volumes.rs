@@ -124,10 +124,9 @@ impl RecoveredGuest<'_> {
         if is_replicated {
             text.push_str(" A run of the guest's replication would delete it.");
         }
-        let attach = adjustments::commands_to_attach_disks(old, [disk]);
-        if attach.is_empty() {
+        let Some(attach) = adjustments::step_to_attach_disks(old, [disk]) else {
             return Some(RecoveryInstruction::new(text, []));
-        }
+        };
         let (node, when) = match self.is_on_shared_storage(volume) {
             true => (&self.current.node, "that storage works"),
             false => (&old.node, "the guest is back on its original node"),
@@ -142,7 +141,10 @@ impl RecoveredGuest<'_> {
         let checks = [format!("test -e {}", commands::config_path(old, node)), format!("test -z \"$({attached})\"")];
         Some(RecoveryInstruction::new(
             text,
-            commands::wrap_commands_in_shell_block(node, checks.into_iter().chain(attach)),
+            commands::wrap_commands_in_shell_block(
+                node,
+                checks.into_iter().chain(commands::StepPrinter::for_guest(old, node).print_step(&attach)),
+            ),
         ))
     }
 
