@@ -1020,9 +1020,11 @@ components:
       required: [ask]
       properties:
         ask: {enum: [drain, schedule, proceed, approve, abort, done, note, conversation, retire, accept, heal, retry, pause, resume, round, recovery, vendor]}
-        recovery: {enum: [begin, "off", approve, retry, stop, done, failed, skip, close, tried, test]}
+        recovery: {enum: [begin, "off", power-off, power-on, approve, retry, stop, done, failed, skip, close, tried, test]}
         storages: {type: array, items: {type: string}}
         serial: {type: string}
+        even_if_online: {type: boolean, description: Allows power-off for a node that is online and has lost a storage}
+        stop_guests: {type: array, items: {type: integer}, description: The healthy guests that power-off may stop}
         plan: {type: string, minLength: 12, description: The hash of the recovery plan that is approved}
         from: {type: string}
         to: {type: string}
@@ -1140,6 +1142,35 @@ components:
         away: {type: array, items: {type: integer}, description: "Guests that are on other nodes and have not moved back. Left out if there are none"}
         unowned: {type: array, items: {type: integer}, description: "Guests that are down and whose owner is unknown, so that nobody is notified. Left out if there are none"}
         approval: {$ref: "#/components/schemas/RecoveryApprovalState"}
+        power: {$ref: "#/components/schemas/PowerControl"}
+    PowerControl:
+      description: Switching the node through its BMC. Present during an outage if the BMC has a power account
+      type: object
+      properties:
+        state: {enum: ["on", "off", null], description: What the BMC has just reported together with the right serial number}
+        "off": {$ref: "#/components/schemas/PowerOffer"}
+        "on": {$ref: "#/components/schemas/PowerOffer"}
+        order: {anyOf: [{$ref: "#/components/schemas/PowerOrder"}, {type: "null"}]}
+    PowerOffer:
+      type: object
+      properties:
+        refusal: {type: [string, "null"], description: Why the order would be refused}
+        guests: {type: array, items: {type: integer}, description: "The healthy guests that it stops, or the guests that the node will start"}
+        even_if_online: {type: boolean, description: "The request needs even_if_online, and these guests as stop_guests"}
+    PowerOrder:
+      type: object
+      properties:
+        node: {type: string}
+        to: {enum: ["on", "off"]}
+        by: {type: string}
+        second: {type: string}
+        at: {$ref: "#/components/schemas/Time"}
+        deadline: {$ref: "#/components/schemas/Time"}
+        may_stop: {type: array, items: {type: integer}}
+        state: {enum: [needs-second-person, accepted, sent, confirmed, failed]}
+        sent_at: {$ref: "#/components/schemas/Time"}
+        ended_at: {$ref: "#/components/schemas/Time"}
+        why: {type: string}
     RecoveryApprovalState:
       description: Whether pitlane may bring the guests back. Present during an outage if hand.restore_key is set
       type: object
@@ -1197,7 +1228,7 @@ components:
           type: object
           description: Set if the commands only ask pitlane for this
           required: [kind]
-          properties: {kind: {enum: [begin, confirm-power-off, close, skip-guest, record-restore-test]}, node: {type: string}}
+          properties: {kind: {enum: [begin, confirm-power-off, power-off, power-on, close, skip-guest, record-restore-test]}, node: {type: string}}
     RecoveryLine:
       type: object
       properties:

@@ -162,6 +162,8 @@ impl RequestKind {
                 RecoveryRequest::Approve { node, .. } => format!("recovery approve {node}"),
                 RecoveryRequest::Retry { guest } => format!("recovery retry {guest}"),
                 RecoveryRequest::Stop { node } => format!("recovery stop {node}"),
+                RecoveryRequest::PowerOff { node, .. } => format!("recovery power-off {node}"),
+                RecoveryRequest::PowerOn { node } => format!("recovery power-on {node}"),
                 RecoveryRequest::Close { node } => format!("recovery close {node}"),
                 RecoveryRequest::Done { guest } => format!("recovery done {guest}"),
                 RecoveryRequest::Failed { guest, .. } => format!("recovery failed {guest}"),

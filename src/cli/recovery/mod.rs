@@ -1,6 +1,7 @@
 //! `pitlane recovery`: shows the recovery cards before an outage, and the restore plan during one.
 
 mod begin_preview;
+mod power;
 mod source;
 pub(crate) mod vendor;
 
@@ -67,6 +68,14 @@ enum RecoveryCommand {
         #[arg(long)]
         serial: String,
     },
+    /// Switch a failed node off through its BMC, as proof that its guests do not run.
+    ///
+    /// Waits until the BMC confirms it. Exits with 1 if it does not, and with 5 if a second person is needed.
+    PowerOff(power::PowerOffArgs),
+    /// Switch a failed node on again through its BMC.
+    ///
+    /// The node then starts those of its remaining guests that start at boot.
+    PowerOn(power::PowerArgs),
     /// Mark a guest as recovered.
     Done {
         /// The guest's ID, such as 101.
@@ -133,7 +142,16 @@ pub(crate) async fn run_recovery_command(
     let Some(command) = args.command.clone() else {
         return show_plan_or_cards(source, args.node.as_deref(), false, printer).await;
     };
+    let mut power_timeout = Period::secs(0);
     let request = match command {
+        RecoveryCommand::PowerOff(power) => {
+            power_timeout = power.common.timeout;
+            power.to_request()?
+        }
+        RecoveryCommand::PowerOn(power) => {
+            power_timeout = power.timeout;
+            power.to_power_on_request()?
+        }
         RecoveryCommand::Plan { node, .. } => return show_plan_or_cards(source, Some(&node), true, printer).await,
         RecoveryCommand::Trial { guest } => return show_restore_test(source, guest, printer).await,
         RecoveryCommand::Begin { node, storage, dry_run: true } if !offline => {
@@ -156,6 +174,9 @@ pub(crate) async fn run_recovery_command(
         return Err(CliError::new(CliExit::Usage, "--offline only reads; this command needs the service"));
     }
     let client = ServiceClient::new(global)?;
+    if let RecoveryRequest::PowerOff { node, .. } | RecoveryRequest::PowerOn { node } = &request {
+        return power::order_and_await_result(&client, node, request.clone(), power_timeout, printer).await;
+    }
     // Closing removes the plan, so it is read first.
     let left_away = match &request {
         RecoveryRequest::Close { node } => describe_guests_not_moved_back(&client, node).await,
@@ -189,7 +210,10 @@ pub(crate) async fn describe_recovery_after(
             let confirmed = format!("{node} counts as off: you have confirmed it with its serial number.\n");
             return Ok(confirmed + &headline + &format_plan_command(node));
         }
-        RecoveryRequest::Approve { node, .. } | RecoveryRequest::Stop { node } => return Ok(format_plan_command(node)),
+        RecoveryRequest::PowerOff { node, .. }
+        | RecoveryRequest::PowerOn { node }
+        | RecoveryRequest::Approve { node, .. }
+        | RecoveryRequest::Stop { node } => return Ok(format_plan_command(node)),
         RecoveryRequest::Begin { node, .. } => {
             let Some(plan) = fetch_plan(node).await? else { return Ok(format_plan_command(node)) };
             let advice = RecoveryInstruction::for_unowned_guests(&plan.unowned);

@@ -48,6 +48,7 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
         case: outage.case,
         begun: outage.response.was_begun(),
         approval: None,
+        power: None,
         unowned: owners::unowned_guests(outage, view),
         first: if open {
             builder.initial_instructions()
@@ -93,6 +94,7 @@ fn plan_for_hypothetical_outage(node: &NodeName, is_offline: bool, facts: &Recov
         case: None,
         begun: false,
         approval: None,
+        power: None,
         unowned: Vec::new(),
         first: no_quorum_advice(facts)
             .into_iter()

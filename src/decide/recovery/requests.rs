@@ -71,6 +71,9 @@ pub(crate) fn apply_recovery_request<'a>(
         RecoveryRequest::Approve { .. } | RecoveryRequest::Retry { .. } | RecoveryRequest::Stop { .. } => {
             Err("pitlane has no key for pitlane-restore; set hand.restore_key".to_owned())
         }
+        RecoveryRequest::PowerOff { node, .. } | RecoveryRequest::PowerOn { node } => {
+            Err(format!("the BMC of {node} has no power account; set bmc.nodes.{node}.power"))
+        }
         RecoveryRequest::Close { node } => request.close_outage(node),
         RecoveryRequest::Test { .. } => Err("automatic restore tests are off".to_owned()),
         RecoveryRequest::Tried { guest, from, to, took } => request.record_restore_test(*guest, from, to, *took),

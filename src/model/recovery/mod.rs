@@ -8,6 +8,7 @@ mod history;
 mod losses;
 mod outage;
 mod outage_states;
+mod power;
 mod recovery_info;
 mod request;
 mod restore_job;
@@ -29,6 +30,10 @@ pub use history::{GuestHistory, KnownGuest};
 pub use losses::{LostDisk, RecoveryLosses};
 pub use outage::{GuestOutcome, GuestRestore, Outage, RestoreResult};
 pub use outage_states::{NodeAvailability, OutageResponse};
+pub use power::{
+    PowerCall, PowerCallOutcome, PowerCallReport, PowerControl, PowerOffer, PowerOrder, PowerOrderState, PowerReading,
+    format_power_command, power_state_name,
+};
 pub use recovery_info::{BackupCopy, ClusterSetup, GuestRecoveryInfo, RecoveryCatalog};
 pub use request::RecoveryRequest;
 pub use restore_job::{

@@ -20,6 +20,20 @@ pub enum RecoveryRequest {
         node: NodeName,
         serial: String,
     },
+    /// Switches the node off through its BMC.
+    PowerOff {
+        node: NodeName,
+        /// Allows it for a node that is online and has lost a storage.
+        #[serde(default)]
+        even_if_online: bool,
+        /// The healthy guests of an online node that may be stopped.
+        #[serde(default)]
+        stop_guests: Vec<GuestId>,
+    },
+    /// Switches the node on through its BMC.
+    PowerOn {
+        node: NodeName,
+    },
     /// Lets pitlane bring back the guests of the plan with this hash, and begins the recovery if nobody has.
     Approve {
         node: NodeName,
@@ -70,7 +84,9 @@ impl RecoveryRequest {
             Self::Off { node, serial } => vec![node.as_str(), serial],
             Self::Retry { .. } | Self::Done { .. } | Self::Test { .. } => Vec::new(),
             Self::Failed { reason, .. } | Self::Skip { reason, .. } => vec![reason],
-            Self::Stop { node } | Self::Close { node } => vec![node.as_str()],
+            Self::PowerOff { node, .. } | Self::PowerOn { node } | Self::Stop { node } | Self::Close { node } => {
+                vec![node.as_str()]
+            }
             Self::Tried { from, to, .. } => vec![from, to],
         }
     }

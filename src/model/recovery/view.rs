@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    CardColour, GuestExecutionView, LastBackup, RecoveryApprovalView, RecoveryFinding, RestorePlan, RestoreTest,
-    RestoreTestSchedule,
+    CardColour, GuestExecutionView, LastBackup, PowerControl, RecoveryApprovalView, RecoveryFinding, RestorePlan,
+    RestoreTest, RestoreTestSchedule,
 };
 use crate::customers::CustomerId;
 use crate::ids::{CaseId, GuestId, NodeName};
@@ -89,6 +89,9 @@ pub struct RecoveryPlan {
     /// Set during an outage if pitlane has the key for `pitlane-restore`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub approval: Option<RecoveryApprovalView>,
+    /// Set during an outage if the node's BMC has a power account.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub power: Option<PowerControl>,
 }
 
 /// One source of evidence, and whether it proves that the guests are not running on their node.
@@ -154,6 +157,8 @@ pub struct RecoveryInstruction {
 pub enum RecoveryAction {
     Begin { node: NodeName },
     ConfirmPowerOff { node: NodeName },
+    PowerOff { node: NodeName },
+    PowerOn { node: NodeName },
     Close { node: NodeName },
     SkipGuest,
     RecordRestoreTest,

@@ -184,6 +184,7 @@ async fn a_command_does_not_stand_beside_its_button() {
         case: None,
         begun: false,
         approval: None,
+        power: None,
         first: vec![
             step("begin pve3", RecoveryAction::Begin { node: "pve3".into() }),
             step("off pve3 --serial SERIAL", RecoveryAction::ConfirmPowerOff { node: "pve3".into() }),

@@ -42,6 +42,8 @@ pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("Print what to do if a node fails", "pitlane recovery plan pve3"),
     ("Start the recovery of a failed node", "pitlane recovery begin pve3"),
     ("Confirm that the server is off", "pitlane recovery off pve3 --serial 5N81-4D3W"),
+    ("Cut the power of a failed node through its BMC", "pitlane recovery power-off pve3"),
+    ("Switch the node on again", "pitlane recovery power-on pve3"),
     ("Mark a guest as recovered", "pitlane recovery done 304"),
     ("Switch to the guest's next backup", r#"pitlane recovery failed 304 --reason "does not boot""#),
     ("Leave a guest out", r#"pitlane recovery skip 307 --reason "will be rebuilt""#),

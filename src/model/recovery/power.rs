@@ -1,0 +1,183 @@
+//! Switching a failed node's power through its BMC: an operator's order, the call that carries it out, and what the BMC
+//! reports.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::ids::{GuestId, NodeName, Person};
+use crate::step::OnOff;
+use crate::text::sanitize::join_into_one_line;
+use crate::text::words::format_guest_ids;
+use crate::time::{Time, format_timestamp};
+
+/// An operator's order to switch a node off or on. An outage holds its latest order.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PowerOrder {
+    pub node: NodeName,
+    pub to: OnOff,
+    pub by: Person,
+    /// The person who repeated the order, if the policy requires two.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub second: Option<Person>,
+    /// When the order was given.
+    pub at: Time,
+    /// The order fails if it is still in its present state at this time.
+    pub deadline: Time,
+    /// The healthy guests that may be stopped. It is set only if the node may be switched off while it is online.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub may_stop: Option<BTreeSet<GuestId>>,
+    #[serde(flatten)]
+    pub state: PowerOrderState,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "state", rename_all = "kebab-case")]
+pub enum PowerOrderState {
+    /// The policy requires that another person gives the same order.
+    NeedsSecondPerson,
+    /// The command is sent as soon as the BMC has answered with the node's serial number.
+    Accepted,
+    /// This state is stored before the command is sent, and the command is never sent again. Somebody may have switched
+    /// the server back in the meantime.
+    Sent {
+        sent_at: Time,
+    },
+    /// The BMC has reported the ordered state.
+    Confirmed {
+        ended_at: Time,
+    },
+    Failed {
+        ended_at: Time,
+        why: String,
+    },
+}
+
+impl PowerOrder {
+    /// Whether the command is about to be sent, or its result is not known yet.
+    pub fn is_running(&self) -> bool {
+        matches!(self.state, PowerOrderState::Accepted | PowerOrderState::Sent { .. })
+    }
+
+    pub fn has_ended(&self) -> bool {
+        matches!(self.state, PowerOrderState::Confirmed { .. } | PowerOrderState::Failed { .. })
+    }
+
+    /// The command line that gives this order.
+    pub fn cli_command(&self) -> String {
+        format_power_command(&self.node, self.to, self.may_stop.as_ref())
+    }
+}
+
+/// Formats the command line that switches a node. `may_stop` is as in [`PowerOrder`].
+pub fn format_power_command(node: &NodeName, to: OnOff, may_stop: Option<&BTreeSet<GuestId>>) -> String {
+    let mut command = format!("pitlane recovery power-{} {node}", power_state_name(to));
+    if let Some(guests) = may_stop {
+        command += " --even-if-online";
+        if !guests.is_empty() {
+            let ids: Vec<_> = guests.iter().map(ToString::to_string).collect();
+            command += &format!(" --stop-guests {}", ids.join(","));
+        }
+    }
+    command
+}
+
+pub fn power_state_name(state: OnOff) -> &'static str {
+    match state {
+        OnOff::On => "on",
+        OnOff::Off => "off",
+    }
+}
+
+impl fmt::Display for PowerOrder {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (node, to, by) = (&self.node, power_state_name(self.to), &self.by);
+        match &self.state {
+            PowerOrderState::NeedsSecondPerson => write!(
+                f,
+                "{by} wants {node} switched {to}; a second person has to give the same order by {}",
+                format_timestamp(self.deadline)
+            ),
+            PowerOrderState::Accepted => {
+                let second = self.second.as_ref().map(|second| format!(" and {second}")).unwrap_or_default();
+                write!(f, "{by}{second} ordered {node} to be switched {to} through its BMC")?;
+                let stopped: Vec<_> = self.may_stop.iter().flatten().copied().collect();
+                if stopped.is_empty() { Ok(()) } else { write!(f, ", which may stop {}", format_guest_ids(&stopped)) }
+            }
+            PowerOrderState::Sent { .. } => write!(f, "The BMC of {node} is told to switch the power {to}"),
+            PowerOrderState::Confirmed { .. } => write!(f, "{node} is switched {to}, as its BMC confirms"),
+            PowerOrderState::Failed { why, .. } => {
+                write!(f, "The order to switch {node} {to} failed: {}", join_into_one_line(why))
+            }
+        }
+    }
+}
+
+/// One power command for a BMC. The adapter sends it only to a system that reports `serial`.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PowerCall {
+    pub node: NodeName,
+    pub to: OnOff,
+    /// It is not serialized, because an operator proves with it that they have seen the server.
+    #[serde(skip)]
+    pub serial: String,
+    /// The time of the decision, which is also the `sent_at` of the order.
+    pub sent_at: Time,
+    pub not_after: Time,
+}
+
+/// How a [`PowerCall`] ended. None of these says whether the power changed; only a later reading does.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(tag = "outcome", rename_all = "kebab-case")]
+pub enum PowerCallOutcome {
+    /// The BMC accepted the command, or was in that state already.
+    Accepted,
+    /// The BMC answered the command with an error, or not at all. Many do that if the server is in that state already.
+    Doubtful {
+        why: String,
+    },
+    NotSent {
+        why: String,
+    },
+}
+
+/// The outcome of a node's last [`PowerCall`]. It is kept in memory only.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PowerCallReport {
+    /// The `sent_at` of the call.
+    pub sent_at: Time,
+    pub outcome: PowerCallOutcome,
+}
+
+/// What a BMC reports about the system that has the node's serial number.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum PowerReading {
+    Known(OnOff),
+    /// The power is changing, or the BMC does not report it.
+    Undetermined,
+    /// No system of this BMC has the serial number.
+    OtherMachine,
+}
+
+/// What an operator can do about the power of a node that has a power account.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PowerControl {
+    /// The power state, if the BMC has just reported it together with the right serial number.
+    pub state: Option<OnOff>,
+    pub off: PowerOffer,
+    pub on: PowerOffer,
+    /// The latest order of this outage.
+    pub order: Option<PowerOrder>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PowerOffer {
+    /// Why the order would be refused; `None` if it is possible.
+    pub refusal: Option<String>,
+    /// The healthy guests that switching off stops, or the guests that the node starts after it is switched on.
+    pub guests: Vec<GuestId>,
+    /// The node is online, so the request needs `even_if_online`, and `guests` as its `stop_guests`.
+    pub even_if_online: bool,
+}
