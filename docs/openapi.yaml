@@ -1084,12 +1084,19 @@ components:
         back_in: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
         promised: {$ref: "#/components/schemas/Span"}
         lost: {type: string}
+        data_loss: {$ref: "#/components/schemas/DataLoss"}
         backup: {type: object, required: [backup]}
         last_test: {$ref: "#/components/schemas/Trial"}
         findings: {type: array, items: {$ref: "#/components/schemas/Finding"}}
         disks: {type: array, items: {$ref: "#/components/schemas/Disk"}}
         start_order: {type: [integer, "null"]}
         network: {type: object, additionalProperties: {type: string}}
+    DataLoss:
+      type: object
+      properties:
+        now: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}], description: "The age of the backup or replica; 0s for disks that survive, null if unknown"}
+        worst: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}], description: "Just before the next backup or replication; null if their interval is unknown"}
+        promised: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
     WayBack:
       type: object
       properties:

@@ -69,6 +69,7 @@ fn add_backups_and_replication(world: &mut SimCluster) {
         synced: Some(at),
         failed: 2,
         error: Some("no route to host".to_owned()),
+        interval: None,
     });
 }
 

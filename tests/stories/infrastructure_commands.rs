@@ -125,6 +125,7 @@ pub fn apply_infrastructure_command(world: &mut SimCluster, words: &[String]) ->
                 synced,
                 failed,
                 error: (failed > 0).then(|| "no route to host".to_owned()),
+                interval: None,
             });
         }
         ["processor", node, what, value] => {

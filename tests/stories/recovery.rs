@@ -82,6 +82,7 @@ pub fn apply_recovery_command(world: &mut SimCluster, words: &[&str]) -> Result<
                 synced: Some(world.now),
                 failed: 0,
                 error: None,
+                interval: None,
             });
         }
         ["replica", guest, "off"] => world

@@ -14,7 +14,7 @@ use pitlane_model::observed::{
 };
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::text::sanitize::sanitize_name;
-use pitlane_model::time::Time;
+use pitlane_model::time::{Period, Time};
 use serde::de::DeserializeOwned;
 use tokio::sync::OnceCell;
 use tokio::time::{Instant, timeout_at};
@@ -311,7 +311,7 @@ pub(super) fn replica_from_row(row: &wire::ReplicationJobRow) -> Option<Replicat
     // A job's ID, such as `101-0`, also contains the guest's ID.
     let named = || row.id.split('-').next()?.parse::<u32>().ok();
     let guest = row.guest.and_then(|id| u32::try_from(id.0).ok()).or_else(named)?;
-    Some(ReplicationJob {
+    let job = ReplicationJob {
         job: row.id.0.clone(),
         guest: GuestId(guest),
         target: row.target.as_ref().map(|target| NodeName::from(target.0.as_str())),
@@ -319,7 +319,13 @@ pub(super) fn replica_from_row(row: &wire::ReplicationJobRow) -> Option<Replicat
         synced: row.last_sync.filter(|at| at.0 > 0).and_then(|at| Time::from_second(at.0).ok()),
         failed: row.fail_count.map_or(0, |n| u32::try_from(n.0).unwrap_or(u32::MAX)),
         error: row.error.as_ref().map(|error| error.0.clone()),
-    })
+        interval: None,
+    };
+    // After a failure, `next_sync` is the time of a retry and says nothing about the schedule.
+    let times = row.next_sync.zip(row.last_sync).filter(|_| job.is_enabled_and_synced());
+    let seconds = times.and_then(|(next, last)| u64::try_from(next.0.saturating_sub(last.0)).ok());
+    let interval = seconds.map(|seconds| Period::rounded_up_to_minutes(Duration::from_secs(seconds)));
+    Some(ReplicationJob { interval, ..job })
 }
 
 pub(super) fn storage_definition_from_row(row: &wire::StorageConfigRow) -> StorageDefinition {
@@ -490,5 +496,10 @@ mod tests {
         let job = r#"{"id":"102-0","target":"pve2","last_sync":0,"fail_count":3,"error":"no route"}"#;
         let job = replica_from_row(&serde_json::from_str(job).expect("a job")).expect("it names its guest");
         assert_eq!((job.guest, job.synced, job.failed), (GuestId(102), None, 3));
+        for (failures, interval) in [(0, Some(Period::mins(15))), (1, None)] {
+            let job = format!(r#"{{"id":"102-0","last_sync":903,"next_sync":1800,"fail_count":{failures}}}"#);
+            let job = replica_from_row(&serde_json::from_str(&job).expect("a job")).expect("it names its guest");
+            assert_eq!(job.interval, interval);
+        }
     }
 }

@@ -26,6 +26,7 @@ fn replication_job(target: &str, failure_count: u32) -> ReplicationJob {
         synced: Some(secs_after_noon(NOW - 300)),
         failed: failure_count,
         error: (failure_count > 0).then(|| "no route to host".to_owned()),
+        interval: None,
     }
 }
 

@@ -5,6 +5,8 @@
 //! targets. A card's colour rarely depends on the target. Each update therefore replays the reservations of every cached
 //! node against the current capacity, and makes the node's cards again only if a guest's plan comes out differently.
 
+#[cfg(test)]
+mod data_loss_tests;
 mod shared_inputs;
 #[cfg(test)]
 mod tests;
@@ -13,7 +15,9 @@ use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::recovery::{CardColour, GuestCard, GuestRestore, RecoveryFinding, RestoreMethod, RestorePlan};
+use pitlane_model::recovery::{
+    CardColour, FindingKind, GuestCard, GuestRestore, RecoveryFinding, RestoreMethod, RestorePlan, RestoreTestResult,
+};
 use pitlane_model::time::Time;
 use shared_inputs::{SharedInputs, group_identical_nodes};
 
@@ -47,6 +51,9 @@ pub(crate) struct CardSummary {
     pub colour: CardColour,
     /// The findings that make the card red; empty for other colours.
     pub red_findings: Vec<RecoveryFinding>,
+    /// The kinds of all its findings, whatever the colour.
+    pub kinds: Vec<FindingKind>,
+    pub last_test: Option<(RestoreTestResult, Time)>,
 }
 
 struct NodeCards {
@@ -174,8 +181,8 @@ fn has_same_recovery_rank(one: &RestorePlan, other: &RestorePlan) -> bool {
 /// Whether both plans lead to the same colour, red findings and recovery times. The texts of the doubts are not
 /// compared, because any doubt makes a card yellow.
 fn has_same_findings(plan: &RestorePlan, other: &RestorePlan) -> bool {
-    let RestorePlan { way, takes, basis, without, obstacle, remedy, doubts, target: _, data: _, notes: _ } = plan;
-    (way, takes, basis, without) == (&other.way, &other.takes, &other.basis, &other.without)
+    let RestorePlan { way, takes, basis, without, obstacle, remedy, doubts, data, target: _, notes: _ } = plan;
+    (way, takes, basis, without, data) == (&other.way, &other.takes, &other.basis, &other.without, &other.data)
         && (obstacle, remedy, doubts.is_empty()) == (&other.obstacle, &other.remedy, other.doubts.is_empty())
 }
 
@@ -188,9 +195,12 @@ fn hash_guests_by_node<'a>(facts: &RecoveryFacts<'a>) -> BTreeMap<&'a NodeName, 
 }
 
 impl From<GuestCard> for CardSummary {
-    fn from(GuestCard { guest, colour, mut findings, .. }: GuestCard) -> Self {
+    fn from(GuestCard { guest, colour, mut findings, last_test, .. }: GuestCard) -> Self {
+        let mut kinds: Vec<FindingKind> = findings.iter().map(|finding| finding.kind).collect();
+        // The number of doubts can differ between two plans that the cache treats as equal.
+        kinds.dedup();
         findings.retain(|finding| colour == CardColour::Red && finding.kind.is_red());
         findings.shrink_to_fit();
-        Self { guest, colour, red_findings: findings }
+        Self { guest, colour, red_findings: findings, kinds, last_test: last_test.map(|test| (test.result(), test.at)) }
     }
 }

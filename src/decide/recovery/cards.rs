@@ -7,6 +7,7 @@ use pitlane_model::recovery::{CardColour, GuestCard, GuestRestore, Outage};
 use pitlane_model::time::{Period, Time, age_at};
 
 use super::capacity::RecoveryCapacity;
+use super::data_loss::estimate_data_loss;
 use super::facts::RecoveryFacts;
 use super::findings::CardInputs;
 use super::rates::newest_test_of;
@@ -48,9 +49,16 @@ fn build_card(
         RestorePlanner { recovery_info: &recovery_info, loss: &loss, at: failure_time, failed: &[], capacity, facts };
     let choice = planner.choose_backup();
     let backup = facts.backup_stores().summarize_last_backup(recovery_info.guest, &choice, &loss, failure_time);
-    let findings =
-        CardInputs { planner: &planner, restore_plan: &restore_plan, recovery_time, choice: &choice, backup: &backup }
-            .findings();
+    let data_loss = estimate_data_loss(&recovery_info, &restore_plan, failure_time, facts);
+    let findings = CardInputs {
+        planner: &planner,
+        restore_plan: &restore_plan,
+        recovery_time,
+        data_loss,
+        choice: &choice,
+        backup: &backup,
+    }
+    .findings();
     // A new guest's card does not turn red before its first backup is due.
     let new = recovery_info
         .created_at
@@ -76,6 +84,7 @@ fn build_card(
         owner: recovery_info.owner,
         colour,
         lost: restore_plan.data.describe_loss(failure_time, &restore_plan.without),
+        data_loss,
         way_back: restore_plan,
         back_in: recovery_time,
         backup,

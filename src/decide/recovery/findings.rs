@@ -2,7 +2,7 @@
 //! same finding can be listed together.
 
 use pitlane_model::recovery::{
-    DataState, FindingKind, LastBackup, RecoveryFinding, ReplicaState, RestoreMethod, RestorePlan,
+    DataLoss, DataState, FindingKind, LastBackup, RecoveryFinding, ReplicaState, RestoreMethod, RestorePlan,
 };
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::Period;
@@ -19,6 +19,7 @@ pub(crate) struct CardInputs<'a> {
     /// The restore plan if only the node is lost.
     pub restore_plan: &'a RestorePlan,
     pub recovery_time: Option<Period>,
+    pub data_loss: DataLoss,
 }
 
 fn build_finding(kind: FindingKind, text: String, remedy: &str) -> Option<RecoveryFinding> {
@@ -53,6 +54,7 @@ impl CardInputs<'_> {
                 self.unreplicated_disk_finding(),
                 self.ha_local_disk_finding(),
                 self.recovery_time_finding(),
+                super::data_loss::data_loss_finding(self.data_loss, self.restore_plan),
             ]);
             all.extend(self.restore_plan.doubts.iter().map(|doubt| {
                 build_finding(

@@ -14,6 +14,7 @@ mod card_cache;
 mod cards;
 mod catalog;
 mod commands;
+mod data_loss;
 mod facts;
 mod failback;
 mod findings;

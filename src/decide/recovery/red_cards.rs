@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{CardCounts, GuestRecoveryInfo, RecoveryCatalog};
+use pitlane_model::recovery::{CardCounts, FindingKind, GuestRecoveryInfo, ReadinessCounts, RecoveryCatalog};
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::{Time, age_at};
@@ -29,8 +29,7 @@ pub(crate) fn alert_on_red_cards(
     decision: &mut TurnDecision,
 ) {
     let all = cards.update_summaries(&RecoveryFacts::new(catalog, view));
-    let mut counts = CardCounts { read_at: catalog.cluster.read_at, cards: BTreeMap::new() };
-    all.iter().for_each(|card| *counts.cards.entry(card.colour).or_default() += 1);
+    let counts = count_cards(&all, catalog.cluster.read_at);
     decision.records.extend((counts != view.state.card_counts).then(|| counts.to_write()));
 
     // When paging has just become possible, forget which findings were reported. They were only written to the journal,
@@ -64,6 +63,23 @@ pub(crate) fn alert_on_red_cards(
         turned_red.extend((!card.red_findings.is_empty()).then_some(card));
     }
     notices::notify_red_cards(&turned_red, view, decision);
+}
+
+pub(super) fn count_cards(all: &[CardSummary], read_at: Option<Time>) -> CardCounts {
+    let count_with = |kind: FindingKind| all.iter().filter(|card| card.kinds.contains(&kind)).count();
+    let (mut cards, mut last_tests) = (BTreeMap::new(), BTreeMap::new());
+    all.iter().for_each(|card| *cards.entry(card.colour).or_default() += 1);
+    let tests = all.iter().filter_map(|card| card.last_test);
+    tests.clone().for_each(|(result, _)| *last_tests.entry(result).or_default() += 1);
+    let readiness = ReadinessCounts {
+        over_promised_time: count_with(FindingKind::TooSlow),
+        over_promised_loss: count_with(FindingKind::TooMuchDataLoss),
+        last_tests,
+        never_tested: all.iter().filter(|card| card.last_test.is_none()).count(),
+        tests_overdue: count_with(FindingKind::TestOverdue),
+        oldest_test_at: tests.map(|(_, at)| at).min(),
+    };
+    CardCounts { read_at, cards, readiness: Some(readiness) }
 }
 
 /// Whether a node is out of service or recently was. New findings that depend on other nodes are then not alerted,

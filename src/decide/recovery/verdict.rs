@@ -193,6 +193,7 @@ mod tests {
                 synced: secs.map(|secs| secs_after_noon(NOW - secs)),
                 failed: 0,
                 error: None,
+                interval: None,
             };
             replica_status(&job, secs_after_noon(NOW), &limits).state
         };

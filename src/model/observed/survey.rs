@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::GuestKind;
 use crate::ids::{GuestId, NodeName};
 use crate::seen::{PortError, Seen};
-use crate::time::Time;
+use crate::time::{Period, Time};
 
 /// The slow readings needed for the verdict on one node.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -46,6 +46,9 @@ pub struct ReplicationJob {
     pub failed: u32,
     /// The error of the last failure.
     pub error: Option<String>,
+    /// The time from the last run to the next planned one. `None` unless the job is enabled and its last run succeeded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub interval: Option<Period>,
 }
 
 impl ReplicationJob {

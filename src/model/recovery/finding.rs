@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::ReadinessCounts;
 use crate::node_state::{NodeCondition, NodeSituation};
 use crate::record::Record;
 use crate::text::words::format_list;
@@ -32,6 +33,7 @@ pub enum FindingKind {
     HaOnLocalDisk,
     CannotStart,
     TooSlow,
+    TooMuchDataLoss,
     BackupsUnseen,
     BackupDoubtful,
     /// The guest depends on a single other node or guest for its storage or for quorum.
@@ -42,6 +44,9 @@ pub enum FindingKind {
     FirmwareStateLocal,
     JobBoundToNode,
     RateUnknown,
+    /// The last restore test restored the guest, but nothing shows that the copy booted.
+    BootNotSeen,
+    TestOverdue,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -57,6 +62,9 @@ pub enum CardColour {
 pub struct CardCounts {
     pub read_at: Option<Time>,
     pub cards: BTreeMap<CardColour, usize>,
+    /// `None` in a record that an older release wrote.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub readiness: Option<ReadinessCounts>,
 }
 
 impl FindingKind {
@@ -75,6 +83,7 @@ impl FindingKind {
                 | Self::HaOnLocalDisk
                 | Self::CannotStart
                 | Self::TooSlow
+                | Self::TooMuchDataLoss
         )
     }
 }

@@ -9,6 +9,7 @@ mod losses;
 mod outage;
 mod outage_states;
 mod power;
+mod readiness;
 mod recovery_info;
 mod request;
 mod restore_job;
@@ -34,6 +35,7 @@ pub use power::{
     PowerCall, PowerCallOutcome, PowerCallReport, PowerControl, PowerOffer, PowerOrder, PowerOrderState, PowerReading,
     format_power_command, power_state_name,
 };
+pub use readiness::{DataLoss, DataLossOutlook, ReadinessCounts, RecoveryOutlook};
 pub use recovery_info::{BackupCopy, ClusterSetup, GuestRecoveryInfo, RecoveryCatalog};
 pub use request::RecoveryRequest;
 pub use restore_job::{

@@ -41,6 +41,11 @@ pub struct RecoveryRules {
     /// The recovery time objective for a customer's guests, by customer id. The shortest comes first in a recovery
     /// plan.
     pub promised: BTreeMap<String, Period>,
+    /// The recovery point objective (RPO). A guest has a red recovery status if it can lose more data than this, now or
+    /// just before its next backup or replication.
+    pub lose_at_most: Option<Period>,
+    /// The recovery point objective for a customer's guests, by customer id.
+    pub promised_loss: BTreeMap<String, Period>,
     /// The ids of guests whose loss you accept. Their recovery status is never red.
     #[schemars(with = "Vec<u32>")]
     pub accept: BTreeSet<GuestId>,
@@ -72,12 +77,17 @@ pub struct DeclaredRate {
 
 impl RecoveryRules {
     pub fn promised_recovery_time(&self, recovery_info: &GuestRecoveryInfo) -> Option<Period> {
-        let own = recovery_info
-            .owner
-            .as_ref()
-            .and_then(|owner| self.promised.iter().find(|(id, _)| id.eq_ignore_ascii_case(owner.as_str())));
-        own.map(|(_, within)| *within).or(self.back_within)
+        find_owners_promise(&self.promised, recovery_info).or(self.back_within)
     }
+
+    pub fn promised_data_loss(&self, recovery_info: &GuestRecoveryInfo) -> Option<Period> {
+        find_owners_promise(&self.promised_loss, recovery_info).or(self.lose_at_most)
+    }
+}
+
+fn find_owners_promise(promises: &BTreeMap<String, Period>, recovery_info: &GuestRecoveryInfo) -> Option<Period> {
+    let owner = recovery_info.owner.as_ref()?;
+    promises.iter().find(|(id, _)| id.eq_ignore_ascii_case(owner.as_str())).map(|(_, promised)| *promised)
 }
 
 impl Default for RecoveryRules {
@@ -92,6 +102,8 @@ impl Default for RecoveryRules {
             served_outside: BTreeSet::new(),
             back_within: None,
             promised: BTreeMap::new(),
+            lose_at_most: None,
+            promised_loss: BTreeMap::new(),
             accept: BTreeSet::new(),
             trial_every: Period::hours(7 * 24),
             has_restore_key: false,

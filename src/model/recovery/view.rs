@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    CardColour, GuestExecutionView, LastBackup, PowerControl, RecoveryApprovalView, RecoveryFinding, RestorePlan,
-    RestoreTest, RestoreTestSchedule,
+    CardColour, DataLoss, GuestExecutionView, LastBackup, PowerControl, RecoveryApprovalView, RecoveryFinding,
+    RestorePlan, RestoreTest, RestoreTestSchedule,
 };
 use crate::customers::CustomerId;
 use crate::ids::{CaseId, GuestId, NodeName};
@@ -54,6 +54,8 @@ pub struct GuestCard {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub promised: Option<Period>,
     pub lost: String,
+    #[serde(default)]
+    pub data_loss: DataLoss,
     /// The backup that would remain if the guest's storage were lost too.
     pub backup: LastBackup,
     /// The guest's newest restore test.

@@ -50,7 +50,11 @@ impl SimCluster {
             true => ReplicationJob { synced: quarter, ..job },
             false => job,
         };
-        jobs.map(turned).map(run).collect()
+        let planned = |job: ReplicationJob| ReplicationJob {
+            interval: job.is_enabled_and_synced().then_some(pitlane_model::time::Period::mins(15)),
+            ..job
+        };
+        jobs.map(turned).map(run).map(planned).collect()
     }
 
     fn replication_job_to(&self, id: GuestId, target: &NodeName) -> Option<ReplicationJob> {

@@ -64,6 +64,7 @@ fn view_with_guests(red: u32, green: u32) -> RecoveryView {
             back_in: Some(Period::mins(if late { 52 } else { 3 })),
             promised: Some(Period::mins(30)),
             lost: "only memory".into(),
+            data_loss: Default::default(),
             backup: LastBackup::Missing,
             last_test: None,
             findings: late.then_some(finding).into_iter().collect(),

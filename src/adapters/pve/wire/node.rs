@@ -150,6 +150,7 @@ pub struct ReplicationJobRow {
     pub disable: Option<PerlBool>,
     /// The time of the last replication, in seconds since 1970; 0 means never.
     pub last_sync: Option<PerlInt>,
+    pub next_sync: Option<PerlInt>,
     pub fail_count: Option<PerlInt>,
     pub error: Option<PerlString>,
 }

@@ -23,15 +23,15 @@ const GIB: u64 = 1 << 30;
 /// The storages for disks, and whether each is shared.
 const DISK_STORAGES: [(&str, bool); 3] = [("ceph", true), ("tank", false), ("slow", false)];
 
-struct TestCluster {
-    catalog: RecoveryCatalog,
-    seen: Observed,
-    state: StoredState,
-    rules: Rules,
+pub(super) struct TestCluster {
+    pub(super) catalog: RecoveryCatalog,
+    pub(super) seen: Observed,
+    pub(super) state: StoredState,
+    pub(super) rules: Rules,
     cache: CardCache,
 }
 
-fn node_name(number: u32) -> NodeName {
+pub(super) fn node_name(number: u32) -> NodeName {
     format!("pve{number}").into()
 }
 
@@ -41,7 +41,7 @@ fn disk_on(storage: &str, key: &str, gib: u64) -> GuestDisk {
 }
 
 /// A running guest with one disk and a recent backup.
-fn backed_up_guest(id: u32, node: &NodeName, storage: &str) -> GuestRecoveryInfo {
+pub(super) fn backed_up_guest(id: u32, node: &NodeName, storage: &str) -> GuestRecoveryInfo {
     let mut guest = GuestRecoveryInfo::from_listed_guest(GuestId(id), &running_vm_on(node.as_str()));
     guest.setup.disks.push(disk_on(storage, "scsi0", 10));
     let (at, volume) = (secs_after_noon(NOW - 3600), format!("pbs:backup/vm/{id}/last"));
@@ -52,7 +52,7 @@ fn backed_up_guest(id: u32, node: &NodeName, storage: &str) -> GuestRecoveryInfo
 
 impl TestCluster {
     /// Identical nodes without guests, and a backup job for all guests.
-    fn new(node_count: u32, memory_gib: u64, storage_gib: u64) -> Self {
+    pub(super) fn new(node_count: u32, memory_gib: u64, storage_gib: u64) -> Self {
         let (mut catalog, now) = (RecoveryCatalog::default(), secs_after_noon(NOW));
         let capacity = NodeCapacity { cores: 32, memory: memory_gib * GIB, memory_used: 0, uptime: NOW };
         let mut row = NodeStatus { online: true, address: None, capacity: Some(capacity), storages: BTreeMap::new() };
@@ -92,7 +92,7 @@ impl TestCluster {
         cluster
     }
 
-    fn add_guest(&mut self, guest: GuestRecoveryInfo) {
+    pub(super) fn add_guest(&mut self, guest: GuestRecoveryInfo) {
         self.catalog.guests.insert(guest.guest, guest);
     }
 
@@ -106,7 +106,7 @@ impl TestCluster {
     }
 
     /// Updates the cache, and asserts that its cards equal those made from scratch.
-    fn update_cache_and_assert_correct(&mut self, failure_message: &str) -> Vec<CardSummary> {
+    pub(super) fn update_cache_and_assert_correct(&mut self, failure_message: &str) -> Vec<CardSummary> {
         let view = DecisionView::new(&self.state, &self.seen, &self.rules);
         let facts = RecoveryFacts::new(&self.catalog, &view);
         let mut cached = self.cache.update_summaries(&facts);
@@ -183,6 +183,7 @@ fn random_guest(id: u32, node_count: u32, rng: &mut StdRng) -> GuestRecoveryInfo
             synced: Some(secs_after_noon(NOW - rng.random_range(0..7200))),
             failed: 0,
             error: None,
+            interval: Some(Period::mins(15)),
         }),
         _ => {}
     }
@@ -198,7 +199,11 @@ fn change_at_random(cluster: &mut TestCluster, node_count: u32, rng: &mut StdRng
         0 => cluster.node_mut(&node).online = rng.random_bool(0.5),
         1 => cluster.node_mut(&node).capacity.as_mut().expect("reported").cores = 16,
         2 => cluster.node_mut(&node).storages.get_mut(storage).expect("listed").inactive ^= true,
-        3 => cluster.rules.recovery.back_within = Some(Period::mins(rng.random_range(2..40))),
+        3 => {
+            let promised = Period::mins(rng.random_range(2..40));
+            cluster.rules.recovery.back_within = Some(promised);
+            cluster.rules.recovery.lose_at_most = Some(Period(promised.0 * 3));
+        }
         4 => cluster.rules.recovery.served_by = [("ceph".to_owned(), guest)].into(),
         5 => {
             let mut rules = HaRules::default();

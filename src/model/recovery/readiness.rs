@@ -1,0 +1,110 @@
+//! Compares a guest's recovery time and data loss with what its owner was promised. The web UI, the command line, the
+//! CSV export and the monthly report all use these judgements.
+
+use std::collections::BTreeMap;
+
+use serde::{Deserialize, Serialize};
+
+use super::{FindingKind, GuestCard, RestoreMethod, RestoreTestResult};
+use crate::time::{Period, Time};
+
+/// How much of a guest's recent data its recovery would lose.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DataLoss {
+    /// The age of the backup or replica at the last reading. Zero for disks that survive; `None` if unknown.
+    pub now: Option<Period>,
+    /// The loss if the node failed just before the next backup or replication. `None` if their interval is unknown.
+    pub worst: Option<Period>,
+    /// The recovery point objective (RPO).
+    pub promised: Option<Period>,
+}
+
+/// Whether a guest would be back in time if its node failed now.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum RecoveryOutlook {
+    AsPromised,
+    NothingPromised,
+    Late,
+    Unknown,
+    NoSureWay,
+}
+
+/// Whether a guest would lose more data than its owner accepts.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DataLossOutlook {
+    AsPromised,
+    NothingPromised,
+    TooMuch,
+    /// A disk is in no backup or replica.
+    WholeDisk,
+    Unknown,
+}
+
+/// The totals of all cards that the metrics report besides their colours.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ReadinessCounts {
+    pub over_promised_time: usize,
+    pub over_promised_loss: usize,
+    /// The guests by the result of their last restore test.
+    pub last_tests: BTreeMap<RestoreTestResult, usize>,
+    pub never_tested: usize,
+    pub tests_overdue: usize,
+    /// The oldest of the guests' last tests.
+    pub oldest_test_at: Option<Time>,
+}
+
+impl DataLoss {
+    /// The largest loss that is known to be possible. The promise is compared with it.
+    pub fn at_most(self) -> Option<Period> {
+        self.worst.max(self.now)
+    }
+
+    pub fn exceeds_promise(self) -> bool {
+        self.promised.is_some_and(|promised| self.at_most() > Some(promised))
+    }
+}
+
+impl GuestCard {
+    pub fn has_finding(&self, kind: FindingKind) -> bool {
+        self.findings.iter().any(|finding| finding.kind == kind)
+    }
+
+    pub fn recovery_outlook(&self) -> RecoveryOutlook {
+        use FindingKind::{CannotStart, CephStops, NoWayBack, QuorumLost, TrialFailed};
+        // A failed restore test casts doubt only on a recovery that needs the backup.
+        let is_blocked = [NoWayBack, QuorumLost, CephStops, CannotStart].into_iter().any(|kind| self.has_finding(kind))
+            || self.way_back.obstacle.is_some()
+            || match self.way_back.way {
+                RestoreMethod::None { .. } => true,
+                RestoreMethod::Restore { .. } => self.has_finding(TrialFailed),
+                _ => false,
+            };
+        match (self.back_in, self.promised) {
+            _ if is_blocked => RecoveryOutlook::NoSureWay,
+            (None, _) => RecoveryOutlook::Unknown,
+            (Some(_), None) => RecoveryOutlook::NothingPromised,
+            (Some(needed), Some(promised)) if needed > promised => RecoveryOutlook::Late,
+            (Some(_), Some(_)) => RecoveryOutlook::AsPromised,
+        }
+    }
+
+    pub fn data_loss_outlook(&self) -> DataLossOutlook {
+        match self.data_loss {
+            _ if !self.way_back.without.is_empty() => DataLossOutlook::WholeDisk,
+            DataLoss { now: None, .. } => DataLossOutlook::Unknown,
+            DataLoss { promised: None, .. } => DataLossOutlook::NothingPromised,
+            loss if loss.exceeds_promise() => DataLossOutlook::TooMuch,
+            _ => DataLossOutlook::AsPromised,
+        }
+    }
+}
+
+impl RecoveryOutlook {
+    /// Whether the time is known and breaks no promise.
+    pub fn is_in_time(self) -> bool {
+        matches!(self, Self::AsPromised | Self::NothingPromised)
+    }
+}
