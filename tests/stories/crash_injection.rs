@@ -88,7 +88,7 @@ impl CrashInjector {
 
 /// Implements all ports, with a crash point before and after every call that changes something.
 pub struct CrashingPorts {
-    ports: SimulatedPorts,
+    pub ports: SimulatedPorts,
     store: Arc<StoryStore>,
     crashes: Arc<CrashInjector>,
     /// The tickets that the loop has reported to the ticket port since the last restart.

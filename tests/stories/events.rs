@@ -9,6 +9,7 @@ use pitlane::model::time::{Period, time_after};
 use crate::stories::external_events::apply_external_event;
 use crate::stories::hardware_events::apply_hardware_event;
 use crate::stories::harness::StoryRunner;
+use crate::stories::restore_script::{apply_restore_command, is_approval_event};
 use crate::stories::script::ScriptEvent;
 use crate::stories::setup::{parse_mode, parse_number};
 
@@ -24,6 +25,9 @@ impl StoryRunner {
             .partition(|e| self.due_time(e).is_some_and(|at| at <= now));
         self.events = later;
         for event in due {
+            if is_approval_event(&event.words) {
+                self.ports.lock_cluster().record_recovery_approval();
+            }
             let words: Vec<&str> = event.words.iter().map(String::as_str).collect();
             self.play_event(&words).await.map_err(|why| format!("{}: {why}", event.words.join(" ")))?;
         }
@@ -46,6 +50,7 @@ impl StoryRunner {
             ["types", line] => self.type_command(line).await,
             ["customers", rest @ ..] => self.play_customer_event(rest).await,
             ["recovery", rest @ ..] => self.play_recovery_event(rest).await,
+            ["restore", rest @ ..] => apply_restore_command(&mut self.ports.lock_cluster(), rest),
             ["round", rest @ ..] => self.play_round_event(rest).await,
             ["system", which, rest @ ..] => {
                 crate::stories::rounds::apply_system_command(&mut self.ports.lock_cluster(), which, rest)

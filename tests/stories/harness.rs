@@ -26,10 +26,10 @@ use pitlane::sim::SimulatedPorts;
 use pitlane::sim::world::SimActor;
 
 use crate::stories::crash_injection::{CrashInjector, CrashingPorts};
-use crate::stories::customers;
 use crate::stories::script::{EventTime, ScriptEvent, StoryEnd, StoryScript};
 use crate::stories::setup::build_cluster_and_rules;
 use crate::stories::story_store::StoryStore;
+use crate::stories::{customers, restore_script};
 
 /// A story that runs longer than this is considered endless and fails.
 const MAX_STORY_DURATION: Duration = Duration::from_secs(14 * 24 * 3600);
@@ -87,6 +87,7 @@ pub fn play_story(script: &StoryScript) -> Result<String, String> {
     let mut runner = StoryRunner::new(script, CrashInjector::never_crashing())?;
     runtime.block_on(async {
         let ran = runner.run_until(&script.until).await;
+        let ran = ran.and_then(|()| restore_script::check_that_no_copy_is_left(script, &runner.ports.lock_cluster()));
         let history = runner.render_history().await?;
         ran.map(|()| history.clone()).map_err(|why| format!("{why}\n{history}"))
     })
@@ -331,6 +332,8 @@ impl StoryRunner {
             lines.push((at, seq, format!("{who}  {}", entry.what)));
         }
         lines.extend(self.remarks.iter().map(|(at, text)| (*at, u64::MAX, text.clone())));
+        let jobs = self.ports.lock_cluster().restore_script.history.clone();
+        lines.extend(jobs.into_iter().map(|(at, text)| (at, 0, format!("({text})"))));
         lines.sort();
         let mut text = String::new();
         for (at, _, line) in lines {
@@ -383,6 +386,7 @@ impl StoryRunner {
         let _ = writeln!(text, "held: {}", join_or_none(&held));
         let _ = writeln!(text, "work orders open: {}", world.board.open_orders().len());
         text += &crate::stories::rounds::describe_jobs(&world);
+        text += &restore_script::describe_restores(&world);
         let did: BTreeSet<String> = world
             .count_effects_by(SimActor::Pitlane)
             .into_iter()
@@ -429,7 +433,7 @@ pub fn build_ports(
         alerts_missed: Arc::clone(missed),
         lease: Arc::new(pitlane::ports::FileLock),
         bmc: Some(crashing.clone()),
-        restore: None,
+        restore: rules.recovery.has_restore_key.then(|| crashing.clone() as Arc<dyn pitlane::ports::RestorePort>),
         disk_monitor: Some(Arc::new(ports.clone())),
         bmc_monitor: Some(Arc::new(ports.clone())),
         tickets: crashing.clone(),

@@ -34,6 +34,7 @@ mod placement_commands;
 mod real_shell;
 mod recovery;
 mod remarks;
+mod restore_script;
 mod root_shell;
 mod rounds;
 pub mod script;

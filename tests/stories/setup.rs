@@ -142,6 +142,8 @@ fn apply_setup_line(
             crate::stories::recovery::apply_recovery_rule(rest, &mut rules.recovery)?;
             builder
         }
+        ["restore-script"] => crate::stories::restore_script::install_restore_script(builder, rules),
+        ["restore", rest @ ..] => crate::stories::restore_script::apply_restore_setup(rest, builder)?,
         ["rounds"] => {
             crate::stories::rounds::allow_rounds(rules);
             builder

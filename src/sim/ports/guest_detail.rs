@@ -44,7 +44,10 @@ pub(super) fn read_guest_detail(
         backup_bytes: world.guest_setup(id, guest).backup_bytes(),
         identity: world.guest_identity(id, guest),
         hookscript: guest.hookscript.as_ref().map(|(script, _)| script.clone()),
-        bridges: [guest.bridge.clone().unwrap_or_else(|| DEFAULT_BRIDGE.to_owned())].into(),
+        bridges: [guest.bridge.clone().unwrap_or_else(|| DEFAULT_BRIDGE.to_owned())]
+            .into_iter()
+            .filter(|_| guest.has_network())
+            .collect(),
         storages: world.guest_storages(guest).into_iter().collect(),
         addresses: world.guest_setup(id, guest).ip_addresses().map(str::to_owned).collect(),
         macs: world.guest_identity(id, guest).macs,

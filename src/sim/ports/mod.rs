@@ -6,6 +6,7 @@ mod maintenance;
 mod monitor;
 mod other_ports;
 mod pve;
+mod restore;
 
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;

@@ -56,6 +56,7 @@ fn audit_guests(world: &SimCluster, expectations: &AuditExpectations, problems: 
             ));
         }
     }
+    problems.extend(world.test_copy_ids().iter().map(|id| format!("the test copy {id} is left")));
     let running = world.tasks.iter().filter(|t| t.is_running() && t.by == SimActor::Pitlane);
     problems.extend(running.map(|t| format!("task {} still runs", t.upid)));
 }

@@ -223,10 +223,12 @@ impl SimCluster {
         let there = |guest: &SimGuest| shared || &guest.node == node;
         let mut found = Vec::new();
         let nightly = vec![self.nightly_backup()];
+        let is_backed_up = |guest: &SimGuest| !guest.is_empty_shell && guest.test_copy.is_none();
         for (id, guest) in self
             .guests
             .iter()
-            .chain(self.parked.iter().filter(|(id, _)| !self.guests.contains_key(id)))
+            .filter(|(_, guest)| is_backed_up(guest))
+            .chain(self.parked.iter().filter(|(id, _)| !self.guests.get(id).is_some_and(is_backed_up)))
             .filter(|(_, guest)| !guest.template && there(guest))
         {
             let stored =
@@ -298,7 +300,9 @@ impl SimCluster {
             onboot: guest.onboot,
             start_order: guest.start_order,
             network: [("net0".to_owned(), format!("bridge={}", guest.bridge.as_deref().unwrap_or(DEFAULT_BRIDGE)))]
-                .into(),
+                .into_iter()
+                .filter(|_| guest.has_network())
+                .collect(),
             tags: guest.tags.iter().cloned().collect(),
             customer: guest.notes.as_deref().and_then(parse_customer_id_from_notes),
         };
@@ -323,7 +327,8 @@ impl SimCluster {
         if let Some((storage, _)) = &guest.storage_on {
             return Some(storage.clone());
         }
-        let storages = &self.nodes.get(&guest.node).filter(|_| guest.local_disks.is_empty())?.storages;
+        let storages =
+            &self.nodes.get(&guest.node).filter(|_| guest.local_disks.is_empty() && !guest.is_empty_shell)?.storages;
         storages
             .iter()
             .find(|(name, has)| has.shared && !self.served.storages.contains_key(*name))

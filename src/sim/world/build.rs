@@ -65,7 +65,7 @@ fn default_node_capabilities() -> NodeCapabilities {
 /// Builds a [`SimCluster`].
 #[derive(Clone, Debug)]
 pub struct SimClusterBuilder {
-    world: SimCluster,
+    pub(super) world: SimCluster,
 }
 
 impl SimCluster {
@@ -149,6 +149,7 @@ impl SimCluster {
             backups: Default::default(),
             helper: names.iter().cloned().collect(),
             helper_max: 1,
+            restore_script: Default::default(),
             token: [("/".to_owned(), DEFAULT_PRIVILEGES.map(str::to_owned).into())].into(),
             token_expires_at: None,
             injected_failures: FailureInjection::default(),
@@ -162,6 +163,49 @@ impl SimCluster {
             last_change: now,
         };
         SimClusterBuilder { world }
+    }
+}
+
+impl SimGuest {
+    /// Returns a VM on shared storage that has been running for a day.
+    pub(super) fn new_vm(id: GuestId, node: &NodeName, now: Time) -> Self {
+        Self {
+            name: format!("vm{id}"),
+            kind: GuestKind::Qemu,
+            node: node.clone(),
+            run: SimRunState::Running,
+            started: Some(now - jiff::SignedDuration::from_hours(24)),
+            memory: 4 * GIB,
+            memory_used: 2 * GIB,
+            cpus: 2,
+            hardware: Default::default(),
+            lock: None,
+            template: false,
+            onboot: true,
+            devices: Vec::new(),
+            local_disks: BTreeMap::new(),
+            local_cdrom: None,
+            cpu: None,
+            cloudinit: None,
+            volumes: Default::default(),
+            snapshots: BTreeSet::new(),
+            hookscript: None,
+            bridge: None,
+            machine: None,
+            storage_on: None,
+            unreplicated: BTreeSet::new(),
+            start_order: None,
+            dirty_rate: 20 << 20,
+            ignores_shutdown: false,
+            tags: Vec::new(),
+            notes: None,
+            pool: None,
+            replicating_until: None,
+            listed: None,
+            leftovers: BTreeSet::new(),
+            is_empty_shell: false,
+            test_copy: None,
+        }
     }
 }
 
@@ -234,41 +278,7 @@ impl SimClusterBuilder {
     }
 
     pub fn with_guest(mut self, id: u32, node: &str, change: impl FnOnce(&mut SimGuest)) -> Self {
-        let mut guest = SimGuest {
-            name: format!("vm{id}"),
-            kind: GuestKind::Qemu,
-            node: node.into(),
-            run: SimRunState::Running,
-            started: Some(self.world.now - jiff::SignedDuration::from_hours(24)),
-            memory: 4 * GIB,
-            memory_used: 2 * GIB,
-            cpus: 2,
-            hardware: Default::default(),
-            lock: None,
-            template: false,
-            onboot: true,
-            devices: Vec::new(),
-            local_disks: BTreeMap::new(),
-            local_cdrom: None,
-            cpu: None,
-            cloudinit: None,
-            volumes: Default::default(),
-            snapshots: BTreeSet::new(),
-            hookscript: None,
-            bridge: None,
-            machine: None,
-            storage_on: None,
-            unreplicated: BTreeSet::new(),
-            start_order: None,
-            dirty_rate: 20 << 20,
-            ignores_shutdown: false,
-            tags: Vec::new(),
-            notes: None,
-            pool: None,
-            replicating_until: None,
-            listed: None,
-            leftovers: BTreeSet::new(),
-        };
+        let mut guest = SimGuest::new_vm(GuestId(id), &node.into(), self.world.now);
         change(&mut guest);
         if !guest.is_active() {
             guest.started = None;

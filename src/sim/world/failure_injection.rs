@@ -54,6 +54,8 @@ pub enum PortCall {
     SilenceEnd,
     WorkLook,
     WorkBegin,
+    RestoreLook,
+    RestoreCall,
     DiskList,
     DiskSmart,
     ZfsPools,
@@ -86,6 +88,7 @@ impl PortCall {
                 | Self::SilenceSet
                 | Self::SilenceEnd
                 | Self::WorkBegin
+                | Self::RestoreCall
         )
     }
 }

@@ -12,7 +12,7 @@ use super::node::ROWS_EXPIRE_SECS;
 use super::task::{TaskEndAction, TimedTask};
 use super::{SimActor, SimCluster, SimRefusal};
 
-#[derive(Clone, Debug, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct SimGuest {
     pub name: String,
     pub kind: GuestKind,
@@ -78,6 +78,11 @@ pub struct SimGuest {
     pub unreplicated: BTreeSet<String>,
     #[serde(default)]
     pub start_order: Option<u32>,
+    /// The guest has no disks and no settings, because its restore is running or has failed.
+    #[serde(default)]
+    pub is_empty_shell: bool,
+    #[serde(default)]
+    pub test_copy: Option<super::restore_script::SimTestCopy>,
     /// A replication run holds the guest's migration lock until this time.
     pub(crate) replicating_until: Option<Time>,
     /// An outdated status that the cluster's resource list still shows, and until when.
@@ -137,6 +142,10 @@ impl SimGuest {
     /// Returns sockets times cores, regardless of how many vCPUs are plugged in.
     pub fn max_cpus(&self) -> u32 {
         self.hardware.topology.map_or(self.cpus, |(sockets, cores)| sockets * cores)
+    }
+
+    pub(crate) fn has_network(&self) -> bool {
+        !self.is_empty_shell && self.test_copy.as_ref().is_none_or(|copy| copy.has_network())
     }
 
     pub(crate) fn uses_host_cpu_type(&self) -> bool {
@@ -206,6 +215,9 @@ impl SimCluster {
 
     /// Changes the guest's run state. The resource list follows a few seconds later.
     pub(crate) fn set_run_state(&mut self, guest: GuestId, run_state: SimRunState) {
+        if run_state == SimRunState::Running {
+            self.assert_guest_start_is_safe(guest);
+        }
         let (now, until) = (self.now, self.secs_from_now(LIST_LAG_SECS));
         if let Some(g) = self.guests.get_mut(&guest)
             && g.run != run_state

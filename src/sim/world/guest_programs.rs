@@ -1,4 +1,5 @@
-//! Simulates `qm`, `pct` and `pvesm` for the root shell. They refuse what Proxmox's programs refuse.
+//! Simulates `qm`, `pct` and `pvesm` for the root shell and the restore script. They refuse what Proxmox's programs
+//! refuse.
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{GuestDisk, GuestKind, storage_name_of_volume};
@@ -34,10 +35,8 @@ pub(super) fn run_guest_command(line: &str, id: GuestId, host: &NodeName, world:
         ["if", .., key, value, "fi"] => set_guest_option(world, id, key, value),
         ["qm" | "pct", "set", _, key, value] => guest.is_some() && set_guest_option(world, id, key, value),
         ["sed", "-i", _, volume, _] => {
-            let (volumes, volume) = (&mut world.guests.get_mut(&id)?.volumes, volume.strip_suffix("$|d")?);
-            if volumes.unused.remove(volume) {
-                volumes.missing.remove(volume);
-            }
+            world.guests.get(&id)?;
+            forget_volume(world, id, volume.strip_suffix("$|d")?);
             true
         }
         ["qm" | "pct", "migrate", _, target, ..] => guest.is_some_and(|guest| {
@@ -57,7 +56,7 @@ pub(super) fn run_guest_command(line: &str, id: GuestId, host: &NodeName, world:
 }
 
 /// Simulates `qm set` and `pct set`. A removed or replaced disk stays in the configuration as unused.
-fn set_guest_option(world: &mut SimCluster, id: GuestId, option: &str, value: &str) -> bool {
+pub(super) fn set_guest_option(world: &mut SimCluster, id: GuestId, option: &str, value: &str) -> bool {
     let key = if option == "--delete" { value } else { option.trim_start_matches('-') };
     let old = guest_disks(world, id).into_iter().find(|disk| disk.key == key);
     let Some(guest) = world.guests.get_mut(&id).filter(|guest| guest.lock.is_none()) else { return false };
@@ -87,6 +86,23 @@ fn set_guest_option(world: &mut SimCluster, id: GuestId, option: &str, value: &s
     true
 }
 
+/// Deletes a volume's `unused` line, without freeing the volume.
+pub(super) fn forget_volume(world: &mut SimCluster, id: GuestId, volume: &str) {
+    if let Some(SimGuest { volumes, .. }) = world.guests.get_mut(&id)
+        && volumes.unused.remove(volume)
+    {
+        volumes.missing.remove(volume);
+    }
+}
+
+/// Returns a leftover cloud-init drive of the guest that `node` sees on the storage.
+pub(super) fn old_cloudinit_drive<'g>(guest: &'g SimGuest, node: &NodeName, storage: &str) -> Option<&'g String> {
+    let is_in_the_way = |(at, volume): &&(NodeName, String)| {
+        storage_name_of_volume(volume) == storage && (storage == SHARED_STORAGE || at == node)
+    };
+    guest.volumes.old_cloudinit.iter().find(is_in_the_way).map(|(_, volume)| volume)
+}
+
 fn guest_disks(world: &SimCluster, id: GuestId) -> Vec<GuestDisk> {
     world.guests.get(&id).map(|guest| world.guest_setup(id, guest).disks).unwrap_or_default()
 }
@@ -103,7 +119,7 @@ fn free_cloudinit(world: &mut SimCluster, id: GuestId, host: &NodeName, storage:
 /// Moves the guest's configuration file out of the cluster. Its cloud-init drive is orphaned until the file is put
 /// back.
 pub(super) fn park_guest(world: &mut SimCluster, id: GuestId) {
-    if let Some(mut guest) = world.guests.remove(&id) {
+    if let Some(mut guest) = world.guests.remove(&id).filter(|guest| !guest.is_empty_shell) {
         orphan_cloudinit_drive(&mut guest);
         world.parked.insert(id, guest);
     }
@@ -134,10 +150,7 @@ pub(super) fn restore_guest(world: &mut SimCluster, id: GuestId, node: &NodeName
     let Some(mut guest) = world.parked.get(&id).cloned().filter(|_| !world.guests.contains_key(&id)) else {
         return false;
     };
-    let is_in_the_way = |(at, volume): &(NodeName, String)| {
-        storage_name_of_volume(volume) == storage && (storage == SHARED_STORAGE || at == node)
-    };
-    if guest.cloudinit_key_and_volume().is_some() && guest.volumes.old_cloudinit.iter().any(is_in_the_way) {
+    if guest.cloudinit_key_and_volume().is_some() && old_cloudinit_drive(&guest, node, storage).is_some() {
         return false;
     }
     for disk in world.guest_setup(id, &guest).disks.iter().filter(|disk| !disk.backed_up) {

@@ -6,7 +6,7 @@ use pitlane_model::ids::NodeName;
 use serde::{Deserialize, Serialize};
 
 /// Settings of a guest that only some nodes can satisfy.
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct SimGuestHardware {
     /// The configured number of sockets and cores. Fewer CPUs may be plugged in (`vcpus`); that number is in
     /// `Guest::cpus`. `None` means one socket with all its cores plugged in.

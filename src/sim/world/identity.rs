@@ -25,13 +25,17 @@ pub struct SimGuestOrigin {
 
 impl SimCluster {
     pub fn guest_identity(&self, id: GuestId, guest: &SimGuest) -> GuestIdentity {
+        if guest.is_empty_shell {
+            return GuestIdentity::default();
+        }
+        let id = guest.test_copy.as_ref().map_or(id, |copy| copy.original);
         let SimGuestOrigin { predecessors, ctime } = self.backups.origins.get(&id).copied().unwrap_or_default();
         let is_vm = guest.kind == GuestKind::Qemu;
         let address = guest_mac(id, guest.kind).replacen("11", &format!("{:02x}", predecessors.wrapping_add(0x11)), 1);
         GuestIdentity {
             ctime: ctime.or(Time::from_second(FIRST_CTIME).ok()).filter(|_| is_vm),
             uuid: is_vm.then(|| format!("{:08x}-{predecessors:04x}-4000-8000-000000000000", id.0)),
-            macs: [address].into(),
+            macs: guest.has_network().then_some(address).into_iter().collect(),
         }
     }
 }

@@ -23,6 +23,7 @@ pub(crate) mod migration_progress;
 pub mod node;
 pub mod refusal;
 mod requirements;
+pub mod restore_script;
 pub mod rights;
 pub mod rng;
 pub mod root_shell;
@@ -143,6 +144,8 @@ pub struct SimCluster {
     /// How many nodes the helper allows in maintenance, and how many hosts with noout, at a time.
     #[serde(default)]
     pub helper_max: u32,
+    #[serde(default)]
+    pub restore_script: restore_script::SimRestoreScript,
     /// The privileges of pitlane's API token.
     pub token: SimPrivileges,
     /// When pitlane's API token is said to expire. The simulation accepts it afterwards too.
@@ -227,6 +230,7 @@ impl SimCluster {
         self.tick_software();
         self.tick_nodes();
         self.tick_tasks();
+        self.tick_restore_jobs();
         self.tick_ha();
         self.tick_ceph();
         self.tick_served_storages();

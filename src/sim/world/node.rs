@@ -306,6 +306,7 @@ impl SimCluster {
         node.silent_since = None;
         self.stale.remove(name);
         self.stop_guests_on_power_loss(name, is_clean_shutdown);
+        self.kill_restore_jobs(name);
         self.mark_changed();
     }
 

@@ -20,6 +20,7 @@
 //! 16. A job of a round begins on a node that may not be switched off (1, 2), without noout, or while another node is
 //!     out.
 //! 17. A node or guest that serves a storage is stopped while running guests use it (`served_storage`).
+//! 18. A restore harms a guest, or makes one run twice (`restore_script::violations`).
 //!
 //! A fact counts against pitlane only once it has been visible for [`READING_AGE_MAX_SECS`], because pitlane may act on
 //! readings that old. Its own actions count at once. The rules ignore why pitlane acted, and share no code with its

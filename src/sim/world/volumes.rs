@@ -11,7 +11,7 @@ use super::SimGuest;
 
 pub const CLOUDINIT_DRIVE: &str = "ide3";
 
-#[derive(Clone, Debug, Default, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub struct SimGuestVolumes {
     pub protected: bool,
     /// The configuration key of a volume, such as `efidisk0`. Volumes that are not listed here get their key from the

@@ -1,0 +1,1 @@
+//! Tests the simulated script and the safety rules for restores.
