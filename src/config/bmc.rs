@@ -1,6 +1,6 @@
 //! The section `bmc`: how to reach the management controller of each machine.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::text::address;
@@ -50,9 +50,28 @@ pub struct BmcNode {
     /// IPMI: FreeIPMI's workaround flags for this controller, such as `opensesspriv`.
     #[serde(default)]
     pub workarounds: Vec<String>,
+    /// A second account, with which `pitlane recovery power-off` and `power-on` switch the server after it has failed.
+    /// They also need its serial number in `jobs.machines`. Default: pitlane cannot switch it.
+    pub power: Option<BmcPowerAccount>,
+}
+
+/// The BMC account that may switch the server's power.
+#[derive(Clone, Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BmcPowerAccount {
+    /// The account's name. It needs the operator role, and must not be the account that reads.
+    pub user: String,
+    /// A file that contains only the account's password.
+    #[serde(rename = "password_file")]
+    #[schemars(extend("format" = "password-file"))]
+    pub password: Secret,
 }
 
 impl BmcSettings {
+    pub(crate) fn nodes_with_power_account(&self) -> BTreeSet<NodeName> {
+        self.nodes.iter().filter(|(_, bmc)| bmc.power.is_some()).map(|(node, _)| node.clone()).collect()
+    }
+
     /// The node of each BMC's address or host name, with and without its domain. A name that the BMCs of several nodes
     /// share, as in a blade chassis, identifies none.
     pub(crate) fn map_hosts_to_nodes(&self) -> BTreeMap<String, NodeName> {
@@ -76,6 +95,13 @@ pub(crate) fn report_bmc_section_mistakes(bmc: &mut SectionChecker) {
         let Some(mut node) = bmc.subsection(&format!("nodes.{name}")) else { continue };
         node.report_unless_exactly_one_key_set(&["redfish", "ipmi"]);
         node.report_if_both_keys_set("ca_file", "fingerprint");
+        let accounts = node.get_str("user").zip(node.get_str("power.user"));
+        if accounts.is_some_and(|(reading, power)| reading.eq_ignore_ascii_case(power)) {
+            node.report_mistake(
+                "power.user",
+                "that is the account that reads; create a second one for switching power",
+            );
+        }
         for (here, other, keys) in [
             ("redfish", "ipmi", &["workarounds", "cipher_suite"][..]),
             ("ipmi", "redfish", &["ca_file", "fingerprint", "system"]),

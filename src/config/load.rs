@@ -174,6 +174,7 @@ fn build_rules(file: &ConfigFile, policies: Vec<Policy>, calendars: Vec<Calendar
         recovery: RecoveryRules {
             machines: file.jobs.machines.clone().into(),
             service: file.public.as_ref().and_then(|public| public.services.first().cloned()),
+            power_nodes: file.bmc.nodes_with_power_account(),
             has_restore_key: file.helper.as_ref().is_some_and(|helper| helper.restore_key.is_some()),
             ..file.recovery.clone()
         },

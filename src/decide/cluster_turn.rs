@@ -19,6 +19,8 @@ use crate::{customers, effects, in_place, notices, phases, queue, requests, sche
 
 /// The most phases that one case may pass in one turn, so that a bug cannot cause an endless loop.
 const PHASES_PER_TURN_MAX: usize = 4;
+/// A power order takes several turns, for which an operator waits while guests are down.
+const POWER_ORDER_TURN_INTERVAL: Period = Period::secs(2);
 
 /// The cases, the round and the outages of a cluster while one turn is decided.
 pub(crate) struct ClusterTurn<'a> {
@@ -136,6 +138,7 @@ impl<'a> ClusterTurn<'a> {
             collect_case_changes(context, view.state, &mut decision);
         }
         let round_is_busy = round.is_some_and(|round| round.finish_turn_and_report_if_busy(&mut decision));
+        let is_switching_power = outages.has_running_power_order();
         let guests_are_down = outages.finish_turn_and_report_if_busy(&mut decision);
         notices::add_fault_notices(view, &mut decision);
         notices::add_self_health_notices(view, &mut decision);
@@ -143,6 +146,9 @@ impl<'a> ClusterTurn<'a> {
         decision.pace = next_turn_interval(&decision, view);
         if round_is_busy || guests_are_down {
             decision.pace = decision.pace.min(view.rules.limits.turn_busy);
+        }
+        if is_switching_power {
+            decision.pace = decision.pace.min(POWER_ORDER_TURN_INTERVAL);
         }
         decision
     }

@@ -14,7 +14,7 @@ use super::notice::{ChannelName, FailingChannel, Notice, NoticeId};
 use super::plan::Plan;
 use super::rates::MigrationRates;
 use super::record::RecordWrite;
-use super::recovery::{CardCounts, Outage, RestoreCall, RestoreTest, VendorCase, VendorEntry};
+use super::recovery::{CardCounts, Outage, PowerCall, RestoreCall, RestoreTest, VendorCase, VendorEntry};
 use super::request::{OperatorRequest, RequestReply};
 use super::rounds::Round;
 use super::rules::ProofCheck;
@@ -154,6 +154,9 @@ pub struct TurnDecision {
     /// The calls of the script `pitlane-restore`, which follow the steps. They belong to no case.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub restore_calls: Vec<RestoreCall>,
+    /// The power commands for BMCs, which precede the steps.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub power_calls: Vec<PowerCall>,
     pub replies: BTreeMap<RequestId, RequestReply>,
     /// The change that a pause or resume request makes to the kill switch; `None` if there is no change.
     pub pause: Option<Option<OperatorPause>>,

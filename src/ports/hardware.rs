@@ -4,6 +4,7 @@ use async_trait::async_trait;
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{BmcView, LocateTarget, PartInventory, SensorReading};
+use pitlane_model::recovery::{PowerCallOutcome, PowerReading};
 use pitlane_model::rules::SensorQuery;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::OnOff;
@@ -27,4 +28,10 @@ pub trait BmcPort: Send + Sync {
     async fn read_inventory(&self, node: &NodeName) -> Seen<PartInventory>;
     /// Switches a locate LED. Only a later observation confirms the result.
     async fn set_locate_led(&self, node: &NodeName, target: &LocateTarget, state: OnOff) -> Result<(), PortError>;
+    /// Returns the latest power state of the system with this serial number. The reading is always newer than the last
+    /// call of [`BmcPort::switch_power`].
+    async fn observe_power(&self, node: &NodeName, serial: &str) -> Seen<PowerReading>;
+    /// Cuts or restores the power at once, with the node's power account. The command is sent only to a system that has
+    /// just reported `serial`. Only a later observation confirms the result.
+    async fn switch_power(&self, node: &NodeName, serial: &str, to: OnOff) -> PowerCallOutcome;
 }

@@ -21,6 +21,7 @@ mod migration_watch;
 mod monitor;
 mod observe;
 mod on_request;
+mod power;
 mod read_only;
 mod recovery;
 mod restore_jobs;
@@ -133,6 +134,8 @@ pub struct Reconciler {
     store_cache: StoreCache,
     /// Why backups of the store fail, if they do. The backup task sets it.
     backup_failure: Mutex<Option<StoreBackupFailure>>,
+    /// How the last power command for each node ended.
+    power_reports: Mutex<std::collections::BTreeMap<NodeName, pitlane_model::recovery::PowerCallReport>>,
 }
 
 /// Why a turn ended without a decision.
@@ -167,6 +170,7 @@ impl Reconciler {
             heartbeat,
             store_cache,
             backup_failure,
+            power_reports: Mutex::default(),
         }
     }
 

@@ -68,6 +68,7 @@ pub(crate) async fn observe_all(
         software,
         running_tasks,
         restore_jobs,
+        power,
         kill_file,
     ) = tokio::join!(
         alarms::read_alerts(ports, rules, previous, since),
@@ -101,6 +102,7 @@ pub(crate) async fn observe_all(
         rounds::refresh_stale_software_readings(ports, read_plan, previous),
         rounds::read_running_tasks(ports, read_plan),
         super::restore_jobs::read_restore_jobs(ports, read_plan),
+        super::power::read_power_states(ports, rules, state),
         has_kill_file(ports),
     );
     let (alarms, mut episodes) = poll?;
@@ -129,6 +131,8 @@ pub(crate) async fn observe_all(
         work_orders,
         inventory,
         bmc,
+        power,
+        power_calls: BTreeMap::new(),
         hardware: BTreeMap::new(),
         restore_jobs,
         surveys,

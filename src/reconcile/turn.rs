@@ -67,6 +67,7 @@ impl Reconciler {
         let mut observed = observed.map_err(TurnError::Load)?;
         observed.pve.token = token;
         observed.hardware = self.monitored_hardware(inputs, &observed);
+        observed.power_calls = self.power_reports.lock_ignoring_poison().clone();
         observed.backup_fails = self.backup_failure.lock_ignoring_poison().clone();
         self.reasons.lock().await.explain_failed_tasks(ports, state, &mut observed).await;
         Ok(observed)
@@ -79,6 +80,7 @@ impl Reconciler {
         if !decision.notices.is_empty() {
             self.delivery.notify_one();
         }
+        self.make_power_calls(ports, &decision.power_calls).await;
         act::execute_steps(ports, &decision.steps).await;
         crate::restore_jobs::make_restore_calls(ports, &decision.restore_calls).await;
         act::end_leaked_silences(ports, &decision.leaked).await;

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use pitlane_adapters::alertmanager::{self, Alertmanagers, AlertmanagersConfig};
-use pitlane_adapters::bmc::{BmcAdapter, BmcConfig, IpmiConfig, RedfishConfig};
+use pitlane_adapters::bmc::{BmcAdapter, BmcConfig, IpmiConfig, PowerLogin, RedfishConfig};
 use pitlane_adapters::ceph::{self, CephClient, CephProgram};
 use pitlane_adapters::helper::{self, HelperConfig, SshHelper, SshRestoreScript};
 use pitlane_adapters::pve::{self, ApiToken, DiscoveryTrust, ProxmoxAdapter, TlsTrust};
@@ -185,8 +185,13 @@ fn build_bmc_adapter(config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Result<O
     if nodes.is_empty() {
         return Ok(None);
     }
-    let bmcs =
-        BmcAdapter::new(nodes, config.state.join("bmc"), clock.clone()).map_err(|e| command_failed_error("bmc", e))?;
+    let bmcs = BmcAdapter::with_power_logins(
+        nodes,
+        bmc_power_logins(&config.bmc.nodes),
+        config.state.join("bmc"),
+        clock.clone(),
+    )
+    .map_err(|e| command_failed_error("bmc", e))?;
     Ok(Some(Arc::new(bmcs)))
 }
 
@@ -211,10 +216,15 @@ pub(super) fn build_alarm_port(
     Ok(Some(Arc::new(alertmanagers)))
 }
 
+pub(super) fn bmc_power_logins(bmcs: &BTreeMap<NodeName, BmcNode>) -> BTreeMap<NodeName, PowerLogin> {
+    let accounts = bmcs.iter().filter_map(|(node, bmc)| Some((node.clone(), bmc.power.clone()?)));
+    accounts.map(|(node, account)| (node, PowerLogin { user: account.user, password: account.password.0 })).collect()
+}
+
 pub(super) fn bmc_configs(bmcs: &BTreeMap<NodeName, BmcNode>) -> Result<BTreeMap<NodeName, BmcConfig>, CliError> {
     let mut nodes = BTreeMap::new();
     for (node, settings) in bmcs {
-        let BmcNode { redfish, ipmi, user, password, ca_pem, fingerprint, system, workarounds, cipher_suite } =
+        let BmcNode { redfish, ipmi, user, password, ca_pem, fingerprint, system, workarounds, cipher_suite, power: _ } =
             settings.clone();
         let password = password.0;
         let config = if let Some(address) = ipmi {

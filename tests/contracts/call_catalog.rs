@@ -154,6 +154,7 @@ fn only_listed_files_make_http_writes() {
         "src/adapters/alertmanager/calls.rs",
         "src/adapters/bmc/redfish/http.rs",
         "src/adapters/bmc/redfish/mod.rs",     // calls http.rs
+        "src/adapters/bmc/redfish/power.rs",   // switches power, with an account of its own
         "src/adapters/bmc/redfish/session.rs", // logs in and out
         "src/adapters/notify/service.rs",
         "src/adapters/notify/service/downtime.rs", // calls service.rs
@@ -176,7 +177,10 @@ fn only_listed_files_make_http_writes() {
         "the command line asks our own service; src/net knows no system"
     );
     let redfish = program_sources().remove("src/adapters/bmc/redfish/http.rs").expect("there");
-    assert!(!redfish.contains("POST") && !redfish.contains("DELETE"), "power is a POST; only the login sends one");
+    assert!(
+        !redfish.contains("POST") && !redfish.contains("DELETE"),
+        "only the login and the power account send a POST"
+    );
 }
 
 #[test]
@@ -231,6 +235,10 @@ fn no_call_destroys_anything() {
     assert_eq!(write_calls(ExternalSystem::Helper), string_set(&helper));
     let bmc = [
         "PATCH /redfish/v1/LINK",
+        // These three switch power. They need an account of their own, and an operator's order.
+        "POST /redfish/v1/Systems/ID/Actions/ComputerSystem.Reset",
+        "run ipmi-chassis --chassis-control=POWER-DOWN",
+        "run ipmi-chassis --chassis-control=POWER-UP",
         "run ipmi-chassis --chassis-identify=FORCE",
         "run ipmi-chassis --chassis-identify=TURN-OFF",
     ];

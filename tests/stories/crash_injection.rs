@@ -24,6 +24,7 @@ use pitlane::model::observed::{
 };
 use pitlane::model::rates::MeasuredMigration;
 use pitlane::model::record::{Record, RecordFilter, RecordWrite};
+use pitlane::model::recovery::{PowerCallOutcome, PowerReading};
 use pitlane::model::request::{OperatorRequest, RequestReply};
 use pitlane::model::rounds::HelperJob;
 use pitlane::model::rounds::software::NodeSoftware;
@@ -337,6 +338,14 @@ impl BmcPort for CrashingPorts {
 
     async fn set_locate_led(&self, node: &NodeName, target: &LocateTarget, to: OnOff) -> Result<(), PortError> {
         self.with_crash_points(self.ports.set_locate_led(node, target, to)).await
+    }
+
+    async fn observe_power(&self, node: &NodeName, serial: &str) -> Seen<PowerReading> {
+        self.ports.observe_power(node, serial).await
+    }
+
+    async fn switch_power(&self, node: &NodeName, serial: &str, to: OnOff) -> PowerCallOutcome {
+        self.with_crash_points(self.ports.switch_power(node, serial, to)).await
     }
 }
 

@@ -31,6 +31,7 @@ pub mod operator;
 mod parallel_drains;
 mod people;
 mod placement_commands;
+mod power;
 mod real_shell;
 mod recovery;
 mod remarks;

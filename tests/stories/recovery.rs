@@ -51,6 +51,10 @@ pub fn apply_recovery_rule(words: &[&str], rules: &mut RecoveryRules) -> Result<
             rules.rates.push(DeclaredRate { from: (*from).into(), to: None, rate: parse_number(mib)? << 20 })
         }
         ["serial", node, serial] => rules.machines.0.entry((*node).into()).or_default().serial = Some((*serial).into()),
+        ["power", node, serial] => {
+            rules.power_nodes.insert((*node).into());
+            return apply_recovery_rule(&["serial", node, serial], rules);
+        }
         ["trial-every", every] => rules.trial_every = parse_period(every)?,
         _ => return Err("no such rule of recovery".to_owned()),
     }
@@ -101,6 +105,7 @@ pub fn apply_recovery_command(world: &mut SimCluster, words: &[&str]) -> Result<
             hit.filter_map(|(_, node)| node.storages.get_mut(*name))
                 .for_each(|storage| storage.inactive = *how == "dies");
         }
+        ["bmc", node, "power-switch", how] => crate::stories::power::set_power_switch(world, node, how)?,
         ["bmc", node, "service-tag", tag] => {
             let bmc = world.machines.get_mut(&NodeName::from(*node)).and_then(|machine| machine.bmc.as_mut());
             bmc.ok_or("no BMC")?.parts.system_serials.insert((*tag).into());
@@ -157,6 +162,9 @@ impl StoryRunner {
                 next_at: Some(time_after(now, parse_period(at)?.0)),
                 ..VendorEntry::default()
             }),
+            [verb @ ("power-off" | "power-on"), node, rest @ ..] => {
+                return self.play_power_event(verb, node, rest).await;
+            }
             ["go-home", guest] => return self.run_failback_commands(parse_guest_id(guest)?).await,
             ["copy" | "paste" | "rest", ..] => return self.play_shell_event(words).await,
             _ => {

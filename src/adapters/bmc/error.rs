@@ -23,6 +23,8 @@ pub enum BmcError {
     Account(&'static str),
     #[error("the BMC shows {0} systems; name one of them with system:")]
     SeveralSystems(usize),
+    #[error("the BMC does not report the serial number in jobs.machines, so it may belong to another server")]
+    OtherMachine,
 
     // --- Transport errors ---
     #[error("asking the BMC for {path}: {failure}")]
@@ -91,6 +93,7 @@ impl From<BmcError> for PortError {
             | BmcError::LoginPaused(_)
             | BmcError::Licence { .. }
             | BmcError::Forbidden { .. }
+            | BmcError::OtherMachine
             | BmcError::NoLocatorLed(_)
             | BmcError::EventLogFull => Self::Refused(text),
             BmcError::NoEventLog | BmcError::NoDetailsOverIpmi => Self::NotFound(text),

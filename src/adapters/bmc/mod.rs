@@ -1,13 +1,15 @@
 //! The machines' management controllers (BMCs), over Redfish or IPMI.
 //!
-//! This adapter reads, and switches locator LEDs; it never switches power. BMCs are slow, so they are read in the
-//! background, and each observation gets the last result with its time.
+//! This adapter reads, and switches locator LEDs. It switches power only through a separate account, if one is
+//! configured. BMCs are slow, so they are read in the background, and each observation gets the last result with its
+//! time.
 
 mod background;
 mod error;
 mod exclusive;
 mod ipmi;
 mod monitor;
+mod power;
 mod redfish;
 
 use std::collections::BTreeMap;
@@ -22,9 +24,12 @@ pub use ipmi::{IpmiConfig, ipmi_parsers};
 use pitlane_model::api::call_catalog::ExternalCall;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{BmcView, LocateTarget, PartInventory};
+use pitlane_model::recovery::{PowerCallOutcome, PowerReading};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::OnOff;
 use pitlane_ports::{BmcPort, Clock};
+use power::PowerAccount;
+pub use power::PowerLogin;
 pub use redfish::{RedfishClient, RedfishConfig, RedfishRequest, RedfishTransport, log_out_of_all_bmcs};
 
 /// The deadline for a complete parts list. One drive may take eleven seconds, and the first sensor list minutes.
@@ -35,7 +40,7 @@ const INVENTORY_INTERVAL: Duration = Duration::from_secs(60);
 const STATUS_TIMEOUT: Duration = Duration::from_secs(120);
 const STATUS_INTERVAL: Duration = Duration::from_secs(5);
 
-/// Returns every call that pitlane can make to a BMC. None of them switches power.
+/// Returns every call that pitlane can make to a BMC.
 pub fn list_possible_bmc_calls() -> Vec<ExternalCall> {
     [redfish::list_possible_redfish_calls(), ipmi::list_possible_ipmi_calls()].concat()
 }
@@ -72,6 +77,8 @@ struct MachineBmc {
     controller: Arc<BmcClient>,
     view: BackgroundReader<BmcView>,
     parts: BackgroundReader<PartInventory>,
+    power: BackgroundReader<PowerReading>,
+    power_account: Option<PowerAccount>,
 }
 
 /// The BMCs of all configured machines.
@@ -81,8 +88,8 @@ pub struct BmcAdapter {
 }
 
 impl BmcAdapter {
-    /// Creates the adapter without contacting any BMC. `private_dir` holds the files that keep passwords off the
-    /// command line.
+    /// Creates an adapter that cannot switch power, without contacting any BMC. `private_dir` holds the files that keep
+    /// passwords off the command line.
     ///
     /// # Errors
     /// An address, a certificate or a file is configured wrongly.
@@ -91,7 +98,23 @@ impl BmcAdapter {
         private_dir: PathBuf,
         clock: Arc<dyn Clock>,
     ) -> Result<Self, BmcError> {
+        Self::with_power_logins(nodes, BTreeMap::new(), private_dir, clock)
+    }
+
+    /// Like [`BmcAdapter::new`], but the nodes in `power_logins` can be switched off and on.
+    ///
+    /// # Errors
+    /// Also if a power login is the account that reads.
+    pub fn with_power_logins(
+        nodes: BTreeMap<NodeName, BmcConfig>,
+        mut power_logins: BTreeMap<NodeName, PowerLogin>,
+        private_dir: PathBuf,
+        clock: Arc<dyn Clock>,
+    ) -> Result<Self, BmcError> {
         let machine = |(node, config): (NodeName, BmcConfig)| {
+            let login = power_logins.remove(&node);
+            let power_account =
+                login.map(|login| PowerAccount::new(&node, config.clone(), login, &private_dir)).transpose()?;
             let controller = match config {
                 BmcConfig::Redfish(config) => BmcClient::Redfish(Box::new(RedfishClient::new(config)?)),
                 BmcConfig::Ipmi(config) => {
@@ -102,6 +125,8 @@ impl BmcAdapter {
                 controller: Arc::new(controller),
                 view: BackgroundReader::new(STATUS_INTERVAL, clock.clone()),
                 parts: BackgroundReader::new(INVENTORY_INTERVAL, clock.clone()),
+                power: BackgroundReader::new(STATUS_INTERVAL, clock.clone()),
+                power_account,
             };
             Ok::<_, BmcError>((node, machine))
         };
@@ -112,6 +137,16 @@ impl BmcAdapter {
     fn bmc_of_node(&self, node: &NodeName) -> Result<&MachineBmc, PortError> {
         let none = || PortError::NotConfigured(format!("no BMC of {node} is configured"));
         self.machines.get(node).ok_or_else(none)
+    }
+
+    /// Signs in with the node's power account and finds the server by its serial number. Nothing is switched.
+    ///
+    /// # Errors
+    /// An order to switch the node off would fail for this reason.
+    pub async fn check_power_account(&self, node: &NodeName, serial: &str) -> Result<(), PortError> {
+        let account = self.bmc_of_node(node)?.power_account.as_ref();
+        let account = account.ok_or_else(|| PortError::NotConfigured(describe_missing_power_account(node)))?;
+        Ok(account.check_without_switching(serial).await?)
     }
 
     /// Reads the power state and locator LEDs directly, not in the background.
@@ -166,6 +201,36 @@ impl BmcPort for BmcAdapter {
         machine.view.invalidate();
         Ok(switched?)
     }
+
+    async fn observe_power(&self, node: &NodeName, serial: &str) -> Seen<PowerReading> {
+        let machine = match self.bmc_of_node(node) {
+            Ok(machine) => machine,
+            Err(why) => return why.into(),
+        };
+        let (controller, clock, serial) = (machine.controller.clone(), self.clock.clone(), serial.to_owned());
+        machine.power.latest_result_refreshing_if_due(|| async move {
+            await_as_observation(&*clock, controller.read_power(&serial)).await
+        })
+    }
+
+    async fn switch_power(&self, node: &NodeName, serial: &str, to: OnOff) -> PowerCallOutcome {
+        let Some(machine @ MachineBmc { power_account: Some(account), .. }) = self.machines.get(node) else {
+            return PowerCallOutcome::Rejected { why: describe_missing_power_account(node) };
+        };
+        let forget_power_state = || {
+            machine.view.invalidate();
+            machine.power.invalidate();
+        };
+        // Before the call, because the caller may cancel it. After it, because a read may have begun meanwhile.
+        forget_power_state();
+        let outcome = account.switch_power(serial, to).await;
+        forget_power_state();
+        outcome
+    }
+}
+
+fn describe_missing_power_account(node: &NodeName) -> String {
+    format!("the BMC of {node} has no account for switching power")
 }
 
 async fn await_as_observation<T>(clock: &dyn Clock, request: impl Future<Output = Result<T, BmcError>>) -> Seen<T> {

@@ -30,6 +30,7 @@ mod outages;
 mod owners;
 mod ownership;
 mod plan;
+mod power;
 mod power_off_evidence;
 mod progress;
 mod rates;
@@ -56,6 +57,7 @@ use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{RecoveryCatalog, RecoveryQuery, RecoveryView};
 use pitlane_model::rules::Rules;
 use pitlane_model::state::{StoredState, TurnDecision};
+pub use power::plan_power_reads;
 pub(super) use requests::apply_recovery_request;
 
 use super::view::DecisionView;
@@ -117,7 +119,11 @@ pub fn build_recovery_view(
         read_at: catalog.cluster.read_at,
         outages: state.outage_headlines(),
         cards: cards::guest_cards(query.node.as_ref(), &facts),
-        plan: query.node.as_ref().and_then(|node| instructions::build_recovery_plan(node, &facts)),
+        plan: query
+            .node
+            .as_ref()
+            .and_then(|node| instructions::build_recovery_plan(node, &facts))
+            .map(|plan| power::add_power_control(plan, &facts)),
         trial: restore_test::next_restore_test(query.trial, &facts),
         trials,
         tests: None,

@@ -7,7 +7,7 @@ use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::notice::{NoticeId, NoticeRecipients};
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{
-    GuestRestore, Outage, RestoreMethod, RestoreTestPlan, VendorEntry, group_guests_by_finding,
+    GuestRestore, Outage, PowerOrderState, RestoreMethod, RestoreTestPlan, VendorEntry, group_guests_by_finding,
 };
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::join_into_one_line;
@@ -107,6 +107,27 @@ pub(crate) fn add_outage_notice(
             "starts nothing.".to_owned(),
             format!("paste nothing from an older plan; {plan} shows what is left"),
         ),
+        JournalEvent::PowerOrderChanged { order } => match order.state {
+            PowerOrderState::Accepted | PowerOrderState::Sent { .. } => return,
+            PowerOrderState::NeedsSecondPerson => (
+                Tell,
+                "power-waits",
+                "switches nothing yet.".to_owned(),
+                format!("if you agree: {}", order.cli_command()),
+            ),
+            PowerOrderState::Confirmed { .. } => (
+                Tell,
+                "power-switched",
+                "switches it again only on a new order.".to_owned(),
+                format!("go on with {plan}"),
+            ),
+            PowerOrderState::Failed { .. } => (
+                if outage.guests_still_down().next().is_some() { Page } else { Tell },
+                "power-failed",
+                "does not try again.".to_owned(),
+                format!("give the order again, or use the server's BMC or button; see {plan}"),
+            ),
+        },
         JournalEvent::OutageOver { .. } => (
             Tell,
             OVER_SUBJECT,

@@ -111,6 +111,9 @@ impl<'a> OutageTracker<'a> {
                 context.held_back = Some(Wait::RecoveryOpen { node: context.case.node.clone() });
             }
         }
+        for outage in &mut self.outages {
+            super::power::advance_power_order(outage, self.facts.as_ref(), self.view, decision);
+        }
         let (Some(facts), Ok(cluster)) = (&self.facts, self.view.cluster()) else { return };
         let mut capacity = RecoveryCapacity::new(facts);
         for restore in
@@ -138,6 +141,10 @@ impl<'a> OutageTracker<'a> {
             }
         }
         self.outages.retain(|outage| !is_outage_finished(outage, cluster, facts));
+    }
+
+    pub(crate) fn has_running_power_order(&self) -> bool {
+        self.outages.iter().any(Outage::has_running_power_order)
     }
 
     /// Writes the customer announcements and the outage records. Call it after the cases are decided. Returns `true` if
@@ -267,5 +274,6 @@ fn is_outage_finished(outage: &Outage, cluster: &ClusterSnapshot, facts: &Recove
             || failback::failback_advice(outage, cluster, facts).is_empty()
     };
     outage.over_at.is_some_and(|at| at != now)
+        && !outage.has_running_power_order()
         && (outage.returned_at.is_some_and(home) || !cluster.nodes.contains_key(&outage.node))
 }

@@ -4,7 +4,8 @@ use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::LrmMode;
-use pitlane_model::recovery::{NodeOffEvidence, Outage};
+use pitlane_model::recovery::{NodeOffEvidence, Outage, PowerReading};
+use pitlane_model::seen::UnseenReason;
 use pitlane_model::step::OnOff;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::age_at;
@@ -32,10 +33,14 @@ pub(crate) fn collect_power_off_evidence(outage: &Outage, view: &DecisionView) -
         ("the BMC", bmc),
         ("a person", operator_evidence(outage, view)),
     ];
-    all.map(|(name, said)| NodeOffEvidence {
-        witness: name.to_owned(),
-        proves: said.is_ok(),
-        says: said.unwrap_or_else(|why| why),
+    let is_being_switched_on =
+        outage.power_order.as_ref().is_some_and(|order| order.to == OnOff::On && order.is_running());
+    all.map(|(name, said)| {
+        let said = match said {
+            Ok(_) if is_being_switched_on => Err("the server is being switched on".to_owned()),
+            said => said,
+        };
+        NodeOffEvidence { witness: name.to_owned(), proves: said.is_ok(), says: said.unwrap_or_else(|why| why) }
     })
     .into()
 }
@@ -78,6 +83,22 @@ fn watchdog_evidence(outage: &Outage, view: &DecisionView) -> EvidenceResult {
 
 /// Returns the power state, provided that the BMC's serial number shows it to be this machine's.
 pub(crate) fn verified_power_state_or_reason(node: &NodeName, view: &DecisionView) -> Result<OnOff, String> {
+    match fresh_power_reading(node, view) {
+        Ok(PowerReading::Known(power)) => Ok(power),
+        Ok(PowerReading::Undetermined) => Err("it does not report the power state".to_owned()),
+        Ok(PowerReading::OtherMachine) => Err(format!("it does not report the serial number of {node}")),
+        Err(UnseenReason::NotAsked) => power_state_verified_by_parts_list(node, view),
+        Err(why) => Err(why.to_string()),
+    }
+}
+
+/// Returns the reading of a node that has a power account. It comes with the serial number, so it needs no parts list.
+pub(crate) fn fresh_power_reading(node: &NodeName, view: &DecisionView) -> Result<PowerReading, UnseenReason> {
+    let seen = view.seen.power.get(node).ok_or(UnseenReason::NotAsked)?;
+    seen.fresh_value(view.now, POWER_STATE_MAX_AGE).copied()
+}
+
+fn power_state_verified_by_parts_list(node: &NodeName, view: &DecisionView) -> Result<OnOff, String> {
     let seen = view.seen.bmc.get(node).ok_or("it is not configured, or not read yet")?;
     let power = seen
         .fresh_value(view.now, POWER_STATE_MAX_AGE)

@@ -13,6 +13,7 @@ use pitlane_model::time::{Period, age_at};
 
 use super::facts::RecoveryFacts;
 use super::outages::{OutageTracker, record_outage_event};
+use super::power::{PowerRequest, accept_power_request};
 use super::{failback, lost_quorum, power_off_evidence, progress};
 use crate::requests::{MANUAL_POLICY, new_case};
 use crate::turn::CaseContext;
@@ -71,8 +72,14 @@ pub(crate) fn apply_recovery_request<'a>(
         RecoveryRequest::Approve { .. } | RecoveryRequest::Retry { .. } | RecoveryRequest::Stop { .. } => {
             Err("pitlane has no key for pitlane-restore; set hand.restore_key".to_owned())
         }
-        RecoveryRequest::PowerOff { node, .. } | RecoveryRequest::PowerOn { node } => {
-            Err(format!("the BMC of {node} has no power account; set bmc.nodes.{node}.power"))
+        RecoveryRequest::PowerOff { node, even_if_online, stop_guests } => {
+            let may_stop = even_if_online.then(|| stop_guests.iter().copied().collect());
+            let order = PowerRequest { node, to: OnOff::Off, by: operator, may_stop };
+            accept_power_request(&order, request.outages, facts, request.out)
+        }
+        RecoveryRequest::PowerOn { node } => {
+            let order = PowerRequest { node, to: OnOff::On, by: operator, may_stop: None };
+            accept_power_request(&order, request.outages, facts, request.out)
         }
         RecoveryRequest::Close { node } => request.close_outage(node),
         RecoveryRequest::Test { .. } => Err("automatic restore tests are off".to_owned()),

@@ -398,6 +398,8 @@ pub enum JournalEvent {
     RecoveryBegun { node: NodeName, by: Person, cause: String, guests: usize },
     #[serde(rename = "seen-off")]
     PowerOffAttested { node: NodeName, by: Person, serial: String },
+    #[serde(rename = "power-order")]
+    PowerOrderChanged { order: Box<crate::recovery::PowerOrder> },
     #[serde(rename = "off-proved")]
     GuestsProvedOff { node: NodeName, witness: String },
     #[serde(rename = "off-unproved")]

@@ -478,6 +478,7 @@ impl fmt::Display for JournalEvent {
             | Self::OutageSeen { .. }
             | Self::RecoveryBegun { .. }
             | Self::PowerOffAttested { .. }
+            | Self::PowerOrderChanged { .. }
             | Self::GuestsProvedOff { .. }
             | Self::OffProofLost { .. }
             | Self::GuestRecovered { .. }

@@ -63,6 +63,7 @@ impl JournalEvent {
             Self::PowerOffAttested { node, by, serial } => {
                 write!(f, "{by} has seen that {node} is off, with serial number {serial}.")
             }
+            Self::PowerOrderChanged { order } => write!(f, "{order}."),
             Self::GuestsProvedOff { node, witness } => {
                 write!(f, "The guests do not run on {node}. Evidence: {witness}.")
             }

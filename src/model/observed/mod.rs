@@ -89,6 +89,12 @@ pub struct Observed {
     /// The current BMC readings of the machines in the read plan.
     #[serde(default)]
     pub bmc: BTreeMap<NodeName, Seen<BmcView>>,
+    /// The power state of the failed nodes that have a power account.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub power: BTreeMap<NodeName, Seen<crate::recovery::PowerReading>>,
+    /// How the last power command that this process made for each node ended.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub power_calls: BTreeMap<NodeName, crate::recovery::PowerCallReport>,
     /// What the built-in monitor last read of each node. Empty if it is switched off.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub hardware: BTreeMap<NodeName, SharedNodeHardware>,
@@ -178,6 +184,8 @@ impl Observed {
             bmc: BTreeMap::new(),
             hardware: BTreeMap::new(),
             restore_jobs: BTreeMap::new(),
+            power: BTreeMap::new(),
+            power_calls: BTreeMap::new(),
             surveys: BTreeMap::new(),
             storage: StorageReadings::default(),
             places: Seen::NotAsked,

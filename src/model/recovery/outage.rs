@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use super::stored_outage::StoredOutage;
 use super::{
-    DataState, GuestRecoveryInfo, NodeAvailability, OutageResponse, RecoveryLosses, RestoreMethod, RestorePlan,
-    RestoreProgress,
+    DataState, GuestRecoveryInfo, NodeAvailability, OutageResponse, PowerOrder, RecoveryLosses, RestoreMethod,
+    RestorePlan, RestoreProgress,
 };
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::record::Record;
@@ -43,6 +43,8 @@ pub struct Outage {
     pub over_at: Option<Time>,
     /// Since when the node and its storage have been working again.
     pub returned_at: Option<Time>,
+    /// The latest order to switch the node through its BMC.
+    pub power_order: Option<PowerOrder>,
 }
 
 /// The recovery of one guest in an outage.
@@ -107,11 +109,16 @@ impl Outage {
             posted: Vec::new(),
             over_at: None,
             returned_at: None,
+            power_order: None,
         }
     }
 
     pub fn is_node_offline(&self) -> bool {
         matches!(self.availability, NodeAvailability::Offline { .. })
+    }
+
+    pub fn has_running_power_order(&self) -> bool {
+        self.power_order.as_ref().is_some_and(PowerOrder::is_running)
     }
 
     pub fn is_cause_present(&self) -> bool {

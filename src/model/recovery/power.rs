@@ -131,15 +131,12 @@ pub struct PowerCall {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "outcome", rename_all = "kebab-case")]
 pub enum PowerCallOutcome {
-    /// The BMC accepted the command, or was in that state already.
+    /// The BMC accepted the command.
     Accepted,
     /// The BMC answered the command with an error, or not at all. Many do that if the server is in that state already.
-    Doubtful {
-        why: String,
-    },
-    NotSent {
-        why: String,
-    },
+    Doubtful { why: String },
+    /// The command was not sent, or the account may not give it.
+    Rejected { why: String },
 }
 
 /// The outcome of a node's last [`PowerCall`]. It is kept in memory only.

@@ -55,6 +55,10 @@ pub struct RecoveryRules {
     #[schemars(skip)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_restore_key: bool,
+    /// The nodes whose BMC has an account for switching power (`bmc.nodes.NODE.power`).
+    #[schemars(skip)]
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub power_nodes: BTreeSet<NodeName>,
     /// From `jobs.machines`.
     #[schemars(skip)]
     pub machines: MachineDirectory,
@@ -107,6 +111,7 @@ impl Default for RecoveryRules {
             accept: BTreeSet::new(),
             trial_every: Period::hours(7 * 24),
             has_restore_key: false,
+            power_nodes: BTreeSet::new(),
             machines: MachineDirectory::default(),
             service: None,
         }

@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    GuestRecoveryInfo, GuestRestore, NodeAvailability, Outage, OutageResponse, RestorePlan, RestoreProgress,
-    RestoreResult,
+    GuestRecoveryInfo, GuestRestore, NodeAvailability, Outage, OutageResponse, PowerOrder, RestorePlan,
+    RestoreProgress, RestoreResult,
 };
 use crate::ids::{CaseId, NodeName, Person};
 use crate::status_page::maintenance::EtaStatus;
@@ -36,6 +36,8 @@ pub(super) struct StoredOutage {
     over_at: Option<Time>,
     returned_at: Option<Time>,
     closed: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    power_order: Option<PowerOrder>,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -80,6 +82,7 @@ impl From<StoredOutage> for Outage {
             posted: stored.posted,
             over_at: stored.over_at,
             returned_at: stored.returned_at,
+            power_order: stored.power_order,
         }
     }
 }
@@ -110,6 +113,7 @@ impl From<Outage> for StoredOutage {
             posted: outage.posted,
             over_at: outage.over_at,
             returned_at: outage.returned_at,
+            power_order: outage.power_order,
             closed: outage.response.is_closed(),
         }
     }

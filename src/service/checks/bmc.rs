@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use pitlane_adapters::bmc::BmcAdapter;
-use pitlane_config::BmcNode;
+use pitlane_config::{BmcNode, ClusterConfig};
 use pitlane_model::ids::NodeName;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_ports::{BmcMonitorPort as _, Clock, random_hex};
@@ -26,21 +26,53 @@ pub(crate) async fn test_bmc_logins(
     reads_sensors: bool,
     clock: Arc<dyn Clock>,
 ) -> Result<BTreeMap<NodeName, Result<(), PortError>>, PortError> {
-    let configs = wiring::bmc_configs(settings).map_err(|error| PortError::NotConfigured(error.text))?;
-    if configs.is_empty() {
+    if settings.is_empty() {
         return Ok(BTreeMap::new());
     }
-    // The adapter's usual directory in the state directory belongs to the running service.
-    let private = std::env::temp_dir().join(format!("pitlane-{}", random_hex::<8>()));
-    let created = std::fs::DirBuilder::new().mode(0o700).create(&private);
-    created.map_err(|why| PortError::NotConfigured(format!("{}: {why}", private.display())))?;
-    let _removed_at_the_end = TemporaryDir(private.clone());
-    let bmcs = &BmcAdapter::new(configs, private, clock)?;
+    let (bmcs, _removed_at_the_end) = &build_temporary_adapter(settings, clock)?;
     let test = |node: NodeName| async move {
         let result = test_one_login(bmcs, &node, reads_sensors).await;
         (node, result)
     };
     Ok(join_all(settings.keys().cloned().map(test)).await.into_iter().collect())
+}
+
+/// Checks each power account and the serial number that it needs, without switching anything.
+///
+/// # Errors
+/// The settings cannot be used at all.
+pub(crate) async fn test_power_accounts(
+    config: &ClusterConfig,
+    clock: Arc<dyn Clock>,
+) -> Result<BTreeMap<NodeName, Result<(), PortError>>, PortError> {
+    let rules = &config.rules.recovery;
+    if rules.power_nodes.is_empty() {
+        return Ok(BTreeMap::new());
+    }
+    let (bmcs, _removed_at_the_end) = &build_temporary_adapter(&config.bmc.nodes, clock)?;
+    let test = |node: NodeName| async move {
+        let result = match rules.machines.get(&node).and_then(|machine| machine.serial.as_deref()) {
+            Some(serial) => bmcs.check_power_account(&node, serial).await,
+            None => Err(PortError::NotConfigured(format!(
+                "pitlane switches only a server that it knows by its serial number; set jobs.machines.{node}.serial"
+            ))),
+        };
+        (node, result)
+    };
+    Ok(join_all(rules.power_nodes.iter().cloned().map(test)).await.into_iter().collect())
+}
+
+fn build_temporary_adapter(
+    settings: &BTreeMap<NodeName, BmcNode>,
+    clock: Arc<dyn Clock>,
+) -> Result<(BmcAdapter, TemporaryDir), PortError> {
+    let configs = wiring::bmc_configs(settings).map_err(|error| PortError::NotConfigured(error.text))?;
+    // The adapter's usual directory in the state directory belongs to the running service.
+    let private = std::env::temp_dir().join(format!("pitlane-{}", random_hex::<8>()));
+    let created = std::fs::DirBuilder::new().mode(0o700).create(&private);
+    created.map_err(|why| PortError::NotConfigured(format!("{}: {why}", private.display())))?;
+    let directory = TemporaryDir(private.clone());
+    Ok((BmcAdapter::with_power_logins(configs, wiring::bmc_power_logins(settings), private, clock)?, directory))
 }
 
 async fn test_one_login(bmcs: &BmcAdapter, node: &NodeName, reads_sensors: bool) -> Result<(), PortError> {

@@ -56,8 +56,15 @@ pub(crate) async fn probe_alertmanagers_if_configured(
 }
 
 async fn probe_bmc_reachability(config: &ClusterConfig, clock: Arc<dyn Clock>) -> ReachabilityResults {
-    match super::test_bmc_logins(&config.bmc.nodes, config.rules.monitor.bmc, clock).await {
-        Ok(logins) => logins.into_iter().map(|(node, result)| (format!("bmc.nodes.{node}"), result)).collect(),
+    let results = tokio::try_join!(
+        super::test_bmc_logins(&config.bmc.nodes, config.rules.monitor.bmc, clock.clone()),
+        super::bmc::test_power_accounts(config, clock)
+    );
+    match results {
+        Ok((reading, power)) => {
+            let reading = reading.into_iter().map(|(node, result)| (format!("bmc.nodes.{node}"), result));
+            reading.chain(power.into_iter().map(|(node, result)| (format!("bmc.nodes.{node}.power"), result))).collect()
+        }
         Err(why) => [("bmc".to_owned(), Err(why))].into(),
     }
 }

@@ -10,6 +10,7 @@ use pitlane_model::notice::Notice;
 use pitlane_model::observed::{
     AlarmsView, BmcView, CephView, HelperView, LocateTarget, OkToStop, PartInventory, SensorReading, WorkOrderView,
 };
+use pitlane_model::recovery::{PowerCallOutcome, PowerReading};
 use pitlane_model::rounds::HelperJob;
 use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::rules::SensorQuery;
@@ -165,6 +166,17 @@ impl BmcPort for SimulatedPorts {
 
     async fn set_locate_led(&self, node: &NodeName, target: &LocateTarget, to: OnOff) -> Result<(), PortError> {
         self.run_action(PortCall::BmcLocate, |world| world.set_locate_led(SimActor::Pitlane, node, target, to))
+    }
+
+    async fn observe_power(&self, node: &NodeName, serial: &str) -> Seen<PowerReading> {
+        result_to_seen(
+            self.run_query(PortCall::BmcLook, |world| Ok((world.read_bmc_power(node, serial)?, world.pitlane_now()))),
+        )
+    }
+
+    async fn switch_power(&self, node: &NodeName, serial: &str, to: OnOff) -> PowerCallOutcome {
+        let outcome = self.run_action(PortCall::BmcPower, |world| world.switch_power_by_bmc(node, serial, to));
+        outcome.unwrap_or_else(|error| PowerCallOutcome::Doubtful { why: error.to_string() })
     }
 }
 

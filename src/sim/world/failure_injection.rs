@@ -63,6 +63,7 @@ pub enum PortCall {
     BmcSummary,
     BmcDetails,
     BmcEventLog,
+    BmcPower,
 }
 
 impl PortCall {
@@ -85,6 +86,7 @@ impl PortCall {
                 | Self::TicketTell
                 | Self::Notify
                 | Self::BmcLocate
+                | Self::BmcPower
                 | Self::SilenceSet
                 | Self::SilenceEnd
                 | Self::WorkBegin

@@ -46,6 +46,8 @@ pub struct SimBmc {
     pub empty_slots: BTreeSet<PartKey>,
     #[serde(default)]
     pub event_log: SimEventLog,
+    #[serde(default)]
+    pub power_switch: super::SimPowerSwitch,
 }
 
 /// The inventory of a slow BMC, which is read in the background.

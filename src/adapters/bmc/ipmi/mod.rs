@@ -5,6 +5,7 @@
 
 mod monitor;
 mod parse;
+mod power;
 mod sel_cursor;
 mod sel_records;
 mod sensors;
@@ -83,11 +84,13 @@ struct IpmiInvocation<'a> {
     input: &'a str,
     timeout: Duration,
     output_max: usize,
+    /// The command does not wait for other commands to this BMC, such as a sensor list that takes minutes.
+    is_urgent: bool,
 }
 
 impl IpmiInvocation<'_> {
     fn new(command: IpmiCommand, timeout: Duration) -> Self {
-        Self { command, extra_args: &[], input: "", timeout, output_max: OUTPUT_MAX }
+        Self { command, extra_args: &[], input: "", timeout, output_max: OUTPUT_MAX, is_urgent: false }
     }
 }
 
@@ -100,7 +103,11 @@ enum IpmiPrivilege {
 
 impl IpmiPrivilege {
     fn required_for(command: IpmiCommand) -> Self {
-        if matches!(command, LED_ON | LED_OFF) { Self::Operator } else { Self::User }
+        if matches!(command, LED_ON | LED_OFF | power::LEVEL_CHECK | power::POWER_OFF | power::POWER_ON) {
+            Self::Operator
+        } else {
+            Self::User
+        }
     }
 
     fn name(self) -> &'static str {
@@ -123,15 +130,23 @@ const LED_OFF: IpmiCommand = ("ipmi-chassis", &["--chassis-identify=TURN-OFF"]);
 /// Returns every command that pitlane can send to a BMC over IPMI.
 pub(super) fn list_possible_ipmi_calls() -> Vec<ExternalCall> {
     let describe = |command: IpmiCommand, effect| {
-        let only = if effect == CallEffect::Read { "" } else { "; only with respond.locate" };
+        let only = match command {
+            LED_ON | LED_OFF => "; only with respond.locate",
+            power::LEVEL_CHECK | power::POWER_OFF | power::POWER_ON => "; only the power account",
+            _ => "",
+        };
         let needs = format!("privilege level {}{only}", IpmiPrivilege::required_for(command).name());
         ExternalCall::new(ExternalSystem::Bmc, "run", format!("{} {}", command.0, command.1.join(" ")), effect, needs)
     };
-    let mut all = [STATUS, SENSORS, SERIALS].map(|command| describe(command, CallEffect::Read)).to_vec();
+    let mut all = [STATUS, SENSORS, SERIALS, power::OWN_SERIALS, power::LEVEL_CHECK]
+        .map(|command| describe(command, CallEffect::Read))
+        .to_vec();
     all.extend(monitor::MONITOR_COMMANDS.map(|command| describe(command, CallEffect::Read)));
     let overview: IpmiCommand = (monitor::LOG_OVERVIEW.0, &["(Get SEL Info, Get SEL Entry)"]);
     all.push(describe(overview, CallEffect::Read));
-    all.extend([LED_ON, LED_OFF].map(|command| describe(command, CallEffect::Change)));
+    all.extend(
+        [LED_ON, LED_OFF, power::POWER_OFF, power::POWER_ON].map(|command| describe(command, CallEffect::Change)),
+    );
     all
 }
 
@@ -222,7 +237,7 @@ impl IpmiClient {
     }
 
     async fn run_command(&self, invocation: IpmiInvocation<'_>) -> Result<ChildOutput, BmcError> {
-        let IpmiInvocation { command, extra_args, input, timeout, output_max } = invocation;
+        let IpmiInvocation { command, extra_args, input, timeout, output_max, is_urgent } = invocation;
         let (program, asked) = command;
         let path = self.config.programs.as_ref().map_or_else(|| program.into(), |dir| dir.join(program));
         let mut all: Vec<OsString> = vec![
@@ -237,7 +252,7 @@ impl IpmiClient {
         }
         all.extend(extra_args.iter().chain(asked).map(Into::into));
         let run = ChildInvocation { program: &path, args: all, input, limit: timeout, output_max };
-        let _alone = self.bmc_lock.lock().await;
+        let _alone = if is_urgent { None } else { Some(self.bmc_lock.lock().await) };
         child::run_child(run).await.map_err(|source| BmcError::Program { program, source })
     }
 }

@@ -14,7 +14,7 @@ use tokio::time::Instant;
 
 use crate::bmc::error::BmcError;
 
-/// Apart from logging in and out, GET and PATCH are the only HTTP methods that are ever sent to a BMC.
+/// Apart from logging in and out, GET and PATCH are the only HTTP methods that the reading account sends to a BMC.
 pub(super) const READ: Method = Method::GET;
 pub(super) const CHANGE: Method = Method::PATCH;
 
@@ -252,6 +252,12 @@ impl RequestBatch<'_> {
                 return error_for_status(response, path).map(drop);
             }
         }
+    }
+
+    /// Sends a request of whose response only the status matters.
+    pub(super) async fn send_command(&self, request: &RedfishRequest<'_>) -> Result<(), BmcError> {
+        check_link_length(request.path)?;
+        error_for_status(self.send_request(request).await?, request.path).map(drop)
     }
 
     async fn send_request(&self, request: &RedfishRequest<'_>) -> Result<Response<Bytes>, BmcError> {

@@ -9,6 +9,7 @@ mod event_log;
 mod http;
 mod locator_led;
 mod parts;
+mod power;
 mod readings;
 mod session;
 mod summary;
@@ -75,6 +76,12 @@ impl RedfishClient {
         Ok(Self::with_transport(Box::new(session::BmcConnection::shared_for(config)?), system))
     }
 
+    /// Returns a client with a session of its own, whose requests do not queue behind a slow list of parts.
+    pub(super) fn for_power_account(config: &RedfishConfig) -> Result<Self, BmcError> {
+        let connection = session::BmcConnection::with_lock(config.clone(), Arc::default())?;
+        Ok(Self::with_transport(Box::new(connection), config.system.clone()))
+    }
+
     pub fn with_transport(transport: Box<dyn RedfishTransport>, system: Option<String>) -> Self {
         Self {
             http: RedfishHttp::new(transport),
@@ -91,11 +98,7 @@ impl RedfishClient {
     pub(super) async fn read_status(&self) -> Result<BmcView, BmcError> {
         let batch = self.http.begin_batch(STATUS_TIMEOUT);
         let tree = self.read_resource_tree(&batch).await?;
-        let power = match tree.system["PowerState"].as_str() {
-            Some("On") => Some(OnOff::On),
-            Some("Off") => Some(OnOff::Off),
-            _ => None,
-        };
+        let power = power::power_state_of(&tree.system);
         let mut lit = BTreeMap::new();
         let own = tree.chassis_path_and_led();
         let switched: Vec<_> = self.with_led_cache(|leds| {
@@ -226,6 +229,7 @@ pub(super) fn list_possible_redfish_calls() -> Vec<ExternalCall> {
             parameters: vec![locator_led::CURRENT_PROPERTY.to_owned(), locator_led::DEPRECATED_PROPERTY.to_owned()],
             ..change
         },
+        power::describe_power_call(),
     ];
     resource_calls.into_iter().chain(session_calls).collect()
 }

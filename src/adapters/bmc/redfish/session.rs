@@ -156,6 +156,14 @@ impl BmcConnection {
             }
             return Ok(known);
         }
+        let bmc_lock = exclusive::lock_for_address(config.url.authority());
+        let connection = Self::with_lock(config, bmc_lock)?;
+        connections.push(Arc::downgrade(&connection));
+        Ok(connection)
+    }
+
+    /// Returns a connection that nobody shares. It waits for `bmc_lock` before each request.
+    pub(super) fn with_lock(config: RedfishConfig, bmc_lock: Arc<BmcLock>) -> Result<Arc<Self>, BmcError> {
         let client = HttpClient::new(HttpClientSettings {
             trust: config.trust.clone(),
             deadline: RESOURCE_TIMEOUT,
@@ -163,10 +171,7 @@ impl BmcConnection {
             idle_timeout: Duration::from_secs(20),
             ..HttpClientSettings::default()
         })?;
-        let bmc_lock = exclusive::lock_for_address(config.url.authority());
-        let connection = Arc::new(Self { client: Arc::new(client), config, bmc_lock, login: Mutex::default() });
-        connections.push(Arc::downgrade(&connection));
-        Ok(connection)
+        Ok(Arc::new(Self { client: Arc::new(client), config, bmc_lock, login: Mutex::default() }))
     }
 
     /// Links come from the BMC. They may point to another of its resources, but never to another host or port, which

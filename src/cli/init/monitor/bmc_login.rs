@@ -40,6 +40,7 @@ impl BmcAddress {
             system: None,
             cipher_suite: None,
             workarounds: Vec::new(),
+            power: None,
         };
         let setting = rest.split_once('?').map(|(_, query)| query);
         match (scheme.to_ascii_lowercase().as_str(), setting) {

@@ -1,0 +1,101 @@
+//! Switches a server's power. Only [`PowerAccount`] can do that, and it is never given the account that reads.
+
+use std::path::Path;
+use std::time::Duration;
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::recovery::{PowerCallOutcome, PowerReading};
+use pitlane_model::seen::PortError;
+use pitlane_model::step::OnOff;
+
+use super::error::BmcError;
+use super::ipmi::{IpmiClient, IpmiConfig};
+use super::redfish::{RedfishClient, RedfishConfig};
+use super::{BmcClient, BmcConfig};
+
+/// The deadline for identifying the server before a command. The decision to switch it ages meanwhile.
+pub(super) const IDENTIFY_TIMEOUT: Duration = Duration::from_secs(40);
+/// The deadline for the command itself. With [`IDENTIFY_TIMEOUT`] it stays below the 75 s that the loop allows a step.
+pub(super) const COMMAND_TIMEOUT: Duration = Duration::from_secs(20);
+
+/// The name and password of the BMC account that may switch power.
+#[derive(Clone)]
+pub struct PowerLogin {
+    pub user: String,
+    pub password: String,
+}
+
+pub(super) enum PowerAccount {
+    /// Each use logs in and out, so that no session with this privilege stays open.
+    Redfish(Box<RedfishConfig>),
+    Ipmi(Box<IpmiClient>),
+}
+
+impl PowerAccount {
+    /// `reading` says how the BMC is reached; its account is replaced by `login`.
+    pub(super) fn new(
+        node: &NodeName,
+        reading: BmcConfig,
+        login: PowerLogin,
+        private_dir: &Path,
+    ) -> Result<Self, BmcError> {
+        let PowerLogin { user, password } = login;
+        let (BmcConfig::Redfish(RedfishConfig { user: reader, .. }) | BmcConfig::Ipmi(IpmiConfig { user: reader, .. })) =
+            &reading;
+        if reader.eq_ignore_ascii_case(&user) {
+            return Err(BmcError::Account("the account that switches power must not be the one that reads"));
+        }
+        Ok(match reading {
+            BmcConfig::Redfish(config) => Self::Redfish(Box::new(RedfishConfig { user, password, ..config })),
+            BmcConfig::Ipmi(config) => {
+                Self::Ipmi(Box::new(IpmiClient::new(node, IpmiConfig { user, password, ..config }, private_dir)?))
+            }
+        })
+    }
+
+    pub(super) async fn switch_power(&self, serial: &str, to: OnOff) -> PowerCallOutcome {
+        let outcome = match self {
+            Self::Redfish(config) => {
+                async { RedfishClient::for_power_account(config)?.switch_power(serial, to).await }.await
+            }
+            Self::Ipmi(ipmi) => ipmi.switch_power(serial, to).await,
+        };
+        outcome.unwrap_or_else(|error| PowerCallOutcome::Rejected {
+            why: format!("{}; nothing was sent", describe_error(error)),
+        })
+    }
+
+    /// Does everything that precedes a command, and switches nothing.
+    pub(super) async fn check_without_switching(&self, serial: &str) -> Result<(), BmcError> {
+        match self {
+            Self::Redfish(config) => RedfishClient::for_power_account(config)?.check_power_account(serial).await,
+            Self::Ipmi(ipmi) => ipmi.check_power_account(serial).await,
+        }
+    }
+}
+
+impl BmcClient {
+    pub(super) async fn read_power(&self, serial: &str) -> Result<PowerReading, BmcError> {
+        let state = match self {
+            Self::Redfish(redfish) => redfish.read_power(serial).await,
+            Self::Ipmi(ipmi) => ipmi.read_power(serial).await,
+        };
+        match state {
+            Ok(state) => Ok(state.map_or(PowerReading::Undetermined, PowerReading::Known)),
+            Err(BmcError::OtherMachine) => Ok(PowerReading::OtherMachine),
+            Err(error) => Err(error),
+        }
+    }
+}
+
+pub(super) fn is_same_serial(reported: &str, configured: &str) -> bool {
+    !configured.trim().is_empty() && reported.trim().eq_ignore_ascii_case(configured.trim())
+}
+
+/// Describes the error with its cause, which only the conversion adds for a program that could not run.
+pub(super) fn describe_error(error: BmcError) -> String {
+    match error {
+        BmcError::Program { .. } => PortError::from(error).to_string(),
+        other => other.to_string(),
+    }
+}

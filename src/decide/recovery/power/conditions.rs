@@ -1,0 +1,244 @@
+//! When a node may be switched off or on. The same conditions decide what the plan offers, whether an order is accepted,
+//! and whether its command is sent.
+
+use std::collections::BTreeSet;
+
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{ClusterSnapshot, PowerState};
+use pitlane_model::recovery::{GuestRestore, Outage, PowerReading, RestoreResult, format_power_command};
+use pitlane_model::rules::{AutomationMode, DeclaredLocation, Policy};
+use pitlane_model::state::TurnDecision;
+use pitlane_model::step::OnOff;
+use pitlane_model::text::words::{format_guest_ids, format_list};
+use pitlane_model::wait::Wait;
+
+use super::configured_serial;
+use crate::cluster_needs::ceph;
+use crate::cluster_needs::quorum::votes_left_without_node;
+use crate::cluster_needs::storage_servers::StorageServer;
+use crate::own_guest::find_guest_running_pitlane;
+use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::power_off_evidence::fresh_power_reading;
+use crate::requests::MANUAL_POLICY;
+
+pub(super) struct PowerConditions<'a> {
+    node: &'a NodeName,
+    /// The node's newest outage.
+    outage: Option<&'a Outage>,
+    facts: &'a RecoveryFacts<'a>,
+    paused_by: Option<String>,
+}
+
+pub(super) fn describe_missing_outage(node: &NodeName) -> String {
+    format!("{node} has no open outage, and pitlane switches only a failed node; pitlane recovery lists the outages")
+}
+
+pub(super) fn describe_other_machine(node: &NodeName) -> String {
+    format!(
+        "the BMC configured for {node} does not report the serial number that jobs.machines has for it, so it may \
+         belong to another server; correct one of them"
+    )
+}
+
+impl<'a> PowerConditions<'a> {
+    pub(super) fn new(node: &'a NodeName, outage: Option<&'a Outage>, facts: &'a RecoveryFacts<'a>) -> Self {
+        Self { node, outage, facts, paused_by: facts.view.name_of_pausing_person_or_file() }
+    }
+
+    /// Takes into account a pause that was requested or lifted in this turn.
+    pub(super) fn with_pause_of_this_turn(self, decision: &TurnDecision) -> Self {
+        match &decision.pause {
+            Some(Some(pause)) => Self { paused_by: Some(pause.by.to_string()), ..self },
+            Some(None) if !self.facts.view.seen.kill_file => Self { paused_by: None, ..self },
+            _ => self,
+        }
+    }
+
+    pub(super) fn ensure_no_order_is_running(&self) -> Result<(), String> {
+        match self.outage.is_some_and(Outage::has_running_power_order) {
+            true => Err(format!("{0} is being switched already; pitlane recovery {0} shows the result", self.node)),
+            false => Ok(()),
+        }
+    }
+
+    /// Checks every condition. For a node that is switched off while it is online, it returns the healthy guests that
+    /// stop.
+    pub(super) fn ensure_allowed(
+        &self,
+        to: OnOff,
+        may_stop: Option<&BTreeSet<GuestId>>,
+    ) -> Result<Option<BTreeSet<GuestId>>, String> {
+        self.ensure_pitlane_may_switch()?;
+        let node = self.node;
+        let cluster = self.facts.view.cluster().map_err(|wait| {
+            format!("{wait}, so pitlane cannot tell whether it is safe to switch {node}; use its BMC or its button")
+        })?;
+        let outage = self.outage.ok_or_else(|| describe_missing_outage(node))?;
+        if to == OnOff::On {
+            return self.ensure_may_switch_on(outage, cluster).map(|()| None);
+        } else if outage.response.is_closed() || !outage.is_cause_present() {
+            return Err(describe_missing_outage(node));
+        } else if outage.guests_still_down().next().is_none() {
+            // With no guest waiting, nothing outweighs the risk of interrupting a firmware update.
+            self.ensure_no_technician_has_node()?;
+        }
+        if !self.is_node_online(cluster) {
+            return Ok(None);
+        }
+        self.ensure_cluster_can_lose_node()?;
+        let healthy = self.healthy_guests_that_would_stop();
+        if may_stop.is_some_and(|allowed| healthy.is_subset(allowed)) {
+            return Ok(Some(healthy));
+        }
+        let stops = match healthy.is_empty() {
+            true => "no healthy guest".to_owned(),
+            false => format!("the healthy {}", format_guest_ids(&Vec::from_iter(healthy.iter().copied()))),
+        };
+        let command = format_power_command(node, OnOff::Off, Some(&healthy));
+        Err(format!("{node} is online, and cutting its power stops {stops}; if you want that: {command}"))
+    }
+
+    /// Whether either of the two members that were asked lists the node as online.
+    pub(super) fn is_node_online(&self, cluster: &ClusterSnapshot) -> bool {
+        let second = self.facts.view.second_member_snapshot(self.node).ok().flatten();
+        cluster.is_online(self.node) || second.is_some_and(|second| second.is_online(self.node))
+    }
+
+    pub(super) fn needs_two_people(&self) -> bool {
+        let of_case = self.open_case().and_then(|case| self.facts.view.case_policy(case).ok());
+        of_case.into_iter().chain(self.manual_policy()).any(|policy| policy.respond.second_person)
+    }
+
+    /// The running guests that the outage has not hit: those on the node, and those that use a storage which the node or
+    /// one of its guests serves.
+    pub(super) fn healthy_guests_that_would_stop(&self) -> BTreeSet<GuestId> {
+        let (Some(outage), Ok(cluster)) = (self.outage, self.facts.view.cluster()) else { return BTreeSet::new() };
+        let is_here = |server: &StorageServer| match server {
+            StorageServer::Node(node) => node == self.node,
+            StorageServer::Guest(id) => cluster.guests.get(id).is_some_and(|row| &row.node == self.node),
+        };
+        let served = self.facts.losses.servers.iter().filter(|(_, server)| is_here(server));
+        let served: BTreeSet<String> = served.map(|(name, _)| (*name).to_owned()).collect();
+        let running = cluster.guests.iter().filter(|(_, row)| row.power != PowerState::Stopped && !row.template);
+        let stopping = running.filter(|(id, row)| match &row.node == self.node {
+            true => !outage.find_restore(**id).is_some_and(|restore| outage.affects_guest(&restore.recovery_info)),
+            false => self.facts.guests.get(*id).is_some_and(|guest| guest.has_disk_on(&served)),
+        });
+        stopping.map(|(id, _)| *id).collect()
+    }
+
+    /// The guests whose configuration is still on the node, and that Proxmox or HA starts when the node is back.
+    pub(super) fn guests_started_at_boot(&self) -> Vec<GuestId> {
+        let Ok(cluster) = self.facts.view.cluster() else { return Vec::new() };
+        let starting = cluster.guests_on(self.node).filter(|(id, row)| {
+            let saved = self.outage.and_then(|outage| outage.find_restore(**id)).map(|line| &line.recovery_info);
+            let saved = saved.or_else(|| self.facts.guests.get(*id));
+            !row.template && saved.is_some_and(|guest| if row.ha { guest.runs } else { guest.setup.onboot })
+        });
+        starting.map(|(id, _)| *id).collect()
+    }
+
+    fn ensure_pitlane_may_switch(&self) -> Result<(), String> {
+        let (node, view) = (self.node, self.facts.view);
+        let mode = self.manual_policy().map_or(view.rules.mode, |policy| view.rules.effective_mode(policy));
+        if !self.facts.rules.power_nodes.contains(node) {
+            Err(format!("the BMC of {node} has no account for switching power; set bmc.nodes.{node}.power"))
+        } else if configured_serial(node, view.rules).is_none() {
+            Err(format!(
+                "pitlane switches only a server that it knows by its serial number; set jobs.machines.{node}.serial"
+            ))
+        } else if fresh_power_reading(node, view) == Ok(PowerReading::OtherMachine) {
+            Err(describe_other_machine(node))
+        } else if mode == AutomationMode::Observe {
+            Err("the mode is observe, so pitlane changes nothing; set mode: approve".to_owned())
+        } else if let Some(by) = &self.paused_by {
+            Err(format!("pitlane is paused by {by}; resume it first"))
+        } else {
+            Ok(())
+        }
+    }
+
+    fn ensure_cluster_can_lose_node(&self) -> Result<(), String> {
+        let (node, view) = (self.node, self.facts.view);
+        let refusal = |wait: Wait| format!("{node} is online and must stay on: {wait}");
+        let votes = votes_left_without_node(node, view).map_err(refusal)?;
+        let monitors = ceph::obstacle_to_power_off(node, view).map_err(refusal)?;
+        if let Some(obstacle) = votes.quorum_obstacle().or(monitors) {
+            return Err(refusal(obstacle));
+        }
+        let stopped = self.facts.losses.ceph.iter().filter(|(_, by_node)| by_node.contains_key(node));
+        let stopped: Vec<_> = stopped.map(|(storage, _)| storage).collect();
+        if !stopped.is_empty() {
+            return Err(format!("{node} is online and must stay on: Ceph needs it for {}", format_list(stopped)));
+        }
+        let hosts_pitlane = match &view.rules.own.declared {
+            DeclaredLocation::Node(own) => own == node,
+            DeclaredLocation::Guest(id) => {
+                view.cluster().is_ok_and(|cluster| cluster.guests.get(id).is_some_and(|row| &row.node == node))
+            }
+            DeclaredLocation::Outside | DeclaredLocation::Unset => false,
+        };
+        if hosts_pitlane || matches!(find_guest_running_pitlane(node, view), Ok(Some(_))) {
+            return Err(format!("pitlane itself runs on {node}; move it first, or use the server's BMC or button"));
+        }
+        Ok(())
+    }
+
+    fn ensure_may_switch_on(&self, outage: &Outage, cluster: &ClusterSnapshot) -> Result<(), String> {
+        let node = self.node;
+        if self.is_node_online(cluster) {
+            return Err(format!("{node} is online, so its power is on"));
+        }
+        self.ensure_no_technician_has_node()?;
+        let guests_where = |condition: &dyn Fn(&GuestRestore) -> bool| -> Vec<GuestId> {
+            outage.lines.iter().filter(|line| condition(line)).map(|line| line.recovery_info.guest).collect()
+        };
+        let half_recovered = guests_where(&is_recovery_under_way);
+        if !half_recovered.is_empty() {
+            return Err(format!(
+                "the recovery of {} has begun and not ended; finish or skip it first: pitlane recovery {node}",
+                format_guest_ids(&half_recovered)
+            ));
+        }
+        let starting = self.guests_started_at_boot();
+        let doubled = guests_where(&|line| {
+            line.progress.result() == Some(RestoreResult::Marked) && starting.contains(&line.recovery_info.guest)
+        });
+        if doubled.is_empty() {
+            return Ok(());
+        }
+        Err(format!(
+            "{node} would start a second copy of what is marked as recovered: {}; park the configuration first, as \
+             pitlane recovery {node} shows",
+            format_guest_ids(&doubled)
+        ))
+    }
+
+    fn ensure_no_technician_has_node(&self) -> Result<(), String> {
+        let has_technician = |case: &&Case| {
+            matches!(case.phase, Phase::HandedOver { claim: None, .. }) && case.active_helper_work().is_none()
+        };
+        let Some(case) = self.open_case().filter(has_technician) else { return Ok(()) };
+        let is_cancelled = matches!(case.phase, Phase::HandedOver { cancelled: Some(_), .. });
+        Err(format!(
+            "{} is handed over in case {1}, so a technician may be working on it; when the work is over: pitlane done \
+             {1}{2}",
+            self.node,
+            case.id,
+            if is_cancelled { " --hands-off" } else { "" }
+        ))
+    }
+
+    fn open_case(&self) -> Option<&'a Case> {
+        self.facts.view.state.cases.iter().find(|case| &case.node == self.node)
+    }
+
+    fn manual_policy(&self) -> Option<&'a Policy> {
+        self.facts.view.rules.find_policy(&MANUAL_POLICY.into())
+    }
+}
+
+fn is_recovery_under_way(line: &GuestRestore) -> bool {
+    line.progress.is_open() && line.progress.started_at().is_some()
+}

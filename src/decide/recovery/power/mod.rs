@@ -1,0 +1,129 @@
+//! Switches a failed node's power through its BMC. That happens only on an operator's order.
+//!
+//! One turn stores the order. A later turn checks it again, stores it as sent, and only then sends the command. So a
+//! restart before that turn loses nothing, and a restart after it repeats nothing.
+
+mod conditions;
+mod instructions;
+mod progress;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use conditions::PowerConditions;
+pub(super) use instructions::add_power_control;
+use pitlane_model::ids::{CaseId, GuestId, NodeName, Person};
+use pitlane_model::journal::JournalEvent;
+use pitlane_model::recovery::{Outage, PowerOrder, PowerOrderState, power_state_name};
+use pitlane_model::rules::Rules;
+use pitlane_model::state::{StoredState, TurnDecision};
+use pitlane_model::step::OnOff;
+use pitlane_model::time::{Period, time_after};
+pub(super) use progress::advance_power_order;
+
+use super::facts::RecoveryFacts;
+use super::outages::record_outage_event;
+use crate::second_person::ensure_other_person;
+use crate::view::DecisionView;
+
+/// How long after an order its command may still be sent. That is enough for a restart or a takeover. Later, somebody
+/// may have dealt with the server in another way.
+const SEND_WITHIN: Period = Period::mins(3);
+const SECOND_PERSON_WITHIN: Period = Period::mins(10);
+
+/// An operator's request to switch a node.
+pub(super) struct PowerRequest<'r> {
+    pub node: &'r NodeName,
+    pub to: OnOff,
+    pub by: &'r Person,
+    /// The healthy guests that may be stopped, if the operator allows that the node is online.
+    pub may_stop: Option<BTreeSet<GuestId>>,
+}
+
+/// Returns the nodes whose power state a turn has to read, each with the serial number that its BMC must report.
+pub fn plan_power_reads<'a>(state: &'a StoredState, rules: &'a Rules) -> BTreeMap<&'a NodeName, &'a str> {
+    let matters = |outage: &&Outage| {
+        outage.has_running_power_order() || (outage.is_node_offline() && !outage.response.is_closed())
+    };
+    let nodes = state.outages.iter().filter(matters).map(|outage| &outage.node);
+    nodes
+        .filter(|node| rules.recovery.power_nodes.contains(*node))
+        .filter_map(|node| Some((node, configured_serial(node, rules)?)))
+        .collect()
+}
+
+fn configured_serial<'a>(node: &NodeName, rules: &'a Rules) -> Option<&'a str> {
+    let serial = rules.recovery.machines.get(node)?.serial.as_deref()?.trim();
+    (!serial.is_empty()).then_some(serial)
+}
+
+/// Stores the order in the node's outage, and returns the outage's case.
+///
+/// # Errors
+/// The order is refused for the given reason.
+pub(super) fn accept_power_request(
+    request: &PowerRequest,
+    outages: &mut [Outage],
+    facts: &RecoveryFacts,
+    decision: &mut TurnDecision,
+) -> Result<Option<CaseId>, String> {
+    let (view, node) = (facts.view, request.node);
+    let outage = outages.iter_mut().rfind(|outage| &outage.node == node);
+    let conditions = PowerConditions::new(node, outage.as_deref(), facts).with_pause_of_this_turn(decision);
+    conditions.ensure_no_order_is_running()?;
+    let may_stop = conditions.ensure_allowed(request.to, request.may_stop.as_ref())?;
+    let needs_two_people = conditions.needs_two_people();
+    let outage = outage.ok_or_else(|| conditions::describe_missing_outage(node))?;
+
+    // Requests are answered oldest first, so the first one without a reply is this one.
+    let waiting = view.state.requests.iter().find(|stored| !decision.replies.contains_key(&stored.id));
+    let at = waiting.map_or(view.now, |stored| stored.at.min(view.now));
+    let mut order = PowerOrder {
+        node: node.clone(),
+        to: request.to,
+        by: request.by.clone(),
+        second: None,
+        at,
+        deadline: time_after(at, SEND_WITHIN.0),
+        may_stop,
+        state: PowerOrderState::Accepted,
+    };
+    if view.now >= order.deadline {
+        return Err(format!(
+            "the order to switch {node} {} has waited for more than {SEND_WITHIN}; give it again if it still applies",
+            power_state_name(request.to)
+        ));
+    }
+    if needs_two_people {
+        apply_two_person_rule(&mut order, outage.power_order.as_ref(), view)?;
+    }
+    // An unreported outage is dropped when its cause ends, and the order would vanish with it.
+    outage.response.mark_reported();
+    store_and_journal_order(order, outage, view, decision);
+    Ok(outage.case)
+}
+
+/// Makes `order` either the first of two, or the second to a matching `earlier` one.
+fn apply_two_person_rule(
+    order: &mut PowerOrder,
+    earlier: Option<&PowerOrder>,
+    view: &DecisionView,
+) -> Result<(), String> {
+    let is_first_of_two = |earlier: &&PowerOrder| {
+        earlier.state == PowerOrderState::NeedsSecondPerson
+            && (earlier.to, &earlier.may_stop) == (order.to, &order.may_stop)
+            && view.now < earlier.deadline
+    };
+    if let Some(first) = earlier.filter(is_first_of_two) {
+        ensure_other_person(&view.rules.people, &order.by, [&first.by], "gave the first order")?;
+        order.second = Some(std::mem::replace(&mut order.by, first.by.clone()));
+    } else {
+        order.state = PowerOrderState::NeedsSecondPerson;
+        order.deadline = time_after(order.at, SECOND_PERSON_WITHIN.0);
+    }
+    Ok(())
+}
+
+fn store_and_journal_order(order: PowerOrder, outage: &mut Outage, view: &DecisionView, decision: &mut TurnDecision) {
+    outage.power_order = Some(order.clone());
+    record_outage_event(outage, JournalEvent::PowerOrderChanged { order: Box::new(order) }, view, decision);
+}

@@ -1,0 +1,119 @@
+//! Advances a stored power order: sends its command once, and ends it by the state that the BMC reports afterwards.
+
+use pitlane_model::recovery::{
+    Outage, PowerCall, PowerCallOutcome, PowerOrder, PowerOrderState, PowerReading, power_state_name,
+};
+use pitlane_model::seen::Seen;
+use pitlane_model::state::TurnDecision;
+use pitlane_model::step::OnOff;
+use pitlane_model::time::{Period, Time, time_after};
+
+use super::conditions::{PowerConditions, describe_other_machine};
+use super::{configured_serial, store_and_journal_order};
+use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::power_off_evidence::fresh_power_reading;
+use crate::view::DecisionView;
+
+/// How long after the decision the call may begin. The node may return at any moment, so the decision ages quickly.
+const CALL_WITHIN: Period = Period::secs(20);
+/// How long the BMC has to report the new state. A call takes up to a minute, and fence agents allow 20 s more.
+const CONFIRM_WITHIN: Period = Period::mins(2);
+
+/// `facts` is `None` if the recovery catalog was not read in this turn. The order then waits, until its deadline.
+pub(in crate::recovery) fn advance_power_order(
+    outage: &mut Outage,
+    facts: Option<&RecoveryFacts>,
+    view: &DecisionView,
+    decision: &mut TurnDecision,
+) {
+    let Some(mut order) = outage.power_order.clone() else { return };
+    let next = match order.state {
+        PowerOrderState::NeedsSecondPerson if is_overdue(&order, view) => {
+            Err("no second person gave the same order in time, so nothing was sent".to_owned())
+        }
+        PowerOrderState::Accepted => {
+            state_after_acceptance(&order, outage, facts, view, decision).map_err(|why| why + "; nothing was sent")
+        }
+        PowerOrderState::Sent { sent_at } => state_after_sending(&order, sent_at, view),
+        _ => return,
+    };
+    order.state = match next {
+        Ok(Some(state)) => state,
+        Ok(None) => return,
+        Err(why) => PowerOrderState::Failed { ended_at: view.now, why },
+    };
+    if let PowerOrderState::Sent { sent_at } = order.state {
+        order.deadline = time_after(sent_at, CONFIRM_WITHIN.0);
+        decision.power_calls.push(PowerCall {
+            node: order.node.clone(),
+            to: order.to,
+            serial: configured_serial(&order.node, view.rules).unwrap_or_default().to_owned(),
+            sent_at,
+            not_after: time_after(sent_at, CALL_WITHIN.0),
+        });
+        if order.to == OnOff::On {
+            // What a person saw, or the watchdog did, says nothing about a server that boots again.
+            outage.availability.restart_offline_period(view.now);
+        }
+    }
+    store_and_journal_order(order, outage, view, decision);
+}
+
+/// An order from the future was given before the clock was set back, so its age is unknown.
+fn is_overdue(order: &PowerOrder, view: &DecisionView) -> bool {
+    view.now >= order.deadline || view.now < order.at
+}
+
+/// Returns `Sent` if the command may be sent in this turn, and `None` while the order waits.
+fn state_after_acceptance(
+    order: &PowerOrder,
+    outage: &Outage,
+    facts: Option<&RecoveryFacts>,
+    view: &DecisionView,
+    decision: &TurnDecision,
+) -> Result<Option<PowerOrderState>, String> {
+    let (cluster, reading) = (view.cluster(), fresh_power_reading(&order.node, view));
+    if is_overdue(order, view) {
+        return Err(match (cluster, reading) {
+            (Err(wait), _) => wait.to_string(),
+            (_, Err(why)) if !why.is_first_read_pending() => format!("its BMC cannot be read: {why}"),
+            _ => "the order is too old".to_owned(),
+        });
+    }
+    let is_stored = view.state.outages.iter().any(|stored| stored.power_order.as_ref() == Some(order));
+    let Some(facts) = facts.filter(|_| is_stored && cluster.is_ok()) else { return Ok(None) };
+    let conditions = PowerConditions::new(&order.node, Some(outage), facts).with_pause_of_this_turn(decision);
+    conditions.ensure_allowed(order.to, order.may_stop.as_ref())?;
+    // The command is sent only once, so it is not spent on a BMC that does not answer.
+    Ok(reading.is_ok().then_some(PowerOrderState::Sent { sent_at: view.now }))
+}
+
+fn state_after_sending(
+    order: &PowerOrder,
+    sent_at: Time,
+    view: &DecisionView,
+) -> Result<Option<PowerOrderState>, String> {
+    let node = &order.node;
+    let is_newer = view.seen.power.get(node).and_then(Seen::observed_at).is_some_and(|at| at >= sent_at);
+    let reading = fresh_power_reading(node, view).map_err(|why| why.to_string()).and_then(|reading| {
+        is_newer.then_some(reading).ok_or_else(|| "it has not answered since the command".to_owned())
+    });
+    if reading == Ok(PowerReading::Known(order.to)) {
+        return Ok(Some(PowerOrderState::Confirmed { ended_at: view.now }));
+    }
+    let report = view.seen.power_calls.get(node).filter(|report| report.sent_at == sent_at);
+    let call = match report.map(|report| &report.outcome) {
+        Some(PowerCallOutcome::Rejected { why }) => return Err(why.clone()),
+        _ if !is_overdue(order, view) => return Ok(None),
+        Some(PowerCallOutcome::Accepted) => "the BMC accepted the command",
+        Some(PowerCallOutcome::Doubtful { why }) => why.as_str(),
+        None => "pitlane was restarted, may not have sent the command, and does not repeat it",
+    };
+    let state = match reading {
+        Ok(PowerReading::Known(state)) => format!("The power is {}", power_state_name(state)),
+        Ok(PowerReading::Undetermined) => "The BMC does not report the power state".to_owned(),
+        Ok(PowerReading::OtherMachine) => return Err(describe_other_machine(node)),
+        Err(why) => format!("The BMC cannot be read: {why}"),
+    };
+    Err(format!("{call}. {state}"))
+}
