@@ -432,6 +432,7 @@ components:
         kill_file: {type: boolean}
         round: {type: string, description: The state of the running rolling update}
         outages: {type: object, additionalProperties: {type: string}}
+        restore_tests: {type: array, items: {$ref: "#/components/schemas/RunningRestoreTest"}}
         red_cards: {type: integer}
         cases: {type: array, items: {$ref: "#/components/schemas/CaseLine"}}
         faults: {type: array, items: {$ref: "#/components/schemas/Fault"}}
@@ -955,7 +956,12 @@ components:
     Owed:
       type: object
       required: [case, node, owed, shell]
-      properties: {case: {type: integer}, node: {type: string}, owed: {type: object}, shell: {type: array, items: {type: string}}}
+      properties:
+        case: {type: integer, description: "0 for a restore test, which belongs to no case"}
+        node: {type: string}
+        owed: {type: object}
+        shell: {type: array, items: {type: string}}
+        test_copy: {type: integer, description: The ID of the copy that a restore test has to remove}
     WebhookReport:
       type: object
       required: [source, key, state]

@@ -57,7 +57,7 @@ async fn read_owed_from_database(
     let unknown_error = |error: PortError| CliError::new(CliExit::Unseen, error.to_string());
     let archive = backend.open_archive(location).await.map_err(unknown_error)?;
     let cases = archive.list_cases(CASES_MAX).await.map_err(unknown_error)?;
-    Ok(cases.iter().filter_map(OwedView::from_case).collect())
+    Ok(OwedView::list_for(&cases, &archive.list_test_copies().await.map_err(unknown_error)?))
 }
 
 #[derive(Serialize)]

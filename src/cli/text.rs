@@ -175,6 +175,7 @@ pub(crate) fn format_status(status: &ServiceStatus) -> String {
     let told = |why: &&String| status.blind.as_ref().is_none_or(|blind| !why.contains(blind));
     status.alerts_unseen.iter().filter(told).for_each(|why| out.push_str(&format_incomplete_alert_list_warning(why)));
     out.push_str(&format_alert_lines(status));
+    out.extend(status.restore_tests.iter().map(|test| format!("{test}.\n")));
     out.extend(status.round.iter().map(|line| format!("Rolling update {line}.\n")));
     out.extend(
         (status.red_cards > 0)
@@ -339,7 +340,8 @@ pub(crate) fn format_owed(debts_by_case: &[OwedView]) -> String {
     }
     let mut out = String::new();
     for view in debts_by_case {
-        out.push_str(&format!("# case {}, {}\n", view.case, view.node));
+        let owner = view.test_copy.map_or_else(|| format!("case {}", view.case), |_| "restore test".to_owned());
+        out.push_str(&format!("# {owner}, {}\n", view.node));
         for line in &view.shell {
             out.push_str(line);
             out.push('\n');

@@ -55,6 +55,7 @@ mod notice_template;
 mod notify;
 mod own_location;
 mod people;
+mod restore_tests;
 mod sign_in;
 mod status_page;
 mod store;

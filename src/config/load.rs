@@ -123,6 +123,10 @@ pub(crate) fn build_cluster_config(mut document: CheckedDocument, mistakes: &mut
         // Drop the shipped calendars. They are only examples, and no shipped policy refers to them.
         calendars.clear();
     }
+    super::restore_tests::report_restore_test_mistakes(
+        &mut SectionChecker::for_document(&document, mistakes),
+        &calendars,
+    );
     notify::report_unknown_channels_in_policies(&policies, &document, mistakes);
     if let Some(file) = &mut file {
         file.limits.recovery = read_recovery_limits(&SectionChecker::for_document(&document, mistakes));

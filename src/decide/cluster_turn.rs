@@ -140,10 +140,11 @@ impl<'a> ClusterTurn<'a> {
         let round_is_busy = round.is_some_and(|round| round.finish_turn_and_report_if_busy(&mut decision));
         let is_switching_power = outages.has_running_power_order();
         let guests_are_down = outages.finish_turn_and_report_if_busy(&mut decision);
+        let test_pace = recovery::advance_restore_tests(view, &mut decision);
         notices::add_fault_notices(view, &mut decision);
         notices::add_self_health_notices(view, &mut decision);
         decision.places = shared_budgets::wanted_budget_slots(&decision, view);
-        decision.pace = next_turn_interval(&decision, view);
+        decision.pace = test_pace.into_iter().fold(next_turn_interval(&decision, view), Period::min);
         if round_is_busy || guests_are_down {
             decision.pace = decision.pace.min(view.rules.limits.turn_busy);
         }

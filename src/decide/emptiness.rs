@@ -29,6 +29,7 @@ pub(crate) fn confirm_node_is_empty(node: &NodeName, view: &DecisionView) -> Res
     let mut has_running_backup = false;
     if cluster.is_online(node) {
         let detail = view.node_detail(node)?;
+        on_node.extend(super::recovery::test_copies_on(node, view));
         // Stopped guests that stay on the node are backed up there, and a power-off would break that off.
         has_running_backup = detail.tasks.iter().any(PveTask::is_running_backup);
         on_node.extend(detail.live.iter().filter(|(_, power)| **power != PowerState::Stopped).map(|(id, _)| *id));

@@ -71,6 +71,7 @@ pub fn plan_reads(state: &StoredState) -> ReadPlan {
     effects::plan_guest_reads(state, &mut reads);
     rounds::plan_round_reads(state, &mut reads);
     recovery::plan_outage_reads(state, &mut reads);
+    recovery::plan_test_reads(state, &mut reads);
     reads
 }
 

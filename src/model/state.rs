@@ -14,7 +14,9 @@ use super::notice::{ChannelName, FailingChannel, Notice, NoticeId};
 use super::plan::Plan;
 use super::rates::MigrationRates;
 use super::record::RecordWrite;
-use super::recovery::{CardCounts, Outage, PowerCall, RestoreCall, RestoreTest, VendorCase, VendorEntry};
+use super::recovery::{
+    CardCounts, Outage, PowerCall, RestoreCall, RestoreTest, RestoreTestLedger, VendorCase, VendorEntry,
+};
 use super::request::{OperatorRequest, RequestReply};
 use super::rounds::Round;
 use super::rules::ProofCheck;
@@ -68,6 +70,8 @@ pub struct StoredState {
     pub outages: Vec<Outage>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub trials: Vec<RestoreTest>,
+    #[serde(default, skip_serializing_if = "RestoreTestLedger::is_unused")]
+    pub test_ledger: RestoreTestLedger,
     #[serde(skip)]
     pub card_counts: CardCounts,
     /// The vendor support cases of the open cases.

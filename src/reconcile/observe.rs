@@ -135,6 +135,7 @@ pub(crate) async fn observe_all(
         power_calls: BTreeMap::new(),
         hardware: BTreeMap::new(),
         restore_jobs,
+        hidden_copies: BTreeSet::new(),
         surveys,
         storage,
         places,
@@ -160,6 +161,7 @@ pub(crate) async fn observe_all(
     if observed.cluster_read_error().is_some() {
         observed.blind_since = previous.blind_since.or(Some(at));
     }
+    pitlane_decide::recovery::hide_test_copies(state, &mut observed);
     recovery::add_recovery_catalog(ports, rules, state, previous, &mut observed).await;
     record_read_metrics(ports, &observed);
     Ok(observed)

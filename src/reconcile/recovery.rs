@@ -208,8 +208,9 @@ pub(super) async fn add_recovery_catalog(
     previous: &Observed,
     observed: &mut Observed,
 ) {
-    let needed =
-        !observed.surveys.is_empty() || recovery::needs_recovery_catalog(state, observed.pve.first.last_value());
+    let needed = !observed.surveys.is_empty()
+        || recovery::needs_recovery_catalog(state, observed.pve.first.last_value())
+        || recovery::needs_catalog_for_tests(state, observed, rules);
     if !rules.recovery.enabled || !needed {
         return;
     }

@@ -96,6 +96,7 @@ pub(crate) async fn build_status(web_state: &WebState, caller: &Caller) -> Servi
         kill_file: snapshot.observed.kill_file,
         round: super::rounds::api::current_round_view(web_state).map(|round| round.line),
         outages: snapshot.state.outage_headlines(),
+        restore_tests: snapshot.state.test_ledger.describe_copies(&snapshot.observed),
         red_cards: snapshot.state.card_counts.count_of(CardColour::Red),
         cases: snapshot
             .state
@@ -322,7 +323,7 @@ pub(crate) async fn get_journal(
 /// loop is stuck.
 pub(crate) async fn get_debts(State(web_state): State<WebState>) -> JsonResult<Vec<OwedView>> {
     let cases = web_state.archive.list_cases(LIST_MAX).await?;
-    Ok(Json(cases.iter().filter_map(OwedView::from_case).collect()))
+    Ok(Json(OwedView::list_for(&cases, &web_state.archive.list_test_copies().await?)))
 }
 
 pub(crate) async fn get_last_recorded_turn(State(web_state): State<WebState>) -> JsonResult<RecordedTurn> {

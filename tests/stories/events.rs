@@ -50,6 +50,7 @@ impl StoryRunner {
             ["types", line] => self.type_command(line).await,
             ["customers", rest @ ..] => self.play_customer_event(rest).await,
             ["recovery", rest @ ..] => self.play_recovery_event(rest).await,
+            ["restore-tests", rest @ ..] => self.play_restore_test_event(rest).await,
             ["restore", rest @ ..] => apply_restore_command(&mut self.ports.lock_cluster(), rest),
             ["round", rest @ ..] => self.play_round_event(rest).await,
             ["system", which, rest @ ..] => {

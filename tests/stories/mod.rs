@@ -36,6 +36,7 @@ mod real_shell;
 mod recovery;
 mod remarks;
 mod restore_script;
+mod restore_tests;
 mod root_shell;
 mod rounds;
 pub mod script;

@@ -141,6 +141,7 @@ impl StoryRunner {
             ["off", node, serial] => {
                 RequestKind::Recovery(RecoveryRequest::Off { node: (*node).into(), serial: (*serial).into() })
             }
+            ["test", guest] => RequestKind::Recovery(RecoveryRequest::Test { guest: parse_guest_id(guest)? }),
             ["done", guest] => RequestKind::Recovery(RecoveryRequest::Done { guest: parse_guest_id(guest)? }),
             ["failed", guest] => {
                 RequestKind::Recovery(RecoveryRequest::Failed { guest: parse_guest_id(guest)?, reason })

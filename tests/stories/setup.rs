@@ -142,6 +142,9 @@ fn apply_setup_line(
             crate::stories::recovery::apply_recovery_rule(rest, &mut rules.recovery)?;
             builder
         }
+        ["restore-tests", rest @ ..] => {
+            crate::stories::restore_tests::apply_test_settings(rest, rules).map(|()| builder)?
+        }
         ["restore-script"] => crate::stories::restore_script::install_restore_script(builder, rules),
         ["restore", rest @ ..] => crate::stories::restore_script::apply_restore_setup(rest, builder)?,
         ["rounds"] => {

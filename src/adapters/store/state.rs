@@ -8,8 +8,8 @@ use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::CaseId;
 use pitlane_model::impl_from_json;
 use pitlane_model::rates::MigrationRates;
-use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{CardCounts, Outage, RestoreTest};
+use pitlane_model::record::{Record as _, RecordFilter};
+use pitlane_model::recovery::{CardCounts, Outage, RestoreTest, RestoreTestLedger, TestCopy};
 use pitlane_model::rounds::Round;
 use pitlane_model::state::{ARCHIVED_AGE_MAX, ARCHIVED_COUNT_MAX, ArchivedCase, ClosedCase, StoredState, TurnDecision};
 use pitlane_model::time::Time;
@@ -63,7 +63,7 @@ pub(super) fn load_state(tx: &mut dyn SqlTransaction, now: Time) -> Result<(Stor
         notices::failing_deliveries_query(),
         records::open_case_records_query(),
         records::pending_records_query(Round::KIND),
-        records::records_of_kinds_query([Outage::KIND, RestoreTest::KIND, CardCounts::KIND]),
+        records::records_of_kinds_query([Outage::KIND, RestoreTest::KIND, RestoreTestLedger::KIND, CardCounts::KIND]),
     ])?;
     let [meta, open, closed, earlier, unanswered, steps, known, failing, records, round, recovery] = &answers[..]
     else {
@@ -87,6 +87,7 @@ pub(super) fn load_state(tx: &mut dyn SqlTransaction, now: Time) -> Result<(Stor
         round: records::parse_records(round)?.pop(),
         outages: records::parse_records(recovery)?,
         trials: records::parse_records(recovery)?,
+        test_ledger: records::parse_records(recovery)?.pop().unwrap_or_default(),
         card_counts: records::parse_records(recovery)?.pop().unwrap_or_default(),
         vendors: records::parse_records(records)?,
     };
@@ -97,6 +98,12 @@ pub(super) fn load_state(tx: &mut dyn SqlTransaction, now: Time) -> Result<(Stor
 pub(super) fn list_cases(tx: &mut dyn SqlTransaction, limit: usize) -> Result<Vec<Case>, StoreError> {
     let rows = tx.query_rows(cases::newest_cases_query(limit))?;
     Ok(cases::parse_cases_with_drain_starts(&rows)?.into_iter().map(|(case, _)| case).collect())
+}
+
+pub(super) fn list_test_copies(tx: &mut dyn SqlTransaction) -> Result<Vec<TestCopy>, StoreError> {
+    let documents = records::load_documents(tx, RestoreTestLedger::KIND, &RecordFilter::All)?;
+    let ledger = documents.first().map(|doc| from_json::<RestoreTestLedger>("the restore tests", doc)).transpose()?;
+    Ok(ledger.unwrap_or_default().copies)
 }
 
 pub(crate) fn load_case(tx: &mut dyn SqlTransaction, id: CaseId) -> Result<Option<Case>, StoreError> {

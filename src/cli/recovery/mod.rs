@@ -2,6 +2,7 @@
 
 mod begin_preview;
 mod power;
+mod restore_tests;
 mod source;
 pub(crate) mod vendor;
 
@@ -105,7 +106,18 @@ enum RecoveryCommand {
         #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
         node: String,
     },
-    /// Print the commands for a restore test.
+    /// Test a guest's backup now, with the settings of recovery.tests.
+    ///
+    /// The calendar and the daily budget do not apply. With --wait, exits with 1 if the test failed, and with 3 if it
+    /// ended without a result.
+    Test {
+        /// The guest's ID, such as 101.
+        guest: u32,
+        /// Show the progress, and wait until the copy is removed.
+        #[arg(long)]
+        wait: bool,
+    },
+    /// Print the commands for a manual restore test.
     ///
     /// Exits with 3 if no test is possible.
     Trial {
@@ -162,6 +174,10 @@ pub(crate) async fn run_recovery_command(
             RecoveryRequest::Begin { node: super::parse_node_name(&node)?, storages: storage }
         }
         RecoveryCommand::Off { node, serial } => RecoveryRequest::Off { node: super::parse_node_name(&node)?, serial },
+        RecoveryCommand::Test { guest, wait: true } if !offline => {
+            return restore_tests::run_test_and_wait(&ServiceClient::new(global)?, GuestId(guest), printer).await;
+        }
+        RecoveryCommand::Test { guest, .. } => RecoveryRequest::Test { guest: GuestId(guest) },
         RecoveryCommand::Done { guest } => RecoveryRequest::Done { guest: GuestId(guest) },
         RecoveryCommand::Failed { guest, reason } => RecoveryRequest::Failed { guest: GuestId(guest), reason },
         RecoveryCommand::Skip { guest, reason } => RecoveryRequest::Skip { guest: GuestId(guest), reason },
@@ -231,6 +247,9 @@ pub(crate) async fn describe_recovery_after(
         | RecoveryRequest::Tried { guest, .. } => *guest,
     };
     let view: RecoveryView = client.get_json("/api/v1/recovery").await?;
+    if matches!(request, RecoveryRequest::Test { .. }) {
+        return Ok(restore_tests::describe_started_test(&view, guest));
+    }
     if matches!(request, RecoveryRequest::Tried { .. }) {
         let test = view.trials.iter().find(|test| test.guest == guest).map(|test| format!("Noted: {test}.\n"));
         return Ok(test.unwrap_or_default() + "The recovery status of all guests: pitlane recovery\n");
@@ -282,7 +301,9 @@ async fn show_plan_or_cards(
             ));
         }
         None => {
-            printer.print_prose(&view, || format_cards(&view));
+            printer.print_prose(&view, || {
+                format_cards(&view) + &view.tests.as_ref().map(restore_tests::format_test_schedule).unwrap_or_default()
+            });
             printer.print_hint(&format!(
                 "The plan to print: pitlane recovery plan {}\nTry a restore: pitlane recovery trial",
                 node.unwrap_or("NODE")

@@ -77,6 +77,11 @@ impl<'a> RecoveryCapacity<'a> {
         others.map(|(other, room)| (-room.bytes_under_size_limit(), *other))
     }
 
+    /// The memory that the node can give to one more guest; negative if it is too full already.
+    pub(crate) fn free_memory_bytes(&self, node: &NodeName) -> i128 {
+        self.memory.get(node).map_or(0, MemoryRoom::bytes_available_for_plan)
+    }
+
     pub(crate) fn is_in_service(&self, node: &NodeName) -> bool {
         self.memory.contains_key(node)
     }
@@ -163,7 +168,7 @@ impl<'a> RecoveryCapacity<'a> {
         node: &NodeName,
     ) -> Option<UnmetRequirement> {
         let demand = self.memory_demand(recovery_info);
-        let short = i128::from(demand.by_size) - self.memory.get(node).map_or(0, MemoryRoom::bytes_available_for_plan);
+        let short = i128::from(demand.by_size) - self.free_memory_bytes(node);
         let short = u64::try_from(short).ok().filter(|short| recovery_info.runs && *short > 0)?;
         let reason = format!("{node} lacks {} of memory", format_size(short));
         let key = self.memory.get(node).and_then(|room| room.config_hint_for_more_room(demand.by_use));

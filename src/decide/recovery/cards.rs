@@ -10,8 +10,7 @@ use super::capacity::RecoveryCapacity;
 use super::data_loss::estimate_data_loss;
 use super::facts::RecoveryFacts;
 use super::findings::CardInputs;
-use super::rates::newest_test_of;
-use super::restore_planner::RestorePlanner;
+use super::restore_planner::{RestorePlanner, round_recovery_time, start_time};
 use super::{forecast, plan};
 
 /// The cards of one node or of all nodes, the worst first.
@@ -31,7 +30,10 @@ pub(crate) fn cards_of_outage(outage: Outage, capacity: &RecoveryCapacity, facts
     let (forecast, since) = (forecast::forecast_recovery(&outage, &[], outage.since, facts), outage.since);
     let to_card = |restore: GuestRestore| {
         let back_at = forecast.get(&restore.recovery_info.guest);
-        let back_in = back_at.map(|at| Period::rounded_up_to_minutes(age_at(*at, since)));
+        // The forecast ends with the guest's start. A measured boot includes that start, so only the rest is added.
+        let boot = facts.tests.boot_time_of(&restore.recovery_info).unwrap_or_default();
+        let booting = boot.0.saturating_sub(start_time(facts.rules).0);
+        let back_in = back_at.map(|at| round_recovery_time(age_at(*at, since).saturating_add(booting), facts.rules));
         build_card(restore, back_in, since, capacity, facts)
     };
     outage.lines.into_iter().map(to_card).collect()
@@ -77,7 +79,7 @@ fn build_card(
     };
     GuestCard {
         promised: facts.rules.promised_recovery_time(&recovery_info),
-        last_test: newest_test_of(&recovery_info, facts.view.state).cloned(),
+        last_test: facts.tests.newest_of(&recovery_info).cloned(),
         guest: recovery_info.guest,
         name: recovery_info.name,
         node: recovery_info.node,

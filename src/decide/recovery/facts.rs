@@ -8,6 +8,7 @@ use pitlane_model::recovery::{ClusterSetup, GuestRecoveryInfo, Outage, RecoveryC
 
 use super::backups::{BackupStores, LostResources};
 use super::node_loss::{NodeLosses, add_storages_lost_with_their_server};
+use super::rates::RestoreTestIndex;
 use crate::cluster_needs::storage_servers::StorageServer;
 use crate::view::DecisionView;
 
@@ -20,6 +21,7 @@ pub(crate) struct RecoveryFacts<'a> {
     /// Maps a storage's name to the guest that serves it, for the storages that a guest of this cluster serves.
     pub servers: BTreeMap<&'a str, &'a GuestRecoveryInfo>,
     pub losses: NodeLosses<'a>,
+    pub tests: RestoreTestIndex<'a>,
 }
 
 impl<'a> RecoveryFacts<'a> {
@@ -32,7 +34,7 @@ impl<'a> RecoveryFacts<'a> {
             StorageServer::Node(_) => None,
         });
         let servers = servers.collect();
-        Self { view, rules, guests, cluster, nodes, servers, losses }
+        Self { view, rules, guests, cluster, nodes, servers, losses, tests: RestoreTestIndex::new(&view.state.trials) }
     }
 
     pub(crate) fn backup_stores(&self) -> BackupStores<'a> {

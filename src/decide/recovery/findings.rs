@@ -3,10 +3,12 @@
 
 use pitlane_model::recovery::{
     DataLoss, DataState, FindingKind, LastBackup, RecoveryFinding, ReplicaState, RestoreMethod, RestorePlan,
+    RestoreTestResult,
 };
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::Period;
 
+use super::automatic_tests::{is_test_overdue, test_rules_if_enabled};
 use super::backups::{BackupChoice, BackupFlaw, why_storages_hidden};
 use super::restore_planner::RestorePlanner;
 use super::{backup_jobs, verdict};
@@ -41,6 +43,7 @@ impl CardInputs<'_> {
             self.doubtful_backup_finding(),
             self.unreadable_backup_finding(),
             self.restore_test_finding(),
+            self.overdue_test_finding(),
             job,
             self.replication_finding(),
             self.excluded_disk_finding(),
@@ -160,17 +163,36 @@ impl CardInputs<'_> {
     }
 
     fn restore_test_finding(&self) -> Option<RecoveryFinding> {
-        let (guest, trials) = (self.planner.recovery_info.guest, &self.planner.facts.view.state.trials);
-        let last = trials
-            .iter()
-            .filter(|trial| trial.guest == guest)
-            .max_by_key(|trial| trial.at)
-            .filter(|last| last.took.is_none())?;
+        let RestorePlanner { recovery_info, facts, .. } = self.planner;
+        let (guest, last) = (recovery_info.guest, facts.tests.newest_of(recovery_info)?);
+        let reason = last.reason().map(|reason| format!(": {}", reason.trim_end_matches('.'))).unwrap_or_default();
+        match last.result() {
+            RestoreTestResult::Answered => None,
+            RestoreTestResult::BootNotSeen => build_finding(
+                FindingKind::BootNotSeen,
+                format!("its last restore test restored it, but did not see it boot{reason}"),
+                "see docs/how-to/restore-tests.md#if-the-boot-is-not-seen",
+            ),
+            RestoreTestResult::Failed => build_finding(
+                FindingKind::TrialFailed,
+                format!("its last restore test, from {}, failed{reason}", last.from),
+                &format!("fix the cause and repeat the restore test: pitlane recovery {} {guest}", self.test_command()),
+            ),
+        }
+    }
+
+    fn overdue_test_finding(&self) -> Option<RecoveryFinding> {
+        let RestorePlanner { recovery_info, at, facts, .. } = self.planner;
         build_finding(
-            FindingKind::TrialFailed,
-            format!("its last restore test, from {}, failed", last.from),
-            &format!("fix the cause and repeat the restore test: pitlane recovery trial {guest}"),
+            FindingKind::TestOverdue,
+            is_test_overdue(recovery_info, *at, facts).then(|| "its restore test is overdue".to_owned())?,
+            "pitlane recovery says why tests wait; widen the calendar or the budget in recovery.tests",
         )
+    }
+
+    /// The subcommand of `pitlane recovery` with which this site tests a backup.
+    fn test_command(&self) -> &'static str {
+        if test_rules_if_enabled(self.planner.facts.view.rules).is_some() { "test" } else { "trial" }
     }
 
     fn replication_finding(&self) -> Option<RecoveryFinding> {
@@ -250,7 +272,11 @@ impl CardInputs<'_> {
 
     fn recovery_time_finding(&self) -> Option<RecoveryFinding> {
         if let (None, Some(basis)) = (self.restore_plan.takes, &self.restore_plan.basis) {
-            return build_finding(FindingKind::RateUnknown, basis.clone(), "measure it: pitlane recovery trial");
+            let remedy = match test_rules_if_enabled(self.planner.facts.view.rules) {
+                Some(_) => "wait for a restore test, or start one: pitlane recovery test GUEST",
+                None => "measure it: pitlane recovery trial",
+            };
+            return build_finding(FindingKind::RateUnknown, basis.clone(), remedy);
         }
         let promised = self
             .planner

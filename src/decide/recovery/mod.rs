@@ -5,6 +5,7 @@
 
 mod adjustments;
 mod announcements;
+mod automatic_tests;
 mod backup_jobs;
 mod backup_notes;
 mod backup_reading;
@@ -44,6 +45,8 @@ pub(super) mod verdict;
 
 use std::cmp::Reverse;
 
+pub(super) use automatic_tests::{advance_restore_tests, plan_test_reads, test_copies_on};
+pub use automatic_tests::{hide_test_copies, needs_catalog_for_tests};
 pub use backup_reading::backup_lists_requested_at;
 pub(crate) use card_cache::CardSummary;
 pub use card_cache::{CardCache, CardWork};
@@ -126,7 +129,7 @@ pub fn build_recovery_view(
             .map(|plan| power::add_power_control(plan, &facts)),
         trial: restore_test::next_restore_test(query.trial, &facts),
         trials,
-        tests: None,
+        tests: automatic_tests::describe_schedule(&facts),
     }
 }
 

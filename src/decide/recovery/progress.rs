@@ -259,6 +259,7 @@ pub(crate) fn update_restore_estimates(outage: &mut Outage, ended_index: usize, 
                     bytes / took.as_secs(),
                     "as measured in this outage",
                 ),
+                facts.rules,
             );
         }
     }

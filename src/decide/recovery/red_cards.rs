@@ -83,9 +83,10 @@ pub(super) fn count_cards(all: &[CardSummary], read_at: Option<Time>) -> CardCou
 }
 
 /// Whether a node is out of service or recently was. New findings that depend on other nodes are then not alerted,
-/// because operators already know the cause.
+/// because operators already know the cause. The same holds while the copy of a restore test takes room.
 fn is_cluster_disturbed(view: &DecisionView) -> bool {
     view.state.cases.iter().any(|case| case.is_holding_node())
+        || view.state.test_ledger.active_copy().is_some()
         || view.state.past.iter().any(|case| age_at(view.now, case.closed_at) < SETTLE_TIME)
         || view.state.outages.iter().any(|outage| !outage.response.is_closed() && outage.is_cause_present())
 }

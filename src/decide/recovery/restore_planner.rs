@@ -4,10 +4,14 @@ mod first_choice;
 mod lost_disks;
 mod restore_target;
 
+use std::time::Duration;
+
 pub(crate) use lost_disks::firmware_state_finding;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::storage_name_of_volume;
-use pitlane_model::recovery::{DataState, GuestRecoveryInfo, RestoreMethod, RestorePlan, RestoreTime, StartDoubt};
+use pitlane_model::recovery::{
+    DataState, GuestRecoveryInfo, RecoveryRules, RestoreMethod, RestorePlan, RestoreTime, StartDoubt,
+};
 use pitlane_model::text::words::{format_list, format_size};
 use pitlane_model::time::{Period, Time};
 
@@ -15,7 +19,7 @@ use super::backups::{BackupChoice, LostResources, why_storages_hidden};
 use super::capacity::RecoveryCapacity;
 use super::facts::RecoveryFacts;
 use super::ownership::BackupOwner;
-use super::rates::estimate_restore_time;
+use super::rates::estimate_guest_restore_time;
 use super::{backup_jobs, commands, ha_restarts};
 use crate::placement::{ArrivalMethod, GuestNeeds, UnmetRequirement};
 
@@ -24,6 +28,10 @@ use crate::placement::{ArrivalMethod, GuestNeeds, UnmetRequirement};
 const HA_RESTART_TIME: Period = Period::mins(3);
 /// The time that an operator needs to paste the commands and see the guest start.
 const MANUAL_START_TIME: Period = Period::mins(1);
+/// The time that `pitlane-restore` needs for its checks, the configuration file and the start of the guest.
+const SCRIPT_START_TIME: Period = Period::secs(15);
+/// Shorter recovery times are given in seconds, because rounding them to minutes would add more than a tenth.
+const EXACT_TIME_MAX: Duration = Duration::from_secs(600);
 
 pub(crate) struct RestorePlanner<'a> {
     pub recovery_info: &'a GuestRecoveryInfo,
@@ -86,7 +94,7 @@ impl RestorePlanner<'_> {
             Some(node) => self.with_target_and_start_obstacles(
                 node,
                 &needs,
-                RestorePlan::new(RestoreMethod::Move, Some(MANUAL_START_TIME), DataState::Whole),
+                RestorePlan::new(RestoreMethod::Move, Some(start_time(self.facts.rules)), DataState::Whole),
             ),
             None => {
                 RestorePlan::unrecoverable(format!("no other node in service has storage {}", format_list(&storages)))
@@ -140,7 +148,7 @@ impl RestorePlanner<'_> {
 
     /// Guesses the storage of the guest's backups if they cannot be listed: its backup job's storage, or else any
     /// shared one.
-    fn guess_backup_storage(&self) -> Option<&String> {
+    pub(crate) fn guess_backup_storage(&self) -> Option<&String> {
         let (stores, jobs) =
             (self.facts.backup_stores(), backup_jobs::jobs_selecting_guest(self.recovery_info, self.facts));
         let job_of = |name: &String| {
@@ -161,7 +169,7 @@ impl RestorePlanner<'_> {
     }
 
     fn plan_restore_from(&self, store: &str, volume: Option<&String>, data: DataState) -> RestorePlan {
-        let (setup, from) = (&self.recovery_info.setup, storage_name_of_volume(store));
+        let from = storage_name_of_volume(store);
         let Some((node, to)) = self.find_target_node_and_storage(store) else {
             return RestorePlan::unrecoverable(format!(
                 "no other node that reaches {from} has {} free on one storage",
@@ -173,7 +181,11 @@ impl RestorePlanner<'_> {
             None,
             data,
         );
-        set_restore_time(&mut plan, estimate_restore_time(setup.backup_bytes(), from, to, self.facts.view));
+        set_restore_time(
+            &mut plan,
+            estimate_guest_restore_time(self.recovery_info, from, to, self.facts),
+            self.facts.rules,
+        );
         if volume.is_none() {
             plan.notes.push(format!(
                 "the backups on {from} cannot be listed, so the commands take the newest one that is finished and fits the guest, and print its date"
@@ -196,8 +208,19 @@ fn with_obstacles(mut plan: RestorePlan, obstacles: Vec<UnmetRequirement>) -> Re
     plan
 }
 
-pub(crate) fn set_restore_time(plan: &mut RestorePlan, restore: RestoreTime) {
+/// The time of a guest's recovery apart from the restore of its disks.
+pub(crate) fn start_time(rules: &RecoveryRules) -> Period {
+    if rules.has_restore_key { SCRIPT_START_TIME } else { MANUAL_START_TIME }
+}
+
+/// Rounds a recovery time up. What people do by hand is known to a minute at best, and so is a long restore.
+pub(crate) fn round_recovery_time(time: Duration, rules: &RecoveryRules) -> Period {
+    let is_exact = rules.has_restore_key && time < EXACT_TIME_MAX;
+    if is_exact { Period::secs(time.as_secs().max(1)) } else { Period::rounded_up_to_minutes(time) }
+}
+
+pub(crate) fn set_restore_time(plan: &mut RestorePlan, restore: RestoreTime, rules: &RecoveryRules) {
     plan.takes =
-        restore.at_least.map(|copying| Period::rounded_up_to_minutes(copying.0.saturating_add(MANUAL_START_TIME.0)));
+        restore.at_least.map(|copying| round_recovery_time(copying.0.saturating_add(start_time(rules).0), rules));
     plan.basis = Some(restore.basis);
 }

@@ -93,6 +93,7 @@ pub(crate) fn remind_of_restore_test(catalog: &mut RecoveryCatalog, view: &Decis
     let (every, reminded) = (view.rules.recovery.trial_every.0, *catalog.cluster.reminded_at.get_or_insert(view.now));
     let last = view.state.trials.iter().fold(reminded, |last, trial| last.max(trial.at));
     if every.is_zero()
+        || super::automatic_tests::test_rules_if_enabled(view.rules).is_some()
         || age_at(view.now, last) < every
         || view.state.outages.iter().any(|outage| outage.over_at.is_none())
     {

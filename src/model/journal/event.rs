@@ -13,7 +13,7 @@ use crate::notice::{ChannelName, NoticeUrgency};
 use crate::observed::{LocateTarget, PartKey, PartSource};
 use crate::plan::MoveMethod;
 use crate::rates::DrainTimes;
-use crate::recovery::{GuestOutcome, RestoreTest, VendorEntry};
+use crate::recovery::{GuestOutcome, RestoreTest, RestoreTestEvent, VendorEntry};
 use crate::rules::ProofCheck;
 use crate::time::{Period, Time};
 use crate::wait::Wait;
@@ -392,6 +392,8 @@ pub enum JournalEvent {
     RedCard { guests: Vec<GuestId>, finding: String },
     #[serde(rename = "restore-tried")]
     RestoreTried { trial: RestoreTest },
+    #[serde(rename = "restore-test-changed")]
+    RestoreTestChanged { test: RestoreTestEvent },
     #[serde(rename = "outage-seen")]
     OutageSeen { node: NodeName, headline: String },
     #[serde(rename = "recovery-begun")]

@@ -475,6 +475,7 @@ impl fmt::Display for JournalEvent {
             | Self::OtherKernel { .. }
             | Self::RedCard { .. }
             | Self::RestoreTried { .. }
+            | Self::RestoreTestChanged { .. }
             | Self::OutageSeen { .. }
             | Self::RecoveryBegun { .. }
             | Self::PowerOffAttested { .. }

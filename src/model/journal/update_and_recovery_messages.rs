@@ -57,6 +57,7 @@ impl JournalEvent {
             Self::RedCard { guests, finding } => {
                 write!(f, "Recovery status red for {}: {finding}.", format_guest_ids(guests))
             }
+            Self::RestoreTestChanged { test } => write!(f, "{test}."),
             Self::RestoreTried { trial } => write!(f, "{trial}."),
             Self::OutageSeen { headline, .. } => write!(f, "{headline}."),
             Self::RecoveryBegun { by, cause, .. } => write!(f, "{by} begins the recovery: {cause}."),

@@ -101,6 +101,9 @@ pub struct Observed {
     /// The jobs of `pitlane-restore` on the nodes in the read plan.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub restore_jobs: BTreeMap<NodeName, Seen<crate::recovery::NodeRestoreJobs>>,
+    /// The copies of restore tests that the cluster lists. They are left out of `pve`.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub hidden_copies: BTreeSet<GuestId>,
     /// Backups, replication and processors for the nodes in the read plan.
     #[serde(default)]
     pub surveys: BTreeMap<NodeName, NodeSurvey>,
@@ -184,6 +187,7 @@ impl Observed {
             bmc: BTreeMap::new(),
             hardware: BTreeMap::new(),
             restore_jobs: BTreeMap::new(),
+            hidden_copies: BTreeSet::new(),
             power: BTreeMap::new(),
             power_calls: BTreeMap::new(),
             surveys: BTreeMap::new(),

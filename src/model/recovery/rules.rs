@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::GuestRecoveryInfo;
+use super::RestoreTestRules;
 use crate::ids::{GuestId, NodeName};
 use crate::machines::MachineDirectory;
 use crate::rules::SizeText;
@@ -49,8 +50,11 @@ pub struct RecoveryRules {
     /// The ids of guests whose loss you accept. Their recovery status is never red.
     #[schemars(with = "Vec<u32>")]
     pub accept: BTreeSet<GuestId>,
-    /// How often you are reminded to run a restore test; `0s` for never.
+    /// How often you are reminded to run a restore test; `0s` for never. With `tests` you are not reminded.
     pub trial_every: Period,
+    /// Automatic restore tests, which need `hand.restore_key`. Without this section there are none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub tests: Option<RestoreTestRules>,
     /// True if the SSH key for `pitlane-restore` (`hand.restore_key`) is configured. Without it pitlane only prints commands.
     #[schemars(skip)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
@@ -110,6 +114,7 @@ impl Default for RecoveryRules {
             promised_loss: BTreeMap::new(),
             accept: BTreeSet::new(),
             trial_every: Period::hours(7 * 24),
+            tests: None,
             has_restore_key: false,
             power_nodes: BTreeSet::new(),
             machines: MachineDirectory::default(),

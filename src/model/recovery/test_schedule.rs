@@ -5,6 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::ids::{GuestId, NodeName};
+use crate::text::sanitize::join_into_one_line;
 use crate::time::Time;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -67,5 +68,14 @@ impl fmt::Display for RestoreTestStage {
             Self::Booting => "booting",
             Self::RemovingCopy => "removing the copy",
         })
+    }
+}
+
+impl fmt::Display for RunningRestoreTest {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let Self { guest, name, node, copy, stage, .. } = self;
+        write!(f, "Restore test of {guest} ({name}), as copy {copy} on {node}: {stage}")?;
+        self.percent.iter().try_for_each(|percent| write!(f, ", {percent} %"))?;
+        self.problem.iter().try_for_each(|problem| write!(f, "; {}", join_into_one_line(problem).trim_end_matches('.')))
     }
 }

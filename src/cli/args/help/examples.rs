@@ -48,6 +48,7 @@ pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("Switch to the guest's next backup", r#"pitlane recovery failed 304 --reason "does not boot""#),
     ("Leave a guest out", r#"pitlane recovery skip 307 --reason "will be rebuilt""#),
     ("End the recovery", "pitlane recovery close pve3"),
+    ("Test a guest's backup, and wait for the result", "pitlane recovery test 304 --wait"),
     ("Print the commands to test a guest's backup", "pitlane recovery trial 304"),
     ("Record the result of a restore test", "pitlane recovery tried 304 --from pbs --to local-lvm --took 12m30s"),
     ("List open and closed cases", "pitlane cases"),

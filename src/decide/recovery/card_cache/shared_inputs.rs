@@ -23,6 +23,7 @@ pub(super) struct SharedInputs {
     /// HA's rules, if the last turn read them. Otherwise those of the catalog apply.
     observed_ha_rules: Option<HaRules>,
     restore_tests: Vec<RestoreTest>,
+    tests_enabled_since: Option<Time>,
     /// A hash of each node's `NodeTraits` and of what the cluster would lose if that node failed.
     nodes_hash: u64,
 }
@@ -44,6 +45,7 @@ impl SharedInputs {
             rules: view.rules.clone(),
             observed_ha_rules: view.ha_rules().ok().cloned(),
             restore_tests: view.state.trials.clone(),
+            tests_enabled_since: view.state.test_ledger.enabled_since,
             nodes_hash: hasher.finish(),
         }
     }

@@ -7,7 +7,7 @@ use pitlane_model::recovery::{DataState, FindingKind, GuestRecoveryInfo, Recover
 use pitlane_model::text::words::{format_list, it_or_them};
 use pitlane_model::time::{age_at, format_timestamp};
 
-use super::{MANUAL_START_TIME, RestorePlanner};
+use super::{RestorePlanner, start_time};
 use crate::placement::ArrivalMethod;
 
 /// The key of a container's root disk, which Proxmox refuses to remove.
@@ -63,7 +63,7 @@ impl RestorePlanner<'_> {
             notes: left_out.iter().map(|disk| describe_disk_loss(disk, "was never replicated")).collect(),
             ..RestorePlan::new(
                 RestoreMethod::Replica { job: job.clone() },
-                Some(MANUAL_START_TIME),
+                Some(start_time(self.facts.rules)),
                 DataState::AsOf(synced),
             )
         };

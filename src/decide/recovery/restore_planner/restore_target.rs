@@ -29,7 +29,7 @@ impl RestorePlanner<'_> {
         best.map(|(_, place)| place)
     }
 
-    pub(super) fn can_reach_backup(&self, node: &NodeName, store: &str) -> bool {
+    pub(crate) fn can_reach_backup(&self, node: &NodeName, store: &str) -> bool {
         // With some API tokens, a backup storage appears only in the configuration and is missing from the nodes'
         // storage lists.
         let is_listed =

@@ -7,6 +7,7 @@ mod clusters;
 mod history;
 mod moves;
 mod nodes;
+mod owed;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -18,6 +19,7 @@ pub use moves::{GuestMove, MoveProgress, collect_guest_moves};
 pub use nodes::{
     LastFault, LastKnownCluster, LastVerdict, NodeDisplayState, NodeLoad, NodeSummary, OsdCount, VerdictOutcome,
 };
+pub use owed::OwedView;
 use serde::{Deserialize, Serialize};
 
 use super::certificate_pin::PinState;
@@ -29,10 +31,9 @@ use crate::ids::{CaseId, NodeName, RequestId};
 use crate::journal::JournalEntry;
 use crate::node_state::{CustomerObjection, NodeSituation};
 use crate::observed::Observed;
-use crate::owed::Owed;
-use crate::owed::undo_commands;
 use crate::plan::{Plan, PlanEffect};
 use crate::rates::DrainTimes;
+use crate::recovery::RunningRestoreTest;
 use crate::request::RequestReply;
 use crate::rules::{AutomationMode, Rules};
 use crate::seen::PortError;
@@ -230,6 +231,9 @@ pub struct ServiceStatus {
     pub outages: BTreeMap<NodeName, String>,
     #[serde(default)]
     pub red_cards: usize,
+    /// The restore tests whose copy may exist.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub restore_tests: Vec<RunningRestoreTest>,
     pub cases: Vec<CaseListEntry>,
     pub faults: Vec<Fault>,
     pub unplaced: Vec<UnmappedAlert>,
@@ -407,27 +411,6 @@ pub struct RequestReceipt {
 pub struct RequestStatus {
     pub request: RequestId,
     pub reply: Option<RequestReply>,
-}
-
-/// What one case owes, and the shell commands that undo it.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct OwedView {
-    pub case: CaseId,
-    pub node: NodeName,
-    pub owed: Owed,
-    pub shell: Vec<String>,
-}
-
-impl OwedView {
-    /// Returns `None` if the case owes nothing.
-    pub fn from_case(case: &Case) -> Option<Self> {
-        (!case.owed.is_settled()).then(|| Self {
-            case: case.id,
-            node: case.node.clone(),
-            owed: case.owed.clone(),
-            shell: undo_commands::commands_to_undo(&case.node, &case.owed),
-        })
-    }
 }
 
 /// The inputs of one turn, with which its decision can be repeated. This is the bug report that `GET /api/v1/observed`

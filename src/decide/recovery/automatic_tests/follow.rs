@@ -1,0 +1,219 @@
+//! Takes a test from its plan to its result: sends its job, cancels it when it has to give way, and records its end.
+
+use std::time::Duration;
+
+use pitlane_model::journal::JournalEvent;
+use pitlane_model::recovery::{
+    CopyMaker, CopyRemoval, NodeRestoreJobs, Postponement, RestoreCall, RestoreCallAction, RestoreJob, RestoreJobState,
+    RestoreJobStatus, RestoreStep, RestoreTestChange, RestoreTestEvent, RestoreTestLedger, SpentTest, TestCopy,
+    TestCopyPhase,
+};
+use pitlane_model::state::TurnDecision;
+use pitlane_model::time::{Period, age_at, time_after};
+
+use super::choice::{next_copy_id, test_job_id};
+use super::gate::ClusterActivity;
+use super::outcome::{NoResultCause, TestOutcome, judge_job};
+use super::{budget, hiding, notices, test_rules_if_enabled};
+use crate::notices::add_journal_entry;
+use crate::view::DecisionView;
+
+/// How long a planned test waits for the first answer of its node's script.
+const FIRST_ANSWER_TIMEOUT: Duration = Duration::from_secs(30);
+/// How many IDs one test tries.
+const IDS_PER_TEST_MAX: u32 = 3;
+/// How long a node gets no test after its script did not answer or refused one.
+const NODE_POSTPONEMENT: Duration = Duration::from_secs(3600);
+/// How long a guest waits after a test that would end in the same way again. It is less than a day, so that the guest is
+/// first in the next night.
+const GUEST_POSTPONEMENT: Duration = Duration::from_secs(16 * 3600);
+/// How long a guest waits after its test gave way.
+const INTERRUPTION_POSTPONEMENT: Duration = Duration::from_secs(600);
+
+/// The working state of the restore tests in one turn.
+pub(super) struct TestTurn<'t> {
+    pub ledger: RestoreTestLedger,
+    pub activity: &'t ClusterActivity<'t>,
+    pub view: &'t DecisionView<'t>,
+    pub decision: &'t mut TurnDecision,
+}
+
+impl TestTurn<'_> {
+    pub(super) fn add_planned_copy(&mut self, copy: TestCopy) {
+        self.ledger.postponed_guests.remove(&copy.job.guest);
+        self.ledger.postponed_nodes.remove(&copy.job.node);
+        (self.ledger.last_copy, self.ledger.searched_at) = (Some(copy.id), None);
+        self.ledger.copies.push(copy);
+    }
+
+    /// Advances every copy, and drops those that are not owed any longer.
+    pub(super) fn follow_copies(&mut self) {
+        let view = self.view;
+        for mut copy in std::mem::take(&mut self.ledger.copies) {
+            let reading = view.seen.restore_jobs.get(&copy.job.node);
+            let report = reading.and_then(|seen| seen.fresh_value(view.now, view.rules.limits.fresh_for.0).ok());
+            copy.maker = hiding::confirmed_maker(&copy, report, view.seen);
+            let is_owed = match copy.phase {
+                TestCopyPhase::Planned => self.send_job_returning_is_owed(&mut copy, report),
+                TestCopyPhase::Sent | TestCopyPhase::Cancelling { .. } => {
+                    self.follow_job_returning_is_owed(&mut copy, report)
+                }
+                TestCopyPhase::Ended(_) => self.follow_removal_returning_is_owed(&mut copy, report),
+            };
+            if is_owed {
+                self.report_if_stuck(&mut copy);
+                self.ledger.copies.push(copy);
+            }
+        }
+    }
+
+    fn send_job_returning_is_owed(&mut self, copy: &mut TestCopy, report: Option<&NodeRestoreJobs>) -> bool {
+        if let Some(reason) = self.reason_to_cancel(copy) {
+            self.record_missing_result(copy, NoResultCause::Interrupted, reason);
+            return false;
+        }
+        if report.is_none() {
+            if age_at(self.view.now, copy.started_at) < FIRST_ANSWER_TIMEOUT {
+                return true;
+            }
+            let silent = || format!("pitlane-restore on {} does not answer", copy.job.node);
+            let reason = copy.describe_problem(self.view.seen).unwrap_or_else(silent);
+            self.record_missing_result(copy, NoResultCause::Node, reason);
+            return false;
+        }
+        copy.phase = TestCopyPhase::Sent;
+        let (from, to, by) = (copy.from.clone(), copy.to.clone(), copy.requested_by.clone());
+        self.record_change(copy, RestoreTestChange::Started { from, to, by });
+        self.call_script(RestoreCallAction::Begin(copy.job.clone()));
+        true
+    }
+
+    fn follow_job_returning_is_owed(&mut self, copy: &mut TestCopy, report: Option<&NodeRestoreJobs>) -> bool {
+        let status = report.and_then(|report| report.jobs.get(&copy.job.id));
+        if let Some(status) = status.filter(|status| status.state != RestoreJobState::Running) {
+            let is_marked = report.is_some_and(|report| copy.is_marked_in(report));
+            return self.record_end_returning_is_owed(copy, status, is_marked)
+                && (copy.phase == TestCopyPhase::Planned || self.follow_removal_returning_is_owed(copy, report));
+        }
+        if let Some(reason) = self.reason_to_cancel(copy).filter(|_| copy.phase == TestCopyPhase::Sent) {
+            self.record_change(copy, RestoreTestChange::Cancelling { reason: reason.clone() });
+            copy.phase = TestCopyPhase::Cancelling { since: self.view.now, reason };
+        }
+        match (&copy.phase, report) {
+            (TestCopyPhase::Cancelling { .. }, Some(_)) => {
+                self.call_script(RestoreCallAction::Cancel { node: copy.job.node.clone(), id: copy.job.id.clone() });
+            }
+            (_, Some(_)) if status.is_none() => self.call_script(RestoreCallAction::Begin(copy.job.clone())),
+            (_, None) if self.is_gone_without_report(copy) => {
+                let reason = format!("the result could not be read from {}", copy.job.node);
+                self.ledger.retired_ids.insert(copy.id);
+                self.record_missing_result(copy, NoResultCause::Node, reason);
+                self.record_change(copy, RestoreTestChange::CopyGone);
+                return false;
+            }
+            _ => {}
+        }
+        true
+    }
+
+    fn reason_to_cancel(&self, copy: &TestCopy) -> Option<String> {
+        let (view, node) = (self.view, &copy.job.node);
+        if test_rules_if_enabled(view.rules).is_none() {
+            Some("automatic restore tests were switched off".to_owned())
+        } else if view.cluster().is_ok_and(|cluster| !cluster.is_online(node)) {
+            Some(format!("{node} is offline"))
+        } else if view.now >= copy.ends_by {
+            let limit = Period::rounded_up_to_minutes(age_at(copy.ends_by, copy.started_at));
+            Some(format!("it has reached its time limit of {limit}"))
+        } else if copy.calendar_closes.is_some_and(|closes| view.now >= closes) {
+            Some("its calendar has closed".to_owned())
+        } else {
+            self.activity.reason_to_give_way(Duration::ZERO)
+        }
+    }
+
+    /// Records how the job ended. If its ID was taken, the copy is planned again with another ID.
+    fn record_end_returning_is_owed(
+        &mut self,
+        copy: &mut TestCopy,
+        status: &RestoreJobStatus,
+        is_marked: bool,
+    ) -> bool {
+        let now = self.view.now;
+        let outcome = judge_job(copy, status, now);
+        let is_id_taken = matches!(outcome, TestOutcome::NoResult { cause: NoResultCause::IdTaken, .. });
+        let is_restore = |step: &RestoreStep| matches!(step, RestoreStep::RestoreCopy { .. });
+        let has_restore_broken_off = matches!(status.state, RestoreJobState::Failed | RestoreJobState::Lost)
+            && copy.job.steps.get(status.steps_done).is_some_and(is_restore);
+        if is_id_taken || is_marked || has_restore_broken_off {
+            self.ledger.retired_ids.insert(copy.id);
+        }
+        let has_copied = hiding::has_job_made_copy(copy, status) || is_marked;
+        // A job that ended while pitlane was down has not taken all that time.
+        let took = Period::secs(age_at(now.min(copy.ends_by), copy.started_at).as_secs());
+        self.ledger.recent.retain(|spent| budget::counts_at(spent, now));
+        self.ledger.recent.push(SpentTest { started_at: copy.started_at, took: has_copied.then_some(took) });
+        match outcome {
+            TestOutcome::Result(trial) => {
+                self.decision.records.extend(trial.to_writes_with_history());
+                add_journal_entry(self.view, self.decision, JournalEvent::RestoreTried { trial });
+            }
+            TestOutcome::NoResult { cause, reason } => {
+                if let Some(next) = self.copy_with_another_id(copy).filter(|_| is_id_taken && !has_copied) {
+                    self.record_change(copy, RestoreTestChange::EndedWithoutResult { reason });
+                    self.ledger.last_copy = Some(next.id);
+                    *copy = next;
+                    return true;
+                }
+                self.record_missing_result(copy, cause, reason);
+            }
+        }
+        let removal = CopyRemoval { since: now, attempts: 0, attempted_at: None, released_at: None, failure: None };
+        copy.phase = TestCopyPhase::Ended(removal);
+        has_copied
+    }
+
+    fn copy_with_another_id(&self, copy: &TestCopy) -> Option<TestCopy> {
+        let tests = test_rules_if_enabled(self.view.rules).filter(|_| copy.refused_ids + 1 < IDS_PER_TEST_MAX)?;
+        let (id, now) = (next_copy_id(&self.ledger, tests, self.view).ok()?, self.view.now);
+        Some(TestCopy {
+            id,
+            job: RestoreJob { id: test_job_id(id, now), copy: Some(id), ..copy.job.clone() },
+            started_at: now,
+            ends_by: time_after(now, tests.time_limit_for(copy.bytes)),
+            refused_ids: copy.refused_ids + 1,
+            phase: TestCopyPhase::Planned,
+            maker: CopyMaker::Unconfirmed,
+            ..copy.clone()
+        })
+    }
+
+    /// Records that the test has no result, and postpones whatever would make the next one end in the same way.
+    fn record_missing_result(&mut self, copy: &TestCopy, cause: NoResultCause, reason: String) {
+        let now = self.view.now;
+        let postponement = |time| Postponement { until: time_after(now, time), reason: reason.clone() };
+        let time = match cause {
+            NoResultCause::Guest | NoResultCause::IdTaken => GUEST_POSTPONEMENT,
+            NoResultCause::Node | NoResultCause::Interrupted => INTERRUPTION_POSTPONEMENT,
+        };
+        self.ledger.postponed_guests.insert(copy.job.guest, postponement(time));
+        if cause == NoResultCause::Node {
+            self.ledger.postponed_nodes.insert(copy.job.node.clone(), postponement(NODE_POSTPONEMENT));
+        }
+        if cause != NoResultCause::Interrupted {
+            let text = format!("guest {} ({}): {reason}", copy.job.guest, copy.name);
+            notices::notify_test_not_run(&text, self.view, self.decision);
+        }
+        self.record_change(copy, RestoreTestChange::EndedWithoutResult { reason });
+    }
+
+    pub(super) fn record_change(&mut self, copy: &TestCopy, change: RestoreTestChange) {
+        let test = RestoreTestEvent { guest: copy.job.guest, node: copy.job.node.clone(), copy: copy.id, change };
+        add_journal_entry(self.view, self.decision, JournalEvent::RestoreTestChanged { test });
+    }
+
+    pub(super) fn call_script(&mut self, action: RestoreCallAction) {
+        let not_after = time_after(self.view.now, self.view.rules.limits.step_for.0);
+        self.decision.restore_calls.push(RestoreCall { action, not_after });
+    }
+}

@@ -1,0 +1,113 @@
+//! Sees to it that a test's copy is removed. The test's own job does that, unless it is interrupted or Proxmox refuses.
+
+use std::time::Duration;
+
+use pitlane_model::recovery::{
+    CopyRemoval, NodeRestoreJobs, RestoreCallAction, RestoreJob, RestoreJobState, RestoreStep, RestoreTestChange,
+    TestCopy, TestCopyPhase,
+};
+use pitlane_model::time::{Time, age_at, is_within_last};
+
+use super::follow::TestTurn;
+use super::notices;
+
+/// The pause after a failed removal grows by this time with each attempt, up to `RETRY_STEPS_MAX` times.
+const RETRY_STEP: Duration = Duration::from_secs(300);
+const RETRY_STEPS_MAX: u32 = 12;
+/// How long after the end or the cancellation of its test a copy may exist before operators are told.
+const STUCK_AFTER: Duration = Duration::from_secs(1800);
+/// How long the cluster may still list a removed copy. A guest that has the ID after that is somebody else's.
+const LIST_LAG_MAX: Duration = Duration::from_secs(60);
+/// How long after its time limit a job that cannot be read is assumed to have ended.
+const UNREAD_JOB_GRACE: Duration = Duration::from_secs(600);
+
+impl TestTurn<'_> {
+    pub(super) fn follow_removal_returning_is_owed(
+        &mut self,
+        copy: &mut TestCopy,
+        report: Option<&NodeRestoreJobs>,
+    ) -> bool {
+        let TestCopyPhase::Ended(mut removal) = copy.phase.clone() else { return true };
+        let now = self.view.now;
+        let is_gone = match report {
+            Some(report) if copy.is_marked_in(report) => {
+                self.attempt_removal(copy, &mut removal, report);
+                false
+            }
+            Some(_) if self.is_seen_unlisted(copy) => true,
+            Some(_) => {
+                let released_at = *removal.released_at.get_or_insert(now);
+                self.view.cluster().is_ok() && !is_within_last(now, released_at, LIST_LAG_MAX)
+            }
+            None => self.is_gone_without_report(copy),
+        };
+        copy.phase = TestCopyPhase::Ended(removal);
+        if is_gone {
+            self.record_change(copy, RestoreTestChange::CopyGone);
+            if copy.is_reported_stuck {
+                notices::notify_stuck_copy_gone(copy, self.view, self.decision);
+            }
+        }
+        !is_gone
+    }
+
+    /// Sends the job that removes the copy, and a new one some time after it has failed.
+    fn attempt_removal(&mut self, copy: &TestCopy, removal: &mut CopyRemoval, report: &NodeRestoreJobs) {
+        let now = self.view.now;
+        let status = report.jobs.get(&removal_job(copy, removal.attempts).id);
+        if let Some(status) = status {
+            if status.state == RestoreJobState::Running {
+                return;
+            }
+            removal.failure.clone_from(&status.reason);
+            let pause = RETRY_STEP * removal.attempts.min(RETRY_STEPS_MAX);
+            if removal.attempted_at.is_some_and(|at| is_within_last(now, at, pause)) {
+                return;
+            }
+        }
+        if let Some(reason) = self.activity.reason_not_to_act() {
+            removal.failure = Some(reason);
+            return;
+        }
+        if status.is_some() || removal.attempts == 0 {
+            (removal.attempts, removal.attempted_at) = (removal.attempts + 1, Some(now));
+        }
+        self.call_script(RestoreCallAction::Begin(removal_job(copy, removal.attempts)));
+    }
+
+    /// Whether the copy counts as gone although the script cannot be asked, as when its key was taken away.
+    pub(super) fn is_gone_without_report(&self, copy: &TestCopy) -> bool {
+        let has_job_ended =
+            matches!(copy.phase, TestCopyPhase::Ended(_)) || age_at(self.view.now, copy.ends_by) > UNREAD_JOB_GRACE;
+        has_job_ended && self.is_seen_unlisted(copy)
+    }
+
+    fn is_seen_unlisted(&self, copy: &TestCopy) -> bool {
+        self.view.ensure_guests_visible().and(self.view.cluster()).is_ok()
+            && !self.view.seen.hidden_copies.contains(&copy.id)
+    }
+
+    pub(super) fn report_if_stuck(&mut self, copy: &mut TestCopy) {
+        let since: Time = match &copy.phase {
+            TestCopyPhase::Planned | TestCopyPhase::Sent => return,
+            TestCopyPhase::Cancelling { since, .. } => *since,
+            TestCopyPhase::Ended(removal) => removal.since,
+        };
+        if copy.is_reported_stuck || age_at(self.view.now, since) < STUCK_AFTER {
+            return;
+        }
+        copy.is_reported_stuck = true;
+        self.ledger.retired_ids.insert(copy.id);
+        let reason = copy.describe_problem(self.view.seen).unwrap_or_else(|| "its removal does not end".to_owned());
+        notices::notify_stuck_copy(copy, &reason, self.view, self.decision);
+        self.record_change(copy, RestoreTestChange::CopyStuck { reason });
+    }
+}
+
+fn removal_job(copy: &TestCopy, attempt: u32) -> RestoreJob {
+    RestoreJob {
+        id: format!("{}-remove-{attempt}", copy.job.id),
+        steps: vec![RestoreStep::RemoveCopy],
+        ..copy.job.clone()
+    }
+}

@@ -1,0 +1,181 @@
+//! The edges that the stories do not reach: the order of the two readings, and every way in which a job can end.
+
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::{Guest, GuestKind, Observed};
+use pitlane_model::recovery::{
+    BackupSearch, CopyMaker, NodeRestoreJobs, RestoreJob, RestoreJobState, RestoreJobStatus, RestoreRefusal,
+    RestoreStep, RestoreTestLedger, RestoreTestResult, RestoreTestRules, SpentTest, TestCopy, TestCopyPhase,
+};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::state::StoredState;
+use pitlane_model::time::Period;
+use pitlane_model::wait::Wait;
+
+use super::budget::earliest_start;
+use super::choice::next_copy_id;
+use super::hide_test_copies;
+use super::outcome::{NoResultCause, TestOutcome, judge_job};
+use crate::emptiness::confirm_node_is_empty;
+use crate::fixture::{NOW, change_snapshots, observed_cluster, running_vm_on, secs_after_noon, test_rules};
+use crate::view::DecisionView;
+
+const COPY: GuestId = GuestId(990_000);
+const JOB: &str = "test-990000-1";
+
+fn sent_copy(maker: CopyMaker) -> TestCopy {
+    let search = BackupSearch { storage: "pbs".into(), volume: None, identifiers: Vec::new(), not_before: None };
+    let steps = vec![
+        RestoreStep::FindBackup(search),
+        RestoreStep::RestoreCopy { storage: "scratch".into() },
+        RestoreStep::IsolateCopy,
+        RestoreStep::StartCopy,
+        RestoreStep::AskAgent { seconds: 60 },
+        RestoreStep::RemoveCopy,
+    ];
+    let (id, node) = (JOB.to_owned(), "pve2".into());
+    TestCopy {
+        id: COPY,
+        job: RestoreJob { id, node, guest: GuestId(101), kind: GuestKind::Qemu, copy: Some(COPY), steps },
+        name: "shop".into(),
+        from: "pbs".into(),
+        to: "scratch".into(),
+        bytes: 1 << 30,
+        requested_by: None,
+        started_at: secs_after_noon(NOW - 60),
+        ends_by: secs_after_noon(NOW + 600),
+        calendar_closes: None,
+        refused_ids: 0,
+        phase: TestCopyPhase::Sent,
+        maker,
+        is_reported_stuck: false,
+    }
+}
+
+fn job_status(state: RestoreJobState, steps_done: usize, refusal: Option<RestoreRefusal>) -> RestoreJobStatus {
+    RestoreJobStatus {
+        state,
+        steps_done,
+        percent: None,
+        backup: None,
+        restore_millis: (steps_done > 1).then_some(12_400),
+        boot_millis: (steps_done > 4).then_some(7_600),
+        refusal,
+        reason: Some("why".into()),
+        lines: Vec::new(),
+    }
+}
+
+fn state_with(copy: TestCopy) -> StoredState {
+    StoredState { test_ledger: RestoreTestLedger { copies: vec![copy], ..Default::default() }, ..Default::default() }
+}
+
+#[test]
+fn only_a_failed_restore_or_start_counts_against_the_backup() {
+    use RestoreJobState::{Cancelled, Failed, Lost, Succeeded};
+    let cases = [
+        (Succeeded, 6, None, Ok(RestoreTestResult::Answered)),
+        (Failed, 5, None, Ok(RestoreTestResult::Answered)),
+        (Lost, 5, None, Ok(RestoreTestResult::Answered)),
+        (Failed, 1, None, Ok(RestoreTestResult::Failed)),
+        (Failed, 3, None, Ok(RestoreTestResult::Failed)),
+        (Failed, 2, None, Ok(RestoreTestResult::BootNotSeen)),
+        (Failed, 3, Some(RestoreRefusal::NotIsolated), Ok(RestoreTestResult::BootNotSeen)),
+        (Failed, 0, None, Err(NoResultCause::Guest)),
+        (Failed, 0, Some(RestoreRefusal::BackupUnusable), Err(NoResultCause::Guest)),
+        (Failed, 1, Some(RestoreRefusal::Other), Err(NoResultCause::Guest)),
+        (Failed, 1, Some(RestoreRefusal::WouldOverwrite), Err(NoResultCause::IdTaken)),
+        (Failed, 3, Some(RestoreRefusal::NoQuorum), Err(NoResultCause::Node)),
+        (Lost, 1, None, Err(NoResultCause::Node)),
+        (Cancelled, 3, None, Err(NoResultCause::Guest)),
+    ];
+    for (state, steps_done, refusal, expected) in cases {
+        let status = job_status(state, steps_done, refusal);
+        let judged = match judge_job(&sent_copy(CopyMaker::Script), &status, secs_after_noon(NOW)) {
+            TestOutcome::Result(test) => Ok(test.result()),
+            TestOutcome::NoResult { cause, .. } => Err(cause),
+        };
+        assert_eq!(judged, expected, "{status:?}");
+    }
+}
+
+#[test]
+fn the_copy_is_hidden_whichever_reading_is_newer_and_a_stranger_is_not() {
+    use CopyMaker::{Script, Stranger, Unconfirmed};
+    use RestoreJobState::{Failed, Running, Succeeded};
+    let report = |status: Option<RestoreJobStatus>, is_marked: bool| {
+        let jobs = status.map(|status| (JOB.to_owned(), status)).into_iter().collect();
+        let copies = is_marked.then(|| (COPY, JOB.to_owned())).into_iter().collect();
+        Seen::known(NodeRestoreJobs { jobs, copies, ..Default::default() }, secs_after_noon(NOW))
+    };
+    let unreachable = || Seen::from(PortError::Unreachable("no route".into()));
+    let plain = || running_vm_on("pve2");
+    let restoring = || Guest { lock: Some("create".into()), ..plain() };
+    let refused = || Some(job_status(Failed, 1, Some(RestoreRefusal::WouldOverwrite)));
+    let cases = [
+        ("marked", Unconfirmed, report(Some(job_status(Running, 4, None)), true), plain(), true),
+        ("the report is older than the mark", Unconfirmed, report(None, false), restoring(), true),
+        (
+            "the list is older than the removal",
+            Unconfirmed,
+            report(Some(job_status(Succeeded, 6, None)), false),
+            plain(),
+            true,
+        ),
+        ("the script is silent", Script, unreachable(), plain(), true),
+        ("a stranger came before the job", Unconfirmed, report(None, false), plain(), false),
+        ("a stranger restores", Unconfirmed, report(refused(), false), restoring(), false),
+        ("a stranger, and the script is silent", Unconfirmed, unreachable(), plain(), false),
+        ("a known stranger restores", Stranger, unreachable(), restoring(), false),
+        ("on another node", Script, unreachable(), running_vm_on("pve3"), false),
+    ];
+    for (what, maker, reading, listed, is_hidden) in cases {
+        let mut observed = observed_cluster();
+        change_snapshots(&mut observed, |cluster| drop(cluster.guests.insert(COPY, listed.clone())));
+        observed.restore_jobs.insert("pve2".into(), reading);
+        hide_test_copies(&state_with(sent_copy(maker)), &mut observed);
+        for snapshot in [&observed.pve.first, &observed.pve.second] {
+            assert_eq!(snapshot.last_value().expect("known").guests.is_empty(), is_hidden, "{what}");
+        }
+    }
+}
+
+#[test]
+fn a_node_with_a_stopped_copy_is_not_empty() {
+    let stuck = TestCopy { is_reported_stuck: true, ..sent_copy(CopyMaker::Script) };
+    let (state, rules, mut observed) = (state_with(stuck), test_rules(), observed_cluster());
+    let emptiness =
+        |observed: &Observed| confirm_node_is_empty(&"pve2".into(), &DecisionView::new(&state, observed, &rules));
+    assert!(emptiness(&observed).is_ok());
+    observed.hidden_copies.insert(COPY);
+    assert_eq!(emptiness(&observed).err(), Some(Wait::GuestsStillOnNode { guests: vec![COPY] }));
+}
+
+#[test]
+fn ids_rotate_and_leave_out_those_that_are_taken_or_retired() {
+    let (state, rules, mut observed) = (StoredState::default(), test_rules(), observed_cluster());
+    change_snapshots(&mut observed, |cluster| drop(cluster.guests.insert(GuestId(503), running_vm_on("pve1"))));
+    let tests = RestoreTestRules { first_id: 500, last_id: 503, ..Default::default() };
+    let next = |last: u32, retired: &[u32]| {
+        let retired_ids = retired.iter().copied().map(GuestId).collect();
+        let ledger = RestoreTestLedger { last_copy: Some(GuestId(last)), retired_ids, ..Default::default() };
+        next_copy_id(&ledger, &tests, &DecisionView::new(&state, &observed, &rules)).ok().map(|id| id.0)
+    };
+    assert_eq!(
+        [next(500, &[]), next(502, &[500]), next(7, &[]), next(500, &[500, 501, 502])],
+        [Some(501), Some(501), Some(500), None]
+    );
+}
+
+#[test]
+fn the_budget_frees_itself_a_day_after_each_test() {
+    let tests = RestoreTestRules { per_day: 3, time_per_day: Period::hours(2), ..Default::default() };
+    let spent = |hours_ago: u64, took| SpentTest { started_at: secs_after_noon(NOW - hours_ago * 3600), took };
+    let recent = vec![spent(20, Some(Period::mins(30))), spent(10, Some(Period::hours(1))), spent(5, None)];
+    let ledger = RestoreTestLedger { recent, ..Default::default() };
+    let start = |mins| {
+        let start = earliest_start(Period::mins(mins).0, &ledger, &tests, &test_rules(), secs_after_noon(NOW));
+        start.map_or_else(|delay| delay.until, |_| Some(secs_after_noon(NOW)))
+    };
+    let in_hours = |hours: u64| Some(secs_after_noon(NOW + hours * 3600));
+    assert_eq!([start(30), start(31), start(61), start(121)], [in_hours(0), in_hours(4), in_hours(14), None]);
+}
