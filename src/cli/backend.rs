@@ -128,6 +128,8 @@ pub struct Diagnosis {
     pub unrouted_alerts: BTreeSet<String>,
     /// What `customers.url` serves, with the notes about it.
     pub customer_list: Option<(pitlane_config::TableReport, Vec<pitlane_config::Mistake>)>,
+    /// Whether `pitlane-restore` answers on each node; empty without `hand.restore_key`.
+    pub restore_scripts: Vec<(NodeName, Result<(), PortError>)>,
 }
 
 /// What Proxmox says about the token's expiry and about HA maintenance through its API.

@@ -4,6 +4,7 @@
 
 mod privileges;
 mod proxmox_api;
+mod restore_script;
 
 use std::path::Path;
 
@@ -135,7 +136,9 @@ async fn add_external_system_findings(
         pins,
         unrouted_alerts: unrouted,
         customer_list,
+        restore_scripts,
     } = backend.diagnose_systems(config).await;
+    restore_script::add_restore_script_findings(&restore_scripts, findings);
     let SystemChecks { token_rights: rights, ceph_rights: ceph, helpers, sensors, tickets } = systems;
     // If Proxmox does not answer, that is reported once, below.
     if let (Some(checks), Some(Ok(_))) = (&api_checks, &rights) {

@@ -59,6 +59,7 @@ mod pve_writes;
 mod redfish_monitor;
 pub mod redfish_server;
 mod refusal_recordings;
+mod restore_script;
 mod rt_recordings;
 mod sign_in_oidc;
 mod sign_in_proxmox;

@@ -25,6 +25,8 @@ fn embedded_files_are_listed_written_and_valid() {
     }
     let helper = fs::metadata(dir.path().join("etc/pitlane-hand")).expect("written");
     assert_eq!(helper.permissions().mode() & 0o700, 0o700);
+    let restore = std::process::Command::new(dir.path().join("etc/pitlane-restore")).output().expect("it runs");
+    assert_eq!(restore.status.code(), Some(2), "with all its modules it prints its usage: {restore:?}");
     let (code, out, err) = run_pitlane(dir.path(), &["policy", "test", "etc/policies"]);
     assert_eq!(code, 0, "{out}{err}");
     let schema = fs::read_to_string(dir.path().join("etc/schemas/pitlane.json")).expect("written");

@@ -53,7 +53,40 @@ const EXAMPLE: &str = include_str!("../../../docs/pitlane.example.yaml");
 const SYSTEMD_UNIT: &str = include_str!("../../../docs/pitlane.service");
 const ROUND_EXAMPLE: &str = include_str!("../../../docs/round.example.yaml");
 const WORK_SCRIPT: &str = include_str!("../../adapters/helper/pitlane-work");
+const RESTORE_SCRIPT: &str = include_str!("../../adapters/helper/pitlane-restore");
 pub(crate) const HELPER_SCRIPT: &str = include_str!("../../adapters/helper/pitlane-hand");
+
+/// Embeds these Perl modules of `pitlane-restore`, as pairs of path and contents.
+macro_rules! restore_modules {
+    ($($name:literal),+ $(,)?) => {
+        [$((
+            concat!("PitlaneRestore/", $name, ".pm"),
+            include_str!(concat!("../../adapters/helper/PitlaneRestore/", $name, ".pm")),
+        )),+]
+    };
+}
+
+const RESTORE_MODULES: [(&str, &str); 19] = restore_modules!(
+    "Adjustments",
+    "Backups",
+    "Cluster",
+    "Commands",
+    "CopyRecords",
+    "CopyRemoval",
+    "GuestConfig",
+    "Isolation",
+    "JobRecords",
+    "JobRunner",
+    "JobValidation",
+    "Preconditions",
+    "Recovery",
+    "RestoreTest",
+    "RunningJob",
+    "Storages",
+    "System",
+    "Takeover",
+    "TakeoverMarks"
+);
 
 /// All bundled files, in the order in which they are listed.
 pub(crate) fn bundled_files() -> Vec<BundledFile> {
@@ -78,8 +111,13 @@ pub(crate) fn bundled_files() -> Vec<BundledFile> {
             program: true,
             ..file("pitlane-work", "The helper that updates and reboots a node in a rolling update", WORK_SCRIPT)
         },
+        BundledFile {
+            program: true,
+            ..file("pitlane-restore", "The helper that tests backups and restores guests", RESTORE_SCRIPT)
+        },
         explained(("round.example.yaml", ROUND_EXAMPLE)),
     ];
+    all.extend(RESTORE_MODULES.map(|(path, text)| file(path, "A Perl module of pitlane-restore", text)));
     all.extend(POLICIES.into_iter().map(explained));
     all.extend(POLICY_TESTS.into_iter().map(tests));
     all.extend(CALENDARS.into_iter().map(explained));

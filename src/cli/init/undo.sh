@@ -2,7 +2,7 @@
 # Takes back what `pitlane init` made on this Proxmox VE cluster. Run it as root on one member. Run twice, it changes nothing more.
 #
 # It removes the user pitlane@pve with its API tokens, its roles, the Ceph key client.pitlane, the SSH keys that may run the
-# helper and pitlane-work, and both scripts on every member.
+# helper, pitlane-work and pitlane-restore, and these scripts on every member.
 set -eu
 left=
 
@@ -36,7 +36,7 @@ if [ -e "$PVE/ceph.conf" ]; then
 fi
 
 keys=$PVE/priv/authorized_keys
-ours='command="/usr/local/sbin/pitlane-(hand|work)"'
+ours='command="/usr/local/sbin/pitlane-(hand|work|restore)"'
 if grep -qE "$ours" "$keys" 2>/dev/null; then
     say "SSH key of the helper"
     { grep -vE "$ours" "$keys" || :; } >"$keys.pitlane"
@@ -46,8 +46,8 @@ members=$(members)
 while read -r node address; do
     say "helper on $node"
     # A link is the package's, which removes it with itself.
-    on "$node" "$address" "for script in $ROOT/usr/local/sbin/pitlane-hand $ROOT/usr/local/sbin/pitlane-work; do
-        [ -L \$script ] || rm -f \$script; done" </dev/null || {
+    on "$node" "$address" "for script in $ROOT/usr/local/sbin/pitlane-hand $ROOT/usr/local/sbin/pitlane-work $ROOT/usr/local/sbin/pitlane-restore; do
+        [ -L \$script ] || rm -f \$script; done; rm -rf $ROOT/usr/local/lib/site_perl/PitlaneRestore" </dev/null || {
         say "WARNING: $node ($address) could not be reached; remove /usr/local/sbin/pitlane-hand there"
         left=1
     }

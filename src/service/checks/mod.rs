@@ -5,6 +5,7 @@ mod bmc;
 mod inspection;
 mod proxmox_api;
 mod reachability;
+mod restore_script;
 mod sensors;
 
 use std::sync::Arc;
@@ -34,7 +35,7 @@ pub(crate) async fn test_connections(config: &ClusterConfig, clock: Arc<dyn Cloc
 }
 
 pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Diagnosis {
-    let (systems, reachability, privileges, proxmox_api, pins, unrouted_alerts, customer_list) = tokio::join!(
+    let (systems, reachability, privileges, proxmox_api, pins, unrouted_alerts, customer_list, restore_scripts) = tokio::join!(
         probe_outside_systems(config, clock.clone()),
         reachability::probe_reachability_of_systems(config, clock.clone()),
         inspection::fetch_privileges(config, clock.clone()),
@@ -42,8 +43,9 @@ pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Cloc
         probe_pin_states_by_server(config, clock.clone()),
         inspection::find_unrouted_alert_names(config, clock.clone()),
         reachability::probe_customer_list_url(config),
+        restore_script::probe_restore_scripts(config),
     );
-    Diagnosis { systems, reachability, privileges, proxmox_api, pins, unrouted_alerts, customer_list }
+    Diagnosis { systems, reachability, privileges, proxmox_api, pins, unrouted_alerts, customer_list, restore_scripts }
 }
 
 async fn probe_outside_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> SystemChecks {

@@ -1,0 +1,76 @@
+# Chooses the backup of a job, restores it, and reads the progress of a restore from its output.
+package PitlaneRestore::Backups;
+use v5.36;
+use Exporter qw(import);
+use List::Util qw(any min sum0);
+use Time::Local qw(timegm_modern);
+
+use PitlaneRestore::Commands qw(query_api query_command);
+use PitlaneRestore::GuestConfig qw(parse_config);
+use PitlaneRestore::JobValidation qw($TIME $VOLUME is_matching_text);
+use PitlaneRestore::System qw(describe_error log_line monotonic_seconds refuse_job this_node);
+
+our @EXPORT_OK = qw(chosen_backup read_restore_percent run_restore);
+
+my $SIZE_OF_UNFINISHED_BACKUP = 1;
+
+sub find_backup($job, $search) {
+    my $storage = $search->{storage};
+    my $listed = query_api('/nodes/' . this_node() . "/storage/$storage/content", qw(--content backup --vmid), $job->{guest});
+    my @candidates = grep { is_finished_backup_of($job, $storage, $_) } @$listed;
+    if (defined $search->{volume}) {
+        @candidates = grep { $_->{volid} eq $search->{volume} } @candidates;
+    } elsif (my ($year, $month, $day, @time) = ($search->{not_before} // '') =~ $TIME) {
+        my $earliest = timegm_modern(reverse(@time), $day, $month - 1, $year);
+        @candidates = grep { ($_->{ctime} // 0) >= $earliest } @candidates;
+    }
+    my $problem = "storage $storage does not list " . ($search->{volume} // 'a finished backup') . " for guest $job->{guest}";
+    for my $backup (sort { ($b->{ctime} // 0) <=> ($a->{ctime} // 0) } @candidates) {
+        $job->assert_not_stopped;
+        my $text = eval { query_command(qw(pvesm extractconfig), $backup->{volid}) };
+        if (defined $text && has_identifier($text, $search->{identifiers})) {
+            $job->{backup} = { volume => $backup->{volid}, config => parse_config($text) };
+            log_line("Backup: $backup->{volid}");
+            return $job->update_status(backup => $backup->{volid}, backup_bytes => $backup->{size});
+        }
+        $problem = defined $text ? "$backup->{volid} is the backup of another guest that had the ID $job->{guest}"
+            : "the configuration in $backup->{volid} cannot be read: " . describe_error($@);
+        log_line($problem);
+    }
+    return refuse_job('backup-unusable', $problem);
+}
+
+sub is_finished_backup_of($job, $storage, $backup) {
+    my $volume = $backup->{volid};
+    return 0 if !is_matching_text($volume, $VOLUME) || index($volume, "$storage:") != 0;
+    my $kind = $backup->{subtype} // ($volume =~ m{/(?:vm/|vzdump-qemu-)} ? 'qemu' : $volume =~ m{/(?:ct/|vzdump-lxc-)} ? 'lxc' : '');
+    return $kind eq $job->{kind} && ($backup->{vmid} // '') eq $job->{guest} && ($backup->{size} // 0) != $SIZE_OF_UNFINISHED_BACKUP;
+}
+
+sub has_identifier($text, $identifiers) { return !@$identifiers || any { index(lc $text, lc) >= 0 } @$identifiers }
+
+sub chosen_backup($job) { return $job->{backup} // refuse_job('backup-unusable', 'the job has not chosen a backup before the restore') }
+
+# Restores the chosen backup under a free ID. Without `--force`, Proxmox itself refuses an ID that is in use.
+sub run_restore($job, $id, $storage, @overrides) {
+    my ($volume, $start) = (chosen_backup($job)->{volume}, monotonic_seconds());
+    # Unlike qmrestore, `qm create` can override settings of the backup.
+    my @command = $job->{kind} eq 'lxc' ? (qw(pct restore), $id, $volume) : (qw(qm create), $id, '--archive', $volume);
+    if (!eval { $job->run_long_task(@command, '--storage', $storage, @overrides); 1 }) {
+        my $error = $@;
+        $error =~ /(?:VM|CT) $id already exists/ ? refuse_job('would-overwrite', describe_error($error)) : die $error;
+    }
+    return $job->update_status(percent => 100, restore_millis => int 1000 * (monotonic_seconds() - $start));
+}
+
+# An archive file has one percentage for all disks. Proxmox Backup Server begins anew with each disk, so its bytes are added up.
+# Containers show no progress.
+sub read_restore_percent($output, $backup_bytes) {
+    my ($percent, $bytes) = $output =~ /.*^progress (\d{1,3})% \(read (\d+) bytes/ms or return;
+    return min 100, 0 + $percent if !$backup_bytes || $output !~ /^restore proxmox backup image/m;
+    my @finished = $output =~ /^restore image complete \(bytes=(\d+)/mg;
+    $bytes = 0 if rindex($output, "\nrestore image complete") > rindex($output, "\nprogress ");
+    return min 100, int 100 * sum0($bytes, @finished) / $backup_bytes;
+}
+
+1;

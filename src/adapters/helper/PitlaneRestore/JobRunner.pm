@@ -1,0 +1,91 @@
+# Runs the steps of one job in its systemd unit, and saves the result.
+package PitlaneRestore::JobRunner;
+use v5.36;
+use Exporter qw(import);
+
+use PitlaneRestore::Adjustments;
+use PitlaneRestore::Backups;
+use PitlaneRestore::CopyRecords qw(read_copy);
+use PitlaneRestore::CopyRemoval;
+use PitlaneRestore::JobRecords qw(claim_prepared_job);
+use PitlaneRestore::Preconditions;
+use PitlaneRestore::Recovery;
+use PitlaneRestore::RestoreTest;
+use PitlaneRestore::RunningJob;
+use PitlaneRestore::System qw(describe_error log_line write_to_journal);
+use PitlaneRestore::Takeover;
+
+our @EXPORT_OK = qw(run_prepared_job);
+
+# Each action gets the running job and the step. It returns if the step succeeded.
+my %ACTIONS = (
+    'assert-node-offline' => \&PitlaneRestore::Preconditions::assert_node_offline,
+    'assert-disk-unchanged' => \&PitlaneRestore::Preconditions::assert_disk_unchanged,
+    'assert-replica-consistent' => \&PitlaneRestore::Preconditions::assert_replica_consistent,
+    'assert-stopped' => \&PitlaneRestore::Preconditions::assert_guest_stopped,
+    'clear-cloudinit' => \&PitlaneRestore::Preconditions::assert_no_cloudinit_drive,
+    'find-backup' => \&PitlaneRestore::Backups::find_backup,
+    'stop' => \&PitlaneRestore::Takeover::stop_guest,
+    'disable-replication' => \&PitlaneRestore::Takeover::disable_replication,
+    'park-config' => \&PitlaneRestore::Takeover::park_config,
+    'unpark-config' => \&PitlaneRestore::Takeover::unpark_config,
+    'move-config' => \&PitlaneRestore::Takeover::move_config,
+    'restore' => \&PitlaneRestore::Recovery::restore_guest,
+    'start' => \&PitlaneRestore::Recovery::start_guest,
+    'migrate' => \&PitlaneRestore::Recovery::migrate_to_original_node,
+    'unlock' => \&PitlaneRestore::Adjustments::unlock_guest,
+    'detach-disks' => \&PitlaneRestore::Adjustments::detach_disks,
+    'attach-disks' => \&PitlaneRestore::Adjustments::attach_disks,
+    'replace-drive' => \&PitlaneRestore::Adjustments::replace_drive,
+    'forget-volume' => \&PitlaneRestore::Adjustments::forget_volume,
+    'eject-cd' => \&PitlaneRestore::Adjustments::eject_cd,
+    'eject-images' => \&PitlaneRestore::Adjustments::eject_images,
+    'show-changes' => \&PitlaneRestore::Adjustments::show_changes,
+    'restore-copy' => \&PitlaneRestore::RestoreTest::restore_copy,
+    'isolate-copy' => \&PitlaneRestore::RestoreTest::isolate_copy,
+    'start-copy' => \&PitlaneRestore::RestoreTest::start_copy,
+    'ask-agent' => \&PitlaneRestore::RestoreTest::wait_for_boot,
+    'remove-copy' => \&PitlaneRestore::CopyRemoval::remove_copy,
+);
+
+sub run_prepared_job($token) {
+    my ($request, $directory, $lock) = claim_prepared_job($token);
+    my $job = PitlaneRestore::RunningJob->new($request, $directory);
+    local $SIG{TERM} = sub { $job->{is_terminated} = 1 };
+    open STDOUT, '>>', "$directory/log" and open STDERR, '>&', \*STDOUT or die "cannot write the log: $!\n";
+
+    my $error = eval { run_steps($job); 1 } ? undef : $@;
+    my $was_cancelled = $error && !$job->{has_tried_removal} && $job->is_cancelled;
+    log_line(describe_error($error)) if $error;
+    if (!eval { remove_own_copy($job); 1 }) {
+        my $removal_error = $@;
+        log_line('The copy was not removed: ' . describe_error($removal_error));
+        $error //= $removal_error;
+    }
+    # A step that a shutdown interrupted has not failed. Without a result the job is reported as lost.
+    return if $error && $job->{is_terminated};
+    my %result =
+          $was_cancelled ? (state => 'cancelled', reason => 'the job was cancelled')
+        : $error         ? (state => 'failed', reason => describe_error($error), refusal => ref $error ? $error->{refusal} : undef)
+        :                  (state => 'succeeded');
+    $job->update_status(%result);
+    return write_to_journal("job $job->{id} for guest $job->{guest} $result{state}" . ($error ? ": $result{reason}" : ''));
+}
+
+sub run_steps($job) {
+    my $steps_done = 0;
+    for my $step (@{ $job->{steps} }) {
+        $job->assert_not_stopped if $step->{step} ne 'remove-copy';
+        $ACTIONS{ $step->{step} }->($job, $step);
+        $job->update_status(steps_done => ++$steps_done);
+    }
+    return;
+}
+
+sub remove_own_copy($job) {
+    return if !defined $job->{copy} || $job->{has_tried_removal};
+    my $copy = read_copy($job->{copy}) // return;
+    return $copy->{job} eq $job->{id} && PitlaneRestore::CopyRemoval::remove_copy($job);
+}
+
+1;

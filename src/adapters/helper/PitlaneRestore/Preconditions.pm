@@ -1,0 +1,45 @@
+# The steps of a recovery that only check something.
+package PitlaneRestore::Preconditions;
+use v5.36;
+use List::Util qw(maxstr uniq);
+
+use PitlaneRestore::Cluster qw(is_node_offline);
+use PitlaneRestore::Commands qw(query_command);
+use PitlaneRestore::GuestConfig qw(drive_volume is_cloudinit_volume is_guest_stopped read_config);
+use PitlaneRestore::Storages qw(list_guest_volumes);
+use PitlaneRestore::System qw(describe_error refuse_job);
+
+sub assert_node_offline($job, $step) {
+    return is_node_offline($step->{node}) || refuse_job('node-online', "the cluster does not list $step->{node} as offline");
+}
+
+sub assert_disk_unchanged($job, $step) {
+    my $drive = read_config($step->{node}, @$job{qw(kind guest)})->{settings}{ $step->{key} } // '';
+    return drive_volume($drive) eq $step->{volume}
+        || refuse_job('guest-changed', "$step->{key} of guest $job->{guest} is not $step->{volume}, as the plan assumes");
+}
+
+sub assert_guest_stopped($job, $step) {
+    read_config($step->{node}, @$job{qw(kind guest)});
+    return is_guest_stopped($step->{node}, @$job{qw(kind guest)}) || refuse_job('guest-runs', "guest $job->{guest} is running on $step->{node}");
+}
+
+# Replication sends the disks one after another, so a failure in between leaves them with data from different times.
+sub assert_replica_consistent($job, $step) {
+    my @newest;
+    for my $dataset (@{ $step->{datasets} }) {
+        my $listed = eval { query_command(qw(zfs list -H -t snapshot -o name), $dataset) }
+            // refuse_job('replica-unusable', "the replica $dataset cannot be read: " . describe_error($@));
+        push @newest, maxstr($listed =~ /\@(__replicate_\Q$step->{job}\E_.*)$/mg)
+            // refuse_job('replica-unusable', "$dataset has no snapshot of replication job $step->{job}");
+    }
+    return 1 < uniq(@newest) && refuse_job('replica-unusable', "the replicas of guest $job->{guest} are from different times: @newest");
+}
+
+sub assert_no_cloudinit_drive($job, $step) {
+    my ($volume) = grep { is_cloudinit_volume($_) } list_guest_volumes($step->{storage}, $job->{guest});
+    return $volume
+        && refuse_job('would-overwrite', "the old cloud-init drive $volume blocks the restore; if no guest uses it, run `pvesm free $volume`");
+}
+
+1;

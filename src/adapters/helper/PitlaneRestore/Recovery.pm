@@ -1,0 +1,82 @@
+# The steps that restore a taken guest, start it, and later move it back to its original node.
+package PitlaneRestore::Recovery;
+use v5.36;
+use List::Util qw(first uniq);
+
+use PitlaneRestore::Backups qw(chosen_backup run_restore);
+use PitlaneRestore::Cluster qw($PVE assert_quorum is_node_online read_replication_jobs);
+use PitlaneRestore::Commands qw(run_command);
+use PitlaneRestore::GuestConfig qw(config_path guest_identifiers guest_program is_guest_stopped locate_guest);
+use PitlaneRestore::System qw(log_line read_file refuse_job replace_file this_node);
+use PitlaneRestore::TakeoverMarks qw(assert_released require_mark require_marked_guest save_mark);
+
+my %MIGRATION_OPTIONS = (
+    qemu => { offline => [], online => ['--online'], 'online-with-local-disks' => [qw(--online --with-local-disks)] },
+    lxc => { offline => [], restart => ['--restart'] },
+);
+
+sub restore_guest($job, $step) {
+    my $id = $job->{guest};
+    assert_quorum();
+    my $place = locate_guest($id);
+    refuse_job('would-overwrite', "a guest on $place->{node} has the ID $id") if $place;
+    my $mark = require_mark($job, 'recovery');
+    refuse_job('not-ours', "guest $id was recovered and has been removed since") if $mark->{was_started};
+    assert_released($job, $mark);
+    $mark->{identifiers} = [uniq @{ $mark->{identifiers} }, guest_identifiers(chosen_backup($job)->{config})];
+    $mark->{firewall} //= read_file(firewall_path($id));
+    $mark->{was_restored} = 1;
+    save_mark($job, $mark);
+    my $error = eval { run_restore($job, $id, $step->{storage}); 1 } ? undef : $@;
+    put_back_firewall_rules($job, $mark);
+    return $error && die $error;
+}
+
+sub firewall_path($id) { return "$PVE/firewall/$id.fw" }
+
+# The guest's firewall rules survive its node. A restore replaces them with the older ones of the backup, and the failed
+# restore of a container deletes them.
+sub put_back_firewall_rules($job, $mark) {
+    my ($path, $rules) = (firewall_path($job->{guest}), $mark->{firewall} // return);
+    if ((read_file($path) // '') ne $rules) {
+        log_line('Keeping the firewall rules from before the failure');
+        replace_file($path, $rules);
+    }
+    delete $mark->{firewall};
+    return save_mark($job, $mark);
+}
+
+sub start_guest($job, $step) {
+    my ($kind, $id) = @$job{qw(kind guest)};
+    my $program = guest_program($kind);
+    my ($mark, $config) = require_marked_guest($job, 'recovery');
+    assert_released($job, $mark);
+    # An earlier job may have been killed before it could do these two things.
+    put_back_firewall_rules($job, $mark);
+    run_command($program, 'set', $id, qw(--protection 1)) if delete $mark->{is_protected} && !$config->{settings}{protection};
+    if (is_guest_stopped(this_node(), $kind, $id)) {
+        assert_released($job, $mark);
+        run_command($program, 'start', $id);
+    }
+    my $is_back = $mark->{was_unparked} && $mark->{original_node} eq this_node();
+    return save_mark($job, { %$mark, was_started => 1, has_returned => $is_back ? 1 : 0 });
+}
+
+sub migrate_to_original_node($job, $step) {
+    my ($kind, $id, $to) = (@$job{qw(kind guest)}, $step->{to});
+    my ($mark) = require_marked_guest($job, 'failback');
+    refuse_job('not-ours', "guest $id was taken from $mark->{original_node}, not from $to") if $to ne $mark->{original_node};
+    die "$to is not online\n" if !is_node_online($to);
+    my $options = $MIGRATION_OPTIONS{$kind}{ $step->{how} } // refuse_job('not-allowed', "guest $id cannot migrate in mode $step->{how}");
+    # A migration runs the guest's replication, even a disabled job.
+    my $held = first { $_->{is_disabled} } read_replication_jobs($id);
+    refuse_job('would-overwrite', "the migration would run replication job $held->{id}, which overwrites the old disks on $to; "
+        . 'enable or remove the job first') if $held;
+    my $storages = join ',', map { "$_:$step->{storages}{$_}" } sort keys %{ $step->{storages} };
+    my @mapping = $storages ? ($kind eq 'lxc' ? '--target-storage' : '--targetstorage', $storages) : ();
+    $job->run_long_task(guest_program($kind), 'migrate', $id, $to, @$options, @mapping);
+    die "the migration has ended, but guest $id is not on $to\n" if !-e config_path($to, $kind, $id);
+    return save_mark($job, { %$mark, has_returned => 1 });
+}
+
+1;

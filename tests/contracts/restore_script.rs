@@ -1,0 +1,170 @@
+//! Tests the adapter of `pitlane-restore` against the real script, so that both agree on the JSON of jobs and reports.
+//! A shell script stands in for ssh. What the steps do is tested by `tests/lab/restore-test`.
+
+use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
+use std::time::Duration;
+
+use pitlane::adapters::helper::{HelperConfig, HelperMember, SshRestoreScript};
+use pitlane::model::ids::{GuestId, NodeName};
+use pitlane::model::observed::GuestKind;
+use pitlane::model::recovery::{
+    BackupSearch, DiskEntry, MigrationMode, RestoreJob, RestoreJobState, RestoreRefusal, RestoreStep,
+};
+use pitlane::model::seen::PortError;
+use pitlane::ports::RestorePort;
+
+use crate::contracts::ceph_program::write_script;
+
+/// Returns an adapter for pve1 and pve2, whose ssh is the shell script `body`.
+fn adapter_with_ssh(dir: &Path, body: &str) -> SshRestoreScript {
+    write_script(&dir.join("ssh"), body);
+    let member = |node: &str| HelperMember { node: node.into(), address: "192.0.2.1".into(), port: 22 };
+    SshRestoreScript::new(HelperConfig {
+        ssh: dir.join("ssh"),
+        key: dir.join("restore-key"),
+        work_key: None,
+        known_hosts: dir.join("known_hosts"),
+        user: "root".into(),
+        members: vec![member("pve1"), member("pve2")],
+        call_timeout: Duration::from_secs(60),
+        total_timeout: Duration::from_secs(60),
+    })
+}
+
+/// Every address leads to the real script on pve1, a node without quorum. Its jobs end before the call returns.
+fn adapter_with_real_script(dir: &Path) -> SshRestoreScript {
+    for (path, text) in [("proc/sys/kernel/hostname", "pve1\n"), ("etc/pve/.members", r#"{"cluster":{"quorate":0}}"#)] {
+        let path = dir.join(path);
+        fs::create_dir_all(path.parent().expect("a parent")).expect("ours");
+        fs::write(path, text).expect("ours");
+    }
+    write_script(&dir.join("systemd-run"), "while [ \"${1#-}\" != \"$1\" ]; do shift; done; exec \"$@\"");
+    let (root, source) = (dir.display(), env!("CARGO_MANIFEST_DIR"));
+    let ssh = format!(
+        "all=\"$*\"; case \"$all\" in *' -n '*) exec </dev/null;; esac\n\
+         PATH={root}:$PATH PITLANE_RESTORE_ROOT={root} SSH_ORIGINAL_COMMAND=\"${{all#* -- * }}\" \
+         exec {source}/src/adapters/helper/pitlane-restore"
+    );
+    adapter_with_ssh(dir, &ssh)
+}
+
+fn job_on_pve1(id: &str, copy: Option<u32>, steps: Vec<RestoreStep>) -> RestoreJob {
+    let copy = copy.map(GuestId);
+    RestoreJob { id: id.into(), node: "pve1".into(), guest: GuestId(101), kind: GuestKind::Qemu, copy, steps }
+}
+
+fn every_recovery_step() -> Vec<RestoreStep> {
+    let (node, storage) = (|| NodeName::from("pve2"), || "local-lvm".to_owned());
+    let (volume, job) = (|| "local:101/vm-101-disk-0.qcow2".to_owned(), || "101-0".to_owned());
+    let entry = |key: &str, volume: &str, options: Option<&str>| DiskEntry {
+        key: key.into(),
+        volume: volume.into(),
+        options: options.map(Into::into),
+    };
+    let migrate =
+        |how| RestoreStep::Migrate { to: node(), how, storages: BTreeMap::from([("tank".into(), storage())]) };
+    vec![
+        RestoreStep::AssertNodeOffline { node: node() },
+        RestoreStep::AssertDiskUnchanged { node: node(), key: "scsi0".into(), volume: volume() },
+        RestoreStep::FindBackup(BackupSearch {
+            storage: "pbs".into(),
+            volume: Some("pbs:backup/vm/101/2026-08-01T01:00:00Z".into()),
+            identifiers: vec!["BC:24:11:00:00:01".into(), "6f1c2a9e-0d4b-4c58-9a57-0123456789ab".into()],
+            not_before: Some("2026-07-01T12:00:00.25Z".parse().expect("a time")),
+        }),
+        RestoreStep::AssertReplicaConsistent { job: job(), datasets: vec!["rpool/data/vm-101-disk-0".into()] },
+        RestoreStep::Stop { node: node() },
+        RestoreStep::AssertStopped { node: node() },
+        RestoreStep::DisableReplication { job: job() },
+        RestoreStep::ParkConfig { node: node(), suffix: "failed-202608010300-1".into() },
+        RestoreStep::UnparkConfig { node: node(), suffix: "202608010300-0".into() },
+        RestoreStep::MoveConfig { from: node(), to: "pve1".into() },
+        RestoreStep::ClearCloudinit { storage: storage() },
+        RestoreStep::Restore { storage: storage() },
+        RestoreStep::Unlock,
+        RestoreStep::DetachDisks { keys: vec!["scsi1".into()], protected: true },
+        RestoreStep::AttachDisks {
+            disks: vec![entry("mp0", "tank:subvol-101-disk-1", Some("mp=/ä b"))],
+            protected: false,
+        },
+        RestoreStep::ReplaceDrive {
+            old_volume: volume(),
+            new: entry("efidisk0", "tank:1", Some("efitype=4m,pre-enrolled-keys=1")),
+        },
+        RestoreStep::ReplaceDrive { old_volume: volume(), new: entry("ide2", "tank:cloudinit", None) },
+        RestoreStep::ForgetVolume { volume: volume() },
+        RestoreStep::EjectCd { key: "ide2".into() },
+        RestoreStep::EjectImages { kept: vec!["nfs:iso/Windows Server (ü).iso".into()] },
+        RestoreStep::ShowChanges { outage: "202608010300".into(), parked_on: Some(node()) },
+        RestoreStep::Start,
+        migrate(MigrationMode::Offline),
+        migrate(MigrationMode::Online),
+        migrate(MigrationMode::OnlineWithLocalDisks),
+        migrate(MigrationMode::Restart),
+    ]
+}
+
+#[tokio::test]
+async fn the_script_accepts_every_step_and_its_report_is_understood() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let (script, node) = (adapter_with_real_script(dir.path()), NodeName::from("pve1"));
+    let test_steps = vec![
+        RestoreStep::RemoveCopy,
+        RestoreStep::FindBackup(BackupSearch {
+            storage: "pbs".into(),
+            volume: None,
+            identifiers: vec![],
+            not_before: None,
+        }),
+        RestoreStep::RestoreCopy { storage: "scratch".into() },
+        RestoreStep::IsolateCopy,
+        RestoreStep::EjectImages { kept: vec![] },
+        RestoreStep::StartCopy,
+        RestoreStep::AskAgent { seconds: 300 },
+    ];
+    script.cancel_restore_job(&node, "late").await.expect("the ID is used up");
+    for job in [
+        job_on_pve1("recovery", None, every_recovery_step()),
+        job_on_pve1("test", Some(9_000_101), test_steps),
+        job_on_pve1("invalid", None, vec![RestoreStep::Restore { storage: "--force".into() }]),
+        job_on_pve1("late", None, vec![RestoreStep::Start]),
+    ] {
+        script.begin_restore_job(&job).await.expect("the job is received");
+    }
+    let report = script.read_restore_jobs(&node).await.expect("a report");
+    let results: Vec<_> = report.jobs.iter().map(|(id, job)| (id.as_str(), job.state, job.refusal)).collect();
+    // A job gets as far as the check for quorum only if all its steps are valid.
+    let expected = [
+        ("invalid", RestoreJobState::Failed, Some(RestoreRefusal::NotAllowed)),
+        ("late", RestoreJobState::Cancelled, None),
+        ("recovery", RestoreJobState::Failed, Some(RestoreRefusal::NoQuorum)),
+        ("test", RestoreJobState::Failed, Some(RestoreRefusal::NoQuorum)),
+    ];
+    assert_eq!(results, expected, "{report:?}");
+}
+
+#[tokio::test]
+async fn mixed_up_addresses_are_noticed() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let (script, node) = (adapter_with_real_script(dir.path()), NodeName::from("pve2"));
+    let error = script.read_restore_jobs(&node).await.expect_err("pve1 answers");
+    assert!(error.message().contains("it calls itself pve1"), "{error}");
+    let job = RestoreJob { node, ..job_on_pve1("astray", None, vec![RestoreStep::Start]) };
+    let error = script.begin_restore_job(&job).await.expect_err("pve1 rejects it");
+    assert!(error.message().contains("job astray is not for this node, pve1"), "{error}");
+}
+
+#[tokio::test]
+async fn a_missing_script_or_node_is_a_matter_of_configuration() {
+    for (ssh, node, words) in [
+        ("exit 127", "pve1", "pitlane-restore is not installed on pve1"),
+        ("exit 2", "pve1", "is not this version's pitlane-restore"),
+        ("exit 0", "pve3", "hand.members lacks pve3"),
+    ] {
+        let dir = tempfile::tempdir().expect("a directory");
+        let error = adapter_with_ssh(dir.path(), ssh).read_restore_jobs(&node.into()).await.expect_err("no report");
+        assert!(matches!(&error, PortError::NotConfigured(text) if text.contains(words)), "{error}");
+    }
+}
