@@ -1,6 +1,7 @@
 //! Adapters for the outside systems, one folder each. No adapter depends on another.
 
 pub mod alertmanager;
+pub mod backup_server;
 pub mod bmc;
 pub mod ceph;
 mod child;
@@ -27,6 +28,7 @@ pub fn list_possible_external_calls() -> Vec<ExternalCall> {
         pve::call_list::list_possible_proxmox_calls(),
         helper::HelperVerb::list_possible_calls(),
         helper::SshRestoreScript::list_possible_calls(),
+        backup_server::BackupServerCall::list_possible_calls(),
         ceph::CephCommand::list_possible_calls(),
         bmc::list_possible_bmc_calls(),
         sensors::list_possible_prometheus_calls(),

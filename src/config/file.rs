@@ -12,6 +12,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::alarms::{AlertmanagerSettings, PrometheusSettings};
+use super::backup_servers::{self, BackupServerSettings};
 use super::bmc::BmcSettings;
 use super::cluster::{CephSettings, HelperSettings, ProxmoxSettings};
 use super::customers::{self, CustomerSettings};
@@ -64,6 +65,9 @@ pub struct ConfigFile {
     pub helper: Option<HelperSettings>,
     #[serde(default)]
     pub ceph: CephSettings,
+    /// The Proxmox Backup Servers on which pitlane lists backups itself, with a token that can only audit.
+    #[serde(default)]
+    pub backup_servers: Vec<BackupServerSettings>,
     pub prometheus: Option<PrometheusSettings>,
     pub alertmanager: Option<AlertmanagerSettings>,
     /// The ticket system that receives work orders, in addition to the built-in board.
@@ -150,6 +154,7 @@ pub(crate) fn report_general_config_mistakes(document: &CheckedDocument, mistake
     let file = &mut SectionChecker::for_document(document, mistakes);
     report_missing_or_invalid_cluster_name(file);
     cluster::report_cluster_section_mistakes(file);
+    backup_servers::report_backup_server_mistakes(file);
     alarms::report_alarm_section_mistakes(file);
     monitor::report_monitor_section_mistakes(file);
     notify::report_notify_section_mistakes(file);

@@ -38,6 +38,7 @@ mod tokens;
 
 // The following modules define `pitlane.yaml` and its sections.
 mod alarms;
+mod backup_servers;
 mod bmc;
 mod cluster;
 mod connection;

@@ -101,6 +101,7 @@ impl DemoEnvironment {
             // Only the monitor reads the BMCs, so that the user confirms by hand that a dead node is off.
             bmc: None,
             restore: None,
+            backup_server: None,
             disk_monitor: Some(Arc::new(ports.clone())),
             bmc_monitor: Some(Arc::new(ports.clone())),
             tickets: Arc::new(store.ticket_board()),

@@ -1,10 +1,11 @@
 //! The port to the root helper on the members.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use async_trait::async_trait;
 use pitlane_model::ids::{HostName, NodeName};
-use pitlane_model::observed::HelperView;
+use pitlane_model::observed::{GuestBackup, HelperView};
 use pitlane_model::rounds::HelperJob;
 use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::seen::{PortError, Seen};
@@ -18,6 +19,16 @@ pub trait HelperPort: Send + Sync {
     async fn set_maintenance(&self, node: &NodeName, state: OnOff) -> Result<(), PortError>;
     async fn set_noout(&self, host: &HostName, state: OnOff, avoided_node: &NodeName) -> Result<(), PortError>;
     async fn fail_mgr(&self, mgr: &str, avoided_node: &NodeName) -> Result<(), PortError>;
+    /// Lists all backups on a storage, on the first of `nodes` that answers. This is slow, so call it rarely.
+    ///
+    /// # Errors
+    /// [`PortError::NotConfigured`] if the helper is missing there, or too old for this.
+    async fn list_backups(
+        &self,
+        storage: &str,
+        nodes: &[NodeName],
+        timeout: Duration,
+    ) -> Result<Vec<GuestBackup>, PortError>;
     /// Reads the node's software state from the node itself, with the separate key for rounds.
     async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError>;
     /// Starts a job. Success only means that it was accepted. The node runs each ID only once.

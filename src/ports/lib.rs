@@ -5,6 +5,7 @@
 //! which say what an operator needs to know without exposing a library's error type.
 
 mod alerts;
+mod backup_server;
 mod ceph;
 mod clock;
 mod customers;
@@ -27,6 +28,7 @@ mod store;
 mod tickets;
 
 pub use alerts::{AlarmPort, AlertInbox, IngestCounts, SilenceSelector};
+pub use backup_server::BackupServerPort;
 pub use ceph::CephPort;
 pub use clock::{Clock, CorrectedClock};
 pub use customers::{CustomerChannel, CustomerSource, LetterPorts};

@@ -6,6 +6,7 @@
 
 mod act;
 mod alarms;
+mod backup_lists;
 mod budget_slots;
 mod clock_check;
 mod customers;
@@ -44,6 +45,7 @@ use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 use backoff::backoff::Backoff;
+pub use backup_lists::{BackupListLimit, BackupLister};
 use heartbeat::Heartbeat;
 use migration_watch::MigrationWatch;
 use pitlane_model::api::views::{TurnSnapshot, VerdictWithPlan};
@@ -56,8 +58,9 @@ use pitlane_model::rules::Rules;
 use pitlane_model::seen::PortError;
 use pitlane_model::time::Time;
 use pitlane_ports::{
-    AlarmPort, BmcMonitorPort, BmcPort, CephPort, Clock, DiskMonitorPort, HelperPort, LeaseCheck, LetterPorts,
-    LiveQueries, LoopMetrics, PvePort, RecordPort, RestorePort, SensorPort, SharedBudgetPort, StorePort, TicketPort,
+    AlarmPort, BackupServerPort, BmcMonitorPort, BmcPort, CephPort, Clock, DiskMonitorPort, HelperPort, LeaseCheck,
+    LetterPorts, LiveQueries, LoopMetrics, PvePort, RecordPort, RestorePort, SensorPort, SharedBudgetPort, StorePort,
+    TicketPort,
 };
 pub use recovery::load_recovery_catalog;
 pub use stagger::TurnOffset;
@@ -78,6 +81,8 @@ pub struct Ports {
     pub helper: Option<Arc<dyn HelperPort>>,
     /// The script `pitlane-restore`, if it has a key.
     pub restore: Option<Arc<dyn RestorePort>>,
+    /// The Backup Servers, if there is a token for any.
+    pub backup_server: Option<Arc<dyn BackupServerPort>>,
     pub ceph: Option<Arc<dyn CephPort>>,
     pub sensors: Option<Arc<dyn SensorPort>>,
     pub alarms: Option<Arc<dyn AlarmPort>>,

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use pitlane_decide::recovery::{self, CardCache, CatalogReadPlan, CatalogReadings};
-use pitlane_model::observed::{ClusterSnapshot, Observed, PowerState, ReadPlan};
+use pitlane_model::observed::{ClusterSnapshot, Observed, PowerState, ReadPlan, TokenPrivileges};
 use pitlane_model::record::RecordFilter;
 use pitlane_model::recovery::{GuestRecoveryInfo, RecoveryCatalog, RecoveryQuery, RecoveryView};
 use pitlane_model::rules::Rules;
@@ -64,7 +64,8 @@ impl Reconciler {
         let readings = {
             let is_overtaken = || is_new(recovery::backup_lists_requested_at(&self.snapshot.borrow().state), request);
             let due = CatalogReadPlan::new(&catalog, cluster, &snapshot.state, now);
-            read_recovery_info(ports, due, cluster, &snapshot.state, is_overtaken).await
+            let privileges = snapshot.observed.pve.privileges.last_value();
+            read_recovery_info(ports, due, cluster, privileges, &snapshot.state, is_overtaken).await
         };
         // Load the state again: an outage may have begun during the reads.
         let state = self.store_cache.load_state(ports).await?;
@@ -149,6 +150,7 @@ async fn read_recovery_info(
     ports: &Ports,
     read_plan: CatalogReadPlan,
     cluster: &ClusterSnapshot,
+    privileges: Option<&TokenPrivileges>,
     state: &StoredState,
     should_stop: impl Fn() -> bool,
 ) -> CatalogReadings {
@@ -156,7 +158,9 @@ async fn read_recovery_info(
     let avoid = held.map(|case| case.node.clone()).filter(|node| *node != cluster.member).collect();
     let mut readings = CatalogReadings { all_configs: read_plan.all_configs, ..CatalogReadings::default() };
     if read_plan.copies {
-        let survey = ports.pve.survey_node_with_long_timeout(&cluster.member, &avoid).await;
+        let lister = super::BackupLister::from_ports(ports);
+        let survey =
+            super::survey::read_survey_with_long_timeout(ports, &lister, privileges, &cluster.member, &avoid).await;
         if survey.stores.last_value().is_none() {
             return readings;
         }

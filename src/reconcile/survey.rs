@@ -3,17 +3,18 @@
 //! Listing backups is slow, and slower the more there are, so it is done at most every few minutes. A failed read is
 //! retried sooner, but not in every turn, to spare a backup server that is already struggling.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
 use futures::{StreamExt, stream};
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{NodeSurvey, Observed, ReadPlan};
+use pitlane_model::observed::{BackupSource, NodeSurvey, Observed, ReadPlan, StorageDefinition, TokenPrivileges};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::age_at;
 
+use super::backup_lists::{BackupListLimit, BackupLister, LONG_LIST_TIMEOUT};
 use super::{Ports, Reconciler};
 
 /// How often backups are listed again, so a backup that has just ended is seen after this time at the latest.
@@ -30,12 +31,29 @@ const STORAGES_AT_ONCE: usize = 16;
 
 impl Reconciler {
     /// Reads the node's backups, replication jobs and processors ahead of its next verdict. This is for a process that
-    /// runs no turns and therefore has no recovery catalog.
-    pub async fn prefetch_survey(&self, node: &NodeName) {
-        let survey = self.current_inputs().ports.pve.survey_node_with_long_timeout(node, &[node.clone()].into()).await;
+    /// runs no turns and therefore has no recovery catalog. Use one `lister` for all nodes.
+    pub async fn prefetch_survey(&self, node: &NodeName, lister: &BackupLister, privileges: Option<&TokenPrivileges>) {
+        let (inputs, avoid) = (self.current_inputs(), BTreeSet::from([node.clone()]));
+        let survey = read_survey_with_long_timeout(&inputs.ports, lister, privileges, node, &avoid).await;
         self.snapshot
             .send_modify(|snapshot| drop(Arc::make_mut(snapshot).observed.surveys.insert(node.clone(), survey)));
     }
+}
+
+/// Reads a survey and waits for each list of backups as long as Proxmox itself would. Never call this within a turn.
+pub(super) async fn read_survey_with_long_timeout(
+    ports: &Ports,
+    lister: &BackupLister,
+    privileges: Option<&TokenPrivileges>,
+    node: &NodeName,
+    avoid: &BTreeSet<NodeName>,
+) -> NodeSurvey {
+    let mut survey = ports.pve.survey_node_with_long_timeout(node, avoid).await;
+    if let Some(privileges) = privileges {
+        let limit = BackupListLimit::EachWithin(LONG_LIST_TIMEOUT);
+        lister.complete_survey(&mut survey, node, privileges, |member| avoid.contains(member), limit).await;
+    }
+    survey
 }
 
 pub(super) async fn read_surveys(
@@ -44,7 +62,7 @@ pub(super) async fn read_surveys(
     previous: &Observed,
     timeout: Duration,
 ) -> BTreeMap<NodeName, NodeSurvey> {
-    let now = ports.clock.now();
+    let (now, lister) = (ports.clock.now(), &BackupLister::from_ports(ports));
     let answers = read_plan.surveys.iter().map(|node| async move {
         let recent = previous.surveys.get(node).filter(|survey| {
             age_at(now, survey.asked_at)
@@ -52,14 +70,44 @@ pub(super) async fn read_surveys(
         });
         let survey = match recent {
             Some(survey) => with_current_storages(survey.clone(), ports, read_plan).await,
-            None => match tokio::time::timeout(timeout, ports.pve.survey_node(node, &read_plan.avoid)).await {
-                Ok(survey) => survey,
-                Err(_) => timed_out_survey(now, timeout),
-            },
+            None => read_survey_within_turn(ports, lister, node, &read_plan.avoid, previous, timeout).await,
         };
         (node.clone(), survey)
     });
     join_all(answers).await.into_iter().collect()
+}
+
+async fn read_survey_within_turn(
+    ports: &Ports,
+    lister: &BackupLister,
+    node: &NodeName,
+    avoid: &BTreeSet<NodeName>,
+    previous: &Observed,
+    timeout: Duration,
+) -> NodeSurvey {
+    let (now, until) = (ports.clock.now(), tokio::time::Instant::now() + timeout);
+    let read_privileges = async {
+        match previous.pve.privileges.last_value() {
+            _ if !lister.has_sources() => None,
+            Some(privileges) => Some(privileges.clone()),
+            // The first turn has none yet, and its survey is used for minutes.
+            None => {
+                let view = ports.pve.observe_cluster(&BTreeSet::new(), &BTreeSet::new(), avoid).await;
+                view.privileges.last_value().cloned()
+            }
+        }
+    };
+    let both = futures::future::join(ports.pve.survey_node(node, avoid), read_privileges);
+    let Ok((mut survey, privileges)) = tokio::time::timeout_at(until, both).await else {
+        return timed_out_survey(now, timeout);
+    };
+    if let Some(privileges) = privileges {
+        let is_avoided = |member: &NodeName| member == node || avoid.contains(member);
+        // Ending early leaves the turn's other readings time to be used while they are fresh.
+        let limit = BackupListLimit::AllUntil(until - timeout / 5);
+        lister.complete_survey(&mut survey, node, &privileges, is_avoided, limit).await;
+    }
+    survey
 }
 
 async fn with_current_storages(mut survey: NodeSurvey, ports: &Ports, read_plan: &ReadPlan) -> NodeSurvey {
@@ -85,7 +133,12 @@ async fn with_current_storages(mut survey: NodeSurvey, ports: &Ports, read_plan:
 }
 
 fn is_survey_complete(survey: &NodeSurvey) -> bool {
-    let known = |store: &pitlane_model::observed::StorageDefinition| !matches!(store.backups, Seen::Unknown { .. });
+    let known = |store: &StorageDefinition| match &store.backups {
+        // A Backup Server goes on reading its manifests after the time-out, so asking sooner would only slow it down.
+        Seen::Unknown { why: PortError::TooSlow(_) } => store.origin.source == BackupSource::BackupServer,
+        Seen::Unknown { .. } => false,
+        Seen::Known { .. } | Seen::NotAsked => true,
+    };
     survey.replicas.last_value().is_some()
         && survey.stores.last_value().is_some_and(|stores| stores.values().all(known))
         && survey.machines.values().all(|machine| machine.last_value().is_some())

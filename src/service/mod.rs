@@ -1,6 +1,7 @@
 //! The running program: which parts it consists of, and the order in which they start and stop.
 
 mod allocator;
+mod backup_servers;
 mod backups;
 mod checks;
 mod cluster_service;

@@ -17,7 +17,7 @@ use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
 use pitlane_model::text::words::format_list;
 use pitlane_ports::{Clock, StorePort};
-use pitlane_reconcile::{Ports, Reconciler};
+use pitlane_reconcile::{BackupLister, Ports, Reconciler};
 
 use super::store_handles::{self, StoreHandles};
 use super::telemetry::ServiceMetrics;
@@ -44,7 +44,7 @@ pub(crate) async fn compute_verdicts(
     }
     let memory = StoreHandles::from_memory_store(&MemoryStore::in_memory(clock));
     let ports = build_standalone_ports(&config, memory.clone())?;
-    let pve = ports.pve.clone();
+    let (pve, lister) = (ports.pve.clone(), &BackupLister::from_ports(&ports));
     let reconciler = Reconciler::new(ports, config.rules.clone(), Arc::default());
     let unseen = |why: &dyn std::fmt::Display| CliError::new(CliExit::Unseen, why.to_string());
     let nobody = Default::default();
@@ -69,11 +69,11 @@ pub(crate) async fn compute_verdicts(
     let stored = tokio::time::timeout(STORE_TIMEOUT, load_service_state(state, &memory)).await;
     let state = &stored.ok().flatten().unwrap_or_default();
     let (reconciler, is_seen) = (&reconciler, view.first.last_value().is_some());
-    let mut checks = Vec::new();
+    let (mut checks, privileges) = (Vec::new(), view.privileges.last_value());
     for node in &nodes {
         checks.push(async move {
             if is_seen {
-                reconciler.prefetch_survey(node).await;
+                reconciler.prefetch_survey(node, lister, privileges).await;
             }
             reconciler.assess_node_with_state(node, state).await
         });
@@ -105,7 +105,7 @@ async fn load_service_state(location: Option<&StoreLocation>, memory_store: &Sto
 /// The configuration is invalid.
 pub(super) fn build_standalone_ports(config: &ClusterConfig, stored: StoreHandles) -> Result<Ports, CliError> {
     let mut config = config.clone();
-    // A verdict needs only Proxmox, Ceph and the helper.
+    // A verdict needs only Proxmox, Ceph, the helper and the Backup Servers.
     let file = &mut config.file;
     (file.alertmanager, file.prometheus, file.tickets) = (None, None, None);
     (file.bmc, file.notify) = Default::default();

@@ -16,8 +16,8 @@ use pitlane_config::{BmcNode, ClusterConfig, HelperMemberSettings, ProxmoxSettin
 use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::ids::NodeName;
 use pitlane_ports::{
-    AlarmPort, BmcMonitorPort, BmcPort, CephPort, Clock, DiskMonitorPort, HelperPort, LetterPorts, RestorePort,
-    SensorPort,
+    AlarmPort, BackupServerPort, BmcMonitorPort, BmcPort, CephPort, Clock, DiskMonitorPort, HelperPort, LetterPorts,
+    RestorePort, SensorPort,
 };
 use pitlane_reconcile::Ports;
 
@@ -80,8 +80,10 @@ pub(crate) fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -
     let proxmox = config.proxmox.as_ref().ok_or_else(|| {
         usage_error("no cluster is configured; add proxmox: {endpoints: …, token_file: …} to the configuration")
     })?;
-    let pve = ProxmoxAdapter::with_https(proxmox_settings(proxmox)?, clock.clone())
-        .map_err(|e| command_failed_error("proxmox", e))?;
+    let backup_servers = super::backup_servers::build_backup_servers(config)?;
+    let has_other_backup_sources = config.helper.is_some() || backup_servers.is_some();
+    let options = pve::ProxmoxOptions { has_other_backup_sources, ..proxmox_settings(proxmox)? };
+    let pve = ProxmoxAdapter::with_https(options, clock.clone()).map_err(|e| command_failed_error("proxmox", e))?;
     // One adapter serves both ports of a system, so that a BMC has one session.
     let (pve, bmcs) = (Arc::new(pve), build_bmc_adapter(config, &clock)?);
     // Only the service monitors. A command would leave alerts behind that nothing ends.
@@ -89,6 +91,7 @@ pub(crate) fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -
     let ports = Ports {
         pve: pve.clone(),
         helper: build_ssh_helper(config, &clock).map(|helper| Arc::new(helper) as Arc<dyn HelperPort>),
+        backup_server: backup_servers.map(|servers| Arc::new(servers) as Arc<dyn BackupServerPort>),
         ceph: build_ceph_client(config, &clock).map(|ceph| Arc::new(ceph) as Arc<dyn CephPort>),
         sensors: build_sensor_port(config, &clock)?,
         alarms: build_alarm_port(config, clock.clone())?.map(|all| filter_alarms_by_cluster(all, context)),

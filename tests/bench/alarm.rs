@@ -157,6 +157,7 @@ fn build_loop_ports(ports: &SimulatedPorts, store: &SqliteStore, watch: &Arc<Loo
         lease: Arc::new(pitlane::ports::FileLock),
         bmc: None,
         restore: None,
+        backup_server: None,
         disk_monitor: None,
         bmc_monitor: None,
         tickets: Arc::new(ports.clone()),

@@ -19,6 +19,7 @@ pub fn minimal_ports(ports: &SimulatedPorts, store: &SqliteStore) -> Ports {
         lease: Arc::new(FileLock),
         bmc: None,
         restore: None,
+        backup_server: None,
         disk_monitor: None,
         bmc_monitor: None,
         tickets: Arc::new(store.ticket_board()),

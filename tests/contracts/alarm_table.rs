@@ -184,6 +184,7 @@ async fn describe_decisions(recording: &AlarmRecording, how: AlarmsSetup) -> Str
         lease: Arc::new(pitlane::ports::FileLock),
         bmc: None,
         restore: None,
+        backup_server: None,
         disk_monitor: None,
         bmc_monitor: None,
         tickets: Arc::new(ports.clone()),

@@ -92,6 +92,7 @@ fn every_call_is_in_the_list() {
     assert_eq!(kinds.len(), count_variants("src/adapters/ceph/command.rs", "enum CephCommand {"));
     for (system, file, head, words) in [
         (ExternalSystem::Helper, "src/adapters/helper/verb.rs", "enum HelperVerb<'a> {", 2),
+        (ExternalSystem::BackupServer, "src/adapters/backup_server/calls.rs", "enum BackupServerCall<'a> {", 9),
         (ExternalSystem::Alertmanager, "src/adapters/alertmanager/calls.rs", "enum AlertmanagerCall<'a> {", 9),
         (ExternalSystem::RequestTracker, "src/adapters/tickets/rt/calls.rs", "enum RtCall<'a> {", 9),
     ] {
@@ -130,7 +131,8 @@ fn no_code_calls_proxmox_outside_the_list() {
     let addressed = files_containing(&["api2/json", "PVEAPIToken"], |name| {
         !name.starts_with("src/sim/") && !name.starts_with("src/demo/")
     });
-    let wanted = ["src/adapters/pve/request.rs", "src/adapters/pve/call_list.rs"];
+    let wanted =
+        ["src/adapters/backup_server/calls.rs", "src/adapters/pve/request.rs", "src/adapters/pve/call_list.rs"];
     assert_eq!(addressed, string_set(&wanted));
     let senders = files_containing(&["to_http("], |_| true);
     assert_eq!(senders, string_set(&["src/adapters/pve/client.rs", "src/adapters/pve/request.rs"]));
@@ -243,6 +245,7 @@ fn no_call_destroys_anything() {
         "run ipmi-chassis --chassis-identify=TURN-OFF",
     ];
     assert_eq!(write_calls(ExternalSystem::Bmc), string_set(&bmc));
+    assert_eq!(write_calls(ExternalSystem::BackupServer), string_set(&[]));
     assert_eq!(write_calls(ExternalSystem::Prometheus), string_set(&[]));
     let silences = ["DELETE /api/v2/silence/ID", "POST /api/v2/silences"];
     assert_eq!(write_calls(ExternalSystem::Alertmanager), string_set(&silences));

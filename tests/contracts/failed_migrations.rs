@@ -62,6 +62,7 @@ impl HttpLoopFixture {
             lease: Arc::new(pitlane::ports::FileLock),
             bmc: None,
             restore: None,
+            backup_server: None,
             disk_monitor: None,
             bmc_monitor: None,
             tickets: Arc::new(ports.clone()),

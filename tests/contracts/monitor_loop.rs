@@ -60,6 +60,7 @@ impl MonitoredCluster {
             lease: Arc::new(FileLock),
             bmc: None,
             restore: None,
+            backup_server: None,
             disk_monitor: None,
             bmc_monitor: Some(Arc::new(world.clone())),
             tickets: Arc::new(world.clone()),

@@ -215,6 +215,7 @@ where
         lease: Arc::new(FileLock),
         bmc: None,
         restore: None,
+        backup_server: None,
         disk_monitor: None,
         bmc_monitor: None,
         tickets: cluster.clone(),

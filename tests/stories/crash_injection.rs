@@ -252,6 +252,15 @@ impl HelperPort for CrashingPorts {
         self.ports.read_helper_status(avoid).await
     }
 
+    async fn list_backups(
+        &self,
+        storage: &str,
+        nodes: &[NodeName],
+        timeout: std::time::Duration,
+    ) -> Result<Vec<pitlane::model::observed::GuestBackup>, PortError> {
+        self.ports.list_backups(storage, nodes, timeout).await
+    }
+
     async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError> {
         self.ports.read_software(node).await
     }

@@ -434,6 +434,7 @@ pub fn build_ports(
         lease: Arc::new(pitlane::ports::FileLock),
         bmc: Some(crashing.clone()),
         restore: rules.recovery.has_restore_key.then(|| crashing.clone() as Arc<dyn pitlane::ports::RestorePort>),
+        backup_server: None,
         disk_monitor: Some(Arc::new(ports.clone())),
         bmc_monitor: Some(Arc::new(ports.clone())),
         tickets: crashing.clone(),

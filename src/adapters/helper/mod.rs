@@ -7,6 +7,7 @@
 //!
 //! The script itself is `src/adapters/helper/pitlane-hand`; its header lists the verbs and the exit codes.
 
+mod backups;
 mod error;
 mod restore;
 mod rounds;
@@ -17,10 +18,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use async_trait::async_trait;
+pub use backups::parse_helper_backup_list;
 pub(crate) use error::HelperError;
 use futures::stream::{self, StreamExt as _};
 use pitlane_model::ids::{HostName, NodeName};
-use pitlane_model::observed::{HelperVersion, HelperView};
+use pitlane_model::observed::{GuestBackup, HelperVersion, HelperView};
 use pitlane_model::rounds::HelperJob;
 use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::seen::{PortError, Seen};
@@ -34,7 +36,7 @@ pub(crate) use verb::HelperVerb;
 use verb::on_off_argument;
 
 /// The version of the script next to this file. It increases with each change that must be installed on the members.
-const VERSION: u64 = 2;
+const VERSION: u64 = 3;
 
 /// How many members are queried in parallel when all of them are asked.
 const MAX_PARALLEL_CALLS: usize = 8;
@@ -200,6 +202,15 @@ impl HelperPort for SshHelper {
             }
             Err(error) => PortError::from(error).into(),
         }
+    }
+
+    async fn list_backups(
+        &self,
+        storage: &str,
+        nodes: &[NodeName],
+        timeout: std::time::Duration,
+    ) -> Result<Vec<GuestBackup>, PortError> {
+        backups::list_backups(&self.config, storage, nodes, timeout).await
     }
 
     async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError> {

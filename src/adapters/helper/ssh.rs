@@ -10,8 +10,8 @@ use pitlane_model::ids::NodeName;
 use super::error::HelperError;
 use crate::child::{ChildError, ChildInvocation, ChildOutput, run_child};
 
-/// The size limit for the output. `show` with a large `manager_status` is a few hundred KiB.
-const OUTPUT_MAX: usize = 8 << 20;
+/// The size limit for the output. The largest is a list of backups, with about 450 bytes for each.
+const OUTPUT_MAX: usize = 48 << 20;
 
 /// How to reach the helper.
 #[derive(Clone, Debug)]

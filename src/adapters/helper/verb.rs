@@ -12,6 +12,8 @@ pub(crate) enum HelperVerb<'a> {
     /// Switches noout for one CRUSH host.
     Noout(OnOff, &'a str),
     FailMgr(&'a str),
+    /// Lists the backups on a storage, as the called node sees it.
+    ListBackups(&'a str),
     /// Reads the node's software state. This and the following verbs belong to `pitlane-work`.
     ReadSoftware,
     Upgrade {
@@ -35,6 +37,7 @@ impl<'a> HelperVerb<'a> {
             Self::Maintenance(to, node) => vec!["maintenance", on_off_argument(to), node],
             Self::Noout(to, host) => vec!["noout", on_off_argument(to), host],
             Self::FailMgr(name) => vec!["mgr-fail", name],
+            Self::ListBackups(storage) => vec!["backups", storage],
             Self::ReadSoftware => vec!["work-look"],
             Self::Upgrade { id, hash } => vec!["work-begin", id, "upgrade", hash],
             Self::Script { id, name, hash } => vec!["work-begin", id, "script", name, hash],
@@ -45,14 +48,14 @@ impl<'a> HelperVerb<'a> {
     /// Whether `pitlane-work` runs the verb, rather than `pitlane-hand`.
     fn needs_work_script(self) -> bool {
         match self {
-            Self::Show | Self::Maintenance(..) | Self::Noout(..) | Self::FailMgr(_) => false,
+            Self::Show | Self::Maintenance(..) | Self::Noout(..) | Self::FailMgr(_) | Self::ListBackups(_) => false,
             Self::ReadSoftware | Self::Upgrade { .. } | Self::Script { .. } | Self::Reboot { .. } => true,
         }
     }
 
     fn call_effect(self) -> CallEffect {
         match self {
-            Self::Show | Self::ReadSoftware => CallEffect::Read,
+            Self::Show | Self::ListBackups(_) | Self::ReadSoftware => CallEffect::Read,
             _ => CallEffect::Change,
         }
     }
@@ -67,6 +70,7 @@ impl<'a> HelperVerb<'a> {
             HelperVerb::Noout(On, "HOST"),
             HelperVerb::Noout(Off, "HOST"),
             HelperVerb::FailMgr("MGR"),
+            HelperVerb::ListBackups("STORAGE"),
             HelperVerb::ReadSoftware,
             HelperVerb::Upgrade { id: "ID", hash: "HASH" },
             HelperVerb::Script { id: "ID", name: "NAME", hash: "HASH" },

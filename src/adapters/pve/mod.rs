@@ -8,6 +8,7 @@
 //! unknown, and never turns an unreadable response into an empty one. It has no call that deletes a guest, a disk, a
 //! backup or a snapshot.
 
+mod backup_rows;
 pub(crate) mod bindings;
 pub mod call_list;
 pub mod calls;

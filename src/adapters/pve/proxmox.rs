@@ -59,6 +59,9 @@ pub struct ProxmoxOptions {
     pub connection: PveConnectionLimits,
     /// The deadline for a whole observation; what has not arrived by then is unknown.
     pub observation_timeout: Duration,
+    /// Whether the helper or a Backup Server may list backups. A survey then does not ask for lists that would be empty
+    /// for this token: Proxmox reads all backups before it hides them, and that time is needed for the other source.
+    pub has_other_backup_sources: bool,
 }
 
 impl ProxmoxOptions {
@@ -73,6 +76,7 @@ impl ProxmoxOptions {
             limits: PveCallLimits::default(),
             connection: PveConnectionLimits::default(),
             observation_timeout: Duration::from_secs(10),
+            has_other_backup_sources: false,
         }
     }
 }
@@ -87,6 +91,7 @@ pub struct ProxmoxAdapter {
     pub(super) clock: Arc<dyn Clock>,
     pub(super) token_id: String,
     pub(super) observation_timeout: Duration,
+    pub(super) has_other_backup_sources: bool,
     /// Each node's clock minus ours in seconds, as last read. It is needed because tasks are dated by the node's clock.
     pub(super) clock_offsets: Mutex<BTreeMap<NodeName, i64>>,
     discovery: Option<MemberDiscovery>,
@@ -127,6 +132,7 @@ impl ProxmoxAdapter {
             listed_disks: Mutex::default(),
             clock,
             observation_timeout: settings.observation_timeout,
+            has_other_backup_sources: settings.has_other_backup_sources,
             clock_offsets: Mutex::default(),
             discovery: None,
             pins: PinMonitor::default(),

@@ -13,12 +13,12 @@ use pitlane_model::observed::{
     GuestBackup, NodeCapabilities, NodeSurvey, ReplicationJob, StorageDefinition, storage_name_of_volume,
 };
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::time::{Period, Time};
 use serde::de::DeserializeOwned;
 use tokio::sync::OnceCell;
 use tokio::time::{Instant, timeout_at};
 
+use super::backup_rows::{backup_from_row, datastore_from_row};
 use super::{calls, client::MemberRoute, proxmox::ProxmoxAdapter, request::PveCall, views::is_flag_set, wire};
 
 /// How many members are asked about their processors concurrently.
@@ -122,6 +122,7 @@ impl SurveyReader<'_> {
                     .retain(|name| stores.get(name).is_some_and(|store| is_storage_name_unambiguous(self.node, store)));
                 names.extend(others.iter().map(|(name, _)| name.clone()));
                 stores.extend(others);
+                self.skip_hidden_backup_lists(&mut names, &mut stores).await;
                 // A backup server is the slowest, so it comes last and gets the remaining time.
                 names.sort_by_key(|name| stores.get(name).map(|store| (store.kind == "pbs", store.shared)));
                 self.read_backup_lists(names, &stores, online).await
@@ -136,11 +137,31 @@ impl SurveyReader<'_> {
         Ok(stores)
     }
 
+    /// Takes the storages out of `names` on which the token would see no backup, and gives them that empty list.
+    async fn skip_hidden_backup_lists(
+        &self,
+        names: &mut Vec<String>,
+        stores: &mut BTreeMap<String, StorageDefinition>,
+    ) {
+        if !self.pve.has_other_backup_sources {
+            return;
+        }
+        let Ok(granted) = self.call_before_deadline(&calls::token_permissions(), self.listed_until).await else {
+            return;
+        };
+        let privileges = super::views::build_privileges(&granted);
+        for name in names.extract_if(.., |name| !privileges.may_list_some_backups(storage_name_of_volume(name))) {
+            stores.entry(name).and_modify(|store| store.backups = Seen::known(Vec::new(), self.pve.clock.now()));
+        }
+    }
+
     /// Adds the backup jobs' notes templates to the storages. If the jobs cannot be read, a backup's notes may be
     /// mistaken for another guest's name. At worst that adds a warning.
     async fn add_notes_templates(&self, stores: &mut BTreeMap<String, StorageDefinition>) {
-        let has_notes =
-            |store: &StorageDefinition| store.backups.last_value().into_iter().flatten().any(|one| one.notes.is_some());
+        let has_notes = |store: &StorageDefinition| {
+            (self.pve.has_other_backup_sources && store.backups != Seen::NotAsked)
+                || store.backups.last_value().into_iter().flatten().any(|one| one.notes.is_some())
+        };
         if !stores.values().any(has_notes) {
             return;
         }
@@ -352,6 +373,8 @@ pub(super) fn storage_definition_from_row(row: &wire::StorageConfigRow) -> Stora
         server,
         base,
         backups: Seen::NotAsked,
+        origin: Default::default(),
+        datastore: datastore_from_row(row),
         notes_templates: BTreeSet::new(),
         content,
         pool,
@@ -359,27 +382,6 @@ pub(super) fn storage_definition_from_row(row: &wire::StorageConfigRow) -> Stora
         on_storage,
         ceph,
     }
-}
-
-/// Converts a listed backup. Returns `None` for an empty file, and for one whose guest or time is unknown.
-fn backup_from_row(row: &wire::BackupRow) -> Option<GuestBackup> {
-    if row.size.is_some_and(|size| size.0 == 0) {
-        return None;
-    }
-    let state = row.verification.as_ref().and_then(|v| v.state.as_deref());
-    Some(GuestBackup {
-        volume: row.volid.0.clone(),
-        notes: row.notes.as_deref().and_then(|notes| notes.lines().next()).map(sanitize_name),
-        key: row.encrypted.as_ref().map(|key| key.0.clone()),
-        guest: GuestId(u32::try_from(row.vmid?.0).ok()?),
-        at: Time::from_second(row.ctime?.0).ok()?,
-        bytes: row.size.map_or(0, |size| u64::try_from(size.0).unwrap_or(0)),
-        verified: match state {
-            Some("ok") => Some(true),
-            Some("failed") => Some(false),
-            _ => None,
-        },
-    })
 }
 
 fn capabilities_from_status(status: &wire::NodeStatusResponse) -> NodeCapabilities {

@@ -169,10 +169,15 @@ impl BackupStores<'_> {
 
     /// Why this storage may hold backups of the guest that are not listed.
     pub(crate) fn why_backups_unlisted(&self, storage_name: &str, guest: GuestId) -> Option<String> {
-        match &self.stores.get(storage_name)?.backups {
+        let store = self.stores.get(storage_name)?;
+        match &store.backups {
             Seen::NotAsked => None,
             Seen::Unknown { why } => Some(format!("{storage_name}: {why}")),
-            Seen::Known { .. } => self.describe_missing_backup_privilege(storage_name_of_volume(storage_name), guest),
+            Seen::Known { .. } if store.origin.is_proxmox_api() => {
+                self.describe_missing_backup_privilege(storage_name_of_volume(storage_name), guest)
+            }
+            Seen::Known { .. } => (store.origin.unreadable_groups > 0)
+                .then(|| format!("{storage_name}: the Backup Server leaves out backup groups that it cannot read")),
         }
     }
 

@@ -47,6 +47,8 @@ pub enum ExternalSystem {
     CustomerList,
     /// The OpenID Connect provider with which people sign in.
     IdentityProvider,
+    /// Proxmox Backup Server.
+    BackupServer,
 }
 
 /// The effect of a call on the other system.
@@ -77,6 +79,7 @@ impl fmt::Display for ExternalSystem {
             Self::StatusCopy => "status-copy",
             Self::CustomerList => "customer-list",
             Self::IdentityProvider => "identity-provider",
+            Self::BackupServer => "backup-server",
         })
     }
 }

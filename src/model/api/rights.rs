@@ -26,8 +26,9 @@ pub(crate) const DESTRUCTIVE_PRIVILEGES: [(&str, &str); 12] = [
 /// The destructive privileges that Proxmox requires for listing backups.
 const BACKUP_PRIVILEGES: [&str; 2] = ["VM.Backup", "Datastore.AllocateSpace"];
 
-const CAN_DELETE_BACKUPS: &str = "the Proxmox API token can delete backups, because listing them needs VM.Backup and \
-                                  Datastore.AllocateSpace; to accept that, set \
+const CAN_DELETE_BACKUPS: &str = "the Proxmox API token can delete backups, because it has VM.Backup and \
+                                  Datastore.AllocateSpace; the helper or an audit-only token of the Backup Server lists \
+                                  them without these (docs/reference/permissions.md#backups). To keep them, set \
                                   recovery.accept_backup_privileges: true";
 
 /// Optional privileges: a drain works without them, but less well. Each entry lists the privileges of which one is

@@ -2,6 +2,7 @@
 //! repeats the decision.
 
 pub mod alarms;
+pub mod backup_source;
 pub mod ceph;
 pub mod ha;
 pub mod identity;
@@ -20,6 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 pub use alarms::{AlarmsView, MissedPolls};
+pub use backup_source::{BackupDatastore, BackupListOrigin, BackupListing, BackupSource};
 pub use ceph::{CephHealthCheck, CephPool, CephView, MetadataServer, OkToStop, Osd, PoolKind, is_host_level_or_above};
 pub use ha::{
     AffinityKind, DatacenterOptions, HaNode, HaNodeState, HaResource, HaRules, HaScheduler, HaService, HaView, LrmMode,

@@ -2,7 +2,7 @@
 //! at most every few minutes, only for nodes being assessed, and keep their own timestamps.
 //!
 //! Proxmox silently omits backups that the token may not see, so an empty list means nothing until the token's
-//! privileges have been checked.
+//! privileges have been checked, unless the list has another source.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -74,7 +74,13 @@ pub struct StorageDefinition {
     /// The backups on the storage; for a local storage, those on the assessed node. Not read if the storage is not for
     /// backups.
     pub backups: Seen<Vec<GuestBackup>>,
-    /// The templates from which this cluster's jobs generate backup notes. Read only if a backup has notes.
+    /// Where `backups` comes from.
+    #[serde(default, skip_serializing_if = "super::BackupListOrigin::is_proxmox_api")]
+    pub origin: super::BackupListOrigin,
+    /// Set if the storage is on a Proxmox Backup Server.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub datastore: Option<super::BackupDatastore>,
+    /// The templates from which this cluster's jobs generate backup notes. Read only if a backup may have notes.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub notes_templates: BTreeSet<String>,
     /// The allowed content types: `images`, `rootdir`, `backup`.
@@ -122,6 +128,15 @@ pub struct GuestBackup {
 }
 
 impl GuestBackup {
+    /// Converts a Backup Server's verification state to the value of `verified`.
+    pub fn parse_verification_state(state: Option<&str>) -> Option<bool> {
+        match state? {
+            "ok" => Some(true),
+            "failed" => Some(false),
+            _ => None,
+        }
+    }
+
     /// Whether the backup is still running or was aborted. A backup server lists such a snapshot without a size, which
     /// Proxmox reports as 1 byte.
     pub fn is_unfinished(&self) -> bool {

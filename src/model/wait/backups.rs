@@ -36,8 +36,8 @@ impl BackupProblem {
         if is_storage_unresponsive {
             "see why the storage is too slow or does not answer: pvesm list STORAGE on a node"
         } else {
-            "check the backups manually; a role with VM.Backup on /vms and Datastore.AllocateSpace on the backup \
-             storage lets pitlane list them, but also allows the token to delete them"
+            "check the backups manually; the current helper or an audit-only token of the Backup Server lets pitlane \
+             list them, and pitlane doctor says what each storage lacks"
         }
     }
 

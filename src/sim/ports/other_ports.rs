@@ -8,7 +8,8 @@ use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{CaseId, HostName, NodeName, OsdId, TicketRef};
 use pitlane_model::notice::Notice;
 use pitlane_model::observed::{
-    AlarmsView, BmcView, CephView, HelperView, LocateTarget, OkToStop, PartInventory, SensorReading, WorkOrderView,
+    AlarmsView, BmcView, CephView, GuestBackup, HelperView, LocateTarget, OkToStop, PartInventory, SensorReading,
+    WorkOrderView,
 };
 use pitlane_model::recovery::{PowerCallOutcome, PowerReading};
 use pitlane_model::rounds::HelperJob;
@@ -51,6 +52,24 @@ impl HelperPort for SimulatedPorts {
             Ok((HelperView { member, version, quorate, nodes_max, votes_expected }, world.pitlane_now()))
         });
         result_to_seen(shown)
+    }
+
+    async fn list_backups(
+        &self,
+        storage: &str,
+        nodes: &[NodeName],
+        _: std::time::Duration,
+    ) -> Result<Vec<GuestBackup>, PortError> {
+        if !self.lock_cluster().backups.helper_lists {
+            return Err(PortError::NotConfigured("the helper is too old to list backups".to_owned()));
+        }
+        self.run_query(PortCall::HelperShow, |world| {
+            let member = pick_helper_member(world, |node| !nodes.contains(node))?;
+            match world.backups.stores.get(storage).is_none_or(|store| store.hangs) {
+                true => Err(PortError::TooSlow("its backups were not listed in time".to_owned())),
+                false => Ok(world.all_backups_on(storage, &member)),
+            }
+        })
     }
 
     async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError> {

@@ -6,8 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use pitlane_model::customers::parse_customer_id_from_notes;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{
-    BackupJob, CephStorage, GuestBackup, GuestDisk, GuestKind, GuestSetup, JobGuests, NodeCapabilities, NodeSurvey,
-    ReplicationJob, StorageDefinition,
+    BackupDatastore, BackupJob, CephStorage, GuestBackup, GuestDisk, GuestKind, GuestSetup, JobGuests,
+    NodeCapabilities, NodeSurvey, ReplicationJob, StorageDefinition,
 };
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::Time;
@@ -53,6 +53,9 @@ pub struct SimBackups {
     /// began.
     #[serde(default)]
     pub origins: BTreeMap<GuestId, SimGuestOrigin>,
+    /// Whether the installed helper is new enough to list backups.
+    #[serde(default)]
+    pub helper_lists: bool,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -99,6 +102,7 @@ impl Default for SimBackups {
             notes_template: None,
             slow: BTreeSet::new(),
             origins: BTreeMap::new(),
+            helper_lists: false,
             stores: [(NIGHTLY_STORAGE.to_owned(), nightly)].into(),
             custom_backups: BTreeMap::new(),
             jobs: Vec::new(),
@@ -186,7 +190,8 @@ impl SimCluster {
         }
         for (name, store) in &mut found {
             let has_job = self.backups.schedule.iter().any(|job| job.storage.as_deref() == name.split('@').next());
-            if has_job && store.backups.last_value().into_iter().flatten().any(|backup| backup.notes.is_some()) {
+            let has_notes = store.backups.last_value().into_iter().flatten().any(|backup| backup.notes.is_some());
+            if has_job && (has_notes || self.backups.helper_lists) {
                 store.notes_templates.extend(self.backups.notes_template.clone());
             }
         }
@@ -366,6 +371,13 @@ fn backup_storage_definition(name: &str, store: &SimBackupStorage) -> StorageDef
         shared: store.shared,
         content: ["backup".to_owned()].into(),
         server: store.server.clone(),
+        datastore: store.server.clone().filter(|_| store.kind == "pbs").map(|server| BackupDatastore {
+            server,
+            port: BackupDatastore::DEFAULT_PORT,
+            name: name.to_owned(),
+            namespace: None,
+            fingerprint: None,
+        }),
         base,
         ..StorageDefinition::default()
     }

@@ -125,6 +125,7 @@ pub fn build_reconciler(
         lease: Arc::new(pitlane::ports::FileLock),
         bmc: None,
         restore: None,
+        backup_server: None,
         disk_monitor: None,
         bmc_monitor: None,
         tickets,

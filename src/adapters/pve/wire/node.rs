@@ -97,6 +97,12 @@ pub struct StorageConfigRow {
     pub fs_name: Option<PerlString>,
     /// For an LVM storage on top of an iSCSI or NVMe storage: the volume that it uses.
     pub base: Option<PerlString>,
+    /// For `pbs`: where on the server the backups are.
+    pub datastore: Option<PerlString>,
+    pub namespace: Option<PerlString>,
+    pub port: Option<PerlString>,
+    /// For `pbs`: the fingerprint of the server's certificate.
+    pub fingerprint: Option<PerlString>,
     /// The fingerprint of the encryption key, never the key itself.
     #[serde(rename = "encryption-key")]
     pub encryption_key: Option<PerlString>,

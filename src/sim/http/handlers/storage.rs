@@ -92,6 +92,7 @@ impl SimApiCall<'_> {
                 ("digest", Some(json!(config_digest("storage.cfg")))),
                 ("shared", store.shared.then(|| json!(1))),
                 ("server", store.server.as_ref().map(|server| json!(server))),
+                ("datastore", (store.kind == "pbs").then(|| json!(storage))),
                 ("path", path),
             ])
         });
