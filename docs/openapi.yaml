@@ -249,6 +249,28 @@ paths:
       responses:
         "200": {description: Found, content: {application/json: {schema: {$ref: "#/components/schemas/Recovery"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/recovery/guests.csv:
+    get:
+      summary: Each guest's recovery status as CSV
+      parameters:
+        - {name: node, in: query, description: Only this node's guests, schema: {type: string}}
+      responses:
+        "200": {description: One row for each guest, content: {text/csv: {schema: {type: string}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/recovery/report:
+    get:
+      summary: A month's report on promises, restore tests and outages, for a customer; needs the role approve or operate
+      parameters:
+        - {name: month, in: query, description: "In the service's time zone. Default: the last complete month", schema: {type: string}, example: 2026-11}
+        - {name: customer, in: query, description: Only this customer's guests, schema: {type: string}}
+        - {name: as, in: query, description: A self-contained page instead of JSON, schema: {enum: [html]}}
+      responses:
+        "200":
+          description: Found
+          content:
+            application/json: {schema: {$ref: "#/components/schemas/MonthlyRecoveryReport"}}
+            text/html: {schema: {type: string}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/rounds:
     get:
       summary: The newest 50 rolling updates, newest first
@@ -1315,9 +1337,63 @@ components:
         stage: {enum: [starting, restoring, booting, removing-copy]}
         percent: {type: [integer, "null"]}
         problem: {type: [string, "null"]}
+    MonthlyRecoveryReport:
+      type: object
+      properties:
+        period:
+          type: object
+          properties:
+            month: {type: string}
+            time_zone: {type: string}
+            since: {$ref: "#/components/schemas/Time"}
+            until: {$ref: "#/components/schemas/Time"}
+        made_at: {$ref: "#/components/schemas/Time"}
+        customer: {type: [string, "null"]}
+        customer_name: {type: [string, "null"]}
+        figures_at: {$ref: "#/components/schemas/Time"}
+        guests:
+          description: As of figures_at, not of the month
+          type: array
+          items:
+            type: object
+            properties:
+              guest: {type: integer}
+              name: {type: string}
+              recovery_time: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
+              promised_recovery_time: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
+              recovery_outlook: {enum: [as-promised, nothing-promised, late, unknown, no-sure-way]}
+              data_loss: {$ref: "#/components/schemas/DataLoss"}
+              data_loss_outlook: {enum: [as-promised, nothing-promised, too-much, whole-disk, unknown]}
+              last_test: {anyOf: [{$ref: "#/components/schemas/ReportedTest"}, {type: "null"}]}
+        tests: {type: array, items: {$ref: "#/components/schemas/ReportedTest"}}
+        outages:
+          description: Those that ended in the month, and those that still last
+          type: array
+          items:
+            type: object
+            properties:
+              guest: {type: integer}
+              name: {type: string}
+              since: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
+              ended_at: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
+              down: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
+              promised: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
+              lost: {type: string}
+        notes: {type: array, items: {type: string}}
+    ReportedTest:
+      type: object
+      properties:
+        guest: {type: integer}
+        name: {type: string}
+        at: {$ref: "#/components/schemas/Time"}
+        result: {enum: [answered, boot-not-seen, failed]}
+        restore_time: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
+        boot_time: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
+        automatic: {type: boolean}
     GuestOutcome:
       type: object
       properties:
+        down_since: {$ref: "#/components/schemas/Time"}
         guest: {type: integer}
         name: {type: string}
         way: {type: string}

@@ -48,7 +48,7 @@ use axum::middleware::{from_fn_with_state, map_response};
 use axum::response::Response;
 pub use client_certificates::CertificateClients;
 pub use fleet::{FleetMember, FleetWebContext, fleet_router};
-use pitlane_model::api::access::AccessRight::{DeliverAlerts, Operate, View};
+use pitlane_model::api::access::AccessRight::{Approve, DeliverAlerts, Operate, View};
 use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::ids::ClusterName;
@@ -177,6 +177,8 @@ fn cluster_routes() -> Routes<WebState> {
         .get("/api/v1/cases/{case}", Api(View), api::get_case)
         .get("/api/v1/cases/{case}/report", Api(View), reports::get_case_report)
         .get("/api/v1/recovery", Api(View), recovery::api::get_recovery)
+        .get("/api/v1/recovery/guests.csv", Api(View), recovery::api::get_guests_as_csv)
+        .get("/api/v1/recovery/report", Api(Approve), recovery::monthly_report::get_monthly_report)
         .get("/api/v1/reports", Api(View), reports::get_reports)
         .get("/api/v1/journal", Api(View), api::get_journal)
         .get("/api/v1/events", Api(View), events::stream_journal_events)
@@ -231,7 +233,10 @@ async fn add_security_headers(mut response: Response) -> Response {
         (header::CACHE_CONTROL, "no-store"),
     ];
     for (name, value) in HEADERS {
-        response.headers_mut().insert(name, HeaderValue::from_static(value));
+        // A self-contained page sets a policy of its own, which names the hash of its style.
+        if name != header::CONTENT_SECURITY_POLICY || !response.headers().contains_key(&name) {
+            response.headers_mut().insert(name, HeaderValue::from_static(value));
+        }
     }
     response
 }

@@ -5,6 +5,8 @@ mod case_page;
 mod commands;
 pub(super) mod fakes;
 mod hardware;
+mod monthly_report;
+mod outage_page;
 mod readiness;
 mod refusals;
 

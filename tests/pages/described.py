@@ -10,7 +10,8 @@ from openapi_spec_validator import validate  # type: ignore[import-untyped, impo
 from playwright.sync_api import APIRequestContext  # type: ignore[import-untyped, import-not-found, unused-ignore]
 
 # They never end, or are no JSON.
-NOT_JSON = {"/api/v1/events", "/api/v1/openapi.yaml", "/metrics", "/livez", "/readyz", "/api/v1/cases/{case}/photos/{photo}"}
+NOT_JSON = {"/api/v1/events", "/api/v1/openapi.yaml", "/metrics", "/livez", "/readyz", "/api/v1/cases/{case}/photos/{photo}",
+            "/api/v1/recovery/guests.csv"}
 
 
 def closed(schema: Any) -> Any:

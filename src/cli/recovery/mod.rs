@@ -1,6 +1,8 @@
 //! `pitlane recovery`: shows the recovery cards before an outage, and the restore plan during one.
 
 mod begin_preview;
+mod cards;
+mod exports;
 mod power;
 mod restore_tests;
 mod source;
@@ -11,18 +13,19 @@ use std::collections::BTreeSet;
 use clap::{Args, Subcommand};
 use clap_complete::ArgValueCandidates;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::recovery::{CardColour, RecoveryInstruction, RecoveryQuery, RecoveryRequest, RecoveryView};
+use pitlane_model::recovery::{RecoveryInstruction, RecoveryQuery, RecoveryRequest, RecoveryView};
 use pitlane_model::request::RequestKind;
 use pitlane_model::text::sanitize::join_into_one_line;
-use pitlane_model::text::words::{capitalize_first, format_guest_ids};
-use pitlane_model::time::{Period, format_timestamp};
+use pitlane_model::text::words::format_guest_ids;
+use pitlane_model::time::Period;
 use pitlane_model::typed_time::read_duration;
 
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
 use super::request::request_and_await_reply;
-use super::screen::{fit_to_terminal, localize_times, render_table, table_with_header};
+use super::screen::fit_to_terminal;
 use super::{GlobalArgs, LocalBackend, Printer, complete};
+use cards::format_cards;
 use source::RecoverySource;
 
 #[derive(Clone, Debug, Args)]
@@ -33,6 +36,9 @@ pub struct RecoveryArgs {
     /// Read the store instead of asking the service.
     #[arg(long)]
     offline: bool,
+    /// Print the recovery status of the guests as CSV, for a spreadsheet.
+    #[arg(long, conflicts_with = "offline")]
+    csv: bool,
     #[command(subcommand)]
     command: Option<RecoveryCommand>,
 }
@@ -124,6 +130,10 @@ enum RecoveryCommand {
         /// The guest's ID. Default: the guest that has gone untested longest.
         guest: Option<u32>,
     },
+    /// Print a month's report on promises, restore tests and outages, to give to a customer.
+    ///
+    /// It names no node, storage or other customer. It needs the role approve or operate.
+    Report(exports::MonthlyReportArgs),
     /// Record a restore test; later estimates use its speed.
     Tried {
         /// The guest's ID, such as 101.
@@ -151,6 +161,13 @@ pub(crate) async fn run_recovery_command(
 ) -> CliResult {
     let offline = args.offline || matches!(args.command, Some(RecoveryCommand::Plan { offline: true, .. }));
     let source = &RecoverySource { global, local: backend, offline };
+    match (args.csv, &args.command) {
+        (true, None) => return exports::print_guests_as_csv(global, args.node.as_deref(), printer).await,
+        (true, Some(_)) => {
+            return Err(CliError::new(CliExit::Usage, "--csv lists the guests; leave the subcommand out"));
+        }
+        (false, _) => {}
+    }
     let Some(command) = args.command.clone() else {
         return show_plan_or_cards(source, args.node.as_deref(), false, printer).await;
     };
@@ -165,6 +182,10 @@ pub(crate) async fn run_recovery_command(
             power.to_power_on_request()?
         }
         RecoveryCommand::Plan { node, .. } => return show_plan_or_cards(source, Some(&node), true, printer).await,
+        RecoveryCommand::Report(_) if offline => {
+            return Err(CliError::new(CliExit::Usage, "the report needs the service; leave --offline out"));
+        }
+        RecoveryCommand::Report(report) => return exports::print_monthly_report(global, &report, printer).await,
         RecoveryCommand::Trial { guest } => return show_restore_test(source, guest, printer).await,
         RecoveryCommand::Begin { node, storage, dry_run: true } if !offline => {
             let (client, node) = (ServiceClient::new(global)?, super::parse_node_name(&node)?);
@@ -320,37 +341,4 @@ async fn show_restore_test(source: &RecoverySource<'_>, guest: Option<u32>, prin
     let trial = view.trial.ok_or_else(|| CliError::new(CliExit::Refused, none))?;
     printer.print_verbatim(&trial, || fit_plan_to_terminal(&trial.to_string(), trial.steps.iter()));
     Ok(CliExit::Done)
-}
-
-/// Formats the recovery cards. The remedies come last, so that they do not scroll out of the terminal.
-fn format_cards(view: &RecoveryView) -> String {
-    let mut rows = table_with_header(["STATUS", "GUEST", "NAME", "NODE", "RECOVERY", "BACK IN", "LOST"]);
-    for card in &view.cards {
-        let back_in = card.back_in.map_or("unknown".to_owned(), |span| span.to_string());
-        rows.add_row([
-            card.colour.name().to_owned(),
-            card.guest.to_string(),
-            card.name.clone(),
-            card.node.to_string(),
-            card.way_back.to_string(),
-            back_in,
-            localize_times(&card.lost),
-        ]);
-    }
-    let counts = CardColour::ALL.map(|colour| format!("{} {}", view.count_cards(colour), colour.name())).join(", ");
-    let mut text =
-        format!("{}\n{counts}; read {}.\n", render_table(rows), view.read_at.map(format_timestamp).unwrap_or_default());
-    for (colour, finding, ids) in view.findings_with_affected_guests() {
-        text += &format!(
-            "{:<7} {}: {}.\n        {}.\n",
-            colour.name(),
-            format_guest_ids(&ids),
-            join_into_one_line(&finding.text),
-            capitalize_first(&finding.remedy)
-        );
-    }
-    text.extend(
-        view.outages.iter().map(|(node, headline)| format!("\n{headline}. The plan: pitlane recovery {node}\n")),
-    );
-    text
 }

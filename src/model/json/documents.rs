@@ -20,8 +20,8 @@ use crate::monitor::record::{LogReadTimes, MonitorRecord};
 use crate::notice::Notice;
 use crate::rates::MeasuredMigration;
 use crate::recovery::{
-    CardCounts, ClusterSetup, GuestRecoveryInfo, Outage, PastRestoreTest, RecoveryView, RestoreTest, RestoreTestLedger,
-    RestoreTestPlan, VendorCase,
+    CardCounts, ClusterSetup, GuestRecoveryInfo, MonthlyRecoveryReport, Outage, PastRestoreTest, RecoveryView,
+    RestoreTest, RestoreTestLedger, RestoreTestPlan, VendorCase,
 };
 use crate::report::{CaseReport, CaseReportList};
 use crate::request::{OperatorRequest, RequestKind, RequestReply};
@@ -107,6 +107,7 @@ impl_from_and_to_json!(
     CustomerRoute,
     HardwareReport,
     LetterPreview,
+    MonthlyRecoveryReport,
     RecordedTurn,
     RecoveryView,
     RequestReceipt,

@@ -6,6 +6,7 @@ mod execution_view;
 mod finding;
 mod history;
 mod losses;
+mod monthly_report;
 mod outage;
 mod outage_states;
 mod power;
@@ -32,6 +33,10 @@ pub use execution_view::{GuestExecutionView, RecoveryApproval, RecoveryApprovalV
 pub use finding::{CardColour, CardCounts, FindingKind, RecoveryFinding, explain_red_count};
 pub use history::{GuestHistory, KnownGuest};
 pub use losses::{LostDisk, RecoveryLosses};
+pub use monthly_report::{
+    MonthlyRecoveryReport, MonthlyReportInputs, ReportMonth, ReportedGuest, ReportedOutage, ReportedTest,
+    describe_test_result,
+};
 pub use outage::{GuestOutcome, GuestRestore, Outage, RestoreResult};
 pub use outage_states::{NodeAvailability, OutageResponse};
 pub use power::{

@@ -84,6 +84,9 @@ pub struct GuestOutcome {
     pub way: String,
     /// The downtime; `None` if the guest was not recovered.
     pub down: Option<Period>,
+    /// When the outage began; `None` in the entries of older releases.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub down_since: Option<Time>,
     pub forecast: Option<Period>,
     pub promised: Option<Period>,
     pub lost: String,
@@ -250,6 +253,7 @@ impl GuestRestore {
             name: self.recovery_info.name.clone(),
             way: self.describe_method_used(),
             down: self.recovered_at().map(|at| Period::rounded_up_to_minutes(age_at(at, outage_start))),
+            down_since: Some(outage_start),
             forecast: self.forecast,
             promised: promised_recovery_time,
             lost: self.describe_loss(self.data_state_after_recovery(), outage_start, &named),

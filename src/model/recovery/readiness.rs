@@ -107,4 +107,29 @@ impl RecoveryOutlook {
     pub fn is_in_time(self) -> bool {
         matches!(self, Self::AsPromised | Self::NothingPromised)
     }
+
+    /// The recovery time in words. `format_period` writes a duration.
+    pub fn describe_time(self, time: Option<Period>, format_period: impl Fn(Period) -> String) -> String {
+        match (self, time) {
+            (Self::NoSureWay, _) => "no sure recovery".to_owned(),
+            (_, None) => "not known".to_owned(),
+            (Self::Late, Some(time)) => format!("{}, late", format_period(time)),
+            (_, Some(time)) => format_period(time),
+        }
+    }
+}
+
+impl DataLossOutlook {
+    /// The largest data loss in words. `format_period` writes a duration.
+    pub fn describe_loss(self, loss: DataLoss, format_period: impl Fn(Period) -> String) -> String {
+        match (self, loss.at_most()) {
+            (Self::WholeDisk, _) => "a whole disk".to_owned(),
+            (_, None) => "not known".to_owned(),
+            (_, Some(most)) if most.0.is_zero() => "none".to_owned(),
+            (Self::TooMuch, Some(most)) => format!("up to {}, too much", format_period(most)),
+            // Without the interval, the loss grows beyond the present one by an unknown amount.
+            (_, Some(now)) if loss.worst.is_none() => format!("{} now", format_period(now)),
+            (_, Some(most)) => format!("up to {}", format_period(most)),
+        }
+    }
 }

@@ -61,6 +61,20 @@ pub(crate) fn format_long_date(at: Time) -> String {
     at.to_zoned(ZONE.clone()).strftime("%A %-d %B %Y").to_string()
 }
 
+/// Formats a time such as `18 Dec 2026, 14:05`, for a document that is read on another day.
+pub(crate) fn format_date_and_time(at: Time) -> String {
+    at.to_zoned(ZONE.clone()).strftime("%-d %b %Y, %H:%M").to_string()
+}
+
+/// Like [`format_duration`], but never rounded down to days, because it is compared with a promise.
+pub(crate) fn format_period(period: Period) -> String {
+    let (days, rest) = (period.0.as_secs() / 86_400, period.0.as_secs() % 86_400);
+    match days >= 2 && rest > 0 {
+        true => format!("{days}\u{a0}days {}", format_duration(rest)),
+        false => format_duration(period.0.as_secs()),
+    }
+}
+
 /// Reformats the timestamps and durations inside a text: `2026-12-18T14:05:31Z` becomes `14:05`, and `5m21s` becomes `5
 /// min 21 s`.
 pub(crate) fn humanize_times(now: Time, text: &str) -> String {

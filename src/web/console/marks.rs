@@ -65,6 +65,10 @@ impl StatusMark {
     }
 }
 
+pub(crate) fn render_progress_bar(percent: u8) -> Markup {
+    html! { svg.bar aria-hidden="true" { rect.new width={ (percent.min(100)) "%" } height="8" rx="2" {} } }
+}
+
 /// The arrow between a guest and its target node.
 pub(crate) fn render_arrow() -> Markup {
     render_svg_icon(r#"<path d="M4 12h15M13 6l6 6-6 6"/>"#)

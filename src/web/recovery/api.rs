@@ -1,6 +1,7 @@
 //! The API for recovery cards and plans. Changes to a recovery go through the ordinary request endpoint.
 
 use axum::extract::State;
+use axum::response::Response;
 use pitlane_model::api::access::AccessRight;
 use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
 
@@ -16,6 +17,19 @@ pub(crate) async fn get_recovery(
     Query(query): Query<RecoveryQuery>,
 ) -> Result<Json<RecoveryView>, HttpRefusal> {
     load_recovery_view(&web_state, &caller, &query).await.map(Json)
+}
+
+pub(crate) async fn get_guests_as_csv(
+    State(web_state): State<WebState>,
+    caller: Caller,
+    Query(query): Query<RecoveryQuery>,
+) -> Result<Response, HttpRefusal> {
+    let view = load_recovery_view(&web_state, &caller, &query).await?;
+    // An empty table would tell a script that no guest is at risk.
+    view.read_at.ok_or_else(|| {
+        HttpRefusal::Missing("list yet, because the guests are not read; try again in a minute".into())
+    })?;
+    super::guest_csv::download_guests_as_csv(&view)
 }
 
 pub(crate) async fn load_recovery_view(

@@ -3,19 +3,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use maud::{Markup, html};
+use pitlane_model::api::access::AccessRight;
 use pitlane_model::ids::GuestId;
 use pitlane_model::recovery::{FindingKind, RecoveryFinding, RecoveryView};
 use pitlane_model::text::words::{format_count, format_list};
 
+use super::forms::render_start_test_form;
 use super::guest_table::{GuestFilter, status_mark_for_card_colour};
+use super::restore_tests::has_automatic_tests;
+use crate::auth::Caller;
 use crate::console::words;
 
 const CAUSES_SHOWN: usize = 10;
 const NAMES_SHOWN: usize = 3;
 
-pub(super) fn render_causes(base_path: &str, view: &RecoveryView) -> Markup {
+pub(super) fn render_causes(base_path: &str, caller: &Caller, view: &RecoveryView) -> Markup {
     let names: BTreeMap<GuestId, &str> = view.cards.iter().map(|card| (card.guest, card.name.as_str())).collect();
     let name = |guest: &GuestId| words::truncate_line(names.get(guest).copied().unwrap_or_default(), 40);
+    let may_start_test = has_automatic_tests(view) && caller.role.has_right(AccessRight::Operate);
     let all = view.findings_with_affected_guests();
     // One kind of cause can have another text for each guest. The first of every kind is chosen before the second of
     // any, so that such a kind does not hide the others.
@@ -34,6 +39,8 @@ pub(super) fn render_causes(base_path: &str, view: &RecoveryView) -> Markup {
                 }
                 @if guests.len() > 1 && !is_fixed_by_restore_test(finding) {
                     a.btn href=(GuestFilter::for_cause(finding.kind).address(base_path)) { "Show the guests" }
+                } @else if let Some(guest) = guests.first().filter(|_| may_start_test && is_fixed_by_restore_test(finding)) {
+                    (render_start_test_form(base_path, *guest, &format!("Test {} now", name(guest))))
                 } @else if let Some(guest) = guests.first() {
                     a.btn.whole href={ (base_path) "/guests/" (guest) } { @if is_fixed_by_restore_test(finding) { "Test " } @else { "Show " } (name(guest)) }
                 }
@@ -51,7 +58,8 @@ fn list_first_names(first_names: Vec<String>, count: usize) -> String {
 }
 
 fn is_fixed_by_restore_test(finding: &RecoveryFinding) -> bool {
-    matches!(finding.kind, FindingKind::TrialFailed | FindingKind::RateUnknown)
+    use FindingKind::{BootNotSeen, RateUnknown, TestOverdue, TrialFailed};
+    matches!(finding.kind, TrialFailed | BootNotSeen | TestOverdue | RateUnknown)
 }
 
 /// The finding's remedy, without the command for which the page has a button.

@@ -4,14 +4,20 @@ use axum::Form;
 use axum::extract::State;
 use axum::response::Redirect;
 use maud::{Markup, html};
-use pitlane_model::ids::GuestId;
-use pitlane_model::recovery::{GuestRestoreView, RecoveryRequest, RestoreTestPlan};
+use pitlane_model::ids::{GuestId, PlanHash};
+use pitlane_model::recovery::{
+    GuestRestoreView, RecoveryAction, RecoveryInstruction, RecoveryPlan, RecoveryRequest, RestoreTestPlan,
+    power_state_name,
+};
 use pitlane_model::request::RequestKind;
+use pitlane_model::step::OnOff;
 use pitlane_model::typed_time::read_duration;
 use serde::Deserialize;
 
+use super::power::{may_switch_power, render_power_form};
 use crate::WebState;
 use crate::api::parse_node_name;
+use crate::console::commands::render_command_block;
 use crate::console::forms::{render_form_with_idempotency_key, submit_and_redirect};
 use crate::console::login::FormSender;
 use crate::error::HttpRefusal;
@@ -26,13 +32,17 @@ pub(crate) struct RecoveryForm {
     from: String,
     to: String,
     failed: Option<String>,
+    plan: String,
+    even_if_online: Option<String>,
+    /// Guest IDs, separated by commas.
+    stop_guests: String,
 }
 
 pub(crate) async fn submit_outage_form(
     State(web_state): State<WebState>,
     FormSender(caller): FormSender,
     Path((node, kind)): Path<(String, String)>,
-    Form(RecoveryForm { key, text, guest, .. }): Form<RecoveryForm>,
+    Form(RecoveryForm { key, text, guest, even_if_online, stop_guests, .. }): Form<RecoveryForm>,
 ) -> Result<Redirect, HttpRefusal> {
     let (node, guest) = (parse_node_name(&node)?, GuestId(guest));
     let page = format!("/recovery/{node}");
@@ -42,6 +52,14 @@ pub(crate) async fn submit_outage_form(
             storages: text.split([',', ' ']).filter(|name| !name.is_empty()).map(str::to_owned).collect(),
         },
         "off" => RecoveryRequest::Off { node, serial: text },
+        "power-off" => RecoveryRequest::PowerOff {
+            node,
+            even_if_online: even_if_online.is_some(),
+            stop_guests: parse_guest_ids(&stop_guests)?,
+        },
+        "power-on" => RecoveryRequest::PowerOn { node },
+        "retry" => RecoveryRequest::Retry { guest },
+        "stop" => RecoveryRequest::Stop { node },
         "done" => RecoveryRequest::Done { guest },
         "failed" => RecoveryRequest::Failed { guest, reason: text },
         "skip" => RecoveryRequest::Skip { guest, reason: text },
@@ -51,12 +69,30 @@ pub(crate) async fn submit_outage_form(
     submit_and_redirect(&web_state, &caller, RequestKind::Recovery(kind), &key, &page).await
 }
 
+fn parse_guest_ids(list: &str) -> Result<Vec<GuestId>, HttpRefusal> {
+    let ids: Result<_, _> = list.split(',').filter(|id| !id.is_empty()).map(|id| id.parse().map(GuestId)).collect();
+    ids.map_err(|_| HttpRefusal::Malformed(format!("{list:?} is not a list of guest IDs, such as 101,102")))
+}
+
+/// The approval has a route of its own, because the role approve may send no other form of a recovery.
+pub(crate) async fn submit_approval_form(
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
+    Path(node): Path<String>,
+    Form(fields): Form<RecoveryForm>,
+) -> Result<Redirect, HttpRefusal> {
+    let node = parse_node_name(&node)?;
+    let page = format!("/recovery/{node}");
+    let request = RequestKind::Recovery(RecoveryRequest::Approve { node, plan: PlanHash(fields.plan) });
+    submit_and_redirect(&web_state, &caller, request, &fields.key, &page).await
+}
+
 pub(crate) async fn submit_restore_test_form(
     State(web_state): State<WebState>,
     FormSender(caller): FormSender,
     Form(fields): Form<RecoveryForm>,
 ) -> Result<Redirect, HttpRefusal> {
-    let RecoveryForm { key, text, guest, from, to, failed } = fields;
+    let RecoveryForm { key, text, guest, from, to, failed, .. } = fields;
     let took = failed.is_none().then(|| read_duration(&text)).transpose().map_err(HttpRefusal::Malformed)?;
     submit_and_redirect(
         &web_state,
@@ -66,6 +102,23 @@ pub(crate) async fn submit_restore_test_form(
         "/recovery",
     )
     .await
+}
+
+pub(crate) async fn submit_start_test_form(
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
+    Path(guest): Path<u32>,
+    Form(fields): Form<RecoveryForm>,
+) -> Result<Redirect, HttpRefusal> {
+    let request = RequestKind::Recovery(RecoveryRequest::Test { guest: GuestId(guest) });
+    submit_and_redirect(&web_state, &caller, request, &fields.key, &format!("/guests/{guest}")).await
+}
+
+pub(crate) fn render_start_test_form(base_path: &str, guest: GuestId, label: &str) -> Markup {
+    render_form_with_idempotency_key(
+        &format!("{base_path}/guests/{guest}/test"),
+        html! { button.btn.whole { (label) } },
+    )
 }
 
 pub(crate) fn render_restore_test_form(base_path: &str, test_plan: &RestoreTestPlan) -> Markup {
@@ -81,6 +134,30 @@ pub(crate) fn render_restore_test_form(base_path: &str, test_plan: &RestoreTestP
     )
 }
 
+/// Renders an instruction of a plan. If its commands only ask pitlane for something about the plan's own node, a form
+/// stands in their place. `recovery_path` is `None` for a caller who may not send forms.
+pub(crate) fn render_instruction(
+    step: &RecoveryInstruction,
+    plan: &RecoveryPlan,
+    recovery_path: Option<&str>,
+) -> Markup {
+    let form = recovery_path.zip(step.action.as_ref()).and_then(|(path, action)| {
+        let power_form = |to| may_switch_power(plan, to).then(|| render_power_form(path, plan, to, "btn"));
+        match action {
+            RecoveryAction::Begin { node } if *node == plan.node => Some(render_begin_recovery_form(path)),
+            RecoveryAction::ConfirmPowerOff { node } if *node == plan.node => Some(render_confirm_power_off_form(path)),
+            RecoveryAction::PowerOff { node } if *node == plan.node => power_form(OnOff::Off),
+            RecoveryAction::PowerOn { node } if *node == plan.node => power_form(OnOff::On),
+            RecoveryAction::Close { node } if *node == plan.node => Some(render_close_recovery_form(path)),
+            _ => None,
+        }
+    });
+    match form {
+        Some(form) => html! { div.advice { p.whole { (step.text) } (form) } },
+        None => render_command_block(&step.text, &step.commands),
+    }
+}
+
 pub(crate) fn render_begin_recovery_form(recovery_path: &str) -> Markup {
     render_form_with_idempotency_key(
         &format!("{recovery_path}/begin"),
@@ -88,7 +165,7 @@ pub(crate) fn render_begin_recovery_form(recovery_path: &str) -> Markup {
     )
 }
 
-pub(crate) fn render_close_recovery_form(recovery_path: &str) -> Markup {
+fn render_close_recovery_form(recovery_path: &str) -> Markup {
     render_form_with_idempotency_key(
         &format!("{recovery_path}/close"),
         html! { button.btn { "Close the recovery now" } },
@@ -118,15 +195,26 @@ pub(crate) fn render_guest_restore_outcome_form(recovery_path: &str, restore: &G
     html! { details.fold.screen { summary { "Mark " (restore.name) } (render_form_with_idempotency_key(&format!("{recovery_path}/done"), fields)) } }
 }
 
-pub(crate) fn render_other_recovery_forms(recovery_path: &str, in_outage: bool) -> Markup {
+/// Renders the folds for "More actions". A power switch is among them if no instruction of the plan offers it.
+pub(crate) fn render_rare_recovery_forms(recovery_path: &str, plan: &RecoveryPlan) -> Markup {
+    let node = || plan.node.clone();
+    let is_instructed =
+        |action: &RecoveryAction| plan.first.iter().chain(&plan.home).any(|step| step.action.as_ref() == Some(action));
+    let switches = [
+        (OnOff::Off, RecoveryAction::PowerOff { node: node() }),
+        (OnOff::On, RecoveryAction::PowerOn { node: node() }),
+    ];
     let lost = html! {
         p { "Proxmox may list a dead storage as available. This opens the case, and tells customers and the status page." }
         label { "Its name" input name="text" maxlength="400" required; }
         button.btn.danger { "Begin the recovery of its guests" }
     };
     let close = html! { p { "The plan and its failback steps are no longer shown." } button.btn { "Close it now" } };
-    html! { details.fold.card.actions.screen { summary { "More actions" }
+    html! {
+        @for (to, action) in &switches { @if may_switch_power(plan, *to) && !is_instructed(action) {
+            details.fold { summary { "Switch the power " (power_state_name(*to)) } (render_power_form(recovery_path, plan, *to, "btn danger")) }
+        } }
         details.fold { summary { "A storage of this node is lost" } (render_form_with_idempotency_key(&format!("{recovery_path}/begin"), lost)) }
-        @if in_outage { details.fold { summary { "Close the recovery" } (render_form_with_idempotency_key(&format!("{recovery_path}/close"), close)) } }
-    } }
+        @if plan.since.is_some() { details.fold { summary { "Close the recovery" } (render_form_with_idempotency_key(&format!("{recovery_path}/close"), close)) } }
+    }
 }

@@ -4,26 +4,29 @@ use axum::extract::State;
 use maud::{Markup, html};
 use pitlane_model::api::access::AccessRight;
 use pitlane_model::ids::GuestId;
-use pitlane_model::recovery::{CardColour, RecoveryAction, RecoveryQuery, RestoreTestPlan};
+use pitlane_model::recovery::{CardColour, RecoveryAction, RecoveryQuery, RecoveryView, RestoreTestPlan};
 use pitlane_model::text::words::{capitalize_first, format_size};
+use pitlane_model::time::Time;
 
 use super::causes::describe_finding_remedy;
 use super::guest_table::{render_data_loss, render_recovery_time, render_test_result, status_mark_for_card_colour};
-use super::{api, forms};
+use super::{api, forms, restore_tests};
 use crate::WebState;
 use crate::auth::Caller;
 use crate::console::commands::render_command_block;
 use crate::console::layout::{NavTab, PageMeta, render_page};
 use crate::console::login::ConsoleUser;
+use crate::console::request_result::{RequestQuery, render_request_result};
 use crate::console::roles::render_who_must_act;
 use crate::console::{formatting, words};
 use crate::error::HttpRefusal;
-use crate::extract::Path;
+use crate::extract::{Path, Query};
 
 pub(super) async fn show_guest_page(
     State(web_state): State<WebState>,
     ConsoleUser(caller): ConsoleUser,
     Path(guest): Path<u32>,
+    Query(query): Query<RequestQuery>,
 ) -> Result<Markup, HttpRefusal> {
     let (guest, base, now) = (GuestId(guest), web_state.base_path(), web_state.clock.now());
     let view = api::load_recovery_view(&web_state, &caller, &RecoveryQuery { node: None, trial: Some(guest) }).await?;
@@ -32,6 +35,7 @@ pub(super) async fn show_guest_page(
     let name = card.map(|card| &card.name).or(view.trial.as_ref().map(|test| &test.name)).ok_or_else(missing)?;
     let main = html! {
         p { a href={ (base) "/recovery" } { "Recovery" } " " span.dim { "/ Guest " (guest) } }
+        (render_request_result(&web_state, query.request).await?)
         div.head { h1 { (name) } @if let Some(card) = card { (status_mark_for_card_colour(card.colour).render_tag(card.colour.name())) } }
         @if let Some(card) = card {
             @if !card.findings.is_empty() { section.card { h2 { "What to fix" } ul.list.why { @for finding in &card.findings {
@@ -43,6 +47,9 @@ pub(super) async fn show_guest_page(
                     dt { "Recovery method" } dd { (capitalize_first(&card.way_back.to_string())) }
                     dt { "Recovery time" } dd { (render_recovery_time(card)) }
                     dt { "Data loss" } dd { (render_data_loss(card, now)) }
+                    @if let Some(loss) = card.data_loss.now.filter(|loss| Some(*loss) != card.data_loss.at_most()) {
+                        dt { "Data loss right now" } dd { (formatting::format_period(loss)) }
+                    }
                     dt { "Backup" } dd { (formatting::humanize_times(now, &card.backup.to_string())) }
                     dt { "Disks" } dd { (format_size(card.disks.iter().map(|disk| disk.bytes).fold(0, u64::saturating_add))) }
                     @if let Some(owner) = &card.owner { dt { "Customer" } dd { (owner) } }
@@ -51,13 +58,45 @@ pub(super) async fn show_guest_page(
         }
         section.card { h2 { "Restore test" }
             @for test in view.trials.iter().filter(|test| test.guest == guest) {
-                p { (render_test_result(Some(test), now)) small { ", from " (test.from) " to " (test.to) ", noted by " (test.by) } }
+                p { (render_test_result(Some(test), now)) small {
+                    @if let Some(boot) = test.boot_time() { ", booted in " (formatting::format_period(boot)) }
+                    ", from " (test.from) " to " (test.to)
+                    @if let Some(details) = &test.automatic { " on " (details.node) } @else { ", noted by " (test.by) }
+                } }
+                @if let Some(reason) = test.reason() { p.whole { (words::to_sentence(reason, 1_000)) "." } }
             }
-            @if let Some(test_plan) = &view.trial { (render_restore_test_steps(&base, &caller, test_plan)) }
-            @else { p { "No test is possible: it needs a backup of this guest, and another node on which the copy can start." } }
+            (render_automatic_test(&base, &caller, &view, guest, now))
+            @match (&view.trial, restore_tests::has_automatic_tests(&view)) {
+                (Some(test_plan), true) => { details.fold.rule { summary { "Test it by hand" } (render_restore_test_steps(&base, &caller, test_plan)) } }
+                (Some(test_plan), false) => { (render_restore_test_steps(&base, &caller, test_plan)) }
+                (None, true) => {}
+                (None, false) => { p { "No test is possible: it needs a backup of this guest, and another node on which the copy can start." } }
+            }
         }
     };
-    Ok(render_page(&web_state, &caller, &PageMeta { title: name, tab: NavTab::Recovery, shape: None }, main))
+    Ok(render_page(
+        &web_state,
+        &caller,
+        &PageMeta { title: name, tab: NavTab::Recovery, shape: restore_tests::shape_while_testing(&view) },
+        main,
+    ))
+}
+
+/// Renders the guest's running test, or else the button that starts one.
+fn render_automatic_test(base_path: &str, caller: &Caller, view: &RecoveryView, guest: GuestId, now: Time) -> Markup {
+    let Some(schedule) = &view.tests else { return html! {} };
+    let running = schedule.running.iter().find(|test| test.guest == guest);
+    html! {
+        div data-live="test" {
+            @if let Some(test) = running { (restore_tests::render_running_test(test, now)) }
+            @else if let Some(one) = schedule.untestable.iter().find(|one| one.guest == guest) { p.whole { "It cannot be tested automatically: " (one.reason) "." } }
+            @else if schedule.enabled { p { "pitlane restores its newest backup as a copy, starts that without a network, and removes it." } }
+        }
+        @if schedule.enabled && running.is_none() {
+            @if caller.role.has_right(AccessRight::Operate) { (forms::render_start_test_form(base_path, guest, "Test it now")) }
+            (render_who_must_act(caller, AccessRight::Operate))
+        }
+    }
 }
 
 /// Renders the commands of a restore test. The form takes the place of the command that notes the result.

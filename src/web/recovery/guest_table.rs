@@ -1,21 +1,18 @@
 //! The table of guests on the recovery pages: red and yellow first, green folded, with a filter and pages.
 
-use std::collections::BTreeMap;
-
 use maud::{Markup, html};
-use pitlane_model::ids::GuestId;
-use pitlane_model::recovery::{CardColour, DataState, FindingKind, GuestCard, RecoveryView, RestoreTest};
+use pitlane_model::recovery::{
+    CardColour, DataLossOutlook, FindingKind, GuestCard, RecoveryOutlook, RecoveryView, RestoreTest, RestoreTestResult,
+    describe_test_result,
+};
 use pitlane_model::text::words::capitalize_first;
 use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
 
-use super::sums::{RecoveryOutlook, newest_test_by_guest, recovery_outlook};
-use crate::console::formatting;
+use crate::console::formatting::{self, format_period};
 use crate::console::marks::StatusMark;
 
 const ROWS_PER_PAGE: usize = 50;
-
-type TestsByGuest<'a> = BTreeMap<GuestId, &'a RestoreTest>;
 
 /// Which guests the table shows. It is the query of the page's address.
 #[derive(Clone, Default, Deserialize, Serialize)]
@@ -69,7 +66,7 @@ pub(super) fn status_mark_for_card_colour(colour: CardColour) -> StatusMark {
 
 /// Renders the guests of the whole cluster. The length of the page does not grow with their number.
 pub(super) fn render_filtered_guests(base_path: &str, view: &RecoveryView, filter: &GuestFilter, now: Time) -> Markup {
-    let (matching, tests) = (filter.matching_cards(view), newest_test_by_guest(view));
+    let matching = filter.matching_cards(view);
     let count = |colour: CardColour| matching.iter().filter(|card| card.colour == colour).count();
     let folds_green = filter.colour.is_none() && filter.search.trim().is_empty();
     let chosen = matching.iter().copied().filter(|card| filter.colour.is_none_or(|colour| colour == card.colour));
@@ -95,7 +92,7 @@ pub(super) fn render_filtered_guests(base_path: &str, view: &RecoveryView, filte
             }
         }
         @if filter.cause.is_some() { p { "Only the guests with one kind of cause. " a href=(GuestFilter::default().address(base_path)) { "Show all guests" } } }
-        @if !rows.is_empty() { (render_table(base_path, rows, &tests, now)) }
+        @if !rows.is_empty() { (render_table(base_path, rows, now)) }
         @else if green.is_empty() { p { "No guest matches. " a href=(GuestFilter::default().address(base_path)) { "Show all guests" } } }
         @if pages > 1 { nav.row.rule aria-label="Pages of guests" {
             @if page > 1 { a.btn href=(filter.with_page(page - 1).address(base_path)) { "Previous" } }
@@ -104,18 +101,17 @@ pub(super) fn render_filtered_guests(base_path: &str, view: &RecoveryView, filte
         } }
         @if green.len() > ROWS_PER_PAGE {
             p.rule { a href=(filter.with_colour(Some(CardColour::Green)).address(base_path)) { (render_green_count(green.len())) } }
-        } @else { (render_green_fold(base_path, &green, &tests, now)) }
+        } @else { (render_green_fold(base_path, &green, now)) }
     } }
 }
 
 /// Renders all guests of one node, because its page is meant to be printed.
 pub(super) fn render_guests_of_node(base_path: &str, view: &RecoveryView, now: Time) -> Markup {
-    let tests = newest_test_by_guest(view);
     let (green, others): (Vec<&GuestCard>, Vec<&GuestCard>) =
         view.cards.iter().partition(|card| card.colour == CardColour::Green);
     html! { @if !view.cards.is_empty() { section.card { h2 { "If its node died now" }
-        @if !others.is_empty() { (render_table(base_path, &others, &tests, now)) }
-        (render_green_fold(base_path, &green, &tests, now))
+        @if !others.is_empty() { (render_table(base_path, &others, now)) }
+        (render_green_fold(base_path, &green, now))
     } } }
 }
 
@@ -127,16 +123,19 @@ fn render_green_count(count: usize) -> Markup {
     })
 }
 
-fn render_green_fold(base_path: &str, cards: &[&GuestCard], tests: &TestsByGuest<'_>, now: Time) -> Markup {
+fn render_green_fold(base_path: &str, cards: &[&GuestCard], now: Time) -> Markup {
     let longest = cards.iter().filter_map(|card| card.back_in).max();
+    // `None` is the smallest, so one guest without a test leaves no date.
+    let oldest_test = cards.iter().map(|card| card.last_test.as_ref().map(|test| test.at)).min().flatten();
     html! { @if !cards.is_empty() { details.fold.rule {
         summary { (render_green_count(cards.len()))
-            @if let Some(longest) = longest { " " small { "back within " (formatting::format_rough_duration(longest.0.as_secs())) } } }
-        (render_table(base_path, cards, tests, now))
+            @if let Some(longest) = longest { " " small { "back within " (format_period(longest))
+                @if let Some(at) = oldest_test { ", all tested since " (formatting::render_short_date(now, at)) } } } }
+        (render_table(base_path, cards, now))
     } } }
 }
 
-fn render_table(base_path: &str, cards: &[&GuestCard], tests: &TestsByGuest<'_>, now: Time) -> Markup {
+fn render_table(base_path: &str, cards: &[&GuestCard], now: Time) -> Markup {
     html! { table.stack.tight.fixed {
         thead { tr { @for head in ["Guest", "Recovery method", "Recovery time (RTO)", "Data loss (RPO)", "Last restore test"] { th scope="col" { (head) } } } }
         tbody { @for card in cards { tr {
@@ -146,40 +145,57 @@ fn render_table(base_path: &str, cards: &[&GuestCard], tests: &TestsByGuest<'_>,
             td.m { (capitalize_first(&card.way_back.to_string())) }
             td.half data-of="Recovery time" { (render_recovery_time(card)) }
             td.half data-of="Data loss" { (render_data_loss(card, now)) }
-            td { (render_test_result(tests.get(&card.guest).copied(), now)) }
+            td { (render_test_result(card.last_test.as_ref(), now)) @if card.has_finding(FindingKind::TestOverdue) { " " small.say.you { "overdue" } } }
         } } }
     } }
 }
 
 pub(super) fn render_recovery_time(card: &GuestCard) -> Markup {
-    let needed = card.back_in.map(|needed| formatting::format_duration(needed.0.as_secs())).unwrap_or_default();
+    let outlook = card.recovery_outlook();
+    let class = match outlook {
+        RecoveryOutlook::AsPromised | RecoveryOutlook::NothingPromised => None,
+        RecoveryOutlook::Late | RecoveryOutlook::NoSureWay => Some("say no"),
+        RecoveryOutlook::Unknown => Some("say you"),
+    };
     html! {
-        @match recovery_outlook(card) {
-            RecoveryOutlook::InTime => { (needed) }
-            RecoveryOutlook::Late { .. } => { span.say.no { (needed) ", late" } }
-            RecoveryOutlook::TimeUnknown => { span.say.you { "not known" } }
-            RecoveryOutlook::NoSureWay => { span.say.no { "no sure recovery" } }
-        }
-        @if let Some(promised) = card.promised { " " small { "promised " (formatting::format_duration(promised.0.as_secs())) } }
+        span class=[class] { (outlook.describe_time(card.back_in, format_period)) }
+        @if let Some(promised) = card.promised { " " small { "promised " (format_period(promised)) } }
     }
 }
 
 pub(super) fn render_data_loss(card: &GuestCard, now: Time) -> Markup {
-    let lost = formatting::humanize_times(now, &card.lost);
+    let outlook = card.data_loss_outlook();
+    let class = match outlook {
+        DataLossOutlook::AsPromised | DataLossOutlook::NothingPromised => None,
+        DataLossOutlook::TooMuch | DataLossOutlook::WholeDisk => Some("say no"),
+        DataLossOutlook::Unknown => Some("say you"),
+    };
+    let lost = match outlook {
+        DataLossOutlook::WholeDisk => formatting::humanize_times(now, &card.lost),
+        _ => outlook.describe_loss(card.data_loss, format_period),
+    };
     html! {
-        @if !card.way_back.without.is_empty() { span.say.no { (lost) } }
-        @else if card.way_back.data == DataState::Unknown { span.say.you { "not known" } }
-        @else { (lost) }
+        span class=[class] { (lost) }
+        @if let Some(promised) = card.data_loss.promised { " " small { "promised " (format_period(promised)) } }
+    }
+}
+
+pub(super) fn status_mark_for_test_result(result: RestoreTestResult) -> StatusMark {
+    match result {
+        RestoreTestResult::Answered => StatusMark::Good,
+        RestoreTestResult::BootNotSeen => StatusMark::Warning,
+        RestoreTestResult::Failed => StatusMark::Stop,
     }
 }
 
 pub(super) fn render_test_result(test: Option<&RestoreTest>, now: Time) -> Markup {
     let Some(test) = test else { return html! { span.dim { "Never tested" } } };
-    let (mark, result) = if test.took.is_some() {
-        (StatusMark::Good, "Restored and booted")
-    } else {
-        (StatusMark::Stop, "Restore failed")
+    let words = match test.result() {
+        RestoreTestResult::Failed => "Restore failed".to_owned(),
+        result => capitalize_first(&describe_test_result(result, test.automatic.is_some())),
     };
-    html! { (mark.render_inline(result)) " " small { "tested " (formatting::format_time_ago(now, test.at))
-    @if let Some(took) = test.took { ", took " (formatting::format_duration(took.0.as_secs())) } } }
+    html! {
+        (status_mark_for_test_result(test.result()).render_inline(&words)) " "
+        small { "tested " (formatting::format_time_ago(now, test.at)) @if let Some(took) = test.took { ", took " (format_period(took)) } }
+    }
 }

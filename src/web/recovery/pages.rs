@@ -4,20 +4,19 @@ use std::collections::BTreeSet;
 
 use axum::extract::State;
 use axum::response::{IntoResponse, Redirect, Response};
+use jiff::tz::TimeZone;
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight::{Operate, View};
+use pitlane_model::api::access::AccessRight::{Approve, Operate, View};
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
-use pitlane_model::seen::PortError;
-use pitlane_model::time::{Period, format_timestamp};
+use pitlane_model::recovery::{RecoveryQuery, RecoveryView, ReportMonth};
+use pitlane_model::time::Time;
 use serde::Deserialize;
 
 use super::guest_table::{GuestFilter, render_filtered_guests};
-use super::{api, causes, forms, guest_page, plan_page, sums};
+use super::{api, causes, forms, guest_csv, guest_page, monthly_report, plan_page, restore_tests, sums};
 use crate::WebState;
 use crate::access_table::RouteAccess::Page;
 use crate::api::parse_node_name;
-use crate::console::download::file_download;
 use crate::console::layout::{NavTab, PageMeta, render_page};
 use crate::console::login::ConsoleUser;
 use crate::console::marks::StatusMark;
@@ -49,8 +48,11 @@ pub(crate) fn recovery_page_routes() -> Routes<WebState> {
         .get("/recovery", Page(View), show_recovery_overview)
         .post("/recovery", Page(Operate), forms::submit_restore_test_form)
         .get("/recovery/{node}", Page(View), plan_page::show_restore_plan)
+        .post("/recovery/{node}/approve", Page(Approve), forms::submit_approval_form)
         .post("/recovery/{node}/{ask}", Page(Operate), forms::submit_outage_form)
         .get("/guests/{guest}", Page(View), guest_page::show_guest_page)
+        .post("/guests/{guest}/test", Page(Operate), forms::submit_start_test_form)
+        .get("/recovery-report", Page(Approve), monthly_report::show_monthly_report)
 }
 
 async fn show_recovery_overview(
@@ -65,8 +67,7 @@ async fn show_recovery_overview(
     }
     let view = api::load_recovery_view(&web_state, &caller, &RecoveryQuery::default()).await?;
     if let Some(GuestListFormat::Csv) = query.format {
-        let table = write_guests_as_csv(&view).map_err(|why| PortError::BadResponse(why.to_string()))?;
-        return Ok(file_download("recovery.csv", "text/csv; charset=utf-8", table));
+        return guest_csv::download_guests_as_csv(&view);
     }
     let mut nodes: BTreeSet<NodeName> = view.cards.iter().map(|card| card.node.clone()).collect();
     nodes.extend(web_state.last_turn.borrow().member_names());
@@ -75,18 +76,16 @@ async fn show_recovery_overview(
         @for (node, headline) in &view.outages { section.call.you { (StatusMark::ActionNeeded.render_icon()) div { p.big { (headline) } }
             div.row { a.btn.main href={ (base) "/recovery/" (node) } { "The plan for " (node) } } } }
         (sums::render_recovery_banner(&view, now))
-        (sums::render_sums(&view, now))
-        (causes::render_causes(&base, &view))
+        (sums::render_sums(&view))
+        (causes::render_causes(&base, &caller, &view))
         @if !view.cards.is_empty() { (render_filtered_guests(&base, &view, &filter, now)) }
         div.side {
-            section.card { h2 { "The next restore test" }
-                p { "Only a test shows that a backup boots, and how long it takes. Each guest's page has the commands." }
-                @if let Some(test) = &view.trial { p { a.btn.whole href={ (base) "/guests/" (test.guest) } { "Test " (test.name) " next" } } }
-            }
+            (restore_tests::render_restore_tests_card(&web_state, &view))
             @if !nodes.is_empty() { (render_plan_chooser(&base, &nodes)) }
+            @if !view.cards.is_empty() && caller.role.has_right(Approve) { (render_report_chooser(&base, &view, now)) }
         }
     };
-    let about = PageMeta { title: "Recovery", tab: NavTab::Recovery, shape: None };
+    let about = PageMeta { title: "Recovery", tab: NavTab::Recovery, shape: restore_tests::shape_while_testing(&view) };
     Ok(render_page(&web_state, &caller, &about, main).into_response())
 }
 
@@ -102,32 +101,17 @@ fn render_plan_chooser(base_path: &str, nodes: &BTreeSet<NodeName>) -> Markup {
     } }
 }
 
-fn write_guests_as_csv(view: &RecoveryView) -> std::io::Result<Vec<u8>> {
-    let tests = sums::newest_test_by_guest(view);
-    let seconds = |span: Option<Period>| span.map(|span| span.0.as_secs().to_string()).unwrap_or_default();
-    let mut table = csv::Writer::from_writer(Vec::new());
-    let head = "guest,name,node,customer,colour,way_back,recovery_seconds,promised_seconds,data_loss,tested_at,test_result,causes";
-    table.write_record(head.split(','))?;
-    for card in &view.cards {
-        let test = tests.get(&card.guest);
-        let row = [
-            card.guest.to_string(),
-            card.name.clone(),
-            card.node.to_string(),
-            card.owner.as_ref().map(ToString::to_string).unwrap_or_default(),
-            card.colour.name().to_owned(),
-            card.way_back.to_string(),
-            seconds(card.back_in),
-            seconds(card.promised),
-            card.lost.clone(),
-            test.map(|test| format_timestamp(test.at)).unwrap_or_default(),
-            test.map_or("never tested", |test| if test.took.is_some() { "restored" } else { "failed" }).to_owned(),
-            card.findings.iter().map(|finding| finding.text.as_str()).collect::<Vec<_>>().join("; "),
-        ];
-        // A spreadsheet would run a cell that begins with one of these characters as a formula.
-        table.write_record(
-            row.map(|cell| if cell.starts_with(['=', '+', '-', '@', '\t', '\r']) { format!("'{cell}") } else { cell }),
-        )?;
-    }
-    table.into_inner().map_err(|why| why.into_error())
+fn render_report_chooser(base_path: &str, view: &RecoveryView, now: Time) -> Markup {
+    let customers: BTreeSet<_> = view.cards.iter().filter_map(|card| card.owner.as_ref()).collect();
+    let month = ReportMonth::parse_or_previous(None, now, &TimeZone::system()).map(|period| period.month).ok();
+    html! { section.card { h2 { "Monthly report" }
+        p { "One page that you can give to a customer. It names no node and no other customer." }
+        form method="get" action={ (base_path) "/recovery-report" } {
+            @if !customers.is_empty() {
+                label { "For" select name="customer" { @for id in customers { option { (id) } } option value="" { "all guests" } } }
+            }
+            label { "Month" input type="month" name="month" value=[month] placeholder="YYYY-MM"; }
+            button.btn { "Show the report" }
+        }
+    } }
 }

@@ -11,7 +11,10 @@ use pitlane_model::recovery::{
 };
 use pitlane_model::text::words::capitalize_first;
 use pitlane_model::time::Time;
+use serde::Deserialize;
 
+use super::outage_page::render_outage_page;
+use super::power::render_power_order;
 use super::{causes, forms, guest_table};
 use crate::WebState;
 use crate::console::commands::render_command_block;
@@ -19,55 +22,58 @@ use crate::console::formatting;
 use crate::console::layout::{NavTab, PageMeta, render_page};
 use crate::console::login::ConsoleUser;
 use crate::console::marks::StatusMark;
-use crate::console::request_result::{RequestQuery, render_request_result};
+use crate::console::request_result::render_request_result;
 use crate::console::roles::render_who_must_act;
 use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
+
+#[derive(Deserialize)]
+pub(crate) struct PlanPageQuery {
+    request: Option<String>,
+    #[serde(rename = "as")]
+    format: Option<PlanPageFormat>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum PlanPageFormat {
+    /// All commands, even if pitlane could run them.
+    Commands,
+}
 
 pub(crate) async fn show_restore_plan(
     State(web_state): State<WebState>,
     ConsoleUser(caller): ConsoleUser,
     Path(node): Path<NodeName>,
-    Query(query): Query<RequestQuery>,
+    Query(query): Query<PlanPageQuery>,
 ) -> Result<Markup, HttpRefusal> {
     let view =
         super::api::load_recovery_view(&web_state, &caller, &RecoveryQuery { node: Some(node.clone()), trial: None })
             .await?;
     let plan = view.plan.as_ref().ok_or_else(|| HttpRefusal::Missing(format!("node {node}")))?;
+    let request_result = render_request_result(&web_state, query.request).await?;
+    if let (Some(approval), None) = (&plan.approval, &query.format) {
+        return Ok(render_outage_page(&web_state, &caller, plan, approval, request_result).await);
+    }
     let (base, now, in_outage) = (web_state.base_path(), web_state.clock.now(), plan.since.is_some());
     let forms = (in_outage && caller.role.has_right(AccessRight::Operate)).then(|| format!("{base}/recovery/{node}"));
     let urgent = (in_outage || plan.offline) && plan.lines.iter().any(|line| line.state.is_open());
     let state = if urgent { StatusMark::ActionNeeded } else { StatusMark::Idle };
     let begin = RecoveryAction::Begin { node: node.clone() };
     let power_off = RecoveryAction::ConfirmPowerOff { node: node.clone() };
-    // Where the page has a form for one of pitlane's own commands, the form stands in the command's place.
-    let form_for = |step: &RecoveryInstruction| {
-        let address = forms.as_deref()?;
-        match step.action.as_ref()? {
-            action if *action == begin => Some(forms::render_begin_recovery_form(address)),
-            action if *action == power_off => Some(forms::render_confirm_power_off_form(address)),
-            RecoveryAction::Close { node: closed } if *closed == node => {
-                Some(forms::render_close_recovery_form(address))
-            }
-            _ => None,
-        }
-    };
-    let render_step = |step: &RecoveryInstruction| match form_for(step) {
-        Some(form) => html! { div.advice { p.whole { (step.text) } (form) } },
-        None => render_command_block(&step.text, &step.commands),
-    };
+    let render_step = |step: &RecoveryInstruction| forms::render_instruction(step, plan, forms.as_deref());
     let has_step = |action: &RecoveryAction| plan.first.iter().any(|step| step.action.as_ref() == Some(action));
     let main = html! {
         p { a href={ (base) "/recovery" } { "Recovery" } " " span.dim { "/ " (node) } }
-        (render_request_result(&web_state, query.request).await?)
+        (request_result)
         section class={ "call " (state.css_class()) @if !urgent { " calm" } } { (state.render_icon())
             div data-live="call" { h1 { (plan.headline) } p {
                 @if let Some(since) = plan.since { "Since " (formatting::render_time_and_age(now, since)) ". " }
                 @else { "As of " (formatting::format_long_date(plan.at)) ", " (formatting::render_time(now, plan.at)) ". Print it: on the day, pitlane may be down, too. " }
                 @if let Some(case) = plan.case { a href={ (base) "/cases/" (case) } { "Case " (case) } }
-            } @if urgent { (render_who_must_act(&caller, AccessRight::Operate)) } }
+            } (render_power_order(plan, now)) @if urgent { (render_who_must_act(&caller, AccessRight::Operate)) } }
         }
-        @if !in_outage { (causes::render_causes(&base, &view)) }
+        @if !in_outage { (causes::render_causes(&base, &caller, &view)) }
         @if !plan.first.is_empty() { section.card { h2 { "First" }
             @for step in &plan.first { (render_step(step)) }
             @if let Some(address) = forms.as_ref().filter(|_| !plan.begun && !has_step(&begin)) { (forms::render_begin_recovery_form(address)) }
@@ -78,7 +84,7 @@ pub(crate) async fn show_restore_plan(
         @if !plan.lines.is_empty() { section.card { h2 { "The guests, in their order" } ol.list.why { @for one in &plan.lines { (render_guest_restore(one, forms.as_deref(), now)) } } } }
         @if !plan.home.is_empty() { section.card { h2 { "Failback" } @for step in &plan.home { (render_step(step)) } } }
         @if !in_outage { (guest_table::render_guests_of_node(&base, &view, now)) }
-        @if caller.role.has_right(AccessRight::Operate) { (forms::render_other_recovery_forms(&format!("{base}/recovery/{node}"), in_outage)) }
+        @if caller.role.has_right(AccessRight::Operate) { details.fold.card.actions.screen { summary { "More actions" } (forms::render_rare_recovery_forms(&format!("{base}/recovery/{node}"), plan)) } }
     };
     Ok(render_page(
         &web_state,

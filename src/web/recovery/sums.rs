@@ -1,30 +1,15 @@
 //! The top of the recovery page: one sentence about all guests, and the sums of recovery time, data loss and restore
 //! tests.
 
-use std::collections::BTreeMap;
-
 use maud::{Markup, html};
-use pitlane_model::ids::GuestId;
 use pitlane_model::recovery::{
-    CardColour, DataState, FindingKind, GuestCard, RecoveryView, RestoreMethod, RestoreTest,
+    CardColour, DataLossOutlook, FindingKind, GuestCard, RecoveryOutlook, RecoveryView, RestoreTest, RestoreTestResult,
 };
-use pitlane_model::text::words::format_count;
-use pitlane_model::time::{Period, Time, age_at};
+use pitlane_model::text::words::{format_count, format_list};
+use pitlane_model::time::{Period, Time};
 
-use crate::console::formatting;
+use crate::console::formatting::{self, format_period};
 use crate::console::marks::StatusMark;
-
-/// Whether a guest would be back in time if its node failed now.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum RecoveryOutlook {
-    /// Within the promised time, or nothing was promised.
-    InTime,
-    Late {
-        by_secs: u64,
-    },
-    TimeUnknown,
-    NoSureWay,
-}
 
 /// A group of guests in a sum, with the words that follow their number.
 struct Share {
@@ -33,43 +18,27 @@ struct Share {
     words: String,
 }
 
-pub(super) fn recovery_outlook(card: &GuestCard) -> RecoveryOutlook {
-    use FindingKind::{CannotStart, CephStops, NoWayBack, QuorumLost};
-    let blocked =
-        card.findings.iter().any(|finding| matches!(finding.kind, NoWayBack | QuorumLost | CephStops | CannotStart));
-    if blocked || card.way_back.obstacle.is_some() || matches!(card.way_back.way, RestoreMethod::None { .. }) {
-        return RecoveryOutlook::NoSureWay;
-    }
-    match (card.back_in, card.promised) {
-        (None, _) => RecoveryOutlook::TimeUnknown,
-        (Some(needed), Some(promised)) if needed > promised => {
-            RecoveryOutlook::Late { by_secs: (needed.0 - promised.0).as_secs() }
-        }
-        _ => RecoveryOutlook::InTime,
-    }
-}
-
-pub(super) fn newest_test_by_guest(view: &RecoveryView) -> BTreeMap<GuestId, &RestoreTest> {
-    // The list is newest first, and a later entry replaces an earlier one in the map.
-    view.trials.iter().rev().map(|test| (test.guest, test)).collect()
-}
-
 pub(super) fn render_recovery_banner(view: &RecoveryView, now: Time) -> Markup {
     let [red, yellow, green] = CardColour::ALL.map(|colour| view.count_cards(colour));
     let all = format_count(view.cards.len(), "guest");
-    let in_time = view.cards.iter().filter(|card| recovery_outlook(card) == RecoveryOutlook::InTime).count();
+    let in_time = view.cards.iter().filter(|card| card.recovery_outlook().is_in_time()).count();
     let unseen =
         view.cards.iter().flat_map(|card| &card.findings).any(|finding| finding.kind == FindingKind::BackupsUnseen);
+    let is_untested = !view.cards.is_empty() && view.cards.iter().all(|card| card.last_test.is_none());
     let (mark, calm) = match view.read_at {
         None => (StatusMark::Unknown, true),
         Some(_) if red > 0 => (StatusMark::ActionNeeded, false),
         Some(_) if unseen => (StatusMark::Unknown, false),
         Some(_) if yellow > 0 => (StatusMark::Warning, true),
+        Some(_) if is_untested => (StatusMark::Idle, true),
         Some(_) => (StatusMark::Good, true),
     };
     let title = match view.read_at {
         None => "The guests are not read yet".to_owned(),
         Some(_) if view.cards.is_empty() => "There are no guests".to_owned(),
+        Some(_) if red + yellow == 0 && is_untested => {
+            "Every guest has a way to recover, but none was tested".to_owned()
+        }
         Some(_) if red + yellow == 0 => "Every guest can be recovered".to_owned(),
         Some(_) if red > 0 && in_time == view.cards.len() => {
             format!("{red} of {all} could not be recovered as required")
@@ -77,23 +46,46 @@ pub(super) fn render_recovery_banner(view: &RecoveryView, now: Time) -> Markup {
         Some(_) if has_promises(view) => format!("{in_time} of {all} would be back within their promised time"),
         Some(_) => format!("{in_time} of {all} would be back in a known time"),
     };
+    let risks = describe_risks(view);
     html! { section class={ "call " (mark.css_class()) @if calm { " calm" } } { (mark.render_icon()) div { h1 { (title) }
         @if let Some(at) = view.read_at { p {
-            "If their node failed now: " b { (red) " red, " (yellow) " yellow, " (green) " green." }
+            @if !risks.is_empty() { "If their node failed now, " b { (format_list(&risks)) "." } " " }
+            (red) " red, " (yellow) " yellow, " (green) " green."
             @if unseen { " Some backups cannot be read." }
             " Backups and replicas were read " (formatting::format_time_ago(now, at)) "."
         } }
     } } }
 }
 
+fn describe_risks(view: &RecoveryView) -> Vec<String> {
+    let risks = [
+        (with_recovery_outlook(view, RecoveryOutlook::Late).count(), "would be late"),
+        (with_recovery_outlook(view, RecoveryOutlook::NoSureWay).count(), "might not come back"),
+        (with_loss_outlook(view, DataLossOutlook::TooMuch).count(), "could lose too much data"),
+    ];
+    risks.into_iter().filter(|(count, _)| *count > 0).map(|(count, words)| format!("{count} {words}")).collect()
+}
+
+fn with_recovery_outlook(view: &RecoveryView, outlook: RecoveryOutlook) -> impl Iterator<Item = &GuestCard> {
+    view.cards.iter().filter(move |card| card.recovery_outlook() == outlook)
+}
+
+fn with_loss_outlook(view: &RecoveryView, outlook: DataLossOutlook) -> impl Iterator<Item = &GuestCard> {
+    view.cards.iter().filter(move |card| card.data_loss_outlook() == outlook)
+}
+
+fn format_longest(periods: impl Iterator<Item = Period>) -> String {
+    format_period(periods.max().unwrap_or_default())
+}
+
 fn has_promises(view: &RecoveryView) -> bool {
     view.cards.iter().any(|card| card.promised.is_some())
 }
 
-pub(super) fn render_sums(view: &RecoveryView, now: Time) -> Markup {
+pub(super) fn render_sums(view: &RecoveryView) -> Markup {
     html! { @if !view.cards.is_empty() { div.side {
         (render_sum("Recovery time (RTO)", &recovery_time_shares(view)))
-        (render_sum("Data loss (RPO)", &data_loss_shares(view, now)))
+        (render_sum("Data loss (RPO)", &data_loss_shares(view)))
         (render_sum("Restore tests", &restore_test_shares(view)))
     } } }
 }
@@ -102,68 +94,73 @@ fn share(mark: StatusMark, count: usize, words: impl Into<String>) -> Share {
     Share { mark, count, words: words.into() }
 }
 
-fn recovery_time_shares(view: &RecoveryView) -> [Share; 4] {
-    let (mut longest, mut latest, mut counts) = (0, 0, [0; 4]);
-    for card in &view.cards {
-        match recovery_outlook(card) {
-            RecoveryOutlook::InTime => {
-                counts[0] += 1;
-                longest = card.back_in.map_or(0, |needed| needed.0.as_secs()).max(longest);
-            }
-            RecoveryOutlook::Late { by_secs } => {
-                counts[1] += 1;
-                latest = by_secs.max(latest);
-            }
-            RecoveryOutlook::NoSureWay => counts[2] += 1,
-            RecoveryOutlook::TimeUnknown => counts[3] += 1,
-        }
-    }
-    let good = match has_promises(view) {
-        true => "as promised".to_owned(),
-        false if counts[0] == 0 => "back in a known time".to_owned(),
-        false => format!("back within {}", formatting::format_rough_duration(longest)),
+fn recovery_time_shares(view: &RecoveryView) -> Vec<Share> {
+    use RecoveryOutlook::{AsPromised, Late, NoSureWay, NothingPromised, Unknown};
+    let count = |outlook| with_recovery_outlook(view, outlook).count();
+    let longest = format_longest(with_recovery_outlook(view, NothingPromised).filter_map(|card| card.back_in));
+    let delays = with_recovery_outlook(view, Late).filter_map(|card| Some(Period(card.back_in?.0 - card.promised?.0)));
+    let mut shares = match has_promises(view) {
+        true => vec![
+            share(StatusMark::Good, count(AsPromised), "as promised"),
+            share(StatusMark::Idle, count(NothingPromised), format!("with no promise, back within {longest}")),
+        ],
+        false if count(NothingPromised) == 0 => vec![share(StatusMark::Good, 0, "back in a known time")],
+        false => vec![share(StatusMark::Good, count(NothingPromised), format!("back within {longest}"))],
     };
-    [
-        share(StatusMark::Good, counts[0], good),
-        share(StatusMark::Stop, counts[1], format!("late, by up to {}", formatting::format_rough_duration(latest))),
-        share(StatusMark::Stop, counts[2], "with no sure recovery"),
-        share(StatusMark::Warning, counts[3], "with no known time"),
-    ]
+    shares.extend([
+        share(StatusMark::Stop, count(Late), format!("late, by up to {}", format_longest(delays))),
+        share(StatusMark::Stop, count(NoSureWay), "with no sure recovery"),
+        share(StatusMark::Warning, count(Unknown), "with no known time"),
+    ]);
+    shares
 }
 
-/// No data loss is promised anywhere, so the age of a backup or replica is shown without a judgement.
-fn data_loss_shares(view: &RecoveryView, now: Time) -> [Share; 4] {
-    let (mut oldest, mut counts) = (0, [0; 4]);
-    for card in &view.cards {
-        match card.way_back.data {
-            _ if !card.way_back.without.is_empty() => counts[2] += 1,
-            DataState::Whole => counts[0] += 1,
-            DataState::AsOf(at) => {
-                counts[1] += 1;
-                // The cards assume a failure at the last reading, so the sum does, too.
-                let lost = Period::rounded_up_to_minutes(age_at(view.read_at.unwrap_or(now), at));
-                oldest = lost.0.as_secs().max(oldest);
-            }
-            DataState::Unknown => counts[3] += 1,
-        }
-    }
-    [
-        share(StatusMark::Good, counts[0], "would lose no stored data"),
-        share(StatusMark::Idle, counts[1], format!("would lose up to {}", formatting::format_rough_duration(oldest))),
-        share(StatusMark::Stop, counts[2], "would lose a whole disk"),
-        share(StatusMark::Warning, counts[3], "not known"),
-    ]
+/// Where no data loss is promised, the age of a backup or replica is shown without a judgement.
+fn data_loss_shares(view: &RecoveryView) -> Vec<Share> {
+    use DataLossOutlook::{AsPromised, NothingPromised, TooMuch, Unknown, WholeDisk};
+    let count = |outlook| with_loss_outlook(view, outlook).count();
+    let losses = |outlook| with_loss_outlook(view, outlook).filter_map(|card| card.data_loss.at_most());
+    let lossless = losses(NothingPromised).filter(|loss| loss.0.is_zero()).count();
+    let unjudged = format!("would lose up to {}", format_longest(losses(NothingPromised)));
+    let mut shares = match view.cards.iter().any(|card| card.data_loss.promised.is_some()) {
+        true => vec![
+            share(StatusMark::Good, count(AsPromised), "as promised"),
+            share(StatusMark::Idle, count(NothingPromised), "with no promise"),
+        ],
+        false => vec![
+            share(StatusMark::Good, lossless, "would lose no stored data"),
+            share(StatusMark::Idle, count(NothingPromised) - lossless, unjudged),
+        ],
+    };
+    shares.extend([
+        share(
+            StatusMark::Stop,
+            count(TooMuch),
+            format!("over their promise, with up to {}", format_longest(losses(TooMuch))),
+        ),
+        share(StatusMark::Stop, count(WholeDisk), "would lose a whole disk"),
+        share(StatusMark::Warning, count(Unknown), "not known"),
+    ]);
+    shares
 }
 
-fn restore_test_shares(view: &RecoveryView) -> [Share; 3] {
-    let tests = newest_test_by_guest(view);
-    let count = |passed: Option<bool>| {
-        view.cards.iter().filter(|card| tests.get(&card.guest).map(|test| test.took.is_some()) == passed).count()
+fn restore_test_shares(view: &RecoveryView) -> [Share; 5] {
+    let with_result = |result: Option<RestoreTestResult>| {
+        view.cards.iter().filter(move |card| card.last_test.as_ref().map(RestoreTest::result) == result)
     };
+    let passed = Some(RestoreTestResult::Answered);
+    let overdue = with_result(passed).filter(|card| card.has_finding(FindingKind::TestOverdue)).count();
+    let good = if view.tests.is_some() { "restored and answered" } else { "restored and booted" };
     [
-        share(StatusMark::Good, count(Some(true)), "restored and booted"),
-        share(StatusMark::Stop, count(Some(false)), "failed"),
-        share(StatusMark::Idle, count(None), "never tested"),
+        share(StatusMark::Good, with_result(passed).count() - overdue, good),
+        share(StatusMark::Stop, with_result(Some(RestoreTestResult::Failed)).count(), "failed"),
+        share(
+            StatusMark::Warning,
+            with_result(Some(RestoreTestResult::BootNotSeen)).count(),
+            "restored, boot not seen",
+        ),
+        share(StatusMark::Warning, overdue, "passed too long ago"),
+        share(StatusMark::Idle, with_result(None).count(), "never tested"),
     ]
 }
 

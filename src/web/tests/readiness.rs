@@ -8,8 +8,10 @@ use pitlane_model::api::access::Role;
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::recovery::{
-    CardColour, DataState, FindingKind, GuestCard, LastBackup, RecoveryAction, RecoveryFinding, RecoveryInstruction,
-    RecoveryPlan, RecoveryQuery, RecoveryView, RestoreMethod, RestorePlan, RestoreTest, RestoreTestPlan,
+    AutomaticTestDetails, CardColour, DataLoss, DataState, FindingKind, GuestCard, LastBackup, NextRestoreTest,
+    RecoveryAction, RecoveryFinding, RecoveryInstruction, RecoveryPlan, RecoveryQuery, RecoveryView, RestoreMethod,
+    RestorePlan, RestoreTest, RestoreTestPlan, RestoreTestResult, RestoreTestSchedule, RestoreTestStage,
+    RunningRestoreTest,
 };
 use pitlane_model::rounds::{Round, RoundFile};
 use pitlane_model::seen::PortError;
@@ -45,7 +47,7 @@ impl LiveQueries for FixedRecovery {
 }
 
 /// Guests from 1000 on, twenty on each node. The red ones come first, are 22 min late, and each has a cause of its own.
-fn view_with_guests(red: u32, green: u32) -> RecoveryView {
+pub(super) fn view_with_guests(red: u32, green: u32) -> RecoveryView {
     let card = |index: u32| {
         let (guest, late) = (GuestId(1000 + index), index < red);
         let text = format!("cause of {guest}");
@@ -64,7 +66,7 @@ fn view_with_guests(red: u32, green: u32) -> RecoveryView {
             back_in: Some(Period::mins(if late { 52 } else { 3 })),
             promised: Some(Period::mins(30)),
             lost: "only memory".into(),
-            data_loss: Default::default(),
+            data_loss: if late { DataLoss::default() } else { loss_in_hours(0, 0, None) },
             backup: LastBackup::Missing,
             last_test: None,
             findings: late.then_some(finding).into_iter().collect(),
@@ -80,10 +82,30 @@ fn view_with_guests(red: u32, green: u32) -> RecoveryView {
     }
 }
 
-fn fixture_showing(view: RecoveryView) -> WebFixture {
+pub(super) fn fixture_showing(view: RecoveryView) -> WebFixture {
     let mut fixture = web_fixture();
     fixture.app.live_queries = Arc::new(FixedRecovery(view));
     fixture
+}
+
+fn loss_in_hours(now: u64, worst: u64, promised: Option<u64>) -> DataLoss {
+    DataLoss { now: Some(Period::hours(now)), worst: Some(Period::hours(worst)), promised: promised.map(Period::hours) }
+}
+
+pub(super) fn automatic_test(guest: u32, result: RestoreTestResult) -> RestoreTest {
+    let has_failed = result == RestoreTestResult::Failed;
+    let boot = (result == RestoreTestResult::Answered).then_some(Period::secs(20));
+    let reason = has_failed.then(|| "the backup has a broken chunk".to_owned());
+    RestoreTest {
+        guest: GuestId(guest),
+        from: "pbs".into(),
+        to: "tank".into(),
+        bytes: 1,
+        took: (!has_failed).then_some(Period::mins(4)),
+        at: time_after_noon(0),
+        by: "mara".into(),
+        automatic: Some(AutomaticTestDetails { result, node: "pve5".into(), backup: None, boot, reason }),
+    }
 }
 
 fn count_rows(html: &str) -> usize {
@@ -93,33 +115,82 @@ fn count_rows(html: &str) -> usize {
 #[tokio::test]
 async fn sums_come_first_and_green_guests_are_folded() {
     let mut view = view_with_guests(2, 38);
-    let test = |guest, took, secs| RestoreTest {
-        guest: GuestId(guest),
-        from: "pbs".into(),
-        to: "tank".into(),
-        bytes: 1,
-        took,
-        at: time_after_noon(secs),
-        by: "mara".into(),
-        automatic: None,
-    };
-    view.trials = vec![test(1000, None, 9), test(1001, Some(Period::mins(4)), 5), test(1000, Some(Period::mins(4)), 1)];
+    for (card, result) in view.cards.iter_mut().zip(RestoreTestResult::ALL) {
+        card.last_test = Some(automatic_test(card.guest.0, result));
+    }
     let page = open_page(&fixture_showing(view), "/recovery").await;
     assert_says(&page, &["38 of 40 guests would be back within their promised time", "2</span> late, by up to 22 min"]);
-    assert_says(&page, &["1 <small>of 40 restored and booted", "1</span> failed", "38</span> never tested"]);
+    assert_says(&page, &["1 <small>of 40 restored and booted", "1</span> failed", "37</span> never tested"]);
+    assert_says(&page, &["<b>2 would be late.</b>", "1</span> restored, boot not seen"]);
+    assert_says(
+        text_between(&page, "vm1001</a> <small>", "</tr>"),
+        &["say you", "Restored, boot not seen", "52 min, late"],
+    );
     let (open, folded) = page.split_once("38 guests are green").expect("the fold");
     assert_eq!((count_rows(open), count_rows(folded)), (2, 38));
     assert!(!page.contains("<details class=\"fold rule\" open"));
 }
 
 #[tokio::test]
-async fn the_sum_of_data_loss_counts_from_the_reading_as_the_cards_do() {
-    let mut view = view_with_guests(0, 2);
-    view.read_at = Some(time_after_noon(900));
-    view.cards[0].way_back.data = DataState::AsOf(time_after_noon(0));
-    let fixture = fixture_showing(view);
-    fixture.clock.set_time(time_after_noon(1_800));
-    assert_says(&open_page(&fixture, "/recovery").await, &["would lose up to 15 min"]);
+async fn data_loss_is_judged_only_where_it_is_promised() {
+    let mut view = view_with_guests(0, 3);
+    view.cards[0].data_loss = loss_in_hours(2, 24, None);
+    let page = open_page(&fixture_showing(view.clone()), "/recovery").await;
+    assert_says(&page, &["2 <small>of 3 would lose no stored data", "1</span> would lose up to 24 h"]);
+    assert_says(&page, &["call idle calm", "but none was tested"]);
+    view.cards[0].data_loss = loss_in_hours(2, 24, Some(4));
+    view.cards[1].data_loss = loss_in_hours(2, 4, Some(4));
+    let page = open_page(&fixture_showing(view), "/recovery").await;
+    assert_says(&page, &["1 <small>of 3 as promised", "1</span> over their promise, with up to 24 h"]);
+    assert_says(&page, &["1</span> with no promise", r#"say no">up to 24 h, too much</span> <small>promised 4 h"#]);
+}
+
+#[tokio::test]
+async fn automatic_tests_show_their_progress_and_can_be_started() {
+    let mut view = view_with_guests(1, 1);
+    view.cards[0].findings[0].kind = FindingKind::TrialFailed;
+    let running = RunningRestoreTest {
+        guest: GuestId(1001),
+        name: "vm1001".into(),
+        node: "pve5".into(),
+        copy: GuestId(990_000),
+        storage: "tank".into(),
+        started_at: time_after_noon(0),
+        stage: RestoreTestStage::Restoring,
+        percent: Some(40),
+        problem: None,
+    };
+    let next = Some(NextRestoreTest { guest: GuestId(1000), name: "vm1000".into(), not_before: None });
+    let waits = Some("pve2 is being drained".into());
+    let tests =
+        Some(RestoreTestSchedule { enabled: true, running: vec![running], next, waits, untestable: Vec::new() });
+    assert!(!open_page(&fixture_showing(view.clone()), "/recovery").await.contains("/guests/1000/test"));
+    let fixture = fixture_showing(RecoveryView { tests, ..view });
+    let page = open_page(&fixture, "/recovery").await;
+    assert_says(
+        text_between(&page, r#"data-live="tests""#, "</section>"),
+        &["40 %", "vm1000", "pve2 is being drained"],
+    );
+    assert_says(&page, &["/guests/1000/test", r#"data-shape="1001@"#]);
+    assert_says(&open_page(&fixture, "/guests/1000").await, &["Test it now", "Test it by hand"]);
+    assert!(!open_page(&fixture, "/guests/1001").await.contains("Test it now"), "its test runs");
+    for path in ["/recovery", "/guests/1000"] {
+        assert!(!open_as(&fixture, Role::Approve, path).await.1.contains("/guests/1000/test"), "{path}");
+    }
+}
+
+#[tokio::test]
+async fn the_csv_keeps_its_first_columns_and_marks_other_alphabets() {
+    let mut view = view_with_guests(0, 1);
+    view.cards[0].data_loss = loss_in_hours(1, 2, Some(3));
+    view.cards[0].last_test = Some(automatic_test(1000, RestoreTestResult::Answered));
+    let table = open_page(&fixture_showing(view.clone()), "/api/v1/recovery/guests.csv").await;
+    let row = "1000,vm1000,pve1,alder,green,HA starts it,180,1800,only memory,2026-01-01T12:00:00Z,restored,,3600,7200,10800,240,20,no";
+    assert!(table.starts_with("guest,name,") && table.lines().nth(1) == Some(row), "{table}");
+    view.cards[0].name = "bücher".into();
+    assert!(open_page(&fixture_showing(view), "/recovery?as=csv").await.starts_with("\u{feff}guest,"));
+    let unread = fixture_showing(RecoveryView::default());
+    assert_eq!(open_as(&unread, Role::Read, "/api/v1/recovery/guests.csv").await.0, StatusCode::NOT_FOUND);
 }
 
 #[tokio::test]

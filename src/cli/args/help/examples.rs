@@ -39,6 +39,11 @@ pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("Repeat the update of a node", "pitlane round again december pve3"),
     ("Save the report", "pitlane round report december > december.md"),
     ("Could every guest be recovered?", "pitlane recovery"),
+    ("Export the recovery status for a spreadsheet", "pitlane recovery --csv"),
+    (
+        "Make a customer's monthly report as a web page",
+        "pitlane recovery report --month 2026-11 --customer acme --html",
+    ),
     ("Print what to do if a node fails", "pitlane recovery plan pve3"),
     ("Start the recovery of a failed node", "pitlane recovery begin pve3"),
     ("Confirm that the server is off", "pitlane recovery off pve3 --serial 5N81-4D3W"),

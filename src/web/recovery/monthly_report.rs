@@ -1,0 +1,153 @@
+//! Collects the monthly recovery report from the cards, the history of tests and the journal. Its routes need the right
+//! to approve, like everything else that says which guest is whose.
+
+use axum::extract::State;
+use axum::response::{IntoResponse, Response};
+use jiff::tz::TimeZone;
+use pitlane_model::customers::CustomerId;
+use pitlane_model::journal::JournalEvent;
+use pitlane_model::record::RecordFilter;
+use pitlane_model::recovery::{
+    GuestOutcome, GuestRecoveryInfo, MonthlyRecoveryReport, MonthlyReportInputs, PastRestoreTest, RecoveryQuery,
+    ReportMonth,
+};
+use pitlane_model::time::Time;
+use serde::Deserialize;
+
+use super::api::load_recovery_view;
+use super::report_page::report_as_html;
+use crate::WebState;
+use crate::api::LIST_MAX;
+use crate::auth::Caller;
+use crate::error::HttpRefusal;
+use crate::extract::Query;
+use crate::json::Json;
+
+/// A form sends an empty value for a field that was left empty.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+pub(crate) struct MonthlyReportQuery {
+    month: String,
+    customer: String,
+    #[serde(rename = "as")]
+    format: Option<MonthlyReportFormat>,
+}
+
+#[derive(Deserialize)]
+#[serde(rename_all = "kebab-case")]
+enum MonthlyReportFormat {
+    Html,
+}
+
+pub(crate) async fn get_monthly_report(
+    State(web_state): State<WebState>,
+    caller: Caller,
+    Query(query): Query<MonthlyReportQuery>,
+) -> Result<Response, HttpRefusal> {
+    let report = load_monthly_report(&web_state, &caller, &query).await?;
+    Ok(match query.format {
+        Some(MonthlyReportFormat::Html) => report_as_html(&report),
+        None => Json(report).into_response(),
+    })
+}
+
+pub(super) async fn show_monthly_report(
+    State(web_state): State<WebState>,
+    caller: Caller,
+    Query(query): Query<MonthlyReportQuery>,
+) -> Result<Response, HttpRefusal> {
+    Ok(report_as_html(&load_monthly_report(&web_state, &caller, &query).await?))
+}
+
+async fn load_monthly_report(
+    web_state: &WebState,
+    caller: &Caller,
+    query: &MonthlyReportQuery,
+) -> Result<MonthlyRecoveryReport, HttpRefusal> {
+    let (now, month) = (web_state.clock.now(), Some(query.month.trim()).filter(|month| !month.is_empty()));
+    let period = ReportMonth::parse_or_previous(month, now, &TimeZone::system()).map_err(HttpRefusal::Malformed)?;
+    let customer = Some(query.customer.trim()).filter(|id| !id.is_empty()).map(str::parse::<CustomerId>);
+    let customer = customer.transpose().map_err(HttpRefusal::Malformed)?;
+    let view = load_recovery_view(web_state, caller, &RecoveryQuery::default()).await?;
+    let unread = || HttpRefusal::Missing("report yet, because the guests are not read; try again in a minute".into());
+    let read_at = view.read_at.ok_or_else(unread)?;
+    if let Some(id) = customer.as_ref().filter(|_| view.cards.iter().all(|card| card.owner != customer)) {
+        return Err(HttpRefusal::Missing(format!(
+            "guest of the customer {id}; the page Recovery shows each guest's customer"
+        )));
+    }
+    // Tests that an older release recorded are not in the history.
+    let mut tests = view.trials;
+    for month in period.utc_months() {
+        let history: Vec<PastRestoreTest> = web_state.records.read_records(RecordFilter::Prefix(month)).await?;
+        tests.extend(history.into_iter().map(|past| past.0));
+    }
+    let recovery_info: Vec<GuestRecoveryInfo> = web_state.records.read_records(RecordFilter::All).await?;
+    let mut outcomes = read_ended_outages(web_state, &period).await?;
+    outcomes.extend(outcomes_of_lasting_outages(web_state));
+    Ok(MonthlyRecoveryReport::new(MonthlyReportInputs {
+        customer_name: find_customer_name(web_state, customer.as_ref()).await,
+        cards: &view.cards,
+        recovery_info: &recovery_info,
+        period,
+        now,
+        customer,
+        read_at,
+        tests,
+        outcomes,
+    }))
+}
+
+/// `None` also if the customer list cannot be read; the report then shows the ID.
+async fn find_customer_name(web_state: &WebState, id: Option<&CustomerId>) -> Option<String> {
+    let (id, ports) = (id?, web_state.require_letter_ports().ok()?);
+    let list = ports.customers.load_customers().await.ok()?;
+    Some(list.customers.get(id)?.name.clone()).filter(|name| !name.is_empty())
+}
+
+/// Reads the outcomes from the journal and not from the cases, because an outage that HA has handled has no case.
+async fn read_ended_outages(
+    web_state: &WebState,
+    period: &ReportMonth,
+) -> Result<Vec<(Option<Time>, GuestOutcome)>, HttpRefusal> {
+    let (mut after, mut outcomes) = (find_last_sequence_before(web_state, period.since).await?, Vec::new());
+    loop {
+        let page = web_state.archive.read_journal(None, after, LIST_MAX).await?;
+        let is_last = page.len() < LIST_MAX || page.last().is_some_and(|(_, entry)| entry.at >= period.until);
+        for (sequence, entry) in page {
+            after = sequence;
+            if let JournalEvent::OutageOver { guests, .. } = entry.what {
+                outcomes.extend(guests.into_iter().map(|outcome| (Some(entry.at), outcome)));
+            }
+        }
+        if is_last {
+            return Ok(outcomes);
+        }
+    }
+}
+
+/// Searches by halving, because the journal can hold years and has no index by time.
+async fn find_last_sequence_before(web_state: &WebState, time: Time) -> Result<u64, HttpRefusal> {
+    let (mut low, mut high) = (0, web_state.archive.last_journal_sequence().await?);
+    while low < high {
+        let middle = low + (high - low) / 2;
+        match web_state.archive.read_journal(None, middle, 1).await?.first() {
+            Some((_, next)) if next.at < time => low = middle + 1,
+            _ => high = middle,
+        }
+    }
+    Ok(low)
+}
+
+fn outcomes_of_lasting_outages(web_state: &WebState) -> Vec<(Option<Time>, GuestOutcome)> {
+    let (snapshot, mut outcomes) = (web_state.last_turn.borrow().clone(), Vec::new());
+    for outage in
+        snapshot.state.outages.iter().filter(|outage| outage.is_reported_or_in_recovery() && outage.over_at.is_none())
+    {
+        for restore in outage.lines.iter().filter(|restore| restore.recovery_info.runs) {
+            let promised = web_state.rules.recovery.promised_recovery_time(&restore.recovery_info);
+            outcomes.push((None, restore.to_outcome(outage.since, promised)));
+        }
+    }
+    outcomes
+}

@@ -1,0 +1,201 @@
+//! The page of a failed node whose guests pitlane can bring back itself. It has one address and shows one next step:
+//! confirm that the node is off, approve the plan, look after the guests that need a person, then move them back.
+
+mod banner;
+mod guests;
+mod side_cards;
+
+use std::hash::{DefaultHasher, Hash, Hasher};
+
+use maud::{Markup, html};
+use pitlane_model::api::access::AccessRight;
+use pitlane_model::api::views::CaseView;
+use pitlane_model::recovery::{
+    GuestExecutionView, GuestRestoreState, GuestRestoreView, RecoveryAction, RecoveryApprovalView, RecoveryInstruction,
+    RecoveryOffer, RecoveryPlan,
+};
+use pitlane_model::time::Time;
+
+use super::forms::render_instruction;
+use crate::WebState;
+use crate::auth::Caller;
+use crate::console::formatting;
+use crate::console::layout::{NavTab, PageMeta, render_page};
+use crate::console::marks::StatusMark;
+
+/// What all parts of the page are made from.
+struct OutagePage<'a> {
+    web_state: &'a WebState,
+    caller: &'a Caller,
+    plan: &'a RecoveryPlan,
+    approval: &'a RecoveryApprovalView,
+    case: Option<CaseView>,
+    /// The address of this page, to which each form adds its name.
+    path: String,
+    now: Time,
+}
+
+/// The one thing that happens next, most urgent first.
+#[derive(Clone, Copy)]
+enum NextStep<'a> {
+    ConfirmPowerOff,
+    Approve(&'a RecoveryOffer),
+    /// Nothing can be approved or begun, for this reason.
+    Blocked(&'a str),
+    FixFailures,
+    StartByHand,
+    Wait,
+    /// No guest is left to bring back.
+    Failback,
+}
+
+pub(super) async fn render_outage_page(
+    web_state: &WebState,
+    caller: &Caller,
+    plan: &RecoveryPlan,
+    approval: &RecoveryApprovalView,
+    request_result: Markup,
+) -> Markup {
+    let (base, now) = (web_state.base_path(), web_state.clock.now());
+    // The case only adds its log and the job sheet. The recovery must not depend on them.
+    let case = match plan.case {
+        Some(case) => crate::api::load_case_view(web_state, case).await.ok(),
+        None => None,
+    };
+    let page =
+        OutagePage { web_state, caller, plan, approval, case, path: format!("{base}/recovery/{}", plan.node), now };
+    let (step, side) = (page.next_step(), side_cards::render_side_cards(&page).await);
+    let (by_hand, failback) =
+        (guests::render_guests_for_a_person(&page), page.render_instructions("failback", "Failback", &plan.home));
+    let first: Vec<_> =
+        plan.first.iter().filter(|instruction| !page.is_shown_elsewhere(instruction, step)).cloned().collect();
+    let since_mark = if page.has_guests_down() { StatusMark::Stop } else { StatusMark::Idle };
+    let main = html! {
+        p { a href={ (base) "/recovery" } { "Recovery" } " " span.dim { "/ " (plan.node) } }
+        (request_result)
+        div.head data-live="title" { h1 { (plan.headline) }
+            @if let Some(since) = plan.since { span class={ "tag " @if page.has_guests_down() { "no down" } @else { "idle" } } {
+                (since_mark.render_icon())
+                span { @if page.has_guests_down() { "Down since " } @else { "Failed at " } (formatting::render_time_and_age(now, since)) }
+            } }
+        }
+        (banner::render_banner(&page, step))
+        div data-live="steps" { (banner::render_step_strip(&page, step)) }
+        div.cols {
+            div {
+                (page.render_instructions("first", "Before you go on", &first))
+                (guests::render_failed_guests(&page))
+                @if matches!(step, NextStep::Failback) { (failback) }
+                @if matches!(step, NextStep::ConfirmPowerOff | NextStep::Approve(_)) { (guests::render_guest_table(&page)) (by_hand) }
+                @else { (by_hand) (guests::render_guest_table(&page)) }
+                @if !matches!(step, NextStep::Failback) { (failback) }
+            }
+            div { (side) }
+        }
+    };
+    let about = PageMeta { title: &plan.headline, tab: NavTab::Recovery, shape: Some(page.hash_forms(step, &first)) };
+    render_page(web_state, caller, &about, main)
+}
+
+impl<'a> OutagePage<'a> {
+    fn next_step(&self) -> NextStep<'a> {
+        let (plan, approval) = (self.plan, self.approval);
+        let is_ready = |line: &GuestRestoreView| line.state != GuestRestoreState::Waits;
+        if self.has_action(&RecoveryAction::ConfirmPowerOff { node: plan.node.clone() }) {
+            NextStep::ConfirmPowerOff
+        } else if let Some(offer) = &approval.offer {
+            NextStep::Approve(offer)
+        } else if let Some(why) = approval.held_back.as_ref().or(approval.why_no_offer.as_ref()) {
+            NextStep::Blocked(why)
+        } else if self.failed_guests().next().is_some() {
+            NextStep::FixFailures
+        } else if self.guests_for_a_person().any(is_ready) {
+            NextStep::StartByHand
+        } else if self.has_guests_down() {
+            NextStep::Wait
+        } else {
+            NextStep::Failback
+        }
+    }
+
+    fn may_operate(&self) -> bool {
+        self.caller.role.has_right(AccessRight::Operate)
+    }
+
+    fn has_action(&self, action: &RecoveryAction) -> bool {
+        self.plan.first.iter().any(|instruction| instruction.action.as_ref() == Some(action))
+    }
+
+    fn has_guests_down(&self) -> bool {
+        self.open_guests().next().is_some()
+    }
+
+    fn open_guests(&self) -> impl Iterator<Item = &'a GuestRestoreView> + use<'a> {
+        self.plan.lines.iter().filter(|line| line.state.is_open())
+    }
+
+    fn failed_guests(&self) -> impl Iterator<Item = &'a GuestRestoreView> + use<'a> {
+        self.open_guests().filter(|line| matches!(line.execution, Some(GuestExecutionView::Failed { .. })))
+    }
+
+    fn guests_for_a_person(&self) -> impl Iterator<Item = &'a GuestRestoreView> + use<'a> {
+        self.plan.lines.iter().filter(|line| needs_person(line))
+    }
+
+    /// Whether the banner or a card at the side stands for this instruction.
+    fn is_shown_elsewhere(&self, instruction: &RecoveryInstruction, step: NextStep<'_>) -> bool {
+        match (&instruction.action, step) {
+            (Some(RecoveryAction::Begin { node } | RecoveryAction::ConfirmPowerOff { node }), _)
+            | (Some(RecoveryAction::PowerOff { node }), NextStep::ConfirmPowerOff) => *node == self.plan.node,
+            (None, NextStep::Approve(offer)) => {
+                instruction.commands.iter().any(|command| command.contains(offer.hash.as_str()))
+            }
+            _ => false,
+        }
+    }
+
+    fn render_instructions(&self, id: &str, title: &str, instructions: &[RecoveryInstruction]) -> Markup {
+        let form_path = self.may_operate().then_some(self.path.as_str());
+        html! { @if !instructions.is_empty() { section.card id=(id) { h2 { (title) }
+            @for instruction in instructions { (render_instruction(instruction, self.plan, form_path)) }
+        } } }
+    }
+
+    /// Hashes all that stands outside the live regions, so that the page is loaded again when it changes. A guest's
+    /// progress is not part of it.
+    fn hash_forms(&self, step: NextStep<'_>, first: &[RecoveryInstruction]) -> String {
+        let (plan, mut hasher) = (self.plan, DefaultHasher::new());
+        std::mem::discriminant(&step).hash(&mut hasher);
+        let offer = self.approval.offer.as_ref().map(|offer| (offer.hash.as_str(), offer.first_approver.is_some()));
+        (offer, plan.begun, plan.case.is_some(), self.open_guests().any(is_queued)).hash(&mut hasher);
+        plan.power
+            .as_ref()
+            .map(|power| (power.off.refusal.is_some(), power.on.refusal.is_some(), &power.off.guests))
+            .hash(&mut hasher);
+        for instruction in first.iter().chain(&plan.home) {
+            (&instruction.text, &instruction.commands).hash(&mut hasher);
+        }
+        for line in self.failed_guests().chain(self.guests_for_a_person()) {
+            (line.guest, line.state.name(), line.todo.as_ref().map(|todo| (&todo.text, &todo.commands)))
+                .hash(&mut hasher);
+            if let Some(GuestExecutionView::Failed { at, has_next_copy, .. }) = &line.execution {
+                (at, has_next_copy).hash(&mut hasher);
+            }
+        }
+        format!("outage {:x}", hasher.finish())
+    }
+}
+
+/// Whether the guest is down, and neither pitlane nor HA brings it back.
+fn needs_person(line: &GuestRestoreView) -> bool {
+    line.state.is_open()
+        && match line.execution {
+            Some(GuestExecutionView::NeedsPerson { .. }) => true,
+            Some(_) => false,
+            None => line.state != GuestRestoreState::LeftToHa,
+        }
+}
+
+fn is_queued(line: &GuestRestoreView) -> bool {
+    matches!(line.execution, Some(GuestExecutionView::Queued { .. }))
+}

@@ -1,0 +1,203 @@
+//! The banner of a failed node's page, which asks for the next step, and the strip of all steps below it.
+
+use maud::{Markup, html};
+use pitlane_model::api::access::AccessRight;
+use pitlane_model::recovery::{GuestExecutionView, GuestRestoreState, GuestRestoreView, RecoveryOffer};
+use pitlane_model::step::OnOff;
+use pitlane_model::text::words::{format_count, format_list};
+
+use super::{NextStep, OutagePage};
+use crate::console::forms::render_form_with_idempotency_key;
+use crate::console::marks::StatusMark;
+use crate::console::roles::render_who_must_act;
+use crate::console::{formatting, words};
+use crate::conversation::api::sheet_link_for_caller;
+use crate::recovery::power::{render_power_form, render_power_order};
+
+const NAMES_SHOWN: usize = 3;
+
+pub(super) fn render_banner(page: &OutagePage<'_>, step: NextStep<'_>) -> Markup {
+    let link = |to: &str, label: &str| html! { div.row { a.btn.main href=(to) { (label) } } };
+    let (node, back) = (&page.plan.node, count_guests_back(page));
+    let so_far = match back {
+        0 => String::new(),
+        1 => "1 guest is back. ".to_owned(),
+        _ => format!("{back} guests are back. "),
+    };
+    let (mark, title, text, action) = match step {
+        NextStep::ConfirmPowerOff => (
+            StatusMark::ActionNeeded,
+            format!("First, make sure that {node} is off"),
+            html! {
+                p { "If it is only cut off, its guests still write. Starting them a second time would damage their data." }
+                (render_power_order(page.plan, page.now)) (render_who_must_act(page.caller, AccessRight::Operate))
+            },
+            render_power_off_forms(page),
+        ),
+        NextStep::Approve(offer) => {
+            let is_first = page.plan.offline && page.approval.given.is_empty();
+            let known = if is_first { format!("{node} is off. ") } else { so_far };
+            let title = format!("{known}May pitlane bring {} back?", format_count(offer.guests.len(), "guest"));
+            (StatusMark::ActionNeeded, title, render_offer(page, offer), render_approve_form(page, offer))
+        }
+        NextStep::Blocked(why) => {
+            let why = formatting::humanize_times(page.now, &words::to_sentence(why, 1_000));
+            (
+                StatusMark::Warning,
+                format!("{so_far}The recovery is waiting"),
+                html! { p { (why.trim_end_matches('.')) "." } },
+                html! {},
+            )
+        }
+        NextStep::FixFailures => (
+            StatusMark::Stop,
+            format!("{so_far}{} did not come back", list_names(page.failed_guests())),
+            render_work_in_progress(page),
+            link("#failed", "See what failed"),
+        ),
+        NextStep::StartByHand => {
+            let ready = page.guests_for_a_person().filter(|line| line.state != GuestRestoreState::Waits);
+            let title = format!("{so_far}Now look after {}", list_names(ready));
+            (StatusMark::ActionNeeded, title, render_work_in_progress(page), link("#by-hand", "Go to the commands"))
+        }
+        NextStep::Wait => {
+            let title = format!("{so_far}Waiting for {}", list_names(page.open_guests()));
+            (StatusMark::Working, title, render_work_in_progress(page), html! {})
+        }
+        NextStep::Failback => {
+            let title = match page.plan.lines.len() - back {
+                0 => "All guests are back".to_owned(),
+                skipped => format!("{so_far}{skipped} left out"),
+            };
+            let next = if page.plan.offline { format!("Repair {node} next.") } else { format!("{node} is online.") };
+            let text = html! {
+                p { (next) @if !page.plan.away.is_empty() { " On other nodes: " (format_count(page.plan.away.len(), "guest")) "." } }
+                (render_power_order(page.plan, page.now))
+            };
+            let action = if page.plan.home.is_empty() {
+                html! {}
+            } else {
+                link("#failback", "Go to the failback")
+            };
+            (StatusMark::Good, title, text, action)
+        }
+    };
+    html! { section class={ "call " (mark.css_class()) } { (mark.render_icon()) div data-live="call" { h2 { (title) } (text) } (action) } }
+}
+
+fn count_guests_back(page: &OutagePage<'_>) -> usize {
+    page.plan.lines.iter().filter(|line| line.state == GuestRestoreState::Done).count()
+}
+
+fn list_names<'a>(lines: impl Iterator<Item = &'a GuestRestoreView>) -> String {
+    let mut names: Vec<String> = lines.map(|line| words::truncate_line(&line.name, 40)).collect();
+    if names.len() > NAMES_SHOWN {
+        let more = names.split_off(NAMES_SHOWN - 1).len();
+        names.push(format!("{more} more"));
+    }
+    format_list(names)
+}
+
+fn render_power_off_forms(page: &OutagePage<'_>) -> Markup {
+    if !page.may_operate() {
+        return html! {};
+    }
+    let (web_state, plan) = (page.web_state, page.plan);
+    let place = web_state.rules.recovery.machines.get(&plan.node).map(|machine| machine.place.as_str());
+    let sheet = page.case.as_ref().filter(|_| web_state.jobs.may_confirm_power_off);
+    let sheet = sheet.and_then(|view| sheet_link_for_caller(web_state, page.caller, &view.case));
+    let serial_field = html! { div.row {
+        label.grows { "Its serial number" input name="text" maxlength="100" autocomplete="off" autocapitalize="characters" required; }
+        button.btn { "I have seen it off" }
+    } };
+    html! { div.under.side {
+        @if let Some(power) = &plan.power { div.card { h3 { "From here" }
+            p.dim.fill data-live="power" { @match &power.off.refusal {
+                Some(why) => { "pitlane cannot switch it off: " (formatting::humanize_times(page.now, why.trim_end_matches('.'))) "." }
+                None => {
+                    @if power.state == Some(OnOff::On) { "Its BMC answers with the right serial number: the power is on. " }
+                    "The button cuts the power at once. Then pitlane asks you about the guests."
+                }
+            } }
+            (render_power_form(&page.path, plan, OnOff::Off, "btn main wide"))
+        } }
+        div.card { h3 { @if plan.power.is_some() { "Or at the server" } @else { "At the server" } }
+            p.dim.fill {
+                @if let Some(place) = place.filter(|place| !place.is_empty()) { (place) ". " }
+                "Switch it off and read its label"
+                @if let Some(address) = &sheet { ", or " a href=(address) { "send the job sheet" } " to somebody there" } "."
+            }
+            (render_form_with_idempotency_key(&format!("{}/off", page.path), serial_field))
+        }
+    } }
+}
+
+fn render_offer(page: &OutagePage<'_>, offer: &RecoveryOffer) -> Markup {
+    html! {
+        p {
+            b { (formatting::humanize_times(page.now, &offer.data_loss)) } " Their old disks stay untouched."
+            @if let Some(at) = offer.last_back_at { " The last guest runs at about " (formatting::render_time(page.now, at)) "." }
+        }
+        @if let Some(first) = &offer.first_approver { p { (first) " has approved this plan. A second person has to approve it, too." } }
+        p { small { "Plan " code.whole { (offer.hash.as_str().get(..12).unwrap_or(offer.hash.as_str())) } } }
+        (render_who_must_act(page.caller, AccessRight::Approve))
+    }
+}
+
+fn render_approve_form(page: &OutagePage<'_>, offer: &RecoveryOffer) -> Markup {
+    let guests = match offer.guests.len() {
+        1 => "this guest".to_owned(),
+        count => format!("these {count} guests"),
+    };
+    // live.js hides a form whose field `plan` is not the current plan's hash.
+    let fields = html! { input type="hidden" name="plan" value=(offer.hash.as_str()); button.btn.main.wide { "Bring " (guests) " back" } };
+    html! { @if page.caller.role.has_right(AccessRight::Approve) { (render_form_with_idempotency_key(&format!("{}/approve", page.path), fields)) } }
+}
+
+fn render_work_in_progress(page: &OutagePage<'_>) -> Markup {
+    let is_in_progress =
+        |line: &&GuestRestoreView| line.execution.as_ref().is_some_and(GuestExecutionView::is_in_progress);
+    let lines: Vec<_> = page.open_guests().filter(is_in_progress).collect();
+    let end =
+        lines.iter().map(|line| line.back_at).collect::<Option<Vec<_>>>().and_then(|times| times.into_iter().max());
+    let of_ha: Vec<_> = page.open_guests().filter(|line| line.state == GuestRestoreState::LeftToHa).collect();
+    html! { p {
+        @if !lines.is_empty() {
+            "pitlane is bringing " (list_names(lines.iter().copied())) " back"
+            @if let Some(end) = end { ", until about " (formatting::render_time(page.now, end)) } ". "
+            @if lines.iter().any(|line| super::guests::is_later_than_promised(line, page.plan)) { "That is later than promised. " }
+        }
+        @if !of_ha.is_empty() { "HA starts " (list_names(of_ha.iter().copied())) "." }
+    } }
+}
+
+/// A step that this outage does not need is left out, so that none is shown as done although nobody did it.
+pub(super) fn render_step_strip(page: &OutagePage<'_>, step: NextStep<'_>) -> Markup {
+    let (plan, now) = (page.plan, page.now);
+    let proof = plan.witnesses.iter().find(|source| source.proves);
+    let given = page.approval.given.last();
+    let has_offered = plan.lines.iter().any(|line| matches!(line.execution, Some(GuestExecutionView::Offered)));
+    let is_restoring = match step {
+        NextStep::FixFailures | NextStep::StartByHand | NextStep::Wait => true,
+        NextStep::Blocked(_) => given.is_some(),
+        NextStep::ConfirmPowerOff | NextStep::Approve(_) | NextStep::Failback => false,
+    };
+    let progress = html! { "Guests come back " small { (count_guests_back(page)) " of " (plan.lines.len()) } };
+    html! { ol.five {
+        li.no { "Failed " @if let Some(since) = plan.since { small { (formatting::render_time(now, since)) } } }
+        @if matches!(step, NextStep::ConfirmPowerOff) { li.here.you aria-current="step" { "Confirm it is off " small { "now" } } }
+        @else if let Some(proof) = proof { li.past { "Confirm it is off " small { "by " (proof.witness) } } }
+        @if matches!(step, NextStep::Approve(_)) { li.here.you aria-current="step" { "Approve the plan " small { "now" } } }
+        @else if let Some(given) = given { li.past { "Approve the plan " small {
+            (formatting::render_time(now, given.at)) ", by " (given.by) @if let Some(second) = &given.second { " and " (second) }
+        } } }
+        @else if has_offered { li { "Approve the plan" } }
+        @if matches!(step, NextStep::Failback) {
+            li.past { (progress) }
+            li.here aria-current="step" { @if plan.offline { "Repair " (plan.node) } @else { "Failback" } " " small { "now" } }
+        } @else {
+            @if is_restoring { li.here aria-current="step" { (progress) } } @else { li { "Guests come back" } }
+            li { "Repair " (plan.node) }
+        }
+    } }
+}

@@ -1,0 +1,188 @@
+//! The guests on a failed node's page: the table of those that come back by themselves, and the cards of those that have
+//! failed or need a person.
+
+use maud::{Markup, html};
+use pitlane_model::recovery::{
+    DataState, GuestExecutionView, GuestRestoreState, GuestRestoreView, RecoveryAction, RecoveryPlan, RestoreMethod,
+    RestorePlan,
+};
+use pitlane_model::text::words::{capitalize_first, format_count};
+use pitlane_model::time::{Period, Time, age_at};
+
+use super::{OutagePage, needs_person};
+use crate::console::commands::render_command_block;
+use crate::console::formatting::{self, format_period};
+use crate::console::forms::render_form_with_idempotency_key;
+use crate::console::marks::{StatusMark, render_progress_bar};
+use crate::console::words;
+use crate::recovery::forms::render_guest_restore_outcome_form;
+
+pub(super) fn is_later_than_promised(line: &GuestRestoreView, plan: &RecoveryPlan) -> bool {
+    let down = line.back_at.zip(plan.since).map(|(back, since)| Period(age_at(back, since)));
+    line.state != GuestRestoreState::Skipped && line.promised.is_some_and(|promised| down > Some(promised))
+}
+
+fn loses_data(line: &GuestRestoreView) -> bool {
+    line.way_back.as_ref().is_some_and(|way| way.data != DataState::Whole || !way.without.is_empty())
+}
+
+pub(super) fn render_guest_table(page: &OutagePage<'_>) -> Markup {
+    let lines: Vec<_> = page.plan.lines.iter().filter(|line| !needs_person(line)).collect();
+    let (is_approved, all) = (!page.approval.given.is_empty(), format_count(lines.len(), "guest"));
+    let has_begun = is_approved || !page.has_guests_down();
+    html! { section.card data-live="guests" { @if !lines.is_empty() {
+        div.head {
+            h2 { @if !page.has_guests_down() { "How the guests came back" } @else if is_approved { "pitlane brings " (all) " back" } @else { (all) " that can come back without commands" } }
+            small { "in this order" @if !has_begun { "; times from your approval" } }
+        }
+        (render_totals(page, &lines, has_begun))
+        table.stack.tight.order {
+            thead { tr { @for head in ["Guest", "Recovery method", "Data lost", if has_begun { "Progress" } else { "Back in" }] { th scope="col" { (head) } } } }
+            tbody { @for line in &lines { tr {
+                th scope="row" { (render_name(line)) }
+                td { (render_method(line)) }
+                @if loses_data(line) { td data-of="Data lost" { span.say.you { (describe_loss(line, page.now)) } } }
+                @else { td.m { span.dim { @if line.way_back.is_some() { "none" } @else { (formatting::humanize_times(page.now, &line.lost)) } } } }
+                td.end { (render_progress(line, page.now))
+                    @if let Some(promised) = line.promised.filter(|_| is_later_than_promised(line, page.plan)) { " " small.say.you { "promised " (format_period(promised)) } } }
+            } } }
+        }
+    } } }
+}
+
+fn render_totals(page: &OutagePage<'_>, lines: &[&GuestRestoreView], has_begun: bool) -> Markup {
+    let open: Vec<_> = lines.iter().filter(|line| line.state.is_open()).collect();
+    // One guest without a time leaves the end unknown.
+    let last =
+        open.iter().map(|line| line.back_at).collect::<Option<Vec<_>>>().and_then(|times| times.into_iter().max());
+    let back = lines.iter().filter(|line| line.state == GuestRestoreState::Done).count();
+    let losing = lines.iter().filter(|line| loses_data(line)).count();
+    let late = lines.iter().filter(|line| is_later_than_promised(line, page.plan)).count();
+    let warning =
+        |count: usize, words: &str| html! { div { dt { (words) } dd.big.say[count > 0].you[count > 0] { (count) } } };
+    html! { dl.nums {
+        @if has_begun || back > 0 { div { dt { "back" } dd.big { (back) } } }
+        @if !open.is_empty() { div { dt { "still down" } dd.big { (open.len()) } } }
+        @if let Some(last) = last {
+            @if has_begun { div { dt { "the last is back" } dd.big { (formatting::render_time(page.now, last)) } } }
+            @else { div { dt { "until the last is back" } dd.big { (format_time_left(page.now, last)) } } }
+        }
+        (warning(losing, "lose data"))
+        @if lines.iter().any(|line| line.promised.is_some()) { (warning(late, "later than promised")) }
+    } }
+}
+
+fn format_time_left(now: Time, until: Time) -> String {
+    format_period(Period::rounded_up_to_minutes(age_at(until, now)))
+}
+
+fn render_name(line: &GuestRestoreView) -> Markup {
+    html! { (line.name) " " small { (line.guest) @if let Some(owner) = &line.owner { ", " (owner) } } }
+}
+
+fn render_method(line: &GuestRestoreView) -> Markup {
+    let Some(RestorePlan { way, target: Some(target), .. }) = &line.way_back else {
+        return html! { (capitalize_first(&line.way)) };
+    };
+    let method = match way {
+        RestoreMethod::Move => "Shared disks",
+        RestoreMethod::Replica { .. } => "Replica",
+        RestoreMethod::Restore { .. } => "Restore from backup",
+        RestoreMethod::Ha | RestoreMethod::None { .. } => return html! { (capitalize_first(&line.way)) },
+    };
+    html! { (method) " " span.dim { "→\u{a0}" (target) } }
+}
+
+fn describe_loss(line: &GuestRestoreView, now: Time) -> String {
+    let keeps_all_disks = line.way_back.as_ref().is_some_and(|way| way.without.is_empty());
+    line.data_loss
+        .filter(|_| keeps_all_disks)
+        .map_or_else(|| formatting::humanize_times(now, &line.lost), format_period)
+}
+
+fn render_progress(line: &GuestRestoreView, now: Time) -> Markup {
+    let at = |words: &str| html! { @if let Some(at) = line.back_at { " " small { (words) " " (formatting::render_time(now, at)) } } };
+    match (line.state, &line.execution) {
+        (GuestRestoreState::Done, _) => html! { (StatusMark::Good.render_inline("Back")) (at("since")) },
+        (GuestRestoreState::Skipped, _) => StatusMark::Idle.render_inline("Left out"),
+        (_, Some(GuestExecutionView::Queued { waits_for })) => html! {
+            (StatusMark::NotStarted.render_inline("Next")) (at("back at"))
+            small.line { "waits for " (formatting::humanize_times(now, waits_for)) }
+        },
+        (_, Some(GuestExecutionView::Running { percent: Some(percent), .. })) => html! {
+            (StatusMark::Working.render_inline(&format!("{percent}\u{a0}%"))) (at("back at")) (render_progress_bar(*percent))
+        },
+        (_, Some(GuestExecutionView::Running { step, .. })) => html! {
+            (StatusMark::Working.render_inline("Working")) (at("back at")) small.line { (step) }
+        },
+        (_, Some(GuestExecutionView::Finished { .. })) => StatusMark::Working.render_inline("Starting"),
+        (_, Some(GuestExecutionView::Failed { .. })) => StatusMark::Stop.render_inline("Failed"),
+        (GuestRestoreState::LeftToHa, _) => html! { (StatusMark::Working.render_inline("Left to HA")) (at("back at")) },
+        _ => match (line.back_at, line.takes) {
+            (Some(at), _) => html! { b { (format_time_left(now, at)) } },
+            (None, Some(takes)) => html! { b { (format_period(takes)) } " " small { "once it begins" } },
+            (None, None) => html! { span.dim { "not known" } },
+        },
+    }
+}
+
+pub(super) fn render_failed_guests(page: &OutagePage<'_>) -> Markup {
+    let lines: Vec<_> = page.failed_guests().collect();
+    html! { @if !lines.is_empty() { section.card #failed {
+        h2 { (format_count(lines.len(), "guest")) " that did not come back" }
+        ul.list.why { @for line in &lines { @if let Some(GuestExecutionView::Failed { node, at, step, cause, lines: log, has_next_copy }) = &line.execution {
+            li.no { (StatusMark::Stop.render_icon()) div {
+                b { (render_name(line)) }
+                p { "It failed on " (node) " at " (formatting::render_time(page.now, *at)) ", while " (step) ". " (words::to_sentence(cause.trim_end_matches('.'), 1_000)) "." }
+                @if !log.is_empty() { details.fold.advice { summary { "The end of its log" } pre { (log.join("\n")) } } }
+                @if page.may_operate() { (render_retry_form(page, line, *has_next_copy)) }
+                @if let Some(todo) = &line.todo { details.fold { summary { "Go on by hand" } (render_command_block(&todo.text, &todo.commands)) } }
+            } }
+        } } }
+    } } }
+}
+
+fn render_retry_form(page: &OutagePage<'_>, line: &GuestRestoreView, has_next_copy: bool) -> Markup {
+    let fields = html! {
+        input type="hidden" name="guest" value=(line.guest);
+        input type="hidden" name="text" value="its recovery failed";
+        div.row {
+            button.btn.main.whole { "Try " (line.name) " again" }
+            @if has_next_copy { button.btn formaction={ (page.path) "/failed" } { "Plan with the next backup" } }
+            button.btn formaction={ (page.path) "/skip" } { "Leave it off" }
+        }
+    };
+    render_form_with_idempotency_key(&format!("{}/retry", page.path), fields)
+}
+
+pub(super) fn render_guests_for_a_person(page: &OutagePage<'_>) -> Markup {
+    let lines: Vec<_> = page.guests_for_a_person().collect();
+    html! { @if !lines.is_empty() { section.card id="by-hand" {
+        h2 { (format_count(lines.len(), "guest")) " that pitlane leaves to you" }
+        ul.list.why { @for line in &lines { (render_guest_for_a_person(page, line)) } }
+    } } }
+}
+
+fn render_guest_for_a_person(page: &OutagePage<'_>, line: &GuestRestoreView) -> Markup {
+    let mark = match line.state {
+        GuestRestoreState::Waits => StatusMark::NotStarted,
+        GuestRestoreState::NoWay => StatusMark::Stop,
+        _ => StatusMark::ActionNeeded,
+    };
+    html! { li class=(mark.css_class()) { (mark.render_icon()) div {
+        div data-live={ "guest-" (line.guest) } {
+            b { (render_name(line)) ": " (line.way) }
+            p {
+                @if let Some(GuestExecutionView::NeedsPerson { why }) = &line.execution { (words::to_sentence(why.trim_end_matches('.'), 1_000)) ". " }
+                "Lost: " (formatting::humanize_times(page.now, &line.lost)) "."
+            }
+            @for note in &line.notes { p { (formatting::humanize_times(page.now, &capitalize_first(note))) "." } }
+        }
+        @if let Some(todo) = &line.todo {
+            @let has_button = page.may_operate() && todo.action == Some(RecoveryAction::SkipGuest);
+            @if line.state == GuestRestoreState::Waits && !todo.commands.is_empty() { p { "Its commands appear here as soon as it is safe to run them." } }
+            @else { (render_command_block(&todo.text, if has_button { &todo.commands[..0] } else { &todo.commands[..] })) }
+        }
+        @if page.may_operate() { (render_guest_restore_outcome_form(&page.path, line)) }
+    } } }
+}

@@ -1,0 +1,91 @@
+//! The cards beside the guests of a failed node: the evidence that it is off, the customers, the vendor, the case log and
+//! the rare actions.
+
+use maud::{Markup, html};
+use pitlane_model::api::access::AccessRight;
+use pitlane_model::recovery::RecoveryAction;
+use pitlane_model::text::words::{capitalize_first, format_count};
+
+use super::{OutagePage, is_queued};
+use crate::console::forms::render_form_with_idempotency_key;
+use crate::console::marks::StatusMark;
+use crate::console::{formatting, words};
+use crate::customers::pages::render_customers_card;
+use crate::recovery::{forms, vendor};
+
+/// The case's page has the earlier entries.
+const LOG_LINES_SHOWN: usize = 30;
+
+pub(super) async fn render_side_cards(page: &OutagePage<'_>) -> Markup {
+    let (web_state, plan) = (page.web_state, page.plan);
+    let customers = match plan.case.filter(|_| plan.begun) {
+        Some(case) => render_customers_card(web_state, page.caller, case).await,
+        None => render_customers_not_told(page),
+    };
+    html! {
+        (render_evidence(page))
+        (customers)
+        @if let Some(case) = plan.case { (vendor::render_vendor_deadlines(web_state, case)) }
+        (render_case_log(page))
+        (render_rare_actions(page))
+    }
+}
+
+fn render_evidence(page: &OutagePage<'_>) -> Markup {
+    let plan = page.plan;
+    html! { section.card data-live="proof" {
+        @if let Some(proof) = plan.witnesses.iter().find(|source| source.proves) {
+            h2 { "Evidence that " (plan.node) " is off" }
+            p { (StatusMark::Good.render_inline(&capitalize_first(&proof.witness))) br; small { (proof.says) } }
+            p.dim { "If " (plan.node) " comes on again, pitlane begins no further guest." }
+        } @else if !plan.witnesses.is_empty() {
+            h2 { "What pitlane sees" }
+            dl.facts { @for source in &plan.witnesses { dt { (capitalize_first(&source.witness)) } dd { (source.says) } } }
+        }
+    } }
+}
+
+fn render_customers_not_told(page: &OutagePage<'_>) -> Markup {
+    let button = html! { button.btn.wide { "Tell them now" } };
+    html! { @if page.has_action(&RecoveryAction::Begin { node: page.plan.node.clone() }) { section.card {
+        h2 { "Customers" }
+        p { (StatusMark::Idle.render_inline("Not told yet")) }
+        p.dim { "Your approval opens the case, notifies customers and updates the status page." }
+        @if page.may_operate() { (render_form_with_idempotency_key(&format!("{}/begin", page.path), button)) }
+    } } }
+}
+
+fn render_case_log(page: &OutagePage<'_>) -> Markup {
+    let Some(view) = &page.case else { return html! {} };
+    html! { section.card data-live="log" { details.fold {
+        summary { "What happened, " (format_count(view.story.len(), "line")) }
+        ol.story { @for line in view.story.iter().rev().take(LOG_LINES_SHOWN) {
+            li { (formatting::render_time_with_seconds(page.now, line.at)) span.whole { (words::format_journal_entry(line, page.now)) } }
+        } }
+        p.rule { a href={ (page.web_state.base_path()) "/cases/" (view.case.id) } { "Case " (view.case.id) } }
+    } } }
+}
+
+fn render_rare_actions(page: &OutagePage<'_>) -> Markup {
+    let (path, plan) = (&page.path, page.plan);
+    let stop = html! {
+        p { "pitlane begins no further guest. It finishes those that are under way. A new approval continues the recovery." }
+        button.btn.danger { "Stop now" }
+    };
+    let mark = html! {
+        label { "Guest" select name="guest" { @for line in page.open_guests() { option value=(line.guest) { (line.name) " (" (line.guest) ")" } } } }
+        label { "Why" textarea name="text" rows="1" maxlength="400" required {} }
+        div.row { button.btn { "Leave it out" } button.btn formaction={ (path) "/failed" } { "Take another backup" } }
+    };
+    html! { details.fold.card.actions.screen { summary { "More actions" }
+        @if page.may_operate() {
+            @if page.open_guests().any(is_queued) { details.fold { summary { "Stop the recovery" } (render_form_with_idempotency_key(&format!("{path}/stop"), stop)) } }
+            @if page.has_guests_down() { details.fold { summary { "Leave a guest out, or take another backup" } (render_form_with_idempotency_key(&format!("{path}/skip"), mark)) } }
+            (forms::render_rare_recovery_forms(path, plan))
+        }
+        @if let Some(case) = plan.case.filter(|_| page.caller.role.has_right(AccessRight::Report)) {
+            details.fold { summary { "Record a vendor ticket" } (vendor::render_vendor_form(&page.web_state.base_path(), case)) }
+        }
+        p { a href={ (path) "?as=commands" } { "Print the plan with all commands" } }
+    } }
+}

@@ -1,0 +1,49 @@
+//! The buttons that switch a failed node's power through its BMC, and the state of the last order.
+
+use maud::{Markup, html};
+use pitlane_model::recovery::{PowerOrderState, RecoveryPlan, power_state_name};
+use pitlane_model::step::OnOff;
+use pitlane_model::text::words::format_guest_ids;
+use pitlane_model::time::Time;
+
+use crate::console::formatting;
+use crate::console::forms::render_form_with_idempotency_key;
+use crate::console::marks::StatusMark;
+
+pub(super) fn may_switch_power(plan: &RecoveryPlan, to: OnOff) -> bool {
+    plan.power.as_ref().is_some_and(|power| match to {
+        OnOff::Off => power.off.refusal.is_none(),
+        OnOff::On => power.on.refusal.is_none(),
+    })
+}
+
+/// Renders nothing if the order would be refused. The form of an online node carries the guests that it names, so that
+/// the order does not stop a guest that has arrived since.
+pub(super) fn render_power_form(recovery_path: &str, plan: &RecoveryPlan, to: OnOff, button_class: &str) -> Markup {
+    let Some(power) = plan.power.as_ref().filter(|_| may_switch_power(plan, to)) else { return html! {} };
+    let (node, state) = (&plan.node, power_state_name(to));
+    let stopped: Vec<String> = power.off.guests.iter().map(ToString::to_string).collect();
+    let fields = html! {
+        @if to == OnOff::Off && power.off.even_if_online {
+            input type="hidden" name="stop_guests" value=(stopped.join(","));
+            label.pick { input type="checkbox" name="even_if_online" required; span {
+                (node) " is online. Cut its power anyway"
+                @if !stopped.is_empty() { ", which stops " (format_guest_ids(&power.off.guests)) }
+            } }
+        }
+        @if to == OnOff::On && !power.on.guests.is_empty() { p { "It will start " (format_guest_ids(&power.on.guests)) "." } }
+        div { button class=(button_class) { "Switch " (node) " " (state) " through its BMC" } }
+    };
+    render_form_with_idempotency_key(&format!("{recovery_path}/power-{state}"), fields)
+}
+
+pub(super) fn render_power_order(plan: &RecoveryPlan, now: Time) -> Markup {
+    let Some(order) = plan.power.as_ref().and_then(|power| power.order.as_ref()) else { return html! {} };
+    let mark = match order.state {
+        PowerOrderState::NeedsSecondPerson => StatusMark::ActionNeeded,
+        PowerOrderState::Accepted | PowerOrderState::Sent { .. } => StatusMark::Working,
+        PowerOrderState::Confirmed { .. } => StatusMark::Good,
+        PowerOrderState::Failed { .. } => StatusMark::Stop,
+    };
+    html! { p.whole { (mark.render_inline(&formatting::humanize_times(now, &format!("{order}.")))) } }
+}
