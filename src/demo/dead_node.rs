@@ -1,11 +1,12 @@
-//! The scenarios about a dead node: it dies, an operator runs the commands of its recovery plan, it comes back, and
+//! The scenarios about a dead node: it dies, pitlane or an operator carries out its recovery plan, it comes back, and
 //! its guests return to it.
 
 use pitlane_model::api::demo::DemoOutcome;
 use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::recovery::{GuestRestoreState, GuestRestoreView, RecoveryPlan, RecoveryQuery};
+use pitlane_model::recovery::{GuestExecutionView, GuestRestoreState, GuestRestoreView, RecoveryPlan, RecoveryQuery};
+use pitlane_model::text::words::format_guest_ids;
 use pitlane_ports::LiveQueries;
 use pitlane_sim::world::root_shell::run_shell_command;
 
@@ -15,6 +16,7 @@ use super::{scene, to_anyhow};
 
 /// Long enough for HA to fence the node and to restart its guests elsewhere.
 const HA_RECOVERY_SECS: u64 = 240;
+const RECOVERED_WITHIN_SECS: u64 = 1_800;
 const BOOTED_WITHIN_SECS: u64 = 300;
 const MIGRATED_WITHIN_SECS: u64 = 600;
 
@@ -30,14 +32,19 @@ impl DemoEnvironment {
         self.run_turns_until(20, HA_RECOVERY_SECS, |_| None::<()>).await?;
         let text = format!(
             "{node} lost power four minutes ago by the demo's clock.\n\
-             HA restarts its own guests, and the recovery plan says how to get the others back."
+             HA restarts its own guests, and the recovery plan says how to get the others back.\n\
+             Once you approve it, pitlane does that itself."
         );
-        let next = [
-            format!("recovery {node}"),
-            format!("recovery begin {node}"),
-            format!("recovery off {node} --serial {}", scene::serial_number(node)),
-            "demo restore-guest".to_owned(),
-        ];
+        let offer = self.read_recovery_plan(node).await?.and_then(|plan| plan.approval?.offer);
+        let mut next = vec![format!("recovery {node}")];
+        match offer {
+            Some(offer) => next.push(format!("recovery approve {node} --plan {}", offer.hash.short_form())),
+            None => next.extend([
+                format!("recovery begin {node}"),
+                format!("recovery off {node} --serial {}", scene::serial_number(node)),
+            ]),
+        }
+        next.push("demo restore-guest".to_owned());
         Ok(describe_recovery_outcome(text, node, &next))
     }
 
@@ -128,18 +135,23 @@ impl DemoEnvironment {
         Ok(self.reconciler.query_recovery_view(&query).await.map_err(to_anyhow)?.plan)
     }
 
-    /// Runs the recovery commands of one guest, or of all that are ready.
+    /// Runs the recovery commands of one guest, or of all that are ready. For a guest that pitlane brings back itself,
+    /// it lets time pass instead.
     pub(super) async fn restore_guests(&self, only: Option<GuestId>) -> anyhow::Result<DemoOutcome> {
         let lines = self.read_plans_of_dead_nodes().await?;
         let Some((node, first)) = lines.iter().find(|(_, line)| only.is_none_or(|guest| guest == line.guest)) else {
             let what = only.map_or_else(|| "no guest is".to_owned(), |guest| format!("guest {guest} is not"));
             return Err(not_possible(format!("{what} on a dead node; to kill one: pitlane demo kill-node")));
         };
-        let ready = lines
-            .iter()
-            .map(|(_, line)| line)
-            .filter(|line| line.state == GuestRestoreState::Ready && only.is_none_or(|guest| guest == line.guest));
-        let results: Vec<String> = ready.map(|line| self.run_recovery_commands(line)).collect();
+        let is_chosen = |line: &&GuestRestoreView| only.is_none_or(|guest| guest == line.guest);
+        let (approved, others): (Vec<_>, Vec<_>) =
+            lines.iter().map(|(_, line)| line).filter(is_chosen).partition(|line| is_in_progress(line));
+        let ready = others.into_iter().filter(|line| line.state == GuestRestoreState::Ready);
+        let mut results: Vec<String> = ready.map(|line| self.run_recovery_commands(line)).collect();
+        if !approved.is_empty() {
+            let guests: Vec<GuestId> = approved.iter().map(|line| line.guest).collect();
+            results.push(self.wait_for_approved_guests(&guests).await?);
+        }
         if results.is_empty() {
             let what = only.map_or_else(|| "no guest has".to_owned(), |_| format!("guest {} has no", first.guest));
             return Err(not_possible(format!("{what} commands that may be run now; pitlane recovery {node} says why")));
@@ -157,6 +169,19 @@ impl DemoEnvironment {
         }
         next.push(format!("demo revive-node {node}"));
         Ok(describe_recovery_outcome(text, node, &next))
+    }
+
+    async fn wait_for_approved_guests(&self, guests: &[GuestId]) -> anyhow::Result<String> {
+        let (step_secs, names) = (10, format_guest_ids(guests));
+        for _ in 0..RECOVERED_WITHIN_SECS / step_secs {
+            self.advance_time(step_secs)?;
+            self.run_turn_and_background_work().await?;
+            let lines = self.read_plans_of_dead_nodes().await?;
+            if !lines.iter().any(|(_, line)| guests.contains(&line.guest) && is_in_progress(line)) {
+                return Ok(format!("The demo's clock has moved on until pitlane had finished with {names}."));
+            }
+        }
+        Ok(format!("pitlane has not finished with {names} within half an hour."))
     }
 
     async fn read_plans_of_dead_nodes(&self) -> anyhow::Result<Vec<(NodeName, GuestRestoreView)>> {
@@ -185,6 +210,10 @@ impl DemoEnvironment {
         }
         format!("The operator has run the commands for guest {guest} ({}) on {host}.", line.name)
     }
+}
+
+fn is_in_progress(line: &GuestRestoreView) -> bool {
+    line.execution.as_ref().is_some_and(GuestExecutionView::is_in_progress)
 }
 
 fn describe_recovery_outcome(text: String, node: &NodeName, next: &[String]) -> DemoOutcome {

@@ -13,6 +13,8 @@ use pitlane_adapters::store::{self, SqliteStore};
 use pitlane_config::{ClusterConfig, load_cluster_config};
 use pitlane_model::api::access::Role;
 use pitlane_model::api::views::{RefusedConfig, TurnSnapshot};
+use pitlane_model::record::RecordFilter;
+use pitlane_model::recovery::RestoreTest;
 use pitlane_model::time::Time;
 use pitlane_ports::Clock;
 use pitlane_reconcile::{Ports, Reconciler};
@@ -27,7 +29,7 @@ use super::files::{self, CONFIG_FILE, PVE_SECRET};
 use super::held_clock::QueriesWithClockHeld;
 use super::people::DemoActors;
 use super::remote::{DemoOrder, DemoRemote};
-use super::{scene, status_page};
+use super::{recovery_scene, scene, status_page, to_anyhow};
 use crate::service::telemetry::ServiceMetrics;
 use crate::service::{DemoDoctor, SystemClock};
 
@@ -48,8 +50,9 @@ pub(super) struct DemoEnvironment {
     /// The fraction of a simulated second that has not been applied to the cluster yet.
     fraction: Cell<Duration>,
     saved_at: Cell<Instant>,
-    /// The scripted maintenance is about a site with Alertmanager, so the monitor starts only after it.
-    is_monitor_allowed: Cell<bool>,
+    /// The scripted maintenance is about a plain site with Alertmanager. The monitor, the BMCs and the restore script
+    /// are used only after it.
+    is_serving: Cell<bool>,
     clock_lock: Arc<RwLock<()>>,
     api: SimApiServer,
     loop_ports: Ports,
@@ -98,9 +101,8 @@ impl DemoEnvironment {
             alarms: None,
             alerts_missed: Arc::default(),
             lease: Arc::new(pitlane_ports::FileLock),
-            // Only the monitor reads the BMCs, so that the user confirms by hand that a dead node is off.
             bmc: None,
-            restore: None,
+            restore: Some(Arc::new(ports.clone())),
             backup_server: None,
             disk_monitor: Some(Arc::new(ports.clone())),
             bmc_monitor: Some(Arc::new(ports.clone())),
@@ -162,7 +164,7 @@ impl DemoEnvironment {
             status_page,
             fraction: Cell::default(),
             saved_at: Cell::new(Instant::now()),
-            is_monitor_allowed: Cell::new(false),
+            is_serving: Cell::new(false),
             clock_lock,
             api,
             loop_ports,
@@ -193,20 +195,35 @@ impl DemoEnvironment {
         }
     }
 
-    /// Switches the monitor on as configured. The first turn tells it the nodes.
-    pub(super) async fn start_monitor(&self) -> anyhow::Result<()> {
+    /// Switches on what the scripted maintenance does without. The first turn tells the monitor the nodes.
+    pub(super) async fn start_optional_features(&self) -> anyhow::Result<()> {
         scene::add_missing_bmcs(&mut self.ports.lock_cluster());
-        self.is_monitor_allowed.set(true);
+        recovery_scene::install_restore_script(&mut self.ports.lock_cluster());
+        self.save_earlier_restore_tests().await?;
+        self.is_serving.set(true);
         self.reload_configuration();
         self.run_turn().await.map(drop)
     }
 
+    async fn save_earlier_restore_tests(&self) -> anyhow::Result<()> {
+        let records = &self.app.records;
+        if records.read_records::<RestoreTest>(RecordFilter::All).await.map_err(to_anyhow)?.is_empty() {
+            let tests = recovery_scene::invent_earlier_tests(&self.ports.lock_cluster());
+            let writes = tests.iter().flat_map(RestoreTest::to_writes_with_history).collect();
+            records.write_records(writes).await.map_err(to_anyhow)?;
+        }
+        Ok(())
+    }
+
     fn apply_configuration(&self, config: ClusterConfig) {
-        let mut rules = scene::demo_rules(config.rules.clone());
-        if !self.is_monitor_allowed.get() {
+        let (mut rules, mut loop_ports) = (scene::demo_rules(config.rules.clone()), self.loop_ports.clone());
+        if self.is_serving.get() {
+            recovery_scene::allow_restores_and_power(&mut rules);
+            loop_ports.bmc = Some(Arc::new(self.ports.clone()));
+        } else {
             (rules.monitor.proxmox, rules.monitor.bmc) = (false, false);
         }
-        self.reconciler.replace_inputs(self.loop_ports.clone(), rules.clone());
+        self.reconciler.replace_inputs(loop_ports, rules.clone());
         let alert_tokens = config.tokens.iter().filter(|token| token.role == Role::Alerts);
         let alerts = alertmanager::webhook_router(WebhookState {
             store: Arc::new(self.store.clone()),

@@ -70,9 +70,9 @@ pub(super) fn write_configuration(dir: &Path, api: &SimApiServer, listen: Socket
         "\
 # The demo's configuration. Each start writes it again; until then, `pitlane reload` applies your changes to the
 # mode, budgets, limits, packing, monitor, policies and tokens.
-# Ceph, the helper, sensors, BMCs, customers and the status page are simulated inside the demo, so they have no section
-# here, and `pitlane config check` misses them. In every policy the demo asks for approval, may shut down a guest
-# that cannot migrate, and soaks for at most 20 minutes.
+# Ceph, the helper, the restore script and its tests, sensors, BMCs, customers and the status page are simulated inside
+# the demo, so they have no section here, and `pitlane config check` misses them. In every policy the demo asks for
+# approval, may shut down a guest that cannot migrate, and soaks for at most 20 minutes.
 mode: approve
 state: state
 policies: policies
@@ -93,6 +93,10 @@ packing:
   nic_mbps: 10000
 recovery:
   accept_backup_privileges: true
+  back_within: 1h
+  lose_at_most: 26h
+  promised: {{initech: 30m}}
+  promised_loss: {{initech: 25h}}
 "
     );
     let SimApiToken { id, secret, .. } = SimApiToken::for_pitlane(PVE_SECRET);

@@ -12,6 +12,7 @@ mod files;
 mod held_clock;
 mod narration;
 mod people;
+mod recovery_scene;
 mod remote;
 mod scenarios;
 mod scene;
@@ -68,7 +69,7 @@ async fn run_in_directory(dir: &Path, args: &DemoArgs, json: bool) -> anyhow::Re
             narrator.print_how_to_serve();
             return Ok(());
         }
-        environment.start_monitor().await?;
+        environment.start_optional_features().await?;
         // The user's first command should find the cluster observed and the guests' configurations saved.
         environment.run_turn_and_background_work().await?;
         narrator.print_serving_help(environment.address, environment.status_page, dir);

@@ -23,10 +23,12 @@ Then try these, or press the buttons on the page Demo:
 
   pitlane demo break-fan          a fan fails, and its node is drained
   pitlane demo break-disk         a disk is replaced while its node runs
-  pitlane demo kill-node          a node dies; follow its recovery plan
+  pitlane demo kill-node          a node dies; approve its recovery plan
   pitlane demo plan-maintenance   customers are notified; read: demo mails
   pitlane demo rolling-update     one node after the other gets a new kernel
   pitlane demo skip 2d            move the demo's clock forward
+  pitlane recovery                how fast each guest would be back
+  pitlane recovery test 304 --wait
   pitlane hardware pve1           each part's health, and what is not watched
   pitlane drain pve4 --reason 'new firmware' --yes --wait
 
@@ -218,7 +220,7 @@ impl DemoNarrator {
         out!(self, "The status page for customers is at {status_page}/");
         out!(self, "The technician's token is {TECHNICIAN_TOKEN}, and Alertmanager's is {ALERTS_TOKEN}.");
         out!(self, "The configuration, policies and tokens are in {dir}");
-        out!(self, "Ceph, the helper, sensors and BMCs are simulated and need no configuration, so");
+        out!(self, "Ceph, the nodes' scripts, sensors and BMCs are simulated and need no configuration, so");
         out!(self, "`config check` reports them as missing.");
         out!(self, "\nIn another shell:\n");
         let [token_file, config] = [token_file, config].map(|path| quote_for_shell(&path));

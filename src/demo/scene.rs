@@ -91,10 +91,10 @@ pub(crate) fn build_demo_cluster(start: Option<Time>) -> SimCluster {
     builder.with_ha_guests(&ha).with_change(|world| world.safety.may_shut_down = [GuestId(207)].into()).build()
 }
 
-/// Gives each node a BMC, also in a cluster that an earlier run saved without.
+/// Gives each node a BMC that reports its serial number, also in a cluster that an earlier run saved without.
 pub(crate) fn add_missing_bmcs(cluster: &mut SimCluster) {
-    for machine in cluster.machines.values_mut() {
-        machine.bmc.get_or_insert_with(SimBmc::with_default_parts);
+    for (node, machine) in &mut cluster.machines {
+        machine.bmc.get_or_insert_with(SimBmc::with_default_parts).parts.system_serials.insert(serial_number(node));
     }
 }
 

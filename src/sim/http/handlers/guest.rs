@@ -111,6 +111,12 @@ impl SimApiCall<'_> {
         if let Some((card, address)) = config["net0"].as_str().zip(identity.macs.first()) {
             config["net0"] = json!(card.replace(&guest_mac(id, kind).to_uppercase(), &address.to_uppercase()));
         }
+        if let Some(settings) = config.as_object_mut() {
+            settings.retain(|key, _| match guest.is_empty_shell {
+                true => key == "memory",
+                false => key != "net0" || guest.has_network(),
+            });
+        }
         if !guest.tags.is_empty() {
             config["tags"] = json!(guest.tags.join(";"));
         }

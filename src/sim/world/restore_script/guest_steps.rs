@@ -1,4 +1,4 @@
-//! The steps that recover a guest or move it back, with the script's refusals. They use the same simulated programs as
+//! The steps that recover a taken guest or move it back, with the script's refusals. They use the same simulated programs as
 //! the commands that a person pastes.
 
 use std::collections::BTreeMap;
@@ -7,14 +7,14 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::storage_name_of_volume;
 use pitlane_model::recovery::{DiskEntry, MigrationMode, RestoreRefusal, RestoreStep};
 
-use super::{ParkedFile, RunningJob, StepFailure, StepProgress, StepResult, fail_command};
+use super::takeover::{VALID_FOR_FAILBACK, VALID_FOR_RECOVERY};
+use super::{RunningJob, StepProgress, StepResult, fail_command, refuse};
 use crate::world::guest_programs as programs;
-use crate::world::{SimActor, SimCluster, SimGuest, SimMigrateCall, SimRunState, SimTaskState};
+use crate::world::{SimActor, SimCluster, SimGuest, SimMigrateCall, SimTaskState};
 
 impl SimCluster {
     pub(super) fn run_guest_step(&mut self, job: &mut RunningJob, step: &RestoreStep) -> StepResult {
         let id = job.request.guest;
-        self.refuse_if(self.ha.is_managed(id), RestoreRefusal::HaGuest, || format!("HA manages guest {id}"))?;
         match step {
             RestoreStep::AssertNodeOffline { node } => {
                 let is_online = self.is_seen_online(&job.request.node, node);
@@ -29,18 +29,15 @@ impl SimCluster {
             RestoreStep::Stop { node } => self.stop_guest_for_job(job, node)?,
             RestoreStep::AssertStopped { node } => self.require_stopped(id, node)?,
             RestoreStep::DisableReplication { job: name } => {
-                let found = self.backups.jobs.iter_mut().find(|one| &one.job == name && one.guest == id);
-                let Some(replication) = found else { return fail_command(format!("no such job '{name}'")) };
-                replication.disabled = true;
-                job.log_change(format!("disabled replication {name}"));
+                match self.guests.get(&id) {
+                    Some(guest) => self.authorize_takeover(job, &guest.node)?,
+                    None => self.require_mark(id, VALID_FOR_RECOVERY)?,
+                };
+                self.disable_replication(job, Some(name));
             }
             RestoreStep::ParkConfig { node, suffix } => self.park_config(job, node, suffix)?,
             RestoreStep::UnparkConfig { node, suffix } => self.unpark_config(job, node, suffix)?,
-            RestoreStep::MoveConfig { from, to } => {
-                self.take_guest(job, from)?;
-                programs::move_config_file(self, id, to);
-                job.log_change(format!("moved from {from} to {to}"));
-            }
+            RestoreStep::MoveConfig { from, to } => self.move_config(job, from, to)?,
             RestoreStep::ClearCloudinit { storage } => {
                 let guest = self.guest_in_backups(id);
                 let drive = guest.and_then(|guest| programs::old_cloudinit_drive(guest, &job.request.node, storage));
@@ -53,21 +50,21 @@ impl SimCluster {
             RestoreStep::Start => self.start_recovered_guest(job)?,
             RestoreStep::Migrate { to, how, storages } => return self.migrate_back(job, to, *how, storages),
             _ => {
-                self.require_recovered_guest(job)?;
+                let is_failback = matches!(step, RestoreStep::EjectCd { .. });
+                self.require_marked_guest(job, if is_failback { VALID_FOR_FAILBACK } else { VALID_FOR_RECOVERY })?;
                 self.adjust_config(job, step)?;
             }
         }
         Ok(StepProgress::Done)
     }
 
-    fn config_in_directory(&self, id: GuestId, node: &NodeName) -> StepResult<&SimGuest> {
-        self.guests.get(&id).filter(|guest| &guest.node == node).ok_or_else(|| StepFailure {
-            refusal: Some(RestoreRefusal::ConfigGone),
-            reason: format!("{node} has no configuration file of guest {id}"),
-        })
+    pub(super) fn config_in_directory(&self, id: GuestId, node: &NodeName) -> StepResult<&SimGuest> {
+        let missing =
+            || refuse(RestoreRefusal::ConfigGone, format!("the configuration of guest {id} is not on {node}"));
+        self.guests.get(&id).filter(|guest| &guest.node == node).map_or_else(missing, Ok)
     }
 
-    fn require_stopped(&self, id: GuestId, node: &NodeName) -> StepResult<()> {
+    pub(super) fn require_stopped(&self, id: GuestId, node: &NodeName) -> StepResult<()> {
         let runs = self.config_in_directory(id, node)?.is_active();
         self.refuse_if(runs, RestoreRefusal::GuestRuns, || format!("guest {id} runs on {node}"))
     }
@@ -78,92 +75,6 @@ impl SimCluster {
         self.refuse_if(!is_usable, RestoreRefusal::ReplicaUnusable, || format!("there is no snapshot of job {name}"))
     }
 
-    fn is_taken_or_parked(&self, id: GuestId) -> bool {
-        self.restore_script.taken.contains_key(&id) || self.parked.contains_key(&id)
-    }
-
-    fn require_taken_or_parked(&self, id: GuestId) -> StepResult<()> {
-        self.refuse_if(!self.is_taken_or_parked(id), RestoreRefusal::NotOurs, || {
-            format!("guest {id} was not taken from a failed node")
-        })
-    }
-
-    /// Returns the job's guest, if it came from a failed node and is on the job's node.
-    fn require_recovered_guest(&self, job: &RunningJob) -> StepResult<&SimGuest> {
-        self.require_taken_or_parked(job.request.guest)?;
-        self.config_in_directory(job.request.guest, &job.request.node)
-    }
-
-    /// A node that is online gives up only a guest that is being recovered, or in its own job one with an unreadable
-    /// disk.
-    fn require_node_gives_up(&self, job: &RunningJob, node: &NodeName) -> StepResult<()> {
-        let id = job.request.guest;
-        let storages = self.guest_storages(self.config_in_directory(id, node)?);
-        let down = self.node_capabilities(node).storages_down;
-        let gives_up = node == &job.request.node && storages.iter().any(|storage| down.contains(storage));
-        let is_kept = self.is_seen_online(&job.request.node, node) && !gives_up && !self.is_taken_or_parked(id);
-        self.refuse_if(is_kept, RestoreRefusal::NodeOnline, || format!("{node} is online"))
-    }
-
-    fn stop_guest_for_job(&mut self, job: &mut RunningJob, node: &NodeName) -> StepResult<()> {
-        let id = job.request.guest;
-        self.require_node_gives_up(job, node)?;
-        let is_reachable = self.can_exchange_data(&job.request.node, node);
-        let obeys = is_reachable && !self.restore_script.faults.faults_of_guest(id).ignores_stop;
-        if obeys && self.config_in_directory(id, node)?.is_active() {
-            self.set_run_state(id, SimRunState::Stopped);
-            job.log_change(format!("stopped on {node}"));
-        }
-        Ok(())
-    }
-
-    /// Marks the guest as taken from `node`. The script cannot tell whether a guest still runs on an offline node.
-    fn take_guest(&mut self, job: &RunningJob, node: &NodeName) -> StepResult<()> {
-        let id = job.request.guest;
-        self.require_node_gives_up(job, node)?;
-        if self.is_seen_online(&job.request.node, node) {
-            self.require_stopped(id, node)?;
-        }
-        self.restore_script.taken.entry(id).or_insert_with(|| node.clone());
-        self.detach_running_process(id);
-        Ok(())
-    }
-
-    fn parked_file_index(&self, id: GuestId, node: &NodeName, suffix: &str) -> Option<usize> {
-        let mut files = self.restore_script.parked_files.iter();
-        files.position(|file| file.guest == id && &file.config.node == node && file.suffix == suffix)
-    }
-
-    fn park_config(&mut self, job: &mut RunningJob, node: &NodeName, suffix: &str) -> StepResult<()> {
-        let id = job.request.guest;
-        self.refuse_if(self.parked_file_index(id, node, suffix).is_some(), RestoreRefusal::WouldOverwrite, || {
-            format!("{id}.conf.parked-{suffix} exists on {node}")
-        })?;
-        self.take_guest(job, node)?;
-        let config = self.config_in_directory(id, node)?.clone();
-        self.restore_script.parked_files.push(ParkedFile { guest: id, suffix: suffix.to_owned(), config });
-        programs::park_guest(self, id);
-        job.log_change(format!("parked on {node}"));
-        Ok(())
-    }
-
-    fn unpark_config(&mut self, job: &mut RunningJob, node: &NodeName, suffix: &str) -> StepResult<()> {
-        let id = job.request.guest;
-        self.require_free_id(id)?;
-        let files = &self.restore_script.parked_files;
-        // The simulation does not keep the name of a file that a person has parked.
-        let parked_by_person = self.parked.get(&id).filter(|_| files.iter().all(|file| file.guest != id)).cloned();
-        let index = self.parked_file_index(id, node, suffix);
-        let config = index.map(|index| self.restore_script.parked_files.remove(index).config);
-        let config = config.or(parked_by_person).filter(|config| &config.node == node).ok_or_else(|| StepFailure {
-            refusal: Some(RestoreRefusal::ConfigGone),
-            reason: format!("{node} has no file {id}.conf.parked-{suffix}"),
-        })?;
-        self.guests.insert(id, config);
-        job.log_change(format!("unparked on {node}"));
-        Ok(())
-    }
-
     pub(super) fn require_free_id(&self, id: GuestId) -> StepResult<()> {
         self.refuse_if(self.guests.contains_key(&id), RestoreRefusal::WouldOverwrite, || format!("guest {id} exists"))
     }
@@ -171,8 +82,12 @@ impl SimCluster {
     fn restore_under_own_id(&mut self, job: &mut RunningJob, storage: &str) -> StepResult {
         let (id, node) = (job.request.guest, job.request.node.clone());
         if job.transfer.is_none() {
-            self.require_taken_or_parked(id)?;
             self.require_free_id(id)?;
+            let mut mark = self.require_mark(id, VALID_FOR_RECOVERY)?;
+            self.refuse_if(mark.was_started, RestoreRefusal::NotOurs, || format!("guest {id} was recovered before"))?;
+            self.require_released(job, &mark)?;
+            mark.was_restored = true;
+            self.save_mark(id, mark);
             self.assert_first_restore_since_approval(id);
             self.begin_transfer(job, id, storage)?;
             return Ok(StepProgress::Running);
@@ -205,7 +120,7 @@ impl SimCluster {
                 job.log_change(format!("attached {}", keys.join(" ")));
             }
             RestoreStep::ReplaceDrive { old_volume, new: DiskEntry { key, volume, .. } } => {
-                let setup = self.guest_setup(id, self.require_recovered_guest(job)?);
+                let setup = self.guest_setup(id, self.config_in_directory(id, &job.request.node)?);
                 let mut drives = setup.disks.into_iter().map(|disk| (disk.key, disk.volume)).chain(setup.cloudinit);
                 if drives.any(|drive| (&drive.0, &drive.1) == (key, old_volume)) {
                     self.set_options_unprotected(id, [(key.as_str(), volume.as_str())], false)?;
@@ -245,8 +160,11 @@ impl SimCluster {
     }
 
     fn start_recovered_guest(&mut self, job: &mut RunningJob) -> StepResult<()> {
-        self.require_recovered_guest(job)?;
+        let mut mark = self.require_marked_guest(job, VALID_FOR_RECOVERY)?;
+        self.require_released(job, &mark)?;
         self.start_for_job(job, job.request.guest)?;
+        (mark.was_started, mark.has_returned) = (true, mark.was_unparked && mark.original_node == job.request.node);
+        self.save_mark(job.request.guest, mark);
         job.log_change("started".to_owned());
         Ok(())
     }
@@ -286,7 +204,7 @@ impl SimCluster {
             let disks = std::mem::take(&mut guest.local_disks).into_iter();
             guest.local_disks = disks.map(|(volume, bytes)| (map_storage(volume, storages), bytes)).collect();
         }
-        self.restore_script.taken.remove(&id);
+        self.restore_script.marks.entry(id).and_modify(|mark| mark.has_returned = true);
         job.migration = None;
         job.log_change(format!("migrated to {to}"));
         Ok(StepProgress::Done)
@@ -294,11 +212,18 @@ impl SimCluster {
 
     fn begin_migration_back(&mut self, job: &mut RunningJob, to: &NodeName, how: MigrationMode) -> StepResult<()> {
         let (id, node) = (job.request.guest, job.request.node.clone());
-        self.require_recovered_guest(job)?;
-        let original = self.restore_script.taken.get(&id).or(self.parked.get(&id).map(|guest| &guest.node));
-        self.refuse_if(original != Some(to), RestoreRefusal::NotOurs, || {
+        let mark = self.require_marked_guest(job, VALID_FOR_FAILBACK)?;
+        self.refuse_if(&mark.original_node != to, RestoreRefusal::NotOurs, || {
             format!("guest {id} was not taken from {to}")
         })?;
+        if !self.is_seen_online(&node, to) {
+            return fail_command(format!("{to} is not online"));
+        }
+        let is_replication_held = self.backups.jobs.iter().any(|one| one.guest == id && one.disabled);
+        self.refuse_if(is_replication_held, RestoreRefusal::WouldOverwrite, || {
+            format!("the migration would run a disabled replication job, which overwrites the old disks on {to}")
+        })?;
+        self.save_mark(id, mark);
         let call = SimMigrateCall {
             guest: id,
             kind: job.request.kind,

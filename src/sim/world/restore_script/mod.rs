@@ -5,6 +5,7 @@
 mod copy_steps;
 pub mod faults;
 mod guest_steps;
+mod takeover;
 mod transfer;
 mod violations;
 
@@ -22,7 +23,7 @@ pub use copy_steps::{COPY_TAG, SimTestCopy};
 pub use faults::SimRestoreFaults;
 pub use violations::SimRestoreWatch;
 
-use super::{SimActor, SimCluster, SimGuest};
+use super::{SimActor, SimCluster};
 
 const SCRIPT_VERSION: u64 = 1;
 /// How many ended jobs a node reports.
@@ -42,20 +43,12 @@ pub struct SimRestoreScript {
     pub watch: SimRestoreWatch,
     /// One line for each job that has ended, saying what it did to the cluster.
     pub history: Vec<(Time, String)>,
-    /// The original node of each guest that the script has taken.
-    pub taken: BTreeMap<GuestId, NodeName>,
     /// The node and the job that made each test copy.
     pub copies: BTreeMap<GuestId, (NodeName, String)>,
-    parked_files: Vec<ParkedFile>,
+    marks: BTreeMap<GuestId, takeover::TakeoverMark>,
+    parked_files: Vec<takeover::ParkedFile>,
     running: Vec<RunningJob>,
     ended: Vec<EndedJob>,
-}
-
-#[derive(Clone, Debug, Serialize, Deserialize)]
-struct ParkedFile {
-    guest: GuestId,
-    suffix: String,
-    config: SimGuest,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -90,6 +83,10 @@ type StepResult<T = StepProgress> = Result<T, StepFailure>;
 /// Fails as a Proxmox command does, rather than by a refusal of the script.
 fn fail_command<T>(reason: impl Into<String>) -> StepResult<T> {
     Err(StepFailure { refusal: None, reason: reason.into() })
+}
+
+fn refuse<T>(refusal: RestoreRefusal, reason: String) -> StepResult<T> {
+    Err(StepFailure { refusal: Some(refusal), reason })
 }
 
 fn new_status(state: RestoreJobState) -> RestoreJobStatus {
@@ -178,7 +175,11 @@ impl SimCluster {
             transfer: None,
             migration: None,
         };
-        match self.refuse_if(is_busy, RestoreRefusal::Busy, || format!("another job for {} runs", request.guest)) {
+        let checked =
+            self.refuse_if(!is_well_formed(request), RestoreRefusal::NotAllowed, || "the job is invalid".to_owned());
+        match checked
+            .and(self.refuse_if(is_busy, RestoreRefusal::Busy, || format!("another job for {} runs", request.guest)))
+        {
             Ok(()) => self.restore_script.running.push(job),
             Err(failure) => self.fail_job(job, failure),
         }
@@ -276,7 +277,7 @@ impl SimCluster {
 
     fn refuse_if(&self, is_refused: bool, refusal: RestoreRefusal, reason: impl FnOnce() -> String) -> StepResult<()> {
         if is_refused && !self.restore_script.faults.refuses_nothing {
-            return Err(StepFailure { refusal: Some(refusal), reason: reason() });
+            return refuse(refusal, reason());
         }
         Ok(())
     }
@@ -316,9 +317,22 @@ impl SimCluster {
     }
 }
 
+fn is_well_formed(job: &RestoreJob) -> bool {
+    let is_suffix = |text: &str| is_job_id(text) && !text.contains(|c: char| c == '.' || c.is_ascii_uppercase());
+    let is_valid = |step: &RestoreStep| match step {
+        RestoreStep::ParkConfig { suffix, .. } | RestoreStep::UnparkConfig { suffix, .. } => is_suffix(suffix),
+        RestoreStep::ShowChanges { outage, .. } => is_suffix(outage),
+        _ => true,
+    };
+    !job.steps.is_empty() && job.steps.iter().all(is_valid)
+}
+
+fn is_job_id(text: &str) -> bool {
+    (1..=63).contains(&text.len()) && text.chars().all(|c| c.is_ascii_alphanumeric() || c == '.' || c == '-')
+}
+
 fn require_valid_job_id(id: &str) -> Result<(), PortError> {
-    let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '.' || c == '-';
-    if (1..=63).contains(&id.len()) && id.chars().all(is_allowed) {
+    if is_job_id(id) {
         return Ok(());
     }
     Err(PortError::Refused(format!("pitlane-restore: refused: {id} is not a job ID")))

@@ -164,6 +164,35 @@ fn a_returning_node_starts_only_its_own_guests_and_gets_the_others_back_by_migra
 }
 
 #[test]
+fn a_restored_guest_is_not_started_if_its_node_has_returned() {
+    let mut world = cluster_with_dead_node();
+    run_to_end(&mut world, &restore_job("restore", VM, "pve2"));
+    world.node_boots(&"pve2".into());
+    world.advance_secs(70);
+    let status = run_to_end(&mut world, &job_on_pve1("start", VM, vec![RestoreStep::Start]));
+    assert_eq!(status.refusal, Some(RestoreRefusal::NodeOnline));
+    assert!(!world.guests[&VM].is_active());
+}
+
+#[test]
+fn a_node_gives_up_a_guest_only_in_its_own_job_and_only_with_an_unreadable_disk() {
+    let (mut world, node) = (cluster_with_script(), NodeName::from("pve2"));
+    world.nodes.get_mut(&node).unwrap().storages.get_mut("local-lvm").unwrap().inactive = true;
+    let steps = vec![
+        RestoreStep::Stop { node: node.clone() },
+        RestoreStep::ParkConfig { node: node.clone(), suffix: "0".into() },
+    ];
+    let status = run_to_end(&mut world, &job_on_pve1("foreign", VM, steps.clone()));
+    assert_eq!(status.refusal, Some(RestoreRefusal::NodeOnline));
+    for guest in [VM, OTHER_VM] {
+        let job = RestoreJob { node: node.clone(), ..job_on_pve1(&guest.to_string(), guest, steps.clone()) };
+        world.begin_restore_job(&job).unwrap();
+    }
+    world.advance_secs(5);
+    assert!(!world.guests.contains_key(&VM) && world.is_in_initial_state(OTHER_VM));
+}
+
+#[test]
 fn the_script_refuses_with_a_cause() {
     type Preparation = fn(&mut SimCluster);
     let start = job_on_pve1("start", VM, vec![RestoreStep::Start]);
