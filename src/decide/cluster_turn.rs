@@ -81,7 +81,8 @@ impl<'a> ClusterTurn<'a> {
     }
 
     pub(crate) fn advance_outages(&mut self) {
-        self.outages.advance_outages(&mut self.cases, &mut self.decision);
+        let is_paused = self.name_of_pause_requester().is_some();
+        self.outages.advance_outages(&mut self.cases, is_paused, &mut self.decision);
     }
 
     /// Lets the round open its next case or hold back its open one.

@@ -67,6 +67,7 @@ pub struct StoryRunner {
     /// Alertmanager left alerts out of a delivery.
     pub alerts_missed: Arc<AtomicBool>,
     pub request_count: u64,
+    pub remembered_plan: super::recovery_execution::RememberedPlan,
     /// Commands that a person has copied from a plan.
     pub clipboard: BTreeMap<GuestId, Vec<String>>,
     pub kill_file: Option<std::path::PathBuf>,
@@ -126,6 +127,7 @@ impl StoryRunner {
             last_fired: BTreeMap::new(),
             alerts_missed,
             request_count: 0,
+            remembered_plan: super::recovery_execution::RememberedPlan::default(),
             clipboard: BTreeMap::new(),
             kill_file: None,
             remarks: Vec::new(),

@@ -34,6 +34,7 @@ mod placement_commands;
 mod power;
 mod real_shell;
 mod recovery;
+mod recovery_execution;
 mod remarks;
 mod restore_script;
 mod restore_tests;

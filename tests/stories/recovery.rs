@@ -134,6 +134,7 @@ impl StoryRunner {
         let (reason, now) = ("tried".to_owned(), self.now());
         let vendor = |entry| RequestKind::Vendor { case: CaseId(1), entry: Box::new(entry) };
         let kind = match words {
+            _ if super::recovery_execution::is_execution_event(words) => return self.play_execution_event(words).await,
             ["begin", node, storages @ ..] => RequestKind::Recovery(RecoveryRequest::Begin {
                 node: (*node).into(),
                 storages: storages.iter().map(|name| (*name).into()).collect(),

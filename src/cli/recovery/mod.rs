@@ -1,5 +1,6 @@
 //! `pitlane recovery`: shows the recovery cards before an outage, and the restore plan during one.
 
+mod approve;
 mod begin_preview;
 mod cards;
 mod exports;
@@ -83,6 +84,21 @@ enum RecoveryCommand {
     ///
     /// The node then starts those of its remaining guests that start at boot.
     PowerOn(power::PowerArgs),
+    /// Let pitlane bring the guests of a failed node back, as its plan says.
+    ///
+    /// This needs hand.restore_key. It also begins the recovery. With --wait, exits with 1 if a guest did not come back.
+    Approve(approve::ApproveRecoveryArgs),
+    /// Run what remains of a guest's failed recovery.
+    Retry {
+        /// The guest's ID, such as 101.
+        guest: u32,
+    },
+    /// Withdraw the approval for the guests that pitlane has not begun.
+    Stop {
+        /// The node's name, as Proxmox shows it.
+        #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
+        node: String,
+    },
     /// Mark a guest as recovered.
     Done {
         /// The guest's ID, such as 101.
@@ -199,6 +215,12 @@ pub(crate) async fn run_recovery_command(
             return restore_tests::run_test_and_wait(&ServiceClient::new(global)?, GuestId(guest), printer).await;
         }
         RecoveryCommand::Test { guest, .. } => RecoveryRequest::Test { guest: GuestId(guest) },
+        RecoveryCommand::Approve(_) if offline => return Err(needs_service()),
+        RecoveryCommand::Approve(args) => {
+            return approve::approve_recovery(&ServiceClient::new(global)?, &args, printer).await;
+        }
+        RecoveryCommand::Retry { guest } => RecoveryRequest::Retry { guest: GuestId(guest) },
+        RecoveryCommand::Stop { node } => RecoveryRequest::Stop { node: super::parse_node_name(&node)? },
         RecoveryCommand::Done { guest } => RecoveryRequest::Done { guest: GuestId(guest) },
         RecoveryCommand::Failed { guest, reason } => RecoveryRequest::Failed { guest: GuestId(guest), reason },
         RecoveryCommand::Skip { guest, reason } => RecoveryRequest::Skip { guest: GuestId(guest), reason },
@@ -208,7 +230,7 @@ pub(crate) async fn run_recovery_command(
         }
     };
     if offline {
-        return Err(CliError::new(CliExit::Usage, "--offline only reads; this command needs the service"));
+        return Err(needs_service());
     }
     let client = ServiceClient::new(global)?;
     if let RecoveryRequest::PowerOff { node, .. } | RecoveryRequest::PowerOn { node } = &request {
@@ -224,6 +246,10 @@ pub(crate) async fn run_recovery_command(
         printer.print_summary(&text);
     }
     Ok(CliExit::Done)
+}
+
+fn needs_service() -> CliError {
+    CliError::new(CliExit::Usage, "--offline only reads; this command needs the service")
 }
 
 /// Names the guests that are still on other nodes. It only adds to an answer, so a failed request returns nothing.
@@ -250,7 +276,7 @@ pub(crate) async fn describe_recovery_after(
         RecoveryRequest::PowerOff { node, .. }
         | RecoveryRequest::PowerOn { node }
         | RecoveryRequest::Approve { node, .. }
-        | RecoveryRequest::Stop { node } => return Ok(format_plan_command(node)),
+        | RecoveryRequest::Stop { node } => return approve::describe_approval_state(client, node).await,
         RecoveryRequest::Begin { node, .. } => {
             let Some(plan) = fetch_plan(node).await? else { return Ok(format_plan_command(node)) };
             let advice = RecoveryInstruction::for_unowned_guests(&plan.unowned);
@@ -313,7 +339,9 @@ async fn show_plan_or_cards(
     match view.plan.as_ref().filter(|plan| always_show_plan || plan.offline || plan.since.is_some()) {
         Some(plan) => printer.print_verbatim(&view, || {
             let restores = plan.lines.iter().flat_map(|line| &line.todo);
-            fit_plan_to_terminal(&plan.to_string(), plan.first.iter().chain(restores).chain(&plan.home))
+            let text =
+                if always_show_plan { plan.to_string() } else { approve::format_plan_without_needless_commands(plan) };
+            fit_plan_to_terminal(&text, plan.first.iter().chain(restores).chain(&plan.home))
         }),
         None if view.read_at.is_none() => {
             return Err(CliError::new(

@@ -42,7 +42,7 @@ fn are_backups_read_since_request(requested_at: Time, read_at: Option<Time>, now
 }
 
 fn is_not_started(restore: &GuestRestore) -> bool {
-    restore.progress.may_be_replanned()
+    restore.may_be_replanned()
 }
 
 /// Ends the outage's wait once the lists have been read or take too long. The guests that waited are then planned

@@ -3,16 +3,18 @@
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::Guest;
 use pitlane_model::recovery::{
-    DataState, GuestRestore, GuestRestoreState, GuestRestoreView, Outage, RecoveryAction, RecoveryInstruction,
-    RecoveryPlan, RestoreMethod, RestoreResult,
+    DataState, GuestRestore, GuestRestoreState, GuestRestoreView, Outage, RecoveryAction, RecoveryApprovalView,
+    RecoveryInstruction, RecoveryPlan, RestoreMethod, RestoreResult,
 };
 use pitlane_model::text::words::{capitalize_first, format_count, format_list};
 use pitlane_model::time::{Period, age_at, format_timestamp};
 
 use super::capacity::RecoveryCapacity;
+use super::execution::view as execution_view;
 use super::facts::RecoveryFacts;
 use super::forecast::{self, HA_RESTART_TIMEOUT, RecoveryForecast};
 use super::progress::guest_ha_state;
+use super::requests::has_stopped_with_fault;
 use super::{
     announcements, backup_reading, commands, failback, lost_quorum, node_loss_texts, owners, plan, power_off_evidence,
 };
@@ -31,7 +33,9 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
         return facts.nodes.contains_key(node).then(|| plan_for_hypothetical_outage(node, offline, facts));
     };
     let outage = &outages[at];
+    let approval = execution_view::build_approval_view(outage, &outages[..at], facts);
     let builder = InstructionBuilder {
+        approval: approval.as_ref(),
         outage,
         facts,
         may_run_commands: power_off_evidence::may_run_recovery_commands(outage, view),
@@ -39,6 +43,10 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
     };
     let of_node = outages.iter().filter(|outage| &outage.node == node && !outage.response.is_closed());
     let open = outage.lines.iter().any(|restore| restore.progress.is_open());
+    let mut lines: Vec<_> = outage.lines.iter().map(|restore| builder.guest_instructions(restore)).collect();
+    if approval.is_some() {
+        execution_view::add_execution_to_lines(&mut lines, at, facts);
+    }
     Some(RecoveryPlan {
         node: node.clone(),
         at: view.now,
@@ -47,7 +55,7 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
         offline: outage.is_node_offline(),
         case: outage.case,
         begun: outage.response.was_begun(),
-        approval: None,
+        approval: approval.clone(),
         power: None,
         unowned: owners::unowned_guests(outage, view),
         first: if open {
@@ -60,7 +68,7 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
         } else {
             Vec::new()
         },
-        lines: outage.lines.iter().map(|restore| builder.guest_instructions(restore)).collect(),
+        lines,
         home: failback::advice_to_report_repair(outage, facts)
             .into_iter()
             .chain(
@@ -75,8 +83,13 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
 
 fn plan_for_hypothetical_outage(node: &NodeName, is_offline: bool, facts: &RecoveryFacts) -> RecoveryPlan {
     let outage = plan::hypothetical_outage(node, &RecoveryCapacity::new(facts), facts);
-    let reader =
-        InstructionBuilder { outage: &outage, facts, may_run_commands: false, forecast: RecoveryForecast::new() };
+    let reader = InstructionBuilder {
+        approval: None,
+        outage: &outage,
+        facts,
+        may_run_commands: false,
+        forecast: RecoveryForecast::new(),
+    };
     let rule = format!(
         "The commands are comments. Remove the # only when the cluster has quorum and you have seen that {node} is off: a node that is \
          only cut off goes on writing."
@@ -119,6 +132,8 @@ fn no_quorum_advice(facts: &RecoveryFacts) -> Option<RecoveryInstruction> {
 struct InstructionBuilder<'a> {
     outage: &'a Outage,
     facts: &'a RecoveryFacts<'a>,
+    /// Set if pitlane can run the recovery itself.
+    approval: Option<&'a RecoveryApprovalView>,
     may_run_commands: bool,
     forecast: RecoveryForecast,
 }
@@ -135,7 +150,11 @@ impl InstructionBuilder<'_> {
         if outage.is_node_offline() {
             all.extend(node_loss_texts::node_loss_advice(&self.facts.loss_in_outage(outage), self.facts));
         }
-        if !outage.response.was_begun() && (outage.guests_still_down().next().is_some() || !outage.is_node_offline()) {
+        let is_offered = self.approval.is_some_and(|approval| approval.offer.is_some());
+        if !outage.response.was_begun()
+            && !is_offered
+            && (outage.guests_still_down().next().is_some() || !outage.is_node_offline())
+        {
             let when = if outage.is_node_offline() {
                 "If the guests are really down"
             } else {
@@ -151,8 +170,9 @@ impl InstructionBuilder<'_> {
         }
         all.extend(RecoveryInstruction::for_unowned_guests(&owners::unowned_guests(outage, self.facts.view)));
         if outage.is_node_offline() && !self.may_run_commands {
+            let what = if self.approval.is_some() { "Nothing is run" } else { "The commands are commented out" };
             let text = format!(
-                "The commands are commented out until {node} is confirmed off. Power it off, read the serial number \
+                "{what} until {node} is confirmed off. Power it off, read the serial number \
                  on it, and confirm:"
             );
             all.push(
@@ -160,7 +180,12 @@ impl InstructionBuilder<'_> {
                     .with_action(RecoveryAction::ConfirmPowerOff { node: node.clone() }),
             );
         }
-        if self.may_run_commands {
+        all.extend(
+            self.approval
+                .iter()
+                .flat_map(|approval| execution_view::approval_instructions(approval, outage, self.facts.view)),
+        );
+        if self.may_run_commands && !is_offered && outage.execution.approvals.is_empty() {
             let hangs = if outage.is_node_offline() {
                 String::new()
             } else {
@@ -191,7 +216,14 @@ impl InstructionBuilder<'_> {
                 (state, Some(todo))
             }
         };
-        let mut notes = Vec::from_iter((!recovery_info.runs).then(|| "it was off, and stays off".to_owned()));
+        let is_started_anyway = self.approval.is_some()
+            && !self.outage.response.was_begun()
+            && has_stopped_with_fault(recovery_info, self.outage.since);
+        let if_off = match is_started_anyway {
+            true => "it stopped shortly before the failure, so the recovery starts it; skip it if that was meant",
+            false => "it was off, and stays off",
+        };
+        let mut notes = Vec::from_iter((!recovery_info.runs).then(|| if_off.to_owned()));
         let planned = state.is_open()
             && (self.outage.affects_guest(recovery_info)
                 || matches!(state, GuestRestoreState::UnderWay | GuestRestoreState::LeftToHa));

@@ -16,6 +16,7 @@ mod cards;
 mod catalog;
 mod commands;
 mod data_loss;
+mod execution;
 mod facts;
 mod failback;
 mod findings;
@@ -73,6 +74,7 @@ pub fn plan_outage_reads(state: &StoredState, read_plan: &mut ReadPlan) {
             read_plan.inventory.insert(outage.node.clone());
         }
     }
+    execution::plan_script_reads(state, read_plan);
 }
 
 /// Returns the changed recovery info and the notices about new red cards, which are committed together.

@@ -17,6 +17,7 @@ use pitlane_model::time::format_timestamp;
 use crate::notices::case_texts::{NoticeText, notice_text};
 use crate::notices::{NoticeDraft, add_journal_entry, add_notice, draft_case_notice};
 use crate::recovery::CardSummary;
+use crate::recovery::execution::scripts::why_script_is_not_used;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -26,7 +27,7 @@ const FINDINGS_MAX: usize = 20;
 /// paging service.
 const OVER_SUBJECT: &str = "over";
 
-fn add_recovery_notice(
+pub(super) fn add_recovery_notice(
     text: NoticeText,
     node: Option<&NodeName>,
     may_repeat: bool,
@@ -93,11 +94,24 @@ pub(crate) fn add_outage_notice(
     let plan = format!("pitlane recovery {node}");
     let at_work = outage.guests_still_down().next().is_some()
         && (outage.response.was_begun() || outage.lines.iter().any(|restore| restore.progress.started_at().is_some()));
+    let is_approved = !outage.execution.approvals.is_empty();
     let (urgency, subject, does, todo) = match event {
         JournalEvent::OutageCauseGone { .. } if outage.response.is_closed() => return,
         JournalEvent::OutageSeen { .. } => {
-            (Page, "seen", describe_down_guests(outage), format!("follow the plan: {plan}"))
+            (Page, "seen", describe_down_guests(outage, view), format!("follow the plan: {plan}"))
         }
+        JournalEvent::OffProofLost { .. } if at_work && is_approved => (
+            Page,
+            "unproved",
+            "begins no further guest, and withholds the recovery commands. Jobs that have begun go on.".to_owned(),
+            format!("make sure that {node} is off; see {plan}"),
+        ),
+        JournalEvent::OutageCauseGone { .. } if at_work && is_approved => (
+            Page,
+            "back",
+            format!("begins no further guest. A guest that is still being restored gets its own disks on {node} back."),
+            format!("paste nothing from an older plan; {plan} shows what is left"),
+        ),
         JournalEvent::OffProofLost { .. } if at_work => {
             (Page, "unproved", "withholds the recovery commands.".to_owned(), format!("paste nothing more; see {plan}"))
         }
@@ -146,7 +160,7 @@ pub(crate) fn add_outage_notice(
     );
 }
 
-fn describe_down_guests(outage: &Outage) -> String {
+fn describe_down_guests(outage: &Outage, view: &DecisionView) -> String {
     let guests = |by_ha: bool| {
         format_list(
             outage
@@ -162,7 +176,8 @@ fn describe_down_guests(outage: &Outage) -> String {
     } else {
         format!(" They belong to {}.", format_count(owners.len(), "customer"))
     };
-    format!("starts nothing. Left to HA: {}. Waiting for you: {}.{customers}", guests(true), guests(false))
+    let until = if why_script_is_not_used(view).is_none() { " until you approve its plan" } else { "" };
+    format!("starts nothing{until}. Left to HA: {}. Waiting for you: {}.{customers}", guests(true), guests(false))
 }
 
 /// Warns that replication will overwrite a guest's old disks. It is sent once per outage, because the recovery plan

@@ -19,7 +19,7 @@ use super::capacity::RecoveryCapacity;
 use super::catalog::inactive_storages;
 use super::facts::RecoveryFacts;
 use super::notices;
-use super::{announcements, backup_reading, failback, owners, plan, power_off_evidence, progress};
+use super::{announcements, backup_reading, execution, failback, owners, plan, power_off_evidence, progress};
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -62,7 +62,9 @@ impl<'a> OutageTracker<'a> {
     /// Updates the stored outages with this turn's observation of nodes, storages and guests.
     pub(crate) fn from_observation(view: &'a DecisionView<'a>, decision: &mut TurnDecision) -> Self {
         let facts = view.seen.recovery_catalog.last_value().map(|catalog| RecoveryFacts::new(catalog, view));
-        let mut outages = if view.rules.recovery.enabled { view.state.outages.clone() } else { Vec::new() };
+        // A parked file must not be forgotten because recovery was switched off meanwhile.
+        let is_kept = |outage: &&Outage| view.rules.recovery.enabled || outage.has_unfinished_changes();
+        let mut outages: Vec<_> = view.state.outages.iter().filter(is_kept).cloned().collect();
         if let (Some(facts), Ok(cluster)) = (&facts, view.ensure_guests_visible().and(view.cluster())) {
             for node in nodes_with_possible_outage(cluster) {
                 if !outages.iter().any(|outage| &outage.node == node && !outage.only_failback_remains()) {
@@ -85,7 +87,12 @@ impl<'a> OutageTracker<'a> {
 
     /// Completes the plans, writes journal entries and links each case to its outage. Call it after the requests are
     /// applied.
-    pub(crate) fn advance_outages(&mut self, contexts: &mut [CaseContext], decision: &mut TurnDecision) {
+    pub(crate) fn advance_outages(
+        &mut self,
+        contexts: &mut [CaseContext],
+        is_paused: bool,
+        decision: &mut TurnDecision,
+    ) {
         for outage in self.outages.iter_mut().filter(|outage| !outage.only_failback_remains()) {
             let context = contexts.iter_mut().find(|context| {
                 context.case.node == outage.node
@@ -119,7 +126,7 @@ impl<'a> OutageTracker<'a> {
         for restore in
             self.outages.iter_mut().filter(|outage| outage.is_cause_present()).flat_map(|outage| &mut outage.lines)
         {
-            if restore.progress.may_be_replanned() && !capacity.is_target_still_usable(restore) {
+            if restore.may_be_replanned() && !capacity.is_target_still_usable(restore) {
                 restore.reset_restore_plan();
             }
             capacity.reserve_capacity_for_open_restore(restore);
@@ -140,6 +147,7 @@ impl<'a> OutageTracker<'a> {
                 notices::notify_replication_reversal(outage, restore, self.view, decision);
             }
         }
+        execution::run_approved_recoveries(&mut self.outages, is_paused, facts, decision);
         self.outages.retain(|outage| !is_outage_finished(outage, cluster, facts));
     }
 
@@ -170,9 +178,11 @@ impl<'a> OutageTracker<'a> {
         let gone = before.iter().filter(|old| self.outages.iter().all(|outage| outage.key() != old.key()));
         decision.records.extend(gone.map(Outage::to_removal));
         decision.records.extend(self.outages.iter().filter(|outage| !before.contains(outage)).map(Outage::to_write));
-        self.outages
-            .iter()
-            .any(|outage| outage.over_at.is_none() && age_at(self.view.now, outage.since) < MAX_FAST_POLLING_TIME)
+        self.outages.iter().any(|outage| {
+            outage.lines.iter().any(|restore| restore.execution.run.is_some())
+                || ((outage.over_at.is_none() || execution::has_work_left(outage))
+                    && age_at(self.view.now, outage.since) < MAX_FAST_POLLING_TIME)
+        })
     }
 }
 
@@ -275,5 +285,6 @@ fn is_outage_finished(outage: &Outage, cluster: &ClusterSnapshot, facts: &Recove
     };
     outage.over_at.is_some_and(|at| at != now)
         && !outage.has_running_power_order()
+        && !outage.has_unfinished_changes()
         && (outage.returned_at.is_some_and(home) || !cluster.nodes.contains_key(&outage.node))
 }

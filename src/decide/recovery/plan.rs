@@ -9,6 +9,7 @@ use pitlane_model::time::Time;
 
 use super::backups::LostResources;
 use super::capacity::RecoveryCapacity;
+use super::execution::approved_plan_if_still_good;
 use super::facts::RecoveryFacts;
 use super::node_loss::backdate_data_to_storage_server_replica;
 use super::restore_planner::RestorePlanner;
@@ -50,12 +51,13 @@ pub(crate) fn add_missing_restore_plans(
         outage.lines = sort_for_recovery(std::mem::take(&mut outage.lines).into_iter().zip(ways).collect(), facts);
     }
     for restore in outage.lines.iter_mut().filter(|restore| needs_plan(restore)) {
-        restore.restore_plan = find_restore_plan(restore, &loss, at, offline, capacity, facts);
+        let best = find_restore_plan(restore, &loss, at, offline, capacity, facts);
+        restore.restore_plan = approved_plan_if_still_good(restore, &best, capacity).unwrap_or(best);
         capacity.reserve_capacity_for_open_restore(restore);
     }
 }
 
-fn find_restore_plan(
+pub(super) fn find_restore_plan(
     restore: &GuestRestore,
     loss: &LostResources,
     failure_time: Time,

@@ -108,7 +108,8 @@ fn add_affected_guests(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &R
     for (id, row) in cluster.guests_on(&node) {
         let recovery_info = guest_info_at_outage_start(*id, row, facts);
         let known = outage.find_restore(*id).is_some_and(|restore| {
-            !matches!(restore.progress.result(), Some(RestoreResult::AtHome | RestoreResult::Elsewhere))
+            restore.execution.has_unfinished_changes()
+                || !matches!(restore.progress.result(), Some(RestoreResult::AtHome | RestoreResult::Elsewhere))
         });
         if !known && !recovery_info.template && outage.affects_guest(&recovery_info) {
             if recovery_info.runs {
@@ -121,11 +122,7 @@ fn add_affected_guests(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &R
 }
 
 pub(crate) fn reset_unstarted_plans(outage: &mut Outage) {
-    outage
-        .lines
-        .iter_mut()
-        .filter(|restore| restore.progress.may_be_replanned())
-        .for_each(GuestRestore::reset_restore_plan);
+    outage.lines.iter_mut().filter(|restore| restore.may_be_replanned()).for_each(GuestRestore::reset_restore_plan);
 }
 
 /// Combines the saved recovery info with the resource list. The list is newer, but a node that is shutting down lists
@@ -179,7 +176,7 @@ fn update_progress_returning_recovered_guest<'c>(
     }
     let moved = restoring || row.is_none_or(|row| row.node != restore.folder);
     let started_at = moved.then(|| restore.progress.started_at().unwrap_or(now));
-    if !moved {
+    if !moved && !restore.execution.has_unfinished_changes() {
         reset_plan_if_stale(restore, row.is_some_and(|row| row.ha), facts);
     }
     let at_home = row.is_some_and(|row| row.node == restore.recovery_info.node);
@@ -189,8 +186,8 @@ fn update_progress_returning_recovered_guest<'c>(
                 && !(at_home && is_affected)
                 && (!row.ha || guest_ha_state(id, facts) == Some("started"))
         }
-        // A failed restore also leaves a stopped guest, so an operator has to mark a restore as done.
-        false => !at_home && !restore.is_from_backup(),
+        // A failed restore also leaves a stopped guest, so an operator has to mark a pasted restore as done.
+        false => !at_home && (!restore.is_from_backup() || restore.execution.finished_at.is_some()),
     };
     let row = row.filter(|row| cluster.is_online(&row.node) && !restoring).filter(works);
     let running_since = row.map(|_| restore.progress.running_since().unwrap_or(now));

@@ -4,17 +4,19 @@ use pitlane_model::case::{CaseOrigin, Phase};
 use pitlane_model::ids::{CaseId, GuestId, NodeName, Person};
 use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::observed::PowerState;
-use pitlane_model::recovery::{Outage, OutageResponse, RecoveryRequest, RestoreProgress, RestoreResult, RestoreTest};
+use pitlane_model::recovery::{
+    GuestRecoveryInfo, Outage, OutageResponse, RecoveryRequest, RestoreProgress, RestoreResult, RestoreTest,
+};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::step::OnOff;
 use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::text::words::format_list;
-use pitlane_model::time::{Period, age_at};
+use pitlane_model::time::{Period, Time, age_at};
 
 use super::facts::RecoveryFacts;
 use super::outages::{OutageTracker, record_outage_event};
 use super::power::{PowerRequest, accept_power_request};
-use super::{failback, lost_quorum, power_off_evidence, progress};
+use super::{execution, failback, lost_quorum, power_off_evidence, progress};
 use crate::requests::{MANUAL_POLICY, new_case};
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
@@ -48,20 +50,31 @@ pub(crate) fn apply_recovery_request<'a>(
     let mut request = RecoveryRequestHandler { by: operator, outages: all, facts, out: decision };
     match kind {
         RecoveryRequest::Begin { node, storages } => {
-            let outage = request.declare_outage_returning_index(node, storages)?;
-            let context = open_or_strand_case(&request.outages[outage], operator, contexts, next_case_id, view)?;
-            let outage = &mut request.outages[outage];
-            outage.case = Some(context.case.id);
-            outage.response = OutageResponse::Begun { by: operator.clone() };
-            outage.unpaged_since = None;
-            outage.backups_requested_at = Some(view.now);
-            context.record_event(JournalEvent::RecoveryBegun {
-                node: node.clone(),
-                by: operator.clone(),
-                cause: outage.describe_cause(),
-                guests: outage.lines.iter().filter(|restore| restore.recovery_info.runs).count(),
-            });
-            Ok(outage.case)
+            let at = request.begin_recovery(node, storages, contexts, next_case_id, view)?;
+            request.outages[at].backups_requested_at = Some(view.now);
+            Ok(request.outages[at].case)
+        }
+        RecoveryRequest::Approve { node, plan } => {
+            let at = request.index_of_open_outage(node)?;
+            let approval = execution::requests::check_approval(&request.outages[at], plan, operator, facts)?;
+            // The backups are not read again here: the approval is for those in the plan.
+            if !request.outages[at].response.was_begun() {
+                request.begin_recovery(node, &[], contexts, next_case_id, view)?;
+            }
+            execution::requests::record_approval(&mut request.outages[at], approval, operator, facts, request.out);
+            Ok(request.outages[at].case)
+        }
+        RecoveryRequest::Retry { guest } => {
+            execution::requests::retry_guest(request.outages, *guest, operator, facts, request.out)
+        }
+        RecoveryRequest::Stop { node } => {
+            let at = request.index_of_open_outage(node)?;
+            execution::requests::withdraw_approval_of_queued_guests(
+                &mut request.outages[at],
+                operator,
+                facts,
+                request.out,
+            )
         }
         RecoveryRequest::Off { node, serial } => request.confirm_power_off(node, &sanitize_name(serial)),
         RecoveryRequest::Done { guest } => request.record_guest_result(*guest, Some(RestoreResult::Marked), ""),
@@ -69,9 +82,6 @@ pub(crate) fn apply_recovery_request<'a>(
             request.record_guest_result(*guest, Some(RestoreResult::Skipped), reason)
         }
         RecoveryRequest::Failed { guest, reason } => request.record_guest_result(*guest, None, reason),
-        RecoveryRequest::Approve { .. } | RecoveryRequest::Retry { .. } | RecoveryRequest::Stop { .. } => {
-            Err("pitlane has no key for pitlane-restore; set hand.restore_key".to_owned())
-        }
         RecoveryRequest::PowerOff { node, even_if_online, stop_guests } => {
             let may_stop = even_if_online.then(|| stop_guests.iter().copied().collect());
             let order = PowerRequest { node, to: OnOff::Off, by: operator, may_stop };
@@ -87,6 +97,11 @@ pub(crate) fn apply_recovery_request<'a>(
         }
         RecoveryRequest::Tried { guest, from, to, took } => request.record_restore_test(*guest, from, to, *took),
     }
+}
+
+/// Whether the guest counts as running once the recovery is begun, although it was off when its node failed.
+pub(super) fn has_stopped_with_fault(recovery_info: &GuestRecoveryInfo, outage_start: Time) -> bool {
+    recovery_info.stopped_at.is_some_and(|at| age_at(outage_start, at) < FAULT_STOP_WINDOW.0)
 }
 
 /// Returns the node's case, opening one if necessary. A drain in progress becomes `Stranded`, because these guests
@@ -125,6 +140,35 @@ impl RecoveryRequestHandler<'_> {
         self.outages.iter().position(|outage| &outage.node == node && !outage.only_failback_remains())
     }
 
+    fn index_of_open_outage(&self, node: &NodeName) -> Result<usize, String> {
+        let at = self.current_outage_index(node).filter(|at| !self.outages[*at].response.is_closed());
+        at.ok_or_else(|| format!("no guest of {node} is known to be down; pitlane recovery lists the outages"))
+    }
+
+    /// Confirms the outage and opens its case. Returns the outage's index.
+    fn begin_recovery<'a>(
+        &mut self,
+        node: &NodeName,
+        lost_storages: &[String],
+        contexts: &mut Vec<CaseContext<'a>>,
+        next_case_id: &mut u64,
+        view: &'a DecisionView<'a>,
+    ) -> Result<usize, String> {
+        let at = self.declare_outage_returning_index(node, lost_storages)?;
+        let outage = &mut self.outages[at];
+        let context = open_or_strand_case(outage, self.by, contexts, next_case_id, view)?;
+        outage.case = Some(context.case.id);
+        outage.response = OutageResponse::Begun { by: self.by.clone() };
+        outage.unpaged_since = None;
+        context.record_event(JournalEvent::RecoveryBegun {
+            node: node.clone(),
+            by: self.by.clone(),
+            cause: outage.describe_cause(),
+            guests: outage.lines.iter().filter(|restore| restore.recovery_info.runs).count(),
+        });
+        Ok(at)
+    }
+
     /// Opens or updates the node's outage, declares `storages` lost, and returns the outage's index.
     fn declare_outage_returning_index(&mut self, node: &NodeName, lost_storages: &[String]) -> Result<usize, String> {
         let (view, at) = (self.facts.view, self.current_outage_index(node));
@@ -151,8 +195,7 @@ impl RecoveryRequestHandler<'_> {
             if reopened {
                 restore.progress.reopen_if_skipped();
             }
-            restore.recovery_info.runs |=
-                restore.recovery_info.stopped_at.is_some_and(|at| age_at(outage.since, at) < FAULT_STOP_WINDOW.0);
+            restore.recovery_info.runs |= has_stopped_with_fault(&restore.recovery_info, outage.since);
         }
         if !outage.is_cause_present() || outage.lines.iter().all(|restore| !restore.recovery_info.runs) {
             return Err(format!(
@@ -212,6 +255,9 @@ impl RecoveryRequestHandler<'_> {
         });
         let (at, outage) =
             found.ok_or_else(|| format!("guest {guest} is in no plan; pitlane recovery lists the outages"))?;
+        execution::requests::ensure_no_job_runs(&outage.lines[at], outage, result, view)?;
+        // What a restore of pitlane has left is neither unlocked by hand nor taken for the guest's file.
+        let is_cleared_away = execution::can_put_back(&outage.lines[at], outage, view);
         let restore = &mut outage.lines[at];
         let mark = match result {
             Some(RestoreResult::Marked) if restore.recovered_at().is_some() => return Ok(outage.case),
@@ -225,7 +271,7 @@ impl RecoveryRequestHandler<'_> {
                 if let Some(row) = row.filter(|row| row.node != outage.node && row.power == PowerState::Running) {
                     return Err(format!("guest {guest} runs on {}; stop it first", row.node));
                 }
-                if let Some(row) = row.filter(|row| row.lock.as_deref() == Some("create")) {
+                if let Some(row) = row.filter(|row| row.lock.as_deref() == Some("create") && !is_cleared_away) {
                     return Err(format!(
                         "guest {guest} is locked by its restore; if no task runs: {} unlock {guest} on {}",
                         row.kind.cli_command(),
@@ -240,9 +286,10 @@ impl RecoveryRequestHandler<'_> {
                     )
                 })?;
                 restore.failed.push(copy.clone());
-                restore.folder = row.map_or(&restore.folder, |row| &row.node).clone();
+                restore.folder = row.filter(|_| !is_cleared_away).map_or(&restore.folder, |row| &row.node).clone();
                 restore.progress = RestoreProgress::Waiting;
                 restore.reset_restore_plan();
+                execution::requests::give_up_copy(&mut restore.execution, is_cleared_away);
                 "failed"
             }
         };
@@ -267,6 +314,7 @@ impl RecoveryRequestHandler<'_> {
         let cluster = view.cluster().map_err(|wait| wait.to_string())?;
         let outage = self.outages.iter_mut().rev().find(|outage| &outage.node == node && !outage.response.is_closed());
         let outage = outage.ok_or_else(|| format!("{node} has no outage; pitlane recovery lists them"))?;
+        execution::requests::ensure_nothing_is_unfinished(outage)?;
         let before = outage.clone();
         outage.declared.clear();
         if !outage.only_failback_remains() {

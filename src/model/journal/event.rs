@@ -13,7 +13,7 @@ use crate::notice::{ChannelName, NoticeUrgency};
 use crate::observed::{LocateTarget, PartKey, PartSource};
 use crate::plan::MoveMethod;
 use crate::rates::DrainTimes;
-use crate::recovery::{GuestOutcome, RestoreTest, RestoreTestEvent, VendorEntry};
+use crate::recovery::{ExecutionEvent, GuestOutcome, RestoreTest, RestoreTestEvent, VendorEntry};
 use crate::rules::ProofCheck;
 use crate::time::{Period, Time};
 use crate::wait::Wait;
@@ -406,6 +406,8 @@ pub enum JournalEvent {
     GuestsProvedOff { node: NodeName, witness: String },
     #[serde(rename = "off-unproved")]
     OffProofLost { node: NodeName },
+    #[serde(rename = "recovery-execution")]
+    RecoveryExecution { node: NodeName, progress: ExecutionEvent },
     #[serde(rename = "guest-recovered")]
     GuestRecovered { guest: GuestId, name: String, node: NodeName, down: Period },
     #[serde(rename = "line-marked")]

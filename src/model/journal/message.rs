@@ -482,6 +482,7 @@ impl fmt::Display for JournalEvent {
             | Self::PowerOrderChanged { .. }
             | Self::GuestsProvedOff { .. }
             | Self::OffProofLost { .. }
+            | Self::RecoveryExecution { .. }
             | Self::GuestRecovered { .. }
             | Self::RestoreMarked { .. }
             | Self::OutageCauseGone { .. }

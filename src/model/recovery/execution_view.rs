@@ -1,8 +1,12 @@
 //! What the command line, the API and the web UI show of a recovery that pitlane carries out itself.
 
+use std::fmt;
+
 use serde::{Deserialize, Serialize};
 
 use crate::ids::{GuestId, NodeName, Person, PlanHash};
+use crate::text::sanitize::join_into_one_line;
+use crate::text::words::capitalize_first;
 use crate::time::Time;
 
 /// Whether pitlane may bring the guests of an outage back.
@@ -64,5 +68,21 @@ impl GuestExecutionView {
     /// Whether pitlane is working on the guest or is about to.
     pub fn is_in_progress(&self) -> bool {
         matches!(self, Self::Queued { .. } | Self::Running { .. } | Self::Finished { .. })
+    }
+}
+
+impl fmt::Display for GuestExecutionView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::NeedsPerson { why } => write!(f, "pitlane cannot bring it back: {}.", join_into_one_line(why)),
+            Self::Offered => f.write_str("pitlane brings it back once the plan is approved."),
+            Self::Queued { waits_for } => write!(f, "Approved. It waits for {waits_for}."),
+            Self::Running { node, step, percent, .. } => {
+                let percent = percent.map(|percent| format!(": {percent} %")).unwrap_or_default();
+                write!(f, "{} on {node}{percent}.", capitalize_first(step))
+            }
+            Self::Finished { .. } => f.write_str("Its job has succeeded; pitlane checks the result."),
+            Self::Failed { node, step, cause, .. } => write!(f, "It failed on {node} while {step}: {cause}."),
+        }
     }
 }

@@ -2,6 +2,8 @@
 //! Operators run its steps as printed commands, or approve that the script `pitlane-restore` runs them.
 
 mod card;
+mod execution;
+mod execution_event;
 mod execution_view;
 mod finding;
 mod history;
@@ -29,6 +31,8 @@ mod vendor;
 mod view;
 
 pub use card::{FoundBackup, LastBackup, RecoverabilityCard, ReplicaState, ReplicaSummary, RestoreTime};
+pub use execution::{GuestExecution, JobFailure, JobPurpose, JobRun, OutageExecution, ParkedConfig};
+pub use execution_event::ExecutionEvent;
 pub use execution_view::{GuestExecutionView, RecoveryApproval, RecoveryApprovalView, RecoveryOffer};
 pub use finding::{CardColour, CardCounts, FindingKind, RecoveryFinding, explain_red_count};
 pub use history::{GuestHistory, KnownGuest};

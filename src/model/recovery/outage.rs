@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use super::stored_outage::StoredOutage;
 use super::{
-    DataState, GuestRecoveryInfo, NodeAvailability, OutageResponse, PowerOrder, RecoveryLosses, RestoreMethod,
-    RestorePlan, RestoreProgress,
+    DataState, GuestExecution, GuestRecoveryInfo, NodeAvailability, OutageExecution, OutageResponse, PowerOrder,
+    RecoveryLosses, RestoreMethod, RestorePlan, RestoreProgress,
 };
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::record::Record;
@@ -45,6 +45,7 @@ pub struct Outage {
     pub returned_at: Option<Time>,
     /// The latest order to switch the node through its BMC.
     pub power_order: Option<PowerOrder>,
+    pub execution: OutageExecution,
 }
 
 /// The recovery of one guest in an outage.
@@ -63,6 +64,7 @@ pub struct GuestRestore {
     /// The guest's expected downtime, as estimated when operators were first allowed to run its restore commands.
     pub forecast: Option<Period>,
     pub progress: RestoreProgress,
+    pub execution: GuestExecution,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -113,6 +115,7 @@ impl Outage {
             over_at: None,
             returned_at: None,
             power_order: None,
+            execution: OutageExecution::default(),
         }
     }
 
@@ -122,6 +125,11 @@ impl Outage {
 
     pub fn has_running_power_order(&self) -> bool {
         self.power_order.as_ref().is_some_and(PowerOrder::is_running)
+    }
+
+    /// Whether a job of pitlane may still run, or a parked file has to be put back.
+    pub fn has_unfinished_changes(&self) -> bool {
+        self.lines.iter().any(|restore| restore.execution.has_unfinished_changes())
     }
 
     pub fn is_cause_present(&self) -> bool {
@@ -178,6 +186,7 @@ impl GuestRestore {
             failed: Vec::new(),
             forecast: None,
             progress: RestoreProgress::Waiting,
+            execution: GuestExecution::default(),
         }
     }
 
@@ -188,6 +197,11 @@ impl GuestRestore {
 
     pub fn has_restore_method(&self) -> bool {
         !matches!(self.restore_plan.way, RestoreMethod::None { .. })
+    }
+
+    /// Whether nothing has been done by the guest's plan yet, so that it can be replaced.
+    pub fn may_be_replanned(&self) -> bool {
+        self.progress.may_be_replanned() && !self.execution.has_unfinished_changes()
     }
 
     /// Discards the restore plan, so that the next turn chooses a new one.

@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    GuestRecoveryInfo, GuestRestore, NodeAvailability, Outage, OutageResponse, PowerOrder, RestorePlan,
-    RestoreProgress, RestoreResult,
+    GuestExecution, GuestRecoveryInfo, GuestRestore, NodeAvailability, Outage, OutageExecution, OutageResponse,
+    PowerOrder, RestorePlan, RestoreProgress, RestoreResult,
 };
 use crate::ids::{CaseId, NodeName, Person};
 use crate::status_page::maintenance::EtaStatus;
@@ -38,6 +38,8 @@ pub(super) struct StoredOutage {
     closed: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     power_order: Option<PowerOrder>,
+    #[serde(default, skip_serializing_if = "OutageExecution::is_empty")]
+    execution: OutageExecution,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -51,6 +53,8 @@ struct StoredGuestRestore {
     started_at: Option<Time>,
     running_since: Option<Time>,
     end: Option<(RestoreResult, Time)>,
+    #[serde(default, skip_serializing_if = "GuestExecution::is_empty")]
+    execution: GuestExecution,
 }
 
 impl From<StoredOutage> for Outage {
@@ -83,6 +87,7 @@ impl From<StoredOutage> for Outage {
             over_at: stored.over_at,
             returned_at: stored.returned_at,
             power_order: stored.power_order,
+            execution: stored.execution,
         }
     }
 }
@@ -114,6 +119,7 @@ impl From<Outage> for StoredOutage {
             over_at: outage.over_at,
             returned_at: outage.returned_at,
             power_order: outage.power_order,
+            execution: outage.execution,
             closed: outage.response.is_closed(),
         }
     }
@@ -132,6 +138,7 @@ impl From<StoredGuestRestore> for GuestRestore {
             folder: stored.folder,
             failed: stored.failed,
             forecast: stored.forecast,
+            execution: stored.execution,
             progress,
         }
     }
@@ -147,6 +154,7 @@ impl From<GuestRestore> for StoredGuestRestore {
             folder: restore.folder,
             failed: restore.failed,
             forecast: restore.forecast,
+            execution: restore.execution,
             started_at: progress.started_at(),
             running_since: progress.running_since(),
             end: progress.result().zip(progress.ended_at()),

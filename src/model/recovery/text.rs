@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use super::{GuestRestoreView, RecoveryInstruction, RecoveryPlan, RestoreTestPlan};
+use super::{GuestExecutionView, GuestRestoreView, RecoveryInstruction, RecoveryPlan, RestoreTestPlan};
 use crate::text::sanitize::join_into_one_line;
 use crate::text::words::capitalize_first;
 use crate::time::format_timestamp;
@@ -61,6 +61,18 @@ impl fmt::Display for GuestRestoreView {
             self.describe_times()
         )?;
         self.notes.iter().try_for_each(|note| writeln!(f, "   {}.", capitalize_first(&join_into_one_line(note))))?;
+        self.execution.iter().try_for_each(|execution| writeln!(f, "   {execution}"))?;
+        if let Some(GuestExecutionView::Failed { lines, has_next_copy, .. }) = &self.execution {
+            lines.iter().try_for_each(|line| writeln!(f, "   | {line}"))?;
+            writeln!(f, "   To try again: pitlane recovery retry {}", self.guest)?;
+            if *has_next_copy {
+                writeln!(
+                    f,
+                    "   To use the next backup or replica: pitlane recovery failed {} --reason WHY",
+                    self.guest
+                )?;
+            }
+        }
         self.todo.iter().try_for_each(|todo| write!(f, "{todo}"))
     }
 }

@@ -126,7 +126,7 @@ pub struct GuestRestoreView {
     /// The recovery time that the guest's owner was promised, counted from the failure.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub promised: Option<Period>,
-    /// `None` without the key for `pitlane-restore`, and for a guest that is left to HA, stays, or came back otherwise.
+    /// `None` without the key for `pitlane-restore`, and for a guest that is back, stays, or is left to HA.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub execution: Option<GuestExecutionView>,
 }

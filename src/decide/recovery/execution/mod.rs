@@ -1,0 +1,87 @@
+//! Carries out an approved recovery with the script `pitlane-restore`. `offer` says what can be approved, `queue` which
+//! guests may begin, `jobs` what is sent, and `tracking` what became of it. `put_back` undoes an unfinished restore.
+
+mod jobs;
+mod notices;
+mod offer;
+mod put_back;
+mod queue;
+pub(super) mod requests;
+pub(super) mod scripts;
+mod tracking;
+pub(super) mod view;
+
+pub(super) use offer::approved_plan_if_still_good;
+use pitlane_model::observed::ReadPlan;
+use pitlane_model::recovery::{ExecutionEvent, GuestRestore, JobPurpose, Outage};
+use pitlane_model::state::{StoredState, TurnDecision};
+pub(super) use put_back::can_put_back;
+
+use super::facts::RecoveryFacts;
+use super::power_off_evidence::may_run_recovery_commands;
+
+/// Reads the script wherever it is or will be needed, so that the turn that accepts an approval can start the jobs.
+pub(super) fn plan_script_reads(state: &StoredState, read_plan: &mut ReadPlan) {
+    for outage in &state.outages {
+        for restore in &outage.lines {
+            if let Some(run) = &restore.execution.run {
+                read_plan.restore_jobs.extend(run.jobs().map(|job| job.node.clone()));
+            }
+            if restore.progress.is_open() && outage.affects_guest(&restore.recovery_info) {
+                read_plan.restore_jobs.extend(jobs::nodes_for_recovery(restore, outage).cloned());
+            }
+        }
+    }
+}
+
+/// Guests that were off do not keep an outage from being over, but their jobs still need prompt turns.
+pub(super) fn has_work_left(outage: &Outage) -> bool {
+    let is_approved = |restore: &GuestRestore| restore.progress.is_open() && restore.execution.approved.is_some();
+    outage.has_unfinished_changes() || outage.lines.iter().any(is_approved)
+}
+
+/// Follows the jobs of all outages, and begins those that are due. Call it after the plans are complete.
+pub(super) fn run_approved_recoveries(
+    outages: &mut [Outage],
+    is_paused: bool,
+    facts: &RecoveryFacts,
+    decision: &mut TurnDecision,
+) {
+    let view = facts.view;
+    let Ok(cluster) = view.ensure_guests_visible().and(view.cluster()) else { return };
+    let may_act = !is_paused && scripts::why_script_is_not_used(view).is_none();
+    for outage in outages.iter_mut() {
+        for index in 0..outage.lines.len() {
+            tracking::track_guest(outage, index, cluster, facts, decision);
+            put_back::forget_settled_file(&mut outage.lines[index], cluster, view);
+            offer::withdraw_outdated_approval(outage, index, facts, decision);
+            if may_act {
+                put_back::begin_put_back_if_due(outage, index, cluster, view);
+            }
+        }
+        offer::announce_further_offer(outage, facts, decision);
+    }
+    if may_act {
+        for ((outage, index), wait) in queue::find_waits(outages, facts) {
+            let outage = &mut outages[outage];
+            if wait.is_none() && may_run_recovery_commands(outage, view) {
+                begin_recovery_of_guest(outage, index, facts, decision);
+            }
+        }
+    }
+    for outage in outages {
+        if may_act {
+            tracking::send_unreported_jobs(outage, view, decision);
+        }
+        scripts::report_silent_scripts(outage, cluster, facts, decision);
+    }
+}
+
+fn begin_recovery_of_guest(outage: &mut Outage, index: usize, facts: &RecoveryFacts, decision: &mut TurnDecision) {
+    let stages = jobs::stages_of_recovery(&outage.lines[index], outage, facts);
+    jobs::store_run(outage, index, JobPurpose::Recover, stages, facts.view.now);
+    let restore = &outage.lines[index];
+    let (guest, name) = (restore.recovery_info.guest, restore.recovery_info.name.clone());
+    let event = ExecutionEvent::Begun { guest, name, way: restore.restore_plan.to_string() };
+    notices::record_execution_event(outage, event, facts, decision);
+}

@@ -1,0 +1,72 @@
+//! Journal entries and notifications about a recovery that pitlane carries out.
+
+use pitlane_model::journal::{JournalEntry, JournalEvent};
+use pitlane_model::notice::NoticeUrgency::{Page, Tell};
+use pitlane_model::record::Record as _;
+use pitlane_model::recovery::{ExecutionEvent, Outage};
+use pitlane_model::state::TurnDecision;
+
+use super::view::has_next_copy;
+use crate::notices::case_texts::notice_text;
+use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::notices::add_recovery_notice;
+
+pub(super) fn record_execution_event(
+    outage: &Outage,
+    event: ExecutionEvent,
+    facts: &RecoveryFacts,
+    decision: &mut TurnDecision,
+) {
+    add_execution_notice(outage, &event, facts, decision);
+    let what = JournalEvent::RecoveryExecution { node: outage.node.clone(), progress: event };
+    decision.notes.push(JournalEntry { at: facts.view.now, case: outage.case, what });
+}
+
+fn add_execution_notice(outage: &Outage, event: &ExecutionEvent, facts: &RecoveryFacts, decision: &mut TurnDecision) {
+    let node = &outage.node;
+    let plan = format!("pitlane recovery {node}");
+    let (urgency, subject, does, todo) = match event {
+        ExecutionEvent::FirstApproval { hash, .. } | ExecutionEvent::ApprovalNeeded { hash, .. } => (
+            Page,
+            format!("approve-{}", hash.short_form()),
+            "begins none of these guests until then.",
+            format!("read it with {plan}, then: pitlane recovery approve {node} --plan {}", hash.short_form()),
+        ),
+        ExecutionEvent::Approved { hash, .. } => (
+            Tell,
+            format!("approved-{}", hash.short_form()),
+            "moves, restores and starts these guests, and pages you if one fails.",
+            format!("watch the progress, and see whether other guests need you: {plan}"),
+        ),
+        ExecutionEvent::Failed { guest, .. } => {
+            let mut todo = format!("read the job's log with {plan}. To try again: pitlane recovery retry {guest}");
+            if outage.find_restore(*guest).is_some_and(|restore| has_next_copy(restore, outage, facts)) {
+                todo += &format!("\nTo use the next backup or replica: pitlane recovery failed {guest} --reason WHY");
+            }
+            (Page, format!("failed-{guest}"), "goes on with the other guests. No disk or backup was removed.", todo)
+        }
+        ExecutionEvent::LeftToPerson { guest, .. } => {
+            (Page, format!("left-{guest}"), "goes on with the other guests.", format!("follow the plan: {plan}"))
+        }
+        ExecutionEvent::PutBackFailed { guest, .. } => (
+            Page,
+            format!("parked-{guest}"),
+            "keeps trying. Until the file is back, no node knows the guest.",
+            format!("fix the cause, or follow the plan: {plan}"),
+        ),
+        ExecutionEvent::ScriptSilent { on, .. } => (
+            Page,
+            format!("silent-{on}"),
+            "keeps asking. Jobs that have begun there go on by themselves.",
+            format!("pitlane doctor tests the key and the script. Or paste the commands that {plan} shows"),
+        ),
+        ExecutionEvent::ApprovalWithdrawn { .. }
+        | ExecutionEvent::Retried { .. }
+        | ExecutionEvent::Begun { .. }
+        | ExecutionEvent::CalledOff { .. }
+        | ExecutionEvent::FilePutBack { .. } => return,
+    };
+    let title = format!("{node}: {}", event.to_string().trim_end_matches('.'));
+    let text = notice_text(urgency, &format!("outage/{}/{subject}", outage.key()), title, does, todo);
+    add_recovery_notice(text, Some(node), true, facts.view, decision);
+}

@@ -1,0 +1,175 @@
+//! Decides which guests pitlane can bring back, and keeps each approval tied to the plan that was shown.
+
+use pitlane_model::ids::{GuestId, PlanHash};
+use pitlane_model::observed::storage_name_of_volume;
+use pitlane_model::recovery::{ExecutionEvent, GuestRestore, Outage, RestoreMethod, RestorePlan};
+use pitlane_model::state::TurnDecision;
+use pitlane_model::text::hex;
+use sha2::{Digest as _, Sha256};
+
+use super::{jobs, notices, scripts};
+use crate::recovery::backup_reading::is_waiting_for_backups;
+use crate::recovery::capacity::RecoveryCapacity;
+use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::power_off_evidence::name_of_source_proving_power_off;
+
+#[derive(Debug, PartialEq, Eq)]
+pub(super) enum RecoveredBy {
+    Script,
+    /// With the reason why the script cannot do it.
+    Person(String),
+    /// The guest is back or stays where it is, or HA or a person is at work on it.
+    Others,
+}
+
+pub(super) fn who_recovers(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> RecoveredBy {
+    let (recovery_info, plan, execution) = (&restore.recovery_info, &restore.restore_plan, &restore.execution);
+    let cluster = facts.view.seen.pve.first.last_value();
+    let listed = cluster.and_then(|cluster| cluster.guests.get(&recovery_info.guest));
+    let is_ours = execution.has_arrived || execution.parked.is_some();
+    let has_left = listed.is_some_and(|row| row.node != restore.folder || row.lock.as_deref() == Some("create"));
+    let is_ha = listed.is_some_and(|row| row.ha);
+    if !restore.progress.is_open()
+        || !outage.affects_guest(recovery_info)
+        || plan.way == RestoreMethod::Ha
+        || (!is_ours && (has_left || restore.progress.running_since().is_some()))
+    {
+        return RecoveredBy::Others;
+    }
+    let on_offline_node = listed.filter(|row| {
+        row.node != outage.node && execution.parked.is_none() && cluster.is_some_and(|all| !all.is_online(&row.node))
+    });
+    let without_script =
+        jobs::nodes_for_recovery(restore, outage).find(|node| scripts::is_script_missing(node, facts.view));
+    let has_other_config = listed.is_none() || (!restore.failed.is_empty() && restore.folder != recovery_info.node);
+    RecoveredBy::Person(if is_ha {
+        "HA manages it, and pitlane never moves a guest of HA".to_owned()
+    } else if let RestoreMethod::None { why } = &plan.way {
+        why.clone()
+    } else if let Some(obstacle) = &plan.obstacle {
+        obstacle.clone()
+    } else if plan.target.is_none() {
+        "it has no target".to_owned()
+    } else if let Some(row) = on_offline_node {
+        format!("it is on {}, which is offline too; see the plan of that node", row.node)
+    } else if let Some(node) = without_script {
+        format!("pitlane-restore is not installed on {node}")
+    } else if listed.is_some_and(|row| row.lock.as_deref() == Some("migrate")) {
+        "it was being migrated, and a part of it may be left on the other node".to_owned()
+    } else if has_other_config && !restore.is_from_backup() && execution.parked.is_none() {
+        "an earlier attempt has moved its own configuration file".to_owned()
+    } else if let Some(volume) = cloudinit_drive_in_the_way(restore, facts).filter(|_| !execution.has_arrived) {
+        format!("its cloud-init drive {volume} has to be freed before the restore, and pitlane removes no volume")
+    } else {
+        return RecoveredBy::Script;
+    })
+}
+
+fn cloudinit_drive_in_the_way<'r>(restore: &'r GuestRestore, facts: &RecoveryFacts) -> Option<&'r String> {
+    let RestoreMethod::Restore { to, .. } = &restore.restore_plan.way else { return None };
+    let (_, volume) = restore.recovery_info.setup.cloudinit.as_ref()?;
+    (storage_name_of_volume(volume) == to.as_str() && facts.cluster.is_storage_shared(to)).then_some(volume)
+}
+
+/// The guests that the script could bring back and that are not approved.
+pub(super) fn guests_awaiting_approval<'o>(outage: &'o Outage, facts: &RecoveryFacts) -> Vec<&'o GuestRestore> {
+    let awaits = |restore: &&GuestRestore| {
+        restore.execution.approved.is_none() && who_recovers(restore, outage, facts) == RecoveredBy::Script
+    };
+    outage.lines.iter().filter(awaits).collect()
+}
+
+/// Checks that a plan of this outage can be approved now.
+pub(super) fn ensure_approvable(outage: &Outage, facts: &RecoveryFacts) -> Result<(), String> {
+    let (view, node) = (facts.view, &outage.node);
+    if let Some(why) = scripts::why_script_is_not_used(view) {
+        return Err(why.to_owned());
+    }
+    view.cluster().map_err(|wait| wait.to_string())?;
+    if !outage.is_cause_present() {
+        Err(format!("{node} works again, so its guests stay there"))
+    } else if outage.is_node_offline() && name_of_source_proving_power_off(outage, view).is_none() {
+        Err(format!("there is no evidence that {node} is off; pitlane recovery {node} says how to provide it"))
+    } else if outage.lines.iter().any(|restore| is_waiting_for_backups(restore, outage, facts)) {
+        Err("the backups are being read again, which usually takes seconds".to_owned())
+    } else {
+        Ok(())
+    }
+}
+
+/// Covers what is done to which guest. The order, times and forecasts may change without a new approval.
+pub(super) fn hash_of_plan(outage: &Outage, guests: &[&GuestRestore]) -> PlanHash {
+    let mut effects: Vec<_> = guests
+        .iter()
+        .map(|GuestRestore { recovery_info, restore_plan: plan, .. }| {
+            (recovery_info.guest, &plan.way, &plan.target, &plan.without)
+        })
+        .collect();
+    effects.sort_by_key(|(guest, ..)| *guest);
+    let bytes = serde_json::to_vec(&(&outage.node, outage.since, effects)).expect("names and times always serialise");
+    PlanHash(hex::encode(Sha256::digest(bytes)))
+}
+
+pub(super) fn guest_ids(guests: &[&GuestRestore]) -> Vec<GuestId> {
+    guests.iter().map(|restore| restore.recovery_info.guest).collect()
+}
+
+/// Returns the approved plan if it uses the same backup or replica as `new_plan`, and its target still fits. A guest is
+/// planned again whenever its backups change, and the freest node is another one each time that a guest arrives.
+pub(crate) fn approved_plan_if_still_good(
+    restore: &GuestRestore,
+    new_plan: &RestorePlan,
+    capacity: &RecoveryCapacity,
+) -> Option<RestorePlan> {
+    let approved = restore.execution.approved.as_ref()?;
+    let has_room = match (&approved.way, &approved.target) {
+        (RestoreMethod::Restore { to, .. }, Some(target)) => {
+            capacity.free_storage_bytes(target, to).is_some_and(|free| free >= restore.recovery_info.restore_bytes())
+        }
+        _ => true,
+    };
+    let is_same_copy = std::mem::discriminant(&approved.way) == std::mem::discriminant(&new_plan.way)
+        && (approved.backup_or_replica_id(), &approved.without) == (new_plan.backup_or_replica_id(), &new_plan.without);
+    let as_approved = GuestRestore { restore_plan: approved.clone(), ..restore.clone() };
+    (is_same_copy && has_room && capacity.is_target_still_usable(&as_approved)).then_some(as_approved.restore_plan)
+}
+
+/// Withdraws the guest's approval if the script cannot or need not recover it, or if its plan has changed.
+pub(super) fn withdraw_outdated_approval(
+    outage: &mut Outage,
+    index: usize,
+    facts: &RecoveryFacts,
+    decision: &mut TurnDecision,
+) {
+    let restore = &outage.lines[index];
+    let Some(approved) = &restore.execution.approved else { return };
+    let is_begun = restore.execution.run.is_some() || restore.execution.finished_at.is_some();
+    if is_begun || is_waiting_for_backups(restore, outage, facts) {
+        return;
+    }
+    match who_recovers(restore, outage, facts) {
+        RecoveredBy::Script if approved.has_same_effect_as(&restore.restore_plan) => return,
+        RecoveredBy::Script | RecoveredBy::Others => {}
+        RecoveredBy::Person(why) => {
+            let (guest, name) = (restore.recovery_info.guest, restore.recovery_info.name.clone());
+            notices::record_execution_event(outage, ExecutionEvent::LeftToPerson { guest, name, why }, facts, decision);
+        }
+    }
+    outage.lines[index].execution.withdraw_approval();
+}
+
+/// Pages if guests need an approval after one was given, because operators then assume that pitlane does the rest.
+pub(super) fn announce_further_offer(outage: &mut Outage, facts: &RecoveryFacts, decision: &mut TurnDecision) {
+    if outage.execution.approvals.is_empty() || ensure_approvable(outage, facts).is_err() {
+        return;
+    }
+    let waiting = guests_awaiting_approval(outage, facts);
+    if waiting.iter().all(|restore| restore.execution.is_offer_announced) {
+        return;
+    }
+    let (hash, guests) = (hash_of_plan(outage, &waiting), guest_ids(&waiting));
+    for restore in outage.lines.iter_mut().filter(|restore| guests.contains(&restore.recovery_info.guest)) {
+        restore.execution.is_offer_announced = true;
+    }
+    notices::record_execution_event(outage, ExecutionEvent::ApprovalNeeded { hash, guests }, facts, decision);
+}

@@ -1,0 +1,197 @@
+//! Operators' requests to approve, retry and stop a recovery that pitlane carries out.
+
+use pitlane_model::ids::{CaseId, GuestId, NodeName, Person, PlanHash};
+use pitlane_model::record::Record as _;
+use pitlane_model::recovery::{
+    ExecutionEvent, GuestExecution, GuestRestore, JobPurpose, JobRun, Outage, RecoveryApproval, RestorePlan,
+    RestoreResult,
+};
+use pitlane_model::state::TurnDecision;
+use pitlane_model::text::words::format_guest_ids;
+
+use super::notices::record_execution_event;
+use super::{offer, scripts};
+use crate::recovery::facts::RecoveryFacts;
+use crate::requests::MANUAL_POLICY;
+use crate::second_person::ensure_other_person;
+use crate::view::DecisionView;
+
+/// An approval that fits the plan. It is recorded after the recovery has been begun.
+pub(crate) struct CheckedApproval {
+    hash: PlanHash,
+    plans: Vec<(GuestId, RestorePlan)>,
+    first_approver: Option<Person>,
+}
+
+/// Compares the hash with the stored plan, which is the one that the operator saw. If this turn plans a guest
+/// differently, its approval is withdrawn before anything is begun.
+pub(crate) fn check_approval(
+    outage: &Outage,
+    hash_prefix: &PlanHash,
+    approver: &Person,
+    facts: &RecoveryFacts,
+) -> Result<CheckedApproval, String> {
+    let node = &outage.node;
+    offer::ensure_approvable(outage, facts)?;
+    let stored = facts.view.state.outages.iter().find(|stored| stored.key() == outage.key());
+    let shown = stored.filter(|stored| stored.execution.approvals == outage.execution.approvals).unwrap_or(outage);
+    let guests = offer::guests_awaiting_approval(shown, facts);
+    if guests.is_empty() {
+        let by =
+            outage.execution.approvals.last().map(|last| format!("{} has approved the plan already, and ", last.by));
+        return Err(format!("{}no guest waits for an approval; see pitlane recovery {node}", by.unwrap_or_default()));
+    }
+    let hash = offer::hash_of_plan(shown, &guests);
+    hash.verify_starts_with(hash_prefix.as_str()).map_err(|why| format!("{why}: pitlane recovery {node}"))?;
+    let first_approver = first_approver_of(&hash, outage).filter(|_| needs_second_person(node, facts.view)).cloned();
+    ensure_other_person(&facts.view.rules.people, approver, &first_approver, "approved first")?;
+    let plans = guests.iter().map(|restore| (restore.recovery_info.guest, restore.restore_plan.clone())).collect();
+    Ok(CheckedApproval { hash, plans, first_approver })
+}
+
+pub(super) fn first_approver_of<'o>(hash: &PlanHash, outage: &'o Outage) -> Option<&'o Person> {
+    outage.execution.first_approval.as_ref().filter(|(_, approved)| approved == hash).map(|(by, _)| by)
+}
+
+/// The policy `manual` governs what people ask for. The policy of the node's case can demand a second person too.
+fn needs_second_person(node: &NodeName, view: &DecisionView) -> bool {
+    let cases = view.state.cases.iter().filter(|case| &case.node == node);
+    let mut policies =
+        cases.filter_map(|case| view.case_policy(case).ok()).chain(view.rules.find_policy(&MANUAL_POLICY.into()));
+    policies.any(|policy| policy.respond.second_person)
+}
+
+pub(crate) fn record_approval(
+    outage: &mut Outage,
+    CheckedApproval { hash, plans, first_approver }: CheckedApproval,
+    approver: &Person,
+    facts: &RecoveryFacts,
+    decision: &mut TurnDecision,
+) {
+    let by = approver.clone();
+    if first_approver.is_none() && needs_second_person(&outage.node, facts.view) {
+        outage.execution.first_approval = Some((by.clone(), hash.clone()));
+        return record_execution_event(outage, ExecutionEvent::FirstApproval { by, hash }, facts, decision);
+    }
+    for restore in &mut outage.lines {
+        if let Some((_, plan)) = plans.iter().find(|(guest, _)| *guest == restore.recovery_info.guest) {
+            restore.execution.withdraw_approval();
+            (restore.execution.approved, restore.execution.is_offer_announced) = (Some(plan.clone()), false);
+        }
+    }
+    outage.execution.first_approval = None;
+    outage.execution.approvals.push(RecoveryApproval {
+        by: first_approver.clone().unwrap_or_else(|| by.clone()),
+        second: first_approver.as_ref().map(|_| by.clone()),
+        at: facts.view.now,
+        hash: hash.clone(),
+    });
+    let guests = plans.into_iter().map(|(guest, _)| guest).collect();
+    record_execution_event(
+        outage,
+        ExecutionEvent::Approved { by, first: first_approver, hash, guests },
+        facts,
+        decision,
+    );
+}
+
+pub(crate) fn retry_guest(
+    outages: &mut [Outage],
+    guest: GuestId,
+    operator: &Person,
+    facts: &RecoveryFacts,
+    decision: &mut TurnDecision,
+) -> Result<Option<CaseId>, String> {
+    if let Some(why) = scripts::why_script_is_not_used(facts.view) {
+        return Err(why.to_owned());
+    }
+    let has_failed =
+        |restore: &GuestRestore| restore.recovery_info.guest == guest && restore.execution.failure.is_some();
+    let found = outages.iter_mut().rev().find_map(|outage| Some((outage.lines.iter().position(has_failed)?, outage)));
+    let (index, outage) = found.ok_or_else(|| {
+        format!("guest {guest} has no failed job to repeat; pitlane recovery NODE shows what it waits for")
+    })?;
+    let restore = &mut outage.lines[index];
+    restore.execution.failure = None;
+    // A move that was interrupted may not have happened.
+    let listed = facts.view.cluster().ok().and_then(|cluster| cluster.guests.get(&guest));
+    restore.execution.has_arrived &= listed.is_none_or(|row| Some(&row.node) == restore.restore_plan.target.as_ref());
+    let event = ExecutionEvent::Retried { by: operator.clone(), guest, name: restore.recovery_info.name.clone() };
+    record_execution_event(outage, event, facts, decision);
+    Ok(outage.case)
+}
+
+pub(crate) fn withdraw_approval_of_queued_guests(
+    outage: &mut Outage,
+    operator: &Person,
+    facts: &RecoveryFacts,
+    decision: &mut TurnDecision,
+) -> Result<Option<CaseId>, String> {
+    let mut guests = Vec::new();
+    for restore in &mut outage.lines {
+        let execution = &mut restore.execution;
+        // A guest that an operator has asked to retry is queued too, while its file is still being put back.
+        let is_begun = execution.run.as_ref().is_some_and(|run| run.purpose == JobPurpose::Recover);
+        if execution.approved.is_some() && !is_begun && execution.finished_at.is_none() && execution.failure.is_none() {
+            execution.withdraw_approval();
+            execution.is_offer_announced = true;
+            guests.push(restore.recovery_info.guest);
+        }
+    }
+    if outage.execution.first_approval.take().is_none() && guests.is_empty() {
+        let node = &outage.node;
+        return Err(format!(
+            "no approved guest of {node} waits for its turn, and a job that has begun runs to its end; see pitlane \
+             recovery {node}"
+        ));
+    }
+    record_execution_event(outage, ExecutionEvent::ApprovalWithdrawn { by: operator.clone(), guests }, facts, decision);
+    Ok(outage.case)
+}
+
+/// Refuses to record a result for a guest whose job is known to be at work, because the job would go on regardless.
+/// `result` is `None` if the guest is to be planned again, which needs the outcome even of a job that is not reported.
+pub(crate) fn ensure_no_job_runs(
+    restore: &GuestRestore,
+    outage: &Outage,
+    result: Option<RestoreResult>,
+    view: &DecisionView,
+) -> Result<(), String> {
+    let is_in_the_way = |run: &&JobRun| match result {
+        None => run.purpose == JobPurpose::Recover,
+        Some(RestoreResult::Skipped) if run.purpose == JobPurpose::PutFileBack => false,
+        Some(_) => scripts::reported_status(run, view).is_some(),
+    };
+    restore.execution.run.as_ref().filter(is_in_the_way).map_or(Ok(()), |run| {
+        Err(format!(
+            "pitlane is {} for guest {} on {}; wait until that has ended: pitlane recovery {}",
+            run.describe_step(),
+            run.current.guest,
+            run.current.node,
+            outage.node
+        ))
+    })
+}
+
+/// Ends the approval of a guest whose backup or replica an operator has marked as failed.
+pub(crate) fn give_up_copy(execution: &mut GuestExecution, is_cleared_away: bool) {
+    execution.withdraw_approval();
+    (execution.has_arrived, execution.is_offer_announced) = (false, true);
+    // Otherwise the next attempt parks the leftover, and its own restore must not be mistaken for it.
+    if let Some(parked) = execution.parked.as_mut().filter(|_| !is_cleared_away && execution.run.is_none()) {
+        parked.replacement_on = None;
+    }
+}
+
+pub(crate) fn ensure_nothing_is_unfinished(outage: &Outage) -> Result<(), String> {
+    let unfinished: Vec<_> = outage.lines.iter().filter(|restore| restore.execution.has_unfinished_changes()).collect();
+    if unfinished.is_empty() {
+        return Ok(());
+    }
+    Err(format!(
+        "pitlane still has a job or a parked configuration file for {}; see pitlane recovery {}. If you have dealt with \
+         a guest yourself: pitlane recovery done GUEST",
+        format_guest_ids(&offer::guest_ids(&unfinished)),
+        outage.node
+    ))
+}

@@ -1,0 +1,216 @@
+//! Follows each guest's jobs from the first call to their result.
+
+use std::time::Duration;
+
+use pitlane_model::observed::ClusterSnapshot;
+use pitlane_model::recovery::{
+    ExecutionEvent, GuestRestore, JobFailure, JobPurpose, JobRun, Outage, RestoreCall, RestoreCallAction,
+    RestoreJobState, RestoreJobStatus, RestoreRefusal, RestoreStep,
+};
+use pitlane_model::state::TurnDecision;
+use pitlane_model::text::sanitize::join_into_one_line;
+use pitlane_model::time::{Time, age_at, time_after};
+
+use super::{notices, put_back, scripts};
+use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::power_off_evidence::may_run_recovery_commands;
+use crate::view::DecisionView;
+
+/// A guest that was started and is not listed as running after this time has stopped again.
+const RUNS_WITHIN: Duration = Duration::from_secs(120);
+/// The most lines of a failed job's log that are stored.
+const FAILURE_LINES_MAX: usize = 10;
+
+pub(super) fn track_guest(
+    outage: &mut Outage,
+    index: usize,
+    cluster: &ClusterSnapshot,
+    facts: &RecoveryFacts,
+    decision: &mut TurnDecision,
+) {
+    let now = facts.view.now;
+    let status = outage.lines[index].execution.run.as_ref().and_then(|run| status_of(run, outage, cluster, facts.view));
+    let restore = &mut outage.lines[index];
+    let event = match status {
+        Some(status) => apply_status(restore, &status, now),
+        None => fail_if_started_guest_stopped(restore, now),
+    };
+    if let Some(event) = event {
+        notices::record_execution_event(outage, event, facts, decision);
+    }
+}
+
+/// The current job's status, which is `Lost` if its node cannot ever report it. `None` if it is unknown.
+fn status_of(
+    run: &JobRun,
+    outage: &Outage,
+    cluster: &ClusterSnapshot,
+    view: &DecisionView,
+) -> Option<RestoreJobStatus> {
+    let (job, node) = (&run.current, &run.current.node);
+    let has_guest = cluster.guests.get(&job.guest).is_some_and(|row| &row.node == node);
+    let is_settled = outage.find_restore(job.guest).is_some_and(|restore| restore.recovered_at().is_some());
+    let reason = match scripts::read_jobs_of(node, view) {
+        Ok(reading) => match reading.jobs.get(&job.id) {
+            Some(status) => return Some(status.clone()),
+            None if run.steps_done.is_some() => format!("{node} no longer knows its job"),
+            None => return None,
+        },
+        Err(why) if scripts::is_script_missing(node, view) => why.to_string(),
+        Err(_) if !scripts::has_been_silent_for_long(node, outage, view.now) => return None,
+        Err(why) if is_settled => why.to_string(),
+        // While that node has the guest's file, only its own report can tell whether the guest has run there.
+        Err(_) if !has_guest && !cluster.is_online(node) => format!("{node} is offline"),
+        Err(_) => return None,
+    };
+    Some(RestoreJobStatus {
+        state: RestoreJobState::Lost,
+        steps_done: run.steps_done.unwrap_or(0),
+        percent: None,
+        backup: None,
+        restore_millis: None,
+        boot_millis: None,
+        refusal: None,
+        reason: Some(reason),
+        lines: Vec::new(),
+    })
+}
+
+fn apply_status(restore: &mut GuestRestore, status: &RestoreJobStatus, now: Time) -> Option<ExecutionEvent> {
+    let mut run = restore.execution.run.take()?;
+    run.steps_done = Some(status.steps_done.min(run.current.steps.len()));
+    if run.purpose == JobPurpose::Recover {
+        record_effects(restore, &run, status);
+    }
+    if status.state == RestoreJobState::Succeeded && !run.later.is_empty() {
+        run.earlier_steps += run.current.steps.len();
+        (run.current, run.steps_done) = (run.later.remove(0), None);
+    } else if status.state != RestoreJobState::Running {
+        return match run.purpose {
+            JobPurpose::Recover => end_recovery(restore, &run, status, now),
+            JobPurpose::PutFileBack => put_back::end_put_back(restore, &run, status, now),
+        };
+    }
+    restore.execution.run = Some(run);
+    None
+}
+
+/// Notes where the job has put the guest. A step that was interrupted may have taken effect; a refused one has not.
+fn record_effects(restore: &mut GuestRestore, run: &JobRun, status: &RestoreJobStatus) {
+    let execution = &mut restore.execution;
+    let is_interrupted = matches!(status.state, RestoreJobState::Failed | RestoreJobState::Lost);
+    let tried = status.steps_done.saturating_add(usize::from(is_interrupted && status.refusal.is_none()));
+    for (index, step) in run.current.steps.iter().enumerate().take(tried) {
+        let is_done = index < status.steps_done;
+        match step {
+            RestoreStep::MoveConfig { .. } => execution.has_arrived |= is_done || status.state == RestoreJobState::Lost,
+            RestoreStep::Restore { .. } => {
+                execution.has_arrived |= is_done;
+                if let Some(parked) = &mut execution.parked {
+                    parked.replacement_on = Some(run.current.node.clone());
+                }
+            }
+            _ => {}
+        }
+    }
+}
+
+fn end_recovery(
+    restore: &mut GuestRestore,
+    run: &JobRun,
+    status: &RestoreJobStatus,
+    now: Time,
+) -> Option<ExecutionEvent> {
+    let (guest, name) = (restore.recovery_info.guest, restore.recovery_info.name.clone());
+    let is_recovered = restore.recovered_at().is_some();
+    let execution = &mut restore.execution;
+    if status.state == RestoreJobState::Succeeded {
+        (execution.finished_at, execution.parked) = (Some(now), None);
+        return None;
+    }
+    let is_certainly_unparked = status.state != RestoreJobState::Lost
+        && run.remaining_steps().any(|step| matches!(step, RestoreStep::ParkConfig { .. }));
+    execution.parked.take_if(|_| is_certainly_unparked);
+    if let Some(parked) = &mut execution.parked {
+        parked.not_before = time_after(now, Duration::from_secs(1));
+    }
+    if is_recovered {
+        execution.withdraw_approval();
+        return None;
+    }
+    let failed_step = run.remaining_steps().next();
+    let is_node_back = matches!(failed_step, Some(RestoreStep::AssertNodeOffline { .. }))
+        && status.refusal == Some(RestoreRefusal::NodeOnline);
+    let is_taken = matches!(status.refusal, Some(RestoreRefusal::ConfigGone | RestoreRefusal::HaGuest));
+    if status.state == RestoreJobState::Cancelled || is_node_back || is_taken {
+        execution.withdraw_approval();
+        let why = if status.state == RestoreJobState::Cancelled {
+            "its next job is not needed any more".to_owned()
+        } else {
+            describe_cause(status)
+        };
+        return Some(ExecutionEvent::CalledOff { guest, name, why });
+    }
+    let lines = status.lines.iter().skip(status.lines.len().saturating_sub(FAILURE_LINES_MAX));
+    let failure = JobFailure {
+        node: run.current.node.clone(),
+        at: now,
+        step: run.describe_step().to_owned(),
+        cause: describe_cause(status),
+        lines: lines.map(|line| join_into_one_line(line)).collect(),
+    };
+    Some(record_failure(restore, failure))
+}
+
+pub(super) fn describe_cause(status: &RestoreJobStatus) -> String {
+    let reason = status.reason.as_deref().unwrap_or("the job ended without a result, as in a reboot");
+    join_into_one_line(reason).trim_end_matches('.').to_owned()
+}
+
+fn record_failure(restore: &mut GuestRestore, failure: JobFailure) -> ExecutionEvent {
+    let event = ExecutionEvent::Failed {
+        guest: restore.recovery_info.guest,
+        name: restore.recovery_info.name.clone(),
+        on: failure.node.clone(),
+        step: failure.step.clone(),
+        cause: failure.cause.clone(),
+    };
+    (restore.execution.failure, restore.execution.finished_at) = (Some(failure), None);
+    event
+}
+
+fn fail_if_started_guest_stopped(restore: &mut GuestRestore, now: Time) -> Option<ExecutionEvent> {
+    let is_overdue = restore.execution.finished_at.is_some_and(|at| age_at(now, at) >= RUNS_WITHIN);
+    if !is_overdue || !restore.progress.is_open() || restore.progress.running_since().is_some() {
+        return None;
+    }
+    let failure = JobFailure {
+        node: restore.restore_plan.target.clone()?,
+        at: now,
+        step: RestoreStep::Start.describe().to_owned(),
+        cause: "its job succeeded, but Proxmox does not list it as running".to_owned(),
+        lines: Vec::new(),
+    };
+    Some(record_failure(restore, failure))
+}
+
+/// Sends each stored job that its node does not report. One that must not begin any more is cancelled instead, because
+/// an earlier call may still arrive.
+pub(super) fn send_unreported_jobs(outage: &Outage, view: &DecisionView, decision: &mut TurnDecision) {
+    for restore in &outage.lines {
+        let Some(JobRun { purpose, current: job, .. }) = &restore.execution.run else { continue };
+        if !scripts::read_jobs_of(&job.node, view).is_ok_and(|reading| !reading.jobs.contains_key(&job.id)) {
+            continue;
+        }
+        let is_needed = restore.progress.is_open() && outage.affects_guest(&restore.recovery_info);
+        let action = match purpose {
+            JobPurpose::Recover if !is_needed => {
+                RestoreCallAction::Cancel { node: job.node.clone(), id: job.id.clone() }
+            }
+            JobPurpose::Recover if !may_run_recovery_commands(outage, view) => continue,
+            JobPurpose::Recover | JobPurpose::PutFileBack => RestoreCallAction::Begin(job.clone()),
+        };
+        let not_after = time_after(view.now, view.rules.limits.step_for.0);
+        decision.restore_calls.push(RestoreCall { action, not_after });
+    }
+}

@@ -1,0 +1,223 @@
+//! Adds the approval and each guest's live progress to a recovery plan.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::recovery::{
+    DataState, GuestExecutionView, GuestRestore, GuestRestoreState, GuestRestoreView, JobFailure, JobPurpose, JobRun,
+    Outage, RecoveryApprovalView, RecoveryInstruction, RecoveryOffer, RestoreStep,
+};
+use pitlane_model::text::words::{format_count, format_list};
+use pitlane_model::time::{Period, age_at};
+use pitlane_model::wait::Wait;
+
+use super::offer::{self, RecoveredBy};
+use super::{jobs, put_back, queue, requests, scripts};
+use crate::recovery::backup_reading::is_waiting_for_backups;
+use crate::recovery::capacity::RecoveryCapacity;
+use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::forecast::forecast_recovery;
+use crate::recovery::plan::find_restore_plan;
+use crate::recovery::power_off_evidence::may_run_recovery_commands;
+use crate::view::DecisionView;
+
+/// `None` if pitlane has no key for the script, and never had one in this outage.
+pub(crate) fn build_approval_view(
+    outage: &Outage,
+    earlier_outages: &[Outage],
+    facts: &RecoveryFacts,
+) -> Option<RecoveryApprovalView> {
+    if !facts.rules.has_restore_key && outage.execution.is_empty() {
+        return None;
+    }
+    let guests = offer::guests_awaiting_approval(outage, facts);
+    let may_follow = !guests.is_empty() || outage.lines.iter().any(|one| is_waiting_for_backups(one, outage, facts));
+    let why_no_offer = offer::ensure_approvable(outage, facts).err().filter(|_| may_follow);
+    let offer = (!guests.is_empty() && why_no_offer.is_none()).then(|| {
+        let (hash, times) =
+            (offer::hash_of_plan(outage, &guests), forecast_recovery(outage, earlier_outages, facts.view.now, facts));
+        let mut running = guests.iter().filter(|restore| restore.recovery_info.runs);
+        RecoveryOffer {
+            first_approver: requests::first_approver_of(&hash, outage).cloned(),
+            guests: offer::guest_ids(&guests),
+            data_loss: describe_data_loss(&guests, outage),
+            last_back_at: running
+                .try_fold(facts.view.now, |last, restore| Some(last.max(*times.get(&restore.recovery_info.guest)?))),
+            hash,
+        }
+    });
+    let is_unsent = |run: &JobRun| run.steps_done.is_none();
+    let has_work =
+        outage.lines.iter().any(|one| one.execution.is_queued() || one.execution.run.as_ref().is_some_and(is_unsent));
+    let held_back = why_held_back(outage, facts).filter(|_| has_work);
+    Some(RecoveryApprovalView { offer, why_no_offer, given: outage.execution.approvals.clone(), held_back })
+}
+
+fn why_held_back(outage: &Outage, facts: &RecoveryFacts) -> Option<String> {
+    let view = facts.view;
+    if let Some(by) = view.name_of_pausing_person_or_file() {
+        Some(Wait::Paused { by }.to_string())
+    } else if let Some(why) = scripts::why_script_is_not_used(view) {
+        Some(why.to_owned())
+    } else if let Err(wait) = view.cluster() {
+        Some(wait.to_string())
+    } else {
+        (outage.is_node_offline() && !may_run_recovery_commands(outage, view))
+            .then(|| format!("there is no longer any evidence that {} is off", outage.node))
+    }
+}
+
+/// Names the guests with the same loss together, the greatest loss first.
+fn describe_data_loss(guests: &[&GuestRestore], outage: &Outage) -> String {
+    let mut losses = BTreeMap::<_, Vec<&str>>::new();
+    for GuestRestore { recovery_info, restore_plan: plan, .. } in guests {
+        let age = match plan.data {
+            DataState::Whole => None,
+            DataState::AsOf(copied) => Some(Period::rounded_up_to_minutes(age_at(outage.since, copied)).0),
+            DataState::Unknown => Some(Duration::MAX),
+        };
+        if age.is_some() || !plan.without.is_empty() {
+            losses.entry((age, &plan.without)).or_default().push(&recovery_info.name);
+        }
+    }
+    if losses.is_empty() {
+        return "No data on their disks is lost.".to_owned();
+    }
+    let sentences = losses.into_iter().rev().map(|((age, disks), names)| {
+        let recent = age.map(|age| match age == Duration::MAX {
+            true => "everything since a backup of unknown age".to_owned(),
+            false => format!("up to {} of data", Period(age)),
+        });
+        let disks = (!disks.is_empty()).then(|| format!("all of {}", format_list(disks)));
+        let verb = if names.len() == 1 { "loses" } else { "lose" };
+        format!(
+            "{} {verb} {}. ",
+            format_list(names),
+            recent.into_iter().chain(disks).collect::<Vec<_>>().join(", and ")
+        )
+    });
+    sentences.collect::<String>() + "The old disks stay untouched."
+}
+
+/// The instructions that concern the whole plan.
+pub(crate) fn approval_instructions(
+    approval: &RecoveryApprovalView,
+    outage: &Outage,
+    view: &DecisionView,
+) -> Vec<RecoveryInstruction> {
+    let (node, mut all) = (&outage.node, Vec::new());
+    if let Some(why) = &approval.held_back {
+        all.push(RecoveryInstruction::new(format!("pitlane begins no approved guest at the moment: {why}."), []));
+    } else if outage.lines.iter().any(|restore| restore.execution.is_queued()) {
+        let text = "pitlane is bringing the approved guests back. To stop before the next one:";
+        all.push(RecoveryInstruction::new(text, [format!("pitlane recovery stop {node}")]));
+    }
+    if let Some(offer) = &approval.offer {
+        let begins = if outage.response.was_begun() { "" } else { " Approving opens the case and notifies customers." };
+        let second = offer.first_approver.as_ref().map(|by| format!(" {by} has approved; a second person has to."));
+        let text = format!(
+            "pitlane can bring {} back. {}{begins}{} To approve:",
+            format_count(offer.guests.len(), "guest"),
+            offer.data_loss,
+            second.unwrap_or_default()
+        );
+        let command = format!("pitlane recovery approve {node} --plan {}", offer.hash.short_form());
+        all.push(RecoveryInstruction::new(text, [command]));
+    }
+    // The instruction before these says how to confirm that the node is off.
+    let why_not =
+        approval.why_no_offer.iter().filter(|_| may_run_recovery_commands(outage, view) || !outage.is_node_offline());
+    all.extend(why_not.map(|why| RecoveryInstruction::new(format!("The plan cannot be approved yet: {why}."), [])));
+    all
+}
+
+/// Completes the lines of the stored outage with this index.
+pub(crate) fn add_execution_to_lines(lines: &mut [GuestRestoreView], outage_index: usize, facts: &RecoveryFacts) {
+    let outages = &facts.view.state.outages;
+    let (outage, mut waits) = (&outages[outage_index], queue::find_waits(outages, facts));
+    let is_held = why_held_back(outage, facts).is_some();
+    for (index, (line, restore)) in lines.iter_mut().zip(&outage.lines).enumerate() {
+        let wait = waits.remove(&(outage_index, index)).flatten();
+        line.execution = describe_execution(restore, outage, wait, facts);
+        let is_silent = |node: &NodeName| scripts::has_been_silent_for_long(node, outage, facts.view.now);
+        match &line.execution {
+            Some(GuestExecutionView::Running { node, .. }) if !is_silent(node) => {
+                (line.state, line.todo) =
+                    (if line.state.is_open() { GuestRestoreState::UnderWay } else { line.state }, None);
+            }
+            Some(GuestExecutionView::Finished { .. }) => line.todo = None,
+            Some(GuestExecutionView::Queued { .. })
+                if !is_held && !jobs::nodes_for_recovery(restore, outage).any(is_silent) =>
+            {
+                (line.state, line.todo) = (GuestRestoreState::Waits, None);
+            }
+            Some(GuestExecutionView::Failed { .. }) if put_back::can_put_back(restore, outage, facts.view) => {
+                (line.state, line.todo) = (GuestRestoreState::NoWay, None);
+            }
+            _ => {}
+        }
+        if let Some(parked) = restore.execution.parked.as_ref().filter(|_| restore.execution.run.is_none()) {
+            line.notes
+                .push(format!("its own file is parked on {}, with the suffix parked-{}", parked.node, parked.suffix));
+        }
+    }
+}
+
+fn describe_execution(
+    restore: &GuestRestore,
+    outage: &Outage,
+    wait: Option<String>,
+    facts: &RecoveryFacts,
+) -> Option<GuestExecutionView> {
+    let execution = &restore.execution;
+    if let Some(JobFailure { node, at, step, cause, lines }) = execution.failure.clone() {
+        let has_next_copy = has_next_copy(restore, outage, facts);
+        return Some(GuestExecutionView::Failed { node, at, step, cause, lines, has_next_copy });
+    } else if let Some(run) = &execution.run {
+        return Some(describe_run(run, facts));
+    } else if !restore.progress.is_open() {
+        return None;
+    } else if let Some(at) = execution.finished_at {
+        return Some(GuestExecutionView::Finished { at });
+    } else if execution.is_queued() {
+        let usual = if why_held_back(outage, facts).is_some() { "pitlane to go on" } else { "the next poll" };
+        return Some(GuestExecutionView::Queued { waits_for: wait.unwrap_or_else(|| usual.to_owned()) });
+    } else if is_waiting_for_backups(restore, outage, facts) || scripts::why_script_is_not_used(facts.view).is_some() {
+        return None;
+    }
+    match offer::who_recovers(restore, outage, facts) {
+        RecoveredBy::Script => Some(GuestExecutionView::Offered),
+        RecoveredBy::Person(why) => Some(GuestExecutionView::NeedsPerson { why }),
+        RecoveredBy::Others => None,
+    }
+}
+
+fn describe_run(run: &JobRun, facts: &RecoveryFacts) -> GuestExecutionView {
+    let status = scripts::reported_status(run, facts.view);
+    let is_restoring = matches!(run.remaining_steps().next(), Some(RestoreStep::Restore { .. }));
+    let step = match run.purpose {
+        _ if run.steps_done.is_none() => "starting its job",
+        JobPurpose::Recover => run.describe_step(),
+        JobPurpose::PutFileBack => "putting the configuration file back",
+    };
+    let is_old = run.steps_done.is_some() && status.is_none();
+    GuestExecutionView::Running {
+        node: run.current.node.clone(),
+        since: run.since,
+        step: format!("{step}{}", if is_old { ", when the node last answered" } else { "" }),
+        steps_done: run.earlier_steps + run.steps_done.unwrap_or(0),
+        steps: run.earlier_steps + run.jobs().map(|job| job.steps.len()).sum::<usize>(),
+        percent: status.and_then(|status| status.percent).filter(|_| is_restoring),
+    }
+}
+
+/// Whether the guest would be planned with another backup or replica if its present one were marked as failed.
+pub(super) fn has_next_copy(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> bool {
+    let Some(present) = restore.restore_plan.backup_or_replica_id() else { return false };
+    let mut without = restore.clone();
+    without.failed.push(present.clone());
+    let (loss, capacity) = (facts.loss_in_outage(outage), RecoveryCapacity::new(facts));
+    let next = find_restore_plan(&without, &loss, outage.since, outage.is_node_offline(), &capacity, facts);
+    next.backup_or_replica_id().is_some_and(|next| !without.failed.contains(next))
+}

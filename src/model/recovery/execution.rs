@@ -1,0 +1,156 @@
+//! What an outage stores about the recovery that pitlane carries out: the approvals, each guest's jobs, and the parked
+//! files that have to be put back.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use serde::{Deserialize, Serialize};
+
+use super::{RecoveryApproval, RestoreJob, RestorePlan, RestoreStep};
+use crate::ids::{NodeName, Person, PlanHash};
+use crate::time::Time;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct OutageExecution {
+    pub approvals: Vec<RecoveryApproval>,
+    /// Who has approved which plan, while a second person still has to.
+    pub first_approval: Option<(Person, PlanHash)>,
+    /// The number of job IDs that the outage has used.
+    pub jobs_issued: u32,
+    /// Since when the script has not answered on a node where it is needed.
+    pub silent_since: BTreeMap<NodeName, Time>,
+    /// Those of these nodes about which operators were paged.
+    pub reported_silent: BTreeSet<NodeName>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct GuestExecution {
+    /// The plan as it was approved. pitlane runs no other.
+    pub approved: Option<RestorePlan>,
+    /// Whether operators know that the guest waits for a further approval.
+    pub is_offer_announced: bool,
+    pub run: Option<JobRun>,
+    /// True once a job has moved the guest to its target or restored it there, so that only the last steps remain.
+    pub has_arrived: bool,
+    pub finished_at: Option<Time>,
+    /// Nothing is begun for the guest until an operator has dealt with this.
+    pub failure: Option<JobFailure>,
+    /// Stored before the job that parks the file is sent, and kept until the guest runs or has its file again.
+    pub parked: Option<ParkedConfig>,
+}
+
+/// Jobs that run one after the other, possibly on different nodes.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct JobRun {
+    pub purpose: JobPurpose,
+    pub since: Time,
+    pub current: RestoreJob,
+    pub later: Vec<RestoreJob>,
+    /// The number of steps in the jobs that have succeeded.
+    pub earlier_steps: usize,
+    /// How many steps of the current job had succeeded at the last reading; `None` until its node reports it.
+    pub steps_done: Option<usize>,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum JobPurpose {
+    Recover,
+    PutFileBack,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct JobFailure {
+    pub node: NodeName,
+    pub at: Time,
+    /// As [`RestoreStep::describe`] words it.
+    pub step: String,
+    pub cause: String,
+    pub lines: Vec<String>,
+}
+
+/// A guest's own configuration file, which a job parks in order to restore the guest under its ID.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ParkedConfig {
+    pub node: NodeName,
+    pub suffix: String,
+    /// The node on which pitlane's restore may have created a guest with the ID, whole or not.
+    pub replacement_on: Option<NodeName>,
+    /// The list of guests is trusted only from this time on. In the turn that sees a job end, it may be older than that.
+    pub not_before: Time,
+    pub failed_put_backs: usize,
+}
+
+impl OutageExecution {
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+}
+
+impl GuestExecution {
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// Whether a job may still run, or a file has to be put back. The outage must be kept until that is over.
+    pub fn has_unfinished_changes(&self) -> bool {
+        self.run.is_some() || self.parked.is_some()
+    }
+
+    /// Whether the guest is approved, and its jobs are yet to begin.
+    pub fn is_queued(&self) -> bool {
+        self.approved.is_some() && self.run.is_none() && self.finished_at.is_none() && self.failure.is_none()
+    }
+
+    pub fn withdraw_approval(&mut self) {
+        (self.approved, self.failure, self.finished_at) = (None, None, None);
+    }
+}
+
+impl JobRun {
+    pub fn jobs(&self) -> impl Iterator<Item = &RestoreJob> {
+        std::iter::once(&self.current).chain(&self.later)
+    }
+
+    /// The step that runs or is next, and those that follow it.
+    pub fn remaining_steps(&self) -> impl Iterator<Item = &RestoreStep> {
+        self.jobs().flat_map(|job| &job.steps).skip(self.steps_done.unwrap_or(0))
+    }
+
+    pub fn describe_step(&self) -> &'static str {
+        self.remaining_steps().next().or(self.current.steps.last()).map_or("finishing", RestoreStep::describe)
+    }
+}
+
+impl RestorePlan {
+    /// Whether an approval of one plan covers the other. Times and notes do not count.
+    pub fn has_same_effect_as(&self, other: &Self) -> bool {
+        (&self.way, &self.target, &self.without) == (&other.way, &other.target, &other.without)
+    }
+}
+
+impl RestoreStep {
+    /// A phrase that fits after "while".
+    pub fn describe(&self) -> &'static str {
+        match self {
+            Self::AssertNodeOffline { .. } => "checking that the failed node is offline",
+            Self::AssertDiskUnchanged { .. } => "checking the guest's configuration",
+            Self::FindBackup(_) => "checking the backup",
+            Self::AssertReplicaConsistent { .. } => "checking the replica",
+            Self::Stop { .. } => "stopping the guest",
+            Self::AssertStopped { .. } => "checking that the guest is stopped",
+            Self::DisableReplication { .. } => "disabling replication",
+            Self::ParkConfig { .. } => "parking the configuration file",
+            Self::UnparkConfig { .. } => "putting the configuration file back",
+            Self::MoveConfig { .. } => "moving the configuration file",
+            Self::ClearCloudinit { .. } => "looking for an old cloud-init drive",
+            Self::Restore { .. } | Self::RestoreCopy { .. } => "restoring the backup",
+            Self::Start | Self::StartCopy => "starting the guest",
+            Self::AskAgent { .. } => "waiting for the guest to answer",
+            Self::RemoveCopy => "removing the copy",
+            Self::Migrate { .. } => "migrating the guest",
+            _ => "adjusting the configuration",
+        }
+    }
+}
