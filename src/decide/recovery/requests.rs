@@ -92,7 +92,7 @@ pub(crate) fn apply_recovery_request<'a>(
             accept_power_request(&order, request.outages, facts, request.out)
         }
         RecoveryRequest::Close { node } => request.close_outage(node),
-        RecoveryRequest::Test { .. } => {
+        RecoveryRequest::Test { guest } => {
             super::automatic_tests::check_test_request(*guest, facts, request.out).map(|()| None)
         }
         RecoveryRequest::Tried { guest, from, to, took } => request.record_restore_test(*guest, from, to, *took),
