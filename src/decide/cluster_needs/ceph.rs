@@ -29,7 +29,7 @@ pub(crate) enum CephStoppage {
 ///
 /// pitlane counts the monitors in the quorum itself. Ceph's `mon ok-to-stop` is not enough, because it says yes for a
 /// monitor that it does not know.
-pub(super) fn obstacle_to_power_off(node: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
+pub(crate) fn obstacle_to_power_off(node: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
     if !view.has_ceph() {
         return Ok(None);
     }

@@ -60,10 +60,11 @@ impl SimCluster {
         Ok(PowerCallOutcome::Accepted)
     }
 
-    fn assert_power_command_is_safe(&self, name: &NodeName, to: OnOff) {
+    fn assert_power_command_is_safe(&mut self, name: &NodeName, to: OnOff) {
         let Some(node) = self.nodes.get(name) else { return };
         if to == OnOff::On {
-            return self.panic_if_safety_violated(node.chassis_open, || {
+            let is_open = node.chassis_open;
+            return self.panic_if_safety_violated(is_open, || {
                 format!("{name} is switched on while a technician has its chassis open")
             });
         }
