@@ -1048,7 +1048,7 @@ components:
       required: [ask]
       properties:
         ask: {enum: [drain, schedule, proceed, approve, abort, done, note, conversation, retire, accept, heal, retry, pause, resume, round, recovery, vendor]}
-        recovery: {enum: [begin, "off", power-off, power-on, approve, retry, stop, done, failed, skip, close, tried, test]}
+        recovery: {enum: [begin, "off", power-off, power-on, approve, retry, failback, stop, done, failed, skip, close, tried, test]}
         storages: {type: array, items: {type: string}}
         serial: {type: string}
         even_if_online: {type: boolean, description: Allows power-off for a node that is online and has lost a storage}
@@ -1263,7 +1263,7 @@ components:
           type: object
           description: Set if the commands only ask pitlane for this
           required: [kind]
-          properties: {kind: {enum: [begin, confirm-power-off, power-off, power-on, close, skip-guest, record-restore-test]}, node: {type: string}}
+          properties: {kind: {enum: [begin, confirm-power-off, power-off, power-on, failback, close, skip-guest, record-restore-test]}, node: {type: string}}
     RecoveryLine:
       type: object
       properties:

@@ -161,6 +161,7 @@ impl RequestKind {
                 RecoveryRequest::Off { node, .. } => format!("recovery off {node}"),
                 RecoveryRequest::Approve { node, .. } => format!("recovery approve {node}"),
                 RecoveryRequest::Retry { guest } => format!("recovery retry {guest}"),
+                RecoveryRequest::Failback { node, .. } => format!("recovery failback {node}"),
                 RecoveryRequest::Stop { node } => format!("recovery stop {node}"),
                 RecoveryRequest::PowerOff { node, .. } => format!("recovery power-off {node}"),
                 RecoveryRequest::PowerOn { node } => format!("recovery power-on {node}"),

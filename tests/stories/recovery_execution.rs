@@ -2,7 +2,7 @@
 //!
 //! - `at 5m recovery approve pve2 [as NAME]`: approves the plan that is offered. `recovery read pve2` notes its hash
 //!   instead, and the next `approve` uses that one.
-//! - `at 6m recovery retry 101`, `recovery stop pve2`.
+//! - `at 6m recovery retry 101`, `recovery stop pve2`, `recovery failback pve2 [101 …]`.
 //! - `at 7m recovery progress pve2`: the plan without the commands and notes of its guests.
 //! - `at 30m recovery all-run pve2`: fails the story unless every guest of the plan is back on another node, and runs.
 //! - `at 5m recovery remember-forecast pve2`, and later `recovery forecast-held pve2 25`: fails the story if a guest's time
@@ -29,7 +29,18 @@ pub struct RememberedPlan {
 pub fn is_execution_event(words: &[&str]) -> bool {
     matches!(
         words,
-        ["approve" | "read" | "retry" | "stop" | "progress" | "all-run" | "remember-forecast" | "forecast-held", ..]
+        [
+            "approve"
+                | "read"
+                | "retry"
+                | "failback"
+                | "stop"
+                | "progress"
+                | "all-run"
+                | "remember-forecast"
+                | "forecast-held",
+            ..
+        ]
     )
 }
 
@@ -44,6 +55,10 @@ impl StoryRunner {
                 (RecoveryRequest::Approve { node: (*node).into(), plan }, rest.last().copied())
             }
             ["retry", guest] => (RecoveryRequest::Retry { guest: parse_guest_id(guest)? }, None),
+            ["failback", node, guests @ ..] => {
+                let guests = guests.iter().map(|guest| parse_guest_id(guest)).collect::<Result<_, _>>()?;
+                (RecoveryRequest::Failback { node: (*node).into(), guests }, None)
+            }
             ["stop", node] => (RecoveryRequest::Stop { node: (*node).into() }, None),
             [what, node, rest @ ..] => return self.inspect_plan(what, node, rest).await,
             _ => return Err("name the node or guest".to_owned()),

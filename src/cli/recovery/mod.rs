@@ -93,7 +93,18 @@ enum RecoveryCommand {
         /// The guest's ID, such as 101.
         guest: u32,
     },
-    /// Withdraw the approval for the guests that pitlane has not begun.
+    /// Move recovered guests back to their repaired node, one at a time.
+    ///
+    /// Running VMs migrate live, and containers restart. The old disks stay.
+    Failback {
+        /// The node's name, as Proxmox shows it.
+        #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
+        node: String,
+        /// Only this guest; may be repeated.
+        #[arg(long, value_name = "ID")]
+        guest: Vec<u32>,
+    },
+    /// Stop a recovery or failback before the guests that pitlane has not begun.
     Stop {
         /// The node's name, as Proxmox shows it.
         #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
@@ -220,6 +231,10 @@ pub(crate) async fn run_recovery_command(
             return approve::approve_recovery(&ServiceClient::new(global)?, &args, printer).await;
         }
         RecoveryCommand::Retry { guest } => RecoveryRequest::Retry { guest: GuestId(guest) },
+        RecoveryCommand::Failback { node, guest } => RecoveryRequest::Failback {
+            node: super::parse_node_name(&node)?,
+            guests: guest.into_iter().map(GuestId).collect(),
+        },
         RecoveryCommand::Stop { node } => RecoveryRequest::Stop { node: super::parse_node_name(&node)? },
         RecoveryCommand::Done { guest } => RecoveryRequest::Done { guest: GuestId(guest) },
         RecoveryCommand::Failed { guest, reason } => RecoveryRequest::Failed { guest: GuestId(guest), reason },
@@ -282,6 +297,12 @@ pub(crate) async fn describe_recovery_after(
             let advice = RecoveryInstruction::for_unowned_guests(&plan.unowned);
             let advice = advice.map(|advice| format!("{}\n", advice.text)).unwrap_or_default();
             return Ok(format!("{}.\n{advice}{}", plan.headline, format_plan_command(node)));
+        }
+        RecoveryRequest::Failback { node, .. } => {
+            return Ok(format!(
+                "pitlane moves the guests back to {node}, one at a time.\n{}",
+                format_plan_command(node)
+            ));
         }
         RecoveryRequest::Close { node } => {
             return Ok(format!("The recovery of {node} is closed.\nThe state of all nodes: pitlane nodes\n"));

@@ -1,6 +1,7 @@
 //! Advice for the failback after an outage: which guests the node starts when it returns, what would overwrite its old
-//! disks, and which volumes are left over.
+//! disks, and which volumes are left over. `automatic` carries out the migrations that destroy nothing.
 
+pub(super) mod automatic;
 mod migration;
 mod old_volumes;
 
@@ -121,7 +122,7 @@ pub(crate) fn failback_advice(
                 format!("Move no guest back to {} yet: {hold}. See what was written:", outage.node),
                 [format!("pitlane conversation {id}")],
             )),
-            None => all.extend(migration::migration_advice(&outage.node, &away, facts)),
+            None => all.extend(migration::migration_advice(outage, &away, cluster, facts)),
         }
         if (!all.is_empty() || outage.lines.iter().any(has_left_data_behind)) && outage.over_at.is_some() {
             all.push(

@@ -148,6 +148,9 @@ impl<'a> OutageTracker<'a> {
             }
         }
         execution::run_approved_recoveries(&mut self.outages, is_paused, facts, decision);
+        for outage in &mut self.outages {
+            failback::automatic::advance_failback(outage, is_paused, facts, decision);
+        }
         self.outages.retain(|outage| !is_outage_finished(outage, cluster, facts));
     }
 
@@ -180,6 +183,7 @@ impl<'a> OutageTracker<'a> {
         decision.records.extend(self.outages.iter().filter(|outage| !before.contains(outage)).map(Outage::to_write));
         self.outages.iter().any(|outage| {
             outage.lines.iter().any(|restore| restore.execution.run.is_some())
+                || outage.failback.is_running()
                 || ((outage.over_at.is_none() || execution::has_work_left(outage))
                     && age_at(self.view.now, outage.since) < MAX_FAST_POLLING_TIME)
         })
@@ -286,5 +290,6 @@ fn is_outage_finished(outage: &Outage, cluster: &ClusterSnapshot, facts: &Recove
     outage.over_at.is_some_and(|at| at != now)
         && !outage.has_running_power_order()
         && !outage.has_unfinished_changes()
+        && !outage.failback.is_running()
         && (outage.returned_at.is_some_and(home) || !cluster.nodes.contains_key(&outage.node))
 }

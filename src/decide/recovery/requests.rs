@@ -67,7 +67,15 @@ pub(crate) fn apply_recovery_request<'a>(
         RecoveryRequest::Retry { guest } => {
             execution::requests::retry_guest(request.outages, *guest, operator, facts, request.out)
         }
+        RecoveryRequest::Failback { node, guests } => {
+            let outage = find_newest_open_outage(request.outages, node)?;
+            failback::automatic::order_failback(outage, guests, operator, facts, request.out).map(|()| outage.case)
+        }
         RecoveryRequest::Stop { node } => {
+            let outage = find_newest_open_outage(request.outages, node)?;
+            if outage.failback.is_running() {
+                return failback::automatic::stop_failback(outage, operator, facts, request.out).map(|()| outage.case);
+            }
             let at = request.index_of_open_outage(node)?;
             execution::requests::withdraw_approval_of_queued_guests(
                 &mut request.outages[at],
@@ -102,6 +110,11 @@ pub(crate) fn apply_recovery_request<'a>(
 /// Whether the guest counts as running once the recovery is begun, although it was off when its node failed.
 pub(super) fn has_stopped_with_fault(recovery_info: &GuestRecoveryInfo, outage_start: Time) -> bool {
     recovery_info.stopped_at.is_some_and(|at| age_at(outage_start, at) < FAULT_STOP_WINDOW.0)
+}
+
+fn find_newest_open_outage<'o>(outages: &'o mut [Outage], node: &NodeName) -> Result<&'o mut Outage, String> {
+    let outage = outages.iter_mut().rev().find(|outage| &outage.node == node && !outage.response.is_closed());
+    outage.ok_or_else(|| format!("{node} has no outage; pitlane recovery lists them"))
 }
 
 /// Returns the node's case, opening one if necessary. A drain in progress becomes `Stranded`, because these guests
@@ -312,8 +325,7 @@ impl RecoveryRequestHandler<'_> {
     fn close_outage(&mut self, node: &NodeName) -> RecoveryReply {
         let view = self.facts.view;
         let cluster = view.cluster().map_err(|wait| wait.to_string())?;
-        let outage = self.outages.iter_mut().rev().find(|outage| &outage.node == node && !outage.response.is_closed());
-        let outage = outage.ok_or_else(|| format!("{node} has no outage; pitlane recovery lists them"))?;
+        let outage = find_newest_open_outage(self.outages, node)?;
         execution::requests::ensure_nothing_is_unfinished(outage)?;
         let before = outage.clone();
         outage.declared.clear();

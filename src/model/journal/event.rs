@@ -13,7 +13,7 @@ use crate::notice::{ChannelName, NoticeUrgency};
 use crate::observed::{LocateTarget, PartKey, PartSource};
 use crate::plan::MoveMethod;
 use crate::rates::DrainTimes;
-use crate::recovery::{ExecutionEvent, GuestOutcome, RestoreTest, RestoreTestEvent, VendorEntry};
+use crate::recovery::{ExecutionEvent, FailbackEvent, GuestOutcome, RestoreTest, RestoreTestEvent, VendorEntry};
 use crate::rules::ProofCheck;
 use crate::time::{Period, Time};
 use crate::wait::Wait;
@@ -408,6 +408,8 @@ pub enum JournalEvent {
     OffProofLost { node: NodeName },
     #[serde(rename = "recovery-execution")]
     RecoveryExecution { node: NodeName, progress: ExecutionEvent },
+    /// pitlane moves the guests of an outage back to their original node.
+    Failback { node: NodeName, progress: FailbackEvent },
     #[serde(rename = "guest-recovered")]
     GuestRecovered { guest: GuestId, name: String, node: NodeName, down: Period },
     #[serde(rename = "line-marked")]

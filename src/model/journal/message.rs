@@ -483,6 +483,7 @@ impl fmt::Display for JournalEvent {
             | Self::GuestsProvedOff { .. }
             | Self::OffProofLost { .. }
             | Self::RecoveryExecution { .. }
+            | Self::Failback { .. }
             | Self::GuestRecovered { .. }
             | Self::RestoreMarked { .. }
             | Self::OutageCauseGone { .. }

@@ -71,6 +71,7 @@ impl JournalEvent {
             Self::OffProofLost { node } => {
                 write!(f, "There is no longer any evidence that the guests do not run on {node}.")
             }
+            Self::Failback { progress, .. } => write!(f, "{progress}"),
             Self::RecoveryExecution { progress, .. } => write!(f, "{progress}"),
             Self::GuestRecovered { guest, name, node, down } => {
                 write!(f, "{guest} ({name}) is back on {node} after {down}.")

@@ -5,6 +5,7 @@ mod card;
 mod execution;
 mod execution_event;
 mod execution_view;
+mod failback;
 mod finding;
 mod history;
 mod losses;
@@ -34,6 +35,7 @@ pub use card::{FoundBackup, LastBackup, RecoverabilityCard, ReplicaState, Replic
 pub use execution::{GuestExecution, JobFailure, JobPurpose, JobRun, OutageExecution, ParkedConfig};
 pub use execution_event::ExecutionEvent;
 pub use execution_view::{GuestExecutionView, RecoveryApproval, RecoveryApprovalView, RecoveryOffer};
+pub use failback::{Failback, FailbackEvent, FailbackMigration};
 pub use finding::{CardColour, CardCounts, FindingKind, RecoveryFinding, explain_red_count};
 pub use history::{GuestHistory, KnownGuest};
 pub use losses::{LostDisk, RecoveryLosses};

@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use super::stored_outage::StoredOutage;
 use super::{
-    DataState, GuestExecution, GuestRecoveryInfo, NodeAvailability, OutageExecution, OutageResponse, PowerOrder,
-    RecoveryLosses, RestoreMethod, RestorePlan, RestoreProgress,
+    DataState, Failback, GuestExecution, GuestRecoveryInfo, NodeAvailability, OutageExecution, OutageResponse,
+    PowerOrder, RecoveryLosses, RestoreMethod, RestorePlan, RestoreProgress,
 };
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::record::Record;
@@ -46,6 +46,7 @@ pub struct Outage {
     /// The latest order to switch the node through its BMC.
     pub power_order: Option<PowerOrder>,
     pub execution: OutageExecution,
+    pub failback: Failback,
 }
 
 /// The recovery of one guest in an outage.
@@ -116,6 +117,7 @@ impl Outage {
             returned_at: None,
             power_order: None,
             execution: OutageExecution::default(),
+            failback: Failback::default(),
         }
     }
 

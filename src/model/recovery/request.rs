@@ -43,7 +43,13 @@ pub enum RecoveryRequest {
     Retry {
         guest: GuestId,
     },
-    /// Withdraws the approval for the guests that pitlane has not begun.
+    /// Moves these guests back to the node, or all that pitlane can move if none is named.
+    Failback {
+        node: NodeName,
+        #[serde(default)]
+        guests: Vec<GuestId>,
+    },
+    /// Withdraws the approval, or the order to move back, for the guests that pitlane has not begun.
     Stop {
         node: NodeName,
     },
@@ -84,7 +90,11 @@ impl RecoveryRequest {
             Self::Off { node, serial } => vec![node.as_str(), serial],
             Self::Retry { .. } | Self::Done { .. } | Self::Test { .. } => Vec::new(),
             Self::Failed { reason, .. } | Self::Skip { reason, .. } => vec![reason],
-            Self::PowerOff { node, .. } | Self::PowerOn { node } | Self::Stop { node } | Self::Close { node } => {
+            Self::PowerOff { node, .. }
+            | Self::PowerOn { node }
+            | Self::Failback { node, .. }
+            | Self::Stop { node }
+            | Self::Close { node } => {
                 vec![node.as_str()]
             }
             Self::Tried { from, to, .. } => vec![from, to],

@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    GuestExecution, GuestRecoveryInfo, GuestRestore, NodeAvailability, Outage, OutageExecution, OutageResponse,
-    PowerOrder, RestorePlan, RestoreProgress, RestoreResult,
+    Failback, GuestExecution, GuestRecoveryInfo, GuestRestore, NodeAvailability, Outage, OutageExecution,
+    OutageResponse, PowerOrder, RestorePlan, RestoreProgress, RestoreResult,
 };
 use crate::ids::{CaseId, NodeName, Person};
 use crate::status_page::maintenance::EtaStatus;
@@ -40,6 +40,8 @@ pub(super) struct StoredOutage {
     power_order: Option<PowerOrder>,
     #[serde(default, skip_serializing_if = "OutageExecution::is_empty")]
     execution: OutageExecution,
+    #[serde(default, skip_serializing_if = "Failback::is_empty")]
+    failback: Failback,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -87,6 +89,7 @@ impl From<StoredOutage> for Outage {
             over_at: stored.over_at,
             returned_at: stored.returned_at,
             power_order: stored.power_order,
+            failback: stored.failback,
             execution: stored.execution,
         }
     }
@@ -119,6 +122,7 @@ impl From<Outage> for StoredOutage {
             over_at: outage.over_at,
             returned_at: outage.returned_at,
             power_order: outage.power_order,
+            failback: outage.failback,
             execution: outage.execution,
             closed: outage.response.is_closed(),
         }

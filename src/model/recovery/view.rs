@@ -161,6 +161,7 @@ pub enum RecoveryAction {
     ConfirmPowerOff { node: NodeName },
     PowerOff { node: NodeName },
     PowerOn { node: NodeName },
+    Failback { node: NodeName },
     Close { node: NodeName },
     SkipGuest,
     RecordRestoreTest,

@@ -59,6 +59,7 @@ pub(crate) async fn submit_outage_form(
         },
         "power-on" => RecoveryRequest::PowerOn { node },
         "retry" => RecoveryRequest::Retry { guest },
+        "failback" => RecoveryRequest::Failback { node, guests: Vec::new() },
         "stop" => RecoveryRequest::Stop { node },
         "done" => RecoveryRequest::Done { guest },
         "failed" => RecoveryRequest::Failed { guest, reason: text },
@@ -148,6 +149,7 @@ pub(crate) fn render_instruction(
             RecoveryAction::ConfirmPowerOff { node } if *node == plan.node => Some(render_confirm_power_off_form(path)),
             RecoveryAction::PowerOff { node } if *node == plan.node => power_form(OnOff::Off),
             RecoveryAction::PowerOn { node } if *node == plan.node => power_form(OnOff::On),
+            RecoveryAction::Failback { node } if *node == plan.node => Some(render_failback_form(path)),
             RecoveryAction::Close { node } if *node == plan.node => Some(render_close_recovery_form(path)),
             _ => None,
         }
@@ -162,6 +164,13 @@ pub(crate) fn render_begin_recovery_form(recovery_path: &str) -> Markup {
     render_form_with_idempotency_key(
         &format!("{recovery_path}/begin"),
         html! { button.btn.main { "Begin the recovery" } },
+    )
+}
+
+fn render_failback_form(recovery_path: &str) -> Markup {
+    render_form_with_idempotency_key(
+        &format!("{recovery_path}/failback"),
+        html! { button.btn.main { "Move them back now" } },
     )
 }
 

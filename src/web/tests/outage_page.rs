@@ -204,6 +204,7 @@ async fn each_form_stores_its_request_for_the_roles_that_may_send_it() {
             RecoveryRequest::Approve { node: node(), plan: PlanHash(HASH.into()) },
         ),
         ("/recovery/pve3/retry", "guest=301", RecoveryRequest::Retry { guest: GuestId(301) }),
+        ("/recovery/pve3/failback", "", RecoveryRequest::Failback { node: node(), guests: Vec::new() }),
         ("/recovery/pve3/stop", "", RecoveryRequest::Stop { node: node() }),
         ("/recovery/pve3/power-on", "", RecoveryRequest::PowerOn { node: node() }),
         (

@@ -3,13 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{Guest, GuestKind, PowerState, storage_name_of_volume};
+use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, PowerState, storage_name_of_volume};
 use pitlane_model::recovery::{
-    DataState, GuestRecoveryInfo, GuestRestore, MigrationMode, RecoveryInstruction, RestoreStep,
+    DataState, GuestRecoveryInfo, GuestRestore, MigrationMode, Outage, RecoveryInstruction, RestoreStep,
 };
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::format_list;
 
+use super::automatic::automatic_failback_advice;
 use super::cloudinit_volume_left_at_home;
 use crate::ha;
 use crate::recovery::commands::{self, StepPrinter};
@@ -18,15 +19,18 @@ use crate::recovery::facts::RecoveryFacts;
 /// Returns one piece of advice per source node and warning. Proxmox passes the migration of an HA guest on to HA, so
 /// these guests get the same commands. Without a rule that prefers their original node, HA does not move them back.
 pub(crate) fn migration_advice(
-    home: &NodeName,
+    outage: &Outage,
     guests_away: &[(&GuestRestore, &Guest)],
+    cluster: &ClusterSnapshot,
     facts: &RecoveryFacts,
 ) -> Vec<RecoveryInstruction> {
+    let (home, (automatic, moved_by_pitlane)) = (&outage.node, automatic_failback_advice(outage, cluster, facts));
     let recovered = guests_away.iter().filter(|(restore, _)| restore.recovered_at().is_some());
     let (mut migrations, mut others) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
-    for (restore, listed) in recovered.clone() {
-        let now = facts.guests.get(&restore.recovery_info.guest).filter(|now| now.node == listed.node);
-        let guest = ReturningGuest { restore, listed, current: now.unwrap_or(&restore.recovery_info), home, facts };
+    for (restore, listed) in
+        recovered.clone().filter(|(restore, _)| !moved_by_pitlane.contains(&restore.recovery_info.guest))
+    {
+        let guest = ReturningGuest::new(restore, listed, home, facts);
         if guest.is_kept_away_by_ha_rule() {
             let text = format!(
                 "{} stays on {}: an HA rule prefers other nodes to {home}.",
@@ -43,7 +47,7 @@ pub(crate) fn migration_advice(
     }
     let migrations = migrations.into_iter().map(|(text, commands)| RecoveryInstruction::new(text, commands));
     let first = cloudinit_cleanup_advice(home, recovered.map(|(restore, _)| *restore), facts);
-    first.into_iter().chain(migrations).chain(others).collect()
+    first.into_iter().chain(automatic).chain(migrations).chain(others).collect()
 }
 
 /// Returns advice to delete the old cloud-init drives on `home`. The commands skip guests that are already back on that
@@ -68,16 +72,37 @@ fn cloudinit_cleanup_advice<'l>(
     (!all.is_empty()).then(|| RecoveryInstruction::new(text, commands::wrap_commands_in_shell_block(home, all)))
 }
 
-struct ReturningGuest<'a> {
+pub(super) struct ReturningGuest<'a> {
     restore: &'a GuestRestore,
-    listed: &'a Guest,
+    pub(super) listed: &'a Guest,
     /// The guest's configuration on its current node, or else the one from before the fault.
-    current: &'a GuestRecoveryInfo,
+    pub(super) current: &'a GuestRecoveryInfo,
     home: &'a NodeName,
     facts: &'a RecoveryFacts<'a>,
 }
 
-impl ReturningGuest<'_> {
+impl<'a> ReturningGuest<'a> {
+    pub(super) fn new(
+        restore: &'a GuestRestore,
+        listed: &'a Guest,
+        home: &'a NodeName,
+        facts: &'a RecoveryFacts<'a>,
+    ) -> Self {
+        let now = facts.guests.get(&restore.recovery_info.guest).filter(|now| now.node == listed.node);
+        Self { restore, listed, current: now.unwrap_or(&restore.recovery_info), home, facts }
+    }
+
+    /// A migration runs the guest's replication, even a disabled job, and that replaces the old disks on the original
+    /// node. An operator who has enabled the jobs again has given those disks up.
+    pub(super) fn why_old_disks_are_at_risk(&self) -> Option<String> {
+        let jobs = &self.current.replicas;
+        let is_read_since_the_move = self.current.node == self.listed.node;
+        let is_given_up =
+            is_read_since_the_move && !self.restore.is_from_backup() && jobs.iter().all(|job| !job.disabled);
+        (!jobs.is_empty() && !is_given_up)
+            .then(|| format!("its replication would overwrite the old disks on {}", self.home))
+    }
+
     fn is_local_storage(&self, storage: &str) -> bool {
         !self.facts.cluster.is_storage_shared(storage)
     }
@@ -116,7 +141,7 @@ impl ReturningGuest<'_> {
     }
 
     /// Why Proxmox would refuse the migration.
-    fn why_migration_would_be_refused(&self) -> Option<String> {
+    pub(super) fn why_migration_would_be_refused(&self) -> Option<String> {
         let setup = &self.current.setup;
         let has_dropped_disks = !self.restore.is_from_backup() && !self.restore.restore_plan.without.is_empty();
         if !setup.devices.is_empty() {
@@ -189,7 +214,7 @@ impl ReturningGuest<'_> {
         all
     }
 
-    fn migration_steps(&self) -> Vec<RestoreStep> {
+    pub(super) fn migration_steps(&self) -> Vec<RestoreStep> {
         let copies_disks = self.restore.restore_plan.data != DataState::Whole || self.has_local_disks();
         let how = match self.current.kind {
             _ if self.listed.power == PowerState::Stopped => MigrationMode::Offline,

@@ -1,0 +1,321 @@
+//! Moves recovered guests back to their original node with the script `pitlane-restore`, on an operator's order. It moves
+//! only guests whose migration destroys nothing; the others keep their printed commands.
+
+use std::time::Duration;
+
+use pitlane_model::ids::{GuestId, Person};
+use pitlane_model::journal::{JournalEntry, JournalEvent};
+use pitlane_model::notice::NoticeUrgency::Tell;
+use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, PowerState};
+use pitlane_model::record::Record as _;
+use pitlane_model::recovery::{
+    FailbackEvent, FailbackMigration, Outage, RecoveryAction, RecoveryInstruction, RestoreCall, RestoreCallAction,
+    RestoreJob, RestoreJobState,
+};
+use pitlane_model::state::TurnDecision;
+use pitlane_model::text::sanitize::join_into_one_line;
+use pitlane_model::text::words::format_guest_ids;
+use pitlane_model::time::{age_at, time_after};
+
+use super::migration::ReturningGuest;
+use crate::notices::case_texts::notice_text;
+use crate::recovery::capacity::RecoveryCapacity;
+use crate::recovery::execution::scripts::{read_jobs_of, why_script_is_not_used};
+use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::notices::add_recovery_notice;
+
+/// How long the node of a migration may be silent before the failback is given up.
+const SILENCE_MAX: Duration = Duration::from_secs(300);
+
+/// Accepts the order to move `named_guests` back, or all that pitlane can move if none is named.
+pub(crate) fn order_failback(
+    outage: &mut Outage,
+    named_guests: &[GuestId],
+    by: &Person,
+    facts: &RecoveryFacts,
+    decision: &mut TurnDecision,
+) -> Result<(), String> {
+    let (cluster, node) = (facts.view.cluster().map_err(|wait| wait.to_string())?, &outage.node);
+    if let Some(why) = why_no_guest_may_move(outage, cluster, facts) {
+        return Err(why);
+    } else if outage.failback.is_running() {
+        return Err(format!("guests are being moved back already; pitlane recovery {node} shows which"));
+    }
+    let refusals: Vec<_> = named_guests
+        .iter()
+        .filter_map(|guest| Some(format!("{guest}: {}", find_movable_guest(*guest, outage, cluster, facts).err()?)))
+        .collect();
+    if !refusals.is_empty() {
+        return Err(format!("pitlane cannot move {}; see pitlane recovery {node}", refusals.join("; ")));
+    }
+    let mut guests = movable_guests(outage, cluster, facts);
+    guests.retain(|guest| named_guests.is_empty() || named_guests.contains(guest));
+    if guests.is_empty() {
+        return Err(format!(
+            "there is no guest that pitlane can move back; pitlane recovery {node} shows what is left"
+        ));
+    }
+    outage.failback.failures.retain(|guest, _| !guests.contains(guest));
+    outage.failback.waiting.clone_from(&guests);
+    record_event(outage, FailbackEvent::Ordered { by: by.clone(), guests }, facts, decision);
+    Ok(())
+}
+
+pub(crate) fn stop_failback(
+    outage: &mut Outage,
+    by: &Person,
+    facts: &RecoveryFacts,
+    decision: &mut TurnDecision,
+) -> Result<(), String> {
+    if outage.failback.waiting.is_empty() {
+        return Err("the last migration of the failback has begun, and runs to its end".to_owned());
+    }
+    call_off_failback(outage, format!("{by} has stopped the failback"), facts, decision);
+    Ok(())
+}
+
+/// Drops the migrations that have not begun.
+fn call_off_failback(outage: &mut Outage, why: String, facts: &RecoveryFacts, decision: &mut TurnDecision) {
+    let guests = std::mem::take(&mut outage.failback.waiting);
+    if !guests.is_empty() {
+        record_event(outage, FailbackEvent::CalledOff { guests, why }, facts, decision);
+    }
+}
+
+/// Follows the running migration, and begins the next one.
+pub(crate) fn advance_failback(
+    outage: &mut Outage,
+    is_paused: bool,
+    facts: &RecoveryFacts,
+    decision: &mut TurnDecision,
+) {
+    let view = facts.view;
+    let Ok(cluster) = view.ensure_guests_visible().and(view.cluster()) else { return };
+    if !outage.failback.is_running() {
+        return;
+    }
+    let obstacle = why_no_guest_may_move(outage, cluster, facts);
+    if let Some(why) = &obstacle {
+        call_off_failback(outage, why.clone(), facts, decision);
+    }
+    // The next migration begins a turn later, when the list of guests shows where this one has ended.
+    if outage.failback.current.is_some() {
+        track_migration(outage, cluster, facts, decision);
+    } else if !is_paused {
+        store_next_migration(outage, cluster, facts, decision);
+    }
+    let Some(FailbackMigration { job, .. }) = outage.failback.current.as_ref().filter(|_| !is_paused) else { return };
+    if read_jobs_of(&job.node, view).is_ok_and(|reading| !reading.jobs.contains_key(&job.id)) {
+        let action = match obstacle {
+            Some(_) => RestoreCallAction::Cancel { node: job.node.clone(), id: job.id.clone() },
+            None => RestoreCallAction::Begin(job.clone()),
+        };
+        let not_after = time_after(view.now, view.rules.limits.step_for.0);
+        decision.restore_calls.push(RestoreCall { action, not_after });
+    }
+}
+
+/// What pitlane does or offers to do, and the guests that therefore need no printed commands.
+pub(super) fn automatic_failback_advice(
+    outage: &Outage,
+    cluster: &ClusterSnapshot,
+    facts: &RecoveryFacts,
+) -> (Vec<RecoveryInstruction>, Vec<GuestId>) {
+    let (node, failback) = (&outage.node, &outage.failback);
+    let is_away = |guest: &GuestId| cluster.guests.get(guest).is_some_and(|row| &row.node != node);
+    let failures = failback.failures.iter().filter(|(guest, _)| is_away(guest));
+    let mut advice: Vec<_> = failures
+        .map(|(guest, cause)| RecoveryInstruction::new(format!("Guest {guest} could not be moved back: {cause}."), []))
+        .collect();
+    let mut guests = movable_guests(outage, cluster, facts);
+    if failback.is_running() {
+        let ordered: Vec<_> = failback.ordered_guests().collect();
+        let text = format!("pitlane is moving {} back to {node}, one at a time.", format_guest_ids(&ordered));
+        advice.push(RecoveryInstruction::new(text, []));
+        guests.extend(ordered);
+    } else if !guests.is_empty() {
+        advice.push(describe_offer(&guests, outage, cluster, facts));
+    }
+    guests.retain(|guest| !failback.failures.contains_key(guest));
+    (advice, guests)
+}
+
+fn describe_offer(
+    guests: &[GuestId],
+    outage: &Outage,
+    cluster: &ClusterSnapshot,
+    facts: &RecoveryFacts,
+) -> RecoveryInstruction {
+    let node = &outage.node;
+    let is_restarted = |guest: &&GuestId| {
+        cluster.guests.get(*guest).is_some_and(|row| row.kind == GuestKind::Lxc && row.power != PowerState::Stopped)
+    };
+    let containers: Vec<_> = guests.iter().filter(is_restarted).copied().collect();
+    let mut text = format!("pitlane can move {} back to {node}. The old disks stay.", format_guest_ids(guests));
+    if !containers.is_empty() {
+        text += &format!(" Containers are restarted for it: {}.", format_guest_ids(&containers));
+    }
+    match why_no_guest_may_move(outage, cluster, facts) {
+        Some(why) => RecoveryInstruction::new(format!("{text} Not yet: {why}."), []),
+        None => RecoveryInstruction::new(text, [format!("pitlane recovery failback {node}")])
+            .with_action(RecoveryAction::Failback { node: node.clone() }),
+    }
+}
+
+fn why_no_guest_may_move(outage: &Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) -> Option<String> {
+    let (state, node) = (facts.view.state, &outage.node);
+    if let Some(why) = why_script_is_not_used(facts.view) {
+        Some(why.to_owned())
+    } else if outage.response.is_closed() {
+        Some("the recovery is closed".to_owned())
+    } else if !cluster.is_online(node) {
+        Some(format!("{node} is offline"))
+    } else if let Some(case) =
+        state.cases.iter().find(|case| &case.node == node && (case.is_holding_node() || case.schedule.date.is_none()))
+    {
+        Some(format!("case {} of {node} is open, and pitlane status shows what it waits for", case.id))
+    } else if let Some(case) = state.cases.iter().find(|case| case.is_holding_node()) {
+        Some(format!("{} is out of service for case {}", case.node, case.id))
+    } else if state.round.is_some() {
+        Some("a rolling update is unfinished, so the nodes' versions may differ".to_owned())
+    } else {
+        None
+    }
+}
+
+fn movable_guests(outage: &Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) -> Vec<GuestId> {
+    if why_script_is_not_used(facts.view).is_some() {
+        return Vec::new();
+    }
+    let guests = outage.lines.iter().map(|restore| restore.recovery_info.guest);
+    guests.filter(|guest| find_movable_guest(*guest, outage, cluster, facts).is_ok()).collect()
+}
+
+/// Returns the guest, or the reason why the script cannot move it.
+fn find_movable_guest<'a>(
+    guest: GuestId,
+    outage: &'a Outage,
+    cluster: &'a ClusterSnapshot,
+    facts: &'a RecoveryFacts<'a>,
+) -> Result<ReturningGuest<'a>, String> {
+    let restore = outage.find_restore(guest).filter(|restore| restore.recovered_at().is_some());
+    let (restore, listed) = restore.zip(cluster.guests.get(&guest)).ok_or("it was not recovered in this outage")?;
+    if listed.node == outage.node {
+        return Err(format!("it is on {} already", outage.node));
+    } else if listed.ha {
+        return Err("HA manages it".to_owned());
+    } else if restore.execution.finished_at.is_none() {
+        return Err("pitlane did not bring it back itself".to_owned());
+    }
+    let returning = ReturningGuest::new(restore, listed, &outage.node, facts);
+    match returning.why_migration_would_be_refused().or_else(|| returning.why_old_disks_are_at_risk()) {
+        Some(why) => Err(why),
+        None => Ok(returning),
+    }
+}
+
+fn store_next_migration(
+    outage: &mut Outage,
+    cluster: &ClusterSnapshot,
+    facts: &RecoveryFacts,
+    decision: &mut TurnDecision,
+) {
+    // A locked guest, as during its backup, lets the others go first.
+    let is_unlocked = |guest: &GuestId| cluster.guests.get(guest).is_none_or(|row| row.lock.is_none());
+    let index = outage.failback.waiting.iter().position(is_unlocked).unwrap_or_default();
+    let Some(guest) = outage.failback.waiting.get(index).copied() else { return };
+    outage.failback.waiting.remove(index);
+    match plan_migration(guest, outage, cluster, facts) {
+        Ok(job) => {
+            outage.failback.jobs_issued += 1;
+            outage.failback.current = Some(FailbackMigration { job, silent_since: None });
+        }
+        Err(why) => record_failure(outage, guest, &why, facts, decision),
+    }
+}
+
+fn plan_migration(
+    guest: GuestId,
+    outage: &Outage,
+    cluster: &ClusterSnapshot,
+    facts: &RecoveryFacts,
+) -> Result<RestoreJob, String> {
+    let returning = find_movable_guest(guest, outage, cluster, facts)?;
+    if let Some(lock) = &returning.listed.lock {
+        return Err(format!("it is locked ({lock})"));
+    } else if let Some(lack) = RecoveryCapacity::new(facts).memory_obstacle(returning.current, &outage.node) {
+        return Err(lack.reason);
+    }
+    Ok(RestoreJob {
+        id: format!("failback-{}-{guest}-{}", outage.since.strftime("%Y%m%d%H%M%S"), outage.failback.jobs_issued + 1),
+        node: returning.listed.node.clone(),
+        guest,
+        kind: returning.listed.kind,
+        copy: None,
+        steps: returning.migration_steps(),
+    })
+}
+
+fn track_migration(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts, decision: &mut TurnDecision) {
+    let (view, Some(migration)) = (facts.view, &mut outage.failback.current) else { return };
+    let (guest, node) = (migration.job.guest, migration.job.node.clone());
+    let failure = match read_jobs_of(&node, view) {
+        Ok(reading) => {
+            migration.silent_since = None;
+            let Some(status) = reading.jobs.get(&migration.job.id) else { return };
+            match status.state {
+                RestoreJobState::Running => return,
+                RestoreJobState::Succeeded => None,
+                RestoreJobState::Cancelled => Some("its migration was called off".to_owned()),
+                RestoreJobState::Failed | RestoreJobState::Lost => {
+                    Some(status.reason.clone().unwrap_or_else(|| format!("its job on {node} ended without a result")))
+                }
+            }
+        }
+        Err(_) if age_at(view.now, *migration.silent_since.get_or_insert(view.now)) < SILENCE_MAX => return,
+        Err(why) => {
+            // The migration may still run, so no other is begun beside it.
+            call_off_failback(outage, format!("pitlane-restore does not answer on {node}"), facts, decision);
+            Some(format!("pitlane-restore does not answer on {node} ({why}); look at that node's tasks"))
+        }
+    };
+    outage.failback.current = None;
+    let runs_at_home = |row: &Guest| row.node == outage.node && row.power == PowerState::Running;
+    match failure.filter(|_| !cluster.guests.get(&guest).is_some_and(runs_at_home)) {
+        Some(cause) => record_failure(outage, guest, &cause, facts, decision),
+        None => record_event(outage, FailbackEvent::Moved { guest, name: guest_name(guest, outage) }, facts, decision),
+    }
+}
+
+fn guest_name(guest: GuestId, outage: &Outage) -> String {
+    outage.find_restore(guest).map(|restore| restore.recovery_info.name.clone()).unwrap_or_default()
+}
+
+fn record_failure(
+    outage: &mut Outage,
+    guest: GuestId,
+    cause: &str,
+    facts: &RecoveryFacts,
+    decision: &mut TurnDecision,
+) {
+    let cause = join_into_one_line(cause).trim_end_matches('.').to_owned();
+    outage.failback.failures.insert(guest, cause.clone());
+    record_event(outage, FailbackEvent::Failed { guest, name: guest_name(guest, outage), cause }, facts, decision);
+}
+
+fn record_event(outage: &Outage, event: FailbackEvent, facts: &RecoveryFacts, decision: &mut TurnDecision) {
+    let node = &outage.node;
+    let notice = match &event {
+        FailbackEvent::Failed { guest, .. } => Some((format!("failback-{guest}"), "goes on with the other guests.")),
+        FailbackEvent::CalledOff { .. } => Some(("failback".to_owned(), "leaves these guests where they are.")),
+        FailbackEvent::Ordered { .. } | FailbackEvent::Moved { .. } => None,
+    };
+    if let Some((subject, does)) = notice {
+        let title = format!("{node}: {}", event.to_string().trim_end_matches('.'));
+        let todo = format!("see that the guests run, and what is left: pitlane recovery {node}");
+        let text = notice_text(Tell, &format!("outage/{}/{subject}", outage.key()), title, does, todo);
+        add_recovery_notice(text, Some(node), true, facts.view, decision);
+    }
+    let what = JournalEvent::Failback { node: node.clone(), progress: event };
+    decision.notes.push(JournalEntry { at: facts.view.now, case: outage.case, what });
+}

@@ -1,0 +1,83 @@
+//! What an outage stores about the guests that pitlane moves back to their original node, and the journal's entries
+//! about them.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::RestoreJob;
+use crate::ids::{GuestId, Person};
+use crate::text::words::format_guest_ids;
+use crate::time::Time;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct Failback {
+    /// The guests whose migration was ordered and has not begun, in order.
+    pub waiting: Vec<GuestId>,
+    /// Guests move one at a time, so that each finds the memory that was checked for it.
+    pub current: Option<FailbackMigration>,
+    /// The number of job IDs that the failback has used.
+    pub jobs_issued: u32,
+    /// Why a guest's last migration failed.
+    pub failures: BTreeMap<GuestId, String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FailbackMigration {
+    pub job: RestoreJob,
+    /// Since when the job's node has not answered.
+    pub silent_since: Option<Time>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "kind")]
+pub enum FailbackEvent {
+    Ordered {
+        by: Person,
+        guests: Vec<GuestId>,
+    },
+    Moved {
+        guest: GuestId,
+        name: String,
+    },
+    Failed {
+        guest: GuestId,
+        name: String,
+        cause: String,
+    },
+    /// These migrations were not begun, and need a new order.
+    CalledOff {
+        guests: Vec<GuestId>,
+        why: String,
+    },
+}
+
+impl Failback {
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    pub fn is_running(&self) -> bool {
+        self.current.is_some() || !self.waiting.is_empty()
+    }
+
+    /// The guests that are moving or waiting to move, in order.
+    pub fn ordered_guests(&self) -> impl Iterator<Item = GuestId> {
+        self.current.iter().map(|migration| migration.job.guest).chain(self.waiting.iter().copied())
+    }
+}
+
+impl fmt::Display for FailbackEvent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Ordered { by, guests } => write!(f, "{by} has pitlane move {} back.", format_guest_ids(guests)),
+            Self::Moved { guest, name } => write!(f, "{guest} ({name}) has moved back to its original node."),
+            Self::Failed { guest, name, cause } => write!(f, "{guest} ({name}) could not be moved back: {cause}."),
+            Self::CalledOff { guests, why } => {
+                write!(f, "pitlane does not move {} back: {why}.", format_guest_ids(guests))
+            }
+        }
+    }
+}
