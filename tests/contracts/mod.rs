@@ -57,6 +57,7 @@ mod pve_summaries;
 mod pve_timelines;
 mod pve_writes;
 mod redfish_monitor;
+mod redfish_power;
 pub mod redfish_server;
 mod refusal_recordings;
 mod restore_script;

@@ -4,6 +4,7 @@
 
 mod alarm_chain;
 mod alertmanager_real;
+mod bmc_power;
 mod bmc_real;
 mod ceph_key;
 mod ceph_real;
@@ -36,6 +37,7 @@ mod postgres_tls;
 mod proxmox_9_3;
 mod proxy;
 mod recovery;
+mod recovery_power;
 mod redmine_real;
 mod rights;
 mod rounds;

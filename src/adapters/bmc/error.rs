@@ -44,6 +44,8 @@ pub enum BmcError {
          in {0}, or after a reload"
     )]
     LoginPaused(Period),
+    #[error("the BMC does not accept the power account; check its user and password_file")]
+    PowerLoginRefused,
     #[error("the BMC wants a licence for {path}{why}")]
     Licence { path: String, why: String },
     #[error("the BMC's account lacks the right to read {path}{why}")]
@@ -93,6 +95,7 @@ impl From<BmcError> for PortError {
             | BmcError::LoginPaused(_)
             | BmcError::Licence { .. }
             | BmcError::Forbidden { .. }
+            | BmcError::PowerLoginRefused
             | BmcError::OtherMachine
             | BmcError::NoLocatorLed(_)
             | BmcError::EventLogFull => Self::Refused(text),

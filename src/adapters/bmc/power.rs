@@ -61,16 +61,25 @@ impl PowerAccount {
             Self::Ipmi(ipmi) => ipmi.switch_power(serial, to).await,
         };
         outcome.unwrap_or_else(|error| PowerCallOutcome::Rejected {
-            why: format!("{}; nothing was sent", describe_error(error)),
+            why: format!("{}; nothing was sent", describe_error(name_refused_account(error))),
         })
     }
 
     /// Does everything that precedes a command, and switches nothing.
     pub(super) async fn check_without_switching(&self, serial: &str) -> Result<(), BmcError> {
-        match self {
+        let checked = match self {
             Self::Redfish(config) => RedfishClient::for_power_account(config)?.check_power_account(serial).await,
             Self::Ipmi(ipmi) => ipmi.check_power_account(serial).await,
-        }
+        };
+        checked.map_err(name_refused_account)
+    }
+}
+
+/// The usual message speaks of the reading account, and of a pause that a session for one call does not have.
+fn name_refused_account(error: BmcError) -> BmcError {
+    match error {
+        BmcError::LoginPaused(_) | BmcError::Unauthorised { .. } => BmcError::PowerLoginRefused,
+        other => other,
     }
 }
 

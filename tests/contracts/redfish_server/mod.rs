@@ -4,6 +4,7 @@
 //! recording. A server is one task and a few kilobytes, and the module needs no other test code, so that a benchmark
 //! can include it and start hundreds.
 
+mod power;
 mod requests;
 mod vendors;
 
@@ -12,6 +13,7 @@ use std::net::SocketAddr;
 use std::sync::{Arc, LazyLock, Mutex, MutexGuard};
 
 use pitlane::net::tls::CertificateFingerprint;
+pub use power::{POWER_PASSWORD, POWER_USER};
 use rustls::ServerConfig;
 use rustls::pki_types::PrivateKeyDer;
 use serde_json::Value;
@@ -73,6 +75,7 @@ pub struct ServedBmc {
     pub basic_requests: usize,
     /// The method and target of each request.
     pub requests: Vec<String>,
+    pub power: power::ServedPower,
     next_entry_id: usize,
     /// The BMC's clock, in seconds after a day long ago. Each log entry advances it.
     clock: i64,
@@ -103,6 +106,7 @@ impl RedfishServer {
             wrong_passwords: 0,
             basic_requests: 0,
             requests: Vec::new(),
+            power: power::ServedPower::default(),
             next_entry_id: 1,
             clock: 0,
         }));

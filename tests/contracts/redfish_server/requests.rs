@@ -1,4 +1,4 @@
-//! Answers the requests to a served BMC. Its account may only read and log in.
+//! Answers the requests to a served BMC. Its first account may only read and log in.
 
 use std::convert::Infallible;
 use std::sync::{Arc, Mutex};
@@ -11,7 +11,7 @@ use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use serde_json::{Value, json};
 
-use super::{BrokenAnswer, SESSIONS, ServedBmc, ServedVendor, USER};
+use super::{BrokenAnswer, POWER_PASSWORD, POWER_USER, SESSIONS, ServedBmc, ServedVendor, USER};
 
 pub(super) async fn handle_request(
     State(state): State<Arc<Mutex<ServedBmc>>>,
@@ -23,7 +23,9 @@ pub(super) async fn handle_request(
     let response = {
         let mut bmc = state.lock().expect("no panic while held");
         bmc.requests.push(format!("{method} {uri}"));
-        (!bmc.hangs).then(|| bmc.answer_request(&method, &uri, &headers, &body))
+        let commands = bmc.power.commands.len();
+        let response = (!bmc.hangs).then(|| bmc.answer_request(&method, &uri, &headers, &body));
+        response.filter(|_| !bmc.power.hangs || bmc.power.commands.len() == commands)
     };
     match response {
         Some(response) => response,
@@ -45,6 +47,11 @@ impl ServedBmc {
         {
             self.open_sessions.remove(&id);
             return StatusCode::NO_CONTENT.into_response();
+        }
+        if method == Method::POST
+            && let Some(status) = self.answer_reset(path, session_of(headers), body)
+        {
+            return status.into_response();
         }
         if method != Method::GET {
             return StatusCode::FORBIDDEN.into_response();
@@ -68,7 +75,8 @@ impl ServedBmc {
 
     fn open_session(&mut self, body: &[u8]) -> Response {
         let account: Value = serde_json::from_slice(body).expect("a login is JSON");
-        if account["UserName"] != USER || account["Password"] != self.password.as_str() {
+        let is_power_account = account["UserName"] == POWER_USER && account["Password"] == POWER_PASSWORD;
+        if !is_power_account && (account["UserName"] != USER || account["Password"] != self.password.as_str()) {
             self.wrong_passwords += 1;
             if self.vendor == ServedVendor::Hpe {
                 let message =
@@ -82,6 +90,7 @@ impl ServedBmc {
         }
         self.logins += 1;
         self.open_sessions.insert(self.logins);
+        self.power.sessions.extend(is_power_account.then_some(self.logins));
         // HPE's BMCs give the session's address with their own host name, which the client may not know.
         let host = if self.vendor == ServedVendor::Hpe { "https://localhost:1" } else { "" };
         let headers = [
@@ -98,10 +107,7 @@ impl ServedBmc {
             *(if is_right { &mut self.basic_requests } else { &mut self.wrong_passwords }) += 1;
             return is_right;
         }
-        let session = headers
-            .get("x-auth-token")
-            .and_then(|token| token.to_str().ok()?.strip_prefix("token-")?.parse::<usize>().ok());
-        session.is_some_and(|id| self.open_sessions.contains(&id))
+        session_of(headers).is_some_and(|id| self.open_sessions.contains(&id))
     }
 
     fn expand_collection(&self, path: &str, expand: &str) -> Result<Value, StatusCode> {
@@ -138,6 +144,10 @@ impl ServedBmc {
         }
         Ok(page)
     }
+}
+
+fn session_of(headers: &HeaderMap) -> Option<usize> {
+    headers.get("x-auth-token")?.to_str().ok()?.strip_prefix("token-")?.parse().ok()
 }
 
 impl BrokenAnswer {

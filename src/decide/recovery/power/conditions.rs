@@ -194,7 +194,16 @@ impl<'a> PowerConditions<'a> {
         let guests_where = |condition: &dyn Fn(&GuestRestore) -> bool| -> Vec<GuestId> {
             outage.lines.iter().filter(|line| condition(line)).map(|line| line.recovery_info.guest).collect()
         };
-        let half_recovered = guests_where(&is_recovery_under_way);
+        let in_jobs = guests_where(&|line| {
+            line.execution.has_unfinished_changes() || (line.progress.is_open() && line.execution.is_queued())
+        });
+        if !in_jobs.is_empty() {
+            return Err(format!(
+                "pitlane is recovering {}; wait for that, or withdraw the approval: pitlane recovery stop {node}",
+                format_guest_ids(&in_jobs)
+            ));
+        }
+        let half_recovered = guests_where(&|line| line.progress.is_open() && line.progress.started_at().is_some());
         if !half_recovered.is_empty() {
             return Err(format!(
                 "the recovery of {} has begun and not ended; finish or skip it first: pitlane recovery {node}",
@@ -237,8 +246,4 @@ impl<'a> PowerConditions<'a> {
     fn manual_policy(&self) -> Option<&'a Policy> {
         self.facts.view.rules.find_policy(&MANUAL_POLICY.into())
     }
-}
-
-fn is_recovery_under_way(line: &GuestRestore) -> bool {
-    line.progress.is_open() && line.progress.started_at().is_some()
 }

@@ -1,0 +1,60 @@
+//! Switches the power of OpenIPMI's simulator through FreeIPMI.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use pitlane::adapters::bmc::{BmcAdapter, BmcConfig, IpmiConfig, PowerLogin};
+use pitlane::model::ids::NodeName;
+use pitlane::model::recovery::{PowerCallOutcome, PowerReading};
+use pitlane::model::seen::Seen;
+use pitlane::model::step::OnOff;
+use pitlane::ports::BmcPort;
+
+use crate::end_to_end::lab::{LabEnvironment, RealClock, poll_until};
+
+const SERIAL: &str = "SER-BOARD-1";
+
+fn new_adapter(lab: &LabEnvironment, reading_user: &str, power_user: &str) -> BmcAdapter {
+    let config = IpmiConfig {
+        address: lab.get_fact("ipmi"),
+        user: lab.get_fact(reading_user),
+        password: lab.get_fact("password"),
+        cipher_suite: None,
+        workarounds: vec!["opensesspriv".to_owned()],
+        programs: None,
+    };
+    let login = PowerLogin { user: lab.get_fact(power_user), password: lab.get_fact("password") };
+    let (nodes, logins) = ([("pve1".into(), BmcConfig::Ipmi(config))], [("pve1".into(), login)]);
+    BmcAdapter::with_power_logins(nodes.into(), logins.into(), lab.work_dir().join("private"), Arc::new(RealClock))
+        .expect("a good configuration")
+}
+
+async fn await_reading(bmcs: &BmcAdapter, serial: &str) -> Option<PowerReading> {
+    let (node, is_known) = (NodeName::from("pve1"), |seen: &Seen<PowerReading>| seen.last_value().is_some());
+    let seen =
+        poll_until("the BMC answers", Duration::from_secs(20), || bmcs.observe_power(&node, serial), is_known).await;
+    seen.last_value().copied()
+}
+
+#[tokio::test]
+async fn ipmi_switches_only_the_right_server_and_only_with_an_operators_account() {
+    let lab = LabEnvironment::start("bmc-lab", &["--only", "ipmi", "--power", "on"]);
+    let (bmcs, node) = (new_adapter(&lab, "user", "power_user"), NodeName::from("pve1"));
+    bmcs.check_power_account(&node, SERIAL).await.expect("a good account");
+
+    let outcome = bmcs.switch_power(&node, "SER-BOARD-2", OnOff::Off).await;
+    assert!(matches!(&outcome, PowerCallOutcome::Rejected { why } if why.contains("serial number")), "{outcome:?}");
+    assert_eq!(await_reading(&bmcs, "SER-BOARD-2").await, Some(PowerReading::OtherMachine));
+
+    let swapped = new_adapter(&lab, "power_user", "user");
+    let why = swapped.check_power_account(&node, SERIAL).await.expect_err("the level USER is not enough");
+    assert!(why.to_string().contains("privilege"), "{why}");
+    let outcome = swapped.switch_power(&node, SERIAL, OnOff::Off).await;
+    assert!(matches!(&outcome, PowerCallOutcome::Rejected { why } if why.contains("privilege")), "{outcome:?}");
+    assert_eq!(await_reading(&swapped, SERIAL).await, Some(PowerReading::Known(OnOff::On)), "nothing was switched");
+
+    for state in [OnOff::Off, OnOff::Off, OnOff::On] {
+        assert_eq!(bmcs.switch_power(&node, SERIAL, state).await, PowerCallOutcome::Accepted);
+        assert_eq!(await_reading(&bmcs, SERIAL).await, Some(PowerReading::Known(state)));
+    }
+}
