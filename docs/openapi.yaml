@@ -1054,6 +1054,7 @@ components:
         even_if_online: {type: boolean, description: Allows power-off for a node that is online and has lost a storage}
         stop_guests: {type: array, items: {type: integer}, description: The healthy guests that power-off may stop}
         plan: {type: string, minLength: 12, description: The hash of the recovery plan that is approved}
+        guests: {type: array, items: {type: integer}, description: "The guests that failback moves; empty for all"}
         from: {type: string}
         to: {type: string}
         took: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}

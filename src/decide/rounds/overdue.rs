@@ -1,5 +1,5 @@
 //! Detects a round's work that takes too long: a node that stays down, does not reboot, or makes no progress. A person
-//! is then called; pitlane never switches power and never ends a job.
+//! is then called; a round never switches power and never ends a job.
 
 use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::rounds::{NodeWork, WorkStage};

@@ -51,6 +51,7 @@ pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("Switch the node on again", "pitlane recovery power-on pve3"),
     ("Let pitlane bring the guests back", "pitlane recovery approve pve3 --plan 3f9c2a71b0de --wait"),
     ("Repeat a guest's failed recovery", "pitlane recovery retry 304"),
+    ("Move the guests back to the repaired node", "pitlane recovery failback pve3"),
     ("Begin no further guest", "pitlane recovery stop pve3"),
     ("Mark a guest as recovered", "pitlane recovery done 304"),
     ("Switch to the guest's next backup", r#"pitlane recovery failed 304 --reason "does not boot""#),
