@@ -5,7 +5,7 @@ use pitlane_model::recovery::{BackupSearch, MigrationMode};
 
 use super::faults::SimBackupSetting;
 use super::*;
-use crate::world::{GIB, PartitionKind};
+use crate::world::{GIB, PartitionKind, SimGuest};
 
 const VM: GuestId = GuestId(101);
 const OTHER_VM: GuestId = GuestId(102);
