@@ -4,9 +4,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
 
-use super::{RecoveryApproval, RestoreJob, RestorePlan, RestoreStep};
+use super::{GuestRestore, Outage, RecoveryApproval, RestoreJob, RestoreMethod, RestorePlan, RestoreStep};
 use crate::ids::{NodeName, Person, PlanHash};
+use crate::text::hex;
 use crate::time::Time;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -123,10 +125,26 @@ impl JobRun {
     }
 }
 
+impl Outage {
+    /// The hash for an approval of these guests. It covers what is done to each; the order, times and forecasts may change.
+    pub fn approval_hash(&self, guests: &[&GuestRestore]) -> PlanHash {
+        let effects: BTreeMap<_, _> = guests
+            .iter()
+            .map(|GuestRestore { recovery_info, restore_plan: plan, .. }| (recovery_info.guest, plan.effect()))
+            .collect();
+        let bytes = serde_json::to_vec(&(&self.node, self.since, effects)).expect("names and times always serialise");
+        PlanHash(hex::encode(Sha256::digest(bytes)))
+    }
+}
+
 impl RestorePlan {
+    fn effect(&self) -> (&RestoreMethod, Option<&NodeName>, &[String]) {
+        (&self.way, self.target.as_ref(), &self.without)
+    }
+
     /// Whether an approval of one plan covers the other. Times and notes do not count.
     pub fn has_same_effect_as(&self, other: &Self) -> bool {
-        (&self.way, &self.target, &self.without) == (&other.way, &other.target, &other.without)
+        self.effect() == other.effect()
     }
 }
 

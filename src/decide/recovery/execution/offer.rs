@@ -1,11 +1,9 @@
 //! Decides which guests pitlane can bring back, and keeps each approval tied to the plan that was shown.
 
-use pitlane_model::ids::{GuestId, PlanHash};
+use pitlane_model::ids::GuestId;
 use pitlane_model::observed::storage_name_of_volume;
 use pitlane_model::recovery::{ExecutionEvent, GuestRestore, Outage, RestoreMethod, RestorePlan};
 use pitlane_model::state::TurnDecision;
-use pitlane_model::text::hex;
-use sha2::{Digest as _, Sha256};
 
 use super::{jobs, notices, scripts};
 use crate::recovery::backup_reading::is_waiting_for_backups;
@@ -97,19 +95,6 @@ pub(super) fn ensure_approvable(outage: &Outage, facts: &RecoveryFacts) -> Resul
     }
 }
 
-/// Covers what is done to which guest. The order, times and forecasts may change without a new approval.
-pub(super) fn hash_of_plan(outage: &Outage, guests: &[&GuestRestore]) -> PlanHash {
-    let mut effects: Vec<_> = guests
-        .iter()
-        .map(|GuestRestore { recovery_info, restore_plan: plan, .. }| {
-            (recovery_info.guest, &plan.way, &plan.target, &plan.without)
-        })
-        .collect();
-    effects.sort_by_key(|(guest, ..)| *guest);
-    let bytes = serde_json::to_vec(&(&outage.node, outage.since, effects)).expect("names and times always serialise");
-    PlanHash(hex::encode(Sha256::digest(bytes)))
-}
-
 pub(super) fn guest_ids(guests: &[&GuestRestore]) -> Vec<GuestId> {
     guests.iter().map(|restore| restore.recovery_info.guest).collect()
 }
@@ -167,7 +152,7 @@ pub(super) fn announce_further_offer(outage: &mut Outage, facts: &RecoveryFacts,
     if waiting.iter().all(|restore| restore.execution.is_offer_announced) {
         return;
     }
-    let (hash, guests) = (hash_of_plan(outage, &waiting), guest_ids(&waiting));
+    let (hash, guests) = (outage.approval_hash(&waiting), guest_ids(&waiting));
     for restore in outage.lines.iter_mut().filter(|restore| guests.contains(&restore.recovery_info.guest)) {
         restore.execution.is_offer_announced = true;
     }

@@ -41,7 +41,7 @@ pub(crate) fn check_approval(
             outage.execution.approvals.last().map(|last| format!("{} has approved the plan already, and ", last.by));
         return Err(format!("{}no guest waits for an approval; see pitlane recovery {node}", by.unwrap_or_default()));
     }
-    let hash = offer::hash_of_plan(shown, &guests);
+    let hash = shown.approval_hash(&guests);
     hash.verify_starts_with(hash_prefix.as_str()).map_err(|why| format!("{why}: pitlane recovery {node}"))?;
     let first_approver = first_approver_of(&hash, outage).filter(|_| needs_second_person(node, facts.view)).cloned();
     ensure_other_person(&facts.view.rules.people, approver, &first_approver, "approved first")?;

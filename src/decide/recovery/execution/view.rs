@@ -36,7 +36,7 @@ pub(crate) fn build_approval_view(
     let why_no_offer = offer::ensure_approvable(outage, facts).err().filter(|_| may_follow);
     let offer = (!guests.is_empty() && why_no_offer.is_none()).then(|| {
         let (hash, times) =
-            (offer::hash_of_plan(outage, &guests), forecast_recovery(outage, earlier_outages, facts.view.now, facts));
+            (outage.approval_hash(&guests), forecast_recovery(outage, earlier_outages, facts.view.now, facts));
         let mut running = guests.iter().filter(|restore| restore.recovery_info.runs);
         RecoveryOffer {
             first_approver: requests::first_approver_of(&hash, outage).cloned(),
