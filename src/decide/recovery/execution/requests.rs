@@ -54,7 +54,7 @@ pub(super) fn first_approver_of<'o>(hash: &PlanHash, outage: &'o Outage) -> Opti
 }
 
 /// The policy `manual` governs what people ask for. The policy of the node's case can demand a second person too.
-fn needs_second_person(node: &NodeName, view: &DecisionView) -> bool {
+pub(crate) fn needs_second_person(node: &NodeName, view: &DecisionView) -> bool {
     let cases = view.state.cases.iter().filter(|case| &case.node == node);
     let mut policies =
         cases.filter_map(|case| view.case_policy(case).ok()).chain(view.rules.find_policy(&MANUAL_POLICY.into()));

@@ -105,11 +105,6 @@ impl<'a> PowerConditions<'a> {
         cluster.is_online(self.node) || second.is_some_and(|second| second.is_online(self.node))
     }
 
-    pub(super) fn needs_two_people(&self) -> bool {
-        let of_case = self.open_case().and_then(|case| self.facts.view.case_policy(case).ok());
-        of_case.into_iter().chain(self.manual_policy()).any(|policy| policy.respond.second_person)
-    }
-
     /// The running guests that the outage has not hit: those on the node, and those that use a storage which the node or
     /// one of its guests serves.
     pub(super) fn healthy_guests_that_would_stop(&self) -> BTreeSet<GuestId> {
@@ -199,7 +194,7 @@ impl<'a> PowerConditions<'a> {
         });
         if !in_jobs.is_empty() {
             return Err(format!(
-                "pitlane is recovering {}; wait for that, or withdraw the approval: pitlane recovery stop {node}",
+                "pitlane is recovering {}; pitlane recovery {node} shows how that stands",
                 format_guest_ids(&in_jobs)
             ));
         }

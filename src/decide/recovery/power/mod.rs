@@ -20,6 +20,7 @@ use pitlane_model::step::OnOff;
 use pitlane_model::time::{Period, time_after};
 pub(super) use progress::advance_power_order;
 
+use super::execution::requests::needs_second_person;
 use super::facts::RecoveryFacts;
 use super::outages::record_outage_event;
 use crate::second_person::ensure_other_person;
@@ -71,7 +72,6 @@ pub(super) fn accept_power_request(
     let conditions = PowerConditions::new(node, outage.as_deref(), facts).with_pause_of_this_turn(decision);
     conditions.ensure_no_order_is_running()?;
     let may_stop = conditions.ensure_allowed(request.to, request.may_stop.as_ref())?;
-    let needs_two_people = conditions.needs_two_people();
     let outage = outage.ok_or_else(|| conditions::describe_missing_outage(node))?;
 
     // Requests are answered oldest first, so the first one without a reply is this one.
@@ -93,7 +93,7 @@ pub(super) fn accept_power_request(
             power_state_name(request.to)
         ));
     }
-    if needs_two_people {
+    if needs_second_person(node, view) {
         apply_two_person_rule(&mut order, outage.power_order.as_ref(), view)?;
     }
     // An unreported outage is dropped when its cause ends, and the order would vanish with it.
