@@ -39,6 +39,11 @@ Kubernetes: a policy sees the port of its pods, which need not be the port in th
 {{- range dig "hand" "members" list . }}
 {{ include "pitlane.rule" (dict "host" .address "port" (.port | default 22)) }}
 {{- end }}
+{{- range dig "backup_servers" list . }}
+{{- if not .url }}
+{{ include "pitlane.rule" (dict "host" (trimAll "[]" .server) "port" (.port | default 8007)) }}
+{{- end }}
+{{- end }}
 {{- if dig "ceph" "client" false . }}
 # Ceph's monitors and managers.
 - ports: [{port: 3300, protocol: TCP}, {port: 6789, protocol: TCP}, {port: 6800, endPort: 7568, protocol: TCP}]

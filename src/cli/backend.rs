@@ -16,7 +16,7 @@ use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::notice::ChannelName;
 use pitlane_model::observed::maintenance_api::MaintenanceCallSupport;
 use pitlane_model::observed::token_expiry::TokenExpiry;
-use pitlane_model::observed::{HelperVersion, TokenPrivileges};
+use pitlane_model::observed::{HelperVersion, StorageDefinition, TokenPrivileges};
 use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::seen::PortError;
 use pitlane_ports::ArchivePort;
@@ -126,10 +126,25 @@ pub struct Diagnosis {
     /// The names of firing alerts about members that Alertmanager does not route to pitlane. It is filled only if the
     /// configured receiver gets no alerts at all.
     pub unrouted_alerts: BTreeSet<String>,
+    /// `None` if the storages cannot be read.
+    pub backups: Option<BackupChecks>,
     /// What `customers.url` serves, with the notes about it.
     pub customer_list: Option<(pitlane_config::TableReport, Vec<pitlane_config::Mistake>)>,
     /// Whether `pitlane-restore` answers on each node; empty without `hand.restore_key`.
     pub restore_scripts: Vec<(NodeName, Result<(), PortError>)>,
+}
+
+/// The result of listing the backups of every storage.
+pub struct BackupChecks {
+    /// The node whose local storages have no `@NODE` in their names.
+    pub node: NodeName,
+    pub privileges: TokenPrivileges,
+    /// The storages that may hold backups.
+    pub stores: BTreeMap<String, StorageDefinition>,
+    /// The storages that fell back on Proxmox's API, each with the failure of its other source.
+    pub failed_sources: BTreeMap<String, PortError>,
+    /// What the token for each Backup Server may do beyond auditing.
+    pub excess_privileges: BTreeMap<String, Vec<String>>,
 }
 
 /// What Proxmox says about the token's expiry and about HA maintenance through its API.

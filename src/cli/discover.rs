@@ -7,13 +7,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
 
 use pitlane_model::ids::NodeName;
+use pitlane_model::observed::BackupDatastore;
 use pitlane_model::rules::DeclaredLocation;
 use serde_json::json;
 
 use super::Printer;
 use super::args::DiscoverArgs;
 use super::exit::CliError;
-use super::init::MonitorSetup;
+use super::init::{MonitorSetup, backup_access};
 
 /// What was discovered about a cluster, independent of Proxmox's wire formats.
 #[derive(Clone, Debug, PartialEq, Eq, serde::Serialize)]
@@ -30,6 +31,9 @@ pub struct DiscoveredCluster {
     pub ceph: DiscoveredCeph,
     /// The privileges that a drain needs and the API token lacks, each with the Proxmox path on which it is needed.
     pub lacking: Vec<(String, String)>,
+    /// The storages that may hold backups, each with its datastore if it is on a Backup Server; `None` if they could not
+    /// be read.
+    pub backup_storages: Option<BTreeMap<String, Option<BackupDatastore>>>,
 }
 
 /// Why a cluster could not be discovered.
@@ -70,6 +74,10 @@ pub enum DiscoveredCeph {
 pub(crate) struct ExistingSetup {
     /// Whether `secrets/hand` and `known_hosts` exist.
     pub helper: bool,
+    /// Whether `secrets/restore` exists, and the nodes have the restore script.
+    pub restore_key: bool,
+    /// The files with tokens for Backup Servers that exist.
+    pub backup_token_files: BTreeSet<String>,
     /// Whether `secrets/ceph.client.pitlane.keyring` and `ceph.conf` exist.
     pub ceph_key: bool,
     /// Whether `tokens.yaml` exists.
@@ -181,12 +189,15 @@ pub(crate) fn render_config_yaml(
     });
     line("");
     let off = if existing.helper { "" } else { "# " };
-    line("# The root helper does what the API cannot: HA maintenance.");
+    line("# The root helper does what the API cannot: HA maintenance. It also lists the backups.");
     if !existing.helper {
         line("# docs/reference/permissions.md#helper makes its key.");
     }
     line(&format!("{off}hand:"));
     line(&format!("{off}  key: secrets/hand"));
+    if existing.restore_key {
+        line(&format!("{off}  restore_key: secrets/restore"));
+    }
     line(&format!("{off}  known_hosts: known_hosts"));
     line(&format!("{off}  members:"));
     for (node, address) in &discovered.nodes {
@@ -194,6 +205,9 @@ pub(crate) fn render_config_yaml(
         line(&format!("{off}    - {{node: {node}, address: {address:?}}}"));
     }
     line("");
+    if let Some(storages) = &discovered.backup_storages {
+        backup_access::render_config_lines(storages, &existing.backup_token_files).iter().for_each(|text| line(text));
+    }
     for text in render_ceph_section(&discovered.ceph, existing) {
         line(&text);
     }
@@ -286,6 +300,7 @@ mod tests {
             ha_guests: Some(12),
             ceph,
             lacking: vec![("VM.Migrate".into(), "/vms".into())],
+            backup_storages: None,
         }
     }
 

@@ -2,6 +2,7 @@
 //! be removed, and what could be added, including after an upgrade. It only reads, whereas `config check --send` also
 //! sends a notice to each channel.
 
+mod backups;
 mod privileges;
 mod proxmox_api;
 mod restore_script;
@@ -135,6 +136,7 @@ async fn add_external_system_findings(
         proxmox_api: api_checks,
         pins,
         unrouted_alerts: unrouted,
+        backups: backup_checks,
         customer_list,
         restore_scripts,
     } = backend.diagnose_systems(config).await;
@@ -144,10 +146,14 @@ async fn add_external_system_findings(
     if let (Some(checks), Some(Ok(_))) = (&api_checks, &rights) {
         proxmox_api::add_proxmox_api_findings(checks, config.helper.is_some(), findings);
     }
+    if let Some(checks) = &backup_checks {
+        backups::add_backup_findings(checks, config, findings);
+    }
+    let lists_backups = backup_checks.as_ref().is_none_or(backups::is_any_list_left_to_proxmox);
     let DoctorFindings { works, missing, expiring, too_much, could_be_added, .. } = findings;
     match rights {
         Some(Ok(found)) => {
-            let lacking = granted.map(|granted| privileges::find_lacking_privileges(config, &granted));
+            let lacking = granted.map(|granted| privileges::find_lacking_privileges(config, &granted, lists_backups));
             if found.lacks.is_empty() && lacking.as_ref().is_some_and(|all| !all.iter().any(|one| one.needed)) {
                 works.push("Proxmox answers, and the token may do all that is needed".to_owned());
             }

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use std::{fs, io};
 
 use bundled::BundledFile;
-pub(crate) use bundled::HELPER_SCRIPT;
+pub(crate) use bundled::{HELPER_SCRIPT, bundled_files};
 use clap::Args;
 use pitlane_model::impl_to_json;
 use serde::Serialize;
@@ -46,7 +46,7 @@ struct FileWriteFailure {
 }
 
 pub(crate) fn run_files_command(args: &FilesArgs, printer: Printer) -> CliResult {
-    let all = bundled::bundled_files();
+    let all = bundled_files();
     let Some(dir) = &args.dir else {
         printer.print_result(&all, || render_file_list(&all));
         return Ok(CliExit::Done);

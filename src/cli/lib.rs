@@ -66,7 +66,8 @@ pub use args::{
     StoreCommand, expand_drain_flag,
 };
 pub use backend::{
-    CommandOutput, ConnectionTestResults, Diagnosis, LocalBackend, ProxmoxApiChecks, SystemChecks, TicketCheckResult,
+    BackupChecks, CommandOutput, ConnectionTestResults, Diagnosis, LocalBackend, ProxmoxApiChecks, SystemChecks,
+    TicketCheckResult,
 };
 pub use case_ref::CaseRef;
 pub use complete::handle_completion_request;

@@ -22,7 +22,7 @@ pub struct BackupServerSettings {
     pub port: u16,
     /// Where pitlane reaches the server, if not at the address that the nodes use.
     #[schemars(extend("format" = "https-url", "examples" = ["https://198.51.100.50:8007"], "pages" = ["/api2", "/api2/json"]))]
-    pub url: Option<String>,
+    url: Option<String>,
     /// A file with the API token on one line: `USER@REALM!NAME:SECRET`. The token needs only the role DatastoreAudit.
     token_file: Secret,
     /// The SHA-256 fingerprint of the only certificate to accept.
@@ -35,6 +35,16 @@ pub struct BackupServerSettings {
 }
 
 impl BackupServerSettings {
+    /// Where pitlane reaches the server, without a trailing slash.
+    pub fn base_url(&self) -> String {
+        let host = self.server.trim_matches(['[', ']']);
+        match &self.url {
+            Some(url) => url.trim_end_matches('/').to_owned(),
+            None if host.contains(':') => format!("https://[{host}]:{}", self.port),
+            None => format!("https://{host}:{}", self.port),
+        }
+    }
+
     /// The token as the server expects it, `USER@REALM!NAME:SECRET`.
     pub fn api_token(&self) -> String {
         normalize_token(&self.token_file.0).unwrap_or_default()

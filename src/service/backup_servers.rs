@@ -15,7 +15,7 @@ pub(super) fn build_backup_servers(config: &ClusterConfig) -> Result<Option<Back
         servers.push(BackupServerConfig {
             server: settings.server.clone(),
             port: settings.port,
-            url: settings.url.clone(),
+            url: settings.base_url(),
             token: settings.api_token(),
             trust: has_own_trust.then_some(trust),
             answer_bytes_max: BACKUP_LIST_BYTES_MAX,

@@ -69,6 +69,10 @@ pub(crate) async fn discover_cluster(
             .collect(),
         _ => Vec::new(),
     };
+    let backup_storages = pve.read_cluster_layout(&no_nodes).await.ok().map(|layout| {
+        let stores = layout.stores.into_iter().filter(|(_, store)| store.content.contains("backup"));
+        stores.map(|(name, store)| (name, store.datastore)).collect()
+    });
     Ok(DiscoveredCluster {
         member: node,
         version,
@@ -84,5 +88,6 @@ pub(crate) async fn discover_cluster(
             DetectedCeph::Unclear { why } => DiscoveredCeph::Unclear { why },
         },
         lacking,
+        backup_storages,
     })
 }

@@ -47,7 +47,7 @@ impl ServerConnection {
         let settings =
             HttpClientSettings { trust, deadline, body_max: config.answer_bytes_max, ..HttpClientSettings::default() };
         let client = HttpClient::new(settings).map_err(|why| unusable(&why))?;
-        Ok(Self { client, base_url: build_base_url(config), authorization, server, until })
+        Ok(Self { client, base_url: config.url.clone(), authorization, server, until })
     }
 
     pub(super) async fn get_data<T: DeserializeOwned>(&self, call: BackupServerCall<'_>) -> Result<T, PortError> {
@@ -79,14 +79,5 @@ impl ServerConnection {
 
     fn describe_failure(&self, why: &str) -> String {
         format!("the Backup Server {}: {why}", self.server)
-    }
-}
-
-fn build_base_url(config: &BackupServerConfig) -> String {
-    let host = config.server.trim_matches(['[', ']']);
-    match &config.url {
-        Some(url) => url.trim_end_matches('/').to_owned(),
-        None if host.contains(':') => format!("https://[{host}]:{}", config.port),
-        None => format!("https://{host}:{}", config.port),
     }
 }

@@ -34,8 +34,8 @@ pub struct BackupServerConfig {
     /// The host and port as Proxmox's storage entries have them.
     pub server: String,
     pub port: u16,
-    /// Where pitlane reaches the server, if not at `server` and `port`.
-    pub url: Option<String>,
+    /// Where pitlane reaches the server, such as `https://192.0.2.50:8007`. No storage entry changes it.
+    pub url: String,
     /// `USER@REALM!NAME:SECRET`.
     pub token: String,
     /// `None`: the fingerprint in the storage entry, or the system's authorities if it has none.

@@ -22,9 +22,12 @@ const NAMESPACES_MAX: usize = 64;
 /// With less time left, the last count is used, so that the next poll can still count.
 const TIME_NEEDED: Duration = Duration::from_secs(2);
 
-/// The last count of each datastore, by server, port and name.
+/// A datastore's server, port and name.
+type DatastoreKey = (String, u16, String);
+
+/// The last count of each datastore, with its time.
 #[derive(Default)]
-pub(super) struct GroupCounter(Mutex<BTreeMap<(String, u16, String), (Instant, u64)>>);
+pub(super) struct GroupCounter(Mutex<BTreeMap<DatastoreKey, (Instant, u64)>>);
 
 impl GroupCounter {
     /// Returns the number of groups that the server does not list. If it cannot be counted, the last number stands: the

@@ -96,6 +96,10 @@ pub struct InitArgs {
     /// thief could also destroy Ceph pools.
     #[arg(long, conflicts_with = "undo")]
     pub maintenance_api: bool,
+    /// Also install the restore script on the nodes, with a key of its own. pitlane can then test backups and, after an
+    /// approval, recover the guests of a failed node.
+    #[arg(long, conflicts_with = "undo")]
+    pub restore_key: bool,
     /// Do not ask for confirmation.
     #[arg(long)]
     pub yes: bool,

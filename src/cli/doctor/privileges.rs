@@ -8,7 +8,8 @@ use pitlane_model::observed::TokenPrivileges;
 use pitlane_model::rules::{BackupRequired, ImmovablePolicy};
 
 const INIT_REMEDY: &str = "grant it with `pitlane init root@NODE`";
-const BACKUPS_REMEDY: &str = "the commands are in docs/reference/permissions.md#backups";
+const BACKUPS_REMEDY: &str = "the helper or an audit-only token of the Backup Server lists them without that \
+                              privilege, which could delete them: docs/reference/permissions.md#backups";
 
 /// A privilege that the token lacks.
 pub(crate) struct LackingPrivilege {
@@ -18,7 +19,12 @@ pub(crate) struct LackingPrivilege {
     pub text: String,
 }
 
-pub(crate) fn find_lacking_privileges(config: &ClusterConfig, privileges: &TokenPrivileges) -> Vec<LackingPrivilege> {
+/// `lists_backups` says whether some storage's backups can be listed only with this token.
+pub(crate) fn find_lacking_privileges(
+    config: &ClusterConfig,
+    privileges: &TokenPrivileges,
+    lists_backups: bool,
+) -> Vec<LackingPrivilege> {
     let mut all = Vec::new();
     let mut add = |needed, what: &str, remedy: &str| {
         all.push(LackingPrivilege { needed, text: format!("the token of Proxmox lacks {what}; {remedy}") });
@@ -39,7 +45,7 @@ pub(crate) fn find_lacking_privileges(config: &ClusterConfig, privileges: &Token
         };
         add(owners, &format!("Pool.Audit on /pool: {without}"), INIT_REMEDY);
     }
-    if !has("Datastore.Allocate", "/storage") {
+    if lists_backups && !has("Datastore.Allocate", "/storage") {
         let pair = [("VM.Backup", "/vms"), ("Datastore.AllocateSpace", "/storage")];
         let absent: Vec<_> = pair.into_iter().filter(|(privilege, path)| !has(privilege, path)).collect();
         // Listing backups takes both of these privileges. If exactly one was granted, the operator evidently wants

@@ -6,7 +6,7 @@ use serde_json::Value;
 
 /// The keys of the settings whose values `init` discovers or whose files it creates. The endpoints are compared
 /// separately.
-const DISCOVERED_KEYS: [&str; 11] = [
+const DISCOVERED_KEYS: [&str; 12] = [
     "self",
     "policies",
     "proxmox.token_file",
@@ -14,6 +14,7 @@ const DISCOVERED_KEYS: [&str; 11] = [
     "proxmox.fingerprints",
     "proxmox.maintenance_api",
     "hand",
+    "backup_servers",
     "ceph",
     "http.tokens_file",
     "monitor",
@@ -89,6 +90,7 @@ mod tests {
             ha_guests: None,
             ceph: DiscoveredCeph::None,
             lacking: Vec::new(),
+            backup_storages: None,
         };
         let args = DiscoverArgs {
             endpoint: format!("https://192.0.2.{member_number}:8006"),

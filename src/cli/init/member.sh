@@ -3,7 +3,8 @@
 # changes nothing more, but for a new API token where pitlane has none yet.
 #
 # It makes two roles, the user pitlane@pve with an API token, a narrow Ceph key if there is Ceph, and installs the helper
-# /usr/local/sbin/pitlane-hand on every member, which one SSH key may run and nothing else.
+# /usr/local/sbin/pitlane-hand on every member, which one SSH key may run and nothing else. On request it installs
+# /usr/local/sbin/pitlane-restore in the same way, with a second key.
 #
 # Standard output is the answer for `pitlane init`, and holds secrets. What happens is told on standard error.
 #
@@ -14,6 +15,8 @@
 #   MAINTENANCE=1 also a role with Sys.Modify on /, for HA maintenance through the API; empty: none
 #   KEY=LINE      the public SSH key
 #   HELPER=TEXT   the helper script
+#   RESTORE_KEY=LINE  the public SSH key of the restore script; empty: no such script
+#   RESTORE=TEXT  the shell commands that install the restore script on a member
 set -eu
 AUDIT=Sys.Audit,VM.Audit,Datastore.Audit,SDN.Audit,Pool.Audit
 
@@ -104,11 +107,17 @@ if [ -e "$PVE/ceph.conf" ]; then
     fi
 fi
 
-if ! grep -qF "$KEY" "$PVE/priv/authorized_keys" 2>/dev/null; then
-    say "SSH key that may run the helper alone"
+authorize_key() { # key script what
+    ! grep -qF "$1" "$PVE/priv/authorized_keys" 2>/dev/null || return 0
+    say "SSH key that may run $3 alone"
     # A last line without its end would swallow ours.
     [ ! -s "$PVE/priv/authorized_keys" ] || [ -z "$(tail -c 1 "$PVE/priv/authorized_keys")" ] || echo >>"$PVE/priv/authorized_keys"
-    printf 'restrict,command="/usr/local/sbin/pitlane-hand" %s\n' "$KEY" >>"$PVE/priv/authorized_keys"
+    printf 'restrict,command="/usr/local/sbin/%s" %s\n' "$2" "$1" >>"$PVE/priv/authorized_keys"
+}
+authorize_key "$KEY" pitlane-hand "the helper"
+if [ -n "$RESTORE_KEY" ]; then
+    authorize_key "$RESTORE_KEY" pitlane-restore "the restore script"
+    echo authorized | answer restore-key
 fi
 install_here="umask 022 && cat >$ROOT/usr/local/sbin/pitlane-hand.new && chmod 755 $ROOT/usr/local/sbin/pitlane-hand.new &&
     mv $ROOT/usr/local/sbin/pitlane-hand.new $ROOT/usr/local/sbin/pitlane-hand && cut -d' ' -f1,2 $ROOT/etc/ssh/ssh_host_ed25519_key.pub"
@@ -123,6 +132,11 @@ while read -r node address; do
 "
         domains="$domains$node $(on "$node" "$address" 'hostname -d' </dev/null 2>/dev/null || :)
 "
+        if [ -n "$RESTORE_KEY" ]; then
+            say "restore script on $node"
+            printf '%s\n' "$RESTORE" | on "$node" "$address" "ROOT=$ROOT sh -s" ||
+                say "WARNING: the restore script could not be installed on $node; run pitlane init again"
+        fi
     else
         say "WARNING: $node ($address) could not be reached; run pitlane init again when it can"
     fi

@@ -2,12 +2,14 @@
 //! member, creates pitlane's access to the cluster. Its output and what the cluster reports become the configuration.
 //! Every step is repeatable, so an interrupted run can be resumed.
 
+pub(crate) mod backup_access;
 mod config_diff;
 mod config_dir;
 mod config_output;
 mod dns_names;
 mod first_operator;
 mod monitor;
+mod restore_access;
 mod runs_on;
 mod script_output;
 mod terminal;
@@ -43,7 +45,8 @@ const CONFIRMATION_TEXT: &str = "as root, pitlane will make:
     switch them off and on
   a Ceph key: it can read, set noout for single hosts, and have another manager take over. Before Ceph 19.2.6 and 20.2.4 a
     thief can do much more with any key: docs/reference/permissions.md#ceph
-  /usr/local/sbin/pitlane-hand on every node, and an SSH key that can run only this helper: it switches HA maintenance mode on and off
+  /usr/local/sbin/pitlane-hand on every node, and an SSH key that can run only this helper: it switches HA maintenance mode on and off,
+    and lists backups
 It begins in mode observe, in which pitlane uses these to read, and changes nothing.
 To read every command first: pitlane init --print";
 const MAINTENANCE_CONFIRMATION_TEXT: &str = "
@@ -78,13 +81,17 @@ pub(crate) async fn run_init(
         .await;
     }
     let mut monitor_options = monitor::read_monitor_options(args)?;
+    // A key from an earlier run stays in use, so its script must be updated with the helper.
+    let mut restores = args.restore_key || dir.join(restore_access::KEY_FILE).exists();
     match (&args.member, &args.answer) {
         (Some(member), None) => {
             let more = if args.maintenance_api { MAINTENANCE_CONFIRMATION_TEXT } else { "" };
+            let restore = if restores { restore_access::CONFIRMATION_TEXT } else { restore_access::OFFER };
             let offer = if monitor_options.is_none() { MONITOR_OFFER } else { "" };
-            if ask_for_answer(member, &format!("{CONFIRMATION_TEXT}{more}{offer}"), args.yes, &["y", "yes", "m"])?
-                == "m"
-            {
+            let question = format!("{CONFIRMATION_TEXT}{more}{restore}{offer}");
+            let answer = ask_for_answer(member, &question, args.yes, &["y", "yes", "m", "r", "mr", "rm"])?;
+            restores |= answer.contains('r');
+            if answer.contains('m') {
                 monitor_options.get_or_insert_default();
             }
         }
@@ -96,7 +103,7 @@ pub(crate) async fn run_init(
         }
         _ => {}
     }
-    let config_dir = ConfigDir::open(dir)?;
+    let (config_dir, args) = (ConfigDir::open(dir)?, &InitArgs { restore_key: restores, ..args.clone() });
     let again = "The same command continues where it stopped; pitlane init --undo root@NODE removes what was created";
     run_until_interrupted(perform_setup(global, args, monitor_options, &config_dir, backend, printer), again).await
 }
@@ -118,8 +125,9 @@ async fn perform_setup(
     backend: &dyn LocalBackend,
     printer: Printer,
 ) -> CliResult {
-    let key = read_or_generate_ssh_public_key(config_dir).await?;
+    let key = read_or_generate_ssh_public_key(config_dir, "secrets/hand", "pitlane").await?;
     let variables = setup_script_variables(&key, !config_dir.has_file("secrets/proxmox"), args.maintenance_api);
+    let variables = variables + &restore_access::build_script_variables(args.restore_key, config_dir).await?;
     let script = assemble_script(MEMBER_SCRIPT, &variables);
     if args.print {
         let _ = std::io::stdout().write_all(script.as_bytes());
@@ -163,7 +171,13 @@ async fn perform_setup(
         ..discover_args
     };
     let members: Vec<_> = found.nodes.keys().collect();
+    let backup_token_files = match &found.backup_storages {
+        Some(storages) => backup_access::adopt_token_files(storages, config_dir)?,
+        None => Default::default(),
+    };
     let ready = ExistingSetup {
+        restore_key: sections.contains_key("restore-key") && config_dir.has_file(restore_access::KEY_FILE),
+        backup_token_files,
         helper: !sections.get("known_hosts").is_none_or(String::is_empty),
         ceph_key: config_dir.has_file("secrets/ceph.client.pitlane.keyring"),
         tokens: config_dir.has_file("tokens.yaml"),
@@ -183,6 +197,13 @@ async fn perform_setup(
     let global = GlobalArgs { config: written.file, ..global.clone() };
     warn_about_pin_expiry(&global, backend, printer).await;
     check::run_check_command(&global, &question, backend, printer).await?;
+    if let Some(storages) = &found.backup_storages {
+        let text = backup_access::describe_backup_access(storages, &ready.backup_token_files, ready.helper, config_dir);
+        printer.print_hint(&format!("\n{text}"));
+    }
+    if !ready.restore_key {
+        printer.print_hint(restore_access::HINT);
+    }
     if let Some(token) = token {
         printer.print_hint(&format!(
             "\nYour token for the service is in {}. Make one for a colleague: pitlane token add NAME --role operate",
@@ -234,15 +255,19 @@ fn validate_root_ssh_destination(member: &str) -> Result<(), CliError> {
     Ok(())
 }
 
-/// Returns the public SSH key that may run the helper, generating the key pair on first use.
-async fn read_or_generate_ssh_public_key(config_dir: &ConfigDir) -> Result<String, CliError> {
-    let (private, public) = (config_dir.path("secrets/hand"), config_dir.path("secrets/hand.pub"));
+/// Returns the public half of the SSH key in `file`, generating the key pair on first use.
+async fn read_or_generate_ssh_public_key(
+    config_dir: &ConfigDir,
+    file: &str,
+    comment: &str,
+) -> Result<String, CliError> {
+    let (private, public) = (config_dir.path(file), config_dir.path(&format!("{file}.pub")));
     if !public.exists() {
         // A private key without its public half was never installed. Remove it, or ssh-keygen would ask whether to
         // overwrite it.
         let _ = std::fs::remove_file(&private);
         let mut keygen = Command::new("ssh-keygen");
-        keygen.args(["-q", "-t", "ed25519", "-N", "", "-C", "pitlane", "-f"]).arg(&private);
+        keygen.args(["-q", "-t", "ed25519", "-N", "", "-C", comment, "-f"]).arg(&private);
         let made = keygen.stdin(Stdio::null()).output().await;
         let made = made.map_err(|why| usage_error(format!("ssh-keygen: {why}; install openssh-client")))?;
         if !made.status.success() {
@@ -262,9 +287,13 @@ fn assemble_script(template: &str, variable_assignments: &str) -> String {
     format!("{comment}{variable_assignments}set -eu\n{shared}{rest}")
 }
 
+/// Quotes a text of any length for the shell, with its line breaks.
+fn quote_verbatim(text: &str) -> String {
+    format!("'{}'", text.replace('\'', r"'\''"))
+}
+
 fn setup_script_variables(ssh_public_key: &str, needs_token: bool, maintenance_api: bool) -> String {
     let maintenance = if maintenance_api { "1" } else { "" };
-    let quoted = |text: &str| format!("'{}'", text.replace('\'', r"'\''"));
     let token = if needs_token { TOKEN_NAME } else { "" };
     let host = std::fs::read_to_string("/proc/sys/kernel/hostname").unwrap_or_default();
     let here: String = host.trim().chars().filter(|c| c.is_ascii_alphanumeric() || *c == '-').collect();
@@ -272,9 +301,9 @@ fn setup_script_variables(ssh_public_key: &str, needs_token: bool, maintenance_a
     let id = hex::encode(&Sha256::digest(ssh_public_key)[..4]);
     format!(
         "TOKEN={token}\nHERE={}\nID={id}\nMAINTENANCE={maintenance}\nKEY={}\nHELPER={}\n",
-        quoted(&here),
-        quoted(ssh_public_key),
-        quoted(HELPER_SCRIPT)
+        quote_verbatim(&here),
+        quote_verbatim(ssh_public_key),
+        quote_verbatim(HELPER_SCRIPT)
     )
 }
 

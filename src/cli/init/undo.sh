@@ -36,7 +36,7 @@ if [ -e "$PVE/ceph.conf" ]; then
 fi
 
 keys=$PVE/priv/authorized_keys
-ours='command="/usr/local/sbin/pitlane-(hand|work|restore)"'
+ours='command="/usr/local/sbin/pitlane-(hand|work|restore)[" ]'
 if grep -qE "$ours" "$keys" 2>/dev/null; then
     say "SSH key of the helper"
     { grep -vE "$ours" "$keys" || :; } >"$keys.pitlane"

@@ -109,15 +109,22 @@ impl BackupStores<'_> {
         loss: &LostResources,
         now: Time,
     ) -> LastBackup {
-        let unseen = |survives: bool| {
-            let names =
-                self.stores.keys().filter(|name| self.why_storage_is_lost_with_guest(name, loss).is_none() == survives);
-            names.into_iter().find_map(|name| {
-                let backups = &self.stores.get(name)?.backups;
-                let unanswered = matches!(backups, Seen::Unknown { why } if !matches!(why, PortError::Refused(_)));
-                Some(LastBackup::Unseen { why: self.why_backups_unlisted(name, guest)?, unanswered })
-            })
+        let unseen_on = |name: &String| {
+            let backups = &self.stores.get(name)?.backups;
+            let unanswered = matches!(backups, Seen::Unknown { why } if !matches!(why, PortError::Refused(_)));
+            Some(LastBackup::Unseen { why: self.why_backups_unlisted(name, guest)?, unanswered })
         };
+        let unseen = |survives: bool| {
+            let mut names =
+                self.stores.keys().filter(|name| self.why_storage_is_lost_with_guest(name, loss).is_none() == survives);
+            names.find_map(unseen_on)
+        };
+        // A plan may use a backup from an earlier list, but that list is no evidence that the backup still exists.
+        let has_failed =
+            |name: &&String| self.stores.get(*name).is_some_and(|it| matches!(it.backups, Seen::Unknown { .. }));
+        if let Some(unseen) = choice.best.map(|copy| &copy.store).filter(has_failed).and_then(unseen_on) {
+            return unseen;
+        }
         let best = choice.best.map(|copy| to_found_backup(copy, now));
         if let Some(found) = best.clone().filter(|found| found.age <= self.limits.backup_max_age) {
             return match choice.doubt.clone() {

@@ -24,6 +24,8 @@ use crate::view::DecisionView;
 
 /// How often backups and replication are read. It matches Proxmox's default replication schedule.
 const COPY_POLL_INTERVAL: Duration = Duration::from_secs(15 * 60);
+/// After two missed polls, the stored lists of backups count as unknown.
+const LISTS_MAX_AGE: Duration = Duration::from_secs(35 * 60);
 /// How often all guest configurations are read, at one call per guest. The cluster's resource list does not show a new
 /// or moved disk.
 const CONFIG_POLL_INTERVAL: Duration = Duration::from_secs(3600);
@@ -142,6 +144,11 @@ pub(crate) fn updated_catalog(
         let listed = setup.stores.iter().filter_map(|(name, store)| Some((name.clone(), store.backups.observed_at()?)));
         setup.listed_at.extend(listed);
         assign_backups_to_guests(&mut new);
+    } else if new.cluster.read_at.is_some_and(|at| age_at(view.now, at) > LISTS_MAX_AGE) {
+        // The storages themselves cannot be read, so no list was even asked for.
+        for store in new.cluster.stores.values_mut().filter(|store| store.backups.last_value().is_some()) {
+            store.backups = PortError::Unreachable("Proxmox does not list its storages".to_owned()).into();
+        }
     }
     if let Some((layout, interfaces)) = readings.layout {
         super::node_loss::save_cluster_layout(&mut new.cluster, layout, interfaces, view);

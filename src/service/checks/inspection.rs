@@ -42,6 +42,10 @@ pub(crate) async fn probe_pin_states_by_server(
         servers
             .extend(bmc.redfish.as_deref().map(|url| (format!("bmc.nodes.{node}"), url, bmc.fingerprint.as_slice())));
     }
+    let backup_urls: Vec<String> = config.backup_servers.iter().map(|settings| settings.base_url()).collect();
+    for (index, (settings, url)) in config.backup_servers.iter().zip(&backup_urls).enumerate() {
+        servers.push((format!("backup_servers.{index}"), url, settings.fingerprint.as_slice()));
+    }
     let mut readings = Vec::new();
     for (key, url, pins) in servers {
         let Ok(trust) = TlsTrust::from_config(None, pins) else { continue };

@@ -1,6 +1,7 @@
 //! The checks of outside systems that the commands `doctor` and `config check --send` run. The checks run concurrently.
 //! They change nothing, except that `config check --send` sends test notices.
 
+mod backups;
 mod bmc;
 mod inspection;
 mod proxmox_api;
@@ -35,17 +36,38 @@ pub(crate) async fn test_connections(config: &ClusterConfig, clock: Arc<dyn Cloc
 }
 
 pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Diagnosis {
-    let (systems, reachability, privileges, proxmox_api, pins, unrouted_alerts, customer_list, restore_scripts) = tokio::join!(
+    let (
+        systems,
+        reachability,
+        privileges,
+        proxmox_api,
+        pins,
+        unrouted_alerts,
+        backups,
+        customer_list,
+        restore_scripts,
+    ) = tokio::join!(
         probe_outside_systems(config, clock.clone()),
         reachability::probe_reachability_of_systems(config, clock.clone()),
         inspection::fetch_privileges(config, clock.clone()),
         proxmox_api::probe_proxmox_api(config, clock.clone()),
         probe_pin_states_by_server(config, clock.clone()),
         inspection::find_unrouted_alert_names(config, clock.clone()),
+        backups::probe_backup_storages(config, clock.clone()),
         reachability::probe_customer_list_url(config),
         restore_script::probe_restore_scripts(config),
     );
-    Diagnosis { systems, reachability, privileges, proxmox_api, pins, unrouted_alerts, customer_list, restore_scripts }
+    Diagnosis {
+        systems,
+        reachability,
+        privileges,
+        proxmox_api,
+        pins,
+        unrouted_alerts,
+        backups,
+        customer_list,
+        restore_scripts,
+    }
 }
 
 async fn probe_outside_systems(config: &ClusterConfig, clock: Arc<dyn Clock>) -> SystemChecks {

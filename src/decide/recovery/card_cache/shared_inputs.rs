@@ -19,6 +19,8 @@ pub(super) struct SharedInputs {
     /// When the catalog was last read. The catalog's storages, jobs, privileges and machines change only with a new
     /// reading, so this time is compared in their place.
     read_at: Option<Time>,
+    /// How many storages have a list of backups. Lists expire without a new reading.
+    listed_storages: usize,
     rules: Rules,
     /// HA's rules, if the last turn read them. Otherwise those of the catalog apply.
     observed_ha_rules: Option<HaRules>,
@@ -42,6 +44,7 @@ impl SharedInputs {
         }
         Self {
             read_at: facts.cluster.read_at,
+            listed_storages: facts.cluster.stores.values().filter(|store| store.backups.last_value().is_some()).count(),
             rules: view.rules.clone(),
             observed_ha_rules: view.ha_rules().ok().cloned(),
             restore_tests: view.state.trials.clone(),
