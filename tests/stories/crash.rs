@@ -1,6 +1,9 @@
 //! Crashes pitlane at every crash point, at every pair of them, and at random points while reads fail at random. The
 //! end state must always be the same.
 
+#[path = "crash_restores.rs"]
+mod restores;
+
 use std::sync::Arc;
 
 use crate::stories::crash_injection::CrashInjector;
@@ -74,7 +77,7 @@ fn play_to_end_state(
         if copies > runner.crashes.planned_crashes() {
             return Err(format!("{copies} second copies of letters"));
         }
-        let left = runner.describe_final_state().await?;
+        let left = runner.describe_final_state().await? + &runner.describe_what_jobs_left().await?;
         let kept: Vec<&str> = left.lines().filter(|line| !line.starts_with("pitlane did")).collect();
 let red = runner.store.recorded_notices().iter().filter(|notice| notice.id.0.starts_with("red-cards/")).count();
         let own_episodes = runner.count_own_episodes().await?;

@@ -15,17 +15,19 @@
 
 use async_trait::async_trait;
 use pitlane::model::ids::{GuestId, NodeName};
-use pitlane::model::recovery::{NodeRestoreJobs, RestoreJob};
+use pitlane::model::record::RecordFilter;
+use pitlane::model::recovery::{NodeRestoreJobs, PastRestoreTest, RestoreJob};
 use pitlane::model::rules::Rules;
 use pitlane::model::seen::PortError;
 use pitlane::model::time::Period;
-use pitlane::ports::RestorePort;
+use pitlane::ports::{RecordPort, RestorePort};
 use pitlane::sim::SimCluster;
 use pitlane::sim::world::restore_script::COPY_TAG;
 use pitlane::sim::world::restore_script::faults::{SimBackupSetting, SimGuestAgent};
 use pitlane::sim::world::{InjectedFailure, PortCall, SimClusterBuilder};
 
 use crate::stories::crash_injection::CrashingPorts;
+use crate::stories::harness::StoryRunner;
 use crate::stories::recovery::parse_guest_id;
 use crate::stories::script::StoryScript;
 use crate::stories::setup::parse_number;
@@ -140,6 +142,30 @@ pub fn describe_restores(world: &SimCluster) -> String {
         restores.map(|(guest, is_copy)| format!("{guest}{}", if *is_copy { " as a copy" } else { "" })).collect();
     guests.sort();
     if guests.is_empty() { String::new() } else { format!("the script restored: {}\n", guests.join(", ")) }
+}
+
+impl StoryRunner {
+    /// Describes every guest, what each job did, and the stored test results, without the times. It is empty in a story
+    /// without the script.
+    pub async fn describe_what_jobs_left(&self) -> Result<String, String> {
+        if !self.rules.recovery.has_restore_key {
+            return Ok(String::new());
+        }
+        let records: &dyn RecordPort = &*self.store.inner;
+        let tests: Vec<PastRestoreTest> = records.read_records(RecordFilter::All).await.map_err(|e| e.to_string())?;
+        let owed = self.reconciler.subscribe_snapshots().borrow().state.test_ledger.copies.len();
+        let world = self.ports.lock_cluster();
+        let mut lines: Vec<String> = world.restore_script.history.iter().map(|(_, line)| line.clone()).collect();
+        lines.extend(tests.iter().map(|test| format!("test of {}: {}", test.0.guest, test.0.result())));
+        lines.extend(world.guests.iter().map(|(id, guest)| {
+            format!("guest {id} {} on {}, {:?}, lock {:?}", guest.name, guest.node, guest.local_disks, guest.lock)
+        }));
+        lines.sort();
+        let running = world.guests.iter().filter(|(_, guest)| guest.is_active());
+        let running: Vec<String> = running.map(|(id, _)| id.to_string()).collect();
+        let copies = world.test_copy_ids();
+        Ok(format!("{}\nRunning: {}\ncopies: {copies:?}, owed: {owed}\n", lines.join("\n"), running.join(" ")))
+    }
 }
 
 #[async_trait]
