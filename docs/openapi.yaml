@@ -1264,7 +1264,7 @@ components:
           type: object
           description: Set if the commands only ask pitlane for this
           required: [kind]
-          properties: {kind: {enum: [begin, confirm-power-off, power-off, power-on, failback, close, skip-guest, record-restore-test]}, node: {type: string}}
+          properties: {kind: {enum: [begin, confirm-power-off, power-off, power-on, approve, stop, failback, close, skip-guest, record-restore-test]}, node: {type: string}}
     RecoveryLine:
       type: object
       properties:

@@ -169,3 +169,31 @@ groups:
           summary: "pitlane has not read backups and replication for two hours"
           manual: docs/how-to/troubleshooting.md
           action: "pitlane status and the log say what cannot be read."
+
+      - alert: PitlaneRestoreTestsOverdue
+        expr: max_over_time(pitlane_restore_tests_overdue[15m]) > 0
+        for: 1d
+        labels: {severity: warning}
+        annotations:
+          summary: "The restore tests of {{ $value }} guests are overdue"
+          manual: docs/how-to/recovery-readiness.md
+          action: "pitlane recovery says why the tests wait. Raise the daily budget in recovery.tests if it is too small."
+
+      - alert: PitlaneTestCopyLeft
+        expr: pitlane_restore_test_copies{state="awaiting-removal"} > 0
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "The copy of a restore test has not been removed for an hour"
+          manual: docs/how-to/recovery-readiness.md
+          action: "pitlane recovery names the copy and the cause. pitlane owed prints the commands that remove it."
+
+      # pitlane itself pages for an outage and for a guest whose recovery fails. This rule is for those that nobody takes up.
+      - alert: PitlaneRecoveryStalled
+        expr: sum without (stage) (pitlane_recovery_guests{stage=~"waiting|failed"}) > 0
+        for: 30m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $value }} guests are down and wait for an approval or an operator"
+          manual: docs/how-to/disaster-recovery.md
+          action: "pitlane recovery names the node, and pitlane recovery NODE the next step. Skip a guest that may stay down."

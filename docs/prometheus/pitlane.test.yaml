@@ -59,6 +59,11 @@ tests:
       - {series: 'pitlane_recovery_cards{job="pitlane", instance="a", cluster="risky", colour="red"}', values: '2x3000'}
       - {series: 'pitlane_recovery_read_timestamp_seconds{job="pitlane", instance="a", cluster="unread"}', values: '60x3000'}
       - {series: 'pitlane_recovery_cards{job="pitlane", instance="a", cluster="unread", colour="yellow"}', values: '2x3000'}
+      - {series: 'pitlane_restore_tests_overdue{job="pitlane", instance="a", cluster="untested"}', values: '5x3000'}
+      - {series: 'pitlane_restore_test_copies{job="pitlane", instance="a", cluster="untested", state="testing"}', values: '1x3000'}
+      - {series: 'pitlane_restore_test_copies{job="pitlane", instance="a", cluster="littered", state="awaiting-removal"}', values: '1x3000'}
+      - {series: 'pitlane_recovery_guests{job="pitlane", instance="a", cluster="stalled", stage="failed"}', values: '1x3000'}
+      - {series: 'pitlane_recovery_guests{job="pitlane", instance="a", cluster="restoring", stage="running"}', values: '1x3000'}
     promql_expr_test:
       # Nothing fires in the first minute.
       - expr: ALERTS{alertstate="firing"}
@@ -83,6 +88,9 @@ tests:
           - {value: 1, labels: '{alertname="PitlaneCannotNotify", cluster="mute", instance="a", severity="critical"}'}
           - {value: 1, labels: '{alertname="PitlaneRedCards", cluster="risky", instance="a", severity="warning"}'}
           - {value: 1, labels: '{alertname="PitlaneCardsOld", cluster="unread", instance="a", severity="warning"}'}
+          - {value: 1, labels: '{alertname="PitlaneRestoreTestsOverdue", cluster="untested", instance="a", severity="warning"}'}
+          - {value: 1, labels: '{alertname="PitlaneTestCopyLeft", cluster="littered", instance="a", severity="warning"}'}
+          - {value: 1, labels: '{alertname="PitlaneRecoveryStalled", cluster="stalled", instance="a", severity="critical"}'}
     alert_rule_test:
       # Four hours, in spite of the ten minutes without a sample.
       - {alertname: PitlaneWaitsForPerson, eval_time: 3h, exp_alerts: []}

@@ -1,12 +1,16 @@
-"""What the operator of tests/end_to_end/recovery.rs does in a browser.
+"""Recovery in a browser: by hand for tests/end_to_end/recovery.rs, and with the restore script in the demo.
 
-usage: recovery.py STEP CONSOLE    with PITLANE_PICTURES=DIR a picture of each page is kept
+usage: recovery.py STEP CONSOLE | recovery.py demo PITLANE    with PITLANE_PICTURES=DIR a picture of each page is kept
 """
 
+import os
+import sys
+from pathlib import Path
+
 from described import Description
-from playwright.sync_api import Page, expect  # type: ignore[import-untyped, import-not-found, unused-ignore]
+from playwright.sync_api import Page, expect, sync_playwright  # type: ignore[import-untyped, import-not-found, unused-ignore]
 from rounds import run_step
-from walk import PATIENCE, Walk
+from walk import CHROMIUM, PATIENCE, Walk, demo, wait_for
 
 
 def send(page: Page, button: str) -> None:
@@ -62,5 +66,74 @@ def after(walk: Walk, page: Page) -> None:
         expect(page.locator(".sheet [data-live=vendor]")).to_contain_text(text)
 
 
+def play(walk: Walk, page: Page, scenario: str, **fields: str) -> None:
+    address, headers = f"{walk.base}/api/v1/demo/scenarios", walk.description.headers
+    answer = page.request.post(address, headers=headers, data={"scenario": scenario, **fields}, timeout=PATIENCE)
+    assert answer.ok, answer.text()
+
+
+def look_at_plan(walk: Walk, name: str) -> None:
+    walk.look(name, "/recovery/pve3")
+    walk.faults += walk.description.judge("/api/v1/recovery?node=pve3", walk.description.spec["paths"]["/api/v1/recovery"]["get"])
+
+
+def test_a_guest_and_report_it(walk: Walk, page: Page) -> None:
+    walk.look("readiness", "/recovery")
+    page.goto(f"{walk.base}/guests/304")
+    send(page, "Test it now")
+    # The page follows the test by itself, and is loaded again with its result.
+    expect(page.get_by_role("button", name="Test it now")).to_be_visible()
+    expect(page.get_by_text("Restored and answered").first).to_be_visible()
+    walk.look("tested-guest", "/guests/304")
+    page.goto(f"{walk.base}/recovery")
+    page.get_by_label("For").select_option("initech")
+    page.get_by_role("button", name="Show the report").click()
+    expect(page.locator("h1")).to_contain_text("February 2026")
+    expect(page.locator("table").first).to_have_css("table-layout", "fixed")  # The security policy lets the style through.
+    assert "pve" not in page.inner_text("main"), page.inner_text("main")
+    walk.look("monthly-report", page.url)
+
+
+def bring_guests_back(walk: Walk, page: Page) -> None:
+    plan = f"{walk.base}/recovery/pve3"
+    play(walk, page, "kill-node", node="pve3")
+    wait_for(page, plan, "May pitlane bring", "")
+    look_at_plan(walk, "node-failed-approve")
+    page.get_by_role("button", name="Bring these").click()
+    expect(page.locator(".five")).to_contain_text(", by ")
+    look_at_plan(walk, "node-failed-running")
+    expect(page.locator(".order tr", has_text="Restore from backup").locator(".say.ok").first).to_be_visible()
+    wait_for(page, plan, "Now look after", "")
+    look_at_plan(walk, "node-failed-by-hand")
+    page.locator("#by-hand summary").first.click()
+    page.locator("#by-hand textarea").first.fill("it has no backup")
+    send(page, "Skip it")
+    wait_for(page, plan, "Repair pve3 next", "")
+    look_at_plan(walk, "node-failed-back")
+    walk.look("report-with-outage", "/recovery-report?month=2026-03")
+    walk.describe("recovered")
+    report = walk.description.get("/api/v1/recovery/report?month=2026-03")
+    assert report["outages"] and report["tests"], report
+    walk.faults += walk.description.judge("/api/v1/recovery/report?month=2026-03", walk.description.spec["paths"]["/api/v1/recovery/report"]["get"])
+    send(page, "Switch pve3 on through its BMC")
+    wait_for(page, plan, "pve3 is online", "")
+    look_at_plan(walk, "node-returned")
+
+
+def walk_through_demo(program: str) -> None:
+    pictures = os.environ.get("PITLANE_PICTURES")
+    expect.set_options(timeout=PATIENCE)
+    with demo(program) as (base, token), sync_playwright() as playwright:
+        walk = Walk(playwright.chromium.launch(executable_path=CHROMIUM), base, token, Path(pictures) if pictures else None)
+        page = walk.visitor(1440, "light")
+        test_a_guest_and_report_it(walk, page)
+        bring_guests_back(walk, page)
+    print(f"pages: {walk.looked} passed, {len(walk.faults)} failed")
+    assert not walk.faults, walk.faults
+
+
 if __name__ == "__main__":
-    run_step({"before": before, "on-the-day": on_the_day, "after": after})
+    if sys.argv[1] == "demo":
+        walk_through_demo(sys.argv[2])
+    else:
+        run_step({"before": before, "on-the-day": on_the_day, "after": after})

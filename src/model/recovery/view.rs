@@ -161,6 +161,8 @@ pub enum RecoveryAction {
     ConfirmPowerOff { node: NodeName },
     PowerOff { node: NodeName },
     PowerOn { node: NodeName },
+    Approve { node: NodeName },
+    Stop { node: NodeName },
     Failback { node: NodeName },
     Close { node: NodeName },
     SkipGuest,

@@ -132,6 +132,7 @@ fn every_metric_that_operators_are_shown_exists() {
     let mut snapshot = snapshot_with_case(Wait::Paused { by: "alice".into() });
     snapshot.observed.helper = helper_reading(snapshot.turn_at);
     std::sync::Arc::make_mut(&mut snapshot.state).card_counts.read_at = Some(snapshot.turn_at);
+    std::sync::Arc::make_mut(&mut snapshot.state).card_counts.readiness = Some(Default::default());
     snapshot
         .pins
         .insert("pve1".into(), pitlane_model::api::certificate_pin::PinState::Replaced { sha256: String::new() });

@@ -139,7 +139,8 @@ impl<'a> OutagePage<'a> {
     }
 
     fn guests_for_a_person(&self) -> impl Iterator<Item = &'a GuestRestoreView> + use<'a> {
-        self.plan.lines.iter().filter(|line| needs_person(line))
+        let plan = self.plan;
+        plan.lines.iter().filter(move |line| needs_person(line, plan))
     }
 
     /// Whether the banner or a card at the side stands for this instruction.
@@ -147,9 +148,8 @@ impl<'a> OutagePage<'a> {
         match (&instruction.action, step) {
             (Some(RecoveryAction::Begin { node } | RecoveryAction::ConfirmPowerOff { node }), _)
             | (Some(RecoveryAction::PowerOff { node }), NextStep::ConfirmPowerOff) => *node == self.plan.node,
-            (None, NextStep::Approve(offer)) => {
-                instruction.commands.iter().any(|command| command.contains(offer.hash.as_str()))
-            }
+            (Some(RecoveryAction::Approve { .. } | RecoveryAction::Stop { .. }), _) => true,
+            (None, NextStep::Blocked(why)) => instruction.commands.is_empty() && instruction.text.contains(why),
             _ => false,
         }
     }
@@ -187,13 +187,17 @@ impl<'a> OutagePage<'a> {
 }
 
 /// Whether the guest is down, and neither pitlane nor HA brings it back.
-fn needs_person(line: &GuestRestoreView) -> bool {
-    line.state.is_open()
-        && match line.execution {
-            Some(GuestExecutionView::NeedsPerson { .. }) => true,
-            Some(_) => false,
-            None => line.state != GuestRestoreState::LeftToHa,
-        }
+fn needs_person(line: &GuestRestoreView, plan: &RecoveryPlan) -> bool {
+    match (line.state, &line.execution) {
+        (GuestRestoreState::Done | GuestRestoreState::Skipped, _) => false,
+        (_, Some(execution)) => matches!(execution, GuestExecutionView::NeedsPerson { .. }),
+        (GuestRestoreState::LeftToHa, None) => false,
+        // Without commands it waits for the list of backups, or stays on its node.
+        (GuestRestoreState::Waits, None) => line.todo.as_ref().is_some_and(|todo| !todo.commands.is_empty()),
+        // It may already run, and only be checked once more.
+        (GuestRestoreState::UnderWay, None) => line.back_at.is_none_or(|at| at > plan.at),
+        (GuestRestoreState::Ready | GuestRestoreState::NoWay, None) => true,
+    }
 }
 
 fn is_queued(line: &GuestRestoreView) -> bool {

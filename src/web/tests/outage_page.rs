@@ -83,7 +83,10 @@ fn offered_plan() -> RecoveryPlan {
     let mut plan = unproved_plan();
     plan.witnesses[0].proves = true;
     plan.power = None;
-    plan.first = vec![RecoveryInstruction::new("Approve:", [format!("pitlane recovery approve pve3 --plan {HASH}")])];
+    plan.first = vec![
+        RecoveryInstruction::new("Approve:", [format!("pitlane recovery approve pve3 --plan {HASH}")])
+            .with_action(RecoveryAction::Approve { node: "pve3".into() }),
+    ];
     plan.lines.iter_mut().for_each(|line| line.state = GuestRestoreState::Ready);
     let offer = RecoveryOffer {
         hash: PlanHash(HASH.into()),
@@ -206,6 +209,7 @@ async fn each_form_stores_its_request_for_the_roles_that_may_send_it() {
         ("/recovery/pve3/retry", "guest=301", RecoveryRequest::Retry { guest: GuestId(301) }),
         ("/recovery/pve3/failback", "", RecoveryRequest::Failback { node: node(), guests: Vec::new() }),
         ("/recovery/pve3/stop", "", RecoveryRequest::Stop { node: node() }),
+        ("/recovery/pve3/failback", "", RecoveryRequest::Failback { node: node(), guests: Vec::new() }),
         ("/recovery/pve3/power-on", "", RecoveryRequest::PowerOn { node: node() }),
         (
             "/recovery/pve3/power-off",

@@ -6,7 +6,7 @@ use std::time::Duration;
 use pitlane_model::ids::NodeName;
 use pitlane_model::recovery::{
     DataState, GuestExecutionView, GuestRestore, GuestRestoreState, GuestRestoreView, JobFailure, JobPurpose, JobRun,
-    Outage, RecoveryApprovalView, RecoveryInstruction, RecoveryOffer, RestoreStep,
+    Outage, RecoveryAction, RecoveryApprovalView, RecoveryInstruction, RecoveryOffer, RestoreStep,
 };
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::{Period, age_at};
@@ -111,7 +111,10 @@ pub(crate) fn approval_instructions(
         all.push(RecoveryInstruction::new(format!("pitlane begins no approved guest at the moment: {why}."), []));
     } else if outage.lines.iter().any(|restore| restore.execution.is_queued()) {
         let text = "pitlane is bringing the approved guests back. To stop before the next one:";
-        all.push(RecoveryInstruction::new(text, [format!("pitlane recovery stop {node}")]));
+        all.push(
+            RecoveryInstruction::new(text, [format!("pitlane recovery stop {node}")])
+                .with_action(RecoveryAction::Stop { node: node.clone() }),
+        );
     }
     if let Some(offer) = &approval.offer {
         let begins = if outage.response.was_begun() { "" } else { " Approving opens the case and notifies customers." };
@@ -123,7 +126,7 @@ pub(crate) fn approval_instructions(
             second.unwrap_or_default()
         );
         let command = format!("pitlane recovery approve {node} --plan {}", offer.hash.short_form());
-        all.push(RecoveryInstruction::new(text, [command]));
+        all.push(RecoveryInstruction::new(text, [command]).with_action(RecoveryAction::Approve { node: node.clone() }));
     }
     // The instruction before these says how to confirm that the node is off.
     let why_not =

@@ -135,11 +135,11 @@ fn render_power_off_forms(page: &OutagePage<'_>) -> Markup {
 fn render_offer(page: &OutagePage<'_>, offer: &RecoveryOffer) -> Markup {
     html! {
         p {
-            b { (formatting::humanize_times(page.now, &offer.data_loss)) } " Their old disks stay untouched."
+            b { (formatting::humanize_times(page.now, &offer.data_loss)) }
             @if let Some(at) = offer.last_back_at { " The last guest runs at about " (formatting::render_time(page.now, at)) "." }
         }
         @if let Some(first) = &offer.first_approver { p { (first) " has approved this plan. A second person has to approve it, too." } }
-        p { small { "Plan " code.whole { (offer.hash.as_str().get(..12).unwrap_or(offer.hash.as_str())) } } }
+        p { small { "Plan " code.whole { (offer.hash.short_form()) } } }
         (render_who_must_act(page.caller, AccessRight::Approve))
     }
 }

@@ -26,8 +26,15 @@ fn loses_data(line: &GuestRestoreView) -> bool {
     line.way_back.as_ref().is_some_and(|way| way.data != DataState::Whole || !way.without.is_empty())
 }
 
+/// An approved guest has commands only while pitlane cannot go on with it, as when the script does not answer.
+fn is_stuck_with_commands(line: &GuestRestoreView) -> bool {
+    line.state != GuestRestoreState::Waits
+        && line.execution.as_ref().is_some_and(GuestExecutionView::is_in_progress)
+        && line.todo.as_ref().is_some_and(|todo| !todo.commands.is_empty())
+}
+
 pub(super) fn render_guest_table(page: &OutagePage<'_>) -> Markup {
-    let lines: Vec<_> = page.plan.lines.iter().filter(|line| !needs_person(line)).collect();
+    let lines: Vec<_> = page.plan.lines.iter().filter(|line| !needs_person(line, page.plan)).collect();
     let (is_approved, all) = (!page.approval.given.is_empty(), format_count(lines.len(), "guest"));
     let has_begun = is_approved || !page.has_guests_down();
     html! { section.card data-live="guests" { @if !lines.is_empty() {
@@ -44,7 +51,8 @@ pub(super) fn render_guest_table(page: &OutagePage<'_>) -> Markup {
                 @if loses_data(line) { td data-of="Data lost" { span.say.you { (describe_loss(line, page.now)) } } }
                 @else { td.m { span.dim { @if line.way_back.is_some() { "none" } @else { (formatting::humanize_times(page.now, &line.lost)) } } } }
                 td.end { (render_progress(line, page.now))
-                    @if let Some(promised) = line.promised.filter(|_| is_later_than_promised(line, page.plan)) { " " small.say.you { "promised " (format_period(promised)) } } }
+                    @if let Some(promised) = line.promised.filter(|_| is_later_than_promised(line, page.plan)) { " " small.say.you { "promised " (format_period(promised)) } }
+                    @if is_stuck_with_commands(line) { small.line { a href={ (page.path) "?as=commands" } { "Do it by hand" } } } }
             } } }
         }
     } } }
@@ -118,6 +126,11 @@ fn render_progress(line: &GuestRestoreView, now: Time) -> Markup {
         (_, Some(GuestExecutionView::Finished { .. })) => StatusMark::Working.render_inline("Starting"),
         (_, Some(GuestExecutionView::Failed { .. })) => StatusMark::Stop.render_inline("Failed"),
         (GuestRestoreState::LeftToHa, _) => html! { (StatusMark::Working.render_inline("Left to HA")) (at("back at")) },
+        (GuestRestoreState::UnderWay, None) => StatusMark::Working.render_inline("Starting"),
+        (_, None) => html! {
+            (StatusMark::NotStarted.render_inline("Waits"))
+            @if let Some(todo) = &line.todo { small.line { (formatting::humanize_times(now, &todo.text)) } }
+        },
         _ => match (line.back_at, line.takes) {
             (Some(at), _) => html! { b { (format_time_left(now, at)) } },
             (None, Some(takes)) => html! { b { (format_period(takes)) } " " small { "once it begins" } },

@@ -46,8 +46,10 @@ fn render_evidence(page: &OutagePage<'_>) -> Markup {
 }
 
 fn render_customers_not_told(page: &OutagePage<'_>) -> Markup {
+    let may_begin =
+        page.approval.offer.is_some() || page.has_action(&RecoveryAction::Begin { node: page.plan.node.clone() });
     let button = html! { button.btn.wide { "Tell them now" } };
-    html! { @if page.has_action(&RecoveryAction::Begin { node: page.plan.node.clone() }) { section.card {
+    html! { @if may_begin { section.card {
         h2 { "Customers" }
         p { (StatusMark::Idle.render_inline("Not told yet")) }
         p.dim { "Your approval opens the case, notifies customers and updates the status page." }
