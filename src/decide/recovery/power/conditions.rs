@@ -74,7 +74,8 @@ impl<'a> PowerConditions<'a> {
         let cluster = self.facts.view.cluster().map_err(|wait| {
             format!("{wait}, so pitlane cannot tell whether it is safe to switch {node}; use its BMC or its button")
         })?;
-        let outage = self.outage.ok_or_else(|| describe_missing_outage(node))?;
+        let outage =
+            self.outage.filter(|_| cluster.nodes.contains_key(node)).ok_or_else(|| describe_missing_outage(node))?;
         if to == OnOff::On {
             return self.ensure_may_switch_on(outage, cluster).map(|()| None);
         } else if outage.response.is_closed() || !outage.is_cause_present() {
@@ -85,6 +86,9 @@ impl<'a> PowerConditions<'a> {
         }
         if !self.is_node_online(cluster) {
             return Ok(None);
+        } else if outage.is_node_offline() {
+            // The outage does not know yet that the node is back, and would count all its guests as down.
+            return Err(format!("a member lists {node} as online again; pitlane recovery {node} shows how it stands"));
         }
         self.ensure_cluster_can_lose_node()?;
         let healthy = self.healthy_guests_that_would_stop();
@@ -157,6 +161,7 @@ impl<'a> PowerConditions<'a> {
     fn ensure_cluster_can_lose_node(&self) -> Result<(), String> {
         let (node, view) = (self.node, self.facts.view);
         let refusal = |wait: Wait| format!("{node} is online and must stay on: {wait}");
+        view.ensure_guests_visible().map_err(refusal)?;
         let votes = votes_left_without_node(node, view).map_err(refusal)?;
         let monitors = ceph::obstacle_to_power_off(node, view).map_err(refusal)?;
         if let Some(obstacle) = votes.quorum_obstacle().or(monitors) {
