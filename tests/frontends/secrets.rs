@@ -132,7 +132,7 @@ fn create_fixture() -> SecretsFixture {
         write(name, &format!("{text}\n"));
         secrets.push(text);
     };
-    for name in ["prometheus", "alertmanager", "bmc", "hook", "webhook", "smtp", "rt", "operate", "guess"] {
+    for name in ["prometheus", "alertmanager", "bmc", "power", "hook", "webhook", "smtp", "rt", "operate", "guess"] {
         secret(name);
     }
     let pve = format!("{SECRET_MARKER}-pve-0123456789");
@@ -189,8 +189,8 @@ prometheus: {{url: \"http://{prometheus}\", token_file: prometheus}}
 alertmanager: {{urls: [\"http://{alertmanager}\"], user: pitlane, password_file: alertmanager}}
 bmc:
   nodes:
-    pve1: {{redfish: \"https://{redfish}\", user: pitlane, password_file: bmc, ca_file: cert.pem}}
-    pve2: {{ipmi: 127.0.0.1, user: pitlane, password_file: bmc}}
+    pve1: {{redfish: \"https://{redfish}\", user: pitlane, password_file: bmc, ca_file: cert.pem, power: {{user: op, password_file: power}}}}
+    pve2: {{ipmi: 127.0.0.1, user: pitlane, password_file: bmc, power: {{user: op, password_file: power}}}}
 tickets: {{kind: rt, url: \"http://{rt}/\", token_file: rt, queue: Hardware, hook_secret_file: hook}}
 notify:
   channels:
@@ -230,6 +230,7 @@ fn read_written_files(dir: &Path) -> Vec<(PathBuf, String)> {
         "prometheus",
         "alertmanager",
         "bmc",
+        "power",
         "hook",
         "webhook",
         "smtp",

@@ -79,3 +79,17 @@ impl SimCluster {
         self.panic_if_safety_violated(!keeps_quorum, || format!("switching {name} off costs the quorum"));
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    #[should_panic(expected = "pve2 is switched off while it is online and healthy")]
+    fn switching_off_a_healthy_node_panics() {
+        let (mut world, node) = (SimCluster::builder(3).with_bmcs().build(), NodeName::from("pve2"));
+        let bmc = world.machines.get_mut(&node).and_then(|machine| machine.bmc.as_mut()).expect("a BMC");
+        bmc.parts.system_serials.insert("S2".to_owned());
+        drop(world.switch_power_by_bmc(&node, "S2", OnOff::Off));
+    }
+}

@@ -86,11 +86,13 @@ struct IpmiInvocation<'a> {
     output_max: usize,
     /// The command does not wait for other commands to this BMC, such as a sensor list that takes minutes.
     is_urgent: bool,
+    privilege: IpmiPrivilege,
 }
 
 impl IpmiInvocation<'_> {
     fn new(command: IpmiCommand, timeout: Duration) -> Self {
-        Self { command, extra_args: &[], input: "", timeout, output_max: OUTPUT_MAX, is_urgent: false }
+        let privilege = IpmiPrivilege::required_for(command);
+        Self { command, privilege, extra_args: &[], input: "", timeout, output_max: OUTPUT_MAX, is_urgent: false }
     }
 }
 
@@ -103,7 +105,7 @@ enum IpmiPrivilege {
 
 impl IpmiPrivilege {
     fn required_for(command: IpmiCommand) -> Self {
-        if matches!(command, LED_ON | LED_OFF | power::LEVEL_CHECK | power::POWER_OFF | power::POWER_ON) {
+        if matches!(command, LED_ON | LED_OFF | power::POWER_OFF | power::POWER_ON) {
             Self::Operator
         } else {
             Self::User
@@ -132,15 +134,14 @@ pub(super) fn list_possible_ipmi_calls() -> Vec<ExternalCall> {
     let describe = |command: IpmiCommand, effect| {
         let only = match command {
             LED_ON | LED_OFF => "; only with respond.locate",
-            power::LEVEL_CHECK | power::POWER_OFF | power::POWER_ON => "; only the power account",
+            power::POWER_OFF | power::POWER_ON => "; only the power account",
             _ => "",
         };
         let needs = format!("privilege level {}{only}", IpmiPrivilege::required_for(command).name());
         ExternalCall::new(ExternalSystem::Bmc, "run", format!("{} {}", command.0, command.1.join(" ")), effect, needs)
     };
-    let mut all = [STATUS, SENSORS, SERIALS, power::OWN_SERIALS, power::LEVEL_CHECK]
-        .map(|command| describe(command, CallEffect::Read))
-        .to_vec();
+    let mut all =
+        [STATUS, SENSORS, SERIALS, power::OWN_SERIALS].map(|command| describe(command, CallEffect::Read)).to_vec();
     all.extend(monitor::MONITOR_COMMANDS.map(|command| describe(command, CallEffect::Read)));
     let overview: IpmiCommand = (monitor::LOG_OVERVIEW.0, &["(Get SEL Info, Get SEL Entry)"]);
     all.push(describe(overview, CallEffect::Read));
@@ -237,14 +238,14 @@ impl IpmiClient {
     }
 
     async fn run_command(&self, invocation: IpmiInvocation<'_>) -> Result<ChildOutput, BmcError> {
-        let IpmiInvocation { command, extra_args, input, timeout, output_max, is_urgent } = invocation;
+        let IpmiInvocation { command, extra_args, input, timeout, output_max, is_urgent, privilege } = invocation;
         let (program, asked) = command;
         let path = self.config.programs.as_ref().map_or_else(|| program.into(), |dir| dir.join(program));
         let mut all: Vec<OsString> = vec![
             format!("--config-file={}", self.account_file.display()).into(),
             "--driver-type=LAN_2_0".into(),
             format!("--hostname={}", self.config.address).into(),
-            format!("--privilege-level={}", IpmiPrivilege::required_for(command).name()).into(),
+            format!("--privilege-level={}", privilege.name()).into(),
         ];
         all.extend(self.config.cipher_suite.map(|id| format!("--cipher-suite-id={id}").into()));
         if !self.config.workarounds.is_empty() {

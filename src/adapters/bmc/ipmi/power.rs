@@ -5,15 +5,13 @@ use std::time::Duration;
 use pitlane_model::recovery::PowerCallOutcome;
 use pitlane_model::step::OnOff;
 
-use super::{IpmiClient, IpmiCommand, IpmiInvocation, STATUS, parse, stdout_if_successful};
+use super::{IpmiClient, IpmiCommand, IpmiInvocation, IpmiPrivilege, STATUS, parse, stdout_if_successful};
 use crate::bmc::STATUS_TIMEOUT;
 use crate::bmc::error::BmcError;
 use crate::bmc::power::{COMMAND_TIMEOUT, IDENTIFY_TIMEOUT, describe_error, is_same_serial};
 
 /// Reads only the server's own record. The records of its parts need the sensor list, which can take minutes.
 pub(super) const OWN_SERIALS: IpmiCommand = ("ipmi-fru", &["--device-id=0", "--ignore-sdr-cache"]);
-/// Changes nothing. It runs at the level of the two commands below, to show that the account has that level.
-pub(super) const LEVEL_CHECK: IpmiCommand = ("ipmi-chassis", &["--get-chassis-capabilities"]);
 pub(super) const POWER_OFF: IpmiCommand = ("ipmi-chassis", &["--chassis-control=POWER-DOWN"]);
 pub(super) const POWER_ON: IpmiCommand = ("ipmi-chassis", &["--chassis-control=POWER-UP"]);
 
@@ -37,7 +35,10 @@ impl IpmiClient {
     }
 
     pub(in crate::bmc) async fn check_power_account(&self, serial: &str) -> Result<(), BmcError> {
-        self.run_at_once(LEVEL_CHECK, IDENTIFY_TIMEOUT).await?;
+        // This changes nothing, but a BMC refuses the session if the account lacks the level that switching needs.
+        let status = IpmiInvocation::new(STATUS, IDENTIFY_TIMEOUT);
+        let status = IpmiInvocation { privilege: IpmiPrivilege::Operator, is_urgent: true, ..status };
+        stdout_if_successful(STATUS.0, self.run_command(status).await?)?;
         self.ensure_serial_matches(serial, IDENTIFY_TIMEOUT).await
     }
 
@@ -53,5 +54,39 @@ impl IpmiClient {
     async fn run_at_once(&self, command: IpmiCommand, timeout: Duration) -> Result<String, BmcError> {
         let invocation = IpmiInvocation { is_urgent: true, ..IpmiInvocation::new(command, timeout) };
         stdout_if_successful(command.0, self.run_command(invocation).await?)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::os::unix::fs::PermissionsExt;
+
+    use super::*;
+    use crate::bmc::IpmiConfig;
+
+    /// OpenIPMI's simulator does not enforce an account's level, so fake programs stand in for a BMC that does.
+    #[tokio::test]
+    async fn an_account_below_the_operator_level_is_found_out_before_any_command() {
+        let dir = tempfile::tempdir().expect("a directory");
+        let refuse = "case \"$*\" in *OPERATOR*) echo 'privilege level cannot be obtained' >&2; exit 1;; esac";
+        let status = format!("{refuse}; echo 'System Power : on'");
+        for (name, script) in [("ipmi-chassis", status.as_str()), ("ipmi-fru", "echo 'FRU Board Serial Number: S1'")] {
+            let file = dir.path().join(name);
+            std::fs::write(&file, format!("#!/bin/sh\n{script}\n")).expect("writable");
+            std::fs::set_permissions(&file, std::fs::Permissions::from_mode(0o755)).expect("ours");
+        }
+        let config = IpmiConfig {
+            address: "127.0.0.1".into(),
+            user: "pitlane".into(),
+            password: "secret".into(),
+            cipher_suite: None,
+            workarounds: Vec::new(),
+            programs: Some(dir.path().to_owned()),
+        };
+        let ipmi = IpmiClient::new(&"pve1".into(), config, &dir.path().join("private")).expect("a good account");
+        let _slow_sensor_list = ipmi.bmc_lock.lock().await;
+        assert_eq!(ipmi.read_power("s1").await.expect("reading needs only the level USER"), Some(OnOff::On));
+        let why = ipmi.switch_power("s1", OnOff::Off).await.expect_err("no command is sent");
+        assert!(why.to_string().contains("privilege level"), "{why}");
     }
 }
