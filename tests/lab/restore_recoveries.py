@@ -87,6 +87,7 @@ def test_conditions_of_a_takeover(cluster):
 
 
 def test_conditions_of_a_start(cluster):
+    cluster.write("volumes/pve2/local:vm-101-disk-0", "replica")
     cluster.set_members(["pve1"])
     cluster.succeeds([MOVE])
     cluster.set_members()

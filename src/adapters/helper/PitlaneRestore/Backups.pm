@@ -10,7 +10,7 @@ use PitlaneRestore::GuestConfig qw(parse_config);
 use PitlaneRestore::JobValidation qw($TIME $VOLUME is_matching_text);
 use PitlaneRestore::System qw(describe_error log_line monotonic_seconds refuse_job this_node);
 
-our @EXPORT_OK = qw(chosen_backup read_restore_percent run_restore);
+our @EXPORT_OK = qw(chosen_backup has_worker_output read_restore_percent run_restore);
 
 my $SIZE_OF_UNFINISHED_BACKUP = 1;
 
@@ -58,9 +58,15 @@ sub run_restore($job, $id, $storage, @overrides) {
     my @command = $job->{kind} eq 'lxc' ? (qw(pct restore), $id, $volume) : (qw(qm create), $id, '--archive', $volume);
     if (!eval { $job->run_long_task(@command, '--storage', $storage, @overrides); 1 }) {
         my $error = $@;
-        $error =~ /(?:VM|CT) $id already exists/ ? refuse_job('would-overwrite', describe_error($error)) : die $error;
+        my $is_id_refused = !has_worker_output($job->read_task_output) && $error =~ /\b(?:VM|CT|ID) '?$id\b|\bvmid\b/i;
+        $is_id_refused ? refuse_job('would-overwrite', describe_error($error)) : die $error;
     }
     return $job->update_status(percent => 100, restore_millis => int 1000 * (monotonic_seconds() - $start));
+}
+
+# Proxmox prints these lines only from the worker of a restore, which it starts after it has reserved the ID.
+sub has_worker_output($output) {
+    return scalar $output =~ /^(?:restore vma archive|restore proxmox backup|new volume ID is|progress \d|recovering backed-up)|state is NOT cleaned up/m;
 }
 
 # An archive file has one percentage for all disks. Proxmox Backup Server begins anew with each disk, so its bytes are added up.

@@ -4,6 +4,7 @@ package PitlaneRestore::CopyRemoval;
 use v5.36;
 use List::Util qw(max);
 
+use PitlaneRestore::Backups qw(has_worker_output);
 use PitlaneRestore::Cluster qw(assert_quorum read_ha_resource);
 use PitlaneRestore::Commands qw(run_command);
 use PitlaneRestore::CopyRecords qw(delete_copy_record has_copy_mark read_copy save_copy);
@@ -17,8 +18,6 @@ use PitlaneRestore::System qw($ROOT $STATE log_line modified_at read_file read_f
 my $BACKUP_WAIT_SECONDS = 900;
 # How long Proxmox may work on the empty configuration without printing a line.
 my $SILENT_SECONDS = 60;
-# Proxmox prints these only from the worker of a restore, which it starts after it has reserved the ID.
-my $WORKER_OUTPUT = qr/^(?:restore vma archive|restore proxmox backup|new volume ID is|progress \d|recovering backed-up)|state is NOT cleaned up/m;
 
 sub remove_copy($job, $step = undef) {
     $job->{has_tried_removal} = 1;
@@ -37,7 +36,7 @@ sub remove_copy($job, $step = undef) {
             delete_copy_record($copy);
             refuse_job('not-ours', "guest $id is not the copy that job $copy->{job} made, so it stays");
         }
-    } elsif ($copy->{job} eq $job->{id} && restore_output($copy) =~ $WORKER_OUTPUT) {
+    } elsif ($copy->{job} eq $job->{id} && has_worker_output(restore_output($copy))) {
         # The failed restore of a container removes its configuration, even if it could not free its volumes.
         record_volumes($copy);
     }
@@ -70,7 +69,7 @@ sub is_own_empty_config($copy, $place, $config) {
     my ($kind, $id) = @$copy{qw(kind id)};
     return 0 if $place->{node} ne this_node() || $place->{kind} ne $kind || !is_empty_config($config);
     my $output = restore_output($copy);
-    return 0 if $output ne '' && $output !~ $WORKER_OUTPUT && !$copy->{volumes};
+    return 0 if $output ne '' && !has_worker_output($output) && !$copy->{volumes};
     my $written_at = modified_at(config_path(this_node(), $kind, $id)) // return 0;
     my $last_active_at = max $copy->{claimed_at}, modified_at(restore_output_path($copy)) // 0, $copy->{removal_began_at} // 0;
     my $is_half_destroyed = $copy->{volumes} && ($config->{settings}{lock} // '') eq 'destroyed';

@@ -21,12 +21,18 @@ sub assert_not_stopped($self) { return $self->should_stop && die "the job was to
 sub run_long_task($self, @command) {
     $self->assert_not_stopped;
     $self->update_status(is_in_task => 1);
-    my $path = "$self->{directory}/task.log";
-    my $code = run_task($path, sub { $self->should_stop }, @command) // 1;
-    my @lines = grep { /\S/ } split /[\r\n]/, read_file_end($path, 65_536);
+    my $code = run_task("$self->{directory}/task.log", sub { $self->should_stop }, @command) // 1;
+    my @lines = grep { /\S/ } split /[\r\n]/, $self->read_task_output;
     log_line($_) for @lines;
     $self->update_status(is_in_task => 0);
-    return $code && die "@command[0, 1] failed: ", $lines[-1] // "exit code $code", "\n";
+    return if !$code;
+    # A migration ends with "migration problems", and names the cause in its first error.
+    my ($first_error) = map { /^[\d: -]+ERROR: (.*)/ } @lines;
+    # Proxmox quotes whole pipelines, which would push the cause out of the reported line.
+    my $cause = ($first_error // $lines[-1] // "exit code $code") =~ s/command '.*' failed/a command failed/r;
+    die "@command[0, 1] failed: $cause\n";
 }
+
+sub read_task_output($self) { return read_file_end("$self->{directory}/task.log", 1 << 20) }
 
 1;
