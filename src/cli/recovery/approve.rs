@@ -6,7 +6,6 @@ use std::time::{Duration, Instant};
 use clap::Args;
 use clap_complete::ArgValueCandidates;
 use pitlane_model::ids::{GuestId, NodeName, PlanHash};
-use pitlane_model::json::ToJson;
 use pitlane_model::recovery::{GuestExecutionView, GuestRestoreView, RecoveryPlan, RecoveryRequest, RecoveryView};
 use pitlane_model::request::RequestKind;
 use pitlane_model::text::words::format_guest_ids;
@@ -167,7 +166,7 @@ fn print_changes(plan: &RecoveryPlan, printed: &mut BTreeMap<GuestId, String>, p
             .is_some_and(|stage| stage.is_in_progress() || matches!(stage, GuestExecutionView::Failed { .. }));
         let text = describe_progress(line);
         if (is_approved || printed.contains_key(&line.guest)) && printed.get(&line.guest) != Some(&text) {
-            printer.print_event(&text, || json!({"event": "guest", "line": line.to_json_value()}));
+            printer.print_event(&text, || json!({"event": "guest", "line": line}));
             printed.insert(line.guest, text);
         }
     }
