@@ -39,6 +39,7 @@ mod proxy;
 mod recovery;
 mod recovery_power;
 mod redmine_real;
+mod restore_access;
 mod rights;
 mod rounds;
 mod rt_real;

@@ -68,8 +68,8 @@ def test_copy_of_vm(cluster):
     restored, started = cluster.read("restored").split("\n[")[0], cluster.read("started")
     cluster.check("harmless as restored", "bridge" not in restored and restored.count("link_down=1") == 2
                   and all(line in restored for line in ("onboot: 0", "protection: 0", "tags: pitlane-restore-test")), restored)
-    keys = [line.split(":")[0] for line in started.splitlines()[1:]]
-    cluster.check("as started", keys == "agent ide0 ide2 name onboot protection scsi0 serial0 smbios1 tags".split() and "ide0: none" in started, started)
+    keys = " ".join(line.split(":")[0] for line in started.splitlines()[1:])
+    cluster.check("as started", keys == "agent ide0 ide2 name onboot protection scsi0 serial0 smbios1 tags" and "ide0: none" in started, started)
 
 
 def test_copy_of_container(cluster):

@@ -13,7 +13,7 @@ import time
 
 TOP, NODE = os.path.split(os.environ.get("PITLANE_RESTORE_ROOT", ""))
 DISK = re.compile(r"(scsi|ide|sata|virtio|efidisk|tpmstate|mp|unused)\d+|rootfs")
-UNSAFE = re.compile(r"^((net|hostpci|usb|virtiofs|dev)\d+|hookscript|args|cicustom|ivshmem|lxc\.(mount|hook|net|apparmor|cgroup)\S*):|^\[|: /|-101-", re.M)
+UNSAFE = re.compile(r"^((net|hostpci|usb|virtiofs|dev)\d+|hookscript|args|cicustom|ivshmem|lxc\.(mount|hook|net|apparmor|cgroup)\S*):|^\[|: /|-101-", re.MULTILINE)
 
 
 def read(path):
@@ -80,7 +80,7 @@ class Guest:
         return parse(text) if text is not None else fail("Configuration file '%s' does not exist" % self.path)
 
     def save(self, settings, notes=None, sections=""):
-        notes = "".join(re.findall(r"^#.*\n", read(self.path), re.M)) if notes is None else notes
+        notes = "".join(re.findall(r"^#.*\n", read(self.path), re.MULTILINE)) if notes is None else notes
         write(self.path, notes + "".join("%s: %s\n" % pair for pair in sorted(settings.items())) + sections)
 
     def allocate(self, storage, name=None):

@@ -2,6 +2,7 @@
 
 mod hand_edited;
 mod notices;
+mod restore_key;
 mod restore_tests;
 mod sections;
 mod sign_in;
