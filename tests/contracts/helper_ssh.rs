@@ -26,7 +26,7 @@ fn scripted_helper(dir: &Path, body: &str) -> SshHelper {
     SshHelper::new(scripted_config(dir, body), Arc::new(FrozenClock))
 }
 
-fn scripted_config(dir: &Path, body: &str) -> HelperConfig {
+pub fn scripted_config(dir: &Path, body: &str) -> HelperConfig {
     let log = dir.join("log").display().to_string();
     let head = format!(
         "all=\"$*\"; host=\"${{all#* -- }}\"; verb=\"${{host#* }}\"; host=\"${{host%% *}}\"\n\
@@ -50,7 +50,7 @@ fn scripted_config(dir: &Path, body: &str) -> HelperConfig {
     }
 }
 
-fn logged_calls(dir: &Path) -> Vec<String> {
+pub fn logged_calls(dir: &Path) -> Vec<String> {
     fs::read_to_string(dir.join("log")).unwrap_or_default().lines().map(str::to_owned).collect()
 }
 

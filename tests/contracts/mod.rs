@@ -7,6 +7,8 @@ mod alert_placement;
 mod alertmanager_poll;
 mod alertmanager_silences;
 mod amtool;
+pub mod backup_server;
+mod backup_sources;
 mod bmc_ipmi;
 mod bmc_redfish;
 #[path = "../bench/turns/bodies.rs"]

@@ -189,6 +189,58 @@ async fn the_maintenance_privilege_is_granted_only_on_request() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn backups_are_set_up_by_default_and_the_restore_key_only_on_request() {
+    let mut world = small_cluster(1);
+    world.nodes.values_mut().for_each(|node| node.address = "127.0.0.9".to_owned());
+    let site = TestSite::new(world, 1.0).await;
+    let root = site.path("member");
+    create_member_root(&root, &site.api.ca_pem);
+    let endpoint = &site.api.endpoints[&NodeName::from("pve1")];
+    let set_up = async |options: &[&str]| {
+        // With the restore script it is too long for an argument.
+        site.write_file("setup.sh", &run_pitlane_init(&site, &[&["--print"], options].concat()).await.1);
+        site.write_file("answer", &run_on_member(&root, &format!("sh -s <{}", site.path("setup.sh").display())));
+        let _ = fs::remove_file(site.path("new/pitlane.yaml"));
+        let (code, _, err) = run_pitlane_init(&site, &["--endpoint", endpoint, "--answer", "answer"]).await;
+        assert_eq!(code, Some(0), "{err}");
+        (fs::read_to_string(site.path("new/pitlane.yaml")).expect("it was written"), err)
+    };
+    let (script, keys) = (root.join("usr/local/sbin/pitlane-restore"), root.join("etc/pve/priv/authorized_keys"));
+    let count_restore_keys =
+        || fs::read_to_string(&keys).expect("there").matches("/pitlane-restore\" ssh-ed25519").count();
+
+    let (config, told) = set_up(&[]).await;
+    for words in [
+        "The backups on pbs are listed through the helper.",
+        "acl update /datastore/pbs DatastoreAudit",
+        "--restore-key",
+    ] {
+        assert!(told.contains(words), "{words} is not in {told}");
+    }
+    assert!(config.contains("\n# backup_servers:") && !config.contains("restore_key"), "{config}");
+    assert!(!script.exists() && count_restore_keys() == 0);
+
+    let token_file = "new/secrets/backup-server-10.99.9.1";
+    site.write_file(token_file, "pitlane@pbs!audit:secret\n");
+    // A later run without the option keeps the key.
+    for options in [&["--restore-key"][..], &[]] {
+        let (config, told) = set_up(options).await;
+        assert!(config.contains("\nbackup_servers:\n  - {server: \"10.99.9.1\""), "{config}");
+        assert!(config.contains("\n  restore_key: secrets/restore\n") && count_restore_keys() == 1, "{config}");
+        assert!(told.contains("The backups on pbs are listed with the Backup Server's token."), "{told}");
+    }
+    assert_eq!(fs::metadata(site.path(token_file)).expect("there").permissions().mode() & 0o077, 0);
+    let modules = root.join("usr/local/lib/site_perl");
+    let usage =
+        Command::new(&script).arg("--unknown").env("PERL5LIB", &modules).env("PITLANE_RESTORE_ROOT", &root).output();
+    let usage = usage.expect("it is installed");
+    assert!(String::from_utf8_lossy(&usage.stderr).starts_with("pitlane-restore: usage:"), "{usage:?}");
+
+    run_on_member(&root, &run_pitlane_init(&site, &["--undo", "--print"]).await.1);
+    assert!(!script.exists() && !modules.join("PitlaneRestore").exists() && count_restore_keys() == 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_new_token_follows_the_datacenters_token_policy() {
     let site = TestSite::new(small_cluster(1), 1.0).await;
     let root = site.path("member");

@@ -4,6 +4,7 @@
 
 mod alarm_chain;
 mod alertmanager_real;
+mod backups;
 mod bmc_power;
 mod bmc_real;
 mod ceph_key;

@@ -12,6 +12,8 @@ macro_rules! fuzz_target {
     };
 }
 
+#[path = "targets/backup_lists.rs"]
+mod backup_lists;
 #[path = "targets/ceph_json.rs"]
 mod ceph_json;
 #[path = "targets/configuration.rs"]

@@ -4,6 +4,7 @@
 //! - `store nas kind nfs [own] [server 10.0.0.1] [hangs]`: adds a backup storage; `own` makes it local to each node.
 //! - `backup 101 on nas aged 5d [broken|unverified|foreign]`: adds a backup. The nightly job then skips the guest.
 //! - `no-backup 101`
+//! - `helper-lists-backups`: the helper is new enough for that.
 //! - `replicates 101 to pve3 behind 5m [failing 3 | off]`; also `behind never`.
 //! - `processor pve3 lacks avx2`: also changes the model name; also `is "AMD EPYC 9004"` and `runs 9.1.4`.
 //! - `bridge vmbr7 on pve1 pve2`
@@ -89,6 +90,7 @@ pub fn apply_infrastructure_command(world: &mut SimCluster, words: &[String]) ->
         ["store", name, state @ ("hangs" | "answers")] => {
             world.backups.stores.get_mut(*name).ok_or("no such storage")?.hangs = *state == "hangs";
         }
+        ["helper-lists-backups"] => world.backups.helper_lists = true,
         ["no-backup", guest] => {
             world.backups.custom_backups.insert(id(guest)?, Vec::new());
         }

@@ -128,7 +128,7 @@ impl RedfishServer {
     }
 
     pub fn fingerprint(&self) -> CertificateFingerprint {
-        CERTIFICATE.1
+        served_fingerprint()
     }
 
     /// This BMC's entry in `bmc.nodes`. The file must hold [`PASSWORD`].
@@ -149,7 +149,12 @@ impl Drop for RedfishServer {
     }
 }
 
-struct TlsListener(TcpListener);
+pub fn served_fingerprint() -> CertificateFingerprint {
+    CERTIFICATE.1
+}
+
+/// Serves with the certificate of [`served_fingerprint`].
+pub struct TlsListener(pub TcpListener);
 
 impl axum::serve::Listener for TlsListener {
     type Io = TlsStream<TcpStream>;
