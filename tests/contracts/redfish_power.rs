@@ -208,15 +208,11 @@ async fn the_reading_account_never_switches() {
 }
 
 #[tokio::test]
+#[ignore = "long: tests/run long_end_to_end"]
 async fn a_command_without_an_answer_is_not_repeated() {
     let bmc = SwitchedBmc::start(ServedVendor::Dell).await;
     bmc.server.lock_state().power.hangs = true;
-    let skip_the_wait = async {
-        wait_until("the command arrives", || !bmc.sent_reset_types().is_empty()).await;
-        tokio::time::pause();
-    };
-    let (outcome, ()) = tokio::join!(bmc.switch_to(OnOff::Off), skip_the_wait);
-    tokio::time::resume();
+    let outcome = bmc.switch_to(OnOff::Off).await;
     assert!(matches!(&outcome, PowerCallOutcome::Doubtful { why } if why.contains("no answer")), "{outcome:?}");
     assert_eq!(bmc.await_reading().await, PowerReading::Known(OnOff::Off));
     assert_eq!(bmc.sent_reset_types(), ["ForceOff"]);
