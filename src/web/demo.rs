@@ -109,8 +109,8 @@ fn render_demo_page(web_state: &WebState, caller: &Caller, played: Option<Result
             (node_form("break-disk", "Break a disk", BROKEN_DISK_NODE))
         }
         section.card { h2 { "A node dies" }
-            p { "HA restarts its own guests. For the others, the recovery plan has commands that you would paste into a \
-                 root shell. Here a simulated operator does that." }
+            p { "HA restarts its own guests. For the others, approve the recovery plan and watch pitlane bring them \
+                 back. The plan also has commands for a root shell; a simulated operator can paste those instead." }
             (node_form("kill-node", "Kill the node", KILLED_NODE))
             (form("restore-guest", "Run the recovery commands", html! {}))
             (node_form("revive-node", "Switch the node on", KILLED_NODE))

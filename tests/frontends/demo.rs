@@ -158,7 +158,9 @@ async fn a_dead_node_is_recovered_and_customers_answer_after_a_restart() {
     assert_eq!(preview["post"]["services"], serde_json::json!(["Virtual servers"]));
     assert_eq!(demo.read_json("recovery pve3")["plan"]["begun"], false);
     assert_eq!(demo.read_json("news")["site"]["posts"], posts_before);
+    assert!(outcome["next"][1].as_str().expect("a command").contains("recovery approve pve3 --plan"), "{outcome}");
     let restored = demo.follow_suggestions(&outcome);
+    assert!(!restored["text"].as_str().expect("text").contains("The operator has run"), "{restored}");
     let posts = demo.read_json("news")["site"]["posts"].clone();
     let is_as_previewed =
         |post: &Value| ["say", "impact", "services"].iter().all(|key| post[key] == preview["post"][key]);
@@ -196,6 +198,7 @@ async fn a_dead_node_is_recovered_and_customers_answer_after_a_restart() {
     let answered = http.post(link).form(&answer).send().await.expect("an answer");
     assert!(answered.status().is_success(), "{link}: {}", answered.status());
     assert!(demo.run_command("customers ledger pve5").contains("Globex plc"));
+    assert!(demo.run_command("recovery").contains("boot not seen"), "the earlier restore tests are shown");
     assert!(demo.run_command("demo skip 30d").contains("where the maintenance of pve5 is due"));
 
     let anonymous =
