@@ -26,6 +26,9 @@ hand:                               # the helper; asked in this order, and never
   known_hosts: known_hosts
   # user: root
 
+# The helper lists the backups. With an audit-only token, pitlane asks a Proxmox Backup Server directly: docs/reference/permissions.md#backups
+# backup_servers: [{server: 192.0.2.50, token_file: secrets/backup-server}]
+
 ceph:
   setup: hyperconverged             # none: no Ceph; external: no OSD on the nodes
   client:

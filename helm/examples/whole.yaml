@@ -18,6 +18,7 @@ config:
       - {node: pve2, address: 192.0.2.12}
     key: /etc/pitlane/secrets/hand
     known_hosts: /etc/pitlane/files/known_hosts
+  backup_servers: [{server: 192.0.2.50, token_file: /etc/pitlane/secrets/backup-server}]
   ceph:
     setup: hyperconverged
     client: {conf: /etc/pitlane/files/ceph.conf, keyring: /etc/pitlane/secrets/ceph.client.pitlane.keyring}
