@@ -181,6 +181,21 @@ def test_failed_restore(cluster):
             cluster.succeeds([PARK, *RESTORE, START], node="pve3")
 
 
+def test_put_back_after_a_lost_restore(cluster):
+    cluster.set_members(["pve1"])
+    cluster.write("pve/firewall/101.fw", "current rules\n")
+    cluster.write("faults/backup-has-firewall")
+    cluster.write("faults/restore-hangs")
+    job = cluster.begin(cluster.job([PARK, *RESTORE, START]))
+    cluster.wait_for_file("restoring")
+    cluster.ask("restore-cancel " + job["id"])
+    cluster.check("a recovery is not cancelled", cluster.look()["jobs"][job["id"]]["state"] == "running")
+    cluster.kill_unit()
+    cluster.check("it is lost", cluster.result(job)["state"] == "lost")
+    cluster.succeeds([step("park-config", node="pve2", suffix="failed-202608110300-1"), UNPARK])
+    cluster.check("all is as before", cluster.read(cluster.config_path("pve1")) == VM and cluster.read("pve/firewall/101.fw") == "current rules\n")
+
+
 def test_file_that_a_person_parked(cluster):
     cluster.remove(cluster.config_path("pve1"))
     cluster.write(PARKED, VM)

@@ -4,11 +4,11 @@ use v5.36;
 use List::Util qw(first uniq);
 
 use PitlaneRestore::Backups qw(chosen_backup run_restore);
-use PitlaneRestore::Cluster qw($PVE assert_quorum is_node_online read_replication_jobs);
+use PitlaneRestore::Cluster qw(assert_quorum is_node_online read_replication_jobs);
 use PitlaneRestore::Commands qw(run_command);
 use PitlaneRestore::GuestConfig qw(config_path guest_identifiers guest_program is_guest_stopped locate_guest);
-use PitlaneRestore::System qw(log_line read_file refuse_job replace_file this_node);
-use PitlaneRestore::TakeoverMarks qw(assert_released require_mark require_marked_guest save_mark);
+use PitlaneRestore::System qw(refuse_job this_node);
+use PitlaneRestore::TakeoverMarks qw(assert_released put_back_firewall_rules read_firewall_rules require_mark require_marked_guest save_mark);
 
 my %MIGRATION_OPTIONS = (
     qemu => { offline => [], online => ['--online'], 'online-with-local-disks' => [qw(--online --with-local-disks)] },
@@ -24,26 +24,12 @@ sub restore_guest($job, $step) {
     refuse_job('not-ours', "guest $id was recovered and has been removed since") if $mark->{was_started};
     assert_released($job, $mark);
     $mark->{identifiers} = [uniq @{ $mark->{identifiers} }, guest_identifiers(chosen_backup($job)->{config})];
-    $mark->{firewall} //= read_file(firewall_path($id));
+    $mark->{firewall} //= read_firewall_rules($id);
     $mark->{was_restored} = 1;
     save_mark($job, $mark);
     my $error = eval { run_restore($job, $id, $step->{storage}); 1 } ? undef : $@;
     put_back_firewall_rules($job, $mark);
     return $error && die $error;
-}
-
-sub firewall_path($id) { return "$PVE/firewall/$id.fw" }
-
-# The guest's firewall rules survive its node. A restore replaces them with the older ones of the backup, and the failed
-# restore of a container deletes them.
-sub put_back_firewall_rules($job, $mark) {
-    my ($path, $rules) = (firewall_path($job->{guest}), $mark->{firewall} // return);
-    if ((read_file($path) // '') ne $rules) {
-        log_line('Keeping the firewall rules from before the failure');
-        replace_file($path, $rules);
-    }
-    delete $mark->{firewall};
-    return save_mark($job, $mark);
 }
 
 sub start_guest($job, $step) {

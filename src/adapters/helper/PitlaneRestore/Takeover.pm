@@ -14,7 +14,7 @@ use PitlaneRestore::GuestConfig qw(config_path drive_volume guest_identifiers gu
 use PitlaneRestore::JobValidation qw($DISK_KEY $VOLUME is_matching_text);
 use PitlaneRestore::Storages qw(is_volume_readable);
 use PitlaneRestore::System qw(log_line read_file refuse_job this_node);
-use PitlaneRestore::TakeoverMarks qw(find_mark is_marked_guest is_released require_mark save_mark);
+use PitlaneRestore::TakeoverMarks qw(find_mark is_marked_guest is_released put_back_firewall_rules require_mark save_mark);
 
 my $STOP_SECONDS = 180;
 
@@ -61,6 +61,7 @@ sub unpark_config($job, $step) {
     my $mark = require_mark($job, 'failback');
     refuse_job('not-ours', "$parked_path is not the configuration of a guest that waits for its recovery")
         if $mark->{was_started} || !is_marked_guest($mark, $config);
+    put_back_firewall_rules($job, $mark);
     save_mark($job, { %$mark, was_unparked => 1, taken_at => time });
     rename_config($job, $parked_path, $path);
     # The original node has its guest again, and has to give it up anew.
@@ -88,8 +89,8 @@ sub authorize_takeover($job, $node) {
 
 sub is_left_by_earlier_attempt($mark, $node, $config) {
     return $mark->{parked} if is_empty_config($config);
-    # A guest that is on its original node with the old configuration has not been taken yet.
-    return ($node ne $mark->{original_node} || $mark->{was_restored}) && is_marked_guest($mark, $config);
+    # A guest on its original node has not been taken yet, unless that node gave it up and restored it on another storage.
+    return ($node ne $mark->{original_node} || $mark->{was_given_up} && $mark->{was_restored}) && is_marked_guest($mark, $config);
 }
 
 sub find_unreadable_disk($config) {

@@ -15,9 +15,10 @@ use List::Util qw(any first);
 
 use PitlaneRestore::Cluster qw($PVE assert_not_ha_guest assert_quorum is_node_offline);
 use PitlaneRestore::GuestConfig qw(guest_identifiers is_empty_config list_parked_files parse_config read_config);
-use PitlaneRestore::System qw(make_directory read_file read_object refuse_job save_object this_node);
+use PitlaneRestore::System qw(log_line make_directory read_file read_object refuse_job replace_file save_object this_node);
 
-our @EXPORT_OK = qw(assert_released find_mark is_marked_guest is_released require_mark require_marked_guest save_mark);
+our @EXPORT_OK = qw(assert_released find_mark is_marked_guest is_released put_back_firewall_rules read_firewall_rules require_mark
+    require_marked_guest save_mark);
 
 my $MARKS = "$PVE/priv/pitlane-restore";
 my $DAY = 86_400;
@@ -81,6 +82,21 @@ sub require_marked_guest($job, $purpose) {
     refuse_job('guest-changed', "guest $job->{guest} is the empty remainder of a restore that did not finish") if is_empty_config($config);
     refuse_job('not-ours', "guest $job->{guest} is not the guest that was taken from $mark->{original_node}") if !is_marked_guest($mark, $config);
     return ($mark, $config);
+}
+
+sub firewall_path($id) { return "$PVE/firewall/$id.fw" }
+sub read_firewall_rules($id) { return scalar read_file(firewall_path($id)) }
+
+# The guest's firewall rules survive its node. A restore replaces them with the older ones of the backup, and the failed
+# restore of a container deletes them.
+sub put_back_firewall_rules($job, $mark) {
+    my ($path, $rules) = (firewall_path($job->{guest}), $mark->{firewall} // return);
+    if ((read_file($path) // '') ne $rules) {
+        log_line('Keeping the firewall rules from before the failure');
+        replace_file($path, $rules);
+    }
+    delete $mark->{firewall};
+    return save_mark($job, $mark);
 }
 
 1;
