@@ -29,6 +29,8 @@ pub struct FailbackMigration {
     pub job: RestoreJob,
     /// Since when the job's node has not answered.
     pub silent_since: Option<Time>,
+    /// The job is cancelled, unless its node has begun it.
+    pub is_called_off: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -67,7 +67,8 @@ pub(crate) fn stop_failback(
     facts: &RecoveryFacts,
     decision: &mut TurnDecision,
 ) -> Result<(), String> {
-    if outage.failback.waiting.is_empty() {
+    let is_unsent = |migration: &FailbackMigration| is_unknown_to_its_node(&migration.job, facts);
+    if outage.failback.waiting.is_empty() && !outage.failback.current.as_ref().is_some_and(is_unsent) {
         return Err("the last migration of the failback has begun, and runs to its end".to_owned());
     }
     call_off_failback(outage, format!("{by} has stopped the failback"), facts, decision);
@@ -76,6 +77,9 @@ pub(crate) fn stop_failback(
 
 /// Drops the migrations that have not begun.
 fn call_off_failback(outage: &mut Outage, why: String, facts: &RecoveryFacts, decision: &mut TurnDecision) {
+    if let Some(migration) = &mut outage.failback.current {
+        migration.is_called_off = true;
+    }
     let guests = std::mem::take(&mut outage.failback.waiting);
     if !guests.is_empty() {
         record_event(outage, FailbackEvent::CalledOff { guests, why }, facts, decision);
@@ -94,9 +98,8 @@ pub(crate) fn advance_failback(
     if !outage.failback.is_running() {
         return;
     }
-    let obstacle = why_no_guest_may_move(outage, cluster, facts);
-    if let Some(why) = &obstacle {
-        call_off_failback(outage, why.clone(), facts, decision);
+    if let Some(why) = why_no_guest_may_move(outage, cluster, facts) {
+        call_off_failback(outage, why, facts, decision);
     }
     // The next migration begins a turn later, when the list of guests shows where this one has ended.
     if outage.failback.current.is_some() {
@@ -104,15 +107,20 @@ pub(crate) fn advance_failback(
     } else if !is_paused {
         store_next_migration(outage, cluster, facts, decision);
     }
-    let Some(FailbackMigration { job, .. }) = outage.failback.current.as_ref().filter(|_| !is_paused) else { return };
-    if read_jobs_of(&job.node, view).is_ok_and(|reading| !reading.jobs.contains_key(&job.id)) {
-        let action = match obstacle {
-            Some(_) => RestoreCallAction::Cancel { node: job.node.clone(), id: job.id.clone() },
-            None => RestoreCallAction::Begin(job.clone()),
+    if let Some(FailbackMigration { job, is_called_off, .. }) = outage.failback.current.as_ref().filter(|_| !is_paused)
+        && is_unknown_to_its_node(job, facts)
+    {
+        let action = match is_called_off {
+            true => RestoreCallAction::Cancel { node: job.node.clone(), id: job.id.clone() },
+            false => RestoreCallAction::Begin(job.clone()),
         };
         let not_after = time_after(view.now, view.rules.limits.step_for.0);
         decision.restore_calls.push(RestoreCall { action, not_after });
     }
+}
+
+fn is_unknown_to_its_node(job: &RestoreJob, facts: &RecoveryFacts) -> bool {
+    read_jobs_of(&job.node, facts.view).is_ok_and(|reading| !reading.jobs.contains_key(&job.id))
 }
 
 /// What pitlane does or offers to do, and the guests that therefore need no printed commands.
@@ -228,7 +236,7 @@ fn store_next_migration(
     match plan_migration(guest, outage, cluster, facts) {
         Ok(job) => {
             outage.failback.jobs_issued += 1;
-            outage.failback.current = Some(FailbackMigration { job, silent_since: None });
+            outage.failback.current = Some(FailbackMigration { job, silent_since: None, is_called_off: false });
         }
         Err(why) => record_failure(outage, guest, &why, facts, decision),
     }
