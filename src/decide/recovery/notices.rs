@@ -136,7 +136,7 @@ pub(crate) fn add_outage_notice(
                 format!("go on with {plan}"),
             ),
             PowerOrderState::Failed { .. } => (
-                if outage.guests_still_down().next().is_some() { Page } else { Tell },
+                if outage.is_cause_present() && outage.guests_still_down().next().is_some() { Page } else { Tell },
                 "power-failed",
                 "does not try again.".to_owned(),
                 format!("give the order again, or use the server's BMC or button; see {plan}"),

@@ -163,7 +163,10 @@ impl SimCluster {
         }
         let unnoticed = |since| age_at(self.now, since).as_secs() < NOTICED_AFTER_SECS;
         match there.state {
-            SimNodeState::Off { clean: false } => unnoticed(there.since),
+            // A node that was cut off before it died does not come back into view by dying.
+            SimNodeState::Off { clean: false } => {
+                unnoticed(there.since) && (there.cut.is_none() || unnoticed(there.cut_since))
+            }
             SimNodeState::Off { clean: true } | SimNodeState::Booting { .. } => false,
             SimNodeState::Up | SimNodeState::ShuttingDown { .. } => {
                 there.is_joined() || (there.cut.is_some() && unnoticed(there.cut_since))

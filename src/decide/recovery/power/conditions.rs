@@ -78,7 +78,9 @@ impl<'a> PowerConditions<'a> {
             self.outage.filter(|_| cluster.nodes.contains_key(node)).ok_or_else(|| describe_missing_outage(node))?;
         if to == OnOff::On {
             return self.ensure_may_switch_on(outage, cluster).map(|()| None);
-        } else if outage.response.is_closed() || !outage.is_cause_present() {
+        } else if !outage.is_cause_present() {
+            return Err(format!("{node} works again, and pitlane switches only a failed node"));
+        } else if outage.response.is_closed() {
             return Err(describe_missing_outage(node));
         } else if outage.guests_still_down().next().is_none() {
             // With no guest waiting, nothing outweighs the risk of interrupting a firmware update.

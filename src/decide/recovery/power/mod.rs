@@ -43,7 +43,9 @@ pub(super) struct PowerRequest<'r> {
 /// Returns the nodes whose power state a turn has to read, each with the serial number that its BMC must report.
 pub fn plan_power_reads<'a>(state: &'a StoredState, rules: &'a Rules) -> BTreeMap<&'a NodeName, &'a str> {
     let matters = |outage: &&Outage| {
-        outage.has_running_power_order() || (outage.is_node_offline() && !outage.response.is_closed())
+        // A node that was switched off while it was online is listed as offline only some seconds later.
+        let may_be_off = outage.is_node_offline() || (outage.is_cause_present() && outage.power_order.is_some());
+        outage.has_running_power_order() || (may_be_off && !outage.response.is_closed())
     };
     let nodes = state.outages.iter().filter(matters).map(|outage| &outage.node);
     nodes

@@ -105,15 +105,15 @@ fn state_after_sending(
     let call = match report.map(|report| &report.outcome) {
         Some(PowerCallOutcome::Rejected { why }) => return Err(why.clone()),
         _ if !is_overdue(order, view) => return Ok(None),
-        Some(PowerCallOutcome::Accepted) => "the BMC accepted the command",
+        Some(PowerCallOutcome::Accepted) => "the command was accepted",
         Some(PowerCallOutcome::Doubtful { why }) => why.as_str(),
         None => "pitlane was restarted, may not have sent the command, and does not repeat it",
     };
     let state = match reading {
-        Ok(PowerReading::Known(state)) => format!("The power is {}", power_state_name(state)),
-        Ok(PowerReading::Undetermined) => "The BMC does not report the power state".to_owned(),
+        Ok(PowerReading::Known(state)) => format!("the power is {}", power_state_name(state)),
+        Ok(PowerReading::Undetermined) => "the BMC does not report the power state".to_owned(),
         Ok(PowerReading::OtherMachine) => return Err(describe_other_machine(node)),
-        Err(why) => format!("The BMC cannot be read: {why}"),
+        Err(why) => format!("the BMC cannot be read: {why}"),
     };
-    Err(format!("{call}. {state}"))
+    Err(format!("{state}; {call}"))
 }
