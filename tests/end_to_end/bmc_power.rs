@@ -30,10 +30,14 @@ fn new_adapter(lab: &LabEnvironment) -> BmcAdapter {
 }
 
 async fn await_reading(bmcs: &BmcAdapter, serial: &str) -> Option<PowerReading> {
-    let (node, is_known) = (NodeName::from("pve1"), |seen: &Seen<PowerReading>| seen.last_value().is_some());
-    let seen =
-        poll_until("the BMC answers", Duration::from_secs(20), || bmcs.observe_power(&node, serial), is_known).await;
-    seen.last_value().copied()
+    let node = NodeName::from("pve1");
+    let poll = || async {
+        // The adapter reads on another task, which needs a chance to run.
+        tokio::time::sleep(Duration::from_millis(10)).await;
+        bmcs.observe_power(&node, serial).await
+    };
+    let is_known = |seen: &Seen<PowerReading>| seen.last_value().is_some();
+    poll_until("the BMC answers", Duration::from_secs(20), poll, is_known).await.last_value().copied()
 }
 
 #[tokio::test]
