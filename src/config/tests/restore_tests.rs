@@ -4,13 +4,17 @@ use pitlane_model::time::Period;
 
 use super::{assert_each_edit_causes_one_mistake, load_config_and_format_mistakes, load_config_with_files};
 
-const CONFIG: &str = r#"state: state
-policies: .
+const CONFIG: &str = concat!(
+    "policies: ",
+    env!("CARGO_MANIFEST_DIR"),
+    r#"/../../policies
+state: state
 proxmox:
   endpoints: [{node: pve1, url: "https://192.0.2.11:8006"}]
   token_file: token
 ceph: {setup: none}
 hand:
+  members: [{node: pve1, address: 192.0.2.11}]
   key: ssh
   known_hosts: ssh
   restore_key: restore-key
@@ -25,13 +29,11 @@ recovery:
     slowest_rate: 50MiB
     first_id: 9000
     last_id: 9099
-"#;
+"#
+);
 
-const FILES: [(&str, &str); 3] = [
-    ("restore-key", super::SSH_KEY),
-    ("token", "pitlane@pve!main=00000000-0000-0000-0000-000000000000\n"),
-    ("nights.calendar.yaml", "calendar: nights\nzone: UTC\nopen:\n  - {days: [mon], from: \"01:00\", to: \"05:00\"}\n"),
-];
+const FILES: [(&str, &str); 2] =
+    [("restore-key", super::SSH_KEY), ("token", "pitlane@pve!main=00000000-0000-0000-0000-000000000000\n")];
 
 #[test]
 fn the_settings_reach_the_rules() {

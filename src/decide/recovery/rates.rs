@@ -154,3 +154,58 @@ fn configured_bytes_per_sec(source_storage: &str, target_storage: &str, view: &D
     let closest = fitting.max_by_key(|rate| rate.to.is_some());
     closest.map(|one| one.rate).or(view.rules.limits.recovery.restore_rate).filter(|rate| *rate > 0)
 }
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::recovery::{AutomaticTestDetails, RestoreTestResult};
+    use pitlane_model::state::StoredState;
+
+    use super::*;
+    use crate::fixture::{observed_cluster, running_vm_on, secs_after_noon, test_rules};
+
+    const GIB: u64 = 1 << 30;
+
+    /// Guest 101 restored 10 GiB from `pbs` to `scratch` in 40 s.
+    fn automatic_test() -> RestoreTest {
+        let (result, boot) = (RestoreTestResult::Answered, Some(Period::secs(9)));
+        RestoreTest {
+            guest: GuestId(101),
+            from: "pbs".into(),
+            to: "scratch".into(),
+            bytes: 10 * GIB,
+            took: Some(Period::secs(40)),
+            at: secs_after_noon(100),
+            by: "pitlane".into(),
+            automatic: Some(AutomaticTestDetails { result, node: "pve1".into(), backup: None, boot, reason: None }),
+        }
+    }
+
+    #[test]
+    fn a_guests_own_time_grows_with_its_disks_and_names_the_other_storage() {
+        let time = |gib| time_from_own_test(&automatic_test(), gib * GIB, "tank").expect("it restored");
+        assert_eq!([5, 10, 15].map(|gib| time(gib).at_least), [40, 40, 60].map(|secs| Some(Period::secs(secs))));
+        assert!(time(10).basis.ends_with("the test restored to scratch, not to tank"), "{}", time(10).basis);
+    }
+
+    #[test]
+    fn only_an_automatic_test_gives_a_rate_for_another_target() {
+        let (observed, rules) = (observed_cluster(), test_rules());
+        let time = |test| {
+            let state = StoredState { trials: vec![test], ..StoredState::default() };
+            estimate_restore_time(20 * GIB, "pbs", "tank", &DecisionView::new(&state, &observed, &rules)).at_least
+        };
+        assert_eq!(time(automatic_test()), Some(Period::secs(80)));
+        assert_eq!(time(RestoreTest { automatic: None, ..automatic_test() }), None);
+    }
+
+    #[test]
+    fn the_test_of_an_earlier_guest_with_the_same_id_does_not_count() {
+        let tests = [automatic_test()];
+        let is_tested = |created_secs| {
+            let listed = GuestRecoveryInfo::from_listed_guest(GuestId(101), &running_vm_on("pve2"));
+            let guest = GuestRecoveryInfo { created_at: Some(secs_after_noon(created_secs)), ..listed };
+            RestoreTestIndex::new(&tests).newest_of(&guest).is_some()
+        };
+        assert_eq!([is_tested(50), is_tested(150)], [true, false]);
+    }
+}

@@ -20,6 +20,7 @@ pub(super) use choice::is_test_overdue;
 pub use hiding::hide_test_copies;
 pub(crate) use hiding::test_copies_on;
 use pitlane_model::ids::{GuestId, Person};
+use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::{Observed, ReadPlan};
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{RecoveryRequest, RestoreTestLedger, RestoreTestRules, TestCopy, TestCopyPhase};
@@ -76,10 +77,14 @@ pub(super) fn check_test_request(guest: GuestId, facts: &RecoveryFacts, decision
             "the restore test of guest {other} is running, and only one runs at a time; try again later"
         ));
     }
-    let (_, expected) = plan_requested_test(guest, None, ledger, facts)?;
+    let planned = plan_requested_test(guest, None, ledger, facts);
+    let expected = planned.as_ref().map_or(Duration::ZERO, |(_, expected)| *expected);
+    // A drain comes first as the reason, because it is also why no node may have room.
     match ClusterActivity::after_decision(view, decision).reason_to_give_way(expected) {
-        Some(reason) => Err(format!("no restore test starts, because {reason}")),
-        None => Ok(()),
+        Some(reason) if test_rules_if_enabled(view.rules).is_some() => {
+            Err(format!("no restore test starts, because {reason}"))
+        }
+        _ => planned.map(drop),
     }
 }
 
@@ -123,7 +128,10 @@ pub(crate) fn advance_restore_tests(view: &DecisionView, decision: &mut TurnDeci
             if let Ok((copy, _)) = planned {
                 turn.add_planned_copy(copy);
             }
-        } else if catalog.cluster.read_at.is_some() && is_search_due(&turn.ledger, &activity) {
+        } else if catalog.cluster.read_at.is_some()
+            && !has_new_result(turn.decision)
+            && is_search_due(&turn.ledger, &activity)
+        {
             start_due_test(&mut turn, tests, &RecoveryFacts::new(catalog, view));
         }
     }
@@ -134,6 +142,11 @@ pub(crate) fn advance_restore_tests(view: &DecisionView, decision: &mut TurnDeci
     ledger
         .active_copy()
         .map(|copy| if is_new(copy) && was_unread(copy) { Period::secs(0) } else { view.rules.limits.turn_busy })
+}
+
+/// Whether this turn records a test. Its guest still looks due, because the result is not stored yet.
+fn has_new_result(decision: &TurnDecision) -> bool {
+    decision.notes.iter().any(|entry| matches!(entry.what, JournalEvent::RestoreTried { .. }))
 }
 
 fn start_due_test(turn: &mut TestTurn, tests: &RestoreTestRules, facts: &RecoveryFacts) {
