@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::GuestDisk;
-use pitlane_model::recovery::{GuestRestore, JobPurpose, Outage, RestoreMethod, RestoreProgress};
+use pitlane_model::recovery::{GuestRestore, JobPurpose, JobRun, Outage, RestoreMethod, RestoreProgress};
 use pitlane_model::time::{Time, age_at, time_after};
 
 use super::execution::scripts::{reported_status, why_script_is_not_used};
@@ -136,7 +136,8 @@ fn schedule_job(
     facts: &RecoveryFacts,
 ) -> Option<Time> {
     let (execution, now) = (&restore.execution, facts.view.now);
-    let ready = ready.filter(|_| execution.failure.is_none())?;
+    let is_offline = |run: &JobRun| facts.nodes.get(&run.current.node).is_none_or(|row| !row.online);
+    let ready = ready.filter(|_| execution.failure.is_none() && !execution.run.as_ref().is_some_and(is_offline))?;
     if execution.has_arrived {
         return Some(time_after(execution.finished_at.unwrap_or(now), LISTING_DELAY).max(now));
     }

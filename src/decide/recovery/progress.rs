@@ -16,6 +16,7 @@ use pitlane_model::state::TurnDecision;
 use pitlane_model::time::{Period, Time, age_at};
 
 use super::catalog::inactive_storages;
+use super::execution::is_leftover_of_other_outage;
 use super::facts::RecoveryFacts;
 use super::rates::restore_time_at_rate;
 use super::restore_planner::set_restore_time;
@@ -111,7 +112,8 @@ fn add_affected_guests(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &R
             restore.execution.has_unfinished_changes()
                 || !matches!(restore.progress.result(), Some(RestoreResult::AtHome | RestoreResult::Elsewhere))
         });
-        if !known && !recovery_info.template && outage.affects_guest(&recovery_info) {
+        let is_leftover = is_leftover_of_other_outage(*id, row, facts.view);
+        if !known && !is_leftover && !recovery_info.template && outage.affects_guest(&recovery_info) {
             if recovery_info.runs {
                 outage.response.reopen();
             }

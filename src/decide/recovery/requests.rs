@@ -50,7 +50,8 @@ pub(crate) fn apply_recovery_request<'a>(
     let mut request = RecoveryRequestHandler { by: operator, outages: all, facts, out: decision };
     match kind {
         RecoveryRequest::Begin { node, storages } => {
-            let at = request.begin_recovery(node, storages, contexts, next_case_id, view)?;
+            let (at, context, begun) = request.begin_recovery(node, storages, contexts, next_case_id, view)?;
+            context.record_event(begun);
             request.outages[at].backups_requested_at = Some(view.now);
             Ok(request.outages[at].case)
         }
@@ -59,7 +60,9 @@ pub(crate) fn apply_recovery_request<'a>(
             let approval = execution::requests::check_approval(&request.outages[at], plan, operator, facts)?;
             // The backups are not read again here: the approval is for those in the plan.
             if !request.outages[at].response.was_begun() {
-                request.begin_recovery(node, &[], contexts, next_case_id, view)?;
+                let (.., begun) = request.begin_recovery(node, &[], contexts, next_case_id, view)?;
+                // The case's own entries are written last, but this one has to precede those of the jobs.
+                record_outage_event(&request.outages[at], begun, view, request.out);
             }
             execution::requests::record_approval(&mut request.outages[at], approval, operator, facts, request.out);
             Ok(request.outages[at].case)
@@ -158,28 +161,28 @@ impl RecoveryRequestHandler<'_> {
         at.ok_or_else(|| format!("no guest of {node} is known to be down; pitlane recovery lists the outages"))
     }
 
-    /// Confirms the outage and opens its case. Returns the outage's index.
-    fn begin_recovery<'a>(
+    /// Confirms the outage and opens its case. Returns the outage's index, the case, and the entry for the journal.
+    fn begin_recovery<'t, 'a>(
         &mut self,
         node: &NodeName,
         lost_storages: &[String],
-        contexts: &mut Vec<CaseContext<'a>>,
+        contexts: &'t mut Vec<CaseContext<'a>>,
         next_case_id: &mut u64,
         view: &'a DecisionView<'a>,
-    ) -> Result<usize, String> {
+    ) -> Result<(usize, &'t mut CaseContext<'a>, JournalEvent), String> {
         let at = self.declare_outage_returning_index(node, lost_storages)?;
         let outage = &mut self.outages[at];
         let context = open_or_strand_case(outage, self.by, contexts, next_case_id, view)?;
         outage.case = Some(context.case.id);
         outage.response = OutageResponse::Begun { by: self.by.clone() };
         outage.unpaged_since = None;
-        context.record_event(JournalEvent::RecoveryBegun {
+        let begun = JournalEvent::RecoveryBegun {
             node: node.clone(),
             by: self.by.clone(),
             cause: outage.describe_cause(),
             guests: outage.lines.iter().filter(|restore| restore.recovery_info.runs).count(),
-        });
-        Ok(at)
+        };
+        Ok((at, context, begun))
     }
 
     /// Opens or updates the node's outage, declares `storages` lost, and returns the outage's index.

@@ -15,7 +15,7 @@ pub(super) use offer::approved_plan_if_still_good;
 use pitlane_model::observed::ReadPlan;
 use pitlane_model::recovery::{ExecutionEvent, GuestRestore, JobPurpose, Outage};
 use pitlane_model::state::{StoredState, TurnDecision};
-pub(super) use put_back::can_put_back;
+pub(super) use put_back::{can_put_back, is_leftover_of_other_outage};
 
 use super::facts::RecoveryFacts;
 use super::power_off_evidence::may_run_recovery_commands;

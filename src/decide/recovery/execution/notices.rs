@@ -3,9 +3,10 @@
 use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{ExecutionEvent, Outage};
+use pitlane_model::recovery::{ExecutionEvent, GuestRestore, Outage};
 use pitlane_model::state::TurnDecision;
 
+use super::offer::{RecoveredBy, who_recovers};
 use super::view::has_next_copy;
 use crate::notices::case_texts::notice_text;
 use crate::recovery::facts::RecoveryFacts;
@@ -25,6 +26,7 @@ pub(super) fn record_execution_event(
 fn add_execution_notice(outage: &Outage, event: &ExecutionEvent, facts: &RecoveryFacts, decision: &mut TurnDecision) {
     let node = &outage.node;
     let plan = format!("pitlane recovery {node}");
+    let needs_person = |restore: &GuestRestore| matches!(who_recovers(restore, outage, facts), RecoveredBy::Person(_));
     let (urgency, subject, does, todo) = match event {
         ExecutionEvent::FirstApproval { hash, .. } | ExecutionEvent::ApprovalNeeded { hash, .. } => (
             Page,
@@ -45,7 +47,8 @@ fn add_execution_notice(outage: &Outage, event: &ExecutionEvent, facts: &Recover
             }
             (Page, format!("failed-{guest}"), "goes on with the other guests. No disk or backup was removed.", todo)
         }
-        ExecutionEvent::LeftToPerson { guest, .. } => {
+        ExecutionEvent::CalledOff { guest, .. } if !outage.find_restore(*guest).is_some_and(needs_person) => return,
+        ExecutionEvent::CalledOff { guest, .. } | ExecutionEvent::LeftToPerson { guest, .. } => {
             (Page, format!("left-{guest}"), "goes on with the other guests.", format!("follow the plan: {plan}"))
         }
         ExecutionEvent::PutBackFailed { guest, .. } => (
@@ -63,7 +66,6 @@ fn add_execution_notice(outage: &Outage, event: &ExecutionEvent, facts: &Recover
         ExecutionEvent::ApprovalWithdrawn { .. }
         | ExecutionEvent::Retried { .. }
         | ExecutionEvent::Begun { .. }
-        | ExecutionEvent::CalledOff { .. }
         | ExecutionEvent::FilePutBack { .. } => return,
     };
     let title = format!("{node}: {}", event.to_string().trim_end_matches('.'));

@@ -5,7 +5,7 @@ use pitlane_model::observed::storage_name_of_volume;
 use pitlane_model::recovery::{ExecutionEvent, GuestRestore, Outage, RestoreMethod, RestorePlan};
 use pitlane_model::state::TurnDecision;
 
-use super::{jobs, notices, scripts};
+use super::{jobs, notices, put_back, scripts};
 use crate::recovery::backup_reading::is_waiting_for_backups;
 use crate::recovery::capacity::RecoveryCapacity;
 use crate::recovery::facts::RecoveryFacts;
@@ -25,7 +25,7 @@ pub(super) fn who_recovers(restore: &GuestRestore, outage: &Outage, facts: &Reco
     let cluster = facts.view.seen.pve.first.last_value();
     let listed = cluster.and_then(|cluster| cluster.guests.get(&recovery_info.guest));
     let is_ours = execution.has_arrived || execution.parked.is_some();
-    let has_left = listed.is_some_and(|row| row.node != restore.folder || row.lock.as_deref() == Some("create"));
+    let has_left = listed.is_some_and(|row| row.node != restore.folder || put_back::is_half_restored(row));
     let is_ha = listed.is_some_and(|row| row.ha);
     if !restore.progress.is_open()
         || !outage.affects_guest(recovery_info)

@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{ClusterSnapshot, PowerState};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{ClusterSnapshot, Guest, PowerState};
 use pitlane_model::recovery::{
     ExecutionEvent, GuestRestore, JobPurpose, JobRun, Outage, RestoreJobState, RestoreJobStatus, RestoreResult,
     RestoreStep,
@@ -26,6 +26,18 @@ pub(super) fn needs_put_back(restore: &GuestRestore, outage: &Outage) -> bool {
     let may_go_on =
         restore.execution.has_arrived && restore.progress.is_open() && outage.affects_guest(&restore.recovery_info);
     restore.execution.parked.is_some() && !may_go_on
+}
+
+/// Such a guest has never run, even if its node is only cut off: without quorum, the node cannot unlock it.
+pub(super) fn is_half_restored(listed: &Guest) -> bool {
+    listed.lock.as_deref() == Some("create")
+}
+
+/// Whether the guest is only what a restore of another outage has created so far. That outage clears it away.
+pub(crate) fn is_leftover_of_other_outage(guest: GuestId, listed: &Guest, view: &DecisionView) -> bool {
+    let others = view.state.outages.iter().filter(|outage| outage.node != listed.node);
+    is_half_restored(listed)
+        && others.filter_map(|outage| outage.find_restore(guest)).any(|restore| restore.execution.parked.is_some())
 }
 
 /// Whether pitlane is able to put the file back, so that operators need no commands for that.
@@ -62,24 +74,26 @@ pub(super) fn begin_put_back_if_due(outage: &mut Outage, index: usize, cluster: 
     if restore.execution.run.is_some() || !needs_put_back(restore, outage) {
         return;
     }
+    let is_home_usable = parked.node == outage.node && !outage.affects_guest(&restore.recovery_info);
+    let first_choice = if is_home_usable { Some(&parked.node) } else { restore.restore_plan.target.as_ref() };
+    let Some(node) = choose_node(first_choice, parked.failed_put_backs, cluster) else { return };
     let mut stages = Vec::new();
     if let Some(row) = cluster.guests.get(&restore.recovery_info.guest) {
         // Any other guest with the ID is a person's, who is restoring it or has taken the free ID.
         let is_ours = parked.replacement_on.as_ref() == Some(&row.node);
-        if !is_ours || row.power == PowerState::Running || !cluster.is_online(&row.node) {
-            return;
-        }
         // The name differs from that of the guest's own parked files, among which the oldest is searched.
         let suffix = format!("failed-{}-{}", parked_outage_name(outage), outage.execution.jobs_issued);
-        let node = row.node.clone();
-        stages.push((
-            node.clone(),
-            vec![RestoreStep::AssertStopped { node: node.clone() }, RestoreStep::ParkConfig { node, suffix }],
-        ));
+        let park = RestoreStep::ParkConfig { node: row.node.clone(), suffix };
+        stages.push(match cluster.is_online(&row.node) {
+            true if is_ours && row.power != PowerState::Running => {
+                (row.node.clone(), vec![RestoreStep::AssertStopped { node: row.node.clone() }, park])
+            }
+            false if is_ours && is_half_restored(row) => {
+                (node.clone(), vec![RestoreStep::AssertNodeOffline { node: row.node.clone() }, park])
+            }
+            _ => return,
+        });
     }
-    let is_home_usable = parked.node == outage.node && !outage.affects_guest(&restore.recovery_info);
-    let first_choice = if is_home_usable { Some(&parked.node) } else { restore.restore_plan.target.as_ref() };
-    let Some(node) = choose_node(first_choice, parked.failed_put_backs, cluster) else { return };
     let mut steps = vec![RestoreStep::UnparkConfig { node: parked.node.clone(), suffix: parked.suffix.clone() }];
     // The node has booted without the file, so nothing else starts the guest.
     let should_start =

@@ -49,13 +49,13 @@ pub(super) fn find_waits(outages: &[Outage], facts: &RecoveryFacts) -> BTreeMap<
 /// Whether a job or a person is restoring the guest.
 fn is_restoring(restore: &GuestRestore, facts: &RecoveryFacts) -> bool {
     let execution = &restore.execution;
+    let is_online = |node: &NodeName| facts.nodes.get(node).is_some_and(|row| row.online);
     let Some(run) = &execution.run else {
         let listed = facts.view.cluster().ok().and_then(|cluster| cluster.guests.get(&restore.recovery_info.guest));
-        let is_locked = listed.is_some_and(|row| row.lock.as_deref() == Some("create"));
+        let is_locked = listed.is_some_and(|row| put_back::is_half_restored(row) && is_online(&row.node));
         return is_locked && restore.progress.is_open() && execution.parked.is_none();
     };
-    facts.nodes.get(&run.current.node).is_some_and(|row| row.online)
-        && run.remaining_steps().any(|step| matches!(step, RestoreStep::Restore { .. }))
+    is_online(&run.current.node) && run.remaining_steps().any(|step| matches!(step, RestoreStep::Restore { .. }))
 }
 
 struct RecoveryQueue<'a> {

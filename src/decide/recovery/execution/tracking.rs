@@ -48,7 +48,9 @@ fn status_of(
     view: &DecisionView,
 ) -> Option<RestoreJobStatus> {
     let (job, node) = (&run.current, &run.current.node);
-    let has_guest = cluster.guests.get(&job.guest).is_some_and(|row| &row.node == node);
+    let on_node = cluster.guests.get(&job.guest).filter(|row| &row.node == node);
+    let restore_step = job.steps.iter().position(|step| matches!(step, RestoreStep::Restore { .. }));
+    let interrupted_restore = restore_step.filter(|_| on_node.is_some_and(put_back::is_half_restored));
     let is_settled = outage.find_restore(job.guest).is_some_and(|restore| restore.recovered_at().is_some());
     let reason = match scripts::read_jobs_of(node, view) {
         Ok(reading) => match reading.jobs.get(&job.id) {
@@ -59,13 +61,15 @@ fn status_of(
         Err(why) if scripts::is_script_missing(node, view) => why.to_string(),
         Err(_) if !scripts::has_been_silent_for_long(node, outage, view.now) => return None,
         Err(why) if is_settled => why.to_string(),
-        // While that node has the guest's file, only its own report can tell whether the guest has run there.
-        Err(_) if !has_guest && !cluster.is_online(node) => format!("{node} is offline"),
+        // A guest that has reached the node may run there. It then belongs to the outage of that node.
+        Err(_) if !cluster.is_online(node) && (on_node.is_none() || interrupted_restore.is_some()) => {
+            format!("{node} is offline")
+        }
         Err(_) => return None,
     };
     Some(RestoreJobStatus {
         state: RestoreJobState::Lost,
-        steps_done: run.steps_done.unwrap_or(0),
+        steps_done: interrupted_restore.or(run.steps_done).unwrap_or(0),
         percent: None,
         backup: None,
         restore_millis: None,
@@ -138,8 +142,7 @@ fn end_recovery(
         execution.withdraw_approval();
         return None;
     }
-    let failed_step = run.remaining_steps().next();
-    let is_node_back = matches!(failed_step, Some(RestoreStep::AssertNodeOffline { .. }))
+    let is_node_back = run.current.steps.iter().any(|step| matches!(step, RestoreStep::AssertNodeOffline { .. }))
         && status.refusal == Some(RestoreRefusal::NodeOnline);
     let is_taken = matches!(status.refusal, Some(RestoreRefusal::ConfigGone | RestoreRefusal::HaGuest));
     if status.state == RestoreJobState::Cancelled || is_node_back || is_taken {

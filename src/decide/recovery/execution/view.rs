@@ -140,6 +140,8 @@ pub(crate) fn add_execution_to_lines(lines: &mut [GuestRestoreView], outage_inde
     let outages = &facts.view.state.outages;
     let (outage, mut waits) = (&outages[outage_index], queue::find_waits(outages, facts));
     let is_held = why_held_back(outage, facts).is_some();
+    let is_approvable = offer::ensure_approvable(outage, facts).is_ok();
+    let times = forecast_recovery(outage, &outages[..outage_index], facts.view.now, facts);
     for (index, (line, restore)) in lines.iter_mut().zip(&outage.lines).enumerate() {
         let wait = waits.remove(&(outage_index, index)).flatten();
         line.execution = describe_execution(restore, outage, wait, facts);
@@ -155,10 +157,19 @@ pub(crate) fn add_execution_to_lines(lines: &mut [GuestRestoreView], outage_inde
             {
                 (line.state, line.todo) = (GuestRestoreState::Waits, None);
             }
-            Some(GuestExecutionView::Failed { .. }) if put_back::can_put_back(restore, outage, facts.view) => {
-                (line.state, line.todo) = (GuestRestoreState::NoWay, None);
+            Some(GuestExecutionView::Failed { .. }) => {
+                line.state = GuestRestoreState::NoWay;
+                if put_back::needs_put_back(restore, outage) && put_back::can_put_back(restore, outage, facts.view) {
+                    line.todo = None;
+                }
             }
+            // With a dead storage, the commands and their times are withheld until the approval begins the recovery.
+            Some(GuestExecutionView::Offered) if is_approvable => line.back_at = times.get(&line.guest).copied(),
             _ => {}
+        }
+        if restore.execution.parked.is_some() && !outage.affects_guest(&restore.recovery_info) {
+            line.notes =
+                vec![format!("its own disks on {} are newer, so pitlane starts it there instead", outage.node)];
         }
         if let Some(parked) = restore.execution.parked.as_ref().filter(|_| restore.execution.run.is_none()) {
             line.notes
@@ -208,7 +219,7 @@ fn describe_run(run: &JobRun, facts: &RecoveryFacts) -> GuestExecutionView {
     GuestExecutionView::Running {
         node: run.current.node.clone(),
         since: run.since,
-        step: format!("{step}{}", if is_old { ", when the node last answered" } else { "" }),
+        step: format!("{}{step}", if is_old { "last seen " } else { "" }),
         steps_done: run.earlier_steps + run.steps_done.unwrap_or(0),
         steps: run.earlier_steps + run.jobs().map(|job| job.steps.len()).sum::<usize>(),
         percent: status.and_then(|status| status.percent).filter(|_| is_restoring),

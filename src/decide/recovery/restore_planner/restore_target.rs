@@ -88,19 +88,23 @@ impl RestorePlanner<'_> {
         if let Some((_, volume)) = setup.cloudinit.as_ref().filter(|(_, volume)| in_the_way(volume)) {
             plan.notes.push(format!("its block frees {volume}, which the restore generates again"));
         }
-        plan.notes.push(
-            "its settings, tags, notes and firewall rules go back to those of the backup; its block shows what differs in its configuration"
-                .to_owned(),
-        );
+        let note = match self.facts.rules.has_restore_key {
+            true => "its settings, tags and notes go back to those of the backup; the job's log shows what differs",
+            false => {
+                "its settings, tags, notes and firewall rules go back to those of the backup; its block shows what differs in its configuration"
+            }
+        };
+        plan.notes.push(note.to_owned());
     }
 
     fn describe_restored_disk(&self, disk: &GuestDisk, is_lost: bool, data: DataState) -> Option<String> {
         let GuestDisk { key, volume, bytes, .. } = disk;
+        let actor = if self.facts.rules.has_restore_key { "its recovery" } else { "its block" };
         if disk.backed_up && !self.recovery_info.is_disk_in_backup(disk, data) {
             return Some(if is_lost {
                 format!("it comes back without {key}, which is newer than the backup")
             } else {
-                format!("its {key} is newer than the backup, but intact: its block attaches {volume} again")
+                format!("its {key} is newer than the backup, but intact: {actor} attaches {volume} again")
             });
         }
         let is_container = self.recovery_info.kind == GuestKind::Lxc;
@@ -114,11 +118,11 @@ impl RestorePlanner<'_> {
                 format!("the newest data of {key} is still in {volume}, which the restored guest does not use")
             }
             (false, false) if is_container => format!(
-                "its {key} is in no backup, but intact: its block attaches {volume} again, and the empty volume of \
+                "its {key} is in no backup, but intact: {actor} attaches {volume} again, and the empty volume of \
                  the restore stays unused"
             ),
             (false, false) => {
-                format!("its {key} is in no backup, but intact: its block attaches {volume} again")
+                format!("its {key} is in no backup, but intact: {actor} attaches {volume} again")
             }
         })
     }
