@@ -1,6 +1,8 @@
 //! Tests of pruning closed cases and old journal entries after the configured retention period.
 
-use pitlane_model::record::{RecordFilter, RecordWrite};
+use pitlane_model::ids::GuestId;
+use pitlane_model::record::{Record as _, RecordFilter, RecordWrite};
+use pitlane_model::recovery::{PastRestoreTest, RestoreTest};
 use pitlane_ports::RecordPort as _;
 
 use super::*;
@@ -157,5 +159,27 @@ async fn records_are_pruned_400_days_after_their_case_and_tampering_is_detected(
             fixture.store().read_records_as_json("test", RecordFilter::All).await.is_err()
                 && fixture.store().inspect_contents().await.is_err()
         );
+    }
+}
+
+#[tokio::test]
+async fn the_history_of_restore_tests_is_kept_for_more_than_13_months_and_the_newest_test_for_good() {
+    for (days, kept) in [(428, 1), (431, 0)] {
+        let fixture = store_with_three_cases().await;
+        let test = RestoreTest {
+            guest: GuestId(101),
+            from: "pbs".into(),
+            to: "tank".into(),
+            bytes: 1,
+            took: None,
+            at: test_time_after_secs(10),
+            by: "mara".into(),
+            automatic: None,
+        };
+        fixture.store().write_records(test.to_writes_with_history().into()).await.expect("written");
+        fixture.set_clock(test_time_after_secs(days * DAY));
+        assert_eq!(fixture.store().load_state().await.expect("loads, and prunes").trials, [test]);
+        let history = fixture.store().read_records_as_json(PastRestoreTest::KIND, RecordFilter::All).await;
+        assert_eq!(history.expect("read").len(), kept, "after {days} days");
     }
 }
