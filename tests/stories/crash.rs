@@ -10,7 +10,7 @@ use crate::stories::crash_injection::CrashInjector;
 use crate::stories::harness::StoryRunner;
 use crate::stories::script::{self, StoryScript};
 
-/// Every build tries every single crash. A debug build only samples the seeds and the pairs of crashes;
+/// Every build crashes at every write and call. A debug build only samples the seeds and the pairs of crashes;
 /// `tests/run all_crashes` tries all of them in a release build.
 const DEFAULT_SEED_COUNT: u64 = if cfg!(debug_assertions) { 2 } else { 5_000 };
 /// The first crash of a pair is at every n-th crash point.
@@ -162,6 +162,11 @@ fn a_crash_at_any_point_of_the_monitor_counts_each_log_entry_once() {
 }
 
 fn check_crashes_at_every_point(text: &str) {
+    check_selected_crashes(text, |_| true);
+}
+
+/// Tries those single crashes and pairs that `is_selected` accepts.
+fn check_selected_crashes(text: &str, is_selected: fn(&[usize]) -> bool) {
     let script = parse_script(text);
     let _database = crate::stories::story_store::database_if_selected();
     let (expected, boundaries) =
@@ -172,7 +177,7 @@ fn check_crashes_at_every_point(text: &str) {
     let pairs = (0..boundaries)
         .step_by(FIRST_CRASH_STRIDE)
         .flat_map(|first| (first + 1..boundaries).step_by(second_stride).map(move |second| vec![first, second]));
-    let crash_points = keep_own_part(singles.chain(pairs));
+    let crash_points = keep_own_part(singles.chain(pairs).filter(|points| is_selected(points)));
     let run_count = crash_points.len();
     let failures = crate::stories::check_in_parallel(&crash_points, |crash_points| {
         match play_to_end_state(&script, CrashInjector::crashing_at(crash_points.clone()), None) {

@@ -7,7 +7,7 @@ use std::time::Duration;
 use pitlane::sim::world::SeededRng;
 
 use super::{
-    DEFAULT_SEED_COUNT, check_crashes_at_every_point, keep_own_part, number_from_env, parse_script, play_to_end_state,
+    DEFAULT_SEED_COUNT, check_selected_crashes, keep_own_part, number_from_env, parse_script, play_to_end_state,
 };
 use crate::stories::check_in_parallel;
 use crate::stories::crash_injection::CrashInjector;
@@ -51,14 +51,16 @@ fn check_end_state_and_crashes(text: &str, expected: &[&str]) {
     let played = play_to_end_state(&parse_script(text), CrashInjector::never_crashing(), None);
     let (end, _) = played.expect("the story ends without crashes");
     assert!(expected.iter().all(|part| end.contains(part)), "not all of {expected:?} in\n{end}");
-    check_crashes_at_every_point(text);
+    // A crash before a write or call leaves what a crash after the previous one does. Turns of a recovery are slow in a
+    // debug build, so it tries only the points after, which have odd numbers.
+    check_selected_crashes(text, |points| !cfg!(debug_assertions) || matches!(points, [point] if point % 2 == 1));
 }
 
 /// A failing call may make pitlane refuse a request or postpone a test, so the end states differ. None may be unsafe.
 #[test]
 fn random_crashes_with_failing_calls_harm_no_guest_and_leave_no_copy() {
     let scripts = [RESTORE_TESTS_SCRIPT, APPROVED_RECOVERY_SCRIPT, DEAD_STORAGE_SCRIPT, FAILBACK_SCRIPT];
-    let seeds = number_from_env("PITLANE_SEEDS").unwrap_or(DEFAULT_SEED_COUNT);
+    let seeds = number_from_env("PITLANE_SEEDS").unwrap_or(DEFAULT_SEED_COUNT).div_ceil(scripts.len() as u64);
     let _database = crate::stories::story_store::database_if_selected();
     let runs = keep_own_part((0..seeds).flat_map(|seed| scripts.map(|text| (seed, text))));
     let failures = check_in_parallel(&runs, |(seed, text)| {

@@ -160,6 +160,8 @@ impl StoryRunner {
         lines.extend(world.guests.iter().map(|(id, guest)| {
             format!("guest {id} {} on {}, {:?}, lock {:?}", guest.name, guest.node, guest.local_disks, guest.lock)
         }));
+        let power_commands = world.effects.iter().filter(|effect| effect.kind == "power_off").count();
+        lines.extend((power_commands > 1).then(|| format!("the power was cut {power_commands} times")));
         lines.sort();
         let running = world.guests.iter().filter(|(_, guest)| guest.is_active());
         let running: Vec<String> = running.map(|(id, _)| id.to_string()).collect();
