@@ -103,8 +103,9 @@ fn every_call_is_in_the_list() {
                 .collect::<Vec<_>>()
                 .join(" ")
         };
-        let distinct: BTreeSet<String> =
-            list_possible_external_calls().iter().filter(|c| c.system == system).map(word).collect();
+        // The restore script's three requests are constants of its own adapter.
+        let is_listed = |call: &&ExternalCall| call.system == system && !call.path.starts_with("pitlane-restore ");
+        let distinct: BTreeSet<String> = list_possible_external_calls().iter().filter(is_listed).map(word).collect();
         assert_eq!(distinct.len(), count_variants(file, head), "{distinct:?}");
     }
 }
