@@ -4,8 +4,12 @@
 use pitlane_model::api::demo::DemoOutcome;
 use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::case::Phase;
-use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::recovery::{GuestExecutionView, GuestRestoreState, GuestRestoreView, RecoveryPlan, RecoveryQuery};
+use pitlane_model::ids::{GuestId, NodeName, Person};
+use pitlane_model::recovery::{
+    GuestExecutionView, GuestRestoreState, GuestRestoreView, RecoveryAction, RecoveryPlan, RecoveryQuery,
+    RecoveryRequest,
+};
+use pitlane_model::request::RequestKind;
 use pitlane_model::text::words::format_guest_ids;
 use pitlane_ports::LiveQueries;
 use pitlane_sim::world::root_shell::run_shell_command;
@@ -18,7 +22,7 @@ use super::{scene, to_anyhow};
 const HA_RECOVERY_SECS: u64 = 240;
 const RECOVERED_WITHIN_SECS: u64 = 1_800;
 const BOOTED_WITHIN_SECS: u64 = 300;
-const MIGRATED_WITHIN_SECS: u64 = 600;
+const MIGRATED_WITHIN_SECS: u64 = 900;
 
 impl DemoEnvironment {
     pub(super) async fn kill_node(&self, node: &NodeName) -> anyhow::Result<DemoOutcome> {
@@ -89,8 +93,9 @@ impl DemoEnvironment {
         (advice, next)
     }
 
-    /// Runs the migrations in the failback section of the node's recovery plan.
-    pub(super) async fn move_guests_back(&self, node: &NodeName) -> anyhow::Result<DemoOutcome> {
+    /// Runs the migrations in the failback section of the node's recovery plan, and has pitlane move the guests that it
+    /// can move itself.
+    pub(super) async fn move_guests_back(&self, node: &NodeName, by: Person) -> anyhow::Result<DemoOutcome> {
         if !self.is_node_powered(node)? {
             return Err(not_possible(format!("{node} is off; to switch it on: pitlane demo revive-node {node}")));
         }
@@ -117,9 +122,14 @@ impl DemoEnvironment {
             }
         }
         self.save_sim_cluster()?;
+        if plan.home.iter().any(|instruction| matches!(instruction.action, Some(RecoveryAction::Failback { .. }))) {
+            moving.extend(self.order_failback(node, by).await?);
+            lines.push(format!("The operator has run: pitlane recovery failback {node}"));
+        }
         let have_arrived = |turn: &TurnSnapshot| {
             let guests = &turn.observed.pve.first.last_value()?.guests;
-            moving.iter().all(|id| guests.get(id).is_some_and(|guest| &guest.node == node)).then_some(())
+            let is_back = |id: &GuestId| guests.get(id).is_some_and(|guest| &guest.node == node);
+            (moving.iter().all(is_back) && guests_in_failback(turn, node).is_empty()).then_some(())
         };
         lines.push(match self.run_turns_until(20, MIGRATED_WITHIN_SECS, have_arrived).await? {
             _ if moving.is_empty() => format!("No guest migrates to {node}."),
@@ -128,6 +138,13 @@ impl DemoEnvironment {
         });
         let next = [format!("recovery {node}"), format!("recovery close {node}")];
         Ok(describe_recovery_outcome(lines.join("\n"), node, &next))
+    }
+
+    /// Returns the guests that pitlane is going to move.
+    async fn order_failback(&self, node: &NodeName, by: Person) -> anyhow::Result<Vec<GuestId>> {
+        let request = RecoveryRequest::Failback { node: node.clone(), guests: Vec::new() };
+        self.submit_request(RequestKind::Recovery(request), by).await?;
+        Ok(guests_in_failback(&self.last_turn(), node))
     }
 
     async fn read_recovery_plan(&self, node: &NodeName) -> anyhow::Result<Option<RecoveryPlan>> {
@@ -210,6 +227,11 @@ impl DemoEnvironment {
         }
         format!("The operator has run the commands for guest {guest} ({}) on {host}.", line.name)
     }
+}
+
+fn guests_in_failback(turn: &TurnSnapshot, node: &NodeName) -> Vec<GuestId> {
+    let failbacks = turn.state.outages.iter().filter(|outage| &outage.node == node).map(|outage| &outage.failback);
+    failbacks.flat_map(|failback| failback.ordered_guests()).collect()
 }
 
 fn is_in_progress(line: &GuestRestoreView) -> bool {

@@ -59,7 +59,7 @@ impl DemoEnvironment {
             DemoScenario::KillNode { node } => self.kill_node(&node).await,
             DemoScenario::ReviveNode { node } => self.revive_node(&node).await,
             DemoScenario::RestoreGuest { guest } => self.restore_guests(guest).await,
-            DemoScenario::FailBack { node } => self.move_guests_back(&node).await,
+            DemoScenario::FailBack { node } => self.move_guests_back(&node, by).await,
             DemoScenario::PlanMaintenance { node } => self.plan_maintenance(node, by).await,
             DemoScenario::RollingUpdate => self.start_rolling_update(by).await,
             DemoScenario::Skip { time } => self.skip_time(&time).await,
@@ -138,7 +138,7 @@ impl DemoEnvironment {
     }
 
     /// Stores a request in the user's name, and runs turns until it is accepted. Returns its case, if it has one.
-    async fn submit_request(&self, ask: RequestKind, by: Person) -> anyhow::Result<Option<CaseId>> {
+    pub(super) async fn submit_request(&self, ask: RequestKind, by: Person) -> anyhow::Result<Option<CaseId>> {
         let request = OperatorRequest { id: RequestId(random_hex::<16>()), by, at: self.now(), ask };
         self.store.submit_request(&request).await.map_err(to_anyhow)?;
         for _ in 0..REPLY_TURNS_MAX {
