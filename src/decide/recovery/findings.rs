@@ -119,7 +119,7 @@ impl CardInputs<'_> {
             LastBackup::Unseen { why, .. } => build_finding(
                 FindingKind::BackupsUnseen,
                 format!("its backups cannot be listed: {why}"),
-                "check them manually; docs/reference/permissions.md names the rights that let pitlane list them",
+                pitlane_model::wait::BackupProblem::unlisted_backups_remedy(false),
             ),
         }
     }

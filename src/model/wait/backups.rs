@@ -34,7 +34,7 @@ impl BackupProblem {
     /// privileges.
     pub fn unlisted_backups_remedy(is_storage_unresponsive: bool) -> &'static str {
         if is_storage_unresponsive {
-            "see why the storage is too slow or does not answer: pvesm list STORAGE on a node"
+            "see why the storage is too slow or does not answer: pitlane doctor, or pvesm list STORAGE on a node"
         } else {
             "check the backups manually; the current helper or an audit-only token of the Backup Server lets pitlane \
              list them, and pitlane doctor says what each storage lacks"
