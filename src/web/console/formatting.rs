@@ -69,10 +69,11 @@ pub(crate) fn format_date_and_time(at: Time) -> String {
 /// Like [`format_duration`], but never rounded down to days, because it is compared with a promise.
 pub(crate) fn format_period(period: Period) -> String {
     let (days, rest) = (period.0.as_secs() / 86_400, period.0.as_secs() % 86_400);
-    match days >= 2 && rest > 0 {
+    let words = match days >= 2 && rest > 0 {
         true => format!("{days}\u{a0}days {}", format_duration(rest)),
         false => format_duration(period.0.as_secs()),
-    }
+    };
+    words.trim_end_matches("\u{a0}0\u{a0}min").to_owned()
 }
 
 /// Reformats the timestamps and durations inside a text: `2026-12-18T14:05:31Z` becomes `14:05`, and `5m21s` becomes `5
@@ -138,6 +139,9 @@ mod tests {
         let said = [40, 60, 103, 720, 12_000, 800_000].map(|secs| format_duration(secs).replace('\u{a0}', " "));
         assert_eq!(said, ["40 s", "1 min", "1 min 43 s", "12 min", "3 h 20 min", "9 days"]);
         assert_eq!(format_memory_usage(42 << 30, 128 << 30), "42 of 128\u{a0}GiB");
+        let periods =
+            [60, 24 * 60, 26 * 60 + 10, 71 * 60].map(|mins| format_period(Period::mins(mins)).replace('\u{a0}', " "));
+        assert_eq!(periods, ["60 min", "24 h", "26 h 10 min", "2 days 23 h"]);
         assert_eq!(format_percent(1, 3), "33.3%");
     }
 

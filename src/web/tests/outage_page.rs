@@ -112,7 +112,7 @@ fn running_plan(percent: u8) -> RecoveryPlan {
 async fn show(plan: RecoveryPlan, role: Role, query: &str) -> String {
     let fixture = fixture_showing(RecoveryView { plan: Some(plan), ..RecoveryView::default() });
     let (status, page) = open_as(&fixture, role, &format!("/recovery/pve3{query}")).await;
-    assert!(status == StatusCode::OK && !page.contains("<b>db"), "{status} {page}");
+    assert!(status == StatusCode::OK && !page.contains("<b>db</b>"), "{status} {page}");
     page
 }
 
@@ -173,7 +173,7 @@ async fn progress_is_updated_in_place_and_a_failure_brings_its_buttons() {
             at: time_after_noon(0),
             step: "restoring the backup".into(),
             cause: "a chunk is broken".into(),
-            lines: vec!["<b>db: verify failed".into()],
+            lines: vec!["<b>db</b>: verify failed".into()],
             has_next_copy,
         });
         let failed = show(plan, Role::Operate, "").await;
