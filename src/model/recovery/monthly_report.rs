@@ -17,6 +17,9 @@ use crate::ids::GuestId;
 use crate::text::words::format_count;
 use crate::time::{Period, Time, age_at};
 
+const UNKNOWN_INTERVAL_NOTE: &str = "A data loss marked \"now\" is the age of the newest copy. It grows until the next \
+    copy is made, and the time between two copies is not known yet.";
+
 /// A calendar month in one time zone.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ReportMonth {
@@ -185,8 +188,12 @@ impl MonthlyRecoveryReport {
                 outages.insert((began, guest), ReportedOutage { guest, name, since, ended_at, down, promised, lost });
             }
         }
+        let mut notes = notes_on_figures(&period, now);
+        if cards.values().any(|card| card.data_loss.now.is_some() && card.data_loss.worst.is_none()) {
+            notes.push(UNKNOWN_INTERVAL_NOTE.to_owned());
+        }
         Self {
-            notes: notes_on_figures(&period, now),
+            notes,
             guests: cards.values().map(|card| ReportedGuest::new(card)).collect(),
             tests: tests.into_values().collect(),
             outages: outages.into_values().collect(),

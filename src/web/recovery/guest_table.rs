@@ -136,7 +136,7 @@ fn render_green_fold(base_path: &str, cards: &[&GuestCard], now: Time) -> Markup
 }
 
 fn render_table(base_path: &str, cards: &[&GuestCard], now: Time) -> Markup {
-    html! { table.stack.tight.fixed {
+    html! { table.stack.tight.fixed.tested {
         thead { tr { @for head in ["Guest", "Recovery method", "Recovery time (RTO)", "Data loss (RPO)", "Last restore test"] { th scope="col" { (head) } } } }
         tbody { @for card in cards { tr {
             th scope="row" { (status_mark_for_card_colour(card.colour).render_inline("")) span.hide { (capitalize_first(card.colour.name())) ": " }

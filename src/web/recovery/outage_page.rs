@@ -88,7 +88,10 @@ pub(super) async fn render_outage_page(
                 @if matches!(step, NextStep::Failback) { (failback) }
                 @if matches!(step, NextStep::ConfirmPowerOff | NextStep::Approve(_)) { (guests::render_guest_table(&page)) (by_hand) }
                 @else { (by_hand) (guests::render_guest_table(&page)) }
-                @if !matches!(step, NextStep::Failback) { (failback) }
+                @if !matches!(step, NextStep::Failback) && !plan.home.is_empty() {
+                    // While the node is offline, the way back must not compete with the next step.
+                    details.fold.card open[!plan.offline] { summary { "When " (plan.node) " is back" } (page.render_instruction_list(&plan.home)) }
+                }
             }
             div { (side) }
         }
@@ -155,10 +158,12 @@ impl<'a> OutagePage<'a> {
     }
 
     fn render_instructions(&self, id: &str, title: &str, instructions: &[RecoveryInstruction]) -> Markup {
+        html! { @if !instructions.is_empty() { section.card id=(id) { h2 { (title) } (self.render_instruction_list(instructions)) } } }
+    }
+
+    fn render_instruction_list(&self, instructions: &[RecoveryInstruction]) -> Markup {
         let form_path = self.may_operate().then_some(self.path.as_str());
-        html! { @if !instructions.is_empty() { section.card id=(id) { h2 { (title) }
-            @for instruction in instructions { (render_instruction(instruction, self.plan, form_path)) }
-        } } }
+        html! { @for instruction in instructions { (render_instruction(instruction, self.plan, form_path)) } }
     }
 
     /// Hashes all that stands outside the live regions, so that the page is loaded again when it changes. A guest's

@@ -1,7 +1,7 @@
 //! The buttons that switch a failed node's power through its BMC, and the state of the last order.
 
 use maud::{Markup, html};
-use pitlane_model::recovery::{PowerOrderState, RecoveryPlan, power_state_name};
+use pitlane_model::recovery::{PowerOrderState, RecoveryAction, RecoveryPlan, power_state_name};
 use pitlane_model::step::OnOff;
 use pitlane_model::text::words::format_guest_ids;
 use pitlane_model::time::Time;
@@ -23,6 +23,9 @@ pub(super) fn render_power_form(recovery_path: &str, plan: &RecoveryPlan, to: On
     let Some(power) = plan.power.as_ref().filter(|_| may_switch_power(plan, to)) else { return html! {} };
     let (node, state) = (&plan.node, power_state_name(to));
     let stopped: Vec<String> = power.off.guests.iter().map(ToString::to_string).collect();
+    // An instruction to switch the node on names the guests itself.
+    let mut actions = plan.first.iter().chain(&plan.home).filter_map(|step| step.action.as_ref());
+    let is_explained = actions.any(|action| matches!(action, RecoveryAction::PowerOn { .. }));
     let fields = html! {
         @if to == OnOff::Off && power.off.even_if_online {
             input type="hidden" name="stop_guests" value=(stopped.join(","));
@@ -31,7 +34,7 @@ pub(super) fn render_power_form(recovery_path: &str, plan: &RecoveryPlan, to: On
                 @if !stopped.is_empty() { ", which stops " (format_guest_ids(&power.off.guests)) }
             } }
         }
-        @if to == OnOff::On && !power.on.guests.is_empty() { p { "It will start " (format_guest_ids(&power.on.guests)) "." } }
+        @if to == OnOff::On && !is_explained && !power.on.guests.is_empty() { p { "It will start " (format_guest_ids(&power.on.guests)) "." } }
         div { button class=(button_class) { "Switch " (node) " " (state) " through its BMC" } }
     };
     render_form_with_idempotency_key(&format!("{recovery_path}/power-{state}"), fields)

@@ -191,8 +191,10 @@ async fn when_all_guests_are_back_the_page_leads_to_the_failback() {
     plan.home = vec![switch_on.with_action(RecoveryAction::PowerOn { node: "pve3".into() })];
     let on = PowerOffer { guests: vec![GuestId(305)], ..power_offer(None) };
     plan.power = Some(PowerControl { state: Some(OnOff::Off), off: power_offer(Some("it is off")), on, order: None });
+    let uninstructed = show(RecoveryPlan { home: Vec::new(), ..plan.clone() }, Role::Operate, "").await;
+    assert_says(&uninstructed, &["Switch the power on", "It will start guest 305"]);
     let page = show(plan, Role::Operate, "").await;
-    assert_says(&page, &["All guests are back", "3 of 3", "Switch pve3 on through its BMC", "It will start guest 305"]);
+    assert_says(&page, &["All guests are back", "3 of 3", "Switch pve3 on through its BMC"]);
     assert_eq!(page.matches("power-on").count(), 1);
 }
 

@@ -58,7 +58,7 @@ pub(super) fn render_banner(page: &OutagePage<'_>, step: NextStep<'_>) -> Markup
         NextStep::StartByHand => {
             let ready = page.guests_for_a_person().filter(|line| line.state != GuestRestoreState::Waits);
             let title = format!("{so_far}Now look after {}", list_names(ready));
-            (StatusMark::ActionNeeded, title, render_work_in_progress(page), link("#by-hand", "Go to the commands"))
+            (StatusMark::ActionNeeded, title, render_work_in_progress(page), link("#by-hand", "See what to do"))
         }
         NextStep::Wait => {
             let title = format!("{so_far}Waiting for {}", list_names(page.open_guests()));

@@ -75,7 +75,7 @@ fn render_totals(page: &OutagePage<'_>, lines: &[&GuestRestoreView], has_begun: 
             @if has_begun { div { dt { "the last is back" } dd.big { (formatting::render_time(page.now, last)) } } }
             @else { div { dt { "until the last is back" } dd.big { (format_time_left(page.now, last)) } } }
         }
-        (warning(losing, "lose data"))
+        (warning(losing, "with lost data"))
         @if lines.iter().any(|line| line.promised.is_some()) { (warning(late, "later than promised")) }
     } }
 }
@@ -182,17 +182,19 @@ fn render_guest_for_a_person(page: &OutagePage<'_>, line: &GuestRestoreView) -> 
         GuestRestoreState::NoWay => StatusMark::Stop,
         _ => StatusMark::ActionNeeded,
     };
+    // The instruction of such a guest begins with the reason.
+    let is_unrecoverable = line.todo.as_ref().is_some_and(|todo| todo.action == Some(RecoveryAction::SkipGuest));
     html! { li class=(mark.css_class()) { (mark.render_icon()) div {
         div data-live={ "guest-" (line.guest) } {
             b { (render_name(line)) ": " (line.way) }
             p {
-                @if let Some(GuestExecutionView::NeedsPerson { why }) = &line.execution { (words::to_sentence(why.trim_end_matches('.'), 1_000)) ". " }
+                @if let Some(GuestExecutionView::NeedsPerson { why }) = line.execution.as_ref().filter(|_| !is_unrecoverable) { (words::to_sentence(why.trim_end_matches('.'), 1_000)) ". " }
                 "Lost: " (formatting::humanize_times(page.now, &line.lost)) "."
             }
             @for note in &line.notes { p { (formatting::humanize_times(page.now, &capitalize_first(note))) "." } }
         }
         @if let Some(todo) = &line.todo {
-            @let has_button = page.may_operate() && todo.action == Some(RecoveryAction::SkipGuest);
+            @let has_button = page.may_operate() && is_unrecoverable;
             @if line.state == GuestRestoreState::Waits && !todo.commands.is_empty() { p { "Its commands appear here as soon as it is safe to run them." } }
             @else { (render_command_block(&todo.text, if has_button { &todo.commands[..0] } else { &todo.commands[..] })) }
         }
