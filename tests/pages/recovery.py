@@ -115,6 +115,10 @@ def bring_guests_back(walk: Walk, page: Page) -> None:
     report = walk.description.get("/api/v1/recovery/report?month=2026-03")
     assert report["outages"] and report["tests"], report
     walk.faults += walk.description.judge("/api/v1/recovery/report?month=2026-03", walk.description.spec["paths"]["/api/v1/recovery/report"]["get"])
+    # While a technician has the node, nobody may switch it on.
+    expect(page.locator(".call").last).to_contain_text("pitlane cannot switch it on yet")
+    done = {"ask": "done", "case": walk.description.get("/api/v1/recovery?node=pve3")["plan"]["case"], "note": "repaired", "hands_off": False}
+    assert page.request.post(f"{walk.base}/api/v1/requests", headers=walk.description.headers, data=done).ok
     send(page, "Switch pve3 on through its BMC")
     wait_for(page, plan, "pve3 is online", "")
     look_at_plan(walk, "node-returned")

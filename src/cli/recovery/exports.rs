@@ -5,11 +5,11 @@ use std::io::Write as _;
 use clap::Args;
 use pitlane_model::customers::CustomerId;
 use pitlane_model::recovery::{MonthlyRecoveryReport, ReportMonth, ReportedTest};
-use pitlane_model::time::{Period, format_timestamp};
+use pitlane_model::time::{Period, Time, format_timestamp};
 
 use crate::client::ServiceClient;
 use crate::exit::{CliError, CliExit, CliResult};
-use crate::screen::{render_table, table_with_header};
+use crate::screen::{localize_times, render_table, table_with_header};
 use crate::{GlobalArgs, Printer, parse_node_name};
 
 #[derive(Clone, Debug, Args)]
@@ -65,13 +65,18 @@ async fn print_file(global: &GlobalArgs, path: &str, flag: &str, printer: Printe
     }
 }
 
+/// A cell's time is converted before the table is laid out, because that changes its width.
+fn format_local_time(at: Time) -> String {
+    localize_times(&format_timestamp(at))
+}
+
 fn format_period_or_dash(period: Option<Period>) -> String {
     period.map_or_else(|| "-".to_owned(), |period| period.to_string())
 }
 
 fn format_report(report: &MonthlyRecoveryReport) -> String {
     let format_period = |period: Period| period.to_string();
-    let describe_test = |test: &ReportedTest| format!("{}, {}", test.describe_result(), format_timestamp(test.at));
+    let describe_test = |test: &ReportedTest| format!("{}, {}", test.describe_result(), format_local_time(test.at));
     let mut guests = table_with_header(["GUEST", "NAME", "BACK IN", "PROMISED", "DATA LOSS", "PROMISED", "LAST TEST"]);
     for guest in &report.guests {
         guests.add_row([
@@ -87,7 +92,7 @@ fn format_report(report: &MonthlyRecoveryReport) -> String {
     let mut tests = table_with_header(["DATE", "NAME", "RESULT", "RESTORE", "BOOT"]);
     for test in &report.tests {
         tests.add_row([
-            format_timestamp(test.at),
+            format_local_time(test.at),
             test.name.clone(),
             test.describe_result(),
             format_period_or_dash(test.restore_time),
@@ -97,7 +102,7 @@ fn format_report(report: &MonthlyRecoveryReport) -> String {
     let mut outages = table_with_header(["DATE", "NAME", "DOWN", "PROMISED", "LOST"]);
     for outage in &report.outages {
         outages.add_row([
-            outage.since.or(outage.ended_at).map(format_timestamp).unwrap_or_default(),
+            outage.since.or(outage.ended_at).map(format_local_time).unwrap_or_default(),
             outage.name.clone(),
             outage.describe_downtime(format_period),
             format_period_or_dash(outage.promised),

@@ -227,12 +227,8 @@ impl MonthlyRecoveryReport {
         let late = self.outages.iter().filter(|outage| outage.is_promise_kept() == Some(false)).count();
         sentences.push(match (self.outages.len(), late) {
             (0, _) => format!("No outage of a server or its storage is recorded for these guests in {month}."),
-            (times, 0) => format!("A guest was down {}.", format_count(times, "time")),
-            (times, late) => format!(
-                "A guest was down {}. The promised recovery time was missed {}.",
-                format_count(times, "time"),
-                format_count(late, "time")
-            ),
+            (outages, 0) => format!("Outages of single guests: {outages}."),
+            (outages, late) => format!("Outages of single guests: {outages}. Longer than promised: {late}."),
         });
         let (promised, kept) = (
             count(&|guest| guest.promised_recovery_time.is_some()),

@@ -108,7 +108,7 @@ async fn the_page_stands_alone_and_says_what_its_figures_mean() {
     assert_says(&policy, &[&base64::engine::general_purpose::STANDARD.encode(style_hash)]);
     assert!(!page.contains("href=") && !page.contains("src="), "{page}");
     assert_says(&page, &["Recovery report for brook, January 2026", "These are not figures of January 2026"]);
-    assert_says(&page, &["Never tested: 1 of 2 guests", "45 min, late", "recovery time was missed 1 time"]);
+    assert_says(&page, &["Never tested: 1 of 2 guests", "45 min, late", "Longer than promised: 1."]);
     assert_says(&page, &["Today, 0 of 2 guests would be back within the promised time"]);
 }
 

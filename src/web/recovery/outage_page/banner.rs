@@ -72,6 +72,10 @@ pub(super) fn render_banner(page: &OutagePage<'_>, step: NextStep<'_>) -> Markup
             let next = if page.plan.offline { format!("Repair {node} next.") } else { format!("{node} is online.") };
             let text = html! {
                 p { (next) @if !page.plan.away.is_empty() { " On other nodes: " (format_count(page.plan.away.len(), "guest")) "." } }
+                @if let Some(why) = page.plan.power.as_ref().and_then(|power| power.on.refusal.as_ref()).filter(|_| page.plan.offline) {
+                    p { "pitlane cannot switch it on yet: " (formatting::humanize_times(page.now, why.trim_end_matches('.'))) "." }
+                }
+                @if let Some(case) = page.plan.case { p { "The repair is reported in " a href={ (page.web_state.base_path()) "/cases/" (case) } { "case " (case) } "." } }
                 (render_power_order(page.plan, page.now))
             };
             let action = if page.plan.home.is_empty() {
