@@ -36,11 +36,23 @@ pub(super) fn stages_of_recovery(restore: &GuestRestore, outage: &Outage, facts:
         }
         return vec![(target.clone(), all)];
     }
-    let all = steps::recovery_steps(restore, target, listed.is_some(), has_stale_lock, outage, facts);
+    let mut all = steps::recovery_steps(restore, target, listed.is_some(), has_stale_lock, outage, facts);
+    for step in all.iter_mut().filter(|_| is_file_of_failed_attempt(restore)) {
+        // Such a file stays parked, so a retry needs another name.
+        if let RestoreStep::ParkConfig { suffix, .. } = step {
+            *suffix = format!("{suffix}-{}", outage.execution.jobs_issued);
+        }
+    }
     match node_that_gives_guest_up(restore, outage).filter(|_| listed.is_some()) {
         Some(giver) => split_between_nodes(all, giver, target),
         None => vec![(target.clone(), all)],
     }
+}
+
+/// Whether the guest's present file is that of an attempt that an operator has given up. It is not put back: that guest
+/// may have run, and the script then refuses.
+pub(super) fn is_file_of_failed_attempt(restore: &GuestRestore) -> bool {
+    !restore.failed.is_empty() && restore.folder != restore.recovery_info.node
 }
 
 fn is_giving_step(step: &RestoreStep) -> bool {
@@ -65,8 +77,9 @@ fn split_between_nodes(mut all: Vec<RestoreStep>, giver: &NodeName, target: &Nod
 pub(super) fn store_run(outage: &mut Outage, index: usize, purpose: JobPurpose, stages: Vec<JobStage>, now: Time) {
     let (restore, issued) = (&mut outage.lines[index], &mut outage.execution.jobs_issued);
     let (guest, kind) = (restore.recovery_info.guest, restore.recovery_info.kind);
+    let parks_own_file = purpose == JobPurpose::Recover && !is_file_of_failed_attempt(restore);
     let parked = stages.iter().flat_map(|(_, steps)| steps).find_map(|step| match step {
-        RestoreStep::ParkConfig { node, suffix } if purpose == JobPurpose::Recover => Some(ParkedConfig {
+        RestoreStep::ParkConfig { node, suffix } if parks_own_file => Some(ParkedConfig {
             node: node.clone(),
             suffix: suffix.clone(),
             replacement_on: None,

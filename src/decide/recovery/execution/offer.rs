@@ -39,7 +39,7 @@ pub(super) fn who_recovers(restore: &GuestRestore, outage: &Outage, facts: &Reco
     });
     let without_script =
         jobs::nodes_for_recovery(restore, outage).find(|node| scripts::is_script_missing(node, facts.view));
-    let has_other_config = listed.is_none() || (!restore.failed.is_empty() && restore.folder != recovery_info.node);
+    let has_other_config = listed.is_none() || jobs::is_file_of_failed_attempt(restore);
     RecoveredBy::Person(if is_ha {
         "HA manages it, and pitlane never moves a guest of HA".to_owned()
     } else if let RestoreMethod::None { why } = &plan.way {
