@@ -132,7 +132,7 @@ fn create_fixture() -> SecretsFixture {
         write(name, &format!("{text}\n"));
         secrets.push(text);
     };
-    for name in ["prometheus", "alertmanager", "bmc", "power", "hook", "webhook", "smtp", "rt", "operate", "guess"] {
+    for name in ["prometheus", "alertmanager", "bmc", "hook", "webhook", "smtp", "rt", "operate", "guess", "power"] {
         secret(name);
     }
     let pve = format!("{SECRET_MARKER}-pve-0123456789");
