@@ -204,6 +204,19 @@ def test_file_that_a_person_parked(cluster):
     cluster.succeeds([*RESTORE, START])
 
 
+def test_healthy_guest_with_a_mark_is_not_stopped(cluster):
+    stop = step("stop", node="pve2")
+    cluster.set_members(["pve1"])
+    cluster.succeeds([PARK, *RESTORE])
+    cluster.write("running/101", "pve2")
+    cluster.refuses("node-online", "is not stopped", [stop])
+    cluster.remove("running/101")
+    cluster.succeeds([START])
+    cluster.remove("running/101")
+    # A person has stopped it, in order to have another backup restored.
+    cluster.succeeds([stop, {**PARK, "node": "pve2", "suffix": "202608110300-1"}])
+
+
 def test_killed_at_every_change_of_a_recovery(cluster):
     finish = [step("detach-disks", keys=["scsi1"], protected=False), START]
     for point in itertools.count(2):

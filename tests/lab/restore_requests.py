@@ -82,6 +82,16 @@ def test_killed_caller(cluster):
             return cluster.check("it was killed", point > 3)
 
 
+def test_long_job_is_reported_after_many_short_ones(cluster):
+    cluster.write("faults/restore-hangs")
+    job = cluster.begin(cluster.job(TEST, copy=COPY))
+    cluster.wait_for_file("restoring")
+    for number in range(2, 110):
+        cluster.write("pve2/var/lib/pitlane-restore/jobs/short-%d/number" % number, str(number))
+    cluster.remove("faults/restore-hangs")
+    cluster.check("its result is reported", cluster.result(job)["state"] == "succeeded" and job["id"] in cluster.look()["jobs"])
+
+
 def test_old_records(cluster):
     records = "pve2/var/lib/pitlane-restore/"
     for number in range(1, 1011):

@@ -35,6 +35,8 @@ pub struct GuestExecution {
     pub run: Option<JobRun>,
     /// True once a job has moved the guest to its target or restored it there, so that only the last steps remain.
     pub has_arrived: bool,
+    /// True if a job may have started the guest since it arrived. The script adjusts no such guest again.
+    pub was_started: bool,
     pub finished_at: Option<Time>,
     /// Nothing is begun for the guest until an operator has dealt with this.
     pub failure: Option<JobFailure>,

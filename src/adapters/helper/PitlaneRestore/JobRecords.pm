@@ -16,7 +16,7 @@ use PitlaneRestore::JobValidation qw($JOB_ID assert_job_allowed assert_job_valid
 use PitlaneRestore::System qw($STATE decode_object list_directory make_directory open_file printable_line random_token read_file
     read_file_end read_object refuse_job replace_file save_object sync_directory this_node wait_until write_to_journal);
 
-our @EXPORT_OK = qw(begin_job cancel_job claim_prepared_job report_jobs);
+our @EXPORT_OK = qw(begin_job cancel_job claim_prepared_job report_job_again report_jobs);
 
 my $SCRIPT_VERSION = 1;
 my $JOBS_REPORTED = 100;
@@ -28,8 +28,9 @@ my @UNIT_PROPERTIES = (qw(KillMode=mixed TimeoutStopSec=5min OOMPolicy=continue 
     'After=pve-cluster.service corosync.service pve-storage.target');
 
 sub report_jobs() {
-    my @ids = list_job_ids();
-    my %statuses = map { report_job($_) } uniq tail($JOBS_REPORTED, @ids), grep { is_running($_) } @ids;
+    # The running jobs are listed first: one that ends meanwhile has become the newest.
+    my @running = grep { is_running($_) } list_directory("$STATE/jobs");
+    my %statuses = map { report_job($_) } uniq @running, tail($JOBS_REPORTED, list_job_ids());
     # The copies are read last: a job that is reported as ended has no copy that this list lacks.
     return { restore => $SCRIPT_VERSION, node => this_node(), jobs => \%statuses, copies => list_copies() };
 }
@@ -147,7 +148,7 @@ sub record_ended_job($id, $status) {
     return write_to_journal("job $id $status->{state}: $status->{reason}");
 }
 
-# pitlane repeats a request if the report lacks the job, so the job becomes the newest again.
+# Makes the job the newest, so that the report has it. pitlane repeats a request if the report lacks the job.
 sub report_job_again($id) { return replace_file("$STATE/jobs/$id/number", next_job_number()) }
 
 sub prune_records() {

@@ -7,7 +7,7 @@ use PitlaneRestore::Adjustments;
 use PitlaneRestore::Backups;
 use PitlaneRestore::CopyRecords qw(read_copy);
 use PitlaneRestore::CopyRemoval;
-use PitlaneRestore::JobRecords qw(claim_prepared_job);
+use PitlaneRestore::JobRecords qw(claim_prepared_job report_job_again);
 use PitlaneRestore::Preconditions;
 use PitlaneRestore::Recovery;
 use PitlaneRestore::RestoreTest;
@@ -68,6 +68,8 @@ sub run_prepared_job($token) {
           $was_cancelled ? (state => 'cancelled', reason => 'the job was cancelled')
         : $error         ? (state => 'failed', reason => describe_error($error), refusal => ref $error ? $error->{refusal} : undef)
         :                  (state => 'succeeded');
+    # More jobs than the report holds may have begun during a long restore.
+    report_job_again($job->{id});
     $job->update_status(%result);
     return write_to_journal("job $job->{id} for guest $job->{guest} $result{state}" . ($error ? ": $result{reason}" : ''));
 }

@@ -20,9 +20,11 @@ my $STOP_SECONDS = 180;
 
 # The result is ignored: the stop fails for a stopped container, and succeeds for a VM that hangs on its disks.
 sub stop_guest($job, $step) {
-    my ($mark) = authorize_takeover($job, $step->{node});
-    refuse_job('node-online', "$step->{node} is online, so the recovered guest $job->{guest} is not stopped") if $mark->{was_started};
+    my (undef, $config) = authorize_takeover($job, $step->{node});
     return if $step->{node} ne this_node();
+    # A mark is not enough: it does not tell that a person has started the guest since.
+    return if !has_unreadable_disk($job, $config) && (is_guest_stopped(this_node(), @$job{qw(kind guest)})
+        || refuse_job('node-online', "$step->{node} can read all disks of the recovered guest $job->{guest}, so it is not stopped"));
     log_line("Stopping guest $job->{guest}");
     return try_command($STOP_SECONDS, guest_program($job->{kind}), 'stop', $job->{guest});
 }
@@ -81,7 +83,7 @@ sub authorize_takeover($job, $node) {
     my %mark = (kind => $job->{kind}, identifiers => [guest_identifiers($config)], original_node => $node, taken_at => time);
     return (\%mark, $config) if is_node_offline($node);
     refuse_job('node-online', "$node is online, so guest $job->{guest} is not taken from it") if $node ne this_node();
-    return ({ %mark, was_given_up => 1 }, $config) if $job->{unreadable_disk} //= find_unreadable_disk($config) // '';
+    return ({ %mark, was_given_up => 1 }, $config) if has_unreadable_disk($job, $config);
     # The recovered guest does not work, or it has to make way because the original node has returned.
     return ($earlier, $config) if $earlier;
     return refuse_job('node-online', "$node is online and can read all disks of guest $job->{guest}, so it keeps the guest");
@@ -92,6 +94,9 @@ sub is_left_by_earlier_attempt($mark, $node, $config) {
     # A guest on its original node has not been taken yet, unless that node gave it up and restored it on another storage.
     return ($node ne $mark->{original_node} || $mark->{was_given_up} && $mark->{was_restored}) && is_marked_guest($mark, $config);
 }
+
+# The disks are tried once in a job, because a dead one takes long to fail.
+sub has_unreadable_disk($job, $config) { return $job->{has_unreadable_disk} //= defined find_unreadable_disk($config) }
 
 sub find_unreadable_disk($config) {
     my $settings = $config->{settings};

@@ -31,6 +31,9 @@ pub(super) fn stages_of_recovery(restore: &GuestRestore, outage: &Outage, facts:
     let has_stale_lock = listed.is_some_and(|listed| listed.lock.is_some());
     if restore.execution.has_arrived && listed.is_some_and(|listed| &listed.node == target) {
         let mut all = steps::steps_to_finish_recovery(restore, target, outage, facts);
+        if restore.execution.was_started {
+            all.retain(|step| matches!(step, RestoreStep::AssertNodeOffline { .. } | RestoreStep::Start));
+        }
         if has_stale_lock && let Some(at) = all.iter().position(is_giving_step) {
             all.insert(at + 1, RestoreStep::Unlock);
         }
@@ -95,6 +98,7 @@ pub(super) fn store_run(outage: &mut Outage, index: usize, purpose: JobPurpose, 
     });
     let Some(current) = jobs.next() else { return };
     let later = jobs.collect();
+    restore.execution.was_started &= restore.execution.has_arrived;
     restore.execution.run = Some(JobRun { purpose, since: now, current, later, earlier_steps: 0, steps_done: None });
     restore.execution.parked = parked.or(restore.execution.parked.take());
 }

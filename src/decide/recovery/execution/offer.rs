@@ -50,6 +50,8 @@ pub(super) fn who_recovers(restore: &GuestRestore, outage: &Outage, facts: &Reco
         "it has no target".to_owned()
     } else if let Some(row) = on_offline_node {
         format!("it is on {}, which is offline too; see the plan of that node", row.node)
+    } else if let Some(row) = listed.filter(|row| put_back::is_kept_from_its_file(restore, row, facts.view.now)) {
+        format!("its own file is parked, and a guest on {} that pitlane leaves alone has its ID", row.node)
     } else if let Some(node) = without_script {
         format!("pitlane-restore is not installed on {node}")
     } else if listed.is_some_and(|row| row.lock.as_deref() == Some("migrate")) {

@@ -28,6 +28,18 @@ pub(super) fn needs_put_back(restore: &GuestRestore, outage: &Outage) -> bool {
     restore.execution.parked.is_some() && !may_go_on
 }
 
+/// Whether a queued guest would wait for ever, because its ID is held by a guest that pitlane does not park.
+pub(super) fn is_kept_from_its_file(restore: &GuestRestore, listed: &Guest, now: Time) -> bool {
+    let execution = &restore.execution;
+    let is_idle = execution.run.is_none() && execution.failure.is_none();
+    execution.parked.as_ref().is_some_and(|parked| {
+        is_idle
+            && now >= parked.not_before
+            && listed.node != parked.node
+            && parked.replacement_on.as_ref() != Some(&listed.node)
+    })
+}
+
 /// Such a guest has never run, even if its node is only cut off: without quorum, the node cannot unlock it.
 pub(super) fn is_half_restored(listed: &Guest) -> bool {
     listed.lock.as_deref() == Some("create")

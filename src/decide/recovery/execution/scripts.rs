@@ -1,11 +1,11 @@
 //! Whether the script `pitlane-restore` may be used, and what it answers on each node.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::ClusterSnapshot;
-use pitlane_model::recovery::{ExecutionEvent, JobRun, NodeRestoreJobs, Outage, RestoreJobStatus};
+use pitlane_model::recovery::{ExecutionEvent, JobRun, NodeRestoreJobs, Outage, RestoreCallAction, RestoreJobStatus};
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::state::TurnDecision;
@@ -13,16 +13,24 @@ use pitlane_model::time::{Time, age_at};
 
 use super::{jobs, notices};
 use crate::recovery::facts::RecoveryFacts;
+use crate::requests::MANUAL_POLICY;
 use crate::view::DecisionView;
 
 /// How long a script may be silent before operators are paged and offered the printed commands instead.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
+pub(crate) const JOB_NOT_ACCEPTED: &str = "it lists its jobs, but accepts no new one; pitlane's log has the cause";
+
+/// The policy `manual` governs what people ask for, and can lower the mode.
+pub(crate) fn are_orders_only_observed(view: &DecisionView) -> bool {
+    let policy = view.rules.find_policy(&MANUAL_POLICY.into());
+    policy.map_or(view.rules.mode, |policy| view.rules.effective_mode(policy)) == AutomationMode::Observe
+}
 
 /// Why pitlane only prints commands, if it does.
 pub(crate) fn why_script_is_not_used(view: &DecisionView) -> Option<&'static str> {
     if !view.rules.recovery.has_restore_key {
         Some("pitlane has no key for pitlane-restore; set hand.restore_key, or paste the plan's commands")
-    } else if view.rules.mode == AutomationMode::Observe {
+    } else if are_orders_only_observed(view) {
         Some("pitlane changes nothing in mode observe; set another mode, or paste the plan's commands")
     } else {
         None
@@ -46,6 +54,16 @@ pub(super) fn has_been_silent_for_long(node: &NodeName, outage: &Outage, now: Ti
     outage.execution.silent_since.get(node).is_some_and(|since| age_at(now, *since) >= SILENCE_MAX)
 }
 
+/// Whether this turn sends the node a job that an earlier turn has stored. A node with a full disk lists its jobs, but
+/// cannot start one.
+fn is_job_sent_again(node: &NodeName, view: &DecisionView, decision: &TurnDecision) -> bool {
+    let lines = view.state.outages.iter().flat_map(|outage| &outage.lines);
+    let stored = lines.filter_map(|restore| restore.execution.run.as_ref()).map(|run| &run.current);
+    stored.filter(|job| &job.node == node).any(|job| {
+        decision.restore_calls.iter().any(|call| matches!(&call.action, RestoreCallAction::Begin(sent) if sent == job))
+    })
+}
+
 /// Pages once for each node whose script is needed and has not answered for a while.
 pub(super) fn report_silent_scripts(
     outage: &mut Outage,
@@ -60,15 +78,17 @@ pub(super) fn report_silent_scripts(
             needed.extend(jobs::nodes_for_recovery(restore, outage).filter(|node| cluster.is_online(node)).cloned());
         }
     }
-    needed.retain(|node| read_jobs_of(node, view).is_err());
-    outage.execution.silent_since.retain(|node, _| needed.contains(node));
-    for node in needed {
+    let why_silent = |node: &NodeName| match read_jobs_of(node, view) {
+        Ok(_) => is_job_sent_again(node, view, decision).then(|| JOB_NOT_ACCEPTED.to_owned()),
+        Err(why) => Some(why.to_string()),
+    };
+    let silent: BTreeMap<_, _> =
+        needed.into_iter().filter_map(|node| why_silent(&node).map(|why| (node, why))).collect();
+    outage.execution.silent_since.retain(|node, _| silent.contains_key(node));
+    for (node, why) in silent {
         outage.execution.silent_since.entry(node.clone()).or_insert(view.now);
-        if let Err(why) = read_jobs_of(&node, view)
-            && has_been_silent_for_long(&node, outage, view.now)
-            && outage.execution.reported_silent.insert(node.clone())
-        {
-            let event = ExecutionEvent::ScriptSilent { on: node, why: why.to_string() };
+        if has_been_silent_for_long(&node, outage, view.now) && outage.execution.reported_silent.insert(node.clone()) {
+            let event = ExecutionEvent::ScriptSilent { on: node, why };
             notices::record_execution_event(outage, event, facts, decision);
         }
     }

@@ -31,13 +31,43 @@ pub(super) fn track_guest(
     let now = facts.view.now;
     let status = outage.lines[index].execution.run.as_ref().and_then(|run| status_of(run, outage, cluster, facts.view));
     let restore = &mut outage.lines[index];
-    let event = match status {
-        Some(status) => apply_status(restore, &status, now),
+    let event = match &status {
+        Some(status) => apply_status(restore, status, now),
         None => fail_if_started_guest_stopped(restore, now),
     };
-    if let Some(event) = event {
+    let left_off = event.as_ref().zip(status.as_ref());
+    let left_off =
+        left_off.and_then(|(event, status)| report_guest_left_off(event, status, &outage.lines[index], outage));
+    for event in event.into_iter().chain(left_off) {
         notices::record_execution_event(outage, event, facts, decision);
     }
+}
+
+/// Once the cause of the outage is gone, no plan starts a guest that pitlane's last job has left stopped.
+fn report_guest_left_off(
+    event: &ExecutionEvent,
+    status: &RestoreJobStatus,
+    restore: &GuestRestore,
+    outage: &Outage,
+) -> Option<ExecutionEvent> {
+    let (recovery_info, execution) = (&restore.recovery_info, &restore.execution);
+    let is_down = recovery_info.runs && restore.progress.is_open() && restore.progress.running_since().is_none();
+    if !is_down || outage.affects_guest(recovery_info) {
+        return None;
+    }
+    let why = match event {
+        ExecutionEvent::FilePutBack { started: false, to, .. } if status.state == RestoreJobState::Succeeded => {
+            format!("it has to be started on {to}")
+        }
+        ExecutionEvent::FilePutBack { started: false, to, .. } => {
+            format!("it did not start on {to}: {}", describe_cause(status))
+        }
+        ExecutionEvent::CalledOff { .. } if execution.has_arrived && execution.parked.is_none() => {
+            format!("it was moved to {}, and has not been started", restore.restore_plan.target.as_ref()?)
+        }
+        _ => return None,
+    };
+    Some(ExecutionEvent::LeftToPerson { guest: recovery_info.guest, name: recovery_info.name.clone(), why })
 }
 
 /// The current job's status, which is `Lost` if its node cannot ever report it. `None` if it is unknown.
@@ -106,8 +136,10 @@ fn record_effects(restore: &mut GuestRestore, run: &JobRun, status: &RestoreJobS
     let tried = status.steps_done.saturating_add(usize::from(is_interrupted && status.refusal.is_none()));
     for (index, step) in run.current.steps.iter().enumerate().take(tried) {
         let is_done = index < status.steps_done;
+        let may_be_done = is_done || status.state == RestoreJobState::Lost;
         match step {
-            RestoreStep::MoveConfig { .. } => execution.has_arrived |= is_done || status.state == RestoreJobState::Lost,
+            RestoreStep::MoveConfig { .. } => execution.has_arrived |= may_be_done,
+            RestoreStep::Start => execution.was_started |= may_be_done,
             RestoreStep::Restore { .. } => {
                 execution.has_arrived |= is_done;
                 if let Some(parked) = &mut execution.parked {

@@ -20,7 +20,7 @@ use pitlane_model::time::{age_at, time_after};
 use super::migration::ReturningGuest;
 use crate::notices::case_texts::notice_text;
 use crate::recovery::capacity::RecoveryCapacity;
-use crate::recovery::execution::scripts::{read_jobs_of, why_script_is_not_used};
+use crate::recovery::execution::scripts::{JOB_NOT_ACCEPTED, read_jobs_of, why_script_is_not_used};
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::notices::add_recovery_notice;
 
@@ -103,7 +103,7 @@ pub(crate) fn advance_failback(
     }
     // The next migration begins a turn later, when the list of guests shows where this one has ended.
     if outage.failback.current.is_some() {
-        track_migration(outage, cluster, facts, decision);
+        track_migration(outage, is_paused, cluster, facts, decision);
     } else if !is_paused {
         store_next_migration(outage, cluster, facts, decision);
     }
@@ -264,13 +264,23 @@ fn plan_migration(
     })
 }
 
-fn track_migration(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts, decision: &mut TurnDecision) {
+fn track_migration(
+    outage: &mut Outage,
+    is_paused: bool,
+    cluster: &ClusterSnapshot,
+    facts: &RecoveryFacts,
+    decision: &mut TurnDecision,
+) {
     let (view, Some(migration)) = (facts.view, &mut outage.failback.current) else { return };
     let (guest, node) = (migration.job.guest, migration.job.node.clone());
-    let failure = match read_jobs_of(&node, view) {
-        Ok(reading) => {
+    let status = match read_jobs_of(&node, view).map(|reading| reading.jobs.get(&migration.job.id)) {
+        Ok(None) if !is_paused => Err(JOB_NOT_ACCEPTED.to_owned()),
+        status => status.map_err(|why| why.to_string()),
+    };
+    let failure = match status {
+        Ok(status) => {
             migration.silent_since = None;
-            let Some(status) = reading.jobs.get(&migration.job.id) else { return };
+            let Some(status) = status else { return };
             match status.state {
                 RestoreJobState::Running => return,
                 RestoreJobState::Succeeded => None,

@@ -7,7 +7,7 @@ use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{ClusterSnapshot, PowerState};
 use pitlane_model::recovery::{GuestRestore, Outage, PowerReading, RestoreResult, format_power_command};
-use pitlane_model::rules::{AutomationMode, DeclaredLocation, Policy};
+use pitlane_model::rules::DeclaredLocation;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::step::OnOff;
 use pitlane_model::text::words::{format_guest_ids, format_list};
@@ -18,9 +18,9 @@ use crate::cluster_needs::ceph;
 use crate::cluster_needs::quorum::votes_left_without_node;
 use crate::cluster_needs::storage_servers::StorageServer;
 use crate::own_guest::find_guest_running_pitlane;
+use crate::recovery::execution::scripts::are_orders_only_observed;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::power_off_evidence::fresh_power_reading;
-use crate::requests::MANUAL_POLICY;
 
 pub(super) struct PowerConditions<'a> {
     node: &'a NodeName,
@@ -142,7 +142,6 @@ impl<'a> PowerConditions<'a> {
 
     fn ensure_pitlane_may_switch(&self) -> Result<(), String> {
         let (node, view) = (self.node, self.facts.view);
-        let mode = self.manual_policy().map_or(view.rules.mode, |policy| view.rules.effective_mode(policy));
         if !self.facts.rules.power_nodes.contains(node) {
             Err(format!("the BMC of {node} has no account for switching power; set bmc.nodes.{node}.power"))
         } else if configured_serial(node, view.rules).is_none() {
@@ -151,7 +150,7 @@ impl<'a> PowerConditions<'a> {
             ))
         } else if fresh_power_reading(node, view) == Ok(PowerReading::OtherMachine) {
             Err(describe_other_machine(node))
-        } else if mode == AutomationMode::Observe {
+        } else if are_orders_only_observed(view) {
             Err("the mode is observe, so pitlane changes nothing; set mode: approve".to_owned())
         } else if let Some(by) = &self.paused_by {
             Err(format!("pitlane is paused by {by}; resume it first"))
@@ -243,9 +242,5 @@ impl<'a> PowerConditions<'a> {
 
     fn open_case(&self) -> Option<&'a Case> {
         self.facts.view.state.cases.iter().find(|case| &case.node == self.node)
-    }
-
-    fn manual_policy(&self) -> Option<&'a Policy> {
-        self.facts.view.rules.find_policy(&MANUAL_POLICY.into())
     }
 }

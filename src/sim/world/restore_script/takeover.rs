@@ -119,8 +119,7 @@ impl SimCluster {
             return Ok(mark);
         }
         let is_own_node = node == &job.request.node;
-        let down = self.node_capabilities(node).storages_down;
-        if is_own_node && self.guest_storages(guest).iter().any(|storage| down.contains(storage)) {
+        if is_own_node && self.has_unreadable_disk(guest) {
             return Ok(TakeoverMark { was_given_up: true, ..mark });
         }
         let earlier = earlier.filter(|_| is_own_node);
@@ -128,13 +127,22 @@ impl SimCluster {
         Ok(earlier.unwrap_or(mark))
     }
 
+    fn has_unreadable_disk(&self, guest: &SimGuest) -> bool {
+        let down = self.node_capabilities(&guest.node).storages_down;
+        self.guest_storages(guest).iter().any(|storage| down.contains(storage))
+    }
+
     pub(super) fn stop_guest_for_job(&mut self, job: &mut RunningJob, node: &NodeName) -> StepResult<()> {
         let id = job.request.guest;
-        self.refuse_if(self.authorize_takeover(job, node)?.was_started, RestoreRefusal::NodeOnline, || {
-            format!("{node} is online, so the recovered guest {id} is not stopped")
+        self.authorize_takeover(job, node)?;
+        let guest = self.config_in_directory(id, node)?;
+        if node != &job.request.node || !guest.is_active() {
+            return Ok(());
+        }
+        self.refuse_if(!self.has_unreadable_disk(guest), RestoreRefusal::NodeOnline, || {
+            format!("{node} can read all disks of the recovered guest {id}, so it is not stopped")
         })?;
-        let obeys = node == &job.request.node && !self.restore_script.faults.faults_of_guest(id).ignores_stop;
-        if obeys && self.config_in_directory(id, node)?.is_active() {
+        if !self.restore_script.faults.faults_of_guest(id).ignores_stop {
             self.set_run_state(id, SimRunState::Stopped);
             job.log_change(format!("stopped on {node}"));
         }
