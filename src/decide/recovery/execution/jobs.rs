@@ -46,9 +46,23 @@ pub(super) fn stages_of_recovery(restore: &GuestRestore, outage: &Outage, facts:
             *suffix = format!("{suffix}-{}", outage.execution.jobs_issued);
         }
     }
-    match node_that_gives_guest_up(restore, outage).filter(|_| listed.is_some()) {
+    let mut stages = match node_that_gives_guest_up(restore, outage).filter(|_| listed.is_some()) {
         Some(giver) => split_between_nodes(all, giver, target),
         None => vec![(target.clone(), all)],
+    };
+    if !outage.is_node_offline() {
+        end_job_after_restore(&mut stages);
+    }
+    stages
+}
+
+/// A storage may return during the restore, with disks that are newer than the backup. The script sees only the return
+/// of a node, so the start is a job of its own, which is called off in that case.
+fn end_job_after_restore(stages: &mut Vec<JobStage>) {
+    let Some((node, steps)) = stages.last_mut() else { return };
+    if let Some(at) = steps.iter().position(|step| matches!(step, RestoreStep::Restore { .. })) {
+        let rest = (node.clone(), steps.split_off(at + 1));
+        stages.push(rest);
     }
 }
 

@@ -49,9 +49,17 @@ impl SimCluster {
             RestoreStep::ShowChanges { .. } => {}
             RestoreStep::Start => self.start_recovered_guest(job)?,
             RestoreStep::Migrate { to, how, storages } => return self.migrate_back(job, to, *how, storages),
+            RestoreStep::EjectCd { .. } => {
+                self.require_marked_guest(job, VALID_FOR_FAILBACK)?;
+                self.adjust_config(job, step)?;
+            }
             _ => {
-                let is_failback = matches!(step, RestoreStep::EjectCd { .. });
-                self.require_marked_guest(job, if is_failback { VALID_FOR_FAILBACK } else { VALID_FOR_RECOVERY })?;
+                let mark = self.require_marked_guest(job, VALID_FOR_RECOVERY)?;
+                self.require_released(job, &mark)?;
+                self.require_stopped(id, &job.request.node)?;
+                self.refuse_if(mark.was_started, RestoreRefusal::NotOurs, || {
+                    format!("the recovery of guest {id} is finished")
+                })?;
                 self.adjust_config(job, step)?;
             }
         }
