@@ -1368,7 +1368,7 @@ components:
               last_test: {anyOf: [{$ref: "#/components/schemas/ReportedTest"}, {type: "null"}]}
         tests: {type: array, items: {$ref: "#/components/schemas/ReportedTest"}}
         outages:
-          description: Those that ended in the month, and those that still last
+          description: Those in which the guest was down at some time in the month
           type: array
           items:
             type: object

@@ -93,13 +93,15 @@ def test_boot_not_seen(cluster):
 def test_choice_of_backup(cluster):
     older, stranger = cluster.add_backup(VM, day=5), cluster.add_backup("name: other\n", day=11)
     unusable = [cluster.add_backup(VM, day=12, size=1), cluster.add_backup(VM, day=13, subtype="lxc"), cluster.add_backup(VM, day=14, vmid=102)]
+    cluster.refuses("backup-unusable", "another guest", [find_backup(identifiers=[UUID], not_before="2026-08-10T00:00:01Z")])
     unreadable = cluster.add_backup("", day=15)
     for search, expected in (({}, stranger), ({"identifiers": [UUID.upper()]}, cluster.backup), ({"volume": older}, older)):
         cluster.check(search, cluster.succeeds([find_backup(**search)])["backup"] == expected)
     for volume in unusable:
-        cluster.refuses("backup-unusable", "does not list", [find_backup(volume=volume)])
-    cluster.refuses("backup-unusable", "cannot be read", [find_backup(volume=unreadable)])
-    cluster.refuses("backup-unusable", "another guest", [find_backup(identifiers=[UUID], not_before="2026-08-10T00:00:01Z")])
+        status = cluster.refuses("backup-unusable", "does not list", [find_backup(volume=volume)])
+        cluster.check("a missing backup is not named", not status.get("backup"), status)
+    status = cluster.refuses("backup-unusable", "cannot be read", [find_backup(volume=unreadable)])
+    cluster.check("an unreadable backup is named", status.get("backup") == unreadable, status)
     cluster.succeeds([find_backup(identifiers=[UUID], not_before="2026-08-10T00:00:00Z")])
 
 

@@ -51,7 +51,7 @@ fn build_card(
         RestorePlanner { recovery_info: &recovery_info, loss: &loss, at: failure_time, failed: &[], capacity, facts };
     let choice = planner.choose_backup();
     let backup = facts.backup_stores().summarize_last_backup(recovery_info.guest, &choice, &loss, failure_time);
-    let data_loss = estimate_data_loss(&recovery_info, &restore_plan, failure_time, facts);
+    let data_loss = estimate_data_loss(&recovery_info, &restore_plan, &backup, failure_time, facts);
     let findings = CardInputs {
         planner: &planner,
         restore_plan: &restore_plan,

@@ -3,7 +3,8 @@
 use std::cmp::Reverse;
 
 use pitlane_model::recovery::{
-    BackupCopy, DataLoss, DataState, FindingKind, GuestRecoveryInfo, RecoveryFinding, RestoreMethod, RestorePlan,
+    BackupCopy, DataLoss, DataState, FindingKind, GuestRecoveryInfo, LastBackup, RecoveryFinding, RestoreMethod,
+    RestorePlan,
 };
 use pitlane_model::time::{Period, Time, age_at};
 
@@ -17,10 +18,15 @@ const BACKUPS_COMPARED: usize = 3;
 pub(crate) fn estimate_data_loss(
     guest: &GuestRecoveryInfo,
     plan: &RestorePlan,
+    backup: &LastBackup,
     failure_time: Time,
     facts: &RecoveryFacts,
 ) -> DataLoss {
+    // The plan's backup may have been removed since it was listed, and there may be newer ones.
+    let needs_unlisted_backup =
+        matches!(plan.way, RestoreMethod::Restore { .. }) && matches!(backup, LastBackup::Unseen { .. });
     let (now, interval) = match plan.data {
+        _ if needs_unlisted_backup => (None, None),
         DataState::Whole => (Some(Period::default()), Some(Period::default())),
         DataState::Unknown => (None, None),
         DataState::AsOf(copied_at) => {

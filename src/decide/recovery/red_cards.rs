@@ -39,6 +39,7 @@ pub(crate) fn alert_on_red_cards(
         catalog.guests.values_mut().for_each(|recovery_info| recovery_info.paged.clear());
     }
     let (disturbed, mut turned_red) = (is_cluster_disturbed(view), Vec::new());
+    let has_test_copy = view.state.test_ledger.active_copy().is_some();
     let down: Vec<_> = view
         .state
         .outages
@@ -55,9 +56,9 @@ pub(crate) fn alert_on_red_cards(
         // During an outage the guest's replication is disabled on purpose until its failback.
         let disturbed = disturbed || view.state.is_in_outage(recovery_info.guest);
         card.red_findings.retain(|finding| {
-            let passing =
-                disturbed && finding.kind.depends_on_other_nodes() && !recovery_info.paged.contains_key(&finding.kind);
-            !passing
+            let may_pass = (disturbed && finding.kind.depends_on_other_nodes())
+                || (has_test_copy && finding.kind.depends_on_free_room());
+            !may_pass || recovery_info.paged.contains_key(&finding.kind)
         });
         retain_new_findings(&mut card, recovery_info, view.now);
         turned_red.extend((!card.red_findings.is_empty()).then_some(card));
@@ -83,10 +84,9 @@ pub(super) fn count_cards(all: &[CardSummary], read_at: Option<Time>) -> CardCou
 }
 
 /// Whether a node is out of service or recently was. New findings that depend on other nodes are then not alerted,
-/// because operators already know the cause. The same holds while the copy of a restore test takes room.
+/// because operators already know the cause.
 fn is_cluster_disturbed(view: &DecisionView) -> bool {
     view.state.cases.iter().any(|case| case.is_holding_node())
-        || view.state.test_ledger.active_copy().is_some()
         || view.state.past.iter().any(|case| age_at(view.now, case.closed_at) < SETTLE_TIME)
         || view.state.outages.iter().any(|outage| !outage.response.is_closed() && outage.is_cause_present())
 }

@@ -86,6 +86,11 @@ impl FindingKind {
                 | Self::TooMuchDataLoss
         )
     }
+
+    /// Whether this kind of finding can appear merely because the copy of a restore test takes memory or space.
+    pub fn depends_on_free_room(self) -> bool {
+        matches!(self, Self::NoWayBack | Self::CannotStart | Self::TooSlow)
+    }
 }
 
 impl CardColour {

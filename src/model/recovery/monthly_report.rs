@@ -14,8 +14,8 @@ use super::{
 };
 use crate::customers::CustomerId;
 use crate::ids::GuestId;
-use crate::text::words::format_count;
-use crate::time::{Period, Time, age_at};
+use crate::text::words::{format_count, format_list};
+use crate::time::{Period, Time, age_at, time_after};
 
 const UNKNOWN_INTERVAL_NOTE: &str = "A data loss marked \"now\" is the age of the newest copy. It grows until the next \
     copy is made, and the time between two copies is not known yet.";
@@ -43,7 +43,7 @@ pub struct MonthlyRecoveryReport {
     pub guests: Vec<ReportedGuest>,
     /// The restore tests that ended in the month, oldest first.
     pub tests: Vec<ReportedTest>,
-    /// The outages that ended in the month, and those that began by its end and still last.
+    /// The outages in which a guest was down at some time in the month.
     pub outages: Vec<ReportedOutage>,
     /// What the reader must know about the figures, in whole sentences.
     pub notes: Vec<String>,
@@ -183,11 +183,11 @@ impl MonthlyRecoveryReport {
             let former_names = infos.get(&card.guest).map_or(&[][..], |info| info.history.former_names.as_slice());
             let is_same_guest =
                 existed(card.guest, began) && (outcome.name == card.name || former_names.contains(&outcome.name));
-            if is_same_guest && ended_at.map_or(began < period.until, |at| period.contains(at)) {
-                let GuestOutcome { guest, name, down_since: since, down, promised, lost, .. } = outcome;
-                outages.insert((began, guest), ReportedOutage { guest, name, since, ended_at, down, promised, lost });
+            if is_same_guest && began < period.until {
+                outages.insert((began, card.guest), ReportedOutage::new(outcome, ended_at));
             }
         }
+        outages.retain(|_, outage| outage.down_until().is_none_or(|end| end >= period.since));
         let mut notes = notes_on_figures(&period, now);
         if cards.values().any(|card| card.data_loss.now.is_some() && card.data_loss.worst.is_none()) {
             notes.push(UNKNOWN_INTERVAL_NOTE.to_owned());
@@ -262,8 +262,8 @@ fn notes_on_figures(period: &ReportMonth, now: Time) -> Vec<String> {
         "A restore test restores a backup as a separate copy and starts it without a network. It does not check the \
          applications in the guest."
             .to_owned(),
-        "An outage is listed in the month in which it ended. Planned maintenance and faults inside a guest are not \
-         listed."
+        "An outage is listed, with its whole downtime, in every month in which the guest was down. Planned maintenance \
+         and faults inside a guest are not listed."
             .to_owned(),
     ];
     notes.extend((now < period.until).then(|| format!("{period} is not over, so its lists are not complete.")));
@@ -317,6 +317,26 @@ pub fn describe_test_result(result: RestoreTestResult, is_automatic: bool) -> St
 }
 
 impl ReportedOutage {
+    fn new(outcome: GuestOutcome, ended_at: Option<Time>) -> Self {
+        let GuestOutcome { guest, name, down_since: since, down, promised, lost, losses, .. } = outcome;
+        // The outcome's text names the lost disks only if the guest's other disks have survived.
+        let unnamed: Vec<_> =
+            losses.disks.into_iter().map(|disk| disk.key).filter(|key| !lost.contains(key.as_str())).collect();
+        let lost = match down {
+            // The text is that of a plan which was not carried out.
+            None => "not known".to_owned(),
+            Some(_) if unnamed.is_empty() => lost,
+            Some(_) => format!("{lost}, and all of {}", format_list(&unnamed)),
+        };
+        Self { guest, name, since, ended_at, down, promised, lost }
+    }
+
+    /// When this guest was back or left out, which can be long before the outage ended. `None` while it is down.
+    fn down_until(&self) -> Option<Time> {
+        let back_at = self.since.zip(self.down).map(|(since, down)| time_after(since, down.0));
+        back_at.into_iter().chain(self.ended_at).min()
+    }
+
     /// `None` if nothing was promised, or the guest is still down.
     pub fn is_promise_kept(&self) -> Option<bool> {
         let promised = self.promised.filter(|_| self.down.is_some() || self.ended_at.is_some())?;

@@ -26,6 +26,7 @@ pub enum RecoveryOutlook {
     AsPromised,
     NothingPromised,
     Late,
+    /// The time is not known, or it is that of a restore and the backups cannot be listed.
     Unknown,
     NoSureWay,
 }
@@ -73,7 +74,7 @@ impl GuestCard {
     }
 
     pub fn recovery_outlook(&self) -> RecoveryOutlook {
-        use FindingKind::{CannotStart, CephStops, NoWayBack, QuorumLost, TrialFailed};
+        use FindingKind::{BackupsUnseen, CannotStart, CephStops, NoWayBack, QuorumLost, TrialFailed};
         // A failed restore test casts doubt only on a recovery that needs the backup.
         let is_blocked = [NoWayBack, QuorumLost, CephStops, CannotStart].into_iter().any(|kind| self.has_finding(kind))
             || self.way_back.obstacle.is_some()
@@ -82,11 +83,14 @@ impl GuestCard {
                 RestoreMethod::Restore { .. } => self.has_finding(TrialFailed),
                 _ => false,
             };
+        let needs_unlisted_backup =
+            matches!(self.way_back.way, RestoreMethod::Restore { .. }) && self.has_finding(BackupsUnseen);
         match (self.back_in, self.promised) {
             _ if is_blocked => RecoveryOutlook::NoSureWay,
             (None, _) => RecoveryOutlook::Unknown,
-            (Some(_), None) => RecoveryOutlook::NothingPromised,
             (Some(needed), Some(promised)) if needed > promised => RecoveryOutlook::Late,
+            _ if needs_unlisted_backup => RecoveryOutlook::Unknown,
+            (Some(_), None) => RecoveryOutlook::NothingPromised,
             (Some(_), Some(_)) => RecoveryOutlook::AsPromised,
         }
     }
@@ -113,6 +117,7 @@ impl RecoveryOutlook {
         match (self, time) {
             (Self::NoSureWay, _) => "no sure recovery".to_owned(),
             (_, None) => "not known".to_owned(),
+            (Self::Unknown, Some(time)) => format!("{}, backup not seen", format_period(time)),
             (Self::Late, Some(time)) => format!("{}, late", format_period(time)),
             (_, Some(time)) => format_period(time),
         }

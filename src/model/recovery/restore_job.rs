@@ -67,7 +67,7 @@ pub struct RestoreJobStatus {
     pub steps_done: usize,
     /// The progress of a restore, if its log shows any.
     pub percent: Option<u8>,
-    /// The backup that `FindBackup` chose.
+    /// The backup that `FindBackup` chose. If that step refuses, the backup that it found and could not read.
     pub backup: Option<String>,
     /// The duration of a `Restore` or `RestoreCopy` that succeeded.
     pub restore_millis: Option<u64>,

@@ -11,7 +11,7 @@ use pitlane_model::recovery::{
     GuestOutcome, GuestRecoveryInfo, MonthlyRecoveryReport, MonthlyReportInputs, PastRestoreTest, RecoveryQuery,
     ReportMonth,
 };
-use pitlane_model::time::Time;
+use pitlane_model::time::{Period, Time, time_after};
 use serde::Deserialize;
 
 use super::api::load_recovery_view;
@@ -22,6 +22,9 @@ use crate::auth::Caller;
 use crate::error::HttpRefusal;
 use crate::extract::Query;
 use crate::json::Json;
+
+/// How far beyond the month the journal is searched for the end of an outage that began in it.
+const OUTAGE_END_SEARCHED_FOR: Period = Period::hours(62 * 24);
 
 /// A form sends an empty value for a field that was left empty.
 #[derive(Default, Deserialize)]
@@ -111,9 +114,10 @@ async fn read_ended_outages(
     period: &ReportMonth,
 ) -> Result<Vec<(Option<Time>, GuestOutcome)>, HttpRefusal> {
     let (mut after, mut outcomes) = (find_last_sequence_before(web_state, period.since).await?, Vec::new());
+    let until = time_after(period.until, OUTAGE_END_SEARCHED_FOR.0);
     loop {
         let page = web_state.archive.read_journal(None, after, LIST_MAX).await?;
-        let is_last = page.len() < LIST_MAX || page.last().is_some_and(|(_, entry)| entry.at >= period.until);
+        let is_last = page.len() < LIST_MAX || page.last().is_some_and(|(_, entry)| entry.at >= until);
         for (sequence, entry) in page {
             after = sequence;
             if let JournalEvent::OutageOver { guests, .. } = entry.what {

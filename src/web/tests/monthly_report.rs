@@ -7,7 +7,9 @@ use pitlane_model::ids::GuestId;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::json::FromJson as _;
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{GuestOutcome, MonthlyRecoveryReport, PastRestoreTest, RestoreTest, RestoreTestResult};
+use pitlane_model::recovery::{
+    GuestOutcome, LostDisk, MonthlyRecoveryReport, PastRestoreTest, RestoreTest, RestoreTestResult,
+};
 use pitlane_model::time::{Period, Time};
 use sha2::{Digest, Sha256};
 
@@ -79,6 +81,26 @@ async fn the_report_lists_each_test_and_outage_of_its_month_once() {
     let running = fetch_report(&fixture, "month=2026-02&customer=").await;
     assert_eq!((running.guests.len(), running.tests.len(), running.outages.len()), (3, 0, 0));
     assert_says(&running.notes.concat(), &["February 2026 is not over"]);
+}
+
+#[tokio::test]
+async fn an_outage_is_listed_in_every_month_in_which_its_guest_was_down_with_what_it_really_lost() {
+    let fixture = fixture_showing(view_with_guests(3, 0));
+    let since_december = |guest: u32, minutes| GuestOutcome {
+        down_since: Some(at("2025-12-30T12:00:00Z")),
+        ..outcome(guest, &format!("vm{guest}"), minutes)
+    };
+    let mut without_disk = since_december(1001, 48 * 60);
+    without_disk.losses.disks.push(LostDisk { key: "scsi1".into(), bytes: 1 << 30 });
+    let guests = vec![since_december(1000, 20), without_disk, GuestOutcome { down: None, ..since_december(1002, 0) }];
+    fixture.store.append_to_journal(JournalEvent::OutageOver { node: "pve1".into(), guests });
+    fixture.clock.set_time(time_after_noon(40 * 86_400));
+    let all = [(1000, "up to 9h"), (1001, "up to 9h, and all of scsi1"), (1002, "not known")];
+    for (month, expected) in [("2025-11", &all[..0]), ("2025-12", &all[..]), ("2026-01", &all[1..])] {
+        let report = fetch_report(&fixture, &format!("month={month}")).await;
+        let outages: Vec<_> = report.outages.iter().map(|outage| (outage.guest.0, outage.lost.as_str())).collect();
+        assert_eq!(outages, expected, "{month}");
+    }
 }
 
 #[tokio::test]

@@ -25,6 +25,7 @@ sub find_backup($job, $search) {
         @candidates = grep { ($_->{ctime} // 0) >= $earliest } @candidates;
     }
     my $problem = "storage $storage does not list " . ($search->{volume} // 'a finished backup') . " for guest $job->{guest}";
+    my ($unreadable, $why_unreadable);
     for my $backup (sort { ($b->{ctime} // 0) <=> ($a->{ctime} // 0) } @candidates) {
         $job->assert_not_stopped;
         my $text = eval { query_command(qw(pvesm extractconfig), $backup->{volid}) };
@@ -36,8 +37,11 @@ sub find_backup($job, $search) {
         $problem = defined $text ? "$backup->{volid} is the backup of another guest that had the ID $job->{guest}"
             : "the configuration in $backup->{volid} cannot be read: " . describe_error($@);
         log_line($problem);
+        ($unreadable, $why_unreadable) = ($backup->{volid}, $problem) if !defined $text && !defined $unreadable;
     }
-    return refuse_job('backup-unusable', $problem);
+    # Naming the backup tells pitlane that it exists and is at fault, as opposed to one that was pruned meanwhile.
+    $job->update_status(backup => $unreadable) if defined $unreadable;
+    return refuse_job('backup-unusable', $why_unreadable // $problem);
 }
 
 sub is_finished_backup_of($job, $storage, $backup) {

@@ -1,5 +1,5 @@
-//! What the end of a test's job says about the backup. Only a restore or a start that Proxmox tried and failed counts
-//! against it.
+//! What the end of a test's job says about the backup. It counts against the backup only if Proxmox tried and failed to
+//! read it, to restore it or to start the copy.
 
 use pitlane_model::recovery::{
     AutomaticTestDetails, RestoreJobState, RestoreJobStatus, RestoreRefusal, RestoreStep, RestoreTest,
@@ -56,6 +56,7 @@ pub(super) fn judge_job(copy: &TestCopy, status: &RestoreJobStatus, now: Time) -
         (_, Some(RestoreRefusal::WouldOverwrite | RestoreRefusal::Busy | RestoreRefusal::NotOurs), _) => {
             no_result(NoResultCause::IdTaken, reason)
         }
+        (_, Some(RestoreRefusal::BackupUnusable), _) if status.backup.is_some() => result(RestoreTestResult::Failed),
         (_, Some(RestoreRefusal::NoQuorum | RestoreRefusal::NotAllowed), _) => no_result(NoResultCause::Node, reason),
         (
             RestoreJobState::Failed,

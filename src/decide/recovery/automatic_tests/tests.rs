@@ -99,6 +99,14 @@ fn only_a_failed_restore_or_start_counts_against_the_backup() {
 }
 
 #[test]
+fn a_backup_that_is_listed_and_cannot_be_read_fails_its_test() {
+    let refused = job_status(RestoreJobState::Failed, 0, Some(RestoreRefusal::BackupUnusable));
+    let status = RestoreJobStatus { backup: Some("pbs:backup/vm/101/1".into()), ..refused };
+    let outcome = judge_job(&sent_copy(CopyMaker::Unconfirmed), &status, secs_after_noon(NOW));
+    assert!(matches!(&outcome, TestOutcome::Result(test) if test.result() == RestoreTestResult::Failed), "{outcome:?}");
+}
+
+#[test]
 fn the_copy_is_hidden_whichever_reading_is_newer_and_a_stranger_is_not() {
     use CopyMaker::{Script, Stranger, Unconfirmed};
     use RestoreJobState::{Failed, Running, Succeeded};

@@ -2,7 +2,10 @@
 
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::ReplicationJob;
-use pitlane_model::recovery::{CardColour, FindingKind, GuestCard, GuestRecoveryInfo};
+use pitlane_model::recovery::{
+    CardColour, DataLossOutlook, FindingKind, GuestCard, GuestRecoveryInfo, RecoveryOutlook,
+};
+use pitlane_model::seen::PortError;
 use pitlane_model::time::Period;
 
 use super::tests::{TestCluster, backed_up_guest, node_name};
@@ -53,6 +56,24 @@ fn the_promise_is_compared_with_the_worst_case_between_two_backups() {
         assert_eq!(card.data_loss.worst, worst_hours.map(Period::hours), "{why}");
         assert_eq!(card.has_finding(FindingKind::TooMuchDataLoss), is_red, "{why}");
         assert_eq!(card.colour == CardColour::Red, is_red, "{why}");
+    }
+}
+
+#[test]
+fn a_promise_is_neither_kept_nor_broken_while_the_backups_cannot_be_listed() {
+    for (age_hours, listed_outlook) in [(1, DataLossOutlook::AsPromised), (5, DataLossOutlook::TooMuch)] {
+        let mut cluster = cluster_with(guest_with_backups(&[age_hours * 3600]), Period::hours(4));
+        cluster.rules.recovery.back_within = Some(Period::hours(4));
+        let card = only_card(&cluster);
+        assert_eq!((card.recovery_outlook(), card.data_loss_outlook()), (RecoveryOutlook::AsPromised, listed_outlook));
+
+        let store = cluster.catalog.cluster.stores.get_mut("pbs").expect("the backup storage");
+        store.backups = PortError::Unreachable("no route".into()).into();
+        let card = only_card(&cluster);
+        assert_eq!(
+            (card.recovery_outlook(), card.data_loss_outlook(), card.colour),
+            (RecoveryOutlook::Unknown, DataLossOutlook::Unknown, CardColour::Yellow)
+        );
     }
 }
 
