@@ -375,8 +375,9 @@ async fn show_plan_or_cards(
                 format_cards(&view) + &view.tests.as_ref().map(restore_tests::format_test_schedule).unwrap_or_default()
             });
             printer.print_hint(&format!(
-                "The plan to print: pitlane recovery plan {}\nTry a restore: pitlane recovery trial",
-                node.unwrap_or("NODE")
+                "The plan to print: pitlane recovery plan {}\nTry a restore: {}",
+                node.unwrap_or("NODE"),
+                restore_tests::command_to_test_restore(&view)
             ));
         }
     }

@@ -82,6 +82,11 @@ pub(super) fn describe_started_test(view: &RecoveryView, guest: GuestId) -> Stri
     running.map(|test| format!("{test}.\n")).collect::<String>() + "Its progress and result: pitlane recovery\n"
 }
 
+pub(super) fn command_to_test_restore(view: &RecoveryView) -> &'static str {
+    let is_automatic = view.tests.as_ref().is_some_and(|schedule| schedule.enabled);
+    if is_automatic { "pitlane recovery test GUEST" } else { "pitlane recovery trial" }
+}
+
 pub(super) fn format_test_schedule(schedule: &RestoreTestSchedule) -> String {
     let mut text = "\n".to_owned();
     text.extend(schedule.running.iter().map(|test| format!("{test}.\n")));

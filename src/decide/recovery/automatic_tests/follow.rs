@@ -27,6 +27,11 @@ const NODE_POSTPONEMENT: Duration = Duration::from_secs(3600);
 /// How long a guest waits after a test that would end in the same way again. It is less than a day, so that the guest is
 /// first in the next night.
 const GUEST_POSTPONEMENT: Duration = Duration::from_secs(16 * 3600);
+/// How long a guest waits after its backup was not found. By then the backups have been listed again.
+const RELISTING_POSTPONEMENT: Duration = Duration::from_secs(20 * 60);
+/// How many refusals in a day may lead to such an early retry. A backup that is never found would otherwise use up the
+/// budget of refusals, and so stop all tests.
+const EARLY_RETRIES_MAX: usize = 2;
 /// How long a guest waits after its test gave way.
 const INTERRUPTION_POSTPONEMENT: Duration = Duration::from_secs(600);
 
@@ -192,8 +197,10 @@ impl TestTurn<'_> {
     fn record_missing_result(&mut self, copy: &TestCopy, cause: NoResultCause, reason: String) {
         let now = self.view.now;
         let postponement = |time| Postponement { until: time_after(now, time), reason: reason.clone() };
+        let refusals = self.ledger.recent.iter().filter(|spent| spent.took.is_none()).count();
         let time = match cause {
-            NoResultCause::Guest | NoResultCause::IdTaken => GUEST_POSTPONEMENT,
+            NoResultCause::BackupGone if refusals <= EARLY_RETRIES_MAX => RELISTING_POSTPONEMENT,
+            NoResultCause::Guest | NoResultCause::IdTaken | NoResultCause::BackupGone => GUEST_POSTPONEMENT,
             NoResultCause::Node | NoResultCause::Interrupted => INTERRUPTION_POSTPONEMENT,
         };
         self.ledger.postponed_guests.insert(copy.job.guest, postponement(time));

@@ -21,6 +21,8 @@ pub(super) enum NoResultCause {
     Node,
     /// This guest's test would end in the same way if it were repeated at once.
     Guest,
+    /// The node did not find the backup, which may have been pruned since it was listed.
+    BackupGone,
     /// The test gave way to something else.
     Interrupted,
 }
@@ -57,6 +59,7 @@ pub(super) fn judge_job(copy: &TestCopy, status: &RestoreJobStatus, now: Time) -
             no_result(NoResultCause::IdTaken, reason)
         }
         (_, Some(RestoreRefusal::BackupUnusable), _) if status.backup.is_some() => result(RestoreTestResult::Failed),
+        (_, Some(RestoreRefusal::BackupUnusable), _) => no_result(NoResultCause::BackupGone, reason),
         (_, Some(RestoreRefusal::NoQuorum | RestoreRefusal::NotAllowed), _) => no_result(NoResultCause::Node, reason),
         (
             RestoreJobState::Failed,

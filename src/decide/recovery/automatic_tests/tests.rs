@@ -81,7 +81,7 @@ fn only_a_failed_restore_or_start_counts_against_the_backup() {
         (Failed, 2, None, Ok(RestoreTestResult::BootNotSeen)),
         (Failed, 3, Some(RestoreRefusal::NotIsolated), Ok(RestoreTestResult::BootNotSeen)),
         (Failed, 0, None, Err(NoResultCause::Guest)),
-        (Failed, 0, Some(RestoreRefusal::BackupUnusable), Err(NoResultCause::Guest)),
+        (Failed, 0, Some(RestoreRefusal::BackupUnusable), Err(NoResultCause::BackupGone)),
         (Failed, 1, Some(RestoreRefusal::Other), Err(NoResultCause::Guest)),
         (Failed, 1, Some(RestoreRefusal::WouldOverwrite), Err(NoResultCause::IdTaken)),
         (Failed, 3, Some(RestoreRefusal::NoQuorum), Err(NoResultCause::Node)),
