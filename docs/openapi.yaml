@@ -500,6 +500,8 @@ components:
             proved_off: {type: boolean}
             begun: {type: boolean}
             next_step: {enum: [prove-off, begin, restore-guests, repair]}
+            automatic: {enum: [awaits-approval, at-work, held-back, needs-operator], description: "Refines `begin` and `restore-guests` if pitlane can bring the guests back itself"}
+            left_down: {type: array, items: {type: integer}, description: "The guests that are still down, but were skipped, singly or by closing the recovery"}
     Node:
       type: object
       required: [name, state]
@@ -979,11 +981,12 @@ components:
       type: object
       required: [case, node, owed, shell]
       properties:
-        case: {type: integer, description: "0 for a restore test, which belongs to no case"}
+        case: {type: integer, description: "0 for a restore test, and for a recovery without a case"}
         node: {type: string}
         owed: {type: object}
         shell: {type: array, items: {type: string}}
         test_copy: {type: integer, description: The ID of the copy that a restore test has to remove}
+        parked_guest: {type: integer, description: "The guest whose configuration file a recovery has parked, and has to replace or put back"}
     WebhookReport:
       type: object
       required: [source, key, state]

@@ -90,8 +90,9 @@ pub(crate) fn format_failure(node: &NodeName, failure: &NodeFailure) -> String {
     let plan = if failure.has_plan { format!(" The plan: pitlane recovery {node}") } else { String::new() };
     let command = match failure.next_step {
         RecoveryStep::ProveOff => format!(": pitlane recovery off {node} --serial SERIAL"),
-        RecoveryStep::Begin => format!(": pitlane recovery begin {node}"),
-        RecoveryStep::RestoreGuests | RecoveryStep::Repair => ".".to_owned(),
+        RecoveryStep::Begin if failure.automatic.is_none() => format!(": pitlane recovery begin {node}"),
+        RecoveryStep::Repair if failure.is_closed_with_guests_down() => format!(": pitlane recovery begin {node}"),
+        RecoveryStep::Begin | RecoveryStep::RestoreGuests | RecoveryStep::Repair => ".".to_owned(),
     };
     let (headline, since) = (failure.headline(node), format_time_for_people(failure.since));
     format!("{headline}, since {since}.{plan}\n  {}{command}\n", failure.describe_next_step())

@@ -5,9 +5,11 @@ use std::time::{Duration, Instant};
 
 use pitlane_model::api::views::{CaseView, SAFE_FOR, ServiceStatus};
 use pitlane_model::case::Phase;
-use pitlane_model::ids::CaseId;
+use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::json::FromJson;
+use pitlane_model::node_state::NodeFailure;
 use pitlane_model::request::RequestKind;
+use pitlane_model::text::words::format_guest_ids;
 use pitlane_model::time::is_within_last;
 use pitlane_model::wait::Wait;
 
@@ -75,6 +77,23 @@ async fn describe_service_now(client: &ServiceClient, expects_pause: bool) -> Re
             )
         }
     })
+}
+
+/// Confirms that the node's recovery is closed, and names the guests that this leaves down.
+pub(crate) async fn describe_closed_recovery(client: &ServiceClient, node: &NodeName) -> Result<String, CliError> {
+    let failure_in = |status: &ServiceStatus| -> Option<NodeFailure> {
+        status.nodes.iter().find(|situation| &situation.node == node)?.failure.clone()
+    };
+    let is_shown = |status: &ServiceStatus| failure_in(status).is_none_or(|failure| !failure.has_plan);
+    let status: ServiceStatus = fetch_when_settled(client, "/api/v1/status", is_shown).await?;
+    let next = match failure_in(&status).filter(NodeFailure::is_closed_with_guests_down) {
+        Some(failure) => format!(
+            "Still down: {}.\nTo reopen the recovery: pitlane recovery begin {node}",
+            format_guest_ids(&failure.left_down)
+        ),
+        None => "The state of all nodes: pitlane nodes".to_owned(),
+    };
+    Ok(format!("The recovery of {node} is closed.\n{next}\n"))
 }
 
 /// Reads `path` until `is_settled` holds or the time is over, and returns the last answer.

@@ -340,7 +340,11 @@ pub(crate) fn format_owed(debts_by_case: &[OwedView]) -> String {
     }
     let mut out = String::new();
     for view in debts_by_case {
-        let owner = view.test_copy.map_or_else(|| format!("case {}", view.case), |_| "restore test".to_owned());
+        let owner = match (view.test_copy, view.parked_guest) {
+            (Some(_), _) => "restore test".to_owned(),
+            (None, Some(guest)) => format!("recovery of guest {guest}"),
+            (None, None) => format!("case {}", view.case),
+        };
         out.push_str(&format!("# {owner}, {}\n", view.node));
         for line in &view.shell {
             out.push_str(line);

@@ -42,11 +42,25 @@ pub fn config_hints_with_members(config: &ClusterConfig, discovered_members: &[N
     super::notify_hints::add_notify_hints(config, &mut hints);
     add_node_name_hints(config, &mut hints);
     add_health_code_hints(config, &mut hints);
+    add_power_account_hints(config, &mut hints);
     add_secret_file_hints(config, &mut hints);
     add_missing_kill_file_dir_hint(config, &mut hints);
     hints.extend(super::tables::machine_table_hints(config, discovered_members));
     hints.extend(config.notes.iter().map(ToString::to_string));
     hints
+}
+
+fn add_power_account_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
+    let recovery = &config.rules.recovery;
+    for node in &recovery.power_nodes {
+        let serial = recovery.machines.get(node).and_then(|machine| machine.serial.as_deref());
+        if serial.is_none_or(|serial| serial.trim().is_empty()) {
+            hints.push(format!(
+                "bmc.nodes.{node}.power is not used: pitlane switches only a server that it knows by its serial number; \
+                 set jobs.machines.{node}.serial"
+            ));
+        }
+    }
 }
 
 /// The hints about settings without which no node can be drained.

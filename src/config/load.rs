@@ -118,7 +118,10 @@ pub(crate) fn build_cluster_config(mut document: CheckedDocument, mistakes: &mut
     let texts = texts.unwrap_or_else(texts::shipped_texts);
     let mut file: Option<ConfigFile> = document.deserialize_if_valid(mistakes);
     let policies_dir = named("/policies");
-    let (policies, mut calendars) = policy::load_policy_directory(policies_dir.as_deref(), &holidays.paths, mistakes);
+    // Reading the policies switches from file to file. The checks that follow are about this one again.
+    let (policies, mut calendars) = mistakes.with_mistakes_attributed_to_file(Path::new(&own_name), |mistakes| {
+        policy::load_policy_directory(policies_dir.as_deref(), &holidays.paths, mistakes)
+    });
     if policies_dir.is_none() {
         // Drop the shipped calendars. They are only examples, and no shipped policy refers to them.
         calendars.clear();

@@ -15,7 +15,8 @@ use super::plan::Plan;
 use super::rates::MigrationRates;
 use super::record::RecordWrite;
 use super::recovery::{
-    CardCounts, Outage, PowerCall, RestoreCall, RestoreTest, RestoreTestLedger, VendorCase, VendorEntry,
+    AutomaticRecoveryStage, CardCounts, Outage, PowerCall, RestoreCall, RestoreTest, RestoreTestLedger, VendorCase,
+    VendorEntry,
 };
 use super::request::{OperatorRequest, RequestReply};
 use super::rounds::Round;
@@ -195,6 +196,9 @@ pub struct DisplayState {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub alerts_unseen: Vec<String>,
     pub verdicts: BTreeMap<NodeName, Verdict>,
+    /// The failed nodes whose guests pitlane can bring back itself.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub automatic_recoveries: BTreeMap<NodeName, AutomaticRecoveryStage>,
     /// The plans of cases that have not begun, for which approval is requested.
     #[serde(default)]
     pub plans: BTreeMap<NodeName, Plan>,

@@ -9,7 +9,7 @@ use pitlane_model::case::Case;
 use pitlane_model::ids::{CaseId, RequestId};
 use pitlane_model::journal::JournalEntry;
 use pitlane_model::rates::MeasuredMigration;
-use pitlane_model::recovery::TestCopy;
+use pitlane_model::recovery::{Outage, TestCopy};
 use pitlane_model::request::{OperatorRequest, RequestReply};
 use pitlane_model::seen::PortError;
 use pitlane_model::state::{StoredState, TurnDecision};
@@ -109,6 +109,8 @@ pub trait ArchivePort: Send + Sync {
     async fn list_cases(&self, limit: usize) -> Result<Vec<Case>, PortError>;
     /// Lists the copies of restore tests that are not known to be removed.
     async fn list_test_copies(&self) -> Result<Vec<TestCopy>, PortError>;
+    /// Lists the outages that are not finished, oldest first.
+    async fn list_outages(&self) -> Result<Vec<Outage>, PortError>;
     async fn find_case(&self, id: CaseId) -> Result<Option<Case>, PortError>;
     /// Reads the journal entries after `after_sequence` with their sequence numbers, oldest first. If `case` is `None`,
     /// the entries of all cases are read.

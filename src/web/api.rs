@@ -323,7 +323,11 @@ pub(crate) async fn get_journal(
 /// loop is stuck.
 pub(crate) async fn get_debts(State(web_state): State<WebState>) -> JsonResult<Vec<OwedView>> {
     let cases = web_state.archive.list_cases(LIST_MAX).await?;
-    Ok(Json(OwedView::list_for(&cases, &web_state.archive.list_test_copies().await?)))
+    Ok(Json(OwedView::list_for(
+        &cases,
+        &web_state.archive.list_test_copies().await?,
+        &web_state.archive.list_outages().await?,
+    )))
 }
 
 pub(crate) async fn get_last_recorded_turn(State(web_state): State<WebState>) -> JsonResult<RecordedTurn> {

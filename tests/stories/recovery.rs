@@ -13,6 +13,7 @@
 //! - `at 1m recovery go-home 101`: runs the failback commands that name this guest.
 //! - `at 1m storage local-lvm dies on pve2`; also `works`.
 
+use pitlane::model::api::views::OwedView;
 use pitlane::model::ids::{CaseId, GuestId, NodeName, RequestId};
 use pitlane::model::observed::{HardwarePart, PartKey, PartKind, ReplicationJob};
 use pitlane::model::record::RecordFilter;
@@ -166,6 +167,14 @@ impl StoryRunner {
             }),
             [verb @ ("power-off" | "power-on"), node, rest @ ..] => {
                 return self.play_power_event(verb, node, rest).await;
+            }
+            ["status"] => {
+                let snapshot = self.reconciler.subscribe_snapshots().borrow().clone();
+                let failures = snapshot.node_situations().into_iter().filter_map(|situation| situation.failure);
+                let owed = OwedView::list_for(&[], &[], &snapshot.state.outages).into_iter().flat_map(|one| one.shell);
+                let lines: Vec<_> = failures.map(|failure| failure.describe_next_step()).chain(owed).collect();
+                self.remarks.push((now, format!("({})", lines.join("\n           "))));
+                return Ok(());
             }
             ["go-home", guest] => return self.run_failback_commands(parse_guest_id(guest)?).await,
             ["copy" | "paste" | "rest", ..] => return self.play_shell_event(words).await,

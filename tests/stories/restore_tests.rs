@@ -56,8 +56,9 @@ impl StoryRunner {
         let lines = match words {
             ["show"] => self.describe_test_schedule().await?,
             ["owed"] => {
-                let owed =
-                    OwedView::list_for(&[], &snapshot.state.test_ledger.copies).into_iter().flat_map(|one| one.shell);
+                let owed = OwedView::list_for(&[], &snapshot.state.test_ledger.copies, &snapshot.state.outages)
+                    .into_iter()
+                    .flat_map(|one| one.shell);
                 std::iter::once("owed:".to_owned()).chain(owed).collect()
             }
             ["guests"] => {

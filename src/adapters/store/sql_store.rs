@@ -14,7 +14,7 @@ use pitlane_model::locks::MutexExt;
 use pitlane_model::notice::{ChannelName, NoticeId, UndeliveredNotice};
 use pitlane_model::rates::{MeasuredMigration, MigrationRates};
 use pitlane_model::record::{RecordFilter, RecordWrite};
-use pitlane_model::recovery::TestCopy;
+use pitlane_model::recovery::{Outage, TestCopy};
 use pitlane_model::request::{OperatorRequest, RequestReply};
 use pitlane_model::seen::PortError;
 use pitlane_model::state::{StoredState, TurnDecision};
@@ -323,6 +323,10 @@ impl<D: SqlDatabase> RecordPort for SqlStore<D> {
 impl<D: SqlDatabase> ArchivePort for SqlStore<D> {
     async fn list_cases(&self, limit: usize) -> Result<Vec<Case>, PortError> {
         Ok(self.run_transaction(TransactionMode::Read, "listing cases", move |tx| state::list_cases(tx, limit)).await?)
+    }
+
+    async fn list_outages(&self) -> Result<Vec<Outage>, PortError> {
+        Ok(self.run_transaction(TransactionMode::Read, "listing outages", state::list_outages).await?)
     }
 
     async fn list_test_copies(&self) -> Result<Vec<TestCopy>, PortError> {

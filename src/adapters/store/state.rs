@@ -100,6 +100,11 @@ pub(super) fn list_cases(tx: &mut dyn SqlTransaction, limit: usize) -> Result<Ve
     Ok(cases::parse_cases_with_drain_starts(&rows)?.into_iter().map(|(case, _)| case).collect())
 }
 
+pub(super) fn list_outages(tx: &mut dyn SqlTransaction) -> Result<Vec<Outage>, StoreError> {
+    let documents = records::load_documents(tx, Outage::KIND, &RecordFilter::All)?;
+    documents.iter().map(|document| from_json::<Outage>("an outage", document)).collect()
+}
+
 pub(super) fn list_test_copies(tx: &mut dyn SqlTransaction) -> Result<Vec<TestCopy>, StoreError> {
     let documents = records::load_documents(tx, RestoreTestLedger::KIND, &RecordFilter::All)?;
     let ledger = documents.first().map(|doc| from_json::<RestoreTestLedger>("the restore tests", doc)).transpose()?;

@@ -93,7 +93,13 @@ async fn fail_if_debts_remain(global: &GlobalArgs, backend: &dyn LocalBackend) -
     };
     let archive = backend.open_archive(&state).await.map_err(unknown_error)?;
     let cases = archive.list_cases(CASES_MAX).await.map_err(unknown_error)?;
-    if !OwedView::list_for(&cases, &archive.list_test_copies().await.map_err(unknown_error)?).is_empty() {
+    if !OwedView::list_for(
+        &cases,
+        &archive.list_test_copies().await.map_err(unknown_error)?,
+        &archive.list_outages().await.map_err(unknown_error)?,
+    )
+    .is_empty()
+    {
         return Err(CliError::new(
             CliExit::Refused,
             "pitlane still has changes to undo in the cluster, and needs its privileges for that. See: pitlane owed",

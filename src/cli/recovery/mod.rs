@@ -304,9 +304,7 @@ pub(crate) async fn describe_recovery_after(
                 format_plan_command(node)
             ));
         }
-        RecoveryRequest::Close { node } => {
-            return Ok(format!("The recovery of {node} is closed.\nThe state of all nodes: pitlane nodes\n"));
-        }
+        RecoveryRequest::Close { node } => return super::outcome::describe_closed_recovery(client, node).await,
         RecoveryRequest::Done { guest }
         | RecoveryRequest::Test { guest }
         | RecoveryRequest::Retry { guest }

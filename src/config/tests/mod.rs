@@ -2,6 +2,7 @@
 
 mod hand_edited;
 mod notices;
+mod power_account;
 mod restore_key;
 mod restore_tests;
 mod sections;

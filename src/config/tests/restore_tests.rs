@@ -65,3 +65,14 @@ fn each_mistake_is_reported_with_its_remedy() {
     ];
     assert_each_edit_causes_one_mistake(CONFIG, &edits, |text| load_config_and_format_mistakes(text, &FILES));
 }
+
+#[test]
+fn mistakes_name_the_configuration_file_although_the_policies_are_read_first() {
+    let file_blamed_for = |old: &str, new: &str| {
+        let mistakes = load_config_and_format_mistakes(&CONFIG.replace(old, new), &FILES);
+        mistakes.split(':').next().and_then(|path| path.rsplit('/').next()).map(str::to_owned)
+    };
+    let own_file = file_blamed_for("per_day: 3", "perday: 3");
+    assert_eq!(file_blamed_for("when: nights", "when: night"), own_file);
+    assert_eq!(file_blamed_for("  restore_key: restore-key\n", ""), own_file);
+}

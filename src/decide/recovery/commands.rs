@@ -63,12 +63,7 @@ pub(crate) fn shell_block_to_finish_recovery(
 }
 
 pub(crate) fn config_path(recovery_info: &GuestRecoveryInfo, node: &NodeName) -> String {
-    quote_for_shell(&format!("/etc/pve/nodes/{node}/{}", relative_config_path(recovery_info)))
-}
-
-fn relative_config_path(recovery_info: &GuestRecoveryInfo) -> String {
-    let folder = if recovery_info.kind == GuestKind::Lxc { "lxc" } else { "qemu-server" };
-    format!("{folder}/{}.conf", recovery_info.guest)
+    quote_for_shell(&recovery_info.config_path_on(node))
 }
 
 /// The guest's path in the API, for `pvesh`.

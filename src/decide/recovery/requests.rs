@@ -10,7 +10,7 @@ use pitlane_model::recovery::{
 use pitlane_model::state::TurnDecision;
 use pitlane_model::step::OnOff;
 use pitlane_model::text::sanitize::sanitize_name;
-use pitlane_model::text::words::format_list;
+use pitlane_model::text::words::{format_guest_ids, format_list};
 use pitlane_model::time::{Period, Time, age_at};
 
 use super::facts::RecoveryFacts;
@@ -116,8 +116,21 @@ pub(super) fn has_stopped_with_fault(recovery_info: &GuestRecoveryInfo, outage_s
 }
 
 fn find_newest_open_outage<'o>(outages: &'o mut [Outage], node: &NodeName) -> Result<&'o mut Outage, String> {
+    let closed = describe_closed_recovery(outages, |outage| &outage.node == node);
     let outage = outages.iter_mut().rev().find(|outage| &outage.node == node && !outage.response.is_closed());
-    outage.ok_or_else(|| format!("{node} has no outage; pitlane recovery lists them"))
+    outage.ok_or_else(|| closed.unwrap_or_else(|| format!("{node} has no outage; pitlane recovery lists them")))
+}
+
+/// Says how to reopen the newest matching recovery that was closed with guests down; `None` if there is none.
+fn describe_closed_recovery(outages: &[Outage], is_meant: impl Fn(&Outage) -> bool) -> Option<String> {
+    let outage = outages.iter().rev().find(|outage| outage.response.is_closed() && is_meant(outage))?;
+    let (node, guests) = (&outage.node, outage.guests_left_down().collect::<Vec<_>>());
+    (!guests.is_empty()).then(|| {
+        format!(
+            "the recovery of {node} was closed with {} down; to reopen it: pitlane recovery begin {node}",
+            format_guest_ids(&guests)
+        )
+    })
 }
 
 /// Returns the node's case, opening one if necessary. A drain in progress becomes `Stranded`, because these guests
@@ -158,7 +171,11 @@ impl RecoveryRequestHandler<'_> {
 
     fn index_of_open_outage(&self, node: &NodeName) -> Result<usize, String> {
         let at = self.current_outage_index(node).filter(|at| !self.outages[*at].response.is_closed());
-        at.ok_or_else(|| format!("no guest of {node} is known to be down; pitlane recovery lists the outages"))
+        at.ok_or_else(|| {
+            describe_closed_recovery(self.outages, |outage| &outage.node == node).unwrap_or_else(|| {
+                format!("no guest of {node} is known to be down; pitlane recovery lists the outages")
+            })
+        })
     }
 
     /// Confirms the outage and opens its case. Returns the outage's index, the case, and the entry for the journal.
@@ -265,12 +282,14 @@ impl RecoveryRequestHandler<'_> {
     /// reopens a finished recovery, because a guest may boot with broken disks.
     fn record_guest_result(&mut self, guest: GuestId, result: Option<RestoreResult>, reason: &str) -> RecoveryReply {
         let view = self.facts.view;
+        let closed = describe_closed_recovery(self.outages, |outage| outage.find_restore(guest).is_some());
         let mut open = self.outages.iter_mut().rev().filter(|outage| !outage.response.is_closed());
         let found = open.find_map(|outage| {
             Some((outage.lines.iter().position(|restore| restore.recovery_info.guest == guest)?, outage))
         });
-        let (at, outage) =
-            found.ok_or_else(|| format!("guest {guest} is in no plan; pitlane recovery lists the outages"))?;
+        let (at, outage) = found.ok_or_else(|| {
+            closed.unwrap_or_else(|| format!("guest {guest} is in no plan; pitlane recovery lists the outages"))
+        })?;
         execution::requests::ensure_no_job_runs(&outage.lines[at], outage, result, view)?;
         // What a restore of pitlane has left is neither unlocked by hand nor taken for the guest's file.
         let is_cleared_away = execution::can_put_back(&outage.lines[at], outage, view);

@@ -2,11 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::api::views::TurnSnapshot;
 use crate::case::{Case, Handover, Phase};
-use crate::ids::NodeName;
-use crate::recovery::{NodeAvailability, Outage};
-use crate::state::StoredState;
-use crate::text::words::format_count;
+use crate::ids::{GuestId, NodeName};
+use crate::recovery::{AutomaticRecoveryStage, NodeAvailability, Outage};
+use crate::text::words::{format_count, format_guest_ids};
 use crate::time::Time;
 use crate::wait::Wait;
 
@@ -23,6 +23,12 @@ pub struct NodeFailure {
     /// An operator has begun the recovery. Customers and the status page are told only from then on.
     pub begun: bool,
     pub next_step: RecoveryStep,
+    /// Refines the steps `Begin` and `RestoreGuests` if pitlane can bring the guests back itself.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub automatic: Option<AutomaticRecoveryStage>,
+    /// The guests that are still down, but were skipped, singly or by closing the recovery.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub left_down: Vec<GuestId>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -48,7 +54,7 @@ pub enum RecoveryStep {
 impl NodeFailure {
     /// Finds the node's failure in its outage, or else in its case. `is_online` is `None` if the cluster cannot be read.
     pub(super) fn find(
-        state: &StoredState,
+        turn: &TurnSnapshot,
         node: &NodeName,
         case: Option<&Case>,
         is_online: Option<bool>,
@@ -59,11 +65,11 @@ impl NodeFailure {
             (outage.response.is_reported() || is_stranded)
                 && (outage.is_cause_present() || outage.guests_still_down().next().is_some())
         };
-        let outage = state.outages.iter().rev().filter(|outage| &outage.node == node).find(is_current);
-        outage.map(Self::from_outage).or_else(|| Self::from_case(case?, is_online))
+        let outage = turn.state.outages.iter().rev().filter(|outage| &outage.node == node).find(is_current);
+        outage.map(|outage| Self::from_outage(outage, turn)).or_else(|| Self::from_case(case?, is_online))
     }
 
-    fn from_outage(outage: &Outage) -> Self {
+    fn from_outage(outage: &Outage, turn: &TurnSnapshot) -> Self {
         let (cause, proved_off) = match &outage.availability {
             NodeAvailability::Offline { seen_off_by, proof_journaled, .. } => {
                 (FailureCause::Offline, *proof_journaled || seen_off_by.is_some())
@@ -79,7 +85,15 @@ impl NodeFailure {
             _ => RecoveryStep::RestoreGuests,
         };
         let has_plan = !outage.response.is_closed();
-        Self { cause, since: outage.since, guests_down, has_plan, proved_off, begun, next_step }
+        let stage = turn.display.automatic_recoveries.get(&outage.node).copied();
+        let automatic = stage.filter(|_| matches!(next_step, RecoveryStep::Begin | RecoveryStep::RestoreGuests));
+        // An operator may have moved or deleted a skipped guest since.
+        let cluster = turn.observed.pve.first.last_value();
+        let is_on_node = |guest: &GuestId| {
+            cluster.is_none_or(|cluster| cluster.guests.get(guest).is_some_and(|listed| listed.node == outage.node))
+        };
+        let left_down = outage.guests_left_down().filter(is_on_node).collect();
+        Self { cause, since: outage.since, guests_down, has_plan, proved_off, begun, next_step, automatic, left_down }
     }
 
     /// The failure as far as a case knows it. This is all that is known if recovery is disabled.
@@ -96,7 +110,17 @@ impl NodeFailure {
             Some(Wait::StorageLost { .. }) => (FailureCause::StorageLost, 0),
             _ => (FailureCause::Offline, 0),
         };
-        Some(Self { cause, since, guests_down, has_plan: false, proved_off: false, begun: false, next_step })
+        Some(Self {
+            cause,
+            since,
+            guests_down,
+            has_plan: false,
+            proved_off: false,
+            begun: false,
+            next_step,
+            automatic: None,
+            left_down: Vec::new(),
+        })
     }
 
     /// Whether guests stay down until somebody has switched the machine off and read its serial number.
@@ -123,8 +147,25 @@ impl NodeFailure {
         }
     }
 
+    /// Whether the recovery was closed although guests are down. Beginning it opens it again.
+    pub fn is_closed_with_guests_down(&self) -> bool {
+        !self.has_plan && !self.left_down.is_empty()
+    }
+
     /// The next step as a sentence without its full stop.
-    pub fn describe_next_step(&self) -> &'static str {
+    pub fn describe_next_step(&self) -> String {
+        if self.left_down.is_empty() || !self.only_repair_remains() {
+            return self.automatic.map_or_else(|| self.describe_manual_step(), describe_automatic_stage).to_owned();
+        }
+        let guests = format_guest_ids(&self.left_down);
+        if self.has_plan {
+            format!("Skipped and still down: {guests}. The repair is left")
+        } else {
+            format!("Its recovery is closed. Still down: {guests}. To reopen the recovery, begin it")
+        }
+    }
+
+    fn describe_manual_step(&self) -> &'static str {
         match self.next_step {
             RecoveryStep::ProveOff => "First make sure that it is off. Switch it off, and read its serial number",
             RecoveryStep::Begin => "Begin the recovery, which opens its case and tells the customers",
@@ -132,5 +173,18 @@ impl NodeFailure {
             RecoveryStep::RestoreGuests => "Make sure that its guests do not run there, then start them on other nodes",
             RecoveryStep::Repair => "No guest waits for its recovery any more; the repair is left",
         }
+    }
+}
+
+fn describe_automatic_stage(stage: AutomaticRecoveryStage) -> &'static str {
+    match stage {
+        AutomaticRecoveryStage::AwaitsApproval => {
+            "Read the recovery plan and approve it; pitlane then brings the guests back"
+        }
+        AutomaticRecoveryStage::AtWork => "The plan is approved, and pitlane is bringing the guests back",
+        AutomaticRecoveryStage::HeldBack => {
+            "The plan is approved, but pitlane is held back; the recovery plan says why"
+        }
+        AutomaticRecoveryStage::NeedsOperator => "Guests need you; the recovery plan says what to do for each",
     }
 }

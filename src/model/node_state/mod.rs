@@ -112,7 +112,7 @@ impl TurnSnapshot {
     /// The situation of `node`, whose open case is `case`.
     pub fn node_situation(&self, node: &NodeName, case: Option<&Case>) -> NodeSituation {
         let is_online = self.observed.pve.first.last_value().map(|cluster| cluster.is_online(node));
-        let failure = NodeFailure::find(&self.state, node, case, is_online);
+        let failure = NodeFailure::find(self, node, case, is_online);
         let condition = match case {
             _ if failure.is_some() => NodeCondition::Failed,
             Some(case) if case.is_holding_node() && case.in_place.is_some() => NodeCondition::DiskChange,

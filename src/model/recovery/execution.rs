@@ -6,8 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::{GuestRestore, Outage, RecoveryApproval, RestoreJob, RestoreMethod, RestorePlan, RestoreStep};
+use super::{
+    GuestRecoveryInfo, GuestRestore, Outage, RecoveryApproval, RestoreJob, RestoreMethod, RestorePlan, RestoreStep,
+};
 use crate::ids::{NodeName, Person, PlanHash};
+use crate::observed::GuestKind;
 use crate::text::hex;
 use crate::time::Time;
 
@@ -84,6 +87,18 @@ pub struct ParkedConfig {
     /// The list of guests is trusted only from this time on. In the turn that sees a job end, it may be older than that.
     pub not_before: Time,
     pub failed_put_backs: usize,
+}
+
+impl GuestRecoveryInfo {
+    /// The path of the guest's configuration file below a node's directory.
+    pub fn relative_config_path(&self) -> String {
+        let folder = if self.kind == GuestKind::Lxc { "lxc" } else { "qemu-server" };
+        format!("{folder}/{}.conf", self.guest)
+    }
+
+    pub fn config_path_on(&self, node: &NodeName) -> String {
+        format!("/etc/pve/nodes/{node}/{}", self.relative_config_path())
+    }
 }
 
 impl OutageExecution {

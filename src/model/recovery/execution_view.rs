@@ -22,6 +22,18 @@ pub struct RecoveryApprovalView {
     pub held_back: Option<String>,
 }
 
+/// How far pitlane has come with the guests of an outage that it can bring back itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum AutomaticRecoveryStage {
+    AwaitsApproval,
+    AtWork,
+    /// Guests are approved, but pitlane is paused or may not act.
+    HeldBack,
+    /// A guest's job has failed, or only guests remain that pitlane cannot bring back.
+    NeedsOperator,
+}
+
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RecoveryOffer {
     pub hash: PlanHash,

@@ -34,7 +34,9 @@ mod view;
 pub use card::{FoundBackup, LastBackup, RecoverabilityCard, ReplicaState, ReplicaSummary, RestoreTime};
 pub use execution::{GuestExecution, JobFailure, JobPurpose, JobRun, OutageExecution, ParkedConfig};
 pub use execution_event::ExecutionEvent;
-pub use execution_view::{GuestExecutionView, RecoveryApproval, RecoveryApprovalView, RecoveryOffer};
+pub use execution_view::{
+    AutomaticRecoveryStage, GuestExecutionView, RecoveryApproval, RecoveryApprovalView, RecoveryOffer,
+};
 pub use failback::{Failback, FailbackEvent, FailbackMigration};
 pub use finding::{CardColour, CardCounts, FindingKind, RecoveryFinding, explain_red_count};
 pub use history::{GuestHistory, KnownGuest};

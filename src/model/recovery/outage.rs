@@ -158,6 +158,13 @@ impl Outage {
         self.lines.iter().filter(|restore| restore.recovery_info.runs && restore.progress.is_open())
     }
 
+    /// The guests that were running and were skipped, singly or by closing the recovery, while the cause remains.
+    pub fn guests_left_down(&self) -> impl Iterator<Item = GuestId> {
+        let skipped = self.lines.iter().filter(|restore| restore.progress.result() == Some(RestoreResult::Skipped));
+        let infos = skipped.map(|restore| &restore.recovery_info);
+        infos.filter(|info| info.runs && self.affects_guest(info)).map(|info| info.guest)
+    }
+
     pub fn find_restore(&self, guest: GuestId) -> Option<&GuestRestore> {
         self.lines.iter().find(|restore| restore.recovery_info.guest == guest)
     }

@@ -2,6 +2,7 @@
 
 use maud::{Markup, html};
 use pitlane_model::node_state::{FailureCause, NodeFailure, NodeSituation, RecoveryStep};
+use pitlane_model::recovery::AutomaticRecoveryStage;
 use pitlane_model::time::Time;
 
 use super::formatting;
@@ -25,9 +26,19 @@ fn step_label(step: RecoveryStep) -> &'static str {
     }
 }
 
+fn next_step_label(failure: &NodeFailure) -> &'static str {
+    match failure.automatic {
+        Some(AutomaticRecoveryStage::AwaitsApproval) => "Approve the plan",
+        Some(AutomaticRecoveryStage::AtWork) => "pitlane brings the guests back",
+        Some(AutomaticRecoveryStage::HeldBack) => "pitlane is held back",
+        Some(AutomaticRecoveryStage::NeedsOperator) => "Guests need you",
+        None => step_label(failure.next_step),
+    }
+}
+
 /// The address of the page on which the next step is taken, and the words for a link to it.
 fn next_step_page(base_path: &str, situation: &NodeSituation, failure: &NodeFailure) -> (String, &'static str) {
-    match situation.case {
+    match situation.case.filter(|_| !failure.is_closed_with_guests_down()) {
         Some(case) if !failure.has_plan || (failure.only_repair_remains() && !situation.needs_operator()) => {
             (format!("{base_path}/cases/{case}"), "Open its case")
         }
@@ -63,7 +74,7 @@ pub(crate) fn render_failure_banner(
 pub(crate) fn render_next_step_link(base_path: &str, situation: &NodeSituation, failure: &NodeFailure) -> Markup {
     let mark = if situation.needs_operator() { StatusMark::ActionNeeded } else { StatusMark::Working };
     let (address, _) = next_step_page(base_path, situation, failure);
-    html! { span class={ "say " (mark.css_class()) } { (mark.render_icon()) a href=(address) { (step_label(failure.next_step)) } } }
+    html! { span class={ "say " (mark.css_class()) } { (mark.render_icon()) a href=(address) { (next_step_label(failure)) } } }
 }
 
 /// Renders the steps of the recovery as a strip; nothing if the node has not failed.
@@ -83,7 +94,7 @@ pub(crate) fn render_failure_strip(base_path: &str, situation: &NodeSituation, n
             ol.five {
                 li.no { (failure_label(failure)) " " small { (formatting::render_time(now, failure.since)) } }
                 @for (step, is_done, is_needed) in steps {
-                    @if step == failure.next_step { li.here.you aria-current="step" { (step_label(step)) " " small { "now" } } }
+                    @if step == failure.next_step { li.here.you aria-current="step" { (next_step_label(failure)) " " small { "now" } } }
                     @else if is_done { li.past { (step_label(step)) } }
                     @else if is_needed { li { (step_label(step)) } }
                 }

@@ -8,7 +8,7 @@ use pitlane_model::recovery::{DiskEntry, GuestRecoveryInfo, MigrationMode, Resto
 use pitlane_model::text::sanitize::quote_for_shell;
 
 use super::find_backup::commands_to_find_backup;
-use super::{command_to_assert_offline, config_path, quoted_guest_api_path, relative_config_path};
+use super::{command_to_assert_offline, config_path, quoted_guest_api_path};
 
 /// A command that prints the configuration keys through which a copy could affect production: network cards, devices,
 /// scripts, host paths and shared memory.
@@ -158,7 +158,7 @@ impl<'a> StepPrinter<'a> {
         let before = match parked_on {
             Some(node) => self.parked_path(node, &format!("{outage}-0")),
             None => {
-                let file = relative_config_path(self.recovery_info);
+                let file = self.recovery_info.relative_config_path();
                 format!("\"$(ls -tr /etc/pve/nodes/*/{file}.parked-{outage}-* | head -n 1)\"")
             }
         };

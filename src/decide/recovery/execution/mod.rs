@@ -13,7 +13,9 @@ pub(super) mod view;
 
 pub(super) use offer::approved_plan_if_still_good;
 use pitlane_model::observed::ReadPlan;
-use pitlane_model::recovery::{ExecutionEvent, GuestRestore, JobPurpose, Outage};
+use pitlane_model::recovery::{
+    AutomaticRecoveryStage, ExecutionEvent, GuestRestore, JobPurpose, Outage, RestoreMethod,
+};
 use pitlane_model::state::{StoredState, TurnDecision};
 pub(super) use put_back::{can_put_back, is_leftover_of_other_outage};
 
@@ -74,6 +76,31 @@ pub(super) fn run_approved_recoveries(
             tracking::send_unreported_jobs(outage, view, decision);
         }
         scripts::report_silent_scripts(outage, cluster, facts, decision);
+        let stage = find_stage(outage, may_act, facts);
+        decision.display.automatic_recoveries.extend(stage.map(|stage| (outage.node.clone(), stage)));
+    }
+}
+
+/// Returns `None` if no guest is down, or if pitlane has no part in bringing them back.
+fn find_stage(outage: &Outage, may_act: bool, facts: &RecoveryFacts) -> Option<AutomaticRecoveryStage> {
+    outage.guests_still_down().next()?;
+    let is_any_down = |test: fn(&GuestRestore) -> bool| outage.guests_still_down().any(test);
+    let can_approve = outage.is_cause_present()
+        && scripts::why_script_is_not_used(facts.view).is_none()
+        && offer::guests_awaiting_approval(outage, facts).iter().any(|restore| restore.recovery_info.runs);
+    if can_approve {
+        Some(AutomaticRecoveryStage::AwaitsApproval)
+    } else if outage.execution.approvals.is_empty() || !outage.is_cause_present() {
+        None
+    } else if is_any_down(|restore| restore.execution.failure.is_some()) {
+        Some(AutomaticRecoveryStage::NeedsOperator)
+    } else if !may_act && is_any_down(|restore| restore.execution.is_queued()) {
+        Some(AutomaticRecoveryStage::HeldBack)
+    } else if is_any_down(|restore| restore.execution.approved.is_some()) {
+        Some(AutomaticRecoveryStage::AtWork)
+    } else {
+        is_any_down(|restore| restore.restore_plan.way != RestoreMethod::Ha)
+            .then_some(AutomaticRecoveryStage::NeedsOperator)
     }
 }
 

@@ -6,13 +6,13 @@ use crate::case::Case;
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::observed::GuestKind;
 use crate::owed::{Owed, undo_commands};
-use crate::recovery::{CopyMaker, TestCopy};
+use crate::recovery::{CopyMaker, GuestRestore, Outage, TestCopy};
 use crate::text::sanitize::{quote_for_shell, sanitize_name};
 
-/// What one case or one restore test owes, and the shell commands that undo it.
+/// What one case, restore test or guest's recovery owes, and the shell commands that undo it.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct OwedView {
-    /// 0 for a restore test, which belongs to no case.
+    /// 0 for a restore test, and for a recovery without a case.
     pub case: CaseId,
     pub node: NodeName,
     pub owed: Owed,
@@ -20,11 +20,17 @@ pub struct OwedView {
     /// The ID of the copy that a restore test has to remove.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub test_copy: Option<GuestId>,
+    /// The guest whose configuration file a recovery has parked, and has to replace or put back.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub parked_guest: Option<GuestId>,
 }
 
 impl OwedView {
-    pub fn list_for(cases: &[Case], copies: &[TestCopy]) -> Vec<Self> {
-        cases.iter().filter_map(Self::from_case).chain(copies.iter().map(Self::from_test_copy)).collect()
+    pub fn list_for(cases: &[Case], copies: &[TestCopy], outages: &[Outage]) -> Vec<Self> {
+        let parked = outages
+            .iter()
+            .flat_map(|outage| outage.lines.iter().filter_map(move |restore| Self::from_parked_file(outage, restore)));
+        cases.iter().filter_map(Self::from_case).chain(copies.iter().map(Self::from_test_copy)).chain(parked).collect()
     }
 
     /// Returns `None` if the case owes nothing.
@@ -35,6 +41,36 @@ impl OwedView {
             owed: case.owed.clone(),
             shell: undo_commands::commands_to_undo(&case.node, &case.owed),
             test_copy: None,
+            parked_guest: None,
+        })
+    }
+
+    fn from_parked_file(outage: &Outage, restore: &GuestRestore) -> Option<Self> {
+        let (parked, info) = (restore.execution.parked.as_ref()?, &restore.recovery_info);
+        let (id, file) = (info.guest, quote_for_shell(&info.config_path_on(&parked.node)));
+        let parked_file = format!("{file}.parked-{}", parked.suffix);
+        // A restore may be running or may have succeeded since, and then the file must stay parked. So these are comments.
+        let mut shell = vec![format!(
+            "# pitlane parks the configuration file of guest {id} ({}) to restore it. It puts the file back if the guest is not restored.",
+            sanitize_name(&info.name)
+        )];
+        if let Some(node) = &parked.replacement_on {
+            let replacement = quote_for_shell(&info.config_path_on(node));
+            shell.push(format!(
+                "# The restore may have created {id} on {node}. To give that up, wait for its task to end, stop it, and: mv {replacement} {replacement}.parked-failed-{}",
+                parked.suffix
+            ));
+        }
+        shell.push(format!(
+            "# To put the file back, as root on a node with quorum: test ! -e {file} && mv {parked_file} {file}"
+        ));
+        Some(Self {
+            case: outage.case.unwrap_or(CaseId(0)),
+            node: parked.node.clone(),
+            owed: Owed::default(),
+            shell,
+            test_copy: None,
+            parked_guest: Some(id),
         })
     }
 
@@ -61,6 +97,13 @@ impl OwedView {
                 ),
             ]);
         }
-        Self { case: CaseId(0), node: job.node.clone(), owed: Owed::default(), shell, test_copy: Some(id) }
+        Self {
+            case: CaseId(0),
+            node: job.node.clone(),
+            owed: Owed::default(),
+            shell,
+            test_copy: Some(id),
+            parked_guest: None,
+        }
     }
 }

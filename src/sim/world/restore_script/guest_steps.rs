@@ -1,7 +1,7 @@
 //! The steps that recover a taken guest or move it back, with the script's refusals. They use the same simulated programs as
 //! the commands that a person pastes.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::storage_name_of_volume;
@@ -208,9 +208,15 @@ impl SimCluster {
             Some(SimTaskState::Ended { status, .. }) if status != "OK" => return fail_command(status.clone()),
             _ => {}
         }
+        // The disks of the parked file are still on the original node.
+        let parked = self.restore_script.parked_files.iter().filter(|file| file.guest == id && &file.config.node == to);
+        let mut taken: BTreeSet<String> = parked.flat_map(|file| file.config.local_disks.keys().cloned()).collect();
         if let Some(guest) = self.guests.get_mut(&id) {
-            let disks = std::mem::take(&mut guest.local_disks).into_iter();
-            guest.local_disks = disks.map(|(volume, bytes)| (map_storage(volume, storages), bytes)).collect();
+            for (volume, bytes) in std::mem::take(&mut guest.local_disks) {
+                let volume = free_volume_name(map_storage(volume, storages), &taken);
+                taken.insert(volume.clone());
+                guest.local_disks.insert(volume, bytes);
+            }
         }
         self.restore_script.marks.entry(id).and_modify(|mark| mark.has_returned = true);
         job.migration = None;
@@ -254,4 +260,14 @@ fn map_storage(volume: String, storages: &BTreeMap<String, String>) -> String {
         Some(new) => volume.replacen(old, new, 1),
         None => volume,
     }
+}
+
+/// Proxmox gives a migrated disk the lowest free number if the target has a volume of its name.
+fn free_volume_name(volume: String, taken: &BTreeSet<String>) -> String {
+    if !taken.contains(&volume) {
+        return volume;
+    }
+    let stem = volume.trim_end_matches(|c: char| c.is_ascii_digit());
+    let mut names = (0..=taken.len()).map(|number| format!("{stem}{number}"));
+    names.find(|name| !taken.contains(name)).expect("there are more numbers than taken names")
 }

@@ -32,7 +32,7 @@ pub(super) struct TakeoverMark {
 pub(super) struct ParkedFile {
     pub guest: GuestId,
     suffix: String,
-    config: SimGuest,
+    pub config: SimGuest,
 }
 
 impl SimCluster {

@@ -14,7 +14,7 @@ use pitlane_model::ids::{CaseId, GuestId, RequestId};
 use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::owed::{Debt, FailedMigrations, Owed, WorkOrderDebt};
 use pitlane_model::rates::{DrainForecast, DrainTimes, ForecastBasis};
-use pitlane_model::recovery::TestCopy;
+use pitlane_model::recovery::{Outage, TestCopy};
 use pitlane_model::request::{OperatorRequest, RequestReply};
 use pitlane_model::seen::PortError;
 use pitlane_model::state::{StoredState, TurnDecision};
@@ -212,6 +212,10 @@ impl StorePort for FakeWebStore {
 impl ArchivePort for FakeWebStore {
     async fn list_cases(&self, _: usize) -> Result<Vec<Case>, PortError> {
         Ok(vec![self.current_case()])
+    }
+
+    async fn list_outages(&self) -> Result<Vec<Outage>, PortError> {
+        Ok(Vec::new())
     }
 
     async fn list_test_copies(&self) -> Result<Vec<TestCopy>, PortError> {
