@@ -49,6 +49,7 @@ def test_invalid_jobs(cluster):
 
 def test_limits_of_the_key(cluster):
     cluster.refuses("not-allowed", "limited to restore tests", OFFLINE, options=["--tests-only"])
+    cluster.check("the limit is reported", '"tests_only":true' in cluster.ask("restore-look", options=["--tests-only"]).stdout)
     cluster.refuses("not-allowed", "only on a b, not on scratch", TEST, options=["--scratch-storage=a", "--scratch-storage=b"], copy=COPY)
     job = cluster.begin(cluster.job(TEST, copy=COPY), options=["--tests-only", "--scratch-storage=scratch"])
     cluster.check("a test within the limits", cluster.result(job)["state"] == "succeeded")

@@ -1,7 +1,7 @@
 //! Script commands about the simulated `pitlane-restore`. The setup line `restore-script` installs it on all nodes and
 //! gives pitlane its key. The others work in the setup, after the guests, and as events:
 //!
-//! - `restore script missing on pve1`; also `unreachable` and `works`. `restore job-killed on pve1`.
+//! - `restore script missing on pve1`; also `unreachable` and `works`. `restore job-killed on pve1`, `restore tests-only`.
 //! - `restore answer-lost [N]`, `restore call-lost [N]`: the next calls get no answer, or never arrive.
 //! - `restore rate pbs 100`: MiB/s for all restores from that storage together; the default is 200.
 //! - `restore 101 fails-at 40 [times N]`, `restore 101 start-fails [times N]`, `restore 101 ignores-stop`.
@@ -55,6 +55,7 @@ pub fn apply_restore_command(world: &mut SimCluster, words: &[&str]) -> Result<(
             script.installed.extend((*state != "missing").then(|| node.clone()));
             script.unreachable.extend((*state == "unreachable").then_some(node));
         }
+        ["tests-only"] => script.tests_only = true,
         ["job-killed", "on", node] => world.kill_restore_jobs(&(*node).into()),
         [what @ ("answer-lost" | "call-lost"), count @ ..] => {
             let failure = if *what == "call-lost" { InjectedFailure::Unreachable } else { InjectedFailure::AnswerLost };

@@ -54,6 +54,9 @@ pub struct NodeRestoreJobs {
     /// The version of the script.
     pub restore: u64,
     pub node: String,
+    /// The key is limited to restore tests, so the node would refuse every other job.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub tests_only: bool,
     /// The running jobs and the newest ended ones, by ID.
     pub jobs: BTreeMap<String, RestoreJobStatus>,
     /// The test copies that the script has made on this node and not yet removed, with the ID of the job that made each.

@@ -7,6 +7,7 @@ use v5.36;
 use Exporter qw(import);
 use Fcntl qw(:flock);
 use File::Path qw(remove_tree);
+use JSON::PP;
 use List::Util qw(any max tail uniq);
 
 use PitlaneRestore::Backups qw(read_restore_percent);
@@ -27,12 +28,13 @@ my $LOG_LINES_REPORTED = 20;
 my @UNIT_PROPERTIES = (qw(KillMode=mixed TimeoutStopSec=5min OOMPolicy=continue IgnoreSIGPIPE=no Environment=HOME=/root),
     'After=pve-cluster.service corosync.service pve-storage.target');
 
-sub report_jobs() {
+sub report_jobs($limits) {
     # The running jobs are listed first: one that ends meanwhile has become the newest.
     my @running = grep { is_running($_) } list_directory("$STATE/jobs");
     my %statuses = map { report_job($_) } uniq @running, tail($JOBS_REPORTED, list_job_ids());
     # The copies are read last: a job that is reported as ended has no copy that this list lacks.
-    return { restore => $SCRIPT_VERSION, node => this_node(), jobs => \%statuses, copies => list_copies() };
+    return { restore => $SCRIPT_VERSION, node => this_node(), jobs => \%statuses, copies => list_copies(),
+        $limits->{tests_only} ? (tests_only => JSON::PP::true) : () };
 }
 
 sub report_job($id) {

@@ -39,6 +39,8 @@ pub(super) fn who_recovers(restore: &GuestRestore, outage: &Outage, facts: &Reco
     });
     let without_script =
         jobs::nodes_for_recovery(restore, outage).find(|node| scripts::is_script_missing(node, facts.view));
+    let has_limited_key = jobs::nodes_for_recovery(restore, outage)
+        .any(|node| scripts::read_jobs_of(node, facts.view).is_ok_and(|reading| reading.tests_only));
     let has_other_config = listed.is_none() || jobs::is_file_of_failed_attempt(restore);
     RecoveredBy::Person(if is_ha {
         "HA manages it, and pitlane never moves a guest of HA".to_owned()
@@ -54,6 +56,8 @@ pub(super) fn who_recovers(restore: &GuestRestore, outage: &Outage, facts: &Reco
         format!("its own file is parked, and a guest on {} that pitlane leaves alone has its ID", row.node)
     } else if let Some(node) = without_script {
         format!("pitlane-restore is not installed on {node}")
+    } else if has_limited_key {
+        "the key of pitlane-restore is limited to restore tests".to_owned()
     } else if listed.is_some_and(|row| row.lock.as_deref() == Some("migrate")) {
         "it was being migrated, and a part of it may be left on the other node".to_owned()
     } else if has_other_config && !restore.is_from_backup() && execution.parked.is_none() {

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{GuestId, Person};
 use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::notice::NoticeUrgency::Tell;
@@ -178,9 +179,7 @@ fn why_no_guest_may_move(outage: &Outage, cluster: &ClusterSnapshot, facts: &Rec
         Some("the recovery is closed".to_owned())
     } else if !cluster.is_online(node) {
         Some(format!("{node} is offline"))
-    } else if let Some(case) =
-        state.cases.iter().find(|case| &case.node == node && (case.is_holding_node() || case.schedule.date.is_none()))
-    {
+    } else if let Some(case) = state.cases.iter().find(|case| &case.node == node && keeps_guests_away(case)) {
         Some(format!("case {} of {node} is open, and pitlane status shows what it waits for", case.id))
     } else if let Some(case) = state.cases.iter().find(|case| case.is_holding_node()) {
         Some(format!("{} is out of service for case {}", case.node, case.id))
@@ -189,6 +188,11 @@ fn why_no_guest_may_move(outage: &Outage, cluster: &ClusterSnapshot, facts: &Rec
     } else {
         None
     }
+}
+
+/// Work for a later date does not, and neither does a case that only waits for its work order to be closed.
+fn keeps_guests_away(case: &Case) -> bool {
+    case.is_holding_node() || (case.schedule.date.is_none() && !matches!(case.phase, Phase::GivingBack { .. }))
 }
 
 fn movable_guests(outage: &Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) -> Vec<GuestId> {

@@ -35,6 +35,8 @@ const POWER_CHANGE_SECS: u64 = 2;
 #[serde(default)]
 pub struct SimRestoreScript {
     pub installed: BTreeSet<NodeName>,
+    /// The script reports that its key is limited to restore tests.
+    pub tests_only: bool,
     /// Nodes that run, but do not answer over SSH.
     pub unreachable: BTreeSet<NodeName>,
     /// The bytes per second that each backup storage delivers to all restores together.
@@ -142,6 +144,7 @@ impl SimCluster {
         Ok(NodeRestoreJobs {
             restore: SCRIPT_VERSION,
             node: node.to_string(),
+            tests_only: script.tests_only,
             jobs: running
                 .map(|job| (job.request.id.clone(), job.status.clone()))
                 .chain(ended.map(|job| (job.id.clone(), job.status.clone())))
