@@ -320,7 +320,7 @@ fn record_failure(
     facts: &RecoveryFacts,
     decision: &mut TurnDecision,
 ) {
-    let cause = join_into_one_line(cause).trim_end_matches('.').to_owned();
+    let cause = join_into_one_line(cause).trim_end_matches(['.', '!']).to_owned();
     outage.failback.failures.insert(guest, cause.clone());
     record_event(outage, FailbackEvent::Failed { guest, name: guest_name(guest, outage), cause }, facts, decision);
 }
