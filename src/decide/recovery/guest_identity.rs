@@ -85,7 +85,11 @@ pub(crate) fn record_added_disks(
     let had = |volume: &String| previous_info.setup.disks.iter().any(|disk| disk.backed_up && &disk.volume == volume);
     let GuestRecoveryInfo { setup, history, .. } = recovery_info;
     history.added_disks.retain(|key, _| takes(setup, key));
-    let Some(read_at) = last_config_read_time(previous_info, cluster) else { return };
+    // While a restore runs, and after it has failed, the guest's configuration is empty. The disks that follow come from a
+    // backup.
+    let was_being_restored =
+        previous_info.setup.disks.is_empty() && previous_info.setup.identity.uuid_or_macs().is_empty();
+    let Some(read_at) = last_config_read_time(previous_info, cluster).filter(|_| !was_being_restored) else { return };
     let added = setup
         .disks
         .iter()
@@ -117,4 +121,35 @@ pub(crate) fn record_missing_guests(
         setup.unread_guests = cluster.guests.keys().copied().collect();
     }
     setup.unread_guests.retain(|id| cluster.guests.contains_key(id) && !guests.contains_key(id));
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::observed::GuestDisk;
+
+    use super::*;
+    use crate::fixture::{running_vm_on, secs_after_noon};
+
+    /// The disks that count as added if the guest had no disk, and this UUID, at the previous reading.
+    fn disks_added_after_reading(uuid: Option<&str>) -> Vec<String> {
+        let mut previous = GuestRecoveryInfo::from_listed_guest(GuestId(101), &running_vm_on("pve1"));
+        previous.setup.identity.uuid = uuid.map(str::to_owned);
+        let (mut current, volume) = (previous.clone(), "local:vm-101-disk-0".to_owned());
+        current.setup.disks.push(GuestDisk {
+            key: "scsi0".to_owned(),
+            volume,
+            bytes: 1,
+            backed_up: true,
+            replicated: true,
+        });
+        let cluster = ClusterSetup { setups_read_at: Some(secs_after_noon(0)), ..ClusterSetup::default() };
+        record_added_disks(&mut current, &previous, &cluster);
+        current.history.added_disks.into_keys().collect()
+    }
+
+    #[test]
+    fn disks_that_follow_the_empty_configuration_of_a_restore_are_in_the_backup() {
+        assert!(disks_added_after_reading(None).is_empty());
+        assert_eq!(disks_added_after_reading(Some("9f553843-0ff2-4693-96c8-770d97ac9457")), ["scsi0"]);
+    }
 }
