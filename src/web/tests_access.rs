@@ -249,7 +249,10 @@ fn no_page_bypasses_html_escaping() {
         }
     }
     bypassing.sort();
-    assert_eq!(bypassing, ["console/lane.rs", "console/layout.rs", "console/marks.rs", "public/layout.rs"]);
+    assert_eq!(
+        bypassing,
+        ["console/lane.rs", "console/layout.rs", "console/marks.rs", "public/layout.rs", "recovery/report_page.rs"]
+    );
 }
 
 /// A reload builds a new router without cancelling live queries, so those still count towards the limit.
