@@ -23,8 +23,10 @@ const ACCEPTED_DIFFERENCES: &[(&str, &str)] = &[
     ("/nodes/{node}/disks/list data[].osdid-list: array, seen as {\"null\"}", DISKS_REASON),
     ("/nodes/{node}/disks/list data[].wearout: number, seen as {\"string\"}", DISKS_REASON),
     ("/storage missing data[].path", "directories have a path; most of the world's storages are RBD and LVM"),
-    ("/storage extra data[].server", "the lab had no backup server; Proxmox's configuration names it so"),
+    ("/storage extra data[].server", BACKUP_SERVER_REASON),
+    ("/storage extra data[].datastore", BACKUP_SERVER_REASON),
 ];
+const BACKUP_SERVER_REASON: &str = "the lab had no backup server; Proxmox's configuration names it so";
 const DISKS_REASON: &str =
     "recorded of a virtual disk without an OSD, which wears not; the world's disks are SSDs with OSDs";
 const TAGS_REASON: &str = "the world's guests have no tags";
