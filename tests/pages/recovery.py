@@ -86,6 +86,7 @@ def test_a_guest_and_report_it(walk: Walk, page: Page) -> None:
     expect(page.get_by_text("Restored and answered").first).to_be_visible()
     walk.look("tested-guest", "/guests/304")
     page.goto(f"{walk.base}/recovery")
+    page.get_by_text("Make a report").click()
     page.get_by_label("For").select_option("initech")
     page.get_by_role("button", name="Show the report").click()
     expect(page.locator("h1")).to_contain_text("February 2026")

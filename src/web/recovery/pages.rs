@@ -104,7 +104,7 @@ fn render_plan_chooser(base_path: &str, nodes: &BTreeSet<NodeName>) -> Markup {
 fn render_report_chooser(base_path: &str, view: &RecoveryView, now: Time) -> Markup {
     let customers: BTreeSet<_> = view.cards.iter().filter_map(|card| card.owner.as_ref()).collect();
     let month = ReportMonth::parse_or_previous(None, now, &TimeZone::system()).map(|period| period.month).ok();
-    html! { section.card { h2 { "Monthly report" }
+    html! { section.card { h2 { "Monthly report" } details.fold { summary { "Make a report" }
         p { "One page that you can give to a customer. It names no node and no other customer." }
         form method="get" action={ (base_path) "/recovery-report" } {
             @if !customers.is_empty() {
@@ -113,5 +113,5 @@ fn render_report_chooser(base_path: &str, view: &RecoveryView, now: Time) -> Mar
             label { "Month" input type="month" name="month" value=[month] placeholder="YYYY-MM"; }
             button.btn { "Show the report" }
         }
-    } }
+    } } }
 }
