@@ -94,6 +94,7 @@ def a_guest_is_found_and_its_commands_are_copied(page: Page, base: str) -> str:
     page.get_by_role("button", name="Filter").click()
     expect(page.locator("#guests tbody tr")).to_have_count(1)
     page.locator("#guests").get_by_role("link", name="shop3").click()
+    page.get_by_text("Test it by hand").click()
     page.get_by_role("button", name="Copy").first.click()
     expect(page.get_by_role("button", name="Copied")).to_be_visible()
     assert page.evaluate("navigator.clipboard.readText()") == page.locator("pre").first.text_content()
