@@ -31,19 +31,6 @@ pub(crate) fn shell_block_for_steps(
     wrap_commands_in_shell_block(node, StepPrinter::for_guest(recovery_info, node).print_steps(steps))
 }
 
-/// The block for [`steps::recovery_steps`].
-pub(crate) fn recovery_shell_block(
-    restore: &GuestRestore,
-    target: &NodeName,
-    is_listed: bool,
-    has_stale_lock: bool,
-    outage: &Outage,
-    facts: &RecoveryFacts,
-) -> Vec<String> {
-    let steps = steps::recovery_steps(restore, target, is_listed, has_stale_lock, outage, facts);
-    shell_block_for_steps(&restore.recovery_info, target, &steps)
-}
-
 /// The block for [`steps::steps_to_finish_recovery`], or `None` if the guest only has to be started.
 pub(crate) fn shell_block_to_finish_recovery(
     restore: &GuestRestore,

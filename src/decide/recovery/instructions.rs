@@ -17,6 +17,7 @@ use super::progress::guest_ha_state;
 use super::requests::has_stopped_with_fault;
 use super::{
     announcements, backup_reading, commands, failback, lost_quorum, node_loss_texts, owners, plan, power_off_evidence,
+    steps,
 };
 
 const REMOVE_FROM_HA_TEXT: &str =
@@ -321,7 +322,8 @@ impl InstructionBuilder<'_> {
             _ if unlisted => "Its file is parked already. ",
             _ => "",
         };
-        let block = commands::recovery_shell_block(restore, target, !unlisted, lock.is_some(), self.outage, self.facts);
+        let steps = steps::recovery_steps(restore, target, !unlisted, lock.is_some(), self.outage, self.facts);
+        let block = commands::shell_block_for_steps(recovery_info, target, &steps);
         self.comment_out_unsafe_commands(RecoveryInstruction::new(format!("{first}As root on {target}:"), block))
     }
 
@@ -397,7 +399,7 @@ impl InstructionBuilder<'_> {
             let text = format!("It stays on {node}. If it should run and does not: {start}");
             return (GuestRestoreState::Waits, RecoveryInstruction::new(text, []));
         }
-        let Some(steps) = super::steps::steps_to_start_at_home(restore, listed_guest, self.outage) else {
+        let Some(steps) = steps::steps_to_start_at_home(restore, listed_guest, self.outage) else {
             let own = commands::config_path(recovery_info, node);
             let mut text = format!(
                 "Its newest disks are on {node}, and its file is not. Make sure that it runs nowhere. If it has a parked file, park the present \

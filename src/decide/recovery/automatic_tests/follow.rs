@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::recovery::{
-    CopyMaker, CopyRemoval, NodeRestoreJobs, Postponement, RestoreCall, RestoreCallAction, RestoreJob, RestoreJobState,
+    CopyMaker, CopyRemoval, NodeRestoreJobs, Postponement, RestoreCallAction, RestoreJob, RestoreJobState,
     RestoreJobStatus, RestoreStep, RestoreTestChange, RestoreTestEvent, RestoreTestLedger, SpentTest, TestCopy,
     TestCopyPhase,
 };
@@ -16,6 +16,7 @@ use super::gate::ClusterActivity;
 use super::outcome::{NoResultCause, TestOutcome, judge_job};
 use super::{budget, hiding, notices, test_rules_if_enabled};
 use crate::notices::add_journal_entry;
+use crate::recovery::execution::scripts::add_script_call;
 use crate::view::DecisionView;
 
 /// How long a planned test waits for the first answer of its node's script.
@@ -220,7 +221,6 @@ impl TestTurn<'_> {
     }
 
     pub(super) fn call_script(&mut self, action: RestoreCallAction) {
-        let not_after = time_after(self.view.now, self.view.rules.limits.step_for.0);
-        self.decision.restore_calls.push(RestoreCall { action, not_after });
+        add_script_call(action, self.view, self.decision);
     }
 }

@@ -92,7 +92,7 @@ impl<'a> StepPrinter<'a> {
             // A person looks at the copy's console instead.
             RestoreStep::AskAgent { .. } => Vec::new(),
             RestoreStep::RemoveCopy => vec![format!("{program} stop {id}; {program} destroy {id}")],
-            RestoreStep::Migrate { to, how, storages } => vec![self.migrate(to, *how, storages)],
+            RestoreStep::Migrate { to, how, storages } => vec![self.migration_command(to, *how, storages)],
         }
     }
 
@@ -182,7 +182,7 @@ impl<'a> StepPrinter<'a> {
         ]
     }
 
-    fn migrate(&self, to: &NodeName, mode: MigrationMode, storages: &BTreeMap<String, String>) -> String {
+    fn migration_command(&self, to: &NodeName, mode: MigrationMode, storages: &BTreeMap<String, String>) -> String {
         let flags = match mode {
             MigrationMode::Offline => "",
             MigrationMode::Online => " --online",

@@ -5,11 +5,13 @@ use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::ClusterSnapshot;
-use pitlane_model::recovery::{ExecutionEvent, JobRun, NodeRestoreJobs, Outage, RestoreCallAction, RestoreJobStatus};
+use pitlane_model::recovery::{
+    ExecutionEvent, JobRun, NodeRestoreJobs, Outage, RestoreCall, RestoreCallAction, RestoreJob, RestoreJobStatus,
+};
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::state::TurnDecision;
-use pitlane_model::time::{Time, age_at};
+use pitlane_model::time::{Time, age_at, time_after};
 
 use super::{jobs, notices};
 use crate::recovery::facts::RecoveryFacts;
@@ -40,6 +42,17 @@ pub(crate) fn why_script_is_not_used(view: &DecisionView) -> Option<&'static str
 /// This turn's reading of the node's jobs.
 pub(crate) fn read_jobs_of<'a>(node: &NodeName, view: &DecisionView<'a>) -> Result<&'a NodeRestoreJobs, UnseenReason> {
     view.seen.restore_jobs.get(node).ok_or(UnseenReason::NotAsked)?.fresh_value(view.now, view.rules.limits.fresh_for.0)
+}
+
+/// Whether the job's node has answered in this turn, and does not report the job. It has to be sent again then.
+pub(crate) fn is_unknown_to_its_node(job: &RestoreJob, view: &DecisionView) -> bool {
+    read_jobs_of(&job.node, view).is_ok_and(|reading| !reading.jobs.contains_key(&job.id))
+}
+
+/// Adds a call of the script to the decision, with the deadline that every step has.
+pub(crate) fn add_script_call(action: RestoreCallAction, view: &DecisionView, decision: &mut TurnDecision) {
+    let not_after = time_after(view.now, view.rules.limits.step_for.0);
+    decision.restore_calls.push(RestoreCall { action, not_after });
 }
 
 pub(crate) fn reported_status<'a>(run: &JobRun, view: &DecisionView<'a>) -> Option<&'a RestoreJobStatus> {

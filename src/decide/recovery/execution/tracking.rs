@@ -4,8 +4,8 @@ use std::time::Duration;
 
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::recovery::{
-    ExecutionEvent, GuestRestore, JobFailure, JobPurpose, JobRun, Outage, RestoreCall, RestoreCallAction,
-    RestoreJobState, RestoreJobStatus, RestoreRefusal, RestoreStep,
+    ExecutionEvent, GuestRestore, JobFailure, JobPurpose, JobRun, Outage, RestoreCallAction, RestoreJobState,
+    RestoreJobStatus, RestoreRefusal, RestoreStep,
 };
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::join_into_one_line;
@@ -234,7 +234,7 @@ fn fail_if_started_guest_stopped(restore: &mut GuestRestore, now: Time) -> Optio
 pub(super) fn send_unreported_jobs(outage: &Outage, view: &DecisionView, decision: &mut TurnDecision) {
     for restore in &outage.lines {
         let Some(JobRun { purpose, current: job, .. }) = &restore.execution.run else { continue };
-        if !scripts::read_jobs_of(&job.node, view).is_ok_and(|reading| !reading.jobs.contains_key(&job.id)) {
+        if !scripts::is_unknown_to_its_node(job, view) {
             continue;
         }
         let is_needed = restore.progress.is_open() && outage.affects_guest(&restore.recovery_info);
@@ -245,7 +245,6 @@ pub(super) fn send_unreported_jobs(outage: &Outage, view: &DecisionView, decisio
             JobPurpose::Recover if !may_run_recovery_commands(outage, view) => continue,
             JobPurpose::Recover | JobPurpose::PutFileBack => RestoreCallAction::Begin(job.clone()),
         };
-        let not_after = time_after(view.now, view.rules.limits.step_for.0);
-        decision.restore_calls.push(RestoreCall { action, not_after });
+        scripts::add_script_call(action, view, decision);
     }
 }

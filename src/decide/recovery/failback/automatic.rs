@@ -10,18 +10,20 @@ use pitlane_model::notice::NoticeUrgency::Tell;
 use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, PowerState};
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{
-    FailbackEvent, FailbackMigration, Outage, RecoveryAction, RecoveryInstruction, RestoreCall, RestoreCallAction,
-    RestoreJob, RestoreJobState,
+    FailbackEvent, FailbackMigration, Outage, RecoveryAction, RecoveryInstruction, RestoreCallAction, RestoreJob,
+    RestoreJobState,
 };
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_guest_ids;
-use pitlane_model::time::{age_at, time_after};
+use pitlane_model::time::age_at;
 
 use super::migration::ReturningGuest;
 use crate::notices::case_texts::notice_text;
 use crate::recovery::capacity::RecoveryCapacity;
-use crate::recovery::execution::scripts::{JOB_NOT_ACCEPTED, read_jobs_of, why_script_is_not_used};
+use crate::recovery::execution::scripts::{
+    JOB_NOT_ACCEPTED, add_script_call, is_unknown_to_its_node, read_jobs_of, why_script_is_not_used,
+};
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::notices::add_recovery_notice;
 
@@ -68,7 +70,7 @@ pub(crate) fn stop_failback(
     facts: &RecoveryFacts,
     decision: &mut TurnDecision,
 ) -> Result<(), String> {
-    let is_unsent = |migration: &FailbackMigration| is_unknown_to_its_node(&migration.job, facts);
+    let is_unsent = |migration: &FailbackMigration| is_unknown_to_its_node(&migration.job, facts.view);
     if outage.failback.waiting.is_empty() && !outage.failback.current.as_ref().is_some_and(is_unsent) {
         return Err("the last migration of the failback has begun, and runs to its end".to_owned());
     }
@@ -109,19 +111,14 @@ pub(crate) fn advance_failback(
         store_next_migration(outage, cluster, facts, decision);
     }
     if let Some(FailbackMigration { job, is_called_off, .. }) = outage.failback.current.as_ref().filter(|_| !is_paused)
-        && is_unknown_to_its_node(job, facts)
+        && is_unknown_to_its_node(job, facts.view)
     {
         let action = match is_called_off {
             true => RestoreCallAction::Cancel { node: job.node.clone(), id: job.id.clone() },
             false => RestoreCallAction::Begin(job.clone()),
         };
-        let not_after = time_after(view.now, view.rules.limits.step_for.0);
-        decision.restore_calls.push(RestoreCall { action, not_after });
+        add_script_call(action, view, decision);
     }
-}
-
-fn is_unknown_to_its_node(job: &RestoreJob, facts: &RecoveryFacts) -> bool {
-    read_jobs_of(&job.node, facts.view).is_ok_and(|reading| !reading.jobs.contains_key(&job.id))
 }
 
 /// What pitlane does or offers to do, and the guests that therefore need no printed commands.
