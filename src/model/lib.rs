@@ -10,6 +10,7 @@ pub mod clock;
 pub mod console_page;
 pub mod conversation;
 pub mod customers;
+pub mod debian_version;
 pub mod fault;
 pub mod ids;
 pub mod job_note;

@@ -8,6 +8,7 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
+use pitlane_model::case::schedule::put_overtaken_cases_last;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::seen::PortError;
 use pitlane_model::state::StoredState;
@@ -52,7 +53,9 @@ impl StoreCache {
         if let Some(state) = self.lock_cache().state.clone() {
             return Ok(state);
         }
-        let state = Arc::new(ports.store.load_state().await?);
+        let mut state = ports.store.load_state().await?;
+        put_overtaken_cases_last(&mut state.cases);
+        let state = Arc::new(state);
         self.cache_if_current(written, &state);
         Ok(state)
     }

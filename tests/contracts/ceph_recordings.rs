@@ -322,6 +322,27 @@ async fn metadata_servers_are_listed_by_name() {
     assert_eq!(servers, [("node1", None), ("node2", Some("labfs"))]);
 }
 
+/// A setting that Ceph leaves out stays unknown, and is not taken for its default.
+#[tokio::test]
+async fn the_settings_for_several_metadata_servers_are_read() {
+    for (change, expected) in [
+        (serde_json::json!({}), (Some(1), Some(false))),
+        (serde_json::json!({ "max_mds": 2, "flags": 50 }), (Some(2), Some(true))),
+        (serde_json::json!({ "max_mds": null, "flags": null }), (None, None)),
+    ] {
+        let replay = Arc::new(CephReplay::new_healthy());
+        let (mut status, mut dump) = (replay.next_json("status"), replay.next_json("fs dump"));
+        status["fsmap"]["by_rank"] = serde_json::json!([{ "rank": 0 }]);
+        let map = dump["filesystems"][0]["mdsmap"].as_object_mut().expect("a map");
+        map.extend(change.as_object().cloned().expect("a map"));
+        replay.set_outputs("status", [scripted_output(0, &status, "")]);
+        replay.set_outputs("fs dump", [scripted_output(0, &dump, "")]);
+        let view = replay.new_client().observe_ceph().await.last_value().cloned().expect("a view");
+        let settings = view.filesystems["labfs"];
+        assert_eq!((settings.max_mds, settings.allow_standby_replay), expected);
+    }
+}
+
 /// If the status does not say whether there is a file system, the metadata servers must be queried.
 #[tokio::test]
 async fn fs_dump_is_queried_if_the_status_lacks_the_fsmap() {

@@ -22,6 +22,7 @@ mod ceph_replay;
 mod ceph_writes;
 mod clock_correction;
 pub mod downtimes;
+mod dpkg_versions;
 mod episode_cache;
 mod exporters;
 mod failed_migrations;

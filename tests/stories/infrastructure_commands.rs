@@ -11,7 +11,7 @@
 //! - `machine pc-q35-11.0+pve2 on pve1 pve2`: these nodes support the machine version.
 //! - `cpu host 101`
 //! - `osd 5 runs 19.2.0`
-//! - `mds pve2 serves cephfs`; also `mds pve3`.
+//! - `mds pve2 serves cephfs`; also `mds pve3`, and `mds standby-replay for cephfs`.
 //! - `ec-pool cold data 4 size 6 min 5 over osd`
 //! - `self unset`; also `node pve2`, `guest 101` and `like 101` (same MAC address).
 
@@ -164,6 +164,9 @@ pub fn apply_infrastructure_command(world: &mut SimCluster, words: &[String]) ->
         ["osd", osd, "runs", version] => {
             let ceph = world.ceph.as_mut().ok_or("no Ceph")?;
             ceph.versions.insert(OsdId(parse_number(osd)? as u32), (*version).to_owned());
+        }
+        ["mds", "standby-replay", "for", filesystem] => {
+            world.ceph.as_mut().ok_or("no Ceph")?.standby_replay.insert((*filesystem).to_owned());
         }
         ["mds", node, rest @ ..] => {
             let serves = match rest {

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::HostName;
-use pitlane_model::observed::{CephHealthCheck, CephView, MetadataServer};
+use pitlane_model::observed::{CephHealthCheck, CephView, FilesystemSettings, MetadataServer};
 
 use super::error::CephError;
 use super::wire::{
@@ -46,6 +46,7 @@ impl CephResponses {
             standby_mgrs: self.mgrs.standbys.into_iter().map(|mgr| mgr.name).collect(),
             checks: health_checks(self.status.health),
             pgs: pg_counts_by_state(&self.status.pgmap),
+            filesystems: self.filesystems.as_ref().map(filesystem_settings).unwrap_or_default(),
             mds: self.filesystems.map(metadata_servers).unwrap_or_default(),
             hosts,
             split,
@@ -57,6 +58,16 @@ impl CephResponses {
             osds,
         })
     }
+}
+
+fn filesystem_settings(dump: &FsDumpResponse) -> BTreeMap<String, FilesystemSettings> {
+    /// `CEPH_MDSMAP_ALLOW_STANDBY_REPLAY`. Only newer releases also print the flags by name.
+    const ALLOW_STANDBY_REPLAY: u64 = 1 << 5;
+    let settings = dump.filesystems.iter().map(|fs| {
+        let allow_standby_replay = fs.mdsmap.flags.map(|flags| flags & ALLOW_STANDBY_REPLAY != 0);
+        (fs.mdsmap.fs_name.clone(), FilesystemSettings { max_mds: fs.mdsmap.max_mds, allow_standby_replay })
+    });
+    settings.collect()
 }
 
 /// A standby-replay MDS counts as a standby for its own filesystem.

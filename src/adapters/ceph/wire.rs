@@ -91,6 +91,8 @@ pub(crate) struct RawFilesystem {
 #[derive(Debug, Deserialize)]
 pub(crate) struct RawMdsMap {
     pub fs_name: String,
+    pub max_mds: Option<usize>,
+    pub flags: Option<u64>,
     /// The metadata servers, keyed by their ID.
     pub info: BTreeMap<String, RawMdsInfo>,
 }

@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::PlanApproval;
+use super::{Case, PlanApproval};
 use crate::fault::FaultKey;
-use crate::ids::GuestId;
+use crate::ids::{CaseId, GuestId, NodeName};
 use crate::status_page::maintenance::GuestHarm;
 use crate::time::{Time, age_at, time_after};
 
@@ -70,4 +70,15 @@ impl WorkDate {
     pub fn is_missed(&self, now: Time) -> bool {
         now > time_after(self.begins, age_at(self.ends, self.begins) / 2)
     }
+}
+
+/// Orders the open cases so that the first one of a node is the one that acts on it. A node has two cases only while a
+/// rolling update overtakes its planned maintenance, whose case is the older one.
+pub fn put_overtaken_cases_last(cases: &mut [Case]) {
+    let mut newest: BTreeMap<NodeName, CaseId> = BTreeMap::new();
+    for case in cases.iter() {
+        let id = newest.entry(case.node.clone()).or_insert(case.id);
+        *id = case.id.max(*id);
+    }
+    cases.sort_by_key(|case| newest.get(&case.node) != Some(&case.id));
 }

@@ -29,6 +29,9 @@ pub struct CephView {
     /// Metadata servers, where there is a filesystem.
     #[serde(default)]
     pub mds: Vec<MetadataServer>,
+    /// The settings of each CephFS filesystem, by name.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub filesystems: BTreeMap<String, FilesystemSettings>,
     /// The CRUSH host bucket of each member. Members without OSDs, or with OSDs in several buckets, are absent.
     pub hosts: BTreeMap<NodeName, HostName>,
     /// Members whose OSDs are in several buckets: `pve1` → {`pve1`, `pve1-ssd`}.
@@ -142,6 +145,13 @@ pub struct MetadataServer {
     pub name: String,
     /// The filesystem that it serves; `None` for a standby.
     pub serves: Option<String>,
+}
+
+/// The settings that let several metadata servers work on one filesystem. `None` means that Ceph does not report one.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FilesystemSettings {
+    pub max_mds: Option<usize>,
+    pub allow_standby_replay: Option<bool>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

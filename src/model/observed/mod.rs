@@ -22,7 +22,10 @@ use std::sync::Arc;
 
 pub use alarms::{AlarmsView, MissedPolls};
 pub use backup_source::{BackupDatastore, BackupListOrigin, BackupListing, BackupSource};
-pub use ceph::{CephHealthCheck, CephPool, CephView, MetadataServer, OkToStop, Osd, PoolKind, is_host_level_or_above};
+pub use ceph::{
+    CephHealthCheck, CephPool, CephView, FilesystemSettings, MetadataServer, OkToStop, Osd, PoolKind,
+    is_host_level_or_above,
+};
 pub use ha::{
     AffinityKind, DatacenterOptions, HaNode, HaNodeState, HaResource, HaRules, HaScheduler, HaService, HaView, LrmMode,
     NodeAffinity, ResourceAffinity,

@@ -307,6 +307,7 @@ impl fmt::Display for Wait {
             ),
 
             // The reasons below concern cluster members and quorum.
+            Self::CannotSee { source, .. } if self.needs_detailed_read() => write!(f, "pitlane is reading {source}"),
             Self::CannotSee { source, why } => write!(f, "cannot read {source}: {why}"),
             Self::NoQuorum { member } => write!(f, "{member} has no quorum; what it shows may be old"),
             Self::QuorumAtRisk { votes_left, votes_total } => {

@@ -74,7 +74,13 @@ pub(super) fn render_fs_dump(view: &CephView) -> Value {
             served.entry(fs).or_default().insert(format!("gid_{}", 4200 + n), info);
         }
     }
-    let filesystem = |(fs, info): (&str, Map<String, Value>)| json!({ "mdsmap": { "fs_name": fs, "info": info } });
+    let filesystem = |(fs, info): (&str, Map<String, Value>)| {
+        let settings = view.filesystems.get(fs);
+        let max_mds = settings.and_then(|settings| settings.max_mds);
+        // Ceph's default flags are 18, and standby-replay adds 32.
+        let flags = settings.and_then(|settings| settings.allow_standby_replay).map(|on| if on { 50 } else { 18 });
+        json!({ "mdsmap": { "fs_name": fs, "flags": flags, "max_mds": max_mds, "info": info } })
+    };
     json!({
         "epoch": 1, "filesystems": served.into_iter().map(filesystem).collect::<Vec<_>>(),
         "standbys": view.mds.iter().filter(|mds| mds.serves.is_none()).map(standby).collect::<Vec<_>>(),

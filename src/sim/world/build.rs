@@ -373,6 +373,7 @@ impl SimClusterBuilder {
             noout_gone: BTreeMap::new(),
             versions: BTreeMap::new(),
             mds: BTreeMap::new(),
+            standby_replay: BTreeSet::new(),
             stopped_mons: BTreeSet::new(),
         });
         self

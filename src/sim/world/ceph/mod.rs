@@ -62,6 +62,9 @@ pub struct SimCeph {
     /// The metadata servers by node. An active one has the name of its file system, and a standby has `None`.
     #[serde(default)]
     pub mds: BTreeMap<NodeName, Option<String>>,
+    /// The file systems that have `allow_standby_replay` set.
+    #[serde(default)]
+    pub standby_replay: BTreeSet<String>,
 }
 
 /// The Ceph version that all daemons run, unless a test upgrades them.

@@ -82,6 +82,12 @@ impl SimCluster {
                 .filter(|(node, _)| self.is_ceph_reachable_on(node))
                 .map(|(node, serves)| observed::MetadataServer { name: node.to_string(), serves: serves.clone() })
                 .collect(),
+            filesystems: ceph
+                .mds
+                .values()
+                .flatten()
+                .map(|name| (name.clone(), filesystem_settings(ceph, name)))
+                .collect(),
             hosts: members.iter().filter_map(|(node, hosts)| Some((node.clone(), single_host(hosts)?))).collect(),
             split: members.into_iter().filter(|(_, hosts)| hosts.len() > 1).collect(),
             weightless: BTreeSet::new(),
@@ -153,6 +159,13 @@ fn nodes_by_daemon_name(ceph: &SimCeph) -> BTreeMap<String, String> {
         own.map(|(name, node)| (format!("{kind}.{name}"), node.to_string())).collect::<Vec<_>>()
     };
     of("mon", &ceph.mons).into_iter().chain(of("mgr", &ceph.mgrs)).collect()
+}
+
+fn filesystem_settings(ceph: &SimCeph, name: &str) -> observed::FilesystemSettings {
+    observed::FilesystemSettings {
+        max_mds: Some(ceph.mds.values().flatten().filter(|served| *served == name).count()),
+        allow_standby_replay: Some(ceph.standby_replay.contains(name)),
+    }
 }
 
 fn all_host_flags(ceph: &SimCeph) -> BTreeMap<HostName, BTreeSet<String>> {
