@@ -24,6 +24,7 @@ pub mod node_state;
 pub mod notice;
 pub mod observed;
 pub mod owed;
+pub mod patches;
 pub mod people;
 mod person_needed;
 pub mod plan;

@@ -11,6 +11,7 @@ use super::fault::{Fault, FaultKey, UnmappedAlert};
 use super::ids::{CaseId, GuestId, NodeName, Person, RequestId};
 use super::journal::JournalEntry;
 use super::notice::{ChannelName, FailingChannel, Notice, NoticeId};
+use super::patches::ClusterPatchState;
 use super::plan::Plan;
 use super::rates::MigrationRates;
 use super::record::RecordWrite;
@@ -78,6 +79,8 @@ pub struct StoredState {
     /// The vendor support cases of the open cases.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub vendors: Vec<VendorCase>,
+    #[serde(default, skip_serializing_if = "ClusterPatchState::is_empty")]
+    pub patches: ClusterPatchState,
 }
 
 impl StoredState {

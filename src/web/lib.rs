@@ -19,6 +19,7 @@ mod fleet;
 mod hardware;
 mod health;
 mod json;
+mod patches;
 mod photos;
 pub mod public;
 mod rate_limit;
@@ -172,6 +173,8 @@ fn cluster_routes() -> Routes<WebState> {
         .get("/api/v1/nodes/{node}/verdict", Api(View), api::get_verdict)
         .get("/api/v1/nodes/{node}/hardware", Api(View), hardware::get_node_hardware)
         .get("/api/v1/hardware", Api(View), hardware::get_hardware)
+        .get("/api/v1/nodes/{node}/patches", Api(View), patches::get_node_patches)
+        .get("/api/v1/patches", Api(View), patches::get_patches)
         .get("/api/v1/faults", Api(View), api::get_part_histories)
         .get("/api/v1/cases", Api(View), api::get_cases)
         .get("/api/v1/cases/{case}", Api(View), api::get_case)

@@ -7,6 +7,7 @@ use pitlane_model::case::{self, Case, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::CaseId;
 use pitlane_model::impl_from_json;
+use pitlane_model::patches::ClusterPatchState;
 use pitlane_model::rates::MigrationRates;
 use pitlane_model::record::{Record as _, RecordFilter};
 use pitlane_model::recovery::{CardCounts, Outage, RestoreTest, RestoreTestLedger, TestCopy};
@@ -63,7 +64,13 @@ pub(super) fn load_state(tx: &mut dyn SqlTransaction, now: Time) -> Result<(Stor
         notices::failing_deliveries_query(),
         records::open_case_records_query(),
         records::pending_records_query(Round::KIND),
-        records::records_of_kinds_query([Outage::KIND, RestoreTest::KIND, RestoreTestLedger::KIND, CardCounts::KIND]),
+        records::records_of_kinds_query([
+            Outage::KIND,
+            RestoreTest::KIND,
+            RestoreTestLedger::KIND,
+            CardCounts::KIND,
+            ClusterPatchState::KIND,
+        ]),
     ])?;
     let [meta, open, closed, earlier, unanswered, steps, known, failing, records, round, recovery] = &answers[..]
     else {
@@ -89,6 +96,7 @@ pub(super) fn load_state(tx: &mut dyn SqlTransaction, now: Time) -> Result<(Stor
         trials: records::parse_records(recovery)?,
         test_ledger: records::parse_records(recovery)?.pop().unwrap_or_default(),
         card_counts: records::parse_records(recovery)?.pop().unwrap_or_default(),
+        patches: records::parse_records(recovery)?.pop().unwrap_or_default(),
         vendors: records::parse_records(records)?,
     };
     Ok((state, meta))

@@ -18,6 +18,7 @@ use crate::customers::{
 use crate::journal::{JournalEntry, JournalEvent};
 use crate::monitor::record::{LogReadTimes, MonitorRecord};
 use crate::notice::Notice;
+use crate::patches::{ClusterPatchState, NodePackages, PatchReport};
 use crate::rates::MeasuredMigration;
 use crate::recovery::{
     CardCounts, ClusterSetup, GuestRecoveryInfo, MonthlyRecoveryReport, Outage, PastRestoreTest, RecoveryView,
@@ -66,12 +67,14 @@ impl_from_and_to_json!(
     AnswerHistory,
     AnswerLink,
     CardCounts,
+    ClusterPatchState,
     ClusterSetup,
     CustomerLetter,
     GuestRecoveryInfo,
     LinkOpened,
     LogReadTimes,
     MonitorRecord,
+    NodePackages,
     ObservedDays,
     OperatorShift,
     Outage,
@@ -108,6 +111,7 @@ impl_from_and_to_json!(
     HardwareReport,
     LetterPreview,
     MonthlyRecoveryReport,
+    PatchReport,
     RecordedTurn,
     RecoveryView,
     RequestReceipt,

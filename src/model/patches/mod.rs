@@ -1,0 +1,11 @@
+//! The patch state of the nodes: pending packages, reboots that are due, and firmware versions.
+
+mod firmware;
+mod packages;
+mod state;
+mod view;
+
+pub use firmware::{FirmwareDifference, FirmwareKind, FirmwareVersions};
+pub use packages::{NodePackages, PastVersionRun, PendingPackage, VersionRun};
+pub use state::{ClusterPatchState, NodePatchState, PatchSource, RebootDue, SoftwareSummary, TimedReading};
+pub use view::{NodePatchView, PatchReport, PatchStatus};
