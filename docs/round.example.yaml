@@ -12,3 +12,7 @@ soak: 10m                     # the checks of each node stay good for so long be
 back_within: 30m              # after that, a node that is not back from its reboot calls a person
 stop_on: [failure, alarm, other-packages, stopped-guest]
 at_once: 1
+refresh: false                # true: run apt-get update on every node before the plan is made
+in_place: false               # true: no drain if a node needs no reboot and nothing restarts that guests depend on
+# check: storage              # your own check, which must pass before a node leaves and before the next one does
+# after: {cluster: staging, for: 7d}   # in a fleet: that cluster runs the same packages first

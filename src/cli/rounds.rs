@@ -12,13 +12,14 @@ use pitlane_model::request::RequestKind;
 use pitlane_model::rounds::{RoundEnding, RoundFile, RoundReport, RoundRequest, RoundView, validate_round_name};
 use pitlane_model::text::sanitize::{join_into_one_line, quote_for_shell};
 use pitlane_model::time::{Period, Time, format_timestamp};
-use pitlane_model::typed_time::read_duration;
+use pitlane_model::typed_time::{TimeDirection, read_duration};
 use serde_json::json;
 
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
 use super::follow::{UNREACHABLE_MAX, WaitDeadline};
 use super::request::request_and_await_reply;
+use super::time_arg::TimeArg;
 use super::{Printer, complete, input, screen};
 
 /// Planning a round can be slow, because it examines every guest of every node.
@@ -43,6 +44,9 @@ pub enum RoundCommand {
         /// Approve the plan in advance, whatever it is.
         #[arg(long)]
         yes: bool,
+        /// Begin at this time: "2027-01-12 22:00" in the local time zone, 2027-01-12T21:00Z, or +7d. Default: once the plan is approved.
+        #[arg(long, value_name = "TIME", value_parser = parse_round_date)]
+        at: Option<TimeArg>,
         /// Show the progress until the rolling update ends.
         #[arg(long)]
         wait: bool,
@@ -57,6 +61,19 @@ pub enum RoundCommand {
         /// The plan's hash, or its first 12 characters.
         #[arg(long, value_name = "HASH")]
         plan: String,
+    },
+    /// Give a rolling update a date, or another one; its approval stays valid.
+    Reschedule {
+        /// The rolling update's name, which means the newest of that name, or an ID from `round show`.
+        round: String,
+        /// When it begins or goes on: "2027-01-12 22:00" in the local time zone, 2027-01-12T21:00Z, or +7d.
+        #[arg(long, value_name = "TIME", value_parser = parse_round_date)]
+        at: TimeArg,
+    },
+    /// Plan a rolling update that waits for its date again, with today's packages and guests.
+    Replan {
+        /// The rolling update's name, which means the newest of that name, or an ID from `round show`.
+        round: String,
     },
     /// Start no further node; a node whose drain has begun is still updated.
     Pause {
@@ -130,10 +147,18 @@ pub(crate) async fn run_round_command(
             printer.print_prose(&view, || view.to_string() + if view.is_refused() { "" } else { &start });
             return Ok(if view.is_refused() { CliExit::Refused } else { CliExit::Done });
         }
-        RoundCommand::Start { file, yes, wait, timeout } => {
-            let file = read_round_file(&file)?;
-            return start_round(&make_client()?, file, yes, wait.then_some(timeout), printer).await;
+        RoundCommand::Start { file, yes, at, wait, timeout } => {
+            let (file, client) = (read_round_file(&file)?, make_client()?);
+            let at = match at {
+                Some(at) => Some(at.resolve_with_service_clock(&client).await?),
+                None => None,
+            };
+            return start_round(&client, file, yes, at, wait.then_some(timeout), printer).await;
         }
+        RoundCommand::Reschedule { round, at } => {
+            RoundRequest::Reschedule { round, at: at.resolve_with_service_clock(&make_client()?).await? }
+        }
+        RoundCommand::Replan { round } => RoundRequest::Replan { round },
         RoundCommand::Show { round } => return show_round(&make_client()?, round.as_deref(), printer).await,
         RoundCommand::Report { round } => {
             let report: RoundReport = make_client()?.get_json(&format!("{}/report", round_api_path(&round)?)).await?;
@@ -156,6 +181,8 @@ pub(crate) async fn describe_round_after(client: &ServiceClient, request: &Round
     let round = match request {
         RoundRequest::Start { file, .. } => &file.round,
         RoundRequest::Approve { round, .. }
+        | RoundRequest::Reschedule { round, .. }
+        | RoundRequest::Replan { round }
         | RoundRequest::Pause { round, .. }
         | RoundRequest::Resume { round, .. }
         | RoundRequest::Stop { round, .. }
@@ -199,6 +226,7 @@ async fn start_round(
     client: &ServiceClient,
     file: RoundFile,
     approve_plan: bool,
+    at: Option<Time>,
     wait_timeout: Option<Period>,
     printer: Printer,
 ) -> CliResult {
@@ -207,7 +235,7 @@ async fn start_round(
     let goes_on = format!("the rolling update continues; follow it: pitlane round show {}", file.round);
     request_and_await_reply(
         client,
-        &RequestKind::Round(RoundRequest::Start { file: Box::new(file), yes: approve_plan }),
+        &RequestKind::Round(RoundRequest::Start { file: Box::new(file), yes: approve_plan, at }),
         Some(&until),
         printer,
     )
@@ -242,7 +270,7 @@ async fn follow_round(client: &ServiceClient, api_path: &str, wait_for_end: bool
         match view.end.as_ref().map(|end| end.how) {
             Some(RoundEnding::Finished) => return Ok(CliExit::Done),
             Some(RoundEnding::Refused) => return Ok(CliExit::Refused),
-            Some(RoundEnding::Stopped) => return Ok(CliExit::Failed),
+            Some(RoundEnding::Stopped | RoundEnding::Missed) => return Ok(CliExit::Failed),
             None if wait_for_end => last = Some(view),
             None => return Ok(if view.plan.is_some() { CliExit::Done } else { CliExit::Unseen }),
         }
@@ -271,6 +299,10 @@ async fn describe_round_changes(
         .iter()
         .map(|(new, _)| format!("{now}  {} {}: {}\n", new.node, new.state, join_into_one_line(&new.text)));
     Some(lines.collect())
+}
+
+fn parse_round_date(text: &str) -> Result<TimeArg, String> {
+    TimeArg::parse_typed(text, TimeDirection::Future).map_err(|why| why.to_string())
 }
 
 fn read_round_file(file: &Path) -> Result<RoundFile, CliError> {

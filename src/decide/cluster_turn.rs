@@ -12,7 +12,7 @@ use pitlane_model::wait::Wait;
 
 use crate::display_state::fill_display_state;
 use crate::recovery::{self, OutageTracker};
-use crate::rounds::{self, RoundContext};
+use crate::rounds::{self, RoundSet};
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 use crate::{customers, effects, in_place, notices, phases, queue, requests, schedule, shared_budgets, time_box};
@@ -22,13 +22,13 @@ const PHASES_PER_TURN_MAX: usize = 4;
 /// A power order takes several turns, for which an operator waits while guests are down.
 const POWER_ORDER_TURN_INTERVAL: Period = Period::secs(2);
 
-/// The cases, the round and the outages of a cluster while one turn is decided.
+/// The cases, the rounds and the outages of a cluster while one turn is decided.
 pub(crate) struct ClusterTurn<'a> {
     view: &'a DecisionView<'a>,
     cases: Vec<CaseContext<'a>>,
     /// The ID of the next case to be opened.
     next_case: u64,
-    round: Option<RoundContext<'a>>,
+    rounds: RoundSet<'a>,
     outages: OutageTracker<'a>,
     decision: TurnDecision,
 }
@@ -40,7 +40,7 @@ impl<'a> ClusterTurn<'a> {
             view,
             cases: view.state.cases.iter().map(|case| CaseContext::new(view, case.clone())).collect(),
             next_case: view.state.next_case,
-            round: view.state.round.clone().map(|round| RoundContext::new(view, round)),
+            rounds: RoundSet::from_view(view),
             outages: OutageTracker::from_observation(view, &mut decision),
             decision,
         }
@@ -48,9 +48,9 @@ impl<'a> ClusterTurn<'a> {
 
     /// Applies or refuses each request of an operator, oldest first.
     pub(crate) fn apply_requests(&mut self) {
-        let Self { view, cases, next_case, round, outages, decision } = self;
+        let Self { view, cases, next_case, rounds, outages, decision } = self;
         for request in &view.state.requests {
-            requests::apply_request(request, cases, round, outages, next_case, view, decision);
+            requests::apply_request(request, cases, rounds, outages, next_case, view, decision);
         }
     }
 
@@ -85,15 +85,14 @@ impl<'a> ClusterTurn<'a> {
         self.outages.advance_outages(&mut self.cases, is_paused, &mut self.decision);
     }
 
-    /// Lets the round open its next case or hold back its open one.
-    pub(crate) fn advance_round(&mut self) {
-        let paused_by = self.name_of_pause_requester();
-        let Some(round) = &mut self.round else { return };
-        match paused_by {
-            Some(by) => round.set_wait(Some(Wait::Paused { by })),
-            None => rounds::advance_round(round, &mut self.cases, &mut self.next_case),
+    pub(crate) fn advance_rounds(&mut self) {
+        match self.name_of_pause_requester() {
+            Some(by) => self.rounds.hold_rounds_while_paused(&by),
+            None => self.rounds.advance_rounds(&mut self.cases, &mut self.next_case),
         }
-        round.flush_events(&mut self.decision);
+        for round in self.rounds.all_mut() {
+            round.flush_events(&mut self.decision);
+        }
     }
 
     /// Advances the cases, oldest first. Each case takes into account the drain and the migrations that earlier cases
@@ -121,7 +120,7 @@ impl<'a> ClusterTurn<'a> {
                 }
             }
             customers::inform_customers(context, &mut self.decision);
-            if let Some(round) = &mut self.round {
+            if let Some(round) = &mut self.rounds.running {
                 rounds::update_round_from_case(round, context);
             }
             new_moves = std::mem::take(&mut context.new_moves);
@@ -133,12 +132,12 @@ impl<'a> ClusterTurn<'a> {
 
     /// Collects what is to be stored, sent, done and shown, and chooses the time until the next turn.
     pub(crate) fn into_decision(self) -> TurnDecision {
-        let Self { view, cases, round, outages, mut decision, .. } = self;
+        let Self { view, cases, rounds, outages, mut decision, .. } = self;
         fill_display_state(&cases, view, &mut decision);
         for context in cases {
             collect_case_changes(context, view.state, &mut decision);
         }
-        let round_is_busy = round.is_some_and(|round| round.finish_turn_and_report_if_busy(&mut decision));
+        let round_is_busy = rounds.finish_turn_and_report_if_busy(&mut decision);
         let is_switching_power = outages.has_running_power_order();
         let guests_are_down = outages.finish_turn_and_report_if_busy(&mut decision);
         let test_pace = recovery::advance_restore_tests(view, &mut decision);

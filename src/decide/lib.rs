@@ -82,7 +82,7 @@ pub fn decide(state: &StoredState, observed: &Observed, rules: &Rules) -> TurnDe
     turn.apply_requests();
     turn.open_cases_for_faults();
     turn.advance_outages();
-    turn.advance_round();
+    turn.advance_rounds();
     turn.advance_cases();
     turn.into_decision()
 }

@@ -17,13 +17,14 @@ use pitlane_model::rounds::NodeWork;
 use pitlane_model::state::{OperatorPause, TurnDecision};
 use pitlane_model::wait::Wait;
 
+pub(crate) use self::dates::MAX_LEAD_TIME;
 use super::effects::try_abandon_locate_leds;
 use super::faults::fault_confirmation;
 use super::in_place;
 use super::on_request::policy_of_manual_drain;
 use super::phases;
 use super::recovery::{self, OutageTracker};
-use super::rounds::{self, RoundContext};
+use super::rounds::{self, RoundSet};
 use super::second_person;
 use super::turn::CaseContext;
 use super::view::DecisionView;
@@ -35,7 +36,7 @@ pub(super) const MANUAL_POLICY: &str = "manual";
 pub(super) fn apply_request<'a>(
     request: &OperatorRequest,
     contexts: &mut Vec<CaseContext<'a>>,
-    round: &mut Option<RoundContext<'a>>,
+    round_set: &mut RoundSet<'a>,
     outages: &mut OutageTracker<'a>,
     next_case_id: &mut u64,
     view: &'a DecisionView<'a>,
@@ -59,7 +60,7 @@ pub(super) fn apply_request<'a>(
             })
         }
         RequestKind::Round(kind) => {
-            rounds::apply_round_request(kind, &request.by, round, contexts, view).map(|()| None)
+            rounds::apply_round_request(kind, &request.by, round_set, contexts, view).map(|()| None)
         }
         RequestKind::Recovery(kind) => {
             recovery::apply_recovery_request(kind, &request.by, outages, contexts, next_case_id, decision)

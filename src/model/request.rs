@@ -150,6 +150,8 @@ impl RequestKind {
             Self::Round(request) => match request {
                 RoundRequest::Start { file, .. } => format!("round start {}", file.round),
                 RoundRequest::Approve { round, .. } => format!("round approve {round}"),
+                RoundRequest::Reschedule { round, .. } => format!("round reschedule {round}"),
+                RoundRequest::Replan { round } => format!("round replan {round}"),
                 RoundRequest::Pause { round, .. } => format!("round pause {round}"),
                 RoundRequest::Resume { round, .. } => format!("round resume {round}"),
                 RoundRequest::Stop { round, .. } => format!("round stop {round}"),

@@ -20,7 +20,7 @@ use super::recovery::{
     VendorEntry,
 };
 use super::request::{OperatorRequest, RequestReply};
-use super::rounds::Round;
+use super::rounds::{Round, WorkCall};
 use super::rules::ProofCheck;
 use super::rules::shared_budget::BudgetSlot;
 use super::status_page::maintenance::PublicMaintenance;
@@ -64,9 +64,12 @@ pub struct StoredState {
     pub letters: Vec<CustomerLetter>,
     #[serde(skip)]
     pub answers: Vec<AnswerHistory>,
-    /// The unfinished round.
+    /// The round that is running.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub round: Option<Round>,
+    /// The rounds that wait for their date, earliest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub upcoming_rounds: Vec<Round>,
     /// The outages, oldest first. They are not serialized because they name customers.
     #[serde(skip)]
     pub outages: Vec<Outage>,
@@ -84,6 +87,11 @@ pub struct StoredState {
 }
 
 impl StoredState {
+    /// The running round, and then the upcoming ones.
+    pub fn unfinished_rounds(&self) -> impl Iterator<Item = &Round> {
+        self.round.iter().chain(&self.upcoming_rounds)
+    }
+
     pub fn vendor_entry(&self, case: CaseId) -> Option<&VendorEntry> {
         self.vendors.iter().find(|vendor| vendor.case == case).map(|vendor| &vendor.entry)
     }
@@ -162,6 +170,9 @@ pub struct TurnDecision {
     /// The calls of the script `pitlane-restore`, which follow the steps. They belong to no case.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub restore_calls: Vec<RestoreCall>,
+    /// The calls of the script `pitlane-work` that belong to no case. They follow the steps too.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub work_calls: Vec<WorkCall>,
     /// The power commands for BMCs, which precede the steps.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub power_calls: Vec<PowerCall>,

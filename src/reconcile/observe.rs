@@ -219,7 +219,8 @@ async fn observe_if_one_member_online(ports: &Ports, read_plan: &ReadPlan) -> Op
 }
 
 async fn read_customers(ports: &Ports, state: &StoredState) -> Seen<Arc<CustomerList>> {
-    let plans_a_round = state.round.as_ref().is_some_and(|round| round.latest_plan().is_none());
+    let plans_a_round =
+        state.unfinished_rounds().any(|round| round.latest_plan().is_none() || round.preparation.pass.is_some());
     let has_outage = state.outages.iter().any(|outage| outage.over_at.is_none());
     let needed = !state.cases.is_empty() || !state.requests.is_empty() || plans_a_round || has_outage;
     let Some(mailing) = ports.mailing.as_ref().filter(|_| needed) else { return Seen::NotAsked };

@@ -6,14 +6,15 @@ use futures::future::join_all;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{Observed, PveTask, ReadPlan};
 use pitlane_model::rounds::software::NodeSoftware;
-use pitlane_model::rounds::{Round, RoundFile};
+use pitlane_model::rounds::{Round, RoundFile, WorkCall};
 use pitlane_model::rules::Rules;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
 use pitlane_model::time::{Time, age_at};
+use tracing::warn;
 
 use super::observe::{SOURCE_TIMEOUT, observe_all, timed_out_reading};
-use super::{Ports, StoreCache};
+use super::{Ports, StoreCache, act};
 
 /// The maximum number of ssh processes per turn. Nodes beyond this limit are read in later turns.
 const SSH_CALLS_MAX: usize = 8;
@@ -52,6 +53,19 @@ async fn read_node_software(ports: &Ports, node: &NodeName) -> Seen<NodeSoftware
     }
 }
 
+/// Makes the calls of a committed decision. If one fails, the next turn sees that the node does not list the job, and
+/// sends it again.
+pub(crate) async fn make_work_calls(ports: &Ports, calls: &[WorkCall]) {
+    join_all(calls.iter().map(|call| make_work_call(ports, call))).await;
+}
+
+async fn make_work_call(ports: &Ports, WorkCall { node, id, job, not_after }: &WorkCall) {
+    let Some(helper) = &ports.helper else { return };
+    if let Some(Err(error)) = act::run_if_allowed(ports, *not_after, helper.begin_job(node, id, job)).await {
+        warn!("job {id} could not be started on {node}: {error}");
+    }
+}
+
 pub(super) async fn read_running_tasks(ports: &Ports, read_plan: &ReadPlan) -> Seen<Vec<PveTask>> {
     if !read_plan.running_tasks {
         return Seen::NotAsked;
@@ -69,11 +83,17 @@ pub(super) async fn preview_round_or_explain_mistake(
     store_cache: &StoreCache,
     file: &RoundFile,
 ) -> Result<Result<Round, String>, PortError> {
-    let mut state = StoredState { round: None, ..StoredState::clone(&*store_cache.load_state(ports).await?) };
+    let mut state = StoredState {
+        round: None,
+        upcoming_rounds: Vec::new(),
+        ..StoredState::clone(&*store_cache.load_state(ports).await?)
+    };
     let nothing = Observed::empty_at(Time::MIN);
     let mut seen = observe_all(ports, rules, &ReadPlan::default(), &state, &nothing).await?;
     seen.cluster_read_error().map_or(Ok(()), Err)?;
-    let mut round = match pitlane_decide::draft_round(file, "pitlane".into(), &state, &seen, rules) {
+    // A preview changes nothing, so it takes the package lists as they are.
+    let unrefreshed = RoundFile { refresh: false, ..file.clone() };
+    let mut round = match pitlane_decide::draft_round(&unrefreshed, "pitlane".into(), &state, &seen, rules) {
         Ok(round) => round,
         Err(wrong) => return Ok(Err(wrong)),
     };
@@ -84,7 +104,7 @@ pub(super) async fn preview_round_or_explain_mistake(
         state.round = Some(round.clone());
         seen = observe_all(ports, rules, &pitlane_decide::plan_reads(&state), &state, &seen).await?;
         round = match pitlane_decide::continue_planning(round, &state, &seen, rules) {
-            (round, Ok(())) => return Ok(Ok(Round { wait: None, ..round })),
+            (round, Ok(())) => return Ok(Ok(Round { wait: None, file: file.clone(), ..round })),
             (round, Err(wait)) if wait.needs_detailed_read() && passes_left > 0 => round,
             (round, Err(wait)) if wait.is_about_stale_reading() && passes_left > 0 => {
                 Round { wait: Some(wait), ..round }

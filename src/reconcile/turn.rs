@@ -83,6 +83,7 @@ impl Reconciler {
         self.make_power_calls(ports, &decision.power_calls).await;
         act::execute_steps(ports, &decision.steps).await;
         crate::restore_jobs::make_restore_calls(ports, &decision.restore_calls).await;
+        crate::rounds::make_work_calls(ports, &decision.work_calls).await;
         act::end_leaked_silences(ports, &decision.leaked).await;
     }
 

@@ -175,6 +175,7 @@ fn validate_names_and_return_free_text(kind: &RoundRequest) -> Result<&str, Http
         | RoundRequest::Resume { round, reason }
         | RoundRequest::Stop { round, reason } => (round, Vec::new(), reason),
         RoundRequest::Skip { round, node, reason } => (round, vec![node], reason),
+        RoundRequest::Reschedule { round, .. } | RoundRequest::Replan { round } => (round, Vec::new(), ""),
         RoundRequest::Again { round, node } => (round, vec![node], ""),
     };
     validate_round_name(round).map_err(HttpRefusal::Malformed)?;

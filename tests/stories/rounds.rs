@@ -90,7 +90,7 @@ impl StoryRunner {
         let (round, reason) = ("december".to_owned(), String::new());
         let kind = match *words {
             [how @ ("start" | "begin"), ref keys @ ..] => {
-                RoundRequest::Start { file: Box::new(build_round_file(keys)?), yes: how == "begin" }
+                RoundRequest::Start { file: Box::new(build_round_file(keys)?), yes: how == "begin", at: None }
             }
             ["approve"] => {
                 let hash = self

@@ -36,6 +36,15 @@ pub(crate) async fn start_job(
             name: validate_name_as_argument(name)?,
             hash: validate_hash(hash)?,
         },
+        HelperJob::Refresh => HelperVerb::Refresh { id: validate_name_as_argument(job_id)? },
+        HelperJob::InPlace { hash } => {
+            HelperVerb::InPlace { id: validate_name_as_argument(job_id)?, hash: validate_hash(hash)? }
+        }
+        HelperJob::Check { name, hash } => HelperVerb::Check {
+            id: validate_name_as_argument(job_id)?,
+            name: validate_name_as_argument(name)?,
+            hash: validate_hash(hash)?,
+        },
         HelperJob::Reboot => HelperVerb::Reboot { id: validate_name_as_argument(job_id)? },
     };
     run_work_verb_capturing_stdout(config, node, verb).await.map(drop)

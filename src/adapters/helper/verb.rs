@@ -28,6 +28,18 @@ pub(crate) enum HelperVerb<'a> {
     Reboot {
         id: &'a str,
     },
+    Refresh {
+        id: &'a str,
+    },
+    InPlace {
+        id: &'a str,
+        hash: &'a str,
+    },
+    Check {
+        id: &'a str,
+        name: &'a str,
+        hash: &'a str,
+    },
 }
 
 impl<'a> HelperVerb<'a> {
@@ -42,6 +54,9 @@ impl<'a> HelperVerb<'a> {
             Self::Upgrade { id, hash } => vec!["work-begin", id, "upgrade", hash],
             Self::Script { id, name, hash } => vec!["work-begin", id, "script", name, hash],
             Self::Reboot { id } => vec!["work-begin", id, "reboot"],
+            Self::Refresh { id } => vec!["work-begin", id, "refresh"],
+            Self::InPlace { id, hash } => vec!["work-begin", id, "in-place", hash],
+            Self::Check { id, name, hash } => vec!["work-begin", id, "check", name, hash],
         }
     }
 
@@ -49,7 +64,13 @@ impl<'a> HelperVerb<'a> {
     fn needs_work_script(self) -> bool {
         match self {
             Self::Show | Self::Maintenance(..) | Self::Noout(..) | Self::FailMgr(_) | Self::ListBackups(_) => false,
-            Self::ReadSoftware | Self::Upgrade { .. } | Self::Script { .. } | Self::Reboot { .. } => true,
+            Self::ReadSoftware
+            | Self::Upgrade { .. }
+            | Self::Script { .. }
+            | Self::Reboot { .. }
+            | Self::Refresh { .. }
+            | Self::InPlace { .. }
+            | Self::Check { .. } => true,
         }
     }
 
@@ -75,6 +96,9 @@ impl<'a> HelperVerb<'a> {
             HelperVerb::Upgrade { id: "ID", hash: "HASH" },
             HelperVerb::Script { id: "ID", name: "NAME", hash: "HASH" },
             HelperVerb::Reboot { id: "ID" },
+            HelperVerb::Refresh { id: "ID" },
+            HelperVerb::InPlace { id: "ID", hash: "HASH" },
+            HelperVerb::Check { id: "ID", name: "NAME", hash: "HASH" },
         ];
         let describe = |verb: HelperVerb| {
             let command = verb.to_args().join(" ");

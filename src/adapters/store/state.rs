@@ -77,6 +77,9 @@ pub(super) fn load_state(tx: &mut dyn SqlTransaction, now: Time) -> Result<(Stor
         return Err(StoreError::ThreadEnded);
     };
     let meta = MetaTable::from_rows(meta)?;
+    let (mut upcoming_rounds, mut running_rounds): (Vec<Round>, Vec<Round>) =
+        records::parse_records::<Round>(round)?.into_iter().partition(Round::is_upcoming);
+    upcoming_rounds.sort_by_key(|round| round.date.map(|date| date.begins));
     let state = StoredState {
         cases: cases::parse_cases_with_drain_starts(open)?.into_iter().map(|(case, _)| case).collect(),
         past: parse_closed_cases(closed)?,
@@ -91,7 +94,8 @@ pub(super) fn load_state(tx: &mut dyn SqlTransaction, now: Time) -> Result<(Stor
         maintenances: records::parse_records(records)?,
         letters: records::parse_records(records)?,
         answers: records::parse_records(records)?,
-        round: records::parse_records(round)?.pop(),
+        round: running_rounds.pop(),
+        upcoming_rounds,
         outages: records::parse_records(recovery)?,
         trials: records::parse_records(recovery)?,
         test_ledger: records::parse_records(recovery)?.pop().unwrap_or_default(),

@@ -58,14 +58,16 @@ pub(super) fn describe_round(round: &Round) -> Vec<String> {
     let nodes = format_count(round.nodes.len(), "node");
     let mut lines =
         vec![format_line("Reason", &format!("{} on {nodes}, asked by {}", round.file.describe_work(), round.by))];
-    if let Some(offer) = round.plan.pending_offer().filter(|_| !round.status.has_ended()) {
-        let date = match &round.file.when {
-            Some(calendar) => format!("once it is approved, whenever calendar {calendar} is open"),
-            None => "as soon as it is approved, node after node".to_owned(),
+    let is_shown = round.is_upcoming() || (round.plan.pending_offer().is_some() && !round.status.has_ended());
+    if let Some(plan) = round.latest_plan().filter(|_| is_shown) {
+        let date = match (round.date, &round.file.when) {
+            (Some(date), _) => format_timestamp(date.begins),
+            (None, Some(calendar)) => format!("once it is approved, whenever calendar {calendar} is open"),
+            (None, None) => "as soon as it is approved, node after node".to_owned(),
         };
         lines.push(format_line("Date", &date));
-        lines.push(format_line("Effect", &offer.plan.downtime.describe_downtime()));
-        lines.extend(format_warnings(&offer.plan.warnings));
+        lines.push(format_line("Effect", &plan.downtime.describe_downtime()));
+        lines.extend(format_warnings(&plan.warnings));
     }
     lines
 }

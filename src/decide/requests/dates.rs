@@ -13,7 +13,7 @@ use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
 /// A date further ahead than this is taken for a mistyped year.
-const MAX_LEAD_TIME: Period = Period::hours(180 * 24);
+pub(crate) const MAX_LEAD_TIME: Period = Period::hours(180 * 24);
 const MAX_WORK_DURATION: Period = Period::hours(30 * 24);
 
 /// Validates a requested date. `case` is the node's open case, if any.

@@ -11,7 +11,7 @@ use pitlane_model::rules::AutomationMode;
 use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::round_turn::RoundContext;
-use super::{software_checks, versions};
+use super::{software_checks, standing_approval, versions};
 use crate::preflight::next_opening_and_wait;
 use crate::requests::MANUAL_POLICY;
 use crate::schedule::time_until_scheduled_date;
@@ -54,13 +54,7 @@ pub(crate) fn ensure_no_other_case_has_priority(
 /// it an emergency.
 pub(crate) fn ensure_node_may_begin_now(turn: &RoundContext, node: &NodeName, case: Option<&Case>) -> Result<(), Wait> {
     let (round, view) = (&turn.round, turn.view);
-    let policy = view
-        .rules
-        .find_policy(&MANUAL_POLICY.into())
-        .ok_or_else(|| Wait::PolicyGone { policy: MANUAL_POLICY.into() })?;
-    if view.rules.effective_mode(policy) == AutomationMode::Observe {
-        return Err(Wait::ObserveOnly);
-    }
+    ensure_mode_allows_work(view)?;
     if let Some(until) = round.first_soak_end().filter(|until| *until > view.now) {
         return Err(Wait::FirstSoak { until });
     }
@@ -76,6 +70,14 @@ pub(crate) fn ensure_node_may_begin_now(turn: &RoundContext, node: &NodeName, ca
         None if case.is_some() && !is_clock_trusted(view) => Err(Wait::ClocksDisagree),
         None => Ok(()),
     }
+}
+
+pub(crate) fn ensure_mode_allows_work(view: &DecisionView) -> Result<(), Wait> {
+    let policy = view
+        .rules
+        .find_policy(&MANUAL_POLICY.into())
+        .ok_or_else(|| Wait::PolicyGone { policy: MANUAL_POLICY.into() })?;
+    if view.rules.effective_mode(policy) == AutomationMode::Observe { Err(Wait::ObserveOnly) } else { Ok(()) }
 }
 
 fn time_needed_for_node(round: &Round, node: &NodeName) -> std::time::Duration {
@@ -132,6 +134,10 @@ pub(crate) fn ensure_software_fits_approved_plan<'a>(
         turn.round.plan.adopt_changed_plan();
         turn.record_event(JournalEvent::RoundTakesPackages { round: turn.round_name(), news: differences.clone() });
     }
+    let differences = match standing_approval::approve_if_covered(turn) {
+        Some(beyond) => format!("{differences}; {beyond}"),
+        None => differences,
+    };
     turn.ensure_no_plan_awaits_approval(differences).map(|()| software)
 }
 
@@ -142,7 +148,10 @@ fn node_unfit_wait(round: &Round, node: &NodeName, reason: String) -> Wait {
 /// Derives an approval of a node's drain plan from the approval of its round. Returns `None` if the plan causes a kind
 /// of downtime that was not approved for the round.
 pub(crate) fn approval_from_round(case: &Case, plan: &Plan, view: &DecisionView) -> Option<PlanApproval> {
-    let approved = view.state.round.as_ref().filter(|_| case.belongs_to_round())?.plan.approved_plan()?;
-    let covered = approved.plan.downtime.covers_downtime(&PlannedDowntime::from_plan(plan, view.cluster().ok()));
+    let round = view.state.round.as_ref().filter(|_| case.belongs_to_round())?;
+    let approved = round.plan.approved_plan()?;
+    let covered = PlannedDowntime::from_plan(plan, view.cluster().ok()).0.into_iter().all(|(guest, kind)| {
+        approved.plan.downtime.covers_guest(guest, kind) || standing_approval::covers_downtime(round, kind)
+    });
     covered.then(|| PlanApproval { hash: plan.approval_hash(), ..approved.approval.clone() })
 }

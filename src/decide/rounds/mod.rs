@@ -4,6 +4,7 @@
 //! A round opens one case at a time. That case is checked, drained, proved and given back like any other;
 //! `working` installs and reboots.
 
+mod dates;
 mod gate;
 pub(crate) mod notices;
 mod obstacles;
@@ -11,11 +12,15 @@ mod outcome;
 mod overdue;
 mod own_case;
 mod planning;
+mod preparation;
 mod read_plan;
+mod refresh;
 mod requests;
 mod restarts;
+mod round_set;
 mod round_turn;
 mod software_checks;
+mod standing_approval;
 mod versions;
 pub(crate) mod working;
 
@@ -31,6 +36,7 @@ use pitlane_model::wait::{ReadingSource, Wait};
 pub use planning::{continue_planning, draft_round};
 pub(super) use read_plan::plan_round_reads;
 pub(super) use requests::apply_round_request;
+pub(super) use round_set::RoundSet;
 pub(super) use round_turn::RoundContext;
 pub(super) use software_checks::outdated_osds_reason;
 
@@ -39,7 +45,7 @@ use super::turn::CaseContext;
 use super::view::unread_source_wait;
 
 /// Opens the round's next case, or holds back the open one. Call it before the cases are decided.
-pub(super) fn advance_round<'a>(turn: &mut RoundContext<'a>, cases: &mut Vec<CaseContext<'a>>, next_case_id: &mut u64) {
+fn advance_round<'a>(turn: &mut RoundContext<'a>, cases: &mut Vec<CaseContext<'a>>, next_case_id: &mut u64) {
     let own = cases.iter().position(|case| case.case.belongs_to_round());
     outcome::halt_on_cluster_changes(turn, cases);
     let result = match own {
@@ -62,15 +68,15 @@ fn open_next_case<'a>(
         turn.end_round(RoundEnding::Stopped);
         return Ok(());
     }
-    if turn.round.latest_plan().is_none() {
-        planning::plan_round(turn)?;
-        if turn.round.status.has_ended() {
-            return Ok(());
-        }
-        if turn.round.yes {
-            turn.record_approval(turn.round.by.clone());
-        }
+    dates::end_if_date_is_missed(turn);
+    dates::postpone_if_date_lies_ahead(turn);
+    if turn.round.latest_plan().is_none() && !turn.round.is_upcoming() && !turn.round.status.has_ended() {
+        make_first_plan(turn)?;
     }
+    if turn.round.status.has_ended() {
+        return Ok(());
+    }
+    dates::ensure_date_has_come(turn)?;
     gate::ensure_not_halted(&turn.round)?;
     if !turn.round.plan.was_approved() {
         return turn.ensure_no_plan_awaits_approval(String::new());
@@ -101,6 +107,17 @@ fn open_next_case<'a>(
         *next_case_id += 1;
         return Ok(());
     }
+}
+
+fn make_first_plan(turn: &mut RoundContext) -> Result<(), Wait> {
+    if turn.round.is_planned_in_passes() {
+        return preparation::keep_plan_current(turn);
+    }
+    planning::plan_round(turn)?;
+    if turn.round.yes && !turn.round.status.has_ended() {
+        turn.record_approval(turn.round.by.clone());
+    }
+    Ok(())
 }
 
 fn open_round_case<'a>(turn: &mut RoundContext<'a>, node: &NodeName, work: NodeWork, id: CaseId) -> CaseContext<'a> {

@@ -5,7 +5,7 @@ use pitlane_model::case::Case;
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
-use pitlane_model::rounds::NodeWork;
+use pitlane_model::rounds::{NodeWork, RoundEvent};
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_count;
 use pitlane_model::wait::Wait;
@@ -34,6 +34,7 @@ pub(crate) fn round_notice(event: &JournalEvent) -> Option<NoticeText> {
         JournalEvent::RoundRefused { round, .. } => {
             ("has changed nothing.", format!("fix what pitlane round show {round} names, and start it again"))
         }
+        JournalEvent::RoundNoted { round, what } => consequence_and_advice(round, what)?,
         JournalEvent::RoundOver { round, .. } => {
             ("has nothing left to undo.", format!("nothing; pitlane round report {round}"))
         }
@@ -45,11 +46,37 @@ pub(crate) fn round_notice(event: &JournalEvent) -> Option<NoticeText> {
     Some(notice_text(urgency, &short_hash(&subject), title, does, todo))
 }
 
+/// What pitlane does after this event, and what the reader can do; `None` if the event is not notified.
+fn consequence_and_advice(round: &str, event: &RoundEvent) -> Option<(&'static str, String)> {
+    Some(match event {
+        RoundEvent::ApprovedBySchedule { .. } => (
+            "carries out this plan without a further question.",
+            format!(
+                "nothing; to read it: pitlane round show {round}; to call it off: pitlane round stop {round} --reason WHY"
+            ),
+        ),
+        RoundEvent::StillUnapproved { .. } => (
+            "leaves this date out unless the plan is approved.",
+            format!("read the plan and approve it: pitlane round show {round}"),
+        ),
+        RoundEvent::DateMissed { .. } => (
+            "does not make it up.",
+            "fix the cause; then wait for the next date, or start a rolling update by hand: pitlane round start FILE"
+                .to_owned(),
+        ),
+        RoundEvent::Rescheduled { .. }
+        | RoundEvent::ReplanRequested { .. }
+        | RoundEvent::NothingToDo { .. }
+        | RoundEvent::StandingApprovalEnded { .. } => return None,
+    })
+}
+
 /// The text whose hash is part of a notification's id. Nobody reads it. Ids are stored and sent as idempotency keys, so
 /// this text must not change when the title is reworded.
 fn notification_subject(event: &JournalEvent) -> Option<String> {
     let sentence = match event {
         JournalEvent::RoundWaits { wait, .. } => return Some(wait.deduplication_key()),
+        JournalEvent::RoundNoted { what, .. } => what.notification_subject(),
         JournalEvent::RoundHalted { round, why } => format!("Round {round} halts: {why}"),
         JournalEvent::RoundRefused { round, why } => format!("Round {round} is refused: {why}"),
         JournalEvent::NodeDownAgain { round, node } => format!("{node} went down after its work in round {round}"),

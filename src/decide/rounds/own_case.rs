@@ -9,7 +9,7 @@ use pitlane_model::rules::{AutomationMode, FaultResponse};
 use pitlane_model::wait::Wait;
 
 use super::round_turn::RoundContext;
-use super::{gate, versions};
+use super::{dates, gate, versions};
 use crate::requests::abort_case;
 use crate::schedule::confirming_policy;
 use crate::turn::CaseContext;
@@ -33,6 +33,10 @@ pub(crate) fn continue_or_withdraw_round_case(
             &mut cases[round_case_index],
             if faulty { "the node has an alert, which goes first" } else { "its rolling update was stopped" },
         );
+        return Ok(());
+    }
+    if let Some(reason) = dates::reason_to_withdraw_case(turn, case) {
+        withdraw_case(&mut cases[round_case_index], reason);
         return Ok(());
     }
     gate::ensure_not_halted(&turn.round)?;

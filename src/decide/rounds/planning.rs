@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName, Person};
 use pitlane_model::observed::Observed;
+use pitlane_model::plan::PlanEffect;
 use pitlane_model::rounds::software::{NodeSoftware, PROXMOX_PACKAGE};
 use pitlane_model::rounds::{
     PlannedDowntime, Round, RoundEnding, RoundFile, RoundNode, RoundNodePlan, RoundNodeState, RoundPlan,
@@ -94,6 +95,9 @@ pub fn draft_round(
         wait: None,
         known_faults: BTreeSet::new(),
         journal: Vec::new(),
+        date: None,
+        preparation: Default::default(),
+        schedule: None,
     })
 }
 
@@ -152,6 +156,7 @@ pub(super) fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
             warnings.add_messages(node, of_verdict);
             refusals.add_messages(node, std::mem::take(&mut own.refusals));
             plan.downtime.0.extend(&own.downtime.0);
+            plan.reboots |= own.reboot.is_some();
         }
     }
     plan.warnings.extend(obstacles::obstacle_warnings(round, view));
@@ -195,6 +200,7 @@ fn plan_node_drain(node: &NodeName, view: &DecisionView) -> Result<RoundNodePlan
         guests: plan.moves.len() + plan.ha.len(),
         move_secs: plan.forecast.map_or(0, |forecast| forecast.secs),
         downtime: PlannedDowntime::from_plan(&plan, Some(cluster)),
+        effect: Some(PlanEffect::from_plan(&plan, Some(cluster))),
         runs_pitlane: own.is_some(),
         needs_announcement: obstacles::needs_announcement(&plan, view),
         start_at_boot: plan.stays.keys().copied().filter(starts).collect(),
@@ -220,6 +226,8 @@ fn plan_work_common_to_all_nodes(
         plan.script = file.script.as_ref().and_then(|name| software.scripts.get(name).cloned()).or(plan.script);
         if let Some(upgrade) = software_checks::pending_upgrade(file, software) {
             plan.packages.extend(upgrade.installs.clone());
+            let replaced = software.packages.iter().filter(|(name, _)| upgrade.installs.contains_key(*name));
+            plan.installed.extend(replaced.map(|(name, version)| (name.clone(), version.clone())));
             plan.removals.extend(upgrade.removals.clone());
         }
     }

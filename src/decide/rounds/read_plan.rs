@@ -3,7 +3,7 @@
 
 use pitlane_model::case::Phase;
 use pitlane_model::observed::ReadPlan;
-use pitlane_model::rounds::WorkStage;
+use pitlane_model::rounds::{Round, WorkStage};
 use pitlane_model::state::StoredState;
 use pitlane_model::time::Period;
 use pitlane_model::wait::Wait;
@@ -18,20 +18,30 @@ const MAX_AGE_CASE_OPEN: Period = Period::mins(1);
 const MAX_AGE_WORKING: Period = Period::secs(0);
 
 pub(crate) fn plan_round_reads(state: &StoredState, read_plan: &mut ReadPlan) {
-    let Some(round) = &state.round else { return };
-    if round.latest_plan().is_none() {
-        read_plan.software.extend(round.remaining_nodes().map(|entry| (entry.node.clone(), MAX_AGE_PLANNING)));
-        // If the last reading was stale, read only one node at a time. On a slow cluster, reading several nodes takes
-        // so long that the result is already stale.
-        let at_once = if round.wait.as_ref().is_some_and(Wait::is_about_stale_reading) { 1 } else { NODES_PER_READ };
-        let unplanned = round.remaining_nodes().filter(|entry| entry.plan.is_none()).take(at_once);
-        read_plan.nodes.extend(unplanned.map(|entry| entry.node.clone()));
-        // Make sure that at least one node is surveyed. A single survey is enough to learn the versions of all members.
-        read_plan.surveys.extend(
-            read_plan.nodes.iter().cloned().chain(round.remaining_nodes().take(1).map(|entry| entry.node.clone())),
-        );
-        return;
+    for draft in state.unfinished_rounds().filter_map(Round::draft_being_planned) {
+        plan_reads_for_planning(&draft, read_plan);
     }
+    let refreshing = state.unfinished_rounds().flat_map(|round| round.preparation.refreshing_nodes());
+    read_plan.software.extend(refreshing.map(|node| (node.clone(), MAX_AGE_WORKING)));
+    if let Some(round) = state.round.as_ref().filter(|round| round.latest_plan().is_some()) {
+        plan_reads_for_work(round, state, read_plan);
+    }
+}
+
+fn plan_reads_for_planning(round: &Round, read_plan: &mut ReadPlan) {
+    read_plan.software.extend(round.remaining_nodes().map(|entry| (entry.node.clone(), MAX_AGE_PLANNING)));
+    // If the last reading was stale, read only one node at a time. On a slow cluster, reading several nodes takes
+    // so long that the result is already stale.
+    let at_once = if round.wait.as_ref().is_some_and(Wait::is_about_stale_reading) { 1 } else { NODES_PER_READ };
+    let unplanned = round.remaining_nodes().filter(|entry| entry.plan.is_none()).take(at_once);
+    read_plan.nodes.extend(unplanned.map(|entry| entry.node.clone()));
+    // Make sure that at least one node is surveyed. A single survey is enough to learn the versions of all members.
+    read_plan
+        .surveys
+        .extend(read_plan.nodes.iter().cloned().chain(round.remaining_nodes().take(1).map(|entry| entry.node.clone())));
+}
+
+fn plan_reads_for_work(round: &Round, state: &StoredState, read_plan: &mut ReadPlan) {
     let Some((case, work)) = state.cases.iter().find_map(|case| Some((case, case.work.as_ref()?))) else {
         let next = round.remaining_nodes().next().filter(|_| round.plan.was_approved() && !round.status.is_halted());
         return read_plan.software.extend(next.map(|entry| (entry.node.clone(), MAX_AGE_WAITING)));

@@ -3,13 +3,17 @@
 use pitlane_model::case::{CaseCancellation, Phase};
 use pitlane_model::ids::{NodeName, Person, PlanHash};
 use pitlane_model::journal::JournalEvent;
-use pitlane_model::rounds::{Round, RoundFile, RoundNodeState, RoundRequest, WorkStage};
+use pitlane_model::rounds::{
+    Round, RoundDate, RoundEvent, RoundFile, RoundNodeState, RoundRequest, ScheduleOrigin, WorkStage,
+};
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::text::words::{format_list, format_reason_as_suffix};
 use pitlane_model::wait::Wait;
 
 use super::planning::draft_round;
+use super::round_set::RoundSet;
 use super::round_turn::RoundContext;
+use super::{dates, preparation};
 use crate::requests::{MANUAL_POLICY, abort_case};
 use crate::second_person::ensure_other_person;
 use crate::turn::CaseContext;
@@ -22,22 +26,28 @@ use crate::view::DecisionView;
 pub(crate) fn apply_round_request<'a>(
     kind: &RoundRequest,
     operator: &Person,
-    current_round: &mut Option<RoundContext<'a>>,
+    rounds: &mut RoundSet<'a>,
     cases: &mut [CaseContext],
     view: &'a DecisionView<'a>,
 ) -> Result<(), String> {
     let cancel = |reason: &str| CaseCancellation { by: operator.clone(), at: view.now, reason: reason.to_owned() };
     match kind {
-        RoundRequest::Start { file, yes } => {
-            *current_round = Some(start_round(file, *yes, operator, current_round.as_ref(), view)?)
+        RoundRequest::Start { file, yes, at } => {
+            let date = at.map(|at| dates::validate_round_date(file, at, view)).transpose()?;
+            add_round(RoundStart { file, by: operator.clone(), yes: *yes, date, schedule: None }, rounds, view)?;
         }
-        RoundRequest::Approve { round, hash } => {
-            approve_round(find_running_round(round, current_round)?, operator, hash)?
+        RoundRequest::Reschedule { round, at } => {
+            let turn = rounds.find_by_name(round)?;
+            let own_case = turn.round.current_case(&view.state.cases);
+            dates::reschedule_round(turn, *at, operator, own_case)?;
         }
-        RoundRequest::Pause { round, reason } => find_running_round(round, current_round)?
+        RoundRequest::Replan { round } => replan_round(rounds.find_by_name(round)?, operator)?,
+        RoundRequest::Approve { round, hash } => approve_round(rounds.find_by_name(round)?, operator, hash)?,
+        RoundRequest::Pause { round, reason } => rounds
+            .find_by_name(round)?
             .halt_round(format!("paused by {operator}{}", format_reason_as_suffix(reason)), None),
         RoundRequest::Resume { round, reason } => {
-            let turn = find_running_round(round, current_round)?;
+            let turn = rounds.find_by_name(round)?;
             if !turn.round.status.is_halted() {
                 return Err(format!(
                     "rolling update {round} is not halted; pitlane round show tells what it waits for"
@@ -51,7 +61,7 @@ pub(crate) fn apply_round_request<'a>(
             });
         }
         RoundRequest::Stop { round, reason } => {
-            let turn = find_running_round(round, current_round)?;
+            let turn = rounds.find_by_name(round)?;
             turn.round.status.request_stop(cancel(reason));
             turn.record_event(JournalEvent::RoundStops {
                 round: turn.round_name(),
@@ -60,23 +70,47 @@ pub(crate) fn apply_round_request<'a>(
             });
         }
         RoundRequest::Skip { round, node, reason } => {
-            skip_node(find_running_round(round, current_round)?, node, cancel(reason), find_round_case(node, cases))?
+            let turn = rounds.find_by_name(round)?;
+            let case = find_round_case(&turn.round, node, cases);
+            skip_node(turn, node, cancel(reason), case)?
         }
         RoundRequest::Again { round, node } => {
-            retry_node(find_running_round(round, current_round)?, node, operator, find_round_case(node, cases))?
+            let turn = rounds.find_by_name(round)?;
+            let case = find_round_case(&turn.round, node, cases);
+            retry_node(turn, node, operator, case)?
         }
     }
     Ok(())
 }
 
-fn start_round<'a>(
+/// Starts the round for one date of a schedule.
+///
+/// # Errors
+/// Why the round cannot be started in this turn.
+#[allow(dead_code)]
+pub(crate) fn start_dated_round<'a>(
     file: &RoundFile,
-    is_preapproved: bool,
-    operator: &Person,
-    current_round: Option<&RoundContext>,
+    date: RoundDate,
+    schedule: ScheduleOrigin,
+    rounds: &mut RoundSet<'a>,
     view: &'a DecisionView<'a>,
-) -> Result<RoundContext<'a>, String> {
-    if let Some(name) = current_round.map(RoundContext::round_name) {
+) -> Result<(), String> {
+    let by = schedule.acting_person();
+    add_round(RoundStart { file, by, yes: false, date: Some(date), schedule: Some(schedule) }, rounds, view)
+}
+
+struct RoundStart<'f> {
+    file: &'f RoundFile,
+    by: Person,
+    yes: bool,
+    date: Option<RoundDate>,
+    schedule: Option<ScheduleOrigin>,
+}
+
+fn add_round<'a>(start: RoundStart, rounds: &mut RoundSet<'a>, view: &'a DecisionView<'a>) -> Result<(), String> {
+    let RoundStart { file, by, yes, date, schedule } = start;
+    let running = rounds.running.as_ref().filter(|_| date.is_none()).map(RoundContext::round_name);
+    if let Some(name) = running.or_else(|| rounds.find_by_name(&file.round).ok().map(|turn| turn.round_name())) {
         return Err(format!(
             "rolling update {name} is not over; wait for it, or pitlane round stop {name} --reason WHY"
         ));
@@ -88,16 +122,32 @@ fn start_round<'a>(
     {
         return Err(format!("{}; pitlane round plan shows what would be done", Wait::ObserveOnly));
     }
-    let round = draft_round(file, operator.clone(), view.state, view.seen, view.rules)?;
+    let round = draft_round(file, by.clone(), view.state, view.seen, view.rules)?;
     let started = JournalEvent::RoundStarted {
         round: file.round.clone(),
-        by: operator.clone(),
+        by,
         work: file.describe_work(),
         nodes: round.nodes.len(),
     };
-    let mut turn = RoundContext::new(view, Round { yes: is_preapproved, ..round });
+    let mut turn = RoundContext::new(view, Round { yes, date, schedule, ..round });
     turn.record_event(started);
-    Ok(turn)
+    match date {
+        Some(_) => rounds.upcoming.push(turn),
+        None => rounds.running = Some(turn),
+    }
+    Ok(())
+}
+
+fn replan_round(turn: &mut RoundContext, operator: &Person) -> Result<(), String> {
+    if !turn.round.is_upcoming() {
+        let name = turn.round_name();
+        return Err(format!(
+            "rolling update {name} does not wait for a date; for a new plan, stop it and start it again"
+        ));
+    }
+    preparation::begin_pass(turn);
+    turn.note_event(RoundEvent::ReplanRequested { by: operator.clone() });
+    Ok(())
 }
 
 fn approve_round(turn: &mut RoundContext, operator: &Person, hash: &PlanHash) -> Result<(), String> {
@@ -191,18 +241,12 @@ fn node_state(turn: &RoundContext, node: &NodeName) -> Result<RoundNodeState, St
     })
 }
 
-fn find_running_round<'t, 'a>(
-    name: &str,
-    current_round: &'t mut Option<RoundContext<'a>>,
-) -> Result<&'t mut RoundContext<'a>, String> {
-    let turn = current_round.as_mut().ok_or("no rolling update is running; pitlane round start FILE begins one")?;
-    if turn.round.has_name_or_key(name) {
-        Ok(turn)
-    } else {
-        Err(format!("rolling update {name} is not running; {} is", turn.round_name()))
-    }
-}
-
-fn find_round_case<'t, 'a>(node: &NodeName, cases: &'t mut [CaseContext<'a>]) -> Option<&'t mut CaseContext<'a>> {
-    cases.iter_mut().find(|context| &context.case.node == node && context.case.belongs_to_round())
+fn find_round_case<'t, 'a>(
+    round: &Round,
+    node: &NodeName,
+    cases: &'t mut [CaseContext<'a>],
+) -> Option<&'t mut CaseContext<'a>> {
+    cases
+        .iter_mut()
+        .find(|context| &context.case.node == node && context.case.belongs_to_round() && !round.is_upcoming())
 }

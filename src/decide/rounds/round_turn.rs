@@ -6,8 +6,11 @@ use pitlane_model::ids::{NodeName, Person};
 use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::record::Record as _;
 use pitlane_model::report::{LINES_MAX, TimelineEntry};
-use pitlane_model::rounds::{Round, RoundEnd, RoundEnding, RoundNodeState};
+use pitlane_model::rounds::{
+    HelperJob, Round, RoundEnd, RoundEnding, RoundEvent, RoundNodeState, RoundWaitReason, WorkCall,
+};
 use pitlane_model::state::TurnDecision;
+use pitlane_model::time::time_after;
 use pitlane_model::wait::Wait;
 
 use crate::notices;
@@ -19,11 +22,12 @@ pub(crate) struct RoundContext<'a> {
     pub view: &'a DecisionView<'a>,
     pub round: Round,
     events: Vec<JournalEvent>,
+    calls: Vec<WorkCall>,
 }
 
 impl<'a> RoundContext<'a> {
     pub(crate) fn new(view: &'a DecisionView<'a>, round: Round) -> Self {
-        Self { view, round, events: Vec::new() }
+        Self { view, round, events: Vec::new(), calls: Vec::new() }
     }
 
     pub(crate) fn round_name(&self) -> String {
@@ -34,11 +38,29 @@ impl<'a> RoundContext<'a> {
         self.events.push(event);
     }
 
+    pub(crate) fn note_event(&mut self, what: RoundEvent) {
+        self.record_event(JournalEvent::RoundNoted { round: self.round_name(), what });
+    }
+
+    pub(crate) fn waiting_for(&self, reason: RoundWaitReason) -> Wait {
+        Wait::RoundWaiting { round: self.round_name(), reason }
+    }
+
+    /// Starts a job without a case, once this turn is committed. A node runs each ID once, so it may be sent again.
+    pub(crate) fn send_job(&mut self, node: &NodeName, id: &str, job: HelperJob) {
+        let not_after = time_after(self.view.now, self.view.rules.limits.step_for.0);
+        self.calls.push(WorkCall { node: node.clone(), id: id.to_owned(), job, not_after });
+    }
+
     /// Stores what the round waits for, and writes a journal entry if the reason is new.
     pub(crate) fn set_wait(&mut self, wait: Option<Wait>) {
         let wait = super::gate::ensure_not_halted(&self.round).err().or(wait);
         let wait = wait.filter(|wait| !self.round.status.has_ended() && !wait.needs_detailed_read());
         if wait.as_ref().map(Wait::deduplication_key) == self.round.wait.as_ref().map(Wait::deduplication_key) {
+            // The reason is not journaled again, but its details may have changed.
+            if matches!(wait, Some(Wait::RoundWaiting { .. })) {
+                self.round.wait = wait;
+            }
             return;
         }
         self.round.wait.clone_from(&wait);
@@ -68,10 +90,13 @@ impl<'a> RoundContext<'a> {
     pub(crate) fn end_round(&mut self, ending: RoundEnding) {
         let round = &mut self.round;
         round.end_with(RoundEnd { at: self.view.now, how: ending });
+        round.preparation.pass = None;
         let (name, done, nodes) = (round.name().to_owned(), round.completion_times().len(), round.nodes.len());
         let refusals = round.latest_plan().map(|plan| plan.refusals.join(". Also: "));
         self.record_event(match ending {
             RoundEnding::Refused => JournalEvent::RoundRefused { round: name, why: refusals.unwrap_or_default() },
+            // The entry that says why has been written.
+            RoundEnding::Missed => return,
             _ => JournalEvent::RoundOver { round: name, done, nodes },
         });
     }
@@ -120,7 +145,7 @@ impl<'a> RoundContext<'a> {
 
     /// Writes the events recorded so far to the journal, and sends their notices.
     pub(crate) fn flush_events(&mut self, decision: &mut TurnDecision) {
-        let Self { view, round, events } = self;
+        let Self { view, round, events, .. } = self;
         for what in events.drain(..) {
             notices::add_round_notice(round, &what, view, decision);
             round.journal.push(TimelineEntry { at: view.now, text: what.to_string() });
@@ -132,9 +157,11 @@ impl<'a> RoundContext<'a> {
     /// Adds the round's changes to the decision. Returns `true` if the next turn should come soon.
     pub(crate) fn finish_turn_and_report_if_busy(mut self, decision: &mut TurnDecision) -> bool {
         self.flush_events(decision);
-        if self.view.state.round.as_ref() != Some(&self.round) {
+        if !self.view.state.unfinished_rounds().any(|stored| *stored == self.round) {
             decision.records.push(self.round.to_write());
         }
-        !self.round.status.has_ended() && self.round.wait.is_none()
+        decision.work_calls.append(&mut self.calls);
+        let is_refreshing = self.round.wait == Some(self.waiting_for(RoundWaitReason::PackageLists));
+        !self.round.status.has_ended() && (self.round.wait.is_none() || is_refreshing)
     }
 }

@@ -14,6 +14,7 @@ use crate::observed::{LocateTarget, PartKey, PartSource};
 use crate::plan::MoveMethod;
 use crate::rates::DrainTimes;
 use crate::recovery::{ExecutionEvent, FailbackEvent, GuestOutcome, RestoreTest, RestoreTestEvent, VendorEntry};
+use crate::rounds::RoundEvent;
 use crate::rules::ProofCheck;
 use crate::time::{Period, Time};
 use crate::wait::Wait;
@@ -358,6 +359,8 @@ pub enum JournalEvent {
     RoundTakesPackages { round: String, news: String },
     #[serde(rename = "round-waits")]
     RoundWaits { round: String, wait: Wait },
+    #[serde(rename = "round-noted")]
+    RoundNoted { round: String, what: RoundEvent },
     #[serde(rename = "round-halted")]
     RoundHalted { round: String, why: String },
     #[serde(rename = "round-resumed")]

@@ -459,6 +459,7 @@ impl fmt::Display for JournalEvent {
             | Self::RoundApproved { .. }
             | Self::RoundTakesPackages { .. }
             | Self::RoundWaits { .. }
+            | Self::RoundNoted { .. }
             | Self::RoundHalted { .. }
             | Self::RoundResumed { .. }
             | Self::RoundStops { .. }

@@ -20,6 +20,7 @@ impl JournalEvent {
                 write!(f, "Rolling update {round} continues with other packages: {news}.")
             }
             Self::RoundWaits { round, wait } => write!(f, "Rolling update {round} waits: {wait}."),
+            Self::RoundNoted { round, what } => write!(f, "Rolling update {round} {what}."),
             Self::RoundHalted { round, why } => write!(f, "Rolling update {round} halts: {why}."),
             Self::RoundResumed { round, by, reason } => {
                 write!(f, "{by} resumes rolling update {round}{}.", format_reason_as_suffix(reason))

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::ids::{CalendarName, NodeName};
+use crate::ids::{CalendarName, ClusterName, NodeName};
 use crate::time::Period;
 
 const NAME_MAX: usize = 40;
@@ -52,6 +52,31 @@ pub struct RoundFile {
     /// How many nodes are updated at a time. Only 1 is supported.
     #[serde(default = "default_parallel_node_count")]
     pub at_once: usize,
+    // The keys below are serialized only if they are set, because the file is part of the hash that people approve.
+    /// For `work: upgrade`: refresh the package lists on every node before the plan is made.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub refresh: bool,
+    /// For `work: upgrade`: update a node without a drain if it needs no reboot and nothing restarts that guests depend on.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub in_place: bool,
+    /// The name of your own check, a script on every node. It must pass before a node leaves and before the next one does.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub check: Option<String>,
+    /// In a fleet: begin only when another cluster has run the same packages for some time.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub after: Option<FleetPrecedent>,
+}
+
+/// Another cluster of the fleet that has to run the packages first.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "After")]
+pub struct FleetPrecedent {
+    /// The other cluster's name.
+    pub cluster: ClusterName,
+    /// How long it must have run them.
+    #[serde(rename = "for")]
+    pub duration: Period,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -131,6 +156,10 @@ impl RoundFile {
             back_within: default_reboot_timeout(),
             stop_on: default_stop_conditions(),
             at_once: default_parallel_node_count(),
+            refresh: false,
+            in_place: false,
+            check: None,
+            after: None,
         }
     }
 
@@ -161,10 +190,15 @@ impl RoundFile {
     /// The keys whose values are invalid or inconsistent, each with a remedy.
     pub fn invalid_keys_with_remedies(&self) -> Vec<(&'static str, &'static str)> {
         const NAME: &str = "write a name of up to 40 letters, digits, dots and dashes";
-        let scripted = self.work == RoundWork::Script;
+        const ONLY_UPGRADES: &str = "this key is about packages; write work: upgrade, or take it out";
+        let (scripted, upgrades) = (self.work == RoundWork::Script, self.work == RoundWork::Upgrade);
         let rules = [
             (!is_valid_name(&self.round, NAME_MAX), "round", NAME),
             (self.script.as_ref().is_some_and(|name| !is_valid_name(name, NAME_MAX)), "script", NAME),
+            (self.check.as_ref().is_some_and(|name| !is_valid_name(name, NAME_MAX)), "check", NAME),
+            (self.refresh && !upgrades, "refresh", ONLY_UPGRADES),
+            (self.in_place && !upgrades, "in_place", ONLY_UPGRADES),
+            (self.after.is_some() && !upgrades, "after", ONLY_UPGRADES),
             (scripted && self.script.is_none(), "work", "which script? add script: NAME"),
             (!scripted && self.script.is_some(), "script", "write work: script, or take it out"),
             (

@@ -1,29 +1,39 @@
 //! A round (rolling update) is a series of cases, one per node, in which the node's helper does the work instead of a
 //! technician.
 
+mod date;
+mod event;
 mod file;
 mod forecast;
 mod plan;
 mod plan_state;
 mod report;
 pub mod software;
+mod standing_approval;
 mod status;
 mod stored;
 mod view;
+mod wait_reason;
 mod waiting;
 mod work;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub use file::{AllNodes, FirstNodes, NodeSelection, RebootMode, RoundFile, RoundWork, StopOn, validate_round_name};
+pub use date::{PlanningPass, RoundDate, RoundPreparation};
+pub use event::RoundEvent;
+pub use file::{
+    AllNodes, FirstNodes, FleetPrecedent, NodeSelection, RebootMode, RoundFile, RoundWork, StopOn, validate_round_name,
+};
 pub use plan::{DowntimeKind, PlannedDowntime, RoundNodePlan, RoundPlan};
 pub use plan_state::{ApprovedRoundPlan, PlanOffer, RoundPlanState};
 pub use report::RoundReport;
 use serde::{Deserialize, Serialize};
+pub use standing_approval::{ApprovedDowntime, ChangeKind, ScheduleOrigin, StandingApproval};
 pub use status::{RoundEnd, RoundEnding, RoundHalt, RoundStatus};
 use stored::StoredRound;
 pub use view::{NodeProgress, NodeProgressState, RoundView};
-pub use work::{HelperJob, HelperJobKind, NodeWork, WorkResult, WorkStage};
+pub use wait_reason::RoundWaitReason;
+pub use work::{HelperJob, HelperJobKind, NodeWork, WorkCall, WorkResult, WorkStage};
 
 use super::calendar::Calendar;
 use super::case::Case;
@@ -34,7 +44,8 @@ use super::report::TimelineEntry;
 use super::time::Time;
 use super::wait::Wait;
 
-/// A rolling update. This record is written only during a turn. A cluster has at most one unfinished round.
+/// A rolling update. This record is written only during a turn. Of a cluster's unfinished rounds, all but one at most are
+/// [upcoming](Self::is_upcoming).
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(from = "StoredRound", into = "StoredRound")]
 pub struct Round {
@@ -52,6 +63,11 @@ pub struct Round {
     pub known_faults: BTreeSet<FaultKey>,
     /// The round's own journal entries. Those about its nodes belong to their cases.
     pub journal: Vec<TimelineEntry>,
+    /// `None` if the round begins as soon as it is approved.
+    pub date: Option<RoundDate>,
+    pub preparation: RoundPreparation,
+    /// `None` if a person started the round.
+    pub schedule: Option<ScheduleOrigin>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -92,6 +108,17 @@ pub enum RoundRequest {
         file: Box<RoundFile>,
         #[serde(default)]
         yes: bool,
+        /// The round's date.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        at: Option<Time>,
+    },
+    Reschedule {
+        round: String,
+        at: Time,
+    },
+    /// Plans an upcoming round again.
+    Replan {
+        round: String,
     },
     Approve {
         round: String,
@@ -189,7 +216,7 @@ impl Round {
 }
 
 impl RoundNode {
-    pub(crate) fn done_at(&self) -> Option<Time> {
+    pub fn done_at(&self) -> Option<Time> {
         match self.state {
             RoundNodeState::Done { at, .. } => Some(at),
             _ => None,

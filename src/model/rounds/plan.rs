@@ -28,6 +28,15 @@ pub struct RoundPlan {
     pub warnings: Vec<String>,
     /// The reasons why the round cannot begin, with their remedies.
     pub refusals: Vec<String>,
+    /// The versions that `packages` replace. A package that is new has none.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub installed: PackageVersions,
+    /// Some node is rebooted.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub reboots: bool,
+    /// What no standing approval covers. Each is a phrase that ends "the standing approval does not cover".
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub needs_person: BTreeSet<String>,
 }
 
 /// The guests that are interrupted, and how.
@@ -70,6 +79,12 @@ pub struct RoundNodePlan {
     /// Customers must be informed, so the node's case needs a scheduled date.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub needs_announcement: bool,
+    /// What the drain means for each guest.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub effect: Option<PlanEffect>,
+    /// The node is updated while its guests run.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub in_place: bool,
 }
 
 impl RoundPlan {
@@ -77,6 +92,19 @@ impl RoundPlan {
         let what = (file, &self.packages, &self.removals, &self.script, &self.downtime);
         let bytes = serde_json::to_vec(&what).expect("names and numbers always serialise");
         PlanHash(hex::encode(Sha256::digest(bytes)))
+    }
+
+    /// Whether approving this plan also approves `other`, because it does the same or less.
+    pub fn covers_plan(&self, other: &Self, file: &RoundFile) -> bool {
+        let does_no_more = other.packages.iter().all(|(name, version)| self.packages.get(name) == Some(version))
+            && other.removals.is_subset(&self.removals)
+            && self.downtime.covers_downtime(&other.downtime)
+            && other.needs_person.is_subset(&self.needs_person)
+            && (self.reboots || !other.reboots);
+        // Everything else that the hash covers has to be equal.
+        let Self { packages, removals, downtime, .. } = self.clone();
+        does_no_more
+            && Self { packages, removals, downtime, ..other.clone() }.approval_hash(file) == self.approval_hash(file)
     }
 }
 
@@ -107,10 +135,14 @@ impl PlannedDowntime {
     /// Whether approving this downtime also approves `other`. An approval of container restarts extends to new
     /// containers; any worse downtime must be approved for each guest.
     pub fn covers_downtime(&self, other: &Self) -> bool {
-        other.0.iter().all(|(guest, kind)| match kind {
-            DowntimeKind::Restart => !self.guests_with_downtime(DowntimeKind::Restart).is_empty(),
-            _ => self.0.get(guest) == Some(kind),
-        })
+        other.0.iter().all(|(guest, kind)| self.covers_guest(*guest, *kind))
+    }
+
+    pub fn covers_guest(&self, guest: GuestId, kind: DowntimeKind) -> bool {
+        match kind {
+            DowntimeKind::Restart => self.0.values().any(|approved| *approved == kind),
+            _ => self.0.get(&guest) == Some(&kind),
+        }
     }
 
     pub fn describe_downtime(&self) -> String {

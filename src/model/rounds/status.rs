@@ -48,6 +48,8 @@ pub enum RoundEnding {
     Stopped,
     /// The round's plan was refused, and nothing was changed.
     Refused,
+    /// No node began on the round's date.
+    Missed,
 }
 
 impl RoundStatus {

@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    ApprovedRoundPlan, PlanOffer, Round, RoundEnd, RoundFile, RoundHalt, RoundNode, RoundPlan, RoundPlanState,
-    RoundStatus,
+    ApprovedRoundPlan, PlanOffer, Round, RoundDate, RoundEnd, RoundFile, RoundHalt, RoundNode, RoundPlan,
+    RoundPlanState, RoundPreparation, RoundStatus, ScheduleOrigin,
 };
 use crate::case::CaseCancellation;
 use crate::fault::FaultKey;
@@ -33,6 +33,12 @@ pub(super) struct StoredRound {
     wait: Option<Wait>,
     known_faults: BTreeSet<FaultKey>,
     story: Vec<TimelineEntry>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    date: Option<RoundDate>,
+    #[serde(default, skip_serializing_if = "RoundPreparation::is_unused")]
+    preparation: RoundPreparation,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    schedule: Option<ScheduleOrigin>,
 }
 
 impl From<StoredRound> for Round {
@@ -65,6 +71,9 @@ impl From<StoredRound> for Round {
             wait: stored.wait,
             known_faults: stored.known_faults,
             journal: stored.story,
+            date: stored.date,
+            preparation: stored.preparation,
+            schedule: stored.schedule,
         }
     }
 }
@@ -97,6 +106,9 @@ impl From<Round> for StoredRound {
             wait: round.wait,
             known_faults: round.known_faults,
             story: round.journal,
+            date: round.date,
+            preparation: round.preparation,
+            schedule: round.schedule,
         }
     }
 }

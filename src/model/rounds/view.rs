@@ -6,7 +6,10 @@ use serde::{Deserialize, Serialize};
 
 use super::waiting::{RoundBlocker, is_case_stuck};
 use super::work::{WorkResult, WorkStage};
-use super::{Round, RoundEnd, RoundEnding, RoundFile, RoundNode, RoundNodePlan, RoundNodeState, RoundPlan, RoundRules};
+use super::{
+    Round, RoundDate, RoundEnd, RoundEnding, RoundFile, RoundNode, RoundNodePlan, RoundNodeState, RoundPlan,
+    RoundRules, RoundWaitReason,
+};
 use crate::case::{Case, Phase};
 use crate::ids::{CaseId, NodeName, PlanHash};
 use crate::record::Record as _;
@@ -36,6 +39,11 @@ pub struct RoundView {
     pub to_approve: Option<PlanHash>,
     pub nodes: Vec<NodeProgress>,
     pub story: Vec<TimelineEntry>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub date: Option<RoundDate>,
+    /// The name of the schedule that started the round.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub schedule: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -103,6 +111,7 @@ impl RoundView {
             Some(at) => Some(format!("over by about {}", format_timestamp(at))),
             None => calendar.and_then(|_| explain_unknown_end(round, case, open_cases)),
         };
+        let is_idle_until_date = round.is_upcoming() && round.has_nothing_to_do();
         let progress = |node: &RoundNode| node_progress(node, case.filter(|case| case.node == node.node), runs);
         Self {
             id: round.key(),
@@ -116,9 +125,15 @@ impl RoundView {
             waits_for: what,
             remedy,
             plan: round.latest_plan().cloned(),
-            to_approve: round.plan.pending_offer().filter(|_| runs).map(|offer| offer.plan.approval_hash(&round.file)),
+            to_approve: round
+                .plan
+                .pending_offer()
+                .filter(|_| runs && !is_idle_until_date)
+                .map(|offer| offer.plan.approval_hash(&round.file)),
             nodes: round.nodes.iter().map(progress).collect(),
             story: round.journal.clone(),
+            date: round.date,
+            schedule: round.schedule.as_ref().map(|schedule| schedule.name.clone()),
         }
     }
 
@@ -172,10 +187,14 @@ fn summary_line(round: &Round, case: Option<&Case>, needs_a_person: bool, foreca
         (Some(RoundEnding::Refused), _) => return format!("{}: refused, nothing was changed", round.name()),
         (Some(RoundEnding::Finished), _) => Some("finished".to_owned()),
         (Some(RoundEnding::Stopped), _) => Some("stopped".to_owned()),
+        (Some(RoundEnding::Missed), _) => Some("missed its date".to_owned()),
         _ if round.status.is_stopping() => Some(describe_stop(case)),
         _ if round.status.is_halted() => Some("halted".to_owned()),
         _ if round.latest_plan().is_none() => Some("is being planned".to_owned()),
         (_, Some(Wait::RoundApproval { .. })) => Some("waits for an approval".to_owned()),
+        (_, Some(Wait::RoundWaiting { reason: RoundWaitReason::Date { begins }, .. })) => {
+            Some(format!("begins {}", format_timestamp(*begins)))
+        }
         (_, Some(Wait::OutsideWindow { shut })) => {
             shut.opens.as_ref().map(|opens| format!("next window {}", format_timestamp(opens.at)))
         }

@@ -70,9 +70,36 @@ pub enum WorkStage {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "job")]
 pub enum HelperJob {
-    Upgrade { hash: String },
-    Script { name: String, hash: String },
+    Upgrade {
+        hash: String,
+    },
+    Script {
+        name: String,
+        hash: String,
+    },
     Reboot,
+    // The jobs below run while the node has guests.
+    /// Fetches the package lists.
+    Refresh,
+    /// An upgrade of packages that guests do not depend on.
+    InPlace {
+        hash: String,
+    },
+    /// One of the operator's own checks.
+    Check {
+        name: String,
+        hash: String,
+    },
+}
+
+/// A request to start a job that belongs to no case. It is sent after the decision is committed, and may be repeated.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct WorkCall {
+    pub node: NodeName,
+    pub id: String,
+    pub job: HelperJob,
+    /// The call is not made after this time.
+    pub not_after: Time,
 }
 
 /// A [`HelperJob`] without its arguments.
@@ -81,6 +108,9 @@ pub enum HelperJobKind {
     Upgrade,
     Script,
     Reboot,
+    Refresh,
+    InPlace,
+    Check,
 }
 
 /// What was done on a node, across all its cases in the round.
@@ -133,6 +163,9 @@ impl HelperJob {
             Self::Upgrade { .. } => HelperJobKind::Upgrade,
             Self::Script { .. } => HelperJobKind::Script,
             Self::Reboot => HelperJobKind::Reboot,
+            Self::Refresh => HelperJobKind::Refresh,
+            Self::InPlace { .. } => HelperJobKind::InPlace,
+            Self::Check { .. } => HelperJobKind::Check,
         }
     }
 
@@ -142,7 +175,8 @@ impl HelperJob {
 }
 
 impl HelperJobKind {
-    pub(crate) const ALL: [Self; 3] = [Self::Upgrade, Self::Script, Self::Reboot];
+    pub(crate) const ALL: [Self; 6] =
+        [Self::Upgrade, Self::Script, Self::Reboot, Self::Refresh, Self::InPlace, Self::Check];
 
     /// The job's name, which is part of stored step keys and of metric labels.
     pub(crate) fn name(self) -> &'static str {
@@ -150,6 +184,9 @@ impl HelperJobKind {
             Self::Upgrade => "upgrade",
             Self::Script => "script",
             Self::Reboot => "reboot",
+            Self::Refresh => "refresh",
+            Self::InPlace => "installation",
+            Self::Check => "check",
         }
     }
 }

@@ -394,6 +394,7 @@ impl fmt::Display for Wait {
                 format_reason_as_suffix(news)
             ),
             Self::RoundHalted { why, .. } => write!(f, "the rolling update is halted: {why}"),
+            Self::RoundWaiting { reason, .. } => write!(f, "{reason}"),
             Self::FirstSoak { until } => {
                 write!(f, "the first nodes are monitored with their guests until {}", format_timestamp(*until))
             }

@@ -27,6 +27,7 @@ pub use self::backups::{BackupProblem, ReplicationProblem};
 pub use self::down_cause::GuestDownCause;
 pub use self::reasons::Wait;
 pub use self::remedy_parts::retry_command_with_case_placeholder;
+pub(crate) use self::resolved_by::ResolvedBy;
 pub use self::source::ReadingSource;
 use crate::ids::NodeName;
 use crate::seen::{PortError, UnseenReason};

@@ -162,6 +162,7 @@ impl Wait {
             // The reasons below concern rounds.
             Self::RoundApproval { .. } => "round-approval",
             Self::RoundHalted { .. } => "round-halted",
+            Self::RoundWaiting { .. } => "round-waiting",
             Self::FirstSoak { .. } => "first-soak",
             Self::OtherCaseFirst { .. } => "other-case-first",
             Self::PlannedWorkFirst { .. } => "planned-work-first",

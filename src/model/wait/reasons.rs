@@ -14,6 +14,7 @@ use crate::ids::{
 use crate::notice::ChannelName;
 use crate::observed::GuestKind;
 use crate::observed::maintenance_api::MaintenanceCallObstacle;
+use crate::rounds::RoundWaitReason;
 use crate::rules::ProofCheck;
 use crate::seen::UnseenReason;
 use crate::step::OnOff;
@@ -400,6 +401,8 @@ pub enum Wait {
     RoundApproval { round: String, hash: PlanHash, news: String, second: bool },
     #[serde(rename = "round-halted")]
     RoundHalted { round: String, why: String },
+    #[serde(rename = "round-waiting")]
+    RoundWaiting { round: String, reason: RoundWaitReason },
     #[serde(rename = "first-soak")]
     FirstSoak { until: Time },
     #[serde(rename = "other-case-first")]

@@ -321,6 +321,7 @@ impl Wait {
                 "read it with pitlane round show {round}, then pitlane round approve {round} --plan {}",
                 hash.short_form()
             ),
+            Self::RoundWaiting { round, reason } => reason.remedy(round).unwrap_or_else(|| NOTHING_TO_DO.to_owned()),
             Self::RoundHalted { round, .. } => {
                 format!("pitlane round resume {round}, or pitlane round stop {round} --reason WHY")
             }

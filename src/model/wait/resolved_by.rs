@@ -62,6 +62,7 @@ impl Wait {
                 ResolvedBy::Time
             }
             Self::CannotSee { .. } => ResolvedBy::Operator,
+            Self::RoundWaiting { reason, .. } => reason.resolved_by(),
             Self::OutsideWindow { shut } => {
                 if shut.opens.is_some() {
                     ResolvedBy::Itself

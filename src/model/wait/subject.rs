@@ -86,6 +86,7 @@ impl Wait {
             Self::NoGoodBackup { guests, lack } => format!("{name}/{lack:?}/{guests:?}"),
             Self::ReplicationUnhealthy { guests, ill } => format!("{name}/{ill:?}/{guests:?}"),
             Self::RoundApproval { hash, second, .. } => format!("{name}/{}/{second}", hash.short_form()),
+            Self::RoundWaiting { reason, .. } => format!("{name}/{}", reason.deduplication_key()),
             Self::RoundHalted { why, .. } => format!("{name}/{why}"),
             Self::FirstSoak { until } | Self::Soaking { until } => format!("{name}/{until}"),
             Self::OtherCaseFirst { case, .. } => format!("{name}/{case}"),

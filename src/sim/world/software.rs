@@ -95,7 +95,7 @@ impl SimOperatingSystem {
             self.software.packages.get(name) != Some(version) && !self.software.held.contains(name)
         });
         // The hash appears in the stories' journals, so it must not depend on the names of Rust types.
-        let PendingUpgrade { hash, installs, removals, refusal } = &upgrade;
+        let PendingUpgrade { hash, installs, removals, refusal, .. } = &upgrade;
         let content = format!(
             "Upgrade {{ hash: {hash:?}, installs: {installs:?}, removals: {removals:?}, refusal: {refusal:?} }}"
         );
@@ -227,8 +227,8 @@ impl SimCluster {
                     &["No space left on device", "E: dpkg returned an error code (1)"],
                 );
             }
-            HelperJob::Upgrade { .. } => self.install_upgrades(name),
-            HelperJob::Script { .. } => {}
+            HelperJob::Upgrade { .. } | HelperJob::InPlace { .. } => self.install_upgrades(name),
+            HelperJob::Script { .. } | HelperJob::Refresh | HelperJob::Check { .. } => {}
         }
     }
 

@@ -62,7 +62,7 @@ pub(super) async fn submit_new_round_form(
 ) -> Result<Redirect, HttpRefusal> {
     let file = Box::new(parse_round_form(&typed).map_err(HttpRefusal::Malformed)?);
     let name = file.round.clone();
-    let start = RequestKind::Round(RoundRequest::Start { file, yes: false });
+    let start = RequestKind::Round(RoundRequest::Start { file, yes: false, at: None });
     let receipt = submit_request(&web_state, &caller, start, non_empty_idempotency_key(typed.get("key"))).await?;
     Ok(Redirect::to(&match wait_for_reply(&web_state, &receipt).await {
         Some(RequestReply::Accepted { .. }) => format!("{}/rounds/{name}", web_state.base_path()),

@@ -128,7 +128,7 @@ async fn show_round_page(
     let paused = paused::render_paused_banner(&base, &caller, &snapshot, now).filter(|_| runs);
     let state = match round.end.as_ref().map(|end| end.how) {
         Some(RoundEnding::Finished) => StatusMark::Good,
-        Some(RoundEnding::Refused) => StatusMark::Stop,
+        Some(RoundEnding::Refused | RoundEnding::Missed) => StatusMark::Stop,
         Some(RoundEnding::Stopped) => StatusMark::Idle,
         None if round.needs_a_person => StatusMark::ActionNeeded,
         None => StatusMark::Working,

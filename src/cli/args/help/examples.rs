@@ -37,6 +37,8 @@ pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("End it early", r#"pitlane round stop december --reason "bad kernel""#),
     ("Leave a node out", r#"pitlane round skip december pve3 --reason "waits for a disk""#),
     ("Repeat the update of a node", "pitlane round again december pve3"),
+    ("Move a rolling update to another night", "pitlane round reschedule december --at +7d"),
+    ("Plan it again after a repository was fixed", "pitlane round replan december"),
     ("Save the report", "pitlane round report december > december.md"),
     ("Could every guest be recovered?", "pitlane recovery"),
     ("Export the recovery status for a spreadsheet", "pitlane recovery --csv"),

@@ -1,0 +1,164 @@
+//! Rounds with a date: how they wait for it, become the running round, are moved, and miss it.
+
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::ids::Person;
+use pitlane_model::rounds::{Round, RoundDate, RoundEnding, RoundEvent, RoundFile, RoundWaitReason};
+use pitlane_model::time::{Time, age_at, format_in_days, format_timestamp};
+use pitlane_model::wait::Wait;
+
+use super::round_turn::RoundContext;
+use super::{gate, preparation, standing_approval};
+use crate::clock::is_time_unknown;
+use crate::requests::MAX_LEAD_TIME;
+use crate::time_box::is_clock_trusted;
+use crate::view::DecisionView;
+
+const NOTHING_TO_DO: &str = "there is nothing to install, and no reboot is due";
+
+/// Keeps the plan of an upcoming round current, and makes it the running round at its date. `running_round` is the name
+/// of the round that runs instead, if any.
+///
+/// # Errors
+/// What the round waits for.
+pub(super) fn advance_upcoming_round(turn: &mut RoundContext, running_round: Option<&str>) -> Result<(), Wait> {
+    if turn.round.status.is_stopping() {
+        turn.end_round(RoundEnding::Stopped);
+    }
+    end_if_date_is_missed(turn);
+    if !turn.round.is_upcoming() {
+        return Ok(());
+    }
+    preparation::keep_plan_current(turn)?;
+    if turn.round.has_nothing_to_do() {
+        ensure_date_has_come(turn)?;
+        finish_without_work(turn);
+        return Ok(());
+    }
+    let beyond_standing_approval = standing_approval::approve_if_covered(turn);
+    turn.ensure_no_plan_awaits_approval(beyond_standing_approval.unwrap_or_default())?;
+    gate::ensure_not_halted(&turn.round)?;
+    ensure_date_has_come(turn)?;
+    if let Some(name) = running_round {
+        return Err(turn.waiting_for(RoundWaitReason::OtherRound { name: name.to_owned() }));
+    }
+    // The approval may be a week old. A fault that came since then has its own case, and is no new alarm of this round.
+    turn.round.known_faults = turn.confirmed_firing_faults().map(|fault| fault.key.clone()).collect();
+    if let Some(date) = &mut turn.round.date {
+        date.is_reached = true;
+    }
+    Ok(())
+}
+
+fn finish_without_work(turn: &mut RoundContext) {
+    let nodes: Vec<_> = turn.round.remaining_nodes().map(|entry| entry.node.clone()).collect();
+    for node in nodes {
+        turn.mark_node_skipped(&node, NOTHING_TO_DO.to_owned());
+    }
+    turn.end_round(RoundEnding::Finished);
+}
+
+/// # Errors
+/// The round has a date that lies ahead, or the clock may be wrong.
+pub(super) fn ensure_date_has_come(turn: &RoundContext) -> Result<(), Wait> {
+    match turn.round.date {
+        Some(RoundDate { begins, .. }) if turn.view.now < begins => {
+            Err(turn.waiting_for(RoundWaitReason::Date { begins }))
+        }
+        Some(date) if !date.is_reached && !is_time_reliable(turn.view) => Err(Wait::ClocksDisagree),
+        _ => Ok(()),
+    }
+}
+
+/// Whether no node has begun on the round's date. `own_case` is the round's open case.
+fn is_date_missed(round: &Round, own_case: Option<&Case>, view: &DecisionView) -> bool {
+    let Some(date) = round.date else { return false };
+    let has_begun = round.nodes.iter().any(|node| node.left_at.max(node.done_at()) >= Some(date.begins));
+    // A case with a date of its own was announced for that date.
+    let case_goes_on =
+        own_case.is_some_and(|case| !matches!(case.phase, Phase::Preparing { .. }) || case.schedule.date.is_some());
+    view.now > date.begin_by && !has_begun && !case_goes_on && is_time_reliable(view)
+}
+
+/// Why the round's case, which has not begun, has to close: the round was moved, or has missed its date.
+pub(super) fn reason_to_withdraw_case(turn: &mut RoundContext, case: &Case) -> Option<&'static str> {
+    if is_date_missed(&turn.round, Some(case), turn.view) {
+        turn.round.preparation.missed_because = turn.round.wait.clone().or_else(|| case.wait.clone());
+        return Some("its rolling update has missed its date");
+    }
+    ensure_date_has_come(turn).is_err().then_some("its rolling update has a later date")
+}
+
+/// Whether the round waits for a later date, or is about to end because it has missed its date.
+pub(super) fn is_outside_its_date(turn: &RoundContext) -> bool {
+    ensure_date_has_come(turn).is_err() || is_date_missed(&turn.round, None, turn.view)
+}
+
+/// Ends a round that has missed its date. It must have no open case.
+pub(super) fn end_if_date_is_missed(turn: &mut RoundContext) {
+    let has_work = !turn.round.status.has_ended() && turn.round.remaining_nodes().next().is_some();
+    if has_work && is_date_missed(&turn.round, None, turn.view) {
+        let cause = turn.round.preparation.missed_because.take().or_else(|| turn.round.wait.clone());
+        record_missed_date(turn, cause);
+        turn.end_round(RoundEnding::Missed);
+    }
+}
+
+/// Journals that the date was missed because of `cause`.
+fn record_missed_date(turn: &mut RoundContext, cause: Option<Wait>) {
+    let Some(date) = turn.round.date else { return };
+    let why = match cause {
+        None | Some(Wait::RoundWaiting { reason: RoundWaitReason::Date { .. }, .. }) => {
+            "pitlane was not running at that time".to_owned()
+        }
+        Some(wait) => wait.to_string(),
+    };
+    turn.note_event(RoundEvent::DateMissed { begins: date.begins, why });
+}
+
+/// Makes a running round upcoming again if it was moved before any node began, so that it holds up no other round.
+pub(super) fn postpone_if_date_lies_ahead(turn: &mut RoundContext) {
+    let has_begun = turn.round.has_begun();
+    if let Some(date) = turn.round.date.as_mut().filter(|date| !has_begun && turn.view.now < date.begins) {
+        date.is_reached = false;
+    }
+}
+
+/// Gives a round a date, or another one. Its approval stays valid. `own_case` is the round's open case.
+///
+/// # Errors
+/// A node is being updated, or the round cannot begin at that time.
+pub(super) fn reschedule_round(
+    turn: &mut RoundContext,
+    begins: Time,
+    operator: &Person,
+    own_case: Option<&Case>,
+) -> Result<(), String> {
+    let name = turn.round_name();
+    if let Some(case) = own_case.filter(|case| !matches!(case.phase, Phase::Preparing { .. })) {
+        return Err(format!(
+            "{} is being updated; pitlane round pause {name} --reason WHY, and give the date when that node is done",
+            case.node
+        ));
+    }
+    let date = validate_round_date(&turn.round.file, begins, turn.view)?;
+    turn.round.date = Some(RoundDate { is_reached: !turn.round.is_upcoming(), ..date });
+    turn.note_event(RoundEvent::Rescheduled { by: operator.clone(), begins });
+    Ok(())
+}
+
+/// # Errors
+/// The time has passed, is too far away, or lies outside the round's window.
+pub(super) fn validate_round_date(file: &RoundFile, begins: Time, view: &DecisionView) -> Result<RoundDate, String> {
+    let at = format_timestamp(begins);
+    if begins <= view.now {
+        return Err(format!("{at} has passed; name a later time"));
+    }
+    if age_at(begins, view.now) > MAX_LEAD_TIME.0 {
+        return Err(format!("{at} is more than {} away; name an earlier time", format_in_days(MAX_LEAD_TIME)));
+    }
+    RoundDate::beginning_at(begins, view.rules.rounds.calendar_for(file)?)
+}
+
+fn is_time_reliable(view: &DecisionView) -> bool {
+    is_clock_trusted(view) && !is_time_unknown(view)
+}

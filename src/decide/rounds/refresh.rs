@@ -1,0 +1,102 @@
+//! Refreshes the package lists of a round's nodes before it is planned.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::rounds::software::{JobReport, JobState};
+use pitlane_model::rounds::{HelperJob, RoundWaitReason};
+use pitlane_model::text::sanitize::join_into_one_line;
+use pitlane_model::text::words::{format_list, format_reason_as_suffix};
+use pitlane_model::time::age_at;
+use pitlane_model::wait::Wait;
+
+use super::gate;
+use super::round_turn::RoundContext;
+
+/// How long the nodes may take without any of them finishing. A refresh takes seconds, but may have to wait for
+/// Proxmox's own, and apt tries a silent mirror for minutes.
+const STALL_MAX: Duration = Duration::from_secs(15 * 60);
+
+/// Sends the refresh jobs of the current pass, and records their results.
+///
+/// # Errors
+/// Some nodes have not finished yet.
+pub(super) fn refresh_package_lists(turn: &mut RoundContext) -> Result<(), Wait> {
+    let (view, nodes) = (turn.view, Vec::from_iter(turn.round.preparation.refreshing_nodes().cloned()));
+    let Some(mut pass) = turn.round.preparation.pass.clone().filter(|_| !nodes.is_empty()) else { return Ok(()) };
+    if let Err(wait) = gate::ensure_mode_allows_work(view) {
+        (turn.round.preparation.pass, turn.round.preparation.planned_at) = (None, None);
+        return Err(wait);
+    }
+    // After a pause or an outage of pitlane the time is up, although the nodes have not been asked yet.
+    if turn.round.wait != Some(turn.waiting_for(RoundWaitReason::PackageLists)) {
+        pass.progress_at = view.now;
+    }
+    let job_id = format!("refresh-{}", pass.since.as_second());
+    let is_stalled = age_at(view.now, pass.progress_at) >= STALL_MAX;
+    for node in nodes {
+        let failure = match follow_refresh_job(turn, &node, &job_id) {
+            RefreshProgress::Succeeded => None,
+            RefreshProgress::Failed(why) => Some(why),
+            RefreshProgress::Pending(why) if is_stalled => Some(why),
+            RefreshProgress::Pending(_) => continue,
+        };
+        pass.to_refresh.remove(&node);
+        pass.refresh_failures.extend(failure.map(|why| (node, why)));
+        pass.progress_at = view.now;
+    }
+    turn.round.preparation.pass = Some(pass);
+    // Even if all nodes are done, the plan needs the readings of another turn.
+    Err(turn.waiting_for(RoundWaitReason::PackageLists))
+}
+
+enum RefreshProgress {
+    Succeeded,
+    Failed(String),
+    /// The text says what has not happened yet.
+    Pending(String),
+}
+
+/// Reads the state of a node's job, and sends the job if the node does not list it.
+fn follow_refresh_job(turn: &mut RoundContext, node: &NodeName, job_id: &str) -> RefreshProgress {
+    let software = match turn.view.node_software(node) {
+        Ok(software) => software,
+        Err(wait) => return RefreshProgress::Pending(wait.to_string()),
+    };
+    match software.jobs.get(job_id) {
+        Some(JobReport { state: JobState::Running, .. }) => {
+            RefreshProgress::Pending("apt-get update does not end".to_owned())
+        }
+        Some(JobReport { code: Some(0), .. }) => RefreshProgress::Succeeded,
+        Some(JobReport { lines, .. }) => RefreshProgress::Failed(format!(
+            "apt-get update failed{}",
+            format_reason_as_suffix(&pick_error_line(lines))
+        )),
+        None if !software.supports_job(&HelperJob::Refresh) => RefreshProgress::Failed(
+            "its pitlane-work is too old for that; install this version's (docs/reference/rolling-update-access.md)"
+                .to_owned(),
+        ),
+        None => {
+            turn.send_job(node, job_id, HelperJob::Refresh);
+            RefreshProgress::Pending("the node does not start the job; see journalctl -t pitlane-work there".to_owned())
+        }
+    }
+}
+
+/// apt's first error, which names the repository; else the last line.
+fn pick_error_line(lines: &[String]) -> String {
+    let line = lines.iter().find(|line| line.starts_with("E: ")).or(lines.last());
+    line.map(|line| join_into_one_line(line.trim_end_matches('.')).to_string()).unwrap_or_default()
+}
+
+/// One refusal for each distinct failure.
+pub(super) fn describe_refresh_failures(failures: &BTreeMap<NodeName, String>) -> Vec<String> {
+    let mut nodes_by_failure = BTreeMap::<&String, Vec<&NodeName>>::new();
+    for (node, why) in failures {
+        nodes_by_failure.entry(why).or_default().push(node);
+    }
+    let describe =
+        |(why, nodes)| format!("{}: the package lists could not be refreshed; {why}", format_list::<&NodeName>(nodes));
+    nodes_by_failure.into_iter().map(describe).collect()
+}

@@ -1,0 +1,76 @@
+//! The unfinished rounds of a cluster during one turn: at most one that runs, and those that wait for their date.
+
+use pitlane_model::state::TurnDecision;
+use pitlane_model::text::words::format_list;
+use pitlane_model::wait::Wait;
+
+use super::round_turn::RoundContext;
+use super::{advance_round, dates};
+use crate::turn::CaseContext;
+use crate::view::DecisionView;
+
+pub(crate) struct RoundSet<'a> {
+    pub running: Option<RoundContext<'a>>,
+    /// Earliest date first.
+    pub upcoming: Vec<RoundContext<'a>>,
+}
+
+impl<'a> RoundSet<'a> {
+    pub(crate) fn from_view(view: &'a DecisionView<'a>) -> Self {
+        let context = |round: &pitlane_model::rounds::Round| RoundContext::new(view, round.clone());
+        Self {
+            running: view.state.round.as_ref().map(context),
+            upcoming: view.state.upcoming_rounds.iter().map(context).collect(),
+        }
+    }
+
+    pub(crate) fn all_mut(&mut self) -> impl Iterator<Item = &mut RoundContext<'a>> {
+        self.running.iter_mut().chain(&mut self.upcoming)
+    }
+
+    /// Finds an unfinished round by its name or key.
+    ///
+    /// # Errors
+    /// There is none; the message names those that there are.
+    pub(crate) fn find_by_name(&mut self, name: &str) -> Result<&mut RoundContext<'a>, String> {
+        let names: Vec<String> = self.all_mut().map(|turn| turn.round_name()).collect();
+        self.all_mut().find(|turn| turn.round.has_name_or_key(name)).ok_or_else(|| match names.len() {
+            0 => "no rolling update is running; pitlane round start FILE begins one".to_owned(),
+            1 => format!("rolling update {name} is not running; {} is", names[0]),
+            _ => format!("rolling update {name} is not running; {} are", format_list(&names)),
+        })
+    }
+
+    /// Lets the running round open its next case or hold back its open one, and prepares the upcoming rounds. Call it
+    /// before the cases are decided.
+    pub(crate) fn advance_rounds(&mut self, cases: &mut Vec<CaseContext<'a>>, next_case_id: &mut u64) {
+        if let Some(running) = &mut self.running {
+            advance_round(running, cases, next_case_id);
+        }
+        // The store must never hold two running rounds, so a round that ends in this turn still counts.
+        let mut running = self.running.as_ref().map(RoundContext::round_name);
+        for turn in &mut self.upcoming {
+            let result = dates::advance_upcoming_round(turn, running.as_deref());
+            turn.set_wait(result.err());
+            if turn.round.date.is_some_and(|date| date.is_reached) {
+                running = Some(turn.round_name());
+            }
+        }
+    }
+
+    /// Advances no round, because pitlane is paused. A date can be missed meanwhile.
+    pub(crate) fn hold_rounds_while_paused(&mut self, paused_by: &str) {
+        for turn in self.all_mut() {
+            turn.set_wait(Some(Wait::Paused { by: paused_by.to_owned() }));
+        }
+        for turn in &mut self.upcoming {
+            dates::end_if_date_is_missed(turn);
+        }
+    }
+
+    /// Adds the rounds' changes to the decision. Returns `true` if the next turn should come soon.
+    pub(crate) fn finish_turn_and_report_if_busy(self, decision: &mut TurnDecision) -> bool {
+        let all = self.running.into_iter().chain(self.upcoming);
+        all.fold(false, |is_busy, turn| turn.finish_turn_and_report_if_busy(decision) | is_busy)
+    }
+}

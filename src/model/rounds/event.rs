@@ -1,0 +1,70 @@
+//! Journal entries about a round's date, preparation and checks. [`JournalEvent::RoundNoted`](crate::journal::JournalEvent)
+//! wraps them.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::ids::{Person, PlanHash};
+use crate::time::{Time, format_timestamp};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "is")]
+pub enum RoundEvent {
+    Rescheduled {
+        by: Person,
+        begins: Time,
+    },
+    ReplanRequested {
+        by: Person,
+    },
+    /// The plan found no work. The round is planned again before its date.
+    NothingToDo {
+        begins: Time,
+    },
+    ApprovedBySchedule {
+        schedule: String,
+        hash: PlanHash,
+    },
+    /// The schedule's standing approval was narrowed after it had approved the plan.
+    StandingApprovalEnded {
+        schedule: String,
+    },
+    StillUnapproved {
+        begins: Time,
+    },
+    DateMissed {
+        begins: Time,
+        why: String,
+    },
+}
+
+impl RoundEvent {
+    /// Events of a round with the same subject are notified once. Subjects are stored, and must not change.
+    pub fn notification_subject(&self) -> String {
+        match self {
+            // The plan is sent ahead once. The report names what the standing approval covered later.
+            Self::ApprovedBySchedule { .. } => "approved-by-schedule".to_owned(),
+            other => serde_json::to_string(other).expect("texts and times always serialise"),
+        }
+    }
+}
+
+/// The sentence continues "Rolling update NAME ".
+impl fmt::Display for RoundEvent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Rescheduled { by, begins } => write!(f, "gets the date {} from {by}", format_timestamp(*begins)),
+            Self::ReplanRequested { by } => write!(f, "is planned again, as {by} asks"),
+            Self::NothingToDo { begins } => write!(f, "has nothing to do so far on {}", format_timestamp(*begins)),
+            Self::ApprovedBySchedule { schedule, hash } => {
+                write!(f, "has plan {}, which the standing approval of schedule {schedule} covers", hash.short_form())
+            }
+            Self::StandingApprovalEnded { schedule } => {
+                write!(f, "loses its approval, because schedule {schedule} has changed")
+            }
+            Self::StillUnapproved { begins } => write!(f, "is due at {} and not approved", format_timestamp(*begins)),
+            Self::DateMissed { begins, why } => write!(f, "has missed its date, {}: {why}", format_timestamp(*begins)),
+        }
+    }
+}
