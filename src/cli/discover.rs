@@ -76,6 +76,8 @@ pub(crate) struct ExistingSetup {
     pub helper: bool,
     /// Whether `secrets/restore` exists, and the nodes have the restore script.
     pub restore_key: bool,
+    /// Whether `secrets/work` exists, and the nodes have the script for rolling updates.
+    pub update_key: bool,
     /// The files with tokens for Backup Servers that exist.
     pub backup_token_files: BTreeSet<String>,
     /// Whether `secrets/ceph.client.pitlane.keyring` and `ceph.conf` exist.
@@ -195,6 +197,9 @@ pub(crate) fn render_config_yaml(
     }
     line(&format!("{off}hand:"));
     line(&format!("{off}  key: secrets/hand"));
+    if existing.update_key {
+        line(&format!("{off}  work_key: secrets/work"));
+    }
     if existing.restore_key {
         line(&format!("{off}  restore_key: secrets/restore"));
     }

@@ -241,6 +241,57 @@ async fn backups_are_set_up_by_default_and_the_restore_key_only_on_request() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_update_key_is_authorized_only_on_request_and_can_be_added_later() {
+    let mut world = small_cluster(1);
+    world.nodes.values_mut().for_each(|node| node.address = "127.0.0.9".to_owned());
+    let site = TestSite::new(world, 1.0).await;
+    let root = site.path("member");
+    create_member_root(&root, &site.api.ca_pem);
+    let endpoint = &site.api.endpoints[&NodeName::from("pve1")];
+    let set_up = async |options: &[&str]| {
+        site.write_file("setup.sh", &run_pitlane_init(&site, &[&["--print"], options].concat()).await.1);
+        site.write_file("answer", &run_on_member(&root, &format!("sh -s <{}", site.path("setup.sh").display())));
+        let (code, _, err) = run_pitlane_init(&site, &["--endpoint", endpoint, "--answer", "answer"]).await;
+        assert_eq!(code, Some(0), "{err}");
+        err
+    };
+    let read = |name: &str| fs::read_to_string(site.path(name)).expect(name);
+    let (script, keys) = (root.join("usr/local/sbin/pitlane-work"), "member/etc/pve/priv/authorized_keys");
+    let count_update_keys = || read(keys).matches("/pitlane-work\" ssh-ed25519").count();
+
+    let told = set_up(&[]).await;
+    assert!(told.contains("again with --update-key") && !script.exists() && count_update_keys() == 0, "{told}");
+
+    // A later run adds only the key, and leaves the token and the operator's configuration alone.
+    let (config, token, keys_before) = (read("new/pitlane.yaml"), read("new/secrets/proxmox"), read(keys));
+    let told = set_up(&["--update-key"]).await;
+    assert!(told.contains("write `work_key: secrets/work` under `hand:`") && count_update_keys() == 1, "{told}");
+    assert_eq!((read("new/pitlane.yaml"), read("new/secrets/proxmox")), (config, token));
+    assert!(read("new/pitlane.yaml.new").contains("\n  work_key: secrets/work\n"));
+    let job = Command::new(&script).args(["work-show", "a"]).env("PITLANE_WORK_ROOT", &root).output();
+    assert!(String::from_utf8_lossy(&job.expect("it is installed").stdout).contains(r#""state":"none""#));
+
+    // Without the option the script is updated and the key is kept, even one whose public half is gone.
+    let private_key = read("new/secrets/work");
+    fs::remove_file(&script).expect("it is installed");
+    fs::remove_file(site.path("new/secrets/work.pub")).expect("it was made");
+    set_up(&[]).await;
+    assert!(script.exists() && count_update_keys() == 1 && read("new/secrets/work") == private_key);
+
+    // A key that was revoked stays revoked.
+    let keys_with_update_key = read(keys);
+    site.write_file(keys, &keys_before);
+    set_up(&[]).await;
+    assert_eq!(count_update_keys(), 0);
+
+    site.write_file(keys, &keys_with_update_key);
+    site.write_file("answer", &run_on_member(&root, &run_pitlane_init(&site, &["--undo", "--print"]).await.1));
+    let (code, _, err) = run_pitlane_init(&site, &["--undo", "--answer", "answer"]).await;
+    assert_eq!(code, Some(0), "{err}");
+    assert!(!script.exists() && count_update_keys() == 0 && !site.path("new/secrets/work").exists());
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_new_token_follows_the_datacenters_token_policy() {
     let site = TestSite::new(small_cluster(1), 1.0).await;
     let root = site.path("member");

@@ -76,7 +76,7 @@ class Container(debian_system.System, Node):
         (top / "known_hosts").write_text("127.0.0.1 " + self.path("etc/ssh/ssh_host_ed25519_key.pub").read_text())
         self.ssh = ["ssh", "-F", "none", "-T", "-i", top / "key", "-o", "UserKnownHostsFile=%s/known_hosts" % top, "-o", "BatchMode=yes",
                     "-o", "IdentitiesOnly=yes", "-o", "KexAlgorithms=curve25519-sha256", "root@127.0.0.1"]
-        self.write({**EMPTIED_MEMBER, "etc/hostname": "pve1\n", "usr/local/sbin/pitlane-work": SCRIPT.read_text(),
+        self.write({**EMPTIED_MEMBER, "etc/hostname": "pve1\n", "usr/local/sbin/pitlane-work": SCRIPT,
                     "root/.ssh/authorized_keys": 'restrict,command="/usr/local/sbin/pitlane-work" ' + (top / "key.pub").read_text(),
                     "etc/molly-guard/rc": "ALWAYS_QUERY_HOSTNAME=true\n"})
         for unit in ("timers.target", "getty.target", "openvswitch-switch.service", "systemd-binfmt.service",

@@ -9,7 +9,9 @@ import labkit
 from checks import check
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-SCRIPT = TOP / "src/adapters/helper/pitlane-work"
+SOURCES = TOP / "src/adapters/helper"
+# The one file that a node gets.
+SCRIPT = "".join(path.read_text() for path in (SOURCES / "pitlane-work", *sorted(SOURCES.glob("PitlaneWork/*.pm"))))
 OLD, NEW = "7.0.9-1-pve", "7.0.14-2-pve"
 PVECM = "#!/bin/sh\necho 'Quorate:          %s'\n"
 HA_STATUS = '{"node_status":{"pve1":"%s","pve2":"maintenance"},"node_request":{"pve1":{"maintenance":1}}}'
@@ -41,11 +43,11 @@ class Node(abc.ABC):
         yield
         self.write(before)
 
-    def script(self, name, commands):
-        """Installs a script; returns the words that ask for it."""
+    def script(self, name, commands, kind="script"):
+        """Installs a script or a check; returns the words that ask for it."""
         text = "#!/bin/sh\n%s\n" % commands
-        self.write({"etc/pitlane-work/scripts/" + name: text})
-        return "script %s %s" % (name, hashlib.sha256(text.encode()).hexdigest())
+        self.write({"etc/pitlane-work/%ss/%s" % (kind, name): text})
+        return "%s %s %s" % (kind, name, hashlib.sha256(text.encode()).hexdigest())
 
     def answer(self, request):
         done = self.ask(request)
@@ -59,8 +61,8 @@ class Node(abc.ABC):
         check(what, json.dumps(found, sort_keys=True) == json.dumps(expected, sort_keys=True), found)
         return look
 
-    def upgrade(self):
-        return "upgrade " + self.answer("work-look")["upgrade"]["hash"]
+    def upgrade(self, kind="upgrade"):
+        return kind + " " + self.answer("work-look")["upgrade"]["hash"]
 
     def refuses(self, work, words):
         done = self.ask("work-begin unused " + work)

@@ -28,7 +28,8 @@ class Directory(Node):
         for name in ("etc/apt/apt.conf.d", "etc/apt/preferences.d", "etc/apt/sources.list.d", "var/cache/apt/archives/partial"):
             (root / name).mkdir(parents=True)
         self.write({
-            **EMPTIED_MEMBER, "usr/local/bin/systemd-run": "#!/bin/sh\necho no systemd here >&2\nexit 1\n",
+            **EMPTIED_MEMBER, "usr/local/sbin/pitlane-work": SCRIPT,
+            "usr/local/bin/systemd-run": "#!/bin/sh\necho no systemd here >&2\nexit 1\n",
             "proc/sys/kernel/hostname": "pve1.example.org\n", "proc/sys/kernel/osrelease": OLD, "proc/sys/kernel/random/boot_id": "b1\n",
             "proc/uptime": "1234.56 99.00\n", "proc/net/unix": "", "etc/os-release": "VERSION_CODENAME=trixie\n", "boot/vmlinuz-" + OLD: "",
             "apt.conf": 'Dir "%s"; Dir::Cache { pkgcache ""; srcpkgcache ""; };'
@@ -39,7 +40,8 @@ class Directory(Node):
     def ask(self, request, *arguments):
         env = {"PATH": "%s/usr/local/bin:/usr/bin:/bin" % self.root, "PITLANE_WORK_ROOT": self.root, "APT_CONFIG": self.root / "apt.conf",
                "DPKG_ADMINDIR": self.root / "var/lib/dpkg", "SSH_ORIGINAL_COMMAND": request}
-        return subprocess.run([SCRIPT, *arguments], env=env, cwd=self.root, capture_output=True, text=True, timeout=60)
+        return subprocess.run([self.root / "usr/local/sbin/pitlane-work", *arguments], env=env, cwd=self.root, capture_output=True,
+                              text=True, timeout=60)
 
     def accepts(self, what, work):
         done = self.ask("work-begin unused " + work)
@@ -53,7 +55,8 @@ def requests(node):
         "work-show a/b", "work-show -a", "work-show *", "work-show $(true)", "work-show ä", "work-show " + "a" * 64, "work-show\ta",
         "work-look" + " " * 1000, "work-begin a reboot --force", "work-begin a poweroff", "work-begin a upgrade",
         "work-begin a upgrade a" + digest, "work-begin a upgrade " + "g" * 64, "work-begin a script ../a " + digest,
-        "work-begin a script b %s c" % digest,
+        "work-begin a script b %s c" % digest, "work-begin a refresh now", "work-begin a in-place", "work-begin a check " + digest,
+        "work-begin a check ../scripts/b " + digest,
     ):
         done = node.ask(request)
         check(repr(request), done.returncode == 2 and done.stderr.startswith("pitlane-work: usage: ") and not done.stdout, done)

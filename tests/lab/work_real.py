@@ -8,7 +8,7 @@ import subprocess
 import labkit
 from checks import check
 from work_container import Container, Repository, call
-from work_node import NEW, OLD, SCRIPT
+from work_node import NEW, OLD
 
 HOLD = "touch /run/reached; while [ -e /run/hold ]; do sleep 0.1; done"
 OLD_KERNEL, NEW_KERNEL = ("proxmox-kernel-%s-signed" % release for release in (OLD, NEW))
@@ -241,15 +241,14 @@ def callers_at_once(node):
 
 def killed_callers(node):
     """Perl's debugger hook kills the caller before the first line that begins a work, then before the second, and so on."""
-    first, last = (SCRIPT.read_text().split("sub %s(" % name)[0].count("\n") for name in ("begin", "run_in_unit"))
-    hook = "sub DB::DB { my ($p, $f, $l) = caller; kill 9, $$ if $f eq $0 && $l > %d && $l < %d && !$DB::seen{$l}++ && ++$DB::n == %d }"
+    hook = "sub DB::DB { my ($p, $f, $l) = caller; kill 9, $$ if $p eq q(PitlaneWork::JobStart) && !$DB::seen{$l}++ && ++$DB::n == %d }"
     names, killed = [], True
     while killed:
         name = "killed-%d" % len(names)
         names.append(name)
         request = "work-begin %s %s" % (name, node.script("count", "echo %s >>/runs" % name))
         killed = "137" in node.must("PERL5DB='%s' perl -d /usr/local/sbin/pitlane-work %s || echo $?; pitlane-work %s" % (
-            hook % (first, last, len(names)), request, request))
+            hook % len(names), request, request))
         node.ends(name, 0)
     check("each ran once", len(names) > 25 and all(node.runs(name) == 1 for name in names), node.path("runs").read_text())
     check("the newest 8 are shown", set(node.answer("work-look")["works"]) == set(names[-8:]))

@@ -100,6 +100,10 @@ pub struct InitArgs {
     /// approval, recover the guests of a failed node.
     #[arg(long, conflicts_with = "undo")]
     pub restore_key: bool,
+    /// Also install the script for rolling updates on the nodes, with a key of its own. pitlane can then update and
+    /// reboot the nodes, and show their pending packages.
+    #[arg(long, conflicts_with = "undo")]
+    pub update_key: bool,
     /// Do not ask for confirmation.
     #[arg(long)]
     pub yes: bool,

@@ -52,9 +52,41 @@ const DASHBOARD: &str = include_str!("../../../docs/grafana/pitlane.json");
 const EXAMPLE: &str = include_str!("../../../docs/pitlane.example.yaml");
 const SYSTEMD_UNIT: &str = include_str!("../../../docs/pitlane.service");
 const ROUND_EXAMPLE: &str = include_str!("../../../docs/round.example.yaml");
-const WORK_SCRIPT: &str = include_str!("../../adapters/helper/pitlane-work");
 const RESTORE_SCRIPT: &str = include_str!("../../adapters/helper/pitlane-restore");
 pub(crate) const HELPER_SCRIPT: &str = include_str!("../../adapters/helper/pitlane-hand");
+
+/// Appends these Perl modules to `pitlane-work`, which is installed as one file.
+macro_rules! work_script_with_modules {
+    ($($name:literal),+ $(,)?) => {
+        concat!(
+            include_str!("../../adapters/helper/pitlane-work"),
+            $(include_str!(concat!("../../adapters/helper/PitlaneWork/", $name, ".pm"))),+
+        )
+    };
+}
+
+const WORK_SCRIPT: &str = work_script_with_modules!(
+    "Boot",
+    "DiskSpace",
+    "Files",
+    "InPlace",
+    "InPlaceRules",
+    "JobRecords",
+    "JobRunner",
+    "JobStart",
+    "Messages",
+    "Network",
+    "Node",
+    "OperatorScripts",
+    "Origins",
+    "Packages",
+    "Refresh",
+    "Repositories",
+    "Requests",
+    "Tools",
+    "Upgrade",
+    "Versions"
+);
 
 /// Embeds these Perl modules of `pitlane-restore`, as pairs of path and contents.
 macro_rules! restore_modules {
@@ -187,6 +219,16 @@ mod tests {
                 let path = format!("{}/{name}", directory.trim_start_matches("docs/"));
                 assert!(carried.contains(&path), "{directory}/{name} is not in src/cli/files/bundled.rs");
             }
+        }
+    }
+
+    #[test]
+    fn the_update_script_contains_every_module() {
+        let modules = Path::new(env!("CARGO_MANIFEST_DIR")).join("../adapters/helper/PitlaneWork");
+        for entry in std::fs::read_dir(modules).expect("it is there") {
+            let path = entry.expect("readable").path();
+            let text = std::fs::read_to_string(&path).expect("readable");
+            assert!(WORK_SCRIPT.contains(&text), "{} is not in src/cli/files/bundled.rs", path.display());
         }
     }
 

@@ -4,7 +4,7 @@
 #
 # It makes two roles, the user pitlane@pve with an API token, a narrow Ceph key if there is Ceph, and installs the helper
 # /usr/local/sbin/pitlane-hand on every member, which one SSH key may run and nothing else. On request it installs
-# /usr/local/sbin/pitlane-restore in the same way, with a second key.
+# /usr/local/sbin/pitlane-restore and /usr/local/sbin/pitlane-work in the same way, each with a key of its own.
 #
 # Standard output is the answer for `pitlane init`, and holds secrets. What happens is told on standard error.
 #
@@ -16,7 +16,9 @@
 #   KEY=LINE      the public SSH key
 #   HELPER=TEXT   the helper script
 #   RESTORE_KEY=LINE  the public SSH key of the restore script; empty: no such script
+#   RESTORE_REQUESTED=1  authorize that key; empty: install the script only if the key is authorized already
 #   RESTORE=TEXT  the shell commands that install the restore script on a member
+#   UPDATE_KEY, UPDATE_REQUESTED, UPDATE  the same for the update script
 set -eu
 AUDIT=Sys.Audit,VM.Audit,Datastore.Audit,SDN.Audit,Pool.Audit
 
@@ -107,18 +109,27 @@ if [ -e "$PVE/ceph.conf" ]; then
     fi
 fi
 
+# Whatever its comment and options, but not in a line that was commented out.
+is_authorized() { # key
+    [ -n "$1" ] && grep -v '^ *#' "$PVE/priv/authorized_keys" 2>/dev/null | grep -qF "$(printf '%s\n' "$1" | cut -d' ' -f1,2)"
+}
 authorize_key() { # key script what
-    ! grep -qF "$1" "$PVE/priv/authorized_keys" 2>/dev/null || return 0
+    ! is_authorized "$1" || return 0
     say "SSH key that may run $3 alone"
     # A last line without its end would swallow ours.
     [ ! -s "$PVE/priv/authorized_keys" ] || [ -z "$(tail -c 1 "$PVE/priv/authorized_keys")" ] || echo >>"$PVE/priv/authorized_keys"
     printf 'restrict,command="/usr/local/sbin/%s" %s\n' "$2" "$1" >>"$PVE/priv/authorized_keys"
 }
 authorize_key "$KEY" pitlane-hand "the helper"
-if [ -n "$RESTORE_KEY" ]; then
-    authorize_key "$RESTORE_KEY" pitlane-restore "the restore script"
-    echo authorized | answer restore-key
-fi
+[ -z "$RESTORE_REQUESTED" ] || authorize_key "$RESTORE_KEY" pitlane-restore "the restore script"
+[ -z "$UPDATE_REQUESTED" ] || authorize_key "$UPDATE_KEY" pitlane-work "the update script"
+if is_authorized "$RESTORE_KEY"; then echo authorized | answer restore-key; else RESTORE=; fi
+if is_authorized "$UPDATE_KEY"; then echo authorized | answer update-key; else UPDATE=; fi
+install_script() { # node address what commands
+    [ -n "$4" ] || return 0
+    say "$3 on $1"
+    printf '%s\n' "$4" | on "$1" "$2" "ROOT=$ROOT sh -s" || say "WARNING: the $3 could not be installed on $1; run pitlane init again"
+}
 install_here="umask 022 && cat >$ROOT/usr/local/sbin/pitlane-hand.new && chmod 755 $ROOT/usr/local/sbin/pitlane-hand.new &&
     mv $ROOT/usr/local/sbin/pitlane-hand.new $ROOT/usr/local/sbin/pitlane-hand && cut -d' ' -f1,2 $ROOT/etc/ssh/ssh_host_ed25519_key.pub"
 members=$(members)
@@ -132,11 +143,8 @@ while read -r node address; do
 "
         domains="$domains$node $(on "$node" "$address" 'hostname -d' </dev/null 2>/dev/null || :)
 "
-        if [ -n "$RESTORE_KEY" ]; then
-            say "restore script on $node"
-            printf '%s\n' "$RESTORE" | on "$node" "$address" "ROOT=$ROOT sh -s" ||
-                say "WARNING: the restore script could not be installed on $node; run pitlane init again"
-        fi
+        install_script "$node" "$address" "restore script" "$RESTORE"
+        install_script "$node" "$address" "update script" "$UPDATE"
     else
         say "WARNING: $node ($address) could not be reached; run pitlane init again when it can"
     fi

@@ -9,9 +9,10 @@ mod config_output;
 mod dns_names;
 mod first_operator;
 mod monitor;
-mod restore_access;
+mod optional_scripts;
 mod runs_on;
 mod script_output;
+mod ssh_keys;
 mod terminal;
 mod undo;
 
@@ -23,10 +24,12 @@ use std::path::Path;
 use std::process::Stdio;
 
 use config_dir::ConfigDir;
+use optional_scripts::{RESTORE_SCRIPT, UPDATE_SCRIPT};
 use pitlane_config::shipped;
 use pitlane_model::api::certificate_pin::PinState;
 use pitlane_model::text::hex;
 use sha2::{Digest as _, Sha256};
+use ssh_keys::read_or_generate_ssh_public_key;
 use tokio::io::AsyncWriteExt as _;
 use tokio::process::Command;
 
@@ -81,16 +84,20 @@ pub(crate) async fn run_init(
         .await;
     }
     let mut monitor_options = monitor::read_monitor_options(args)?;
-    // A key from an earlier run stays in use, so its script must be updated with the helper.
-    let mut restores = args.restore_key || dir.join(restore_access::KEY_FILE).exists();
+    let (mut restore_key, mut update_key) = (args.restore_key, args.update_key);
     match (&args.member, &args.answer) {
         (Some(member), None) => {
             let more = if args.maintenance_api { MAINTENANCE_CONFIRMATION_TEXT } else { "" };
-            let restore = if restores { restore_access::CONFIRMATION_TEXT } else { restore_access::OFFER };
+            let mut scripts = [(UPDATE_SCRIPT, update_key), (RESTORE_SCRIPT, restore_key)]
+                .map(|(script, is_requested)| script.describe_for_confirmation(is_requested, dir));
+            // What will be installed comes before the offers, which begin with an empty line.
+            scripts.sort_by_key(|text| text.starts_with("\n\n"));
             let offer = if monitor_options.is_none() { MONITOR_OFFER } else { "" };
-            let question = format!("{CONFIRMATION_TEXT}{more}{restore}{offer}");
-            let answer = ask_for_answer(member, &question, args.yes, &["y", "yes", "m", "r", "mr", "rm"])?;
-            restores |= answer.contains('r');
+            let question = format!("{CONFIRMATION_TEXT}{more}{}{offer}", scripts.concat());
+            let answer =
+                ask_for_answer(member, &question, args.yes, &['m', RESTORE_SCRIPT.letter, UPDATE_SCRIPT.letter])?;
+            restore_key |= answer.contains(RESTORE_SCRIPT.letter);
+            update_key |= answer.contains(UPDATE_SCRIPT.letter);
             if answer.contains('m') {
                 monitor_options.get_or_insert_default();
             }
@@ -103,7 +110,7 @@ pub(crate) async fn run_init(
         }
         _ => {}
     }
-    let (config_dir, args) = (ConfigDir::open(dir)?, &InitArgs { restore_key: restores, ..args.clone() });
+    let (config_dir, args) = (ConfigDir::open(dir)?, &InitArgs { restore_key, update_key, ..args.clone() });
     let again = "The same command continues where it stopped; pitlane init --undo root@NODE removes what was created";
     run_until_interrupted(perform_setup(global, args, monitor_options, &config_dir, backend, printer), again).await
 }
@@ -127,7 +134,8 @@ async fn perform_setup(
 ) -> CliResult {
     let key = read_or_generate_ssh_public_key(config_dir, "secrets/hand", "pitlane").await?;
     let variables = setup_script_variables(&key, !config_dir.has_file("secrets/proxmox"), args.maintenance_api);
-    let variables = variables + &restore_access::build_script_variables(args.restore_key, config_dir).await?;
+    let variables = variables + &RESTORE_SCRIPT.build_script_variables(args.restore_key, config_dir).await?;
+    let variables = variables + &UPDATE_SCRIPT.build_script_variables(args.update_key, config_dir).await?;
     let script = assemble_script(MEMBER_SCRIPT, &variables);
     if args.print {
         let _ = std::io::stdout().write_all(script.as_bytes());
@@ -176,7 +184,8 @@ async fn perform_setup(
         None => Default::default(),
     };
     let ready = ExistingSetup {
-        restore_key: sections.contains_key("restore-key") && config_dir.has_file(restore_access::KEY_FILE),
+        restore_key: RESTORE_SCRIPT.is_set_up(&sections, config_dir),
+        update_key: UPDATE_SCRIPT.is_set_up(&sections, config_dir),
         backup_token_files,
         helper: !sections.get("known_hosts").is_none_or(String::is_empty),
         ceph_key: config_dir.has_file("secrets/ceph.client.pitlane.keyring"),
@@ -194,16 +203,14 @@ async fn perform_setup(
         config_output::write_discovered_config(global, config_dir, &render_config_yaml(&found, &in_file, &ready))?;
     printer.print_hint(&format!("\n{}\n", written.text));
     let question = CheckOptions { node: None, all: false, standalone: true };
-    let global = GlobalArgs { config: written.file, ..global.clone() };
-    warn_about_pin_expiry(&global, backend, printer).await;
-    check::run_check_command(&global, &question, backend, printer).await?;
+    let discovered = GlobalArgs { config: written.file, ..global.clone() };
+    warn_about_pin_expiry(&discovered, backend, printer).await;
+    check::run_check_command(&discovered, &question, backend, printer).await?;
     if let Some(storages) = &found.backup_storages {
         let text = backup_access::describe_backup_access(storages, &ready.backup_token_files, ready.helper, config_dir);
         printer.print_hint(&format!("\n{text}"));
     }
-    if !ready.restore_key {
-        printer.print_hint(restore_access::HINT);
-    }
+    optional_scripts::print_next_steps(global, &ready, printer);
     if let Some(token) = token {
         printer.print_hint(&format!(
             "\nYour token for the service is in {}. Make one for a colleague: pitlane token add NAME --role operate",
@@ -255,30 +262,6 @@ fn validate_root_ssh_destination(member: &str) -> Result<(), CliError> {
     Ok(())
 }
 
-/// Returns the public half of the SSH key in `file`, generating the key pair on first use.
-async fn read_or_generate_ssh_public_key(
-    config_dir: &ConfigDir,
-    file: &str,
-    comment: &str,
-) -> Result<String, CliError> {
-    let (private, public) = (config_dir.path(file), config_dir.path(&format!("{file}.pub")));
-    if !public.exists() {
-        // A private key without its public half was never installed. Remove it, or ssh-keygen would ask whether to
-        // overwrite it.
-        let _ = std::fs::remove_file(&private);
-        let mut keygen = Command::new("ssh-keygen");
-        keygen.args(["-q", "-t", "ed25519", "-N", "", "-C", comment, "-f"]).arg(&private);
-        let made = keygen.stdin(Stdio::null()).output().await;
-        let made = made.map_err(|why| usage_error(format!("ssh-keygen: {why}; install openssh-client")))?;
-        if !made.status.success() {
-            return Err(usage_error(format!("ssh-keygen: {}", String::from_utf8_lossy(&made.stderr).trim())));
-        }
-    }
-    config_dir.chown_to_service(&private)?;
-    let line = std::fs::read_to_string(&public).map_err(|why| usage_error(format!("{}: {why}", public.display())))?;
-    Ok(line.trim().to_owned())
-}
-
 /// Assembles the script that runs on the member. The template's header comment stays at the top, so that anyone who
 /// opens the script sees it first.
 fn assemble_script(template: &str, variable_assignments: &str) -> String {
@@ -309,11 +292,11 @@ fn setup_script_variables(ssh_public_key: &str, needs_token: bool, maintenance_a
 
 /// Asks the user to confirm, unless `--yes` was given.
 fn ask_for_confirmation(member: &str, question: &str, skip_prompt: bool) -> Result<(), CliError> {
-    ask_for_answer(member, question, skip_prompt, &["y", "yes"]).map(drop)
+    ask_for_answer(member, question, skip_prompt, &[]).map(drop)
 }
 
-/// Returns which of the `consents` the user typed; any other answer refuses. `--yes` counts as `y`.
-fn ask_for_answer(member: &str, question: &str, skip_prompt: bool, consents: &[&str]) -> Result<String, CliError> {
+/// Returns the user's consent: `y`, `yes`, or some of the `letters`, each once. Any other answer refuses. `--yes` counts as `y`.
+fn ask_for_answer(member: &str, question: &str, skip_prompt: bool, letters: &[char]) -> Result<String, CliError> {
     if skip_prompt {
         return Ok("y".to_owned());
     }
@@ -328,7 +311,8 @@ fn ask_for_answer(member: &str, question: &str, skip_prompt: bool, consents: &[&
     let mut line = String::new();
     let read = std::io::stdin().lock().read_line(&mut line);
     let answer = line.trim().to_ascii_lowercase();
-    if read.is_ok() && consents.contains(&answer.as_str()) {
+    let chosen = letters.iter().filter(|letter| answer.contains(**letter)).count();
+    if read.is_ok() && (answer == "y" || answer == "yes" || chosen > 0 && chosen == answer.len()) {
         return Ok(answer);
     }
     Err(CliError::new(CliExit::Refused, "nothing was changed"))

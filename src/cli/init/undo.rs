@@ -14,19 +14,21 @@ use crate::{CASES_MAX, GlobalArgs, LocalBackend, Printer, store_location, system
 
 const SCRIPT: &str = include_str!("undo.sh");
 /// Secret files that are useless once their accounts are removed; a later `init` creates new ones.
-const SECRETS: [&str; 6] = [
+const SECRETS: [&str; 8] = [
     "secrets/proxmox",
     "secrets/ceph.client.pitlane.keyring",
     "secrets/hand",
     "secrets/hand.pub",
     "secrets/restore",
     "secrets/restore.pub",
+    "secrets/work",
+    "secrets/work.pub",
 ];
 
 const QUESTION: &str = "as root, pitlane will remove:
   the user pitlane@pve with its API tokens, and its roles
   the Ceph key client.pitlane
-  the SSH keys of the helper and the restore script, and these scripts in /usr/local/sbin on every node
+  the SSH keys of the helper, the update script and the restore script, and these scripts in /usr/local/sbin on every node
 If pitlane also runs on another machine, it loses its access, too.
 Every command of it: pitlane init --undo --print";
 

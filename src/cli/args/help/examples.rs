@@ -122,6 +122,7 @@ pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("Reach a date that is two days away", "pitlane demo skip 2d"),
     ("Connect a cluster", "pitlane init root@192.0.2.11"),
     ("Also watch its disks, without Prometheus", "pitlane init root@192.0.2.11 --monitor"),
+    ("Also let it update the nodes", "pitlane init root@192.0.2.11 --update-key"),
     ("Also let it test backups and recover guests", "pitlane init root@192.0.2.11 --restore-key"),
     ("Read first what it would run there", "pitlane init --print"),
     ("Remove pitlane's access again", "pitlane init root@192.0.2.11 --undo"),
