@@ -1431,6 +1431,10 @@ components:
         waits_for: {type: [string, "null"]}
         remedy: {type: [string, "null"]}
         to_approve: {type: [string, "null"], description: The hash of the plan that waits for an approval}
+        timeline:
+          type: array
+          description: The real times of the finished nodes, and the expected ones of the others if over_by is known
+          items: {type: object, required: [node, begins, ends], properties: {node: {type: string}, begins: {$ref: "#/components/schemas/Time"}, ends: {$ref: "#/components/schemas/Time"}}}
         plan:
           type: [object, "null"]
           properties:
@@ -1439,6 +1443,7 @@ components:
             script: {type: [string, "null"], description: Its SHA-256}
             downtime: {type: object, description: By guest, additionalProperties: {enum: [restart, restart-with-hook, copy, "off"]}}
             versions: {type: array, items: {type: string}}
+            filesystems: {type: object, description: "CephFS filesystems with several metadata servers at work, by name", additionalProperties: {type: object, properties: {max_mds: {type: [integer, "null"]}, allow_standby_replay: {type: [boolean, "null"]}}}}
             warnings: {type: array, items: {type: string}}
             refusals: {type: array, items: {type: string}}
         nodes:
@@ -1461,6 +1466,7 @@ components:
         packages: {type: object, description: The nodes that got each one, additionalProperties: {type: array, items: {type: string}}}
         guests: {type: array, items: {type: object, required: [guest, name, locked, restarting, "off"]}}
         refused: {type: array, items: {type: string}}
+        summary: {type: array, description: The result in a few lines for people, items: {type: object, required: [label, text], properties: {label: {type: string}, text: {type: string}}}}
     News:
       type: object
       required: [now, site, shifts, copy]

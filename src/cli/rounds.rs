@@ -288,16 +288,19 @@ async fn describe_round_changes(
         view.end.is_none() && (view.waits_for.is_none() || view.waits_for == previous.waits_for)
     };
     let Some(previous) = previous.filter(same) else { return Some(view.to_string()) };
-    let changed: Vec<_> = view.nodes.iter().zip(&previous.nodes).filter(|(new, old)| new.state != old.state).collect();
+    let changed: Vec<_> = view
+        .nodes
+        .iter()
+        .filter(|new| !previous.nodes.iter().any(|old| old.node == new.node && old.state == new.state))
+        .collect();
     if changed.is_empty() {
         return None;
     }
     // The service's clock may differ from this machine's, and all other times are the service's.
     let status = client.get_json::<ServiceStatus>("/api/v1/status").await;
     let now = format_timestamp(status.map_or_else(|_| Time::now(), |status| status.now));
-    let lines = changed
-        .iter()
-        .map(|(new, _)| format!("{now}  {} {}: {}\n", new.node, new.state, join_into_one_line(&new.text)));
+    let lines =
+        changed.iter().map(|new| format!("{now}  {} {}: {}\n", new.node, new.state, join_into_one_line(&new.text)));
     Some(lines.collect())
 }
 

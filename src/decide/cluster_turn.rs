@@ -109,6 +109,8 @@ impl<'a> ClusterTurn<'a> {
             if let Some(by) = &paused_by {
                 phases::reset_soak_timer(&mut context.case);
                 context.set_wait(Wait::Paused { by: by.clone() });
+            } else if let Some(wait) = rounds::wait_if_overtaken(context) {
+                context.set_wait(wait);
             } else {
                 let was_holding_node = context.case.is_holding_node();
                 context.starting_node = starting_node.clone();

@@ -62,7 +62,7 @@ pub(super) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
         let usual = planned::planned_work_notice(&entry.what, case).or_else(|| notice_for_event(&entry.what, case));
         let text = match case.worker() {
             Worker::Technician => usual,
-            Worker::Helper(work) => crate::rounds::notices::round_case_notice(&entry.what, case, work, usual),
+            Worker::Helper(work) => crate::rounds::notices::round_case_notice(&entry.what, context, work, usual),
         };
         if let Some(text) = text {
             // The first reason in a verdict changes every few minutes. So do not repeat the notice that the node may
@@ -117,7 +117,7 @@ pub(super) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
 
 /// Adds the notice for an entry of a round's journal, if the entry has one.
 pub(super) fn add_round_notice(round: &Round, event: &JournalEvent, view: &DecisionView, decision: &mut TurnDecision) {
-    let Some(text) = crate::rounds::notices::round_notice(event) else { return };
+    let Some(text) = crate::rounds::notices::round_notice(round, event, view) else { return };
     let text = NoticeText { facts: facts::describe_round(round), ..text }.linking_to(ConsolePage::Round(round.key()));
     let (id, recipients) = (NoticeId(format!("round/{}/{}", round.key(), text.subject)), NoticeRecipients::default());
     let again = matches!(event, JournalEvent::RoundHalted { .. });

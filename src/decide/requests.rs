@@ -53,7 +53,7 @@ pub(super) fn apply_request<'a>(
                 if !moved {
                     request_drain(request, node, reason, *yes, contexts, next_case_id, view)?;
                 }
-                Ok(contexts.iter_mut().find(|context| &context.case.node == node).map(|context| {
+                Ok(find_context_of_node(node, contexts).map(|context| {
                     dates::set_work_date(context, request.by.clone(), date, if moved { reason } else { "" });
                     context.case.id
                 }))
@@ -123,8 +123,18 @@ pub(super) fn apply_request<'a>(
     decision.replies.insert(request.id.clone(), reply);
 }
 
+/// The case that a request for this node means. If a round has overtaken the node's planned maintenance, that is the
+/// case of the maintenance, which is the older one.
 fn find_case_of_node<'t>(node: &NodeName, contexts: &'t [CaseContext]) -> Option<&'t Case> {
-    contexts.iter().map(|context| &context.case).find(|case| &case.node == node)
+    contexts.iter().map(|context| &context.case).filter(|case| &case.node == node).min_by_key(|case| case.id)
+}
+
+fn find_context_of_node<'t, 'a>(
+    node: &NodeName,
+    contexts: &'t mut [CaseContext<'a>],
+) -> Option<&'t mut CaseContext<'a>> {
+    let id = find_case_of_node(node, contexts)?.id;
+    contexts.iter_mut().find(|context| context.case.id == id)
 }
 
 fn global_journal_entry(view: &DecisionView, event: JournalEvent) -> JournalEntry {
@@ -149,7 +159,7 @@ fn request_drain<'a>(
         |reason: &str| CaseOrigin::Person { by: request.by.clone(), reason: reason.to_owned(), yes: is_preapproved };
     let opened = JournalEvent::PersonOpened { node: node.clone(), by: request.by.clone(), reason: reason.to_owned() };
     let preparing = Phase::new_preparing(view.now);
-    if let Some(context) = contexts.iter_mut().find(|context| &context.case.node == node) {
+    if let Some(context) = find_context_of_node(node, contexts) {
         let id = context.case.id;
         let origin = match &context.case.origin {
             // A repeated request without a reason keeps the earlier reason.

@@ -39,6 +39,7 @@ mod remarks;
 mod restore_script;
 mod restore_tests;
 mod root_shell;
+mod round_forecast;
 mod rounds;
 pub mod script;
 pub mod setup;

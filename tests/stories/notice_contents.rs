@@ -30,6 +30,9 @@ pub fn assert_linked_and_explained(notice: &Notice) {
     if asks_for_approval && (parts[0] == "round" || parts[1].starts_with("approve-")) {
         labels.extend(["Date", "Effect"]);
     }
+    if parts[0] == "round" && notice.title.contains(" is over: ") && !notice.title.contains(": 0 of ") {
+        labels.extend(["Duration", "Guests"]);
+    }
     for label in labels {
         assert!(notice.body.contains(&format!("\n{label}: ")), "{id} has no line {label:?}:\n{}", notice.body);
     }

@@ -69,6 +69,9 @@ pub(super) fn describe_round(round: &Round) -> Vec<String> {
         lines.push(format_line("Effect", &plan.downtime.describe_downtime()));
         lines.extend(format_warnings(&plan.warnings));
     }
+    if round.status.has_ended() && round.plan.was_approved() {
+        lines.extend(round.summarize_result().iter().map(|line| format_line(&line.label, &line.text)));
+    }
     lines
 }
 

@@ -8,13 +8,13 @@ use pitlane_model::plan::Plan;
 use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::rounds::{PlannedDowntime, Round, StopOn};
 use pitlane_model::rules::AutomationMode;
+use pitlane_model::time::time_after;
 use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::round_turn::RoundContext;
-use super::{software_checks, standing_approval, versions};
+use super::{ceph_order, software_checks, standing_approval, versions};
 use crate::preflight::next_opening_and_wait;
 use crate::requests::MANUAL_POLICY;
-use crate::schedule::time_until_scheduled_date;
 use crate::time_box::is_clock_trusted;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
@@ -33,20 +33,10 @@ pub(crate) fn ensure_no_other_case_has_priority(
     node: &NodeName,
     cases: &[CaseContext],
 ) -> Result<(), Wait> {
-    let needs = time_needed_for_node(&turn.round, node);
-    let comes_soon = |other: &Case| {
-        time_until_scheduled_date(other, turn.view.now) <= needs && !matches!(other.wait, Some(Wait::DateMissed { .. }))
-    };
-    let others = cases.iter().map(|other| &other.case).filter(|other| !other.belongs_to_round());
-    // Prefer to report a case that is due soon. The round would have to wait for that case even if an operator skipped
-    // this node.
-    let first = others.filter(|other| &other.node == node || comes_soon(other)).min_by_key(|other| !comes_soon(other));
-    let Some(first) = first else { return Ok(()) };
-    let (case, node) = (first.id, first.node.clone());
-    Err(match first.schedule.pending_date().filter(|_| time_until_scheduled_date(first, turn.view.now) > needs) {
-        Some(date) => Wait::PlannedWorkFirst { round: turn.round_name(), case, node, begins: date.begins },
-        None => Wait::OtherCaseFirst { case, node },
-    })
+    let back_at = time_after(turn.view.now, time_needed_for_node(&turn.round, node));
+    let mut others = cases.iter().map(|other| &other.case).filter(|other| !other.belongs_to_round());
+    let first = others.find(|other| other.is_due_by(back_at));
+    first.map_or(Ok(()), |first| Err(Wait::OtherCaseFirst { case: first.id, node: first.node.clone() }))
 }
 
 /// Checks that the mode allows work, that the first node's soak is over, and that the round's time window is open.
@@ -119,7 +109,13 @@ pub(crate) fn ensure_software_fits_approved_plan<'a>(
     refusals.extend(versions::why_running_versions_forbid_work(&turn.round, approved, node, software, view)?);
     let other = software_checks::adjusted_plan_and_package_differences(&turn.round.file, approved, software)
         .filter(|_| refusals.is_empty());
-    let (offer, differences) = other.unzip();
+    let (mut offer, differences) = other.unzip();
+    let mut ceph_news = Vec::new();
+    if refusals.is_empty() && ceph_order::changes_ceph_version(&turn.round.file, software, view) {
+        let mut plan = offer.as_ref().unwrap_or(approved).clone();
+        ceph_news = ceph_order::add_multi_mds_filesystems(&mut plan, view)?;
+        offer = if ceph_news.is_empty() { offer } else { Some(plan) };
+    }
     match offer {
         Some(plan) => turn.round.plan.offer_plan_for_approval(plan),
         None => turn.round.plan.withdraw_changed_plan(),
@@ -127,7 +123,12 @@ pub(crate) fn ensure_software_fits_approved_plan<'a>(
     if !refusals.is_empty() {
         return Err(node_unfit_wait(&turn.round, node, refusals.join(". Also: ")));
     }
-    let Some(differences) = differences.map(|differences| format!("{node} would end with {differences}")) else {
+    let differences = differences.map(|differences| format!("{node} would end with {differences}"));
+    if !ceph_news.is_empty() {
+        ceph_news.extend(differences);
+        return turn.ensure_no_plan_awaits_approval(ceph_news.join("; ")).map(|()| software);
+    }
+    let Some(differences) = differences else {
         return Ok(software);
     };
     if !turn.round.file.stop_on.contains(&StopOn::OtherPackages) {

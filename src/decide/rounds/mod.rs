@@ -4,6 +4,7 @@
 //! A round opens one case at a time. That case is checked, drained, proved and given back like any other;
 //! `working` installs and reboots.
 
+mod ceph_order;
 mod dates;
 mod gate;
 pub(crate) mod notices;
@@ -11,10 +12,12 @@ mod obstacles;
 mod outcome;
 mod overdue;
 mod own_case;
+mod planned_work;
 mod planning;
 mod preparation;
 mod read_plan;
 mod refresh;
+mod repositories;
 mod requests;
 mod restarts;
 mod round_set;
@@ -33,6 +36,7 @@ use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::rounds::{NodeWork, Round, RoundEnding, RoundNode, WorkResult, WorkStage};
 use pitlane_model::time::Time;
 use pitlane_model::wait::{ReadingSource, Wait};
+pub(super) use planned_work::wait_if_overtaken;
 pub use planning::{continue_planning, draft_round};
 pub(super) use read_plan::plan_round_reads;
 pub(super) use requests::apply_round_request;
@@ -82,6 +86,7 @@ fn open_next_case<'a>(
         return turn.ensure_no_plan_awaits_approval(String::new());
     }
     loop {
+        planned_work::choose_next_node(turn, cases);
         let Some(RoundNode { node, result: done, .. }) = turn.round.remaining_nodes().next().cloned() else {
             turn.end_round(RoundEnding::Finished);
             return Ok(());
@@ -101,6 +106,7 @@ fn open_next_case<'a>(
             );
             continue;
         }
+        planned_work::ensure_own_maintenance_leaves_time(turn, &node, cases)?;
         gate::ensure_node_may_begin_now(turn, &node, None)?;
         let work = new_node_work(&turn.round, software, done, turn.view.now);
         cases.push(open_round_case(turn, &node, work, CaseId(*next_case_id)));

@@ -1,19 +1,37 @@
 //! Notices about rounds. Rounds run at night, so they page a person only if a node goes down, or if the work is stuck
 //! while a node is out of service.
 
-use pitlane_model::case::Case;
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::journal::JournalEvent;
+use pitlane_model::notice::NoticeId;
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
-use pitlane_model::rounds::{NodeWork, RoundEvent};
+use pitlane_model::rounds::{NodeWork, Round, RoundEvent};
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_count;
 use pitlane_model::wait::Wait;
 
 use crate::notices::case_texts::{NoticeText, notice_text, short_hash};
+use crate::turn::CaseContext;
+use crate::view::DecisionView;
 
 /// The notice for an entry of the round's own journal, if it has one.
-pub(crate) fn round_notice(event: &JournalEvent) -> Option<NoticeText> {
+pub(crate) fn round_notice(round: &Round, event: &JournalEvent, view: &DecisionView) -> Option<NoticeText> {
+    match event {
+        // Planned maintenance is expected, and sends its own notices if it goes wrong.
+        JournalEvent::RoundWaits { wait: Wait::OtherCaseFirst { case, .. }, .. }
+            if view.state.cases.iter().any(|other| other.id == *case && other.planned_end(view.now).is_some()) =>
+        {
+            None
+        }
+        JournalEvent::RoundHalted { round: name, .. } if round.status.is_stopping() => {
+            let todo = format!("pitlane round show {name} tells what it waits for before it stops");
+            notice_for_round_event(event).map(|text| NoticeText { todo, ..text })
+        }
+        _ => notice_for_round_event(event),
+    }
+}
+
+fn notice_for_round_event(event: &JournalEvent) -> Option<NoticeText> {
     let (does, todo) = match event {
         JournalEvent::RoundWaits { wait, .. } if wait.needs_operator_action() => {
             ("takes no further node out.", wait.remedy())
@@ -21,6 +39,10 @@ pub(crate) fn round_notice(event: &JournalEvent) -> Option<NoticeText> {
         JournalEvent::RoundWaits { wait: Wait::OtherCaseFirst { case, .. }, .. } => {
             ("goes on when that case is closed.", format!("see that it ends: pitlane show {case}"))
         }
+        JournalEvent::RoundWaits { wait: Wait::PlannedWorkFirst { round, node, .. }, .. } => (
+            "goes on by itself after that maintenance.",
+            format!("nothing; to leave the node out: pitlane round skip {round} {node}"),
+        ),
         JournalEvent::RoundHalted { round, .. } => (
             "takes no further node out for this rolling update. A faulty node can still be drained.",
             format!(
@@ -91,12 +113,15 @@ fn notification_subject(event: &JournalEvent) -> Option<String> {
 /// The notice for a case that belongs to a round. `default_notice` is the one that any other case would send.
 pub(crate) fn round_case_notice(
     event: &JournalEvent,
-    case: &Case,
+    context: &CaseContext,
     work: &NodeWork,
     default_notice: Option<NoticeText>,
 ) -> Option<NoticeText> {
+    let case = &context.case;
     let (id, node) = (case.id, &case.node);
     let wait = match event {
+        // Whoever was told of trouble on this node must learn that it is over.
+        JournalEvent::Closed { stay: 0, .. } if !has_sent_notice(context) => return None,
         JournalEvent::DrainBegins { .. } | JournalEvent::Proved { .. } => return None,
         JournalEvent::TimeBoxOverrun { .. } | JournalEvent::LastSafeAbort { .. } => {
             return default_notice.map(|text| NoticeText {
@@ -137,6 +162,11 @@ pub(crate) fn round_case_notice(
     Some(text.linking_to(ConsolePage::Round(work.round.clone())))
 }
 
+fn has_sent_notice(context: &CaseContext) -> bool {
+    let prefix = NoticeId::for_case(context.case.id, "");
+    context.view.state.told.range(prefix.clone()..).next().is_some_and(|id| id.0.starts_with(&prefix.0))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -144,7 +174,7 @@ mod tests {
     #[test]
     fn the_id_of_a_notification_does_not_follow_its_title() {
         let halted = JournalEvent::RoundHalted { round: "may".into(), why: "pve2 went down".into() };
-        let text = round_notice(&halted).expect("a halt is notified");
+        let text = notice_for_round_event(&halted).expect("a halt is notified");
         assert_eq!(text.title, "Rolling update may halts: pve2 went down");
         assert_eq!(text.subject, short_hash("Round may halts: pve2 went down"));
     }

@@ -6,8 +6,6 @@ use pitlane_model::ids::CaseId;
 use pitlane_model::plan::Plan;
 use pitlane_model::rounds::Round;
 use pitlane_model::text::words::format_list;
-use pitlane_model::time::format_timestamp;
-use pitlane_model::wait::Wait;
 
 use crate::customers;
 use crate::requests::{MANUAL_POLICY, new_case};
@@ -28,24 +26,12 @@ pub(crate) fn obstacle_warnings(round: &Round, view: &DecisionView) -> Vec<Strin
     let at_work = || round.remaining_nodes().filter(|entry| entry.plan.as_ref().is_some_and(|plan| !plan.idle));
     let of_case = |case: &Case| {
         let (id, node) = (case.id, &case.node);
-        let Some(date) = case.schedule.pending_date() else {
-            return Some(format!(
+        let is_in_the_way = case.schedule.pending_date().is_none() && round.earliest_start(view.now) == view.now;
+        is_in_the_way.then(|| {
+            format!(
                 "{node}: case {id} {}; the rolling update waits until that case is closed",
                 describe_held_flags(case)
-            ));
-        };
-        at_work().any(|entry| &entry.node == node).then(|| match case.wait {
-            Some(Wait::DateMissed { .. }) => {
-                format!(
-                    "{node}: case {id} has missed its date; the rolling update stops at this node until it is closed"
-                )
-            }
-            _ => format!(
-                "{node}: case {id} is planned for {}; the rolling update stops at this node until that work is over. \
-                 In the rolling update's file, list the other nodes first \
-                 under the key `order`, or write except: [{node}]",
-                format_timestamp(date.begins)
-            ),
+            )
         })
     };
     let unannounced = at_work().filter(|entry| entry.plan.as_ref().is_some_and(|plan| plan.needs_announcement));

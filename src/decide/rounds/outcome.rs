@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use pitlane_model::case::{CaseEnding, Phase};
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::journal::JournalEvent;
-use pitlane_model::rounds::{NodeWork, RoundNodeState, StopOn, WorkStage};
+use pitlane_model::plan::{GuestFate, PlanEffect};
+use pitlane_model::rounds::{NodeWork, PlannedDowntime, RoundNode, RoundNodeState, StopOn, WorkStage};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
@@ -83,6 +84,7 @@ pub(crate) fn update_round_from_case(turn: &mut RoundContext, case: &mut CaseCon
     let Some(entry) = turn.round.node_mut(node) else { return };
     let skipped = entry.state != RoundNodeState::Waiting;
     entry.result.clone_from(&work.result);
+    record_guest_outcome(entry, case);
     if case.case.is_holding_node() {
         entry.left_at.get_or_insert(turn.view.now);
     }
@@ -92,6 +94,31 @@ pub(crate) fn update_round_from_case(turn: &mut RoundContext, case: &mut CaseCon
     }
     if let Phase::Closed { ending, .. } = &case.case.phase {
         record_closed_case(turn, case, work, ending);
+    }
+}
+
+/// Notes for the round's summary what this turn did to the node's guests.
+fn record_guest_outcome(entry: &mut RoundNode, case: &CaseContext) {
+    for note in &case.journal {
+        match (&note.what, &case.verdict_with_plan) {
+            (JournalEvent::DrainBegins { .. }, Some((_, Some(plan)))) => {
+                let (outcome, cluster) = (entry.guest_outcome.get_or_insert_default(), case.view.cluster().ok());
+                let moved_live = PlanEffect::from_plan(plan, cluster).count_guests(GuestFate::KeepsRunning);
+                outcome.moved_live = outcome.moved_live.max(moved_live);
+                outcome.downtime.0.extend(PlannedDowntime::from_plan(plan, cluster).0);
+            }
+            (
+                JournalEvent::BroughtBack { guest, .. }
+                | JournalEvent::GuestUnhealthy { wait: Wait::GuestFrozen { guest, .. } | Wait::GuestDown { guest, .. } },
+                _,
+            ) => {
+                entry.guest_outcome.get_or_insert_default().disrupted.insert(*guest);
+            }
+            (JournalEvent::Closed { stay, .. }, _) if *stay > 0 => {
+                entry.guest_outcome.get_or_insert_default().not_returned = *stay;
+            }
+            _ => {}
+        }
     }
 }
 

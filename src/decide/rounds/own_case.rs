@@ -9,7 +9,7 @@ use pitlane_model::rules::{AutomationMode, FaultResponse};
 use pitlane_model::wait::Wait;
 
 use super::round_turn::RoundContext;
-use super::{dates, gate, versions};
+use super::{dates, gate, planned_work, versions};
 use crate::requests::abort_case;
 use crate::schedule::confirming_policy;
 use crate::turn::CaseContext;
@@ -37,6 +37,10 @@ pub(crate) fn continue_or_withdraw_round_case(
     }
     if let Some(reason) = dates::reason_to_withdraw_case(turn, case) {
         withdraw_case(&mut cases[round_case_index], reason);
+        return Ok(());
+    }
+    if planned_work::find_case_in_the_way(turn, &case.node, cases).is_some() {
+        withdraw_case(&mut cases[round_case_index], "the node's planned maintenance goes first");
         return Ok(());
     }
     gate::ensure_not_halted(&turn.round)?;

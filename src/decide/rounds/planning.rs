@@ -17,7 +17,7 @@ use pitlane_model::text::words::{format_guest_ids, format_list};
 use pitlane_model::wait::Wait;
 
 use super::round_turn::RoundContext;
-use super::{obstacles, software_checks, versions};
+use super::{ceph_order, obstacles, planned_work, repositories, software_checks, versions};
 use crate::cluster_needs::spare_nodes::is_off_on_purpose;
 use crate::own_guest::{can_move_guest_running_pitlane, find_guest_running_pitlane};
 use crate::placement::proxmox_version::is_older_release;
@@ -83,6 +83,7 @@ pub fn draft_round(
         left_at: None,
         uptimes_when_done: Default::default(),
         result: WorkResult::default(),
+        guest_outcome: None,
     };
     Ok(Round {
         file: file.clone(),
@@ -123,8 +124,7 @@ pub(super) fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
     for entry in round.nodes.iter_mut().filter(|entry| entry.state == RoundNodeState::Waiting && entry.plan.is_none()) {
         entry.plan = Some(plan_node_drain(&entry.node, view)?);
     }
-    let named = |entry: &RoundNode| round.file.order.iter().position(|node| *node == entry.node).unwrap_or(usize::MAX);
-    round.nodes.sort_by_key(|entry| (named(entry), entry.plan.as_ref().map(|plan| (plan.runs_pitlane, plan.guests))));
+    sort_nodes(round, view)?;
     let read = round.remaining_nodes().map(|entry| Ok((entry.node.clone(), view.node_software(&entry.node)?)));
     let all: Vec<(NodeName, &NodeSoftware)> = read.collect::<Result<_, Wait>>()?;
 
@@ -159,6 +159,21 @@ pub(super) fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
             plan.reboots |= own.reboot.is_some();
         }
     }
+    if file.work == RoundWork::Upgrade {
+        let channel_refusals = repositories::channel_refusals(&all);
+        if channel_refusals.is_empty() {
+            warnings.extend(repositories::repository_warnings(&all));
+        }
+        refusals.extend(channel_refusals);
+    }
+    let changing = all.iter().filter(|(_, software)| ceph_order::changes_ceph_version(&file, software, view));
+    let changing: Vec<&NodeName> = changing.map(|(node, _)| node).collect();
+    if !changing.is_empty() {
+        ceph_order::add_multi_mds_filesystems(&mut plan, view)?;
+        plan.warnings.extend(ceph_order::ceph_order_warnings(round, &changing, view)?);
+    }
+    let is_new_release = find_new_proxmox_release(&plan, &all).is_some();
+    planned_work::add_planned_work_warnings(&mut plan, round, is_new_release, view);
     plan.warnings.extend(obstacles::obstacle_warnings(round, view));
     plan.warnings.extend(warnings.into_lines(all.len()));
     plan.refusals.extend(refusals.into_lines(all.len()));
@@ -167,6 +182,26 @@ pub(super) fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
     if refused {
         turn.end_round(RoundEnding::Refused);
     }
+    Ok(())
+}
+
+/// Orders the nodes: those that the file names, then by Ceph's order. Within that, pitlane's own node comes last, nodes
+/// with planned maintenance before it, and the others emptiest first.
+fn sort_nodes(round: &mut Round, view: &DecisionView) -> Result<(), Wait> {
+    for entry in round.nodes.iter_mut().filter(|entry| entry.state == RoundNodeState::Waiting) {
+        let changes_ceph = ceph_order::changes_ceph_version(&round.file, view.node_software(&entry.node)?, view);
+        if let Some(plan) = entry.plan.as_mut().filter(|_| changes_ceph) {
+            plan.ceph_rank = ceph_order::ceph_rank_of_node(&entry.node, view)?;
+        }
+    }
+    let start = round.earliest_start(view.now);
+    let has_planned_work =
+        |node: &NodeName| view.state.cases.iter().any(|case| &case.node == node && case.planned_end(start).is_some());
+    round.nodes.sort_by_key(|entry| {
+        let named = round.file.order.iter().position(|node| *node == entry.node).unwrap_or(usize::MAX);
+        let (runs_pitlane, guests) = entry.plan.as_ref().map(|plan| (plan.runs_pitlane, plan.guests)).unzip();
+        (named, entry.ceph_rank(), runs_pitlane, has_planned_work(&entry.node), guests)
+    });
     Ok(())
 }
 
@@ -192,6 +227,9 @@ fn plan_node_drain(node: &NodeName, view: &DecisionView) -> Result<RoundNodePlan
         .partition(|reason| matches!(reason, Wait::NodeServesStorage { .. } | Wait::GuestServesStorage { .. }));
     let reasons = reasons.into_iter().map(|reason| format!("could not be drained now, {reason}"));
     let refusals = lasting.iter().map(|reason| format!("{reason}; {}; or write except: [{node}]", reason.remedy()));
+    // The plan's downtime already names these guests.
+    let warnings =
+        plan.warnings.iter().filter(|wait| !matches!(wait, Wait::ContainerRestarts { .. } | Wait::ShutsDown { .. }));
     let starts = |id: &GuestId| {
         cluster.guests.get(id).is_some_and(|guest| !guest.ha && !guest.template)
             && view.guest_detail(*id).is_ok_and(|detail| detail.onboot)
@@ -204,7 +242,7 @@ fn plan_node_drain(node: &NodeName, view: &DecisionView) -> Result<RoundNodePlan
         runs_pitlane: own.is_some(),
         needs_announcement: obstacles::needs_announcement(&plan, view),
         start_at_boot: plan.stays.keys().copied().filter(starts).collect(),
-        warnings: reasons.chain(plan.warnings.iter().map(Wait::to_string)).collect(),
+        warnings: reasons.chain(warnings.map(Wait::to_string)).collect(),
         refusals: refusals.collect(),
         ..RoundNodePlan::default()
     })
@@ -239,11 +277,16 @@ fn plan_work_common_to_all_nodes(
     if view.ha_status()?.is_in_use() && !view.ha_status()?.armed {
         plan.refusals.push(format!("{}; {}", Wait::HaDisarmed, Wait::HaDisarmed.remedy()));
     }
-    let mut now = software_by_node.iter().filter_map(|(_, software)| software.packages.get(PROXMOX_PACKAGE));
-    if let Some(new) = plan.packages.get(PROXMOX_PACKAGE).filter(|new| now.any(|old| is_older_release(old, new))) {
+    if let Some(new) = find_new_proxmox_release(&plan, software_by_node) {
         plan.warnings.push(format!("running VMs cannot go back from Proxmox {new}, so the first node can be drained only when a second one is done"));
     }
     Ok(plan)
+}
+
+/// The version of Proxmox that the plan installs, if some node has an older major or minor release.
+fn find_new_proxmox_release(plan: &RoundPlan, software_by_node: &[(NodeName, &NodeSoftware)]) -> Option<String> {
+    let mut installed = software_by_node.iter().filter_map(|(_, software)| software.packages.get(PROXMOX_PACKAGE));
+    plan.packages.get(PROXMOX_PACKAGE).filter(|new| installed.any(|old| is_older_release(old, new))).cloned()
 }
 
 /// Describes how a node's software differs from that of the first node.
@@ -259,14 +302,11 @@ fn differences_from_first_node(
                 .map(|why| format!("{why}, which {first} has")),
         );
     }
-    let other: Vec<&String> = software.repositories.symmetric_difference(&first_software.repositories).collect();
     if software.suite != first_software.suite {
         vec![format!(
             "it runs Debian {}, and {first} runs {}; finish that upgrade by hand",
             software.suite, first_software.suite
         )]
-    } else if !other.is_empty() {
-        vec![format!("its repositories differ from those of {first} in {}; make them the same", format_list(other))]
     } else {
         let other = software_checks::adjusted_plan_and_package_differences(file, plan, software);
         Vec::from_iter(
@@ -283,6 +323,12 @@ impl NodesByMessage {
     fn add_messages(&mut self, node: &NodeName, texts: Vec<String>) {
         for text in texts {
             self.0.entry(text).or_default().insert(node.clone());
+        }
+    }
+
+    fn extend(&mut self, messages: Vec<(NodeName, String)>) {
+        for (node, text) in messages {
+            self.0.entry(text).or_default().insert(node);
         }
     }
 

@@ -54,7 +54,9 @@ impl<'a> RoundContext<'a> {
 
     /// Stores what the round waits for, and writes a journal entry if the reason is new.
     pub(crate) fn set_wait(&mut self, wait: Option<Wait>) {
-        let wait = super::gate::ensure_not_halted(&self.round).err().or(wait);
+        // A round that is stopping ends by itself, so nobody has to resume it.
+        let halt = super::gate::ensure_not_halted(&self.round).err().filter(|_| !self.round.status.is_stopping());
+        let wait = halt.or(wait);
         let wait = wait.filter(|wait| !self.round.status.has_ended() && !wait.needs_detailed_read());
         if wait.as_ref().map(Wait::deduplication_key) == self.round.wait.as_ref().map(Wait::deduplication_key) {
             // The reason is not journaled again, but its details may have changed.

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::debian_version::compare_debian_versions;
 use pitlane_model::ids::NodeName;
 use pitlane_model::rounds::software::{CEPH_PACKAGE, NodeSoftware, PROXMOX_PACKAGE, upstream_version};
 use pitlane_model::rounds::{Round, RoundFile, RoundNode, RoundPlan, RoundWork};
@@ -88,11 +89,12 @@ pub(crate) fn nodes_with_new_hypervisor(round: &Round) -> BTreeSet<NodeName> {
     let Some(planned) = round.plan.approved_plan().map(|approved| &approved.plan.packages) else {
         return BTreeSet::new();
     };
-    let numbers =
-        |version: &str| -> Vec<u64> { version.split(|c: char| !c.is_ascii_digit()).flat_map(str::parse).collect() };
     let is_new = |entry: &&RoundNode| {
-        let compared =
-            entry.result.hypervisor.iter().filter_map(|(name, own)| Some(numbers(own) >= numbers(planned.get(name)?)));
+        let compared = entry
+            .result
+            .hypervisor
+            .iter()
+            .filter_map(|(name, own)| Some(compare_debian_versions(own, planned.get(name)?).is_ge()));
         compared.min() == Some(true)
     };
     round.nodes.iter().filter(is_new).map(|entry| entry.node.clone()).collect()

@@ -1,10 +1,14 @@
-//! Estimates how long each node of a round takes, and when the round will end.
+//! Estimates when each node of a round is worked on, and when the round will end. The round chooses its next node with
+//! the same code, so the forecast follows the order that it will really take.
 
 use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
 
 use super::{Round, RoundNode, RoundWork};
 use crate::calendar::Calendar;
 use crate::case::{Case, Phase};
+use crate::ids::NodeName;
 use crate::time::{Time, age_at, time_after};
 use crate::wait::Wait;
 
@@ -13,6 +17,16 @@ const ASSUMED_JOB_TIME: Duration = Duration::from_secs(300);
 const ASSUMED_REBOOT_TIME: Duration = Duration::from_secs(300);
 /// The time to set and release HA maintenance and noout.
 const ASSUMED_FLAG_TIME: Duration = Duration::from_secs(120);
+/// A node that is this late has met something unforeseen. Any end named for it would move with the clock.
+const LATENESS_MAX: Duration = Duration::from_secs(1800);
+
+/// The time from the start of a node's first migration until its last guest has returned.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeSlot {
+    pub node: NodeName,
+    pub begins: Time,
+    pub ends: Time,
+}
 
 impl Round {
     /// The expected time from the start of the node's first migration until its last guest has returned.
@@ -40,74 +54,175 @@ impl Round {
         Some(time_after(last_of_the_first, self.file.first.soak.0))
     }
 
-    /// When the round will end if it continues now and nothing fails. `cases` are the open cases. Returns `None` if it
-    /// waits for something without a known end, or if no calendar window is long enough.
+    /// When the round will end; `None` whenever [`Self::expected_timeline`] is.
     pub fn expected_end(&self, calendar: Option<&Calendar>, cases: &[Case], now: Time) -> Option<Time> {
-        let (mut at, mut soak_ends, own) = (now, self.first_soak_end(), self.current_case(cases));
-        let others: Vec<&Case> = cases.iter().filter(|case| own.is_none_or(|own| own.id != case.id)).collect();
-        let left = self.remaining_nodes().filter(|node| node.plan.as_ref().is_none_or(|plan| !plan.idle));
-        for (done, node) in (self.completion_times().len() + 1..).zip(left) {
-            let own = own.filter(|case| case.node == node.node);
-            let ends = match node.left_at {
-                Some(left) => {
-                    time_after(left, self.expected_node_duration(node)).max(earliest_node_finish_time(node, own, now))
-                }
-                None => {
-                    let earliest = soak_ends.map_or(at, |ends| ends.max(at));
-                    time_after(
-                        self.expected_start(node, own, &others, calendar, earliest)?,
-                        self.expected_node_duration(node),
-                    )
-                }
-            };
-            at = ends.max(at);
-            if done == self.file.first.nodes {
-                soak_ends = Some(time_after(at, self.file.first.soak.0));
-            }
+        Some(self.end_of_timeline(&self.expected_timeline(calendar, cases, now)?, now))
+    }
+
+    pub(super) fn end_of_timeline(&self, slots: &[NodeSlot], now: Time) -> Time {
+        slots.iter().map(|slot| slot.ends).fold(self.earliest_start(now), Time::max)
+    }
+
+    /// The nodes in the order of the work, if the round continues now (or at its date) and nothing fails. Finished
+    /// nodes have their real times; skipped nodes and those with nothing to do are left out. `cases` are the open
+    /// cases. Returns `None` if the round waits for something without a known end, or if no window is long enough.
+    pub fn expected_timeline(&self, calendar: Option<&Calendar>, cases: &[Case], now: Time) -> Option<Vec<NodeSlot>> {
+        let (mut slots, mut left) = (self.finished_slots(), self.nodes_with_work_left());
+        left.retain(|node| !self.status.has_ended() && (!self.status.is_stopping() || node.left_at.is_some()));
+        let forecast = Forecast::new(self, calendar, cases.iter(), now);
+        let (mut free_at, mut done) = (self.earliest_next_start(now), self.completion_times().len());
+        while !left.is_empty() {
+            let slot = forecast.slot_of_node(left.remove(forecast.position_of_next_node(&left, free_at)), free_at)?;
+            done += 1;
+            let soak = if done == self.file.first.nodes { self.file.first.soak.0 } else { Duration::ZERO };
+            free_at = free_at.max(time_after(slot.ends, soak));
+            slots.push(slot);
         }
-        Some(at)
+        let first_and_date = slots.first().zip(self.date).filter(|_| !self.has_begun());
+        first_and_date.is_none_or(|(first, date)| first.begins <= date.begin_by).then_some(slots)
+    }
+
+    /// The real times of the nodes that are done, earliest first.
+    pub fn finished_slots(&self) -> Vec<NodeSlot> {
+        let slot = |node: &RoundNode| {
+            let ends = node.done_at()?;
+            Some(NodeSlot { node: node.node.clone(), begins: node.left_at.unwrap_or(ends), ends })
+        };
+        let mut slots: Vec<NodeSlot> = self.nodes.iter().filter_map(slot).collect();
+        slots.sort_by_key(|slot| slot.begins);
+        slots
+    }
+
+    /// Moves a node that can begin ahead of nodes that have to wait for their planned maintenance.
+    pub fn go_around_planned_work<'c>(
+        &mut self,
+        calendar: Option<&Calendar>,
+        cases: impl Iterator<Item = &'c Case>,
+        now: Time,
+    ) {
+        let (left, forecast) = (self.nodes_with_work_left(), Forecast::new(self, calendar, cases, now));
+        let next = forecast.position_of_next_node(&left, self.earliest_next_start(now));
+        let index_of = |node: Option<&&RoundNode>| {
+            self.nodes.iter().position(|entry| node.is_some_and(|node| node.node == entry.node))
+        };
+        if let Some((first, next)) = index_of(left.first()).zip(index_of(left.get(next))) {
+            self.nodes[first..=next].rotate_right(1);
+        }
+    }
+
+    /// The node that is out, if it takes so much longer than expected that its end is unknown.
+    pub(super) fn find_overdue_node(&self, now: Time) -> Option<&RoundNode> {
+        self.remaining_nodes().find(|node| {
+            node.left_at.is_some_and(|left| age_at(now, left) > self.expected_node_duration(node) + LATENESS_MAX)
+        })
+    }
+
+    fn nodes_with_work_left(&self) -> Vec<&RoundNode> {
+        self.remaining_nodes().filter(|node| node.plan.as_ref().is_none_or(|plan| !plan.idle)).collect()
+    }
+
+    /// The round's date, or `now` if it has none or that has come.
+    pub fn earliest_start(&self, now: Time) -> Time {
+        self.date.map_or(now, |date| date.begins.max(now))
+    }
+
+    fn earliest_next_start(&self, now: Time) -> Time {
+        self.earliest_start(now).max(self.first_soak_end().unwrap_or(now))
+    }
+}
+
+/// What a round's nodes have to wait for.
+struct Forecast<'a> {
+    round: &'a Round,
+    calendar: Option<&'a Calendar>,
+    own_case: Option<&'a Case>,
+    other_cases: Vec<&'a Case>,
+    now: Time,
+}
+
+impl<'a> Forecast<'a> {
+    fn new<'c: 'a>(
+        round: &'a Round,
+        calendar: Option<&'a Calendar>,
+        cases: impl Iterator<Item = &'c Case>,
+        now: Time,
+    ) -> Self {
+        let is_own =
+            |case: &&Case| case.belongs_to_round() && round.nodes.iter().any(|entry| entry.cases.contains(&case.id));
+        let (own, mut other_cases): (Vec<&Case>, Vec<&Case>) = cases.partition(is_own);
+        // Work that is under way today says nothing about a round whose date is still to come.
+        if round.earliest_start(now) > now {
+            other_cases.retain(|case| case.schedule.date.is_some_and(|date| date.ends > now) || case.has_missed_date());
+        }
+        Self { round, calendar, own_case: own.first().copied(), other_cases, now }
+    }
+
+    /// Which of these nodes comes next: the first, unless it has to wait for its planned maintenance and a later one
+    /// may pass it.
+    fn position_of_next_node(&self, left: &[&RoundNode], earliest: Time) -> usize {
+        let is_under_way =
+            |node: &&RoundNode| node.left_at.is_some() || self.own_case.is_some_and(|case| case.node == node.node);
+        let has_case = |node: &RoundNode| self.other_cases.iter().any(|case| case.node == node.node);
+        let is_passable = |pair: &&[&RoundNode]| has_case(pair[0]) && self.round.may_pass_node(pair[1], pair[0]);
+        left.iter().position(is_under_way).unwrap_or_else(|| match left.windows(2).take_while(is_passable).count() {
+            0 => 0,
+            passable => (0..=passable)
+                .min_by_key(|index| self.expected_start(left[*index], earliest).unwrap_or(Time::MAX))
+                .unwrap_or(0),
+        })
+    }
+
+    fn slot_of_node(&self, node: &RoundNode, earliest: Time) -> Option<NodeSlot> {
+        let begins = match node.left_at {
+            Some(_) if self.round.find_overdue_node(self.now).is_some() => return None,
+            Some(left_at) => left_at,
+            None => self.expected_start(node, earliest)?,
+        };
+        let mut ends = time_after(begins, self.round.expected_node_duration(node));
+        if node.left_at.is_some() {
+            ends = ends.max(earliest_node_finish_time(node, self.case_of_node(node), self.now));
+        }
+        Some(NodeSlot { node: node.node.clone(), begins, ends })
+    }
+
+    fn case_of_node(&self, node: &RoundNode) -> Option<&'a Case> {
+        self.own_case.filter(|case| case.node == node.node)
     }
 
     /// When a node can be drained: at its case's date or in a calendar window, and after other cases that take
     /// precedence.
-    fn expected_start(
-        &self,
-        node: &RoundNode,
-        node_case: Option<&Case>,
-        other_cases: &[&Case],
-        calendar: Option<&Calendar>,
-        earliest: Time,
-    ) -> Option<Time> {
+    fn expected_start(&self, node: &RoundNode, earliest: Time) -> Option<Time> {
+        let node_case = self.case_of_node(node);
         let date = node_case.and_then(|case| case.schedule.date);
         let has_own_time = date.is_some() || node_case.is_some_and(|case| case.schedule.emergency);
-        if !has_own_time && node.plan.as_ref().is_some_and(|plan| plan.needs_announcement) {
+        if !has_own_time && self.round.needs_own_date(node) {
             return None;
         }
-        let (needs, calendar) = (self.expected_node_duration(node), calendar.filter(|_| !has_own_time));
+        let (needs, calendar) = (self.round.expected_node_duration(node), self.calendar.filter(|_| !has_own_time));
         let mut begins = match (date, node_case.and_then(|case| case.wait.as_ref())) {
             (Some(date), _) if date.begins > earliest => date.begins,
             (_, Some(wait)) => expected_end_of_wait(wait, earliest)?,
             _ => earliest,
         };
-        let mut dates = Vec::new();
-        for other in other_cases {
-            let same_node = other.node == node.node;
-            match other.wait {
-                Some(Wait::DateMissed { .. }) if same_node => return None,
-                Some(Wait::DateMissed { .. }) => {}
-                _ => dates.push((other.schedule.pending_date()?, same_node)),
-            }
-        }
         // Each iteration moves the start past one more scheduled case.
         loop {
             if let Some(calendar) = calendar {
                 begins = calendar.find_open_span(begins, |span| span.duration() >= needs)?.opens;
             }
-            let first = dates.iter().filter(|(date, same_node)| *same_node || date.begins <= time_after(begins, needs));
-            match first.map(|(date, _)| date.ends).max() {
-                Some(ends) if ends > begins => begins = ends,
-                _ => return Some(begins),
+            let mut free_at = begins;
+            for other in &self.other_cases {
+                let is_in_the_way = match other.node == node.node {
+                    true => !self.round.may_overtake_case(node, other, begins),
+                    false => other.is_due_by(time_after(begins, needs)),
+                };
+                if is_in_the_way {
+                    free_at = free_at.max(other.planned_end(self.now)?);
+                }
             }
+            if free_at == begins {
+                return Some(begins);
+            }
+            begins = free_at;
         }
     }
 }

@@ -1,10 +1,12 @@
 //! A round (rolling update) is a series of cases, one per node, in which the node's helper does the work instead of a
 //! technician.
 
+mod cephfs;
 mod date;
 mod event;
 mod file;
 mod forecast;
+mod order;
 mod plan;
 mod plan_state;
 mod report;
@@ -12,6 +14,7 @@ pub mod software;
 mod standing_approval;
 mod status;
 mod stored;
+mod summary;
 mod view;
 mod wait_reason;
 mod waiting;
@@ -19,11 +22,14 @@ mod work;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub use cephfs::MultiMdsFilesystems;
 pub use date::{PlanningPass, RoundDate, RoundPreparation};
 pub use event::RoundEvent;
 pub use file::{
     AllNodes, FirstNodes, FleetPrecedent, NodeSelection, RebootMode, RoundFile, RoundWork, StopOn, validate_round_name,
 };
+pub use forecast::NodeSlot;
+pub use order::CephRank;
 pub use plan::{DowntimeKind, PlannedDowntime, RoundNodePlan, RoundPlan};
 pub use plan_state::{ApprovedRoundPlan, PlanOffer, RoundPlanState};
 pub use report::RoundReport;
@@ -31,6 +37,7 @@ use serde::{Deserialize, Serialize};
 pub use standing_approval::{ApprovedDowntime, ChangeKind, ScheduleOrigin, StandingApproval};
 pub use status::{RoundEnd, RoundEnding, RoundHalt, RoundStatus};
 use stored::StoredRound;
+pub use summary::{GuestOutcome, RoundSummaryLine};
 pub use view::{NodeProgress, NodeProgressState, RoundView};
 pub use wait_reason::RoundWaitReason;
 pub use work::{HelperJob, HelperJobKind, NodeWork, WorkCall, WorkResult, WorkStage};
@@ -84,6 +91,9 @@ pub struct RoundNode {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub uptimes_when_done: BTreeMap<NodeName, u64>,
     pub result: WorkResult,
+    /// `None` until the node is drained.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guest_outcome: Option<GuestOutcome>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

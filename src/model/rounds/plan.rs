@@ -8,6 +8,7 @@ use sha2::{Digest, Sha256};
 
 use super::file::RoundFile;
 use super::software::PackageVersions;
+use super::{CephRank, MultiMdsFilesystems};
 use crate::ids::{GuestId, PlanHash};
 use crate::observed::ClusterSnapshot;
 use crate::plan::{GuestFate, MoveMethod, Plan, PlanEffect};
@@ -37,6 +38,9 @@ pub struct RoundPlan {
     /// What no standing approval covers. Each is a phrase that ends "the standing approval does not cover".
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub needs_person: BTreeSet<String>,
+    /// Empty unless Ceph's version changes.
+    #[serde(default, skip_serializing_if = "MultiMdsFilesystems::is_empty")]
+    pub filesystems: MultiMdsFilesystems,
 }
 
 /// The guests that are interrupted, and how.
@@ -82,6 +86,8 @@ pub struct RoundNodePlan {
     /// What the drain means for each guest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub effect: Option<PlanEffect>,
+    #[serde(default, skip_serializing_if = "CephRank::is_other")]
+    pub ceph_rank: CephRank,
     /// The node is updated while its guests run.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub in_place: bool,
@@ -90,7 +96,8 @@ pub struct RoundNodePlan {
 impl RoundPlan {
     pub fn approval_hash(&self, file: &RoundFile) -> PlanHash {
         let what = (file, &self.packages, &self.removals, &self.script, &self.downtime);
-        let bytes = serde_json::to_vec(&what).expect("names and numbers always serialise");
+        let mut bytes = serde_json::to_vec(&what).expect("names and numbers always serialise");
+        bytes.extend(self.filesystems.0.keys().flat_map(|name| format!("\ncephfs {name}").into_bytes()));
         PlanHash(hex::encode(Sha256::digest(bytes)))
     }
 
@@ -102,9 +109,10 @@ impl RoundPlan {
             && other.needs_person.is_subset(&self.needs_person)
             && (self.reboots || !other.reboots);
         // Everything else that the hash covers has to be equal.
-        let Self { packages, removals, downtime, .. } = self.clone();
+        let Self { packages, removals, downtime, filesystems, .. } = self.clone();
         does_no_more
-            && Self { packages, removals, downtime, ..other.clone() }.approval_hash(file) == self.approval_hash(file)
+            && Self { packages, removals, downtime, filesystems, ..other.clone() }.approval_hash(file)
+                == self.approval_hash(file)
     }
 }
 

@@ -5,7 +5,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Round, RoundView};
+use super::{Round, RoundSummaryLine, RoundView};
 use crate::ids::{GuestId, NodeName};
 use crate::report::{CaseReport, GuestImpact};
 use crate::text::sanitize::escape_markdown;
@@ -23,6 +23,8 @@ pub struct RoundReport {
     pub guests: Vec<GuestImpact>,
     /// Refusals of the plan, and what the nodes' cases waited for.
     pub refused: Vec<String>,
+    #[serde(default)]
+    pub summary: Vec<RoundSummaryLine>,
 }
 
 impl RoundReport {
@@ -40,7 +42,14 @@ impl RoundReport {
         for case in case_reports {
             refused.extend(case.waits.iter().map(|wait| format!("{}, for {}: {}", case.node, wait.took, wait.what)));
         }
-        Self { round: view, out, packages, guests: sum_guest_impacts(case_reports), refused }
+        Self {
+            round: view,
+            out,
+            packages,
+            guests: sum_guest_impacts(case_reports),
+            refused,
+            summary: round.summarize_result(),
+        }
     }
 }
 
@@ -68,9 +77,15 @@ impl fmt::Display for RoundReport {
             let out = self.out.get(&line.node).map(|took| format!("; out for {took}")).unwrap_or_default();
             format!("{} {}: {}{out}", line.node, line.state, line.text)
         });
-        let packages = self.packages.iter().map(|(package, nodes)| format!("{package} on {}", format_list(nodes)));
+        let summary = self.summary.iter().map(|line| format!("{}: {}", line.label, line.text));
+        let packages = self.packages.iter().map(|(package, nodes)| {
+            let name = package.split(' ').next().unwrap_or_default();
+            let old = self.round.plan.as_ref().and_then(|plan| plan.installed.get(name));
+            format!("{package}{} on {}", old.map(|old| format!(" (was {old})")).unwrap_or_default(), format_list(nodes))
+        });
         let journal = self.round.story.iter().map(|line| format!("{} {}", format_timestamp(line.at), line.text));
-        let parts: [(&str, Vec<String>); 5] = [
+        let parts: [(&str, Vec<String>); 6] = [
+            ("Summary", summary.collect()),
             ("Nodes", nodes.collect()),
             ("Guests", self.guests.iter().map(GuestImpact::to_string).collect()),
             ("Refused or delayed", self.refused.clone()),

@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::HelperJob;
+use crate::debian_version::compare_debian_versions;
 use crate::ids::GuestId;
 
 /// Package versions by name.
@@ -132,13 +133,22 @@ impl NodeSoftware {
         }
     }
 
+    /// The kernel that will boot once `installs` are installed: the pinned one, or else the newest. If it is unknown
+    /// which kernel boots next, a new one counts if it is newer than the running one.
+    pub fn next_kernel_after_installing<'a>(&'a self, installs: &'a PackageVersions) -> Option<&'a str> {
+        let releases = installs.keys().filter_map(|name| kernel_release(name));
+        let newest = releases.max_by(|left, right| compare_debian_versions(left, right));
+        let next = self.next_kernel.as_deref();
+        let is_newer = |new: &&str| compare_debian_versions(new, next.unwrap_or(&self.kernel)).is_gt();
+        newest.filter(|_| self.pinned_kernel.is_none()).filter(is_newer).or(next)
+    }
+
     /// Why the node will need a reboot once `installs` are installed, if it will.
     pub fn reboot_reason_after_installing(&self, installs: &PackageVersions) -> Option<String> {
-        let kernel = installs.keys().filter_map(|name| kernel_release(name)).next_back();
-        let kernel = kernel.filter(|_| self.pinned_kernel.is_none()).map(|kernel| format!("kernel {kernel}"));
-        let microcode = installs.keys().any(|name| name.ends_with("-microcode"));
+        let kernel = self.next_kernel_after_installing(installs).filter(|kernel| *kernel != self.kernel);
+        let microcode = self.new_microcode || installs.keys().any(|name| name.ends_with("-microcode"));
         kernel
-            .or_else(|| self.reboot_reason())
+            .map(|kernel| format!("kernel {kernel}"))
             .or_else(|| microcode.then(|| "new microcode".to_owned()))
             .or_else(|| ceph_restart_reason(installs))
     }
@@ -171,6 +181,31 @@ pub fn kernel_release(package: &str) -> Option<&str> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_reboot_is_for_the_kernel_that_will_really_boot() {
+        let (old, new, newest) = ("6.8.12-9-pve", "6.8.12-10-pve", "6.14.8-2-pve");
+        for (running, next, is_pinned, offered, boots) in [
+            (old, Some(old), false, vec![new, newest], Some(newest)),
+            (old, Some(newest), false, vec![new], Some(newest)),
+            (newest, Some(newest), false, vec![new], None),
+            (newest, Some(newest), false, vec![newest], None),
+            (old, Some(old), true, vec![newest], None),
+            (newest, Some(old), true, vec![new], Some(old)),
+            (old, None, false, vec![new], Some(new)),
+            (newest, None, false, vec![new], None),
+        ] {
+            let software = NodeSoftware {
+                kernel: running.to_owned(),
+                next_kernel: next.map(str::to_owned),
+                pinned_kernel: next.filter(|_| is_pinned).map(str::to_owned),
+                ..NodeSoftware::default()
+            };
+            let installs = offered.iter().map(|release| (format!("proxmox-kernel-{release}-signed"), "1".to_owned()));
+            let reason = software.reboot_reason_after_installing(&installs.collect());
+            assert_eq!(reason, boots.map(|kernel| format!("kernel {kernel}")), "{running}, {next:?}, {offered:?}");
+        }
+    }
 
     #[test]
     fn only_a_whole_release_names_a_kernel() {

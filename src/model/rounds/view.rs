@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::waiting::{RoundBlocker, is_case_stuck};
 use super::work::{WorkResult, WorkStage};
 use super::{
-    Round, RoundDate, RoundEnd, RoundEnding, RoundFile, RoundNode, RoundNodePlan, RoundNodeState, RoundPlan,
+    NodeSlot, Round, RoundDate, RoundEnd, RoundEnding, RoundFile, RoundNode, RoundNodePlan, RoundNodeState, RoundPlan,
     RoundRules, RoundWaitReason,
 };
 use crate::case::{Case, Phase};
@@ -39,6 +39,9 @@ pub struct RoundView {
     pub to_approve: Option<PlanHash>,
     pub nodes: Vec<NodeProgress>,
     pub story: Vec<TimelineEntry>,
+    /// The real times of the finished nodes, and the expected ones of the others if `over_by` is known.
+    #[serde(default)]
+    pub timeline: Vec<NodeSlot>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub date: Option<RoundDate>,
     /// The name of the schedule that started the round.
@@ -97,19 +100,19 @@ impl RoundView {
         let runs = !round.status.has_ended();
         let case = round.current_case(open_cases);
         let RoundBlocker { what, remedy, needs_a_person } = RoundBlocker::for_round(round, case, open_cases);
-        // In general, no end is forecast while the round needs a person. A wait for scheduled work is forecast, because
-        // it ends by itself. A wait for the first approval is forecast as if the approval came now.
+        // No end is forecast while the round needs a person, except that a wait for the first approval is forecast as
+        // if the approval came now.
         let has_an_end = match round.wait {
-            Some(Wait::PlannedWorkFirst { .. }) => true,
             Some(Wait::RoundApproval { .. }) => !round.plan.was_approved(),
             _ => !needs_a_person,
         };
         let known = round.latest_plan().is_some() && !round.status.is_stopping() && has_an_end;
         let calendar = rules.calendar_for(&round.file).ok().filter(|_| runs && known);
-        let over_by = calendar.and_then(|calendar| round.expected_end(calendar, open_cases, now));
+        let timeline = calendar.and_then(|calendar| round.expected_timeline(calendar, open_cases, now));
+        let over_by = timeline.as_ref().map(|slots| round.end_of_timeline(slots, now));
         let forecast = match over_by {
             Some(at) => Some(format!("over by about {}", format_timestamp(at))),
-            None => calendar.and_then(|_| explain_unknown_end(round, case, open_cases)),
+            None => calendar.and_then(|_| explain_unknown_end(round, case, open_cases, now)),
         };
         let is_idle_until_date = round.is_upcoming() && round.has_nothing_to_do();
         let progress = |node: &RoundNode| node_progress(node, case.filter(|case| case.node == node.node), runs);
@@ -120,7 +123,7 @@ impl RoundView {
             line: summary_line(round, case, needs_a_person, forecast),
             over_by,
             end: round.status.round_end().cloned(),
-            halted: round.status.is_halted(),
+            halted: round.status.is_halted() && !round.status.is_stopping(),
             needs_a_person,
             waits_for: what,
             remedy,
@@ -132,6 +135,7 @@ impl RoundView {
                 .map(|offer| offer.plan.approval_hash(&round.file)),
             nodes: round.nodes.iter().map(progress).collect(),
             story: round.journal.clone(),
+            timeline: timeline.unwrap_or_else(|| round.finished_slots()),
             date: round.date,
             schedule: round.schedule.as_ref().map(|schedule| schedule.name.clone()),
         }
@@ -143,22 +147,23 @@ impl RoundView {
 }
 
 /// Names what keeps the end from being forecast, unless the round already says that it waits for it.
-fn explain_unknown_end(round: &Round, own_case: Option<&Case>, open_cases: &[Case]) -> Option<String> {
+fn explain_unknown_end(round: &Round, own_case: Option<&Case>, open_cases: &[Case], now: Time) -> Option<String> {
     if matches!(round.wait, Some(Wait::OtherCaseFirst { .. })) {
         return None;
     }
+    if let Some(late) = round.find_overdue_node(now) {
+        return Some(format!("end unknown, because {} takes much longer than expected", late.node));
+    }
     let mut others = open_cases.iter().filter(|case| own_case.is_none_or(|own| own.id != case.id));
-    let is_undated = |case: &&Case| match case.wait {
-        Some(Wait::DateMissed { .. }) => round.remaining_nodes().any(|node| node.node == case.node),
-        _ => case.schedule.pending_date().is_none(),
+    let is_undated = |case: &&Case| match case.has_missed_date() {
+        true => round.remaining_nodes().any(|node| node.node == case.node && !round.may_overtake_case(node, case, now)),
+        false => case.planned_end(now).is_none() && round.earliest_start(now) == now,
     };
     if let Some(case) = others.find(is_undated) {
         return Some(format!("end unknown while case {} of {} is open", case.id, case.node));
     }
     let has_date = |node: &RoundNode| own_case.is_some_and(|own| own.node == node.node && own.schedule.date.is_some());
-    let needs_date = |node: &&RoundNode| {
-        node.left_at.is_none() && !has_date(node) && node.plan.as_ref().is_some_and(|plan| plan.needs_announcement)
-    };
+    let needs_date = |node: &&RoundNode| node.left_at.is_none() && !has_date(node) && round.needs_own_date(node);
     let node = round.remaining_nodes().find(needs_date)?;
     Some(format!("end unknown until the work on {} is announced with a date", node.node))
 }
@@ -199,7 +204,7 @@ fn summary_line(round: &Round, case: Option<&Case>, needs_a_person: bool, foreca
             shut.opens.as_ref().map(|opens| format!("next window {}", format_timestamp(opens.at)))
         }
         (_, Some(Wait::PlannedWorkFirst { node, begins, .. })) => {
-            Some(format!("needs a person or waits for the work on {node} at {}", format_timestamp(*begins)))
+            Some(format!("waits for the maintenance of {node} at {}", format_timestamp(*begins)))
         }
         (_, Some(Wait::OtherCaseFirst { case, node })) if !needs_a_person => {
             Some(format!("waits for case {case} of {node}"))
@@ -215,9 +220,24 @@ fn summary_line(round: &Round, case: Option<&Case>, needs_a_person: bool, foreca
     parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
 }
 
+/// What the case waits for. Between two polls it waits for nothing that a person would care about, so its phase speaks.
+fn describe_case_activity(case: &Case) -> String {
+    if let Some(wait) = case.wait.as_ref().filter(|wait| !wait.needs_detailed_read()) {
+        return wait.to_string();
+    }
+    match (&case.phase, &case.work) {
+        (Phase::Confirming { .. } | Phase::Preparing { .. }, _) => "the preflight checks run".to_owned(),
+        (Phase::Draining { .. }, _) => "its guests move to other nodes".to_owned(),
+        (Phase::Proving { .. }, _) => "the health checks run".to_owned(),
+        (Phase::GivingBack { .. }, _) => "it returns to service".to_owned(),
+        (Phase::HandedOver { .. }, Some(work)) => format!("{} {}", case.node, work.describe_activity()),
+        _ => case.wait.as_ref().map(Wait::to_string).unwrap_or_default(),
+    }
+}
+
 fn node_progress(node: &RoundNode, case: Option<&Case>, is_round_running: bool) -> NodeProgress {
     let result = case.and_then(|case| case.work.as_ref()).map_or(&node.result, |work| &work.result);
-    let wait = case.and_then(|case| case.wait.as_ref()).map(Wait::to_string).unwrap_or_default();
+    let wait = case.map(describe_case_activity).unwrap_or_default();
     let (state, text) = match (case.map(|case| &case.phase), &node.state) {
         (Some(Phase::Confirming { .. } | Phase::Preparing { .. }), _) => (NodeProgressState::Waiting, wait),
         _ if case.is_some_and(is_case_stuck) => (NodeProgressState::Stuck, wait),

@@ -400,7 +400,7 @@ impl fmt::Display for Wait {
             }
             Self::OtherCaseFirst { case, node } => write!(f, "case {case} of {node} goes first"),
             Self::PlannedWorkFirst { case, node, begins, .. } => {
-                write!(f, "{node} is next, and its case {case} is planned for {}", format_timestamp(*begins))
+                write!(f, "{node} is updated after its case {case}, planned for {}", format_timestamp(*begins))
             }
             Self::ServicesRestart { node } => write!(f, "Proxmox restarts services, by a task on {node}"),
             Self::NodeUnfit { node, why, .. } => write!(f, "the work cannot begin on {node}: {why}"),

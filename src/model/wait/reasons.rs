@@ -407,7 +407,7 @@ pub enum Wait {
     FirstSoak { until: Time },
     #[serde(rename = "other-case-first")]
     OtherCaseFirst { case: CaseId, node: NodeName },
-    /// The round waits for work that is already scheduled on its next node. That work may be months away.
+    /// The round cannot go around the planned maintenance of its next node, and updates that node afterwards.
     #[serde(rename = "planned-work-first")]
     PlannedWorkFirst { round: String, case: CaseId, node: NodeName, begins: Time },
     /// A Proxmox task on `node` is restarting services. Proxmox's guided restart of Ceph is such a task.

@@ -325,10 +325,6 @@ impl Wait {
             Self::RoundHalted { round, .. } => {
                 format!("pitlane round resume {round}, or pitlane round stop {round} --reason WHY")
             }
-            Self::PlannedWorkFirst { round, node, .. } => format!(
-                "pitlane round skip {round} {node} lets the other nodes go on; or move the date: pitlane drain \
-                 {node} --at TIME"
-            ),
             Self::NodeUnfit { round, node, .. } => {
                 format!("fix that, and the rolling update continues; or pitlane round skip {round} {node}")
             }
@@ -396,6 +392,7 @@ impl Wait {
             | Self::GuestMissing { .. }
             | Self::FirstSoak { .. }
             | Self::OtherCaseFirst { .. }
+            | Self::PlannedWorkFirst { .. }
             | Self::ServicesRestart { .. }
             | Self::HelperWorking { .. }
             | Self::WorkOrderPending

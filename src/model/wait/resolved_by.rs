@@ -96,6 +96,7 @@ impl Wait {
             | Self::GuestMissing { .. }
             | Self::FirstSoak { .. }
             | Self::OtherCaseFirst { .. }
+            | Self::PlannedWorkFirst { .. }
             | Self::ServicesRestart { .. }
             | Self::HelperWorking { .. }
             | Self::WorkOrderPending
@@ -222,7 +223,6 @@ impl Wait {
             | Self::ReplicationUnhealthy { .. }
             | Self::RoundApproval { .. }
             | Self::RoundHalted { .. }
-            | Self::PlannedWorkFirst { .. }
             | Self::NodeUnfit { .. }
             | Self::WorkHangs { .. }
             | Self::WorkFailed { .. }

@@ -1,0 +1,92 @@
+//! What Ceph asks for when its version changes: monitors first, then managers, and one metadata server at work for
+//! each filesystem.
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::CephView;
+use pitlane_model::rounds::software::{CEPH_PACKAGE, NodeSoftware};
+use pitlane_model::rounds::{CephRank, MultiMdsFilesystems, Round, RoundFile, RoundPlan};
+use pitlane_model::text::words::format_list;
+use pitlane_model::wait::Wait;
+
+use super::software_checks::{outdated_osds_reason, pending_upgrade, reboot_reason};
+use crate::view::DecisionView;
+
+/// Whether the round restarts the node's Ceph daemons with another version.
+pub(super) fn changes_ceph_version(file: &RoundFile, software: &NodeSoftware, view: &DecisionView) -> bool {
+    let is_new = pending_upgrade(file, software).is_some_and(|upgrade| upgrade.installs.contains_key(CEPH_PACKAGE))
+        || outdated_osds_reason(software, view).is_some();
+    view.has_ceph() && is_new && reboot_reason(file, software, view).is_some()
+}
+
+pub(super) fn ceph_rank_of_node(node: &NodeName, view: &DecisionView) -> Result<CephRank, Wait> {
+    let ceph = view.ceph_status()?;
+    let address = view.cluster()?.nodes.get(node).and_then(|row| row.address.as_ref());
+    let runs_here = |kind: &str, name: &String| {
+        let machine = ceph.machines.get(&format!("{kind}.{name}")).unwrap_or(name);
+        machine == node.as_str() || Some(machine) == address
+    };
+    Ok(if ceph.monitors.iter().any(|name| runs_here("mon", name)) {
+        CephRank::Monitor
+    } else if managers(ceph).any(|name| runs_here("mgr", name)) {
+        CephRank::Manager
+    } else {
+        CephRank::Other
+    })
+}
+
+fn managers(ceph: &CephView) -> impl Iterator<Item = &String> {
+    ceph.active_mgr.iter().chain(&ceph.standby_mgrs)
+}
+
+/// Returns a warning for each way in which the round does not keep Ceph's order. `changing` are the nodes whose Ceph
+/// version changes, in the order of the work.
+pub(super) fn ceph_order_warnings(
+    round: &Round,
+    changing: &[&NodeName],
+    view: &DecisionView,
+) -> Result<Vec<String>, Wait> {
+    let Some(first) = changing.first() else { return Ok(Vec::new()) };
+    let mut warnings = Vec::new();
+    let entries: Vec<_> = round.nodes.iter().filter(|entry| changing.contains(&&entry.node)).collect();
+    if let Some([early, late]) = entries.windows(2).find(|pair| pair[0].ceph_rank() > pair[1].ceph_rank()) {
+        let daemon = if late.ceph_rank() == CephRank::Monitor { "monitor" } else { "manager" };
+        warnings.push(format!(
+            "the key `order` puts {} before {}, which runs a Ceph {daemon}; Ceph asks for monitors first, then \
+             managers. Take {} out of `order` to follow that",
+            early.node, late.node, early.node
+        ));
+    }
+    let mut left_out = Vec::new();
+    for node in view.cluster()?.nodes.keys().filter(|node| round.remaining_nodes().all(|entry| entry.node != **node)) {
+        if ceph_rank_of_node(node, view)? == CephRank::Monitor {
+            left_out.push(node);
+        }
+    }
+    if !left_out.is_empty() {
+        warnings.push(format!(
+            "Ceph's monitors on {} are not part of this rolling update; Ceph asks that they are updated first",
+            format_list(left_out)
+        ));
+    }
+    for monitor in &view.ceph_status()?.monitors {
+        if view.would_daemon_stop_with_node(&format!("mon.{monitor}"), first)?.is_none() {
+            warnings.push(format!(
+                "Ceph does not say on which node monitor {monitor} runs; name that node first under the key `order`"
+            ));
+        }
+    }
+    Ok(warnings)
+}
+
+/// Adds the filesystems with several metadata servers that the plan does not know yet, and returns what they have.
+/// Only a person can accept that risk.
+pub(super) fn add_multi_mds_filesystems(plan: &mut RoundPlan, view: &DecisionView) -> Result<Vec<String>, Wait> {
+    let mut found = MultiMdsFilesystems::from_ceph(view.ceph_status()?);
+    found.0.retain(|name, _| !plan.filesystems.0.contains_key(name));
+    let (statements, warnings): (Vec<String>, Vec<String>) = found.statements_and_warnings().unzip();
+    plan.needs_person.extend(statements.iter().map(|statement| format!("a new Ceph version while {statement}")));
+    // Notifications show only the first few warnings.
+    plan.warnings.splice(..0, warnings);
+    plan.filesystems.0.extend(found.0);
+    Ok(statements)
+}

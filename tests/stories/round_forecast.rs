@@ -1,0 +1,88 @@
+//! The forecast of a round at its approval, compared with what then happens.
+
+use std::time::Duration;
+
+use pitlane::model::rounds::RoundView;
+use pitlane::model::time::{Time, age_at};
+
+use super::check_in_parallel;
+use super::crash_injection::CrashInjector;
+use super::harness::StoryRunner;
+use super::script::{StoryEnd, parse_story_script};
+
+/// Installing and booting take as long as the forecast assumes.
+const CLUSTER: &str = "
+    nodes 3
+    begins 2026-12-07T20:00:00Z
+    quiet-turns 10m
+    soak 20s
+    when nights UTC mon-sun 22:00-22:40
+    rounds
+    when any
+    vm 101 on pve1
+    vm 201 on pve2
+    vm 202 on pve2
+    system all offers kernel 7.0.14-2-pve
+    system all works for 300
+    system all boots in 300";
+
+/// The simulated guests move faster than the forecast assumes, by a few minutes for each node.
+const TOLERANCE: Duration = Duration::from_secs(15 * 60);
+
+const SCENARIOS: [(&str, &str); 5] = [
+    ("a soak", r#"at 10s round begin "first: {soak: 3h}""#),
+    ("a window that holds two nodes", r#"at 10s round begin "when: nights""#),
+    ("planned work in a week", "at 0s ask plan pve3 in 7d for 1h yes\nat 10s round begin"),
+    (
+        "planned work before which there is no time",
+        "at 0s ask plan pve3 in 3h for 40m yes\nat 10s round begin\nafter case-1:handed-over 38m ask done",
+    ),
+    (
+        "planned work during a window, after a soak",
+        "at 0s ask plan pve1 in 2h for 1h yes\nat 10s round begin \"when: nights\" \"first: {soak: 30h}\"\n\
+         after case-1:handed-over 55m ask done",
+    ),
+];
+
+async fn current_view(runner: &StoryRunner) -> Result<RoundView, String> {
+    let round = runner.newest_round().await?.ok_or("no round")?;
+    let snapshot = runner.reconciler.subscribe_snapshots().borrow().clone();
+    Ok(RoundView::from_round(&round, &snapshot.state.cases, &runner.rules.rounds, runner.now()))
+}
+
+async fn compare_forecast_with_outcome(events: &str) -> Result<(), String> {
+    let script = parse_story_script(&format!("{CLUSTER}\n{events}"))?;
+    let mut runner = StoryRunner::new(&script, CrashInjector::never_crashing())?;
+    let mut elapsed = Duration::from_secs(30);
+    runner.run_until(&StoryEnd::At(elapsed)).await?;
+    let forecast = current_view(&runner).await?;
+    let promised = forecast.over_by.ok_or_else(|| format!("no forecast: {forecast}"))?;
+    let is_near = |one: Time, other: Time| age_at(one, other).max(age_at(other, one)) <= TOLERANCE;
+    let real = loop {
+        elapsed += Duration::from_secs(20 * 60);
+        runner.run_until(&StoryEnd::At(elapsed)).await?;
+        let view = current_view(&runner).await?;
+        if view.end.is_some() {
+            break view;
+        }
+        if view.needs_a_person || !view.over_by.is_some_and(|end| is_near(end, promised)) {
+            return Err(format!("promised {promised}, and later: {view}"));
+        }
+    };
+    let is_true = forecast.timeline.len() == 3
+        && real.timeline.len() == 3
+        && real.end.as_ref().is_some_and(|end| is_near(end.at, promised))
+        && forecast.timeline.iter().zip(&real.timeline).all(|(expected, real)| {
+            expected.node == real.node && is_near(expected.begins, real.begins) && is_near(expected.ends, real.ends)
+        });
+    is_true.then_some(()).ok_or_else(|| format!("expected {:?}, but {:?}", forecast.timeline, real.timeline))
+}
+
+#[test]
+fn the_forecast_at_approval_comes_true_and_does_not_move() {
+    let failures = check_in_parallel(&SCENARIOS, |(name, events)| {
+        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
+        runtime.block_on(compare_forecast_with_outcome(events)).err().map(|why| format!("{name}: {why}"))
+    });
+    assert!(failures.is_empty(), "{}", failures.join("\n"));
+}
