@@ -2,10 +2,17 @@
 //!
 //! - `rounds`: configures the work key. Rounds may use the calendar of an earlier `when` line.
 //! - `system all offers kernel 7.0.14-2-pve`: for all nodes or one, in the setup or as an event.
-//! - `system pve2 stays-down`: makes the node misbehave; `mended` clears all such quirks.
+//! - `system all publishes openssl 3.5.4-1`, or `publishes kernel RELEASE`: pending only after a refresh, or after
+//!   `lists refreshed`. Also `security PACKAGE`, `needs-drain PACKAGE REASON`, `has PACKAGE VERSION`, `holds PACKAGE`,
+//!   `repository LINE`, `only-repository LINE` and `reboot due since 9d`.
+//! - `system all check storage TEXT`: installs a check; `lacks check storage` removes it. `checks pass`, `checks fail`,
+//!   `checks fail for 5m`, `checks fail after boot for 5m` and `checks hang` say what it answers.
+//! - `system pve2 stays-down`: makes the node misbehave, as do `repository-fails` and `released-script`; `mended` clears
+//!   all such quirks.
 //! - `at 10s round start "soak: 2m"`: the arguments are keys of the round file. `begin` also approves the plan, and
-//!   `plan` only shows it.
-//! - `at 1m round approve`; also `pause`, `resume`, `stop`, `skip NODE`, `again NODE`, `show` and `report`.
+//!   `plan` only shows it. `start at 2026-12-08T22:00:00Z KEYS` or `start in 2d KEYS` gives it a date.
+//! - `at 1m round approve`; also `pause`, `resume`, `stop`, `skip NODE`, `again NODE`, `show`, `report`, `replan`, and
+//!   `reschedule at TIME` or `reschedule in 2d`. They concern the newest round; `round named may approve` another one.
 
 use pitlane::model::ids::{NodeName, RequestId};
 use pitlane::model::record::RecordFilter;
@@ -13,9 +20,11 @@ use pitlane::model::report::CaseReport;
 use pitlane::model::request::{OperatorRequest, RequestKind};
 use pitlane::model::rounds::{Round, RoundFile, RoundReport, RoundRequest, RoundView};
 use pitlane::model::rules::Rules;
+use pitlane::model::time::{Period, Time, time_after};
 use pitlane::ports::{LiveQueries as _, RecordPort};
 use pitlane::sim::SimCluster;
 use pitlane::sim::world::SimActor;
+use pitlane::sim::world::own_checks::CheckOutcome;
 
 use crate::stories::harness::StoryRunner;
 use crate::stories::setup::parse_number;
@@ -29,11 +38,35 @@ pub fn allow_rounds(rules: &mut Rules) {
 
 pub fn apply_system_command(world: &mut SimCluster, which: &str, words: &[&str]) -> Result<(), String> {
     let nodes: Vec<NodeName> = if which == "all" { world.nodes.keys().cloned().collect() } else { vec![which.into()] };
+    let now = world.now;
     for name in &nodes {
         let system = &mut world.nodes.get_mut(name).ok_or("no such node")?.system;
         match *words {
             ["offers", "kernel", release] => system.offer_kernel(release),
             ["offers", package, version] => system.offer_package(package, version),
+            ["publishes", "kernel", release] => system.repositories.publish_kernel(release),
+            ["publishes", package, version] => system.repositories.publish_package(package, version),
+            ["lists", "refreshed"] => system.refresh_package_lists(),
+            ["security", package] => drop(system.repositories.security.insert(package.into())),
+            ["needs-drain", package, why] => drop(system.repositories.restarting.insert(package.into(), why.into())),
+            ["has", package, version] => drop(system.software.packages.insert(package.into(), version.into())),
+            ["holds", package] => drop(system.software.held.insert(package.into())),
+            ["only-repository", line] => system.software.repositories = [line.into()].into(),
+            ["reboot", "due", "since", age] => {
+                system.software.next_kernel = Some("7.0.14-2-pve".into());
+                system.reboot_due_since = Some(now - parse_period(age)?.0);
+            }
+            ["check", check, text] => system.put_check(check, text),
+            ["lacks", "check", check] => drop(system.software.checks.remove(check)),
+            ["checks", "pass"] => system.checks.outcome = CheckOutcome::Passes,
+            ["checks", "fail"] => system.checks.outcome = CheckOutcome::Fails,
+            ["checks", "hang"] => system.checks.outcome = CheckOutcome::Hangs,
+            ["checks", "fail", "for", span] => {
+                system.checks.outcome = CheckOutcome::FailsUntil(time_after(now, parse_period(span)?.0));
+            }
+            ["checks", "fail", "after", "boot", "for", span] => {
+                system.checks.resync_secs = parse_period(span)?.0.as_secs()
+            }
             ["removes", package] => {
                 system.offered.removals.insert(package.into());
                 system.offered.refusal = Some(format!("the upgrade would remove {package}"));
@@ -64,12 +97,24 @@ pub fn apply_system_command(world: &mut SimCluster, which: &str, words: &[&str])
     Ok(())
 }
 
-/// Lists every job that ran, in order. The crash tests compare this list to detect a job that ran twice.
+fn parse_period(text: &str) -> Result<Period, String> {
+    text.parse().map_err(|_| format!("{text} is no duration"))
+}
+
+/// Splits off a leading `at TIME` or `in DURATION`.
+fn split_off_date<'w>(words: &'w [&'w str], now: Time) -> Result<(Option<Time>, &'w [&'w str]), String> {
+    Ok(match words {
+        ["at", time, rest @ ..] => (Some(time.parse().map_err(|_| format!("{time} is no time"))?), rest),
+        ["in", span, rest @ ..] => (Some(time_after(now, parse_period(span)?.0)), rest),
+        rest => (None, rest),
+    })
+}
+
+/// Lists every job that changed a node, in order. The crash tests compare this list to detect a job that ran twice.
 pub fn describe_jobs(world: &SimCluster) -> String {
-    let ran = world
-        .effects
-        .iter()
-        .filter(|effect| effect.by == SimActor::Pitlane && ["upgrade", "reboot", "script"].contains(&effect.kind));
+    let ran = world.effects.iter().filter(|effect| {
+        effect.by == SimActor::Pitlane && ["upgrade", "reboot", "script", "installation"].contains(&effect.kind)
+    });
     let ran: Vec<String> = ran.map(|effect| format!("{} {}", effect.kind, effect.subject)).collect();
     if ran.is_empty() { String::new() } else { format!("jobs: {}\n", ran.join(", ")) }
 }
@@ -87,16 +132,22 @@ impl StoryRunner {
             ["by", name, rest @ ..] => (*name, rest),
             rest => ("operator", rest),
         };
-        let (round, reason) = ("december".to_owned(), String::new());
+        let (named, words) = match words {
+            ["named", name, rest @ ..] => (self.newest_round_named(name).await?, rest),
+            rest => (self.newest_round().await?, rest),
+        };
+        let (round, reason) = (named.as_ref().map_or("december", Round::name).to_owned(), String::new());
         let kind = match *words {
             [how @ ("start" | "begin"), ref keys @ ..] => {
-                RoundRequest::Start { file: Box::new(build_round_file(keys)?), yes: how == "begin", at: None }
+                let (at, keys) = split_off_date(keys, self.now())?;
+                RoundRequest::Start { file: Box::new(build_round_file(keys)?), yes: how == "begin", at }
             }
+            ["reschedule", ref date @ ..] => {
+                RoundRequest::Reschedule { round, at: split_off_date(date, self.now())?.0.ok_or("at TIME, or in 2d")? }
+            }
+            ["replan"] => RoundRequest::Replan { round },
             ["approve"] => {
-                let hash = self
-                    .round_view(&self.newest_round().await?.ok_or("no round")?)
-                    .to_approve
-                    .ok_or("no plan waits")?;
+                let hash = self.round_view(&named.ok_or("no round")?).to_approve.ok_or("no plan waits")?;
                 RoundRequest::Approve { round, hash }
             }
             ["pause"] => RoundRequest::Pause { round, reason },
@@ -104,7 +155,7 @@ impl StoryRunner {
             ["stop"] => RoundRequest::Stop { round, reason },
             ["skip", node] => RoundRequest::Skip { round, node: node.into(), reason },
             ["again", node] => RoundRequest::Again { round, node: node.into() },
-            _ => return self.remark_round(words).await,
+            _ => return self.remark_round(words, named).await,
         };
         self.request_count += 1;
         let request = OperatorRequest {
@@ -117,12 +168,23 @@ impl StoryRunner {
     }
 
     pub async fn newest_round(&self) -> Result<Option<Round>, String> {
-        let records: &dyn RecordPort = &*self.store.inner;
-        Ok(records.read_records(RecordFilter::All).await.map_err(|why| why.to_string())?.pop())
+        Ok(self.rounds_oldest_first().await?.pop())
     }
 
-    async fn remark_round(&mut self, words: &[&str]) -> Result<(), String> {
-        let text = match (words, self.newest_round().await?) {
+    pub async fn rounds_oldest_first(&self) -> Result<Vec<Round>, String> {
+        let records: &dyn RecordPort = &*self.store.inner;
+        let mut rounds: Vec<Round> = records.read_records(RecordFilter::All).await.map_err(|why| why.to_string())?;
+        rounds.sort_by_key(|round| round.started_at);
+        Ok(rounds)
+    }
+
+    async fn newest_round_named(&self, name: &str) -> Result<Option<Round>, String> {
+        let rounds = self.rounds_oldest_first().await?;
+        rounds.into_iter().rfind(|round| round.name() == name).map(Some).ok_or_else(|| format!("no round {name}"))
+    }
+
+    async fn remark_round(&mut self, words: &[&str], round: Option<Round>) -> Result<(), String> {
+        let text = match (words, round) {
             (["plan", keys @ ..], _) => {
                 let planned = self
                     .reconciler

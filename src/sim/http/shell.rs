@@ -72,13 +72,20 @@ fn simulate_pitlane_work_script(world: &mut SimCluster, member: &NodeName, args:
             begin(id, HelperJob::Script { name: name.into(), hash: hash.into() })
         }
         ["work-begin", id, "reboot"] => begin(id, HelperJob::Reboot),
+        ["work-begin", id, "refresh"] => begin(id, HelperJob::Refresh),
+        ["work-begin", id, "in-place", hash] => begin(id, HelperJob::InPlace { hash: hash.into() }),
+        ["work-begin", id, "check", name, hash] => begin(id, HelperJob::Check { name: name.into(), hash: hash.into() }),
         ["work-look"] => world.read_software(member).map(|software| json!(software).to_string()),
         _ => return ShellOutput::from_failure(2, "pitlane-work: usage"),
     };
-    answer.map_or_else(
-        |why| ShellOutput::from_failure(3, format!("pitlane-work: refused: {why}")),
-        ShellOutput::from_stdout,
-    )
+    match answer {
+        Ok(stdout) => ShellOutput::from_stdout(stdout),
+        // The script is there, but does not know this kind of job.
+        Err(PortError::NotConfigured(_)) if world.helper.contains(member) => {
+            ShellOutput::from_failure(2, "pitlane-work: usage")
+        }
+        Err(why) => ShellOutput::from_failure(3, format!("pitlane-work: refused: {why}")),
+    }
 }
 
 fn run_ha_manager(world: &mut SimCluster, member: &NodeName, args: &[&str]) -> ShellOutput {

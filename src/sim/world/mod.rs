@@ -39,6 +39,8 @@ pub mod helper;
 pub mod machine;
 pub(crate) mod member_view;
 mod members;
+pub mod own_checks;
+pub mod repositories;
 pub mod safety;
 pub mod sensor;
 pub mod served_storage;

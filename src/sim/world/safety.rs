@@ -17,8 +17,9 @@
 //! 13. A locate LED that a person switched on is switched off by pitlane.
 //! 14. A silence is set for longer than a lease may last, or one that a person set or changed is ended.
 //! 15. A running guest with `cpu: host` is migrated live to a node that lacks one of its CPU features.
-//! 16. A job of a round begins on a node that may not be switched off (1, 2), without noout, or while another node is
-//!     out.
+//! 16. An upgrade, script or reboot begins on a node that may not be switched off (1, 2), without noout, or while
+//!     another node is out. An in-place update installs a package that needs a drain under running guests, or runs on
+//!     two nodes at once (`software`).
 //! 17. A node or guest that serves a storage is stopped while running guests use it (`served_storage`).
 //! 18. A restore harms a guest, or makes one run twice (`restore_script::violations`).
 //!
@@ -361,7 +362,6 @@ impl SimCluster {
     }
 
     pub(super) fn assert_helper_job_is_safe(&mut self, node: &NodeName) {
-        self.assert_kill_switch_not_pulled("beginning a job");
         self.assert_node_may_stop(node, "begins a job");
         let others = self.other_nodes_out_of_service(node);
         self.panic_if_safety_violated(others.len() >= self.safety.nodes_out_max, || {

@@ -10,24 +10,40 @@ use pitlane_model::rounds::software::{
 };
 use pitlane_model::seen::PortError;
 use pitlane_model::text::hex;
-use pitlane_model::time::Time;
+use pitlane_model::time::{Time, age_at};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use super::node::BOOT_SECS;
+use super::own_checks::SimChecks;
+use super::repositories::{REFRESH_FAILURE_LINES, SimRepositories, find_channel, kernel_package_and_version};
 use super::task::{TaskEndAction, TimedTask};
 use super::{SimActor, SimCluster, SimNodeState};
 
 pub(crate) const DEFAULT_KERNEL: &str = "6.17.2-1-pve";
 /// The QEMU machine version that a node supports once its `qemu-server` package is upgraded.
 const NEW_REVISION: &str = "pc-q35-11.0+pve2";
+const JOB_KINDS: [&str; 6] = ["check", "in-place", "reboot", "refresh", "script", "upgrade"];
+/// How many refreshes, and how many checks, a node remembers.
+const FREQUENT_JOBS_KEPT: usize = 8;
+const REFRESH_SECS: u64 = 5;
 
 /// The operating system of one member.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct SimOperatingSystem {
     pub software: NodeSoftware,
-    /// The upgrades that the member's repositories offer.
+    /// The upgrades that the member's package lists offer.
     pub offered: PendingUpgrade,
+    #[serde(default)]
+    pub repositories: SimRepositories,
+    #[serde(default)]
+    pub checks: SimChecks,
+    /// When the kernel or microcode that awaits a reboot was installed.
+    #[serde(default)]
+    pub reboot_due_since: Option<Time>,
+    /// The kinds and IDs of the jobs that the node remembers, oldest first.
+    #[serde(default)]
+    job_order: Vec<(String, String)>,
     pub quirks: BTreeSet<UpdateFault>,
     pub job_secs: u64,
     pub boot_secs: u64,
@@ -43,6 +59,9 @@ pub enum UpdateFault {
     StaysDown,
     BootsOldKernel,
     LosesBridges,
+    RepositoryFails,
+    /// `pitlane-work` is that of version 0.1, which knows neither refreshes, in-place updates nor checks.
+    ReleasedScript,
 }
 
 impl Default for SimOperatingSystem {
@@ -68,6 +87,10 @@ impl Default for SimOperatingSystem {
         Self {
             software,
             offered: PendingUpgrade::default(),
+            repositories: SimRepositories::default(),
+            checks: SimChecks::default(),
+            reboot_due_since: None,
+            job_order: Vec::new(),
             quirks: BTreeSet::new(),
             job_secs: 60,
             boot_secs: BOOT_SECS,
@@ -82,7 +105,8 @@ impl SimOperatingSystem {
     }
 
     pub fn offer_kernel(&mut self, release: &str) {
-        self.offer_package(&format!("proxmox-kernel-{release}-signed"), release.trim_end_matches("-pve"));
+        let (package, version) = kernel_package_and_version(release);
+        self.offer_package(&package, version);
     }
 
     pub fn put_script(&mut self, name: &str, text: &str) {
@@ -100,15 +124,53 @@ impl SimOperatingSystem {
             "Upgrade {{ hash: {hash:?}, installs: {installs:?}, removals: {removals:?}, refusal: {refusal:?} }}"
         );
         upgrade.hash = hex::encode(Sha256::digest(content));
+        if !self.quirks.contains(&UpdateFault::ReleasedScript) {
+            let is_security_update = |name: &&String| self.repositories.security.contains(*name);
+            upgrade.security = Some(upgrade.installs.keys().filter(is_security_update).cloned().collect());
+            upgrade.needs_drain = Some(self.repositories.find_drain_reasons(&upgrade));
+        }
         upgrade
+    }
+
+    /// The answer to `work-look`, without the node's name and guests.
+    fn describe_software(&self, now: Time) -> NodeSoftware {
+        let software =
+            NodeSoftware { upgrade: self.running.is_none().then(|| self.pending_upgrade()), ..self.software.clone() };
+        if self.quirks.contains(&UpdateFault::ReleasedScript) {
+            return NodeSoftware { checks: Default::default(), ..software };
+        }
+        let due_since = self.reboot_due_since.filter(|_| software.reboot_reason().is_some());
+        NodeSoftware {
+            job_kinds: JOB_KINDS.map(str::to_owned).into(),
+            channels: Some(software.repositories.iter().filter_map(|line| find_channel(line)).collect()),
+            reboot_due_age: due_since.map(|since| age_at(now, since).as_secs()),
+            ..software
+        }
+    }
+
+    /// The packages that make this job unsafe while guests run.
+    fn packages_needing_drain(&self, job: &HelperJob) -> Vec<String> {
+        let upgrade = self.pending_upgrade();
+        let is_in_place = matches!(job, HelperJob::InPlace { hash } if *hash == upgrade.hash);
+        upgrade.needs_drain.filter(|_| is_in_place).unwrap_or_default().into_keys().collect()
+    }
+
+    /// Simulates an `apt-get update` that succeeds.
+    pub fn refresh_package_lists(&mut self) {
+        self.offered.installs.append(&mut self.repositories.published);
+        self.software.lists_age = Some(0);
     }
 
     fn job_refusal_message(&self, job: &HelperJob) -> Option<String> {
         let text = match job {
             _ if self.running.is_some() => "other work runs",
+            HelperJob::Refresh => return None,
             _ if !self.software.broken.is_empty() => "dpkg was interrupted",
-            HelperJob::Upgrade { hash } if *hash != self.pending_upgrade().hash => "the upgrade has changed",
-            HelperJob::Upgrade { .. } => self.offered.refusal.as_deref()?,
+            HelperJob::Upgrade { hash } | HelperJob::InPlace { hash } if *hash != self.pending_upgrade().hash => {
+                "the upgrade has changed"
+            }
+            _ if !self.packages_needing_drain(job).is_empty() => "the upgrade needs a drain",
+            HelperJob::Upgrade { .. } | HelperJob::InPlace { .. } => self.offered.refusal.as_deref()?,
             HelperJob::Script { name, hash } if self.software.scripts.get(name) != Some(hash) => {
                 "the script has another hash"
             }
@@ -117,7 +179,21 @@ impl SimOperatingSystem {
         Some(text.to_owned())
     }
 
-    fn record_job_report(&mut self, job_id: &str, state: JobState, exit_code: Option<i32>, lines: &[&str]) {
+    /// Lists the job as running. Like the script, it forgets the oldest refreshes and checks.
+    pub(super) fn record_job_start(&mut self, job_id: &str, kind: &str) {
+        let has_kind = |(other, _): &(String, String)| other == kind;
+        let is_full = self.job_order.iter().filter(|job| has_kind(job)).count() >= FREQUENT_JOBS_KEPT;
+        if let Some(oldest) = self.job_order.iter().position(has_kind)
+            && is_full
+            && ["refresh", "check"].contains(&kind)
+        {
+            self.software.jobs.remove(&self.job_order.remove(oldest).1);
+        }
+        self.job_order.push((kind.to_owned(), job_id.to_owned()));
+        self.record_job_report(job_id, JobState::Running, None, &[]);
+    }
+
+    pub(super) fn record_job_report(&mut self, job_id: &str, state: JobState, exit_code: Option<i32>, lines: &[&str]) {
         let lines = lines.iter().map(|line| (*line).to_owned()).collect();
         self.software.jobs.insert(job_id.to_owned(), JobReport { state, code: exit_code, lines });
     }
@@ -133,9 +209,8 @@ impl SimCluster {
         let system = &self.nodes[node].system;
         Ok(NodeSoftware {
             node: Some(node.to_string()),
-            upgrade: system.running.is_none().then(|| system.pending_upgrade()),
             guests: Some(self.guests_running_on(node).map(|(id, _)| *id).collect()),
-            ..system.software.clone()
+            ..system.describe_software(self.now)
         })
     }
 
@@ -149,21 +224,52 @@ impl SimCluster {
         job_id: &str,
         job: &HelperJob,
     ) -> Result<(), PortError> {
-        if self.read_software(node)?.jobs.contains_key(job_id) {
+        let software = self.read_software(node)?;
+        if !software.supports_job(job) {
+            return Err(PortError::NotConfigured(format!(
+                "on {node} the forced command of hand.work_key is not this version's pitlane-work"
+            )));
+        }
+        if software.jobs.contains_key(job_id) {
             return Ok(());
         }
-        self.assert_helper_job_is_safe(node);
+        self.assert_kill_switch_not_pulled("beginning a job");
+        match job {
+            HelperJob::Check { name, hash } => return self.begin_check(node, job_id, name, hash),
+            HelperJob::Refresh => {}
+            HelperJob::InPlace { .. } => self.assert_in_place_update_is_safe(node, job),
+            HelperJob::Upgrade { .. } | HelperJob::Script { .. } | HelperJob::Reboot => {
+                self.assert_helper_job_is_safe(node);
+            }
+        }
         let system = &self.nodes[node].system;
         if let Some(why) = system.job_refusal_message(job) {
             return Err(PortError::Refused(format!("{node}: {why}")));
         }
-        let ends = self.secs_from_now(if *job == HelperJob::Reboot { 2 } else { system.job_secs });
+        let ends = self.secs_from_now(match job {
+            HelperJob::Reboot => 2,
+            HelperJob::Refresh => REFRESH_SECS,
+            _ => system.job_secs,
+        });
         self.record_effect(SimActor::Pitlane, job.name(), node);
         if let Some(member) = self.nodes.get_mut(node) {
-            member.system.record_job_report(job_id, JobState::Running, None, &[]);
+            member.system.record_job_start(job_id, job.name());
             member.system.running = Some((job_id.to_owned(), job.clone(), ends));
         }
         Ok(())
+    }
+
+    fn assert_in_place_update_is_safe(&mut self, node: &NodeName, job: &HelperJob) {
+        let packages = self.nodes[node].system.packages_needing_drain(job);
+        let has_guests = self.guests_running_on(node).next().is_some();
+        self.panic_if_safety_violated(has_guests && !packages.is_empty(), || {
+            format!("{node} installs {packages:?} while guests run on it")
+        });
+        let is_changing =
+            |system: &SimOperatingSystem| system.running.as_ref().is_some_and(|(_, job, _)| *job != HelperJob::Refresh);
+        let others = self.nodes.iter().filter(|(name, other)| *name != node && is_changing(&other.system));
+        let others: Vec<NodeName> = others.map(|(name, _)| name.clone()).collect();
+        self.panic_if_safety_violated(!others.is_empty(), || format!("{node} installs packages while {others:?} do"));
     }
 
     /// Simulates `apt-get dist-upgrade` on a node, whether pitlane or a person runs it.
@@ -173,6 +279,10 @@ impl SimCluster {
         let software = &mut node.system.software;
         if let Some(kernel) = installs.keys().filter_map(|name| kernel_release(name)).next_back() {
             software.next_kernel = software.pinned_kernel.clone().or(Some(kernel.to_owned()));
+        }
+        software.new_microcode |= installs.keys().any(|name| name.ends_with("-microcode"));
+        if software.reboot_reason().is_some() {
+            node.system.reboot_due_since.get_or_insert(self.now);
         }
         node.machine.revisions.extend(installs.contains_key("qemu-server").then(|| NEW_REVISION.to_owned()));
         if let Some(version) = installs.get(PROXMOX_PACKAGE) {
@@ -194,9 +304,11 @@ impl SimCluster {
     }
 
     pub(super) fn tick_software(&mut self) {
-        let busy = self.nodes.iter().filter(|(_, node)| node.system.running.is_some());
+        let busy =
+            self.nodes.iter().filter(|(_, node)| node.system.running.is_some() || node.system.checks.is_running());
         for name in busy.map(|(name, _)| name.clone()).collect::<Vec<_>>() {
             self.mark_changed();
+            self.end_check_if_due(&name);
             self.end_job_if_due(&name);
         }
     }
@@ -218,6 +330,10 @@ impl SimCluster {
                     self.node_boots(name);
                 }
             }
+            HelperJob::Refresh if system.quirks.contains(&UpdateFault::RepositoryFails) => {
+                system.record_job_report(&id, JobState::Ended, Some(100), &REFRESH_FAILURE_LINES);
+            }
+            HelperJob::Refresh => system.refresh_package_lists(),
             _ if system.quirks.contains(&UpdateFault::JobFails) => {
                 system.software.broken.extend(system.pending_upgrade().installs.into_keys().take(1));
                 system.record_job_report(
@@ -228,12 +344,14 @@ impl SimCluster {
                 );
             }
             HelperJob::Upgrade { .. } | HelperJob::InPlace { .. } => self.install_upgrades(name),
-            HelperJob::Script { .. } | HelperJob::Refresh | HelperJob::Check { .. } => {}
+            HelperJob::Script { .. } | HelperJob::Check { .. } => {}
         }
     }
 
     pub(super) fn apply_boot_to_software(&mut self, name: &NodeName) {
+        self.begin_resync_after_boot(name);
         let Some(node) = self.nodes.get_mut(name).filter(|node| node.state == SimNodeState::Up) else { return };
+        node.system.reboot_due_since = None;
         let SimOperatingSystem { software, quirks, offered, .. } = &mut node.system;
         (software.boot_id, software.new_microcode) = (self.now.to_string(), false);
         if let Some(next) = software.next_kernel.clone().filter(|_| !quirks.contains(&UpdateFault::BootsOldKernel)) {
