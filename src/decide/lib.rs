@@ -29,6 +29,7 @@ mod on_request;
 mod own_guest;
 mod part_health;
 mod part_names;
+pub mod patches;
 mod pending_moves;
 mod phases;
 mod placement;

@@ -91,10 +91,15 @@ pub(crate) fn build_demo_cluster(start: Option<Time>) -> SimCluster {
     builder.with_ha_guests(&ha).with_change(|world| world.safety.may_shut_down = [GuestId(207)].into()).build()
 }
 
-/// Gives each node a BMC that reports its serial number, also in a cluster that an earlier run saved without.
+/// Gives each node a BMC that reports its serial number and firmware, also in a cluster that an earlier run saved without.
 pub(crate) fn add_missing_bmcs(cluster: &mut SimCluster) {
     for (node, machine) in &mut cluster.machines {
-        machine.bmc.get_or_insert_with(SimBmc::with_default_parts).parts.system_serials.insert(serial_number(node));
+        let bmc = machine.bmc.get_or_insert_with(SimBmc::with_default_parts);
+        bmc.parts.system_serials.insert(serial_number(node));
+        // One server has missed an update of its BIOS.
+        let bios = if node.as_str() == "pve3" { "2.17.1" } else { "2.19.1" };
+        let [maker, model, bios, version] = ["Example Systems", "R640", bios, "7.10"].map(|text| Some(text.to_owned()));
+        bmc.firmware = pitlane_model::patches::FirmwareVersions { maker, model, bios, bmc: version };
     }
 }
 

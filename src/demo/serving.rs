@@ -52,9 +52,11 @@ impl DemoEnvironment {
     /// The service does this work in tasks beside the loop. Here it follows each turn, so that it keeps up with a clock
     /// that skips.
     pub(super) async fn run_turn_and_background_work(&self) -> anyhow::Result<Duration> {
-        // The monitor reads first, so that the turn after a skip shows current readings.
+        // The monitor and the patch state read first, so that the turn after a skip shows current readings.
         self.reconciler.run_due_monitor_reads().await;
+        self.reconciler.refresh_patch_state().await;
         let interval = self.run_turn().await?;
+        self.reconciler.refresh_patch_state().await;
         self.reconciler.measure_migrations().await;
         self.reconciler.renew_recovery_catalog().await.map_err(to_anyhow)?;
         self.reconciler.send_letters_and_report_if_more().await.map_err(to_anyhow)?;

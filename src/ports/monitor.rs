@@ -1,5 +1,5 @@
 //! The ports through which the built-in monitor reads hardware. Each call asks the system and waits for its answer, so
-//! only the monitor's background tasks use them, never a turn.
+//! only background tasks use them, never a turn.
 
 use std::collections::BTreeMap;
 
@@ -7,6 +7,7 @@ use async_trait::async_trait;
 use pitlane_model::ids::NodeName;
 use pitlane_model::monitor::event_log::{LogPage, LogPosition};
 use pitlane_model::monitor::reading::{PartReading, PartReadings};
+use pitlane_model::patches::FirmwareVersions;
 use pitlane_model::seen::PortError;
 
 /// Disks and pools, through Proxmox.
@@ -39,4 +40,7 @@ pub trait BmcMonitorPort: Send + Sync {
     /// Reads the entries after `position`. Without one it returns no events, only the position of the log's end. After the
     /// log was cleared, the new entries follow any position.
     async fn read_event_log(&self, node: &NodeName, position: Option<&LogPosition>) -> Result<LogPage, PortError>;
+
+    /// Reads the server's maker and model, and the versions of its BIOS and BMC.
+    async fn read_firmware(&self, node: &NodeName) -> Result<FirmwareVersions, PortError>;
 }

@@ -13,6 +13,7 @@ use pitlane_model::observed::{
     BackupJob, Guest, GuestKind, GuestSetup, HaRules, NodeSurvey, PartInventory, PveTask, PveView, ReplicationJob,
     TaskLog,
 };
+use pitlane_model::patches::ListedPackages;
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::OnOff;
@@ -91,6 +92,14 @@ pub trait PvePort: Send + Sync {
         node: &NodeName,
         avoid: &BTreeSet<NodeName>,
     ) -> Result<AddressSet, PortError>;
+
+    /// Reads the node's running kernel and the versions of Proxmox's main packages. This takes seconds, so never call it
+    /// within a turn.
+    async fn read_package_versions(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<ListedPackages, PortError>;
 
     /// Lists the guests with a running migration on this node, in one cheap call. The loop polls this between turns to
     /// wake up early.

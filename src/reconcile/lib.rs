@@ -22,6 +22,7 @@ mod migration_watch;
 mod monitor;
 mod observe;
 mod on_request;
+mod patches;
 mod power;
 mod read_only;
 mod recovery;
@@ -129,6 +130,7 @@ pub struct Reconciler {
     /// Locked while the recovery info is refreshed. A turn never takes this lock.
     recovery_refresh: tokio::sync::Mutex<recovery::LastRenewal>,
     monitor: monitor::HardwareMonitor,
+    patches: patches::PatchTracker,
     /// The reasons why Proxmox tasks failed.
     reasons: tokio::sync::Mutex<failure_reasons::FailureReasons>,
     /// Polls running migrations between turns, to notice when one ends.
@@ -169,6 +171,7 @@ impl Reconciler {
             letters: Default::default(),
             recovery_refresh: Default::default(),
             monitor: Default::default(),
+            patches: Default::default(),
             quick_look,
             log_reader,
             reasons,
@@ -226,7 +229,7 @@ impl Reconciler {
     }
 
     /// Runs turns until `stop`. A running turn is completed. The background tasks for measurements, letters,
-    /// recovery info and hardware monitoring are cancelled.
+    /// recovery info, patch state and hardware monitoring are cancelled.
     pub async fn run(&self, stop: CancellationToken) {
         let mut snapshot = self.snapshot.subscribe();
         let learning = async {
@@ -240,6 +243,7 @@ impl Reconciler {
             () = self.run_letter_sender() => {}
             () = self.maintain_recovery_catalog() => {}
             () = self.run_monitor() => {}
+            () = self.maintain_patch_state() => {}
         }
     }
 

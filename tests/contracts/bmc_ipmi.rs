@@ -26,6 +26,9 @@ ipmi-sensors*) cat sensor-readings.txt ;;
 ipmi-raw*) cat log-overview.txt ;;
 ipmi-sel*--display-range=15-*) tail -n 3 log-records.txt ;;
 ipmi-sel*) cat log-records.txt ;;
+bmc-info*--get-device-id*) cat device-info.txt ;;
+bmc-info*) echo 'privilege level insufficient' >&2; exit 1 ;;
+ipmi-fru*--device-id=0*) cat own-record.txt ;;
 ipmi-chassis*) cat chassis-status.txt ;;
 esac"#;
 const RECORD_15: &str = "0F 00 02 18 30 00 00 20 00 04 04 03 81 50 50 14";
@@ -44,7 +47,7 @@ impl ReplayedBmc {
             fs::copy(entry.path(), dir.path().join(entry.file_name())).expect("a copy");
         }
         write_script(&dir.path().join("replay"), REPLAY_SCRIPT);
-        for program in ["ipmi-sensors", "ipmi-raw", "ipmi-sel", "ipmi-chassis", "ipmi-fru"] {
+        for program in ["ipmi-sensors", "ipmi-raw", "ipmi-sel", "ipmi-chassis", "ipmi-fru", "bmc-info"] {
             std::os::unix::fs::symlink("replay", dir.path().join(program)).expect("a link");
         }
         let config = IpmiConfig {
@@ -231,4 +234,15 @@ async fn a_hanging_program_is_the_only_session_and_ends_with_its_read() {
     // A process that has ended has no command line, even before it is reaped.
     let read_command = || async { fs::read(format!("/proc/{}/cmdline", pid.trim())).unwrap_or_default() };
     poll_until("the program is killed", Duration::from_secs(30), read_command, Vec::is_empty).await;
+}
+
+#[tokio::test]
+async fn firmware_is_read_although_the_bmc_refuses_to_name_the_bios() {
+    let (bmc, node) = (ReplayedBmc::new(), "pve1".into());
+    let read = bmc.adapter.read_firmware(&node).await.expect("versions");
+    let fields = [&read.maker, &read.model, &read.bios, &read.bmc].map(Option::as_deref);
+    assert_eq!(fields, [Some("Lab"), Some("Board"), None, Some("2.10")]);
+    let answer = "case \"$*\" in *--get-system-info*) echo 'System Firmware Version       : 2.19.1'; exit;; esac";
+    bmc.edit_file("instead", |_| answer.to_owned());
+    assert_eq!(bmc.adapter.read_firmware(&node).await.expect("versions").bios.as_deref(), Some("2.19.1"));
 }

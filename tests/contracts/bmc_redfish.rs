@@ -405,3 +405,15 @@ async fn a_machine_is_known_by_its_systems_serial_number_and_on_dell_by_its_serv
         assert_eq!(inventory.machine_serials().collect::<Vec<_>>(), expected, "{manufacturer}");
     }
 }
+
+#[tokio::test]
+async fn firmware_comes_from_the_system_and_its_own_manager() {
+    let mut tree: Value = serde_json::from_str(include_str!("../data/redfish/dell.json")).expect("our own data");
+    tree["/redfish/v1/Systems/System.Embedded.1"]["BiosVersion"] = json!(" 2.19.1 ");
+    tree["/redfish/v1/Systems/System.Embedded.1"]["Model"] = json!("To Be Filled By O.E.M.");
+    tree["/redfish/v1/Managers/iDRAC.Embedded.1"]["FirmwareVersion"] = json!("7.00.00.171");
+    let (_machine, bmcs) = start_bmc(&tree.to_string()).await;
+    let read = pitlane::ports::BmcMonitorPort::read_firmware(&bmcs, &"pve2".into()).await.expect("versions");
+    let fields = [&read.maker, &read.model, &read.bios, &read.bmc].map(Option::as_deref);
+    assert_eq!(fields, [Some("Dell Inc."), None, Some("2.19.1"), Some("7.00.00.171")]);
+}

@@ -13,6 +13,7 @@ use pitlane::model::monitor::reading::{PartHealth, PartReadings};
 use pitlane::model::monitor::record::MonitorRecord;
 use pitlane::model::monitor::rules::MonitorRules;
 use pitlane::model::observed::{PartKey, PartKind};
+use pitlane::model::patches::FirmwareVersions;
 use pitlane::model::record::{Record, RecordFilter, RecordWrite};
 use pitlane::model::rules::Rules;
 use pitlane::model::seen::PortError;
@@ -240,6 +241,10 @@ impl BmcMonitorPort for HangingBmcs {
     async fn read_summary(&self, node: &NodeName) -> Result<PartReadings, PortError> {
         hang_unless_pve2(node).await;
         self.0.read_summary(node).await
+    }
+
+    async fn read_firmware(&self, _node: &NodeName) -> Result<FirmwareVersions, PortError> {
+        std::future::pending().await
     }
 
     async fn read_details(&self, _node: &NodeName) -> Result<PartReadings, PortError> {

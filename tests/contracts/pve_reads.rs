@@ -357,3 +357,15 @@ async fn a_locked_guest_is_read_from_its_configuration_alone() {
     let guest = view.guests[&GuestId(103)].last_value().expect("seen");
     assert!(guest.local_disks.contains_key("local:103/vm-103-disk-0.qcow2") && guest.refused.is_empty());
 }
+
+#[tokio::test]
+async fn only_installed_packages_are_listed_with_their_versions() {
+    let script = healthy_cluster()
+        .with_reply("GET /nodes/pve1/status", recorded_reply("get-nodes-status"))
+        .with_reply("GET /nodes/pve1/apt/versions", recorded_reply("get-nodes-apt-versions"));
+    let adapter = scripted_adapter(&Arc::new(script));
+    let listed = adapter.read_package_versions(&"pve1".into(), &BTreeSet::new()).await.expect("a list");
+    assert_eq!(listed.installed.keys().collect::<Vec<_>>(), ["corosync", "lvm2", "smartmontools"]);
+    assert_eq!(listed.candidates["lvm2"], "2.03.31-2");
+    assert!(listed.kernel.starts_with(|c: char| c.is_ascii_digit()), "{listed:?}");
+}

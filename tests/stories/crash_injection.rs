@@ -22,6 +22,7 @@ use pitlane::model::observed::{
     AlarmsView, BackupJob, BmcView, CephView, Guest, GuestKind, GuestSetup, HelperView, LocateTarget, NodeSurvey,
     OkToStop, PartInventory, PveTask, PveView, ReplicationJob, SensorReading, TaskLog, WorkOrderView,
 };
+use pitlane::model::patches::ListedPackages;
 use pitlane::model::rates::MeasuredMigration;
 use pitlane::model::record::{Record, RecordFilter, RecordWrite};
 use pitlane::model::recovery::{PowerCallOutcome, PowerReading};
@@ -183,6 +184,14 @@ impl PvePort for CrashingPorts {
         avoid: &BTreeSet<NodeName>,
     ) -> Result<AddressSet, PortError> {
         self.ports.read_interface_addresses(node, avoid).await
+    }
+
+    async fn read_package_versions(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<ListedPackages, PortError> {
+        self.ports.read_package_versions(node, avoid).await
     }
 
     async fn read_migrating_guests(

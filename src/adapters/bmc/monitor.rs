@@ -4,6 +4,7 @@ use async_trait::async_trait;
 use pitlane_model::ids::NodeName;
 use pitlane_model::monitor::event_log::{LogPage, LogPosition};
 use pitlane_model::monitor::reading::PartReadings;
+use pitlane_model::patches::FirmwareVersions;
 use pitlane_model::seen::PortError;
 use pitlane_ports::BmcMonitorPort;
 
@@ -15,6 +16,13 @@ impl BmcMonitorPort for BmcAdapter {
         Ok(match &*self.bmc_of_node(node)?.controller {
             BmcClient::Redfish(redfish) => redfish.read_summary().await?,
             BmcClient::Ipmi(ipmi) => ipmi.read_summary().await?,
+        })
+    }
+
+    async fn read_firmware(&self, node: &NodeName) -> Result<FirmwareVersions, PortError> {
+        Ok(match &*self.bmc_of_node(node)?.controller {
+            BmcClient::Redfish(redfish) => redfish.read_firmware().await?,
+            BmcClient::Ipmi(ipmi) => ipmi.read_firmware().await?,
         })
     }
 

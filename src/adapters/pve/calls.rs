@@ -138,6 +138,10 @@ pub fn node_status(node: &str) -> PveCall<NodeStatusResponse> {
 pub fn node_version(node: &str) -> PveCall<VersionResponse> {
     PveCall::on_node(Method::GET, node, &["version"])
 }
+/// Lists Proxmox's main packages. The list of all pending packages would need Sys.Modify.
+pub(crate) fn package_versions(node: &str) -> PveCall<Vec<PackageRow>> {
+    PveCall::on_node(Method::GET, node, &["apt", "versions"])
+}
 pub fn node_time(node: &str) -> PveCall<NodeTimeResponse> {
     PveCall::on_node(Method::GET, node, &["time"])
 }

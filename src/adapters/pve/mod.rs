@@ -31,6 +31,7 @@ mod member_choice;
 mod monitor;
 mod observe;
 mod observe_details;
+mod package_versions;
 mod pins;
 mod port_error;
 mod proxmox;

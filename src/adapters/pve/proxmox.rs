@@ -16,6 +16,7 @@ use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::observed::{
     BackupJob, Guest, GuestKind, GuestSetup, NodeSurvey, PartInventory, PveTask, PveView, ReplicationJob, TaskLog,
 };
+use pitlane_model::patches::ListedPackages;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::OnOff;
 use pitlane_net::tls::TlsTrust;
@@ -262,6 +263,14 @@ impl PvePort for ProxmoxAdapter {
         avoid: &BTreeSet<NodeName>,
     ) -> Result<AddressSet, PortError> {
         super::layout::read_interface_addresses(self, node, avoid).await
+    }
+
+    async fn read_package_versions(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<ListedPackages, PortError> {
+        self.fetch_package_versions(node, avoid).await
     }
 
     async fn read_migrating_guests(

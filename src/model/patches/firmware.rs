@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::ids::NodeName;
+use crate::text::sanitize::sanitize_name;
 use crate::text::words::format_list;
 
 /// What a server's BMC reports. A field is `None` if the BMC does not give it.
@@ -45,6 +46,14 @@ impl FirmwareKind {
 }
 
 impl FirmwareVersions {
+    /// Makes one short line of a BMC's text. `None` for the placeholders of a field that the maker has left unset, which
+    /// would make different servers look equal.
+    pub fn clean_field(text: &str) -> Option<String> {
+        const UNSET: [&str; 5] =
+            ["", "to be filled by o.e.m.", "default string", "not specified", "system product name"];
+        Some(sanitize_name(text.trim())).filter(|text| !UNSET.contains(&text.to_lowercase().as_str()))
+    }
+
     pub fn version_of(&self, kind: FirmwareKind) -> Option<&String> {
         match kind {
             FirmwareKind::Bios => self.bios.as_ref(),
@@ -53,7 +62,7 @@ impl FirmwareVersions {
     }
 
     /// What equal servers have in common. Firmware updates change the capitals of these names.
-    pub(super) fn model_key(&self) -> Option<(String, String)> {
+    fn model_key(&self) -> Option<(String, String)> {
         Some((self.maker.as_ref()?.to_lowercase(), self.model.as_ref()?.to_lowercase()))
     }
 }

@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::ids::NodeName;
 use crate::record::Record;
+use crate::rounds::software::PackageVersions;
 use crate::time::Time;
 
 /// Only the leader's background task writes this record, and only when a package or the running kernel changes.
@@ -46,6 +47,15 @@ pub struct PastVersionRun {
     pub since: Time,
     /// When pitlane last saw this version in use.
     pub until: Time,
+}
+
+/// What Proxmox's API lists of a node: its main packages, its kernels and Ceph.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct ListedPackages {
+    pub kernel: String,
+    pub installed: PackageVersions,
+    /// The version that apt would choose for each installed package.
+    pub candidates: PackageVersions,
 }
 
 impl NodePackages {

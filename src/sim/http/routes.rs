@@ -158,6 +158,7 @@ pub(super) static ROUTES: &[SimRoute] = &[
     route_for_get("/cluster/tasks", &[], AnyToken, |call| call.get_cluster_tasks()),
     route_for_get("/storage", &[optional_param("type", STORAGE_TYPES)], AnyToken, |call| call.get_storage_config()),
     route_for_get("/nodes", &[], AnyToken, |call| call.get_nodes()),
+    route_for_get("/nodes/{node}/apt/versions", &[], NODE_AUDIT, |call| call.get_package_versions()),
     route_for_get("/nodes/{node}/status", &[], NODE_AUDIT, |call| call.get_node_status()),
     route_for_post(
         "/nodes/{node}/status",

@@ -7,6 +7,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::monitor::event_log::{LogEvent, LogPage, LogPosition};
 use pitlane_model::monitor::reading::{PartClass, PartCounter, PartHealth, PartReading, PartReadings};
 use pitlane_model::observed::{HardwarePart, PartKind};
+use pitlane_model::patches::FirmwareVersions;
 use pitlane_model::seen::PortError;
 use pitlane_model::time::Time;
 use pitlane_ports::{BmcMonitorPort, DiskMonitorPort};
@@ -91,6 +92,10 @@ impl BmcMonitorPort for SimulatedPorts {
             Ok(all.into_iter().filter(|part| SUMMARY_CLASSES.contains(&part.class)).chain([system]).collect())
         })
         .map(to_complete_readings)
+    }
+
+    async fn read_firmware(&self, node: &NodeName) -> Result<FirmwareVersions, PortError> {
+        self.run_query(PortCall::BmcInventory, |world| Ok(world.require_responsive_bmc(node)?.firmware.clone()))
     }
 
     async fn read_details(&self, node: &NodeName) -> Result<PartReadings, PortError> {

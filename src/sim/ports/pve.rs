@@ -13,6 +13,7 @@ use pitlane_model::observed::{
     self, BackupJob, ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestSetup, NodeDetail, NodeSurvey, PartInventory,
     PveView, ReplicationJob, ShutdownState, TaskEnd, TaskLog, TokenPrivileges,
 };
+use pitlane_model::patches::ListedPackages;
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::step::OnOff;
@@ -177,6 +178,17 @@ impl PvePort for SimulatedPorts {
         self.run_query(PortCall::PveLayout, |world| {
             world.proxy_to_node(pick_reachable_member(world, |name| avoid.contains(name))?, node)?;
             Ok(world.served.node_addresses.get(node).cloned().into_iter().collect())
+        })
+    }
+
+    async fn read_package_versions(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<ListedPackages, PortError> {
+        self.run_query(PortCall::PveLayout, |world| {
+            world.proxy_to_node(pick_reachable_member(world, |name| avoid.contains(name))?, node)?;
+            Ok(world.nodes[node].system.list_proxmox_packages())
         })
     }
 

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use pitlane_model::ids::NodeName;
 use pitlane_model::monitor::rules::BmcEndpoint;
 use pitlane_model::observed::{BmcView, HardwarePart, LocateTarget, PartInventory, PartKey, PartKind};
+use pitlane_model::patches::FirmwareVersions;
 use pitlane_model::seen::PortError;
 use pitlane_model::step::OnOff;
 use pitlane_model::time::{Time, age_at};
@@ -48,6 +49,8 @@ pub struct SimBmc {
     pub event_log: SimEventLog,
     #[serde(default)]
     pub power_switch: super::SimPowerSwitch,
+    #[serde(default)]
+    pub firmware: FirmwareVersions,
 }
 
 /// The inventory of a slow BMC, which is read in the background.

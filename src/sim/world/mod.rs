@@ -15,6 +15,7 @@ pub mod guest;
 mod guest_programs;
 pub mod hardware;
 pub mod identity;
+mod listed_packages;
 mod memory;
 pub mod migrate;
 mod migration_blockers;

@@ -3,6 +3,7 @@
 //! The credentials go into a file that only pitlane can read, never on a command line. A locator LED is lit only if the
 //! BMC reports its state. A lit LED is a debt, and pitlane must be able to see whether it is still on.
 
+mod firmware;
 mod monitor;
 mod parse;
 mod power;
@@ -140,8 +141,9 @@ pub(super) fn list_possible_ipmi_calls() -> Vec<ExternalCall> {
         let needs = format!("privilege level {}{only}", IpmiPrivilege::required_for(command).name());
         ExternalCall::new(ExternalSystem::Bmc, "run", format!("{} {}", command.0, command.1.join(" ")), effect, needs)
     };
-    let mut all =
-        [STATUS, SENSORS, SERIALS, power::OWN_SERIALS].map(|command| describe(command, CallEffect::Read)).to_vec();
+    let mut all = [STATUS, SENSORS, SERIALS, power::OWN_SERIALS, firmware::DEVICE_ID, firmware::SYSTEM_INFO]
+        .map(|command| describe(command, CallEffect::Read))
+        .to_vec();
     all.extend(monitor::MONITOR_COMMANDS.map(|command| describe(command, CallEffect::Read)));
     let overview: IpmiCommand = (monitor::LOG_OVERVIEW.0, &["(Get SEL Info, Get SEL Entry)"]);
     all.push(describe(overview, CallEffect::Read));

@@ -6,6 +6,7 @@
 
 mod details;
 mod event_log;
+mod firmware;
 mod http;
 mod locator_led;
 mod parts;

@@ -33,8 +33,8 @@ pub use ha::{HaGroupRow, HaResourceRow, HaRuleRow, ManagerStatusResponse, RawSer
 pub(crate) use hardware::{DiskRow, MachineRow, NetworkRow};
 pub use lenient::{PerlBool, PerlInt, PerlList, PerlMap, PerlShortString, PerlStat, PerlString};
 pub use migrate::{PreconditionsResponse, RawTargetObstacles};
-pub(crate) use node::StorageStatusRow;
 pub use node::{BackupRow, NodeStatusResponse, NodeTimeResponse, ReplicationJobRow, ServiceRow, StorageConfigRow};
+pub(crate) use node::{PackageRow, StorageStatusRow};
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 pub use task::{TaskLogRow, TaskRow};

@@ -11,6 +11,26 @@ pub struct NodeStatusResponse {
     pub pveversion: Option<PerlString>,
     pub memory: Option<RawNodeMemory>,
     pub cpuinfo: Option<RawCpuInfo>,
+    #[serde(rename = "current-kernel")]
+    pub current_kernel: Option<RawKernel>,
+}
+
+#[derive(Debug, Clone, Deserialize)]
+pub struct RawKernel {
+    pub release: Option<PerlString>,
+}
+
+/// A row of `/nodes/N/apt/versions`.
+#[derive(Debug, Clone, Deserialize)]
+pub(crate) struct PackageRow {
+    #[serde(rename = "Package")]
+    pub name: PerlString,
+    #[serde(rename = "CurrentState")]
+    pub state: Option<PerlString>,
+    #[serde(rename = "OldVersion")]
+    pub installed: Option<PerlString>,
+    #[serde(rename = "Version")]
+    pub candidate: Option<PerlString>,
 }
 
 /// A node's memory, in bytes.

@@ -34,9 +34,9 @@ impl SimApiCall<'_> {
         Ok(SimResponse::from_data(json!({
             "uptime": node.uptime_secs(self.world.now),
             "pveversion": format!("pve-manager/{}/{REPO_ID}", node.version),
-            "kversion": "Linux 6.17.2-1-pve #1 SMP PREEMPT_DYNAMIC",
+            "kversion": format!("Linux {} #1 SMP PREEMPT_DYNAMIC", node.system.software.kernel),
             "current-kernel": {
-                "sysname": "Linux", "release": "6.17.2-1-pve", "machine": "x86_64",
+                "sysname": "Linux", "release": node.system.software.kernel, "machine": "x86_64",
                 "version": "#1 SMP PREEMPT_DYNAMIC",
             },
             "boot-info": { "mode": "legacy-bios" },
@@ -52,6 +52,22 @@ impl SimApiCall<'_> {
                 "flags": node.machine.flags.iter().map(String::as_str).collect::<Vec<_>>().join(" "),
             },
         })))
+    }
+
+    pub(crate) fn get_package_versions(&self) -> CallResult {
+        let listed = self.executing_sim_node()?.system.list_proxmox_packages();
+        let row = |name: &str, state: &str, candidate: &str| {
+            json!({
+                "Package": name, "CurrentState": state, "Version": candidate, "Title": name, "Description": name,
+                "Arch": "amd64", "Origin": "Proxmox", "Priority": "optional", "Section": "admin",
+            })
+        };
+        let installed = listed.installed.iter().map(|(name, version)| {
+            let mut row = row(name, "Installed", listed.candidates.get(name).unwrap_or(version));
+            row["OldVersion"] = json!(version);
+            row
+        });
+        Ok(SimResponse::from_data(installed.chain([row("swtpm", "NotInstalled", "0.7.1-1.5")]).collect::<Vec<_>>()))
     }
 
     /// Shuts the node down. The call returns null at once and starts no task; the machine is off a few seconds later.

@@ -1,0 +1,218 @@
+//! Keeps the nodes' patch state up to date in the background of the leader's loop. Reading a node runs apt on it and
+//! takes seconds, and a BMC may take minutes, so no turn waits for either.
+
+mod schedule;
+mod storage;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::StreamExt as _;
+use pitlane_decide::patches::SoftwareReading;
+use pitlane_model::api::views::TurnSnapshot;
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::ClusterSnapshot;
+use pitlane_model::patches::{FirmwareVersions, PatchSource};
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::time::Time;
+use schedule::ReadSchedule;
+use storage::NodeReading;
+use tokio::sync::Mutex;
+
+use crate::{Ports, Reconciler, TurnInputs, lease};
+
+/// How many nodes are asked at a time over SSH, or BMCs. Proxmox is asked about one, so that a turn finds a free
+/// connection to each member.
+const READS_AT_ONCE: usize = 4;
+const NODES_PER_WRITE: usize = 16;
+/// These deadlines are longer than the adapters' own.
+const SOFTWARE_DEADLINE: Duration = Duration::from_secs(120);
+const FIRMWARE_DEADLINE: Duration = Duration::from_secs(480);
+/// A BMC's failure is not retried early, because wrong passwords lock its account.
+const SOFTWARE_RETRY_AFTER: Duration = Duration::from_secs(300);
+
+/// A turn takes none of these locks.
+#[derive(Default)]
+pub(super) struct PatchTracker {
+    software: Mutex<ReadSchedule>,
+    firmware: Mutex<ReadSchedule>,
+    /// The time of each node's last reading that was taken over from a turn.
+    adopted: Mutex<BTreeMap<NodeName, Time>>,
+    /// Locked while the records are changed.
+    writing: Mutex<()>,
+}
+
+#[derive(Clone, Copy)]
+enum PatchTask {
+    AdoptTurnReadings,
+    ReadSoftware,
+    ReadFirmware,
+}
+
+impl Reconciler {
+    /// Reads and stores the patch state that is due by the cluster's clock. It serves simulated time, in which no
+    /// background task runs.
+    pub async fn refresh_patch_state(&self) {
+        for task in [PatchTask::AdoptTurnReadings, PatchTask::ReadSoftware, PatchTask::ReadFirmware] {
+            self.run_patch_task(task).await;
+        }
+    }
+
+    /// Refreshes the patch state after each turn, for as long as turns run. A slow task delays neither of the others.
+    pub(super) async fn maintain_patch_state(&self) {
+        tokio::join!(
+            self.repeat_patch_task(PatchTask::AdoptTurnReadings),
+            self.repeat_patch_task(PatchTask::ReadSoftware),
+            self.repeat_patch_task(PatchTask::ReadFirmware),
+        );
+    }
+
+    async fn repeat_patch_task(&self, task: PatchTask) {
+        let mut turns = self.subscribe_snapshots();
+        while turns.changed().await.is_ok() {
+            self.run_patch_task(task).await;
+        }
+    }
+
+    async fn run_patch_task(&self, task: PatchTask) {
+        let (inputs, snapshot) = (self.current_inputs(), Arc::clone(&self.snapshot.borrow()));
+        let Some(cluster) = snapshot.observed.pve.first.last_value().filter(|cluster| cluster.quorate) else { return };
+        if snapshot.failing.is_some() || !lease::may_start_action(&*inputs.ports.lease) {
+            return;
+        }
+        let stored = match task {
+            PatchTask::AdoptTurnReadings => self.adopt_turn_readings(&inputs.ports, &snapshot, cluster).await,
+            PatchTask::ReadSoftware => self.read_due_software(&inputs, &snapshot, cluster).await,
+            PatchTask::ReadFirmware => self.read_due_firmware(&inputs, &snapshot, cluster).await,
+        };
+        if let Err(error) = stored {
+            tracing::warn!("the nodes' patch state cannot be stored: {error}");
+        }
+    }
+
+    /// Uses what the last turn read for a round, so that the round's work shows at once. It also forgets the nodes that
+    /// have left the cluster.
+    async fn adopt_turn_readings(
+        &self,
+        ports: &Ports,
+        snapshot: &TurnSnapshot,
+        cluster: &ClusterSnapshot,
+    ) -> Result<(), PortError> {
+        let (mut adopted, mut readings) = (self.patches.adopted.lock().await, Vec::new());
+        for (node, seen) in &snapshot.observed.software {
+            if let Seen::Known { value, at } = seen
+                && adopted.insert(node.clone(), *at) != Some(*at)
+            {
+                readings.push((
+                    node.clone(),
+                    *at,
+                    NodeReading::OfTurn(SoftwareReading::Helper(Box::new(value.clone()))),
+                ));
+            }
+        }
+        if readings.is_empty() && snapshot.state.patches.nodes.keys().all(|node| cluster.nodes.contains_key(node)) {
+            return Ok(());
+        }
+        self.store_patch_readings(ports, cluster, readings).await
+    }
+
+    async fn read_due_software(
+        &self,
+        inputs: &Arc<TurnInputs>,
+        snapshot: &TurnSnapshot,
+        cluster: &ClusterSnapshot,
+    ) -> Result<(), PortError> {
+        let ports = &inputs.ports;
+        let has_key = inputs.rules.rounds.allowed && ports.helper.is_some();
+        let (source, at_once) =
+            if has_key { (PatchSource::Helper, READS_AT_ONCE) } else { (PatchSource::ProxmoxApi, 1) };
+        let mut schedule = self.patches.software.lock().await;
+        let due = schedule.list_due_nodes(inputs, snapshot, cluster, |stored| {
+            let is_usable = stored.software.value.as_ref().is_some_and(|software| software.source == source);
+            stored.software.read_at.filter(|_| is_usable && stored.software.failure.is_none())
+        });
+        let held = snapshot.state.cases.iter().filter(|case| case.is_holding_node());
+        let avoid = held.map(|case| case.node.clone()).filter(|node| *node != cluster.member).collect();
+        for nodes in due.chunks(NODES_PER_WRITE) {
+            let reads: Vec<_> = nodes.iter().map(|node| read_software(ports, cluster, source, &avoid, node)).collect();
+            let readings: Vec<_> = futures::stream::iter(reads).buffer_unordered(at_once).collect().await;
+            let outcomes: Vec<_> =
+                readings.iter().map(|(node, at, reading)| (node.clone(), *at, reading.is_complete())).collect();
+            let stored = self.store_patch_readings(ports, cluster, readings).await;
+            for (node, at, is_complete) in outcomes {
+                schedule.record_attempt(node, at, (!is_complete || stored.is_err()).then_some(SOFTWARE_RETRY_AFTER));
+            }
+            stored?;
+        }
+        Ok(())
+    }
+
+    async fn read_due_firmware(
+        &self,
+        inputs: &Arc<TurnInputs>,
+        snapshot: &TurnSnapshot,
+        cluster: &ClusterSnapshot,
+    ) -> Result<(), PortError> {
+        let mut schedule = self.patches.firmware.lock().await;
+        let mut due = schedule.list_due_nodes(inputs, snapshot, cluster, |stored| {
+            stored.firmware.read_at.filter(|_| stored.firmware.failure.is_none())
+        });
+        // A BMC answers one request at a time, and a case needs it for power, LEDs and parts.
+        due.retain(|node| !snapshot.state.cases.iter().any(|case| case.node == *node && case.is_holding_node()));
+        for nodes in due.chunks(NODES_PER_WRITE) {
+            let reads: Vec<_> = nodes.iter().map(|node| read_firmware(&inputs.ports, node)).collect();
+            let readings: Vec<_> = futures::stream::iter(reads).buffer_unordered(READS_AT_ONCE).collect().await;
+            for (node, at, _) in &readings {
+                schedule.record_attempt(node.clone(), *at, None);
+            }
+            self.store_patch_readings(&inputs.ports, cluster, readings).await?;
+        }
+        Ok(())
+    }
+}
+
+async fn read_software(
+    ports: &Ports,
+    cluster: &ClusterSnapshot,
+    source: PatchSource,
+    avoided_nodes: &BTreeSet<NodeName>,
+    node: &NodeName,
+) -> (NodeName, Time, NodeReading) {
+    let at = ports.clock.now();
+    let answer = match (&ports.helper, source) {
+        _ if !cluster.is_online(node) => Err("the node is offline".to_owned()),
+        (Some(helper), PatchSource::Helper) => await_with_deadline(SOFTWARE_DEADLINE, helper.read_software(node))
+            .await
+            .map(|software| SoftwareReading::Helper(Box::new(software)))
+            .map_err(|why| format!("pitlane-work: {why}")),
+        _ => await_with_deadline(SOFTWARE_DEADLINE, ports.pve.read_package_versions(node, avoided_nodes))
+            .await
+            .map(SoftwareReading::ProxmoxApi)
+            .map_err(|why| format!("hand.work_key is not configured, and Proxmox's API fails: {why}")),
+    };
+    (node.clone(), at, NodeReading::Software(answer))
+}
+
+async fn read_firmware(ports: &Ports, node: &NodeName) -> (NodeName, Time, NodeReading) {
+    let at = ports.clock.now();
+    let answer: Option<Result<FirmwareVersions, PortError>> = match &ports.bmc_monitor {
+        Some(bmcs) => Some(await_with_deadline(FIRMWARE_DEADLINE, bmcs.read_firmware(node)).await),
+        None => None,
+    };
+    let answer = match answer {
+        None | Some(Err(PortError::NotConfigured(_))) => {
+            Err("no BMC is configured; see docs/integrations/bmc.md".to_owned())
+        }
+        Some(answer) => answer.map_err(|why| format!("BMC: {why}")),
+    };
+    (node.clone(), at, NodeReading::Firmware(answer))
+}
+
+async fn await_with_deadline<T>(
+    deadline: Duration,
+    read: impl Future<Output = Result<T, PortError>>,
+) -> Result<T, PortError> {
+    let too_slow = |_| Err(PortError::TooSlow(format!("no answer within {} s", deadline.as_secs())));
+    tokio::time::timeout(deadline, read).await.unwrap_or_else(too_slow)
+}
