@@ -291,6 +291,12 @@ paths:
       responses:
         "200": {description: Found, content: {application/json: {schema: {$ref: "#/components/schemas/RoundReport"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/schedules:
+    get:
+      summary: The schedules for rolling updates, those of the configuration first
+      responses:
+        "200": {description: Found, content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/UpdateSchedule"}}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/round-plan:
     post:
       summary: What a rolling update would do; nothing is stored
@@ -1068,7 +1074,7 @@ components:
         next: {type: [string, "null"]}
         next_at: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
         delivered: {type: boolean}
-        do: {enum: [start, approve, pause, resume, stop, skip, again, say, log-work, answer, read, tick, check-serial, new-link], description: What is asked about a rolling update or in a conversation}
+        do: {enum: [start, approve, pause, resume, stop, skip, again, save-schedule, remove-schedule, say, log-work, answer, read, tick, check-serial, new-link], description: What is asked about a rolling update or in a conversation}
         report: {enum: [more-damage, cannot-finish, wrong-machine, null]}
         photos: {type: array, items: {type: string}}
         then: {enum: [stop, go-on, null]}
@@ -1080,6 +1086,8 @@ components:
         typed: {type: string}
         round: {type: string}
         file: {$ref: "#/components/schemas/RoundFile"}
+        schedule: {$ref: "#/components/schemas/ScheduleKeys"}
+        name: {type: string, description: The schedule that is removed}
         node: {type: string}
         case: {type: integer}
         reason: {type: string, maxLength: 4000}
@@ -1412,6 +1420,48 @@ components:
             disks: {type: array, items: {type: object, properties: {key: {type: string}, bytes: {type: integer}}}}
             settings_reverted: {type: boolean}
         red_since: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
+    ScheduleKeys:
+      description: The keys of schedule.example.yaml, which are those of an entry of `updates.schedules` in the configuration
+      type: object
+      required: [name, when]
+    ScheduleMoment:
+      type: object
+      required: [at, wall]
+      properties:
+        at: {$ref: "#/components/schemas/Time"}
+        wall: {type: string, description: The time in the calendar's zone}
+    UpdateSchedule:
+      type: object
+      required: [name, rule, window, source, plan_ahead, next_dates, last, missed_dates, mistakes, schedule]
+      properties:
+        name: {type: string}
+        rule: {type: string, description: "When it runs, in words"}
+        window: {type: [string, "null"], description: The calendar's name}
+        source: {enum: [configuration, saved]}
+        saved_by: {type: [string, "null"]}
+        plan_ahead: {$ref: "#/components/schemas/Span"}
+        next_dates:
+          type: array
+          maxItems: 3
+          items:
+            type: object
+            required: [day, begins, plan_sent]
+            properties:
+              day: {type: string, format: date}
+              begins: {$ref: "#/components/schemas/ScheduleMoment"}
+              plan_sent: {$ref: "#/components/schemas/ScheduleMoment"}
+              round: {type: [string, "null"], description: The ID of its rolling update}
+              blocked_by: {type: [string, "null"], description: Why its rolling update cannot be planned}
+        last:
+          type: [object, "null"]
+          properties:
+            day: {type: string, format: date}
+            outcome: {enum: [no-window, started, finished, skipped, stopped, refused, missed]}
+            text: {type: string}
+            round: {type: [string, "null"], description: The ID of its rolling update}
+        missed_dates: {type: integer}
+        mistakes: {type: array, items: {type: string}}
+        schedule: {$ref: "#/components/schemas/ScheduleKeys"}
     RoundFile:
       description: The keys of round.example.yaml; `pitlane files` writes its whole schema
       type: object

@@ -54,6 +54,7 @@ mod systemd_unit;
 mod text;
 mod time_arg;
 mod tokens;
+mod update_schedules;
 mod verdict;
 mod webhook_alerts;
 mod wrapping;

@@ -17,6 +17,7 @@ use serde_json::json;
 use super::Printer;
 use super::args::{ConfigCommand, DEFAULT_CONFIG, GlobalArgs, PolicyCommand};
 use super::exit::{CliError, CliExit, CliResult};
+use super::update_schedules::list_configured_schedules;
 use super::{calendar_status, holiday_files, policy_test, screen};
 
 /// Prints all mistakes, as JSON or as lines that editors can jump to.
@@ -164,10 +165,10 @@ fn report_valid_config(service: &ServiceConfig, path: &Path, with_health_codes: 
         .collect();
     let json = match (service, &clusters[..]) {
         (ServiceConfig::Single(one), [(_, hours)]) => {
-            json!({"mistakes": [], "hints": hints, "calendars": hours, "tables": one.tables.reports, "ceph_codes": group_health_codes(&one.rules)})
+            json!({"mistakes": [], "hints": hints, "calendars": hours, "schedules": list_configured_schedules(&one.rules), "tables": one.tables.reports, "ceph_codes": group_health_codes(&one.rules)})
         }
         _ => {
-            let line = |(one, hours): &(&ClusterConfig, _)| json!({"name": one.cluster, "mode": one.rules.mode, "policies": one.rules.policies.len(), "calendars": hours, "tables": one.tables.reports, "ceph_codes": group_health_codes(&one.rules)});
+            let line = |(one, hours): &(&ClusterConfig, _)| json!({"name": one.cluster, "mode": one.rules.mode, "policies": one.rules.policies.len(), "calendars": hours, "schedules": list_configured_schedules(&one.rules), "tables": one.tables.reports, "ceph_codes": group_health_codes(&one.rules)});
             json!({"mistakes": [], "hints": hints, "clusters": clusters.iter().map(line).collect::<Vec<_>>()})
         }
     };
@@ -185,6 +186,7 @@ fn report_valid_config(service: &ServiceConfig, path: &Path, with_health_codes: 
             one.tables.reports.iter().for_each(|table| out.push_str(&format!("{table}.\n")));
             holiday_files::describe_holiday_files(one).iter().for_each(|line| out.push_str(&format!("{line}.\n")));
             hours.iter().for_each(|calendar| out.push_str(&format!("{calendar}\n")));
+            list_configured_schedules(&one.rules).iter().for_each(|schedule| out.push_str(&schedule.to_string()));
             if with_health_codes {
                 out.push_str(&format_health_codes(&group_health_codes(&one.rules)));
             }

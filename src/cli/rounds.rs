@@ -20,6 +20,7 @@ use super::exit::{CliError, CliExit, CliResult};
 use super::follow::{UNREACHABLE_MAX, WaitDeadline};
 use super::request::request_and_await_reply;
 use super::time_arg::TimeArg;
+use super::update_schedules::{self, UpdateScheduleCommand, describe_schedule_after};
 use super::{Printer, complete, input, screen};
 
 /// Planning a round can be slow, because it examines every guest of every node.
@@ -126,6 +127,11 @@ pub enum RoundCommand {
         /// The rolling update's name, which means the newest of that name, or an ID from `round show`.
         round: Option<String>,
     },
+    /// List the schedules, with their next dates and their last result.
+    Schedules,
+    /// Save or remove a schedule for recurring rolling updates.
+    #[command(subcommand)]
+    Schedule(UpdateScheduleCommand),
     /// Print a report in Markdown: nodes, packages, guests and refusals.
     Report {
         /// The rolling update's name, which means the newest of that name, or an ID from `round show`.
@@ -170,6 +176,8 @@ pub(crate) async fn run_round_command(
         RoundCommand::Resume { round, reason } => RoundRequest::Resume { round, reason },
         RoundCommand::Stop { round, reason } => RoundRequest::Stop { round, reason },
         RoundCommand::Skip { round, node, reason } => RoundRequest::Skip { round, node: node.as_str().into(), reason },
+        RoundCommand::Schedules => return update_schedules::show_schedules(&make_client()?, printer).await,
+        RoundCommand::Schedule(command) => update_schedules::build_schedule_request(command)?,
         RoundCommand::Again { round, node } => RoundRequest::Again { round, node: node.as_str().into() },
     };
     request_and_await_reply(&make_client()?, &RequestKind::Round(request), None, printer).await?;
@@ -179,6 +187,8 @@ pub(crate) async fn run_round_command(
 /// How a rolling update stands after an accepted request, and what to do next.
 pub(crate) async fn describe_round_after(client: &ServiceClient, request: &RoundRequest) -> Result<String, CliError> {
     let round = match request {
+        RoundRequest::SaveSchedule { schedule } => return describe_schedule_after(client, schedule.name()).await,
+        RoundRequest::RemoveSchedule { name } => return describe_schedule_after(client, name).await,
         RoundRequest::Start { file, .. } => &file.round,
         RoundRequest::Approve { round, .. }
         | RoundRequest::Reschedule { round, .. }

@@ -28,6 +28,7 @@ use super::sign_in::{self, SignInSettings};
 use super::status_page::{self, PublicSettings};
 use super::store::{StoreSettings, default_state_dir};
 use super::tickets::TicketSettings;
+use super::update_schedules::UpdateSettings;
 use super::{alarms, bmc, cluster, http, monitor, notify, own_location, store, tickets};
 
 /// The service's configuration file.
@@ -96,6 +97,8 @@ pub struct ConfigFile {
     /// Recovery readiness, and the recovery of guests after a node has failed.
     #[serde(default)]
     pub recovery: RecoveryRules,
+    #[serde(default)]
+    pub updates: UpdateSettings,
     #[serde(default)]
     pub notify: NotifySettings,
     pub customers: Option<CustomerSettings>,

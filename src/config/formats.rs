@@ -4,6 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use pitlane_model::alert::matcher::LabelMatcher;
 use pitlane_model::calendar::{CalendarDate, ClockTime, NamedTimeZone};
+use pitlane_model::rounds::schedule::DayRule;
 use pitlane_model::text_format;
 use pitlane_model::time::Period;
 use serde_json::Value;
@@ -41,6 +42,7 @@ pub(crate) fn convert_value_by_schema_format(schema: &Value, value: Value) -> Re
         "calendar-name" => validate_identifier(text, "a calendar's name", &['-', '_']),
         "time-of-day" => text.parse::<ClockTime>().map(drop),
         "day" => text.parse::<CalendarDate>().map(drop),
+        "day-rule" => text.parse::<DayRule>().map(drop),
         "wall-time" => text.parse::<WallTime>().map(drop),
         "time-zone" => validate_time_zone(text),
         "label-name" => validate_label_name(text),

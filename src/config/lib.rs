@@ -61,6 +61,7 @@ mod sign_in;
 mod status_page;
 mod store;
 mod tickets;
+pub mod update_schedules;
 
 // The following modules load the configuration of a cluster or a fleet, give hints about it, and locate the service and
 // its state.

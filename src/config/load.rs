@@ -130,6 +130,10 @@ pub(crate) fn build_cluster_config(mut document: CheckedDocument, mistakes: &mut
         &mut SectionChecker::for_document(&document, mistakes),
         &calendars,
     );
+    super::update_schedules::report_update_section_mistakes(
+        &mut SectionChecker::for_document(&document, mistakes),
+        &calendars,
+    );
     notify::report_unknown_channels_in_policies(&policies, &document, mistakes);
     if let Some(file) = &mut file {
         file.limits.recovery = read_recovery_limits(&SectionChecker::for_document(&document, mistakes));
@@ -185,7 +189,11 @@ fn build_rules(file: &ConfigFile, policies: Vec<Policy>, calendars: Vec<Calendar
             has_restore_key: file.helper.as_ref().is_some_and(|helper| helper.restore_key.is_some()),
             ..file.recovery.clone()
         },
-        rounds: RoundRules { allowed: file.helper.as_ref().is_some_and(|helper| helper.work_key.is_some()), calendars },
+        rounds: RoundRules {
+            allowed: file.helper.as_ref().is_some_and(|helper| helper.work_key.is_some()),
+            calendars,
+            schedules: file.updates.schedules.clone(),
+        },
     }
 }
 

@@ -86,7 +86,9 @@ impl<'a> ClusterTurn<'a> {
     }
 
     pub(crate) fn advance_rounds(&mut self) {
-        match self.name_of_pause_requester() {
+        let paused_by = self.name_of_pause_requester();
+        rounds::advance_schedules(&mut self.rounds, paused_by.as_deref(), self.view, &mut self.decision);
+        match paused_by {
             Some(by) => self.rounds.hold_rounds_while_paused(&by),
             None => self.rounds.advance_rounds(&mut self.cases, &mut self.next_case),
         }
@@ -134,11 +136,12 @@ impl<'a> ClusterTurn<'a> {
 
     /// Collects what is to be stored, sent, done and shown, and chooses the time until the next turn.
     pub(crate) fn into_decision(self) -> TurnDecision {
-        let Self { view, cases, rounds, outages, mut decision, .. } = self;
+        let Self { view, cases, mut rounds, outages, mut decision, .. } = self;
         fill_display_state(&cases, view, &mut decision);
         for context in cases {
             collect_case_changes(context, view.state, &mut decision);
         }
+        rounds::save_schedule_ledger(&mut rounds, view, &mut decision);
         let round_is_busy = rounds.finish_turn_and_report_if_busy(&mut decision);
         let is_switching_power = outages.has_running_power_order();
         let guests_are_down = outages.finish_turn_and_report_if_busy(&mut decision);

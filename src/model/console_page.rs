@@ -14,6 +14,8 @@ pub enum ConsolePage {
     Node(NodeName),
     /// A round, by its name or its key.
     Round(String),
+    /// The schedules for rolling updates.
+    Schedules,
     /// The recovery cards and the restore tests.
     Recovery,
     /// The plan that restores the guests of this node.
@@ -30,6 +32,7 @@ impl ConsolePage {
             Self::Case(case) => format!("/cases/{case}"),
             Self::Node(node) => format!("/nodes/{}", encode_path_segment(node.as_str())),
             Self::Round(round) => format!("/rounds/{}", encode_path_segment(round)),
+            Self::Schedules => "/schedules".to_owned(),
             Self::Recovery => "/recovery".to_owned(),
             Self::RestorePlan(node) => format!("/recovery/{}", encode_path_segment(node.as_str())),
             Self::StatusPageEditor => "/news".to_owned(),

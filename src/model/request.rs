@@ -122,7 +122,9 @@ impl RequestKind {
                 | Self::Pause { .. }
                 | Self::Note { .. }
                 | Self::Vendor { .. }
-                | Self::Round(RoundRequest::Pause { .. } | RoundRequest::Stop { .. })
+                | Self::Round(
+                    RoundRequest::Pause { .. } | RoundRequest::Stop { .. } | RoundRequest::RemoveSchedule { .. }
+                )
                 | Self::Recovery(
                     RecoveryRequest::Stop { .. } | RecoveryRequest::Failed { .. } | RecoveryRequest::Tried { .. }
                 )
@@ -157,6 +159,8 @@ impl RequestKind {
                 RoundRequest::Stop { round, .. } => format!("round stop {round}"),
                 RoundRequest::Skip { round, node, .. } => format!("round skip {round} {node}"),
                 RoundRequest::Again { round, node } => format!("round again {round} {node}"),
+                RoundRequest::SaveSchedule { .. } => "round schedule add FILE".to_owned(),
+                RoundRequest::RemoveSchedule { name } => format!("round schedule remove {name}"),
             },
             Self::Recovery(request) => match request {
                 RecoveryRequest::Begin { node, .. } => format!("recovery begin {node}"),

@@ -20,6 +20,7 @@ use super::recovery::{
     VendorEntry,
 };
 use super::request::{OperatorRequest, RequestReply};
+use super::rounds::schedule::ScheduleLedger;
 use super::rounds::{Round, WorkCall};
 use super::rules::ProofCheck;
 use super::rules::shared_budget::BudgetSlot;
@@ -70,6 +71,8 @@ pub struct StoredState {
     /// The rounds that wait for their date, earliest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub upcoming_rounds: Vec<Round>,
+    #[serde(default, skip_serializing_if = "ScheduleLedger::is_unused")]
+    pub schedules: ScheduleLedger,
     /// The outages, oldest first. They are not serialized because they name customers.
     #[serde(skip)]
     pub outages: Vec<Outage>,

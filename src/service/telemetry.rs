@@ -9,6 +9,7 @@ mod hardware;
 mod logging;
 mod pins;
 mod recovery;
+mod schedules;
 #[cfg(test)]
 mod tests;
 
@@ -74,6 +75,7 @@ pub struct ServiceMetrics {
     hardware: hardware::HardwareMetrics,
     pins: pins::PinMetrics,
     recovery: recovery::RecoveryMetrics,
+    schedules: schedules::ScheduleMetrics,
 }
 
 /// Creating a metric fails only for a duplicate name, which is a bug.
@@ -192,6 +194,7 @@ impl ServiceMetrics {
             hardware: hardware::HardwareMetrics::new(&registry)?,
             pins: pins::PinMetrics::new(&registry)?,
             recovery: recovery::RecoveryMetrics::new(&registry)?,
+            schedules: schedules::ScheduleMetrics::new(&registry)?,
             config_read,
             config_restart: gauge(
                 "pitlane_config_needs_restart",
@@ -265,6 +268,7 @@ impl ServiceMetrics {
         self.hardware.update_from_snapshot(snapshot);
         self.pins.update_from_snapshot(snapshot);
         self.recovery.update_from_state(&snapshot.state);
+        self.schedules.update_from_ledger(&snapshot.state.schedules);
         let mut unplaced = [("no_policy", 0), ("no_node", 0), ("conflict", 0), ("unseen", 0)];
         for (kind, count) in &mut unplaced {
             let listed =

@@ -12,6 +12,7 @@ use pitlane_model::api::views::{ActiveConfig, RequestReceipt, RequestStatus};
 use pitlane_model::ids::{PlanHash, RequestId};
 use pitlane_model::json::{FromJson, ToJson};
 use pitlane_model::request::{OperatorRequest, RequestKind, RequestReply};
+use pitlane_model::rounds::schedule::validate_schedule_name;
 use pitlane_model::rounds::{RoundRequest, validate_round_name};
 use pitlane_model::text::hex;
 use pitlane_ports::{ConfigPort, random_hex};
@@ -176,6 +177,16 @@ fn validate_names_and_return_free_text(kind: &RoundRequest) -> Result<&str, Http
         | RoundRequest::Stop { round, reason } => (round, Vec::new(), reason),
         RoundRequest::Skip { round, node, reason } => (round, vec![node], reason),
         RoundRequest::Reschedule { round, .. } | RoundRequest::Replan { round } => (round, Vec::new(), ""),
+        RoundRequest::SaveSchedule { schedule } => {
+            validate_schedule_name(schedule.name()).map_err(HttpRefusal::Malformed)?;
+            let file = &schedule.file;
+            let nodes = file.listed_nodes().iter().chain(&file.except).chain(&file.order);
+            (&file.round, nodes.collect(), file.when.as_ref().map_or("", |name| name.as_str()))
+        }
+        RoundRequest::RemoveSchedule { name } => {
+            validate_schedule_name(name).map_err(HttpRefusal::Malformed)?;
+            (name, Vec::new(), "")
+        }
         RoundRequest::Again { round, node } => (round, vec![node], ""),
     };
     validate_round_name(round).map_err(HttpRefusal::Malformed)?;

@@ -53,6 +53,7 @@ impl StoryRunner {
             ["restore-tests", rest @ ..] => self.play_restore_test_event(rest).await,
             ["restore", rest @ ..] => apply_restore_command(&mut self.ports.lock_cluster(), rest),
             ["round", rest @ ..] => self.play_round_event(rest).await,
+            ["schedule", rest @ ..] => self.play_schedule_event(rest).await,
             ["system", which, rest @ ..] => {
                 crate::stories::rounds::apply_system_command(&mut self.ports.lock_cluster(), which, rest)
             }

@@ -47,6 +47,7 @@ mod status_page_fire;
 mod status_page_history;
 mod status_page_withdrawal;
 pub mod story_store;
+mod update_schedules;
 mod watchdog;
 
 use std::fs;

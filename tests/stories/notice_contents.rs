@@ -14,6 +14,7 @@ pub fn assert_linked_and_explained(notice: &Notice) {
         (_, Some(_)) if link.starts_with("/rounds/") && notice.title.starts_with("rolling update ") => link.clone(),
         (_, Some(case)) => format!("/cases/{case}"),
         ("round", _) => format!("/rounds/{}", parts[1]),
+        ("schedule", _) => "/schedules".to_owned(),
         ("fault", _) => format!("/nodes/{node}"),
         ("outage" | "old-disks", _) => format!("/recovery/{node}"),
         ("red-cards" | "trial" | "restore-test" | "test-copy", _) => "/recovery".to_owned(),

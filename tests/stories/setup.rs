@@ -151,6 +151,9 @@ fn apply_setup_line(
             crate::stories::rounds::allow_rounds(rules);
             builder
         }
+        ["schedule", keys @ ..] => {
+            crate::stories::update_schedules::configure_schedule(keys, &mut rules.rounds).map(|()| builder)?
+        }
         ["memory-overcommit", times] => {
             rules.packing.memory_overcommit = parse_number(times)? as f64;
             builder

@@ -115,8 +115,8 @@ pub(crate) fn open_case_records_query() -> SqlQuery {
     select!("AND case_id IN (SELECT id FROM cases WHERE cluster = ?1 AND closed_at IS NULL)")
 }
 
-pub(crate) fn records_of_kinds_query([first, second, third, fourth, fifth]: [&str; 5]) -> SqlQuery {
-    select!("AND kind IN (?2, ?3, ?4, ?5, ?6)", first, second, third, fourth, fifth)
+pub(crate) fn records_of_kinds_query([first, second, third, fourth, fifth, sixth]: [&str; 6]) -> SqlQuery {
+    select!("AND kind IN (?2, ?3, ?4, ?5, ?6, ?7)", first, second, third, fourth, fifth, sixth)
 }
 
 pub(crate) fn pending_records_query(kind: &str) -> SqlQuery {

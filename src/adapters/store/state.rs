@@ -12,6 +12,7 @@ use pitlane_model::rates::MigrationRates;
 use pitlane_model::record::{Record as _, RecordFilter};
 use pitlane_model::recovery::{CardCounts, Outage, RestoreTest, RestoreTestLedger, TestCopy};
 use pitlane_model::rounds::Round;
+use pitlane_model::rounds::schedule::ScheduleLedger;
 use pitlane_model::state::{ARCHIVED_AGE_MAX, ARCHIVED_COUNT_MAX, ArchivedCase, ClosedCase, StoredState, TurnDecision};
 use pitlane_model::time::Time;
 use serde::Deserialize;
@@ -70,6 +71,7 @@ pub(super) fn load_state(tx: &mut dyn SqlTransaction, now: Time) -> Result<(Stor
             RestoreTestLedger::KIND,
             CardCounts::KIND,
             ClusterPatchState::KIND,
+            ScheduleLedger::KIND,
         ]),
     ])?;
     let [meta, open, closed, earlier, unanswered, steps, known, failing, records, round, recovery] = &answers[..]
@@ -96,6 +98,7 @@ pub(super) fn load_state(tx: &mut dyn SqlTransaction, now: Time) -> Result<(Stor
         answers: records::parse_records(records)?,
         round: running_rounds.pop(),
         upcoming_rounds,
+        schedules: records::parse_records(recovery)?.pop().unwrap_or_default(),
         outages: records::parse_records(recovery)?,
         trials: records::parse_records(recovery)?,
         test_ledger: records::parse_records(recovery)?.pop().unwrap_or_default(),

@@ -65,6 +65,7 @@ macro_rules! work_script_with_modules {
     };
 }
 
+const SCHEDULE_EXAMPLE: &str = include_str!("../../../docs/schedule.example.yaml");
 const WORK_SCRIPT: &str = work_script_with_modules!(
     "Boot",
     "DiskSpace",
@@ -148,6 +149,7 @@ pub(crate) fn bundled_files() -> Vec<BundledFile> {
             ..file("pitlane-restore", "The helper that tests backups and restores guests", RESTORE_SCRIPT)
         },
         explained(("round.example.yaml", ROUND_EXAMPLE)),
+        explained(("schedule.example.yaml", SCHEDULE_EXAMPLE)),
     ];
     all.extend(RESTORE_MODULES.map(|(path, text)| file(path, "A Perl module of pitlane-restore", text)));
     all.extend(POLICIES.into_iter().map(explained));

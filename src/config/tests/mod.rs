@@ -8,6 +8,7 @@ mod restore_tests;
 mod sections;
 mod sign_in;
 mod tickets;
+mod update_schedules;
 
 use std::sync::LazyLock;
 

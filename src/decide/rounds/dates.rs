@@ -159,6 +159,6 @@ pub(super) fn validate_round_date(file: &RoundFile, begins: Time, view: &Decisio
     RoundDate::beginning_at(begins, view.rules.rounds.calendar_for(file)?)
 }
 
-fn is_time_reliable(view: &DecisionView) -> bool {
+pub(super) fn is_time_reliable(view: &DecisionView) -> bool {
     is_clock_trusted(view) && !is_time_unknown(view)
 }

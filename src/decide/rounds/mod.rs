@@ -22,6 +22,7 @@ mod requests;
 mod restarts;
 mod round_set;
 mod round_turn;
+mod schedules;
 mod software_checks;
 mod standing_approval;
 mod versions;
@@ -42,6 +43,7 @@ pub(super) use read_plan::plan_round_reads;
 pub(super) use requests::apply_round_request;
 pub(super) use round_set::RoundSet;
 pub(super) use round_turn::RoundContext;
+pub(super) use schedules::{advance_schedules, save_schedule_ledger};
 pub(super) use software_checks::outdated_osds_reason;
 
 use super::requests::{MANUAL_POLICY, new_case};

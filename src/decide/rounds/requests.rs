@@ -41,6 +41,8 @@ pub(crate) fn apply_round_request<'a>(
             let own_case = turn.round.current_case(&view.state.cases);
             dates::reschedule_round(turn, *at, operator, own_case)?;
         }
+        RoundRequest::SaveSchedule { schedule } => rounds.schedules.save_schedule(schedule, operator, view)?,
+        RoundRequest::RemoveSchedule { name } => rounds.schedules.remove_schedule(name, operator, view)?,
         RoundRequest::Replan { round } => replan_round(rounds.find_by_name(round)?, operator)?,
         RoundRequest::Approve { round, hash } => approve_round(rounds.find_by_name(round)?, operator, hash)?,
         RoundRequest::Pause { round, reason } => rounds
@@ -87,7 +89,6 @@ pub(crate) fn apply_round_request<'a>(
 ///
 /// # Errors
 /// Why the round cannot be started in this turn.
-#[allow(dead_code)]
 pub(crate) fn start_dated_round<'a>(
     file: &RoundFile,
     date: RoundDate,

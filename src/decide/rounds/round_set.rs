@@ -5,6 +5,7 @@ use pitlane_model::text::words::format_list;
 use pitlane_model::wait::Wait;
 
 use super::round_turn::RoundContext;
+use super::schedules::ScheduleTracker;
 use super::{advance_round, dates};
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
@@ -13,6 +14,7 @@ pub(crate) struct RoundSet<'a> {
     pub running: Option<RoundContext<'a>>,
     /// Earliest date first.
     pub upcoming: Vec<RoundContext<'a>>,
+    pub schedules: ScheduleTracker,
 }
 
 impl<'a> RoundSet<'a> {
@@ -21,6 +23,7 @@ impl<'a> RoundSet<'a> {
         Self {
             running: view.state.round.as_ref().map(context),
             upcoming: view.state.upcoming_rounds.iter().map(context).collect(),
+            schedules: ScheduleTracker::from_view(view),
         }
     }
 

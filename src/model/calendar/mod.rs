@@ -3,6 +3,7 @@
 //! Windows follow the wall clock of the calendar's time zone: an hour skipped by daylight saving time does not occur,
 //! and a repeated hour occurs twice. The machine's own time zone is irrelevant, and this module reads no clock.
 
+mod day_windows;
 mod events;
 #[cfg(test)]
 mod tests;
@@ -12,6 +13,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::time::Duration;
 
+pub use day_windows::DayWindow;
 pub use events::{AllDayEvent, DayOfMonth, YearlyRule};
 use jiff::civil;
 use schemars::JsonSchema;

@@ -15,6 +15,7 @@ use crate::plan::MoveMethod;
 use crate::rates::DrainTimes;
 use crate::recovery::{ExecutionEvent, FailbackEvent, GuestOutcome, RestoreTest, RestoreTestEvent, VendorEntry};
 use crate::rounds::RoundEvent;
+use crate::rounds::schedule::ScheduleEvent;
 use crate::rules::ProofCheck;
 use crate::time::{Period, Time};
 use crate::wait::Wait;
@@ -361,6 +362,8 @@ pub enum JournalEvent {
     RoundWaits { round: String, wait: Wait },
     #[serde(rename = "round-noted")]
     RoundNoted { round: String, what: RoundEvent },
+    #[serde(rename = "update-schedule")]
+    UpdateSchedule { schedule: String, change: ScheduleEvent },
     #[serde(rename = "round-halted")]
     RoundHalted { round: String, why: String },
     #[serde(rename = "round-resumed")]

@@ -460,6 +460,7 @@ impl fmt::Display for JournalEvent {
             | Self::RoundTakesPackages { .. }
             | Self::RoundWaits { .. }
             | Self::RoundNoted { .. }
+            | Self::UpdateSchedule { .. }
             | Self::RoundHalted { .. }
             | Self::RoundResumed { .. }
             | Self::RoundStops { .. }

@@ -21,6 +21,7 @@ impl JournalEvent {
             }
             Self::RoundWaits { round, wait } => write!(f, "Rolling update {round} waits: {wait}."),
             Self::RoundNoted { round, what } => write!(f, "Rolling update {round} {what}."),
+            Self::UpdateSchedule { schedule, change } => change.write_sentence(schedule, f),
             Self::RoundHalted { round, why } => write!(f, "Rolling update {round} halts: {why}."),
             Self::RoundResumed { round, by, reason } => {
                 write!(f, "{by} resumes rolling update {round}{}.", format_reason_as_suffix(reason))

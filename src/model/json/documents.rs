@@ -26,6 +26,7 @@ use crate::recovery::{
 };
 use crate::report::{CaseReport, CaseReportList};
 use crate::request::{OperatorRequest, RequestKind, RequestReply};
+use crate::rounds::schedule::{ScheduleLedger, ScheduleView};
 use crate::rounds::{Round, RoundFile, RoundReport, RoundView};
 use crate::rules::Policy;
 use crate::state::{OperatorPause, TurnDecision};
@@ -83,6 +84,7 @@ impl_from_and_to_json!(
     RestoreTest,
     RestoreTestLedger,
     Round,
+    ScheduleLedger,
     SentReminder,
     StatusPost,
     StatusWithdrawal,
@@ -128,6 +130,8 @@ impl_from_and_to_json!(
 impl_from_json!(Vec<CaseListEntry>, Vec<ClusterSummary>, Vec<OwedView>, Vec<RoundView>, Vec<StatusPost>);
 impl_from_json!(Vec<ConversationView>, Vec<NodeSummary>);
 impl_to_json!(CaseListEntry, ClusterSummary, JournalLine, NodeSummary, OwedView, PartHistory);
+impl_from_json!(Vec<ScheduleView>);
+impl_to_json!(ScheduleView);
 
 // Types that are only printed as JSON and never read back.
 impl_to_json!(CustomerLedgerRow, ExternalCall, JournalEvent, Policy, RestoreTestPlan, TurnDecision, Verdict);

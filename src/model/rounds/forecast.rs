@@ -28,14 +28,21 @@ pub struct NodeSlot {
     pub ends: Time,
 }
 
+impl super::RoundFile {
+    /// How long a node takes without its migrations, until one has been measured.
+    pub(super) fn assumed_node_duration(&self, reboots: bool) -> Duration {
+        (ASSUMED_FLAG_TIME
+            + ASSUMED_JOB_TIME * u32::from(self.work != RoundWork::Reboot)
+            + ASSUMED_REBOOT_TIME * u32::from(reboots))
+        .saturating_add(self.soak.0)
+    }
+}
+
 impl Round {
     /// The expected time from the start of the node's first migration until its last guest has returned.
     pub fn expected_node_duration(&self, node: &RoundNode) -> Duration {
         let reboots = node.plan.as_ref().is_none_or(|plan| plan.reboot.is_some());
-        let guess = ASSUMED_FLAG_TIME
-            + self.file.soak.0
-            + ASSUMED_JOB_TIME * u32::from(self.file.work != RoundWork::Reboot)
-            + ASSUMED_REBOOT_TIME * u32::from(reboots);
+        let guess = self.file.assumed_node_duration(reboots);
         let alike = self
             .nodes
             .iter()

@@ -10,6 +10,7 @@ mod order;
 mod plan;
 mod plan_state;
 mod report;
+pub mod schedule;
 pub mod software;
 mod standing_approval;
 mod status;
@@ -157,6 +158,13 @@ pub enum RoundRequest {
         round: String,
         node: NodeName,
     },
+    /// Saves a schedule, in place of a saved one with the same name.
+    SaveSchedule {
+        schedule: Box<schedule::UpdateSchedule>,
+    },
+    RemoveSchedule {
+        name: String,
+    },
 }
 
 /// The configuration that applies to rounds.
@@ -165,6 +173,9 @@ pub struct RoundRules {
     /// True if the SSH key for `pitlane-work` (`work_key`) is configured. Rounds cannot run without it.
     pub allowed: bool,
     pub calendars: Vec<Calendar>,
+    /// The schedules of the configuration.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub schedules: Vec<schedule::UpdateSchedule>,
 }
 
 impl RoundRules {

@@ -8,6 +8,7 @@ use axum::extract::rejection::BytesRejection;
 use pitlane_model::api::access::AccessRight::View;
 use pitlane_model::record::RecordFilter;
 use pitlane_model::report::CaseReport;
+use pitlane_model::rounds::schedule::{ScheduleLedger, ScheduleView};
 use pitlane_model::rounds::{Round, RoundFile, RoundReport, RoundView};
 
 use crate::access_table::RouteAccess::Api;
@@ -29,6 +30,7 @@ pub(crate) fn round_api_routes() -> Routes<WebState> {
         .post("/api/v1/round-plan", Api(View), post_round_plan)
         .get("/api/v1/rounds/{round}", Api(View), get_round)
         .get("/api/v1/rounds/{round}/report", Api(View), get_round_report)
+        .get("/api/v1/schedules", Api(View), async |State(web_state): State<WebState>| list_schedule_views(&web_state).await.map(Json))
         .with_limits(BODY_MAX, PLANNING_TIMEOUT)
 }
 
@@ -46,6 +48,14 @@ pub(crate) async fn list_round_views(web_state: &WebState) -> Result<Vec<RoundVi
 pub(crate) fn current_round_view(web_state: &WebState) -> Option<RoundView> {
     let snapshot = web_state.last_turn.borrow().clone();
     snapshot.state.round.as_ref().map(|round| build_round_view(web_state, round))
+}
+
+/// Reads the store and not the last turn, so that a schedule is listed as soon as its request is answered.
+pub(crate) async fn list_schedule_views(web_state: &WebState) -> Result<Vec<ScheduleView>, HttpRefusal> {
+    let mut ledgers: Vec<ScheduleLedger> = web_state.records.read_records(RecordFilter::All).await?;
+    let rounds: Vec<Round> = web_state.records.read_records(RecordFilter::Pending).await?;
+    let (ledger, rounds) = (ledgers.pop().unwrap_or_default(), rounds.iter().collect::<Vec<_>>());
+    Ok(ScheduleView::list_schedules(&web_state.rules, &ledger, &rounds, web_state.clock.now()))
 }
 
 async fn post_round_plan(

@@ -1,0 +1,71 @@
+//! `pitlane round schedules` and `pitlane round schedule`: rolling updates that recur.
+
+use std::path::PathBuf;
+
+use clap::Subcommand;
+use pitlane_model::rounds::RoundRequest;
+use pitlane_model::rounds::schedule::{ScheduleLedger, ScheduleView, validate_schedule_name};
+use pitlane_model::rules::Rules;
+use pitlane_model::time::Time;
+
+use super::client::ServiceClient;
+use super::exit::{CliError, CliExit, CliResult};
+use super::{Printer, input};
+
+const SCHEDULES_PATH: &str = "/api/v1/schedules";
+
+#[derive(Clone, Debug, Subcommand)]
+pub enum UpdateScheduleCommand {
+    /// Save a schedule, in place of a saved one with the same name.
+    Add {
+        /// The file that describes the schedule; `pitlane files schedule.example.yaml` prints an example.
+        file: PathBuf,
+    },
+    /// Remove a saved schedule, and cancel its rolling update unless that has begun.
+    Remove {
+        /// The schedule's name.
+        name: String,
+    },
+}
+
+pub(crate) fn build_schedule_request(command: UpdateScheduleCommand) -> Result<RoundRequest, CliError> {
+    let usage = |text: String| CliError::new(CliExit::Usage, text);
+    match command {
+        UpdateScheduleCommand::Add { file } => {
+            let (name, text) = (input::display_name(&file), input::read_text(&file)?);
+            let schedule = pitlane_config::update_schedules::parse_schedule_file(&name, &text, None);
+            Ok(RoundRequest::SaveSchedule { schedule: Box::new(schedule.map_err(|wrong| usage(wrong.to_string()))?) })
+        }
+        UpdateScheduleCommand::Remove { name } => {
+            validate_schedule_name(&name).map_err(|_| {
+                usage("that is not the name of a schedule; pitlane round schedules lists them".to_owned())
+            })?;
+            Ok(RoundRequest::RemoveSchedule { name })
+        }
+    }
+}
+
+pub(crate) async fn show_schedules(client: &ServiceClient, printer: Printer) -> CliResult {
+    let all: Vec<ScheduleView> = client.get_json(SCHEDULES_PATH).await?;
+    printer.print_result(&all, || match all.is_empty() {
+        true => {
+            "There is no schedule. Write one, and save it:\n  pitlane files schedule.example.yaml > monthly.yaml\n  \
+                 pitlane round schedule add monthly.yaml\n"
+                .to_owned()
+        }
+        false => all.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n"),
+    });
+    Ok(CliExit::Done)
+}
+
+/// How a schedule stands after it was saved or removed.
+pub(crate) async fn describe_schedule_after(client: &ServiceClient, name: &str) -> Result<String, CliError> {
+    let all: Vec<ScheduleView> = client.get_json(SCHEDULES_PATH).await?;
+    let found = all.iter().find(|view| view.name == name);
+    Ok(found.map_or_else(|| format!("Schedule {name} is removed.\n"), ToString::to_string))
+}
+
+/// The schedules of a configuration with their next dates, as if they were new.
+pub(crate) fn list_configured_schedules(rules: &Rules) -> Vec<ScheduleView> {
+    ScheduleView::list_schedules(rules, &ScheduleLedger::default(), &[], Time::now())
+}

@@ -1,0 +1,101 @@
+//! Tests the section `updates`, and the file of one schedule.
+
+use pitlane_model::rounds::{RebootMode, RoundWork};
+
+use super::{assert_each_edit_causes_one_mistake, load_config_and_format_mistakes, load_config_with_files};
+use crate::update_schedules::parse_schedule_file;
+
+const CONFIG: &str = r#"policies: .
+state: state
+proxmox:
+  endpoints: [{node: pve1, url: "https://192.0.2.11:8006"}]
+  token_file: secret
+ceph: {setup: none}
+hand:
+  members: [{node: pve1, address: 192.0.2.11}]
+  key: ssh
+  known_hosts: ssh
+  work_key: work-key
+updates:
+  schedules:
+    - name: monthly
+      every: second Tuesday
+      when: nights
+      plan_ahead: 5d
+      soak: 5m
+      standing_approval: {changes: [packages, kernel]}
+    - {name: reboots, reboot_due: 14d, when: nights}
+"#;
+
+fn load_mistakes(config: &str) -> String {
+    with_files(config, load_config_and_format_mistakes)
+}
+
+/// Puts the policies into a directory of their own, since every YAML file there counts as one.
+fn with_files<T>(config: &str, load: impl Fn(&str, &[(&str, &str)]) -> T) -> T {
+    let policies = tempfile::tempdir().expect("a directory");
+    for (name, hours) in [("nights", "[tue, wed], from: 22:00, to: 05:00"), ("short", "[tue], from: 22:00, to: 22:10")]
+    {
+        let text = format!("calendar: {name}\nzone: Europe/Berlin\nopen:\n  - {{days: {hours}}}\n");
+        std::fs::write(policies.path().join(format!("{name}.calendar.yaml")), text).expect("writable");
+    }
+    std::fs::write(policies.path().join("manual.yaml"), include_str!("../../../policies/manual.yaml"))
+        .expect("writable");
+    let files = [("work-key", super::SSH_KEY), ("secret", "pitlane@pve!main=00000000-0000-0000-0000-000000000000\n")];
+    load(&config.replacen("policies: .", &format!("policies: {}", policies.path().display()), 1), &files)
+}
+
+#[test]
+fn the_schedules_reach_the_rules_with_their_defaults() {
+    let config = with_files(CONFIG, load_config_with_files).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+    let [monthly, reboots] = &config.rules.rounds.schedules[..] else { panic!("there are two") };
+    assert_eq!(monthly.describe_schedule(), "upgrade on the second Tuesday of every month, in the window nights");
+    assert!(monthly.file.refresh && monthly.standing_approval.is_some());
+    assert_eq!((reboots.file.work, reboots.file.reboot_mode()), (RoundWork::Reboot, RebootMode::IfNeeded));
+    assert!(!reboots.file.refresh && reboots.standing_approval.is_none());
+}
+
+#[test]
+fn each_mistake_is_reported_once_with_its_line_and_an_example() {
+    let every = "every: second Tuesday";
+    let edits = [
+        (every, "every: second Tusday", ":15:14: updates.schedules.0.every: \"second Tusday\" has \"tusday\" in place"),
+        (every, "every: 0 2 * * 2", "cron or systemd, and pitlane takes the day in words"),
+        (every, "every: second Friday", "only on Tuesday and Wednesday; write for example every: second Tuesday"),
+        (every, "evry: second Tuesday", ":15:7: updates.schedules.0.evry is not known; did you mean every?"),
+        (every, "first: {nodes: 2}", "write for example every: second Tuesday, or reboot_due: 14d"),
+        (every, "every: Tuesday\n      reboot_due: 3d", "every or reboot_due, not both"),
+        ("reboot_due: 14d", "reboot_due: 14 days", "is not a duration"),
+        ("when: nights", "when: night", ":16:13: updates.schedules.0.when: there is no calendar night;"),
+        ("when: nights", "when: short", "lasts 10m, and a node takes at least 17m"),
+        ("when: nights", "at_once: 1", "updates.schedules.0.when is missing"),
+        ("plan_ahead: 5d", "plan_ahead: 30d", "write less than 28 days, such as 7d"),
+        ("name: reboots", "name: monthly", "monthly is there twice"),
+        ("name: monthly", "name: patch day", "such as monthly"),
+        ("name: monthly", "at_once: 1", "name is missing"),
+        ("soak: 5m", "work: script", "which script?"),
+        ("soak: 5m", "work: skript\n      script: bios", "did you mean script?"),
+        ("soak: 5m", "round: december", "round is not known"),
+        ("packages, kernel", "packages, kernels", "did you mean kernel?"),
+    ];
+    assert_each_edit_causes_one_mistake(CONFIG, &edits, load_mistakes);
+}
+
+#[test]
+fn all_mistakes_are_reported_at_once() {
+    let config = CONFIG.replace("  work_key: work-key\n", "\n").replace("second Tuesday", "2nd Tusday");
+    let config = config.replacen("nights", "night", 1).replace("soak: 5m", "stop_on: [failure, alarms]");
+    let said = load_mistakes(&config);
+    let lines: Vec<&str> = said.lines().filter_map(|line| line.split(':').nth(1)).collect();
+    assert_eq!(lines, ["14", "15", "16", "18", "20"], "{said}");
+    assert_eq!(said.matches("set hand.work_key").count(), 2, "{said}");
+}
+
+#[test]
+fn the_file_of_one_schedule_has_the_same_keys() {
+    let schedule = parse_schedule_file("s.yaml", "name: weekly\nevery: sun\nwhen: nights\nrefresh: false\n", None);
+    assert!(!schedule.expect("it is right").file.refresh);
+    let said = parse_schedule_file("s.yaml", "name: weekly\nevery: Sunday\nplan_ahead: 7d\nat_once: 2\n", None);
+    let lines: Vec<usize> = said.expect_err("it is wrong").as_slice().iter().map(|one| one.place.line).collect();
+    assert_eq!(lines, [1, 3, 4]);
+}
