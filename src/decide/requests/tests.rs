@@ -81,7 +81,7 @@ fn a_second_drain_without_a_reason_keeps_the_first() {
         apply_request(
             &request,
             &mut turns,
-            &mut None,
+            &mut RoundSet::from_view(&view),
             &mut OutageTracker::from_observation(&view, &mut out),
             &mut 2,
             &view,

@@ -9,6 +9,7 @@ use crate::ids::Person;
 /// The approval state of a round's plan. If a node would get other packages than the approved ones, the plan changes
 /// and needs a new approval.
 #[derive(Clone, Debug, Default, PartialEq)]
+#[allow(clippy::large_enum_variant, reason = "a cluster has only a few unfinished rounds")]
 pub enum RoundPlanState {
     /// The nodes are still being read.
     #[default]
