@@ -9,6 +9,7 @@ import http.server
 import os
 import pathlib
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -120,10 +121,17 @@ class Container(debian_system.System, Node):
         return subprocess.run([*self.ssh, request], stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=60)
 
 
+def container_guest():
+    guest = socket.socket(socket.AF_UNIX)
+    guest.bind("\0/var/lib/lxc/101/command")
+    return guest
+
+
 class Repository:
     """Real packages with signed lists behind a web server. It answers with `error` if that is set, and waits while `open` is cleared."""
 
-    def __init__(self, suite, top):
+    def __init__(self, suite, top, origin="Origin: Proxmox"):
+        self.origin = origin
         self.suite, self.top, self.records, self.error, self.open = suite, top, {}, None, threading.Event()
         self.date = int(time.time()) - 30 * 86400
         self.asked = threading.Event()
@@ -148,7 +156,7 @@ class Repository:
         threading.Thread(target=self.server.serve_forever, daemon=True).start()
 
     def add(self, name, version, fields="", files=None):
-        tree, package = self.top / (name + version), self.top / ("%s_%s.deb" % (name, version))
+        tree, package = self.top / (name + version), self.top / ("%s_%s.deb" % (name, version.split(":")[-1]))
         control = "Package: %s\nVersion: %s\nArchitecture: all\nMaintainer: test\nDescription: test\n%s" % (name, version, fields)
         for path, text in {"DEBIAN/control": control, **(files or {})}.items():
             labkit.put(tree / path, text, 0o755 if text.startswith("#!") else 0o644)
@@ -160,8 +168,8 @@ class Repository:
     def publish(self):
         self.date += 60
         index, name = "\n".join(self.records.values()).encode(), "main/binary-all/Packages"
-        release = "Origin: Proxmox\nCodename: %s\nDate: %s\nArchitectures: all\nComponents: main\nSHA256:\n %s %d %s\n" % (
-            self.suite, email.utils.formatdate(self.date, usegmt=True), hashlib.sha256(index).hexdigest(), len(index), name)
+        release = "%s\nCodename: %s\nDate: %s\nArchitectures: all\nComponents: main\nSHA256:\n %s %d %s\n" % (
+            self.origin, self.suite, email.utils.formatdate(self.date, usegmt=True), hashlib.sha256(index).hexdigest(), len(index), name)
         directory = self.top / "dists" / self.suite
         labkit.put(directory / name, index)
         labkit.put(directory / "Release", release)

@@ -1,9 +1,7 @@
 """pitlane-work on files in a temporary directory, which the real apt and dpkg-query read. No work starts: systemd-run only fails."""
 import fcntl
 import os
-import pathlib
 import subprocess
-import tempfile
 
 from checks import check
 from work_node import EMPTIED_MEMBER, HA_STATUS, NEW, OLD, PVECM, SCRIPT, Node
@@ -219,7 +217,4 @@ def scripts(node):
         place.chmod(0o755)
 
 
-def run():
-    for test in (requests, readings, kernels, sources, network, state_of_the_node, upgrades, configuration_files, efi_partitions, scripts):
-        with tempfile.TemporaryDirectory(prefix="work-test-") as top:
-            test(Directory(pathlib.Path(top)))
+TESTS = (requests, readings, kernels, sources, network, state_of_the_node, upgrades, configuration_files, efi_partitions, scripts)

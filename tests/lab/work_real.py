@@ -2,12 +2,12 @@
 import concurrent.futures
 import json
 import os
-import socket
 import subprocess
 
 import labkit
+import work_real_routine
 from checks import check
-from work_container import Container, Repository, call
+from work_container import Container, Repository, call, container_guest
 from work_node import NEW, OLD
 
 HOLD = "touch /run/reached; while [ -e /run/hold ]; do sleep 0.1; done"
@@ -51,12 +51,6 @@ class Member(Container):
     def record(self, name, look):
         if self.recordings:
             labkit.put(self.recordings / (name + ".json"), json.dumps(look, indent=1) + "\n")
-
-
-def container_guest():
-    guest = socket.socket(socket.AF_UNIX)
-    guest.bind("\0/var/lib/lxc/101/command")
-    return guest
 
 
 def bridges(node):
@@ -271,10 +265,13 @@ def slow_reboot(node):
         node.refuses(node.upgrade(), "slow has asked for a reboot")
 
 
-def run(suite, top, recordings):
+def run(suite, top, recordings, only):
     node = Member(suite, top, recordings)
     for test in (bridges, open_vswitch, age_of_the_lists, refused_upgrades, trouble_during_the_download, upgrade_over_a_broken_connection,
-                 reboot, failed_upgrade, power_cut, scripts, callers_at_once, killed_callers, late_unit, slow_reboot):
+                 reboot, failed_upgrade, power_cut, scripts, callers_at_once, killed_callers, late_unit, *work_real_routine.TESTS,
+                 slow_reboot):
+        if only and test.__name__ not in only:
+            continue
         print("%s: %s" % (suite, test.__name__), flush=True)
         test(node)
     node.must("ip link del vmbr0; ip link del nic0")

@@ -11,6 +11,7 @@ use List::Util qw(any first pairs);
 
 use PitlaneWork::Files qw($ROOT $STATE encode_json list_directory read_file read_json_object read_or_empty save_file);
 use PitlaneWork::InPlaceRules qw(find_reason_by_name has_harmless_services is_harmless_proxmox_package is_harmless_trigger);
+use PitlaneWork::Packages qw(run_apt_query);
 use PitlaneWork::Tools qw(run_tool);
 use PitlaneWork::Versions qw(compare_versions);
 
@@ -112,7 +113,7 @@ sub find_reason_in_archive($wanted, $source, $triggers) {
 
 # apt does not copy an archive from a repository on a local disk.
 sub locate_archive($wanted) {
-    my ($address, $file) = (run_tool(qw(apt-get download --print-uris), $wanted))[1] =~ /^'(\S+)' (\S+) /m or return '';
+    my ($address, $file) = (run_apt_query(qw(apt-get download --print-uris), $wanted))[1] =~ /^'(\S+)' (\S+) /m or return '';
     my @local = map { s/%([0-9a-f]{2})/chr hex $1/gier } $address =~ m{\Afile:(.+)};
     return (first { -f } "$ROOT/var/cache/apt/archives/$file", @local) // '';
 }

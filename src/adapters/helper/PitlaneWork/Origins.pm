@@ -4,7 +4,7 @@ use v5.36;
 use Exporter qw(import);
 use List::Util qw(any);
 
-use PitlaneWork::Tools qw(run_tool);
+use PitlaneWork::Packages qw(run_apt_query);
 use PitlaneWork::Versions qw(compare_versions);
 
 our @EXPORT_OK = qw(list_security_updates read_origins);
@@ -13,9 +13,9 @@ our @EXPORT_OK = qw(list_security_updates read_origins);
 # Two calls serve any number of packages. A package about which apt says nothing has no entry.
 sub read_origins(@names) {
     return {} if !@names;
-    my %releases = (run_tool(qw(apt-cache policy)))[1] =~ /^ *-?\d+ (.+)\n +release (.*)$/mg;
+    my %releases = (run_apt_query(qw(apt-cache policy)))[1] =~ /^ *-?\d+ (.+)\n +release (.*)$/mg;
     my %origins;
-    for my $line (split /\n/, (run_tool(qw(apt-cache madison), @names))[1]) {
+    for my $line (split /\n/, (run_apt_query(qw(apt-cache madison), @names))[1]) {
         my ($name, $version, $list) = $line =~ /^ *(\S+) \| +(\S+) \| (.+ Packages)$/ or next;
         my %release = ($releases{$list} // '') =~ /(?:^|,)([a-z])=([^,]*)/g;
         my $is_security = any { ($_ // '') =~ /\bsecurity\b/i } @release{qw(a n l)};

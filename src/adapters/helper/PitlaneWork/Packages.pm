@@ -3,16 +3,18 @@ package PitlaneWork::Packages;
 use v5.36;
 use Exporter qw(import);
 use Fcntl qw(:DEFAULT);
+use File::Temp;
 use List::Util qw(any first uniq);
 
 use PitlaneWork::Files qw($ROOT list_directory open_file);
 use PitlaneWork::Tools qw(capture_output run_tool wait_until);
 
-our @EXPORT_OK = qw($KERNEL_PACKAGE apt_lock_refusal dpkg_refusal is_lock_held lock_package_lists read_dpkg_state read_offers);
+our @EXPORT_OK = qw($KERNEL_PACKAGE apt_lock_refusal dpkg_refusal is_lock_held lock_package_lists read_dpkg_state read_offers
+    run_apt_query);
 
 # Captures the kernel's release.
 our $KERNEL_PACKAGE = qr/^(?:proxmox-kernel|pve-kernel|linux-image)-(\d+\.\d+\.\d+.*?)(?:-signed|-unsigned)?$/;
-my $native_architecture;
+my ($native_architecture, $cache_options, $cache_directory);
 
 # As apt names a package: with its architecture only if that is a foreign one.
 sub qualify_name($name, $architecture) {
@@ -37,10 +39,17 @@ sub read_dpkg_state() {
 
 sub dpkg_refusal($dpkg) { return @{ $dpkg->{broken} } ? "dpkg is broken, run `dpkg --configure -a`: @{ $dpkg->{broken} }" : '' }
 
+# Where apt's cache is switched off, each call would spend seconds on reading all lists. The calls of one request then share a cache.
+sub run_apt_query($program, @arguments) {
+    $cache_options //= capture_output(qw(apt-config shell CACHE Dir::Cache::pkgcache)) =~ /^CACHE='[^']/ ? []
+        : ['-o', 'Dir::Cache::pkgcache=' . ($cache_directory = File::Temp->newdir('pitlane-work-XXXXXXXX', TMPDIR => 1)) . '/pkgcache.bin'];
+    return run_tool($program, @arguments, @$cache_options);
+}
+
 # The control fields of each package's candidate, by name, and apt's errors if it failed.
 sub read_offers(@names) {
     return ({}, '') if !@names;
-    my ($code, $output, $errors) = run_tool(qw(apt-cache show --no-all-versions), @names);
+    my ($code, $output, $errors) = run_apt_query(qw(apt-cache show --no-all-versions), @names);
     return ({}, $errors || "apt-cache failed with $code") if $code;
     my @offers = grep { $_->{Package} } map { +{/^([\w-]+): (.*)$/mg} } split /\n\n/, $output;
     return ({ map { qualify_name($_->{Package}, $_->{Architecture} // 'all') => $_ } @offers }, '');

@@ -11,8 +11,8 @@ use PitlaneWork::InPlace qw(find_drain_reasons inspect_downloaded_packages);
 use PitlaneWork::Messages qw(print_error printable_line);
 use PitlaneWork::Node qw(drain_refusal quorum_refusal read_running_kernel);
 use PitlaneWork::Origins qw(list_security_updates read_origins);
-use PitlaneWork::Packages qw($KERNEL_PACKAGE dpkg_refusal is_lock_held lock_package_lists read_dpkg_state read_offers);
-use PitlaneWork::Tools qw(run_into_log run_tool set_deadline wait_until);
+use PitlaneWork::Packages qw($KERNEL_PACKAGE dpkg_refusal is_lock_held lock_package_lists read_dpkg_state read_offers run_apt_query);
+use PitlaneWork::Tools qw(run_into_log set_deadline wait_until);
 
 our @EXPORT_OK = qw(describe_upgrade hash_refusal in_place_refusal install_upgrade);
 
@@ -35,7 +35,8 @@ sub describe_upgrade($dpkg) {
 
 # --print-uris stops after the plan. --simulate also plays every step, which takes many seconds for a large upgrade.
 sub simulate_upgrade() {
-    my ($code, $output, $errors) = run_tool(@UPGRADE, qw(--print-uris --verbose-versions --show-upgraded -o quiet=1 -o APT::Output-Version=0));
+    my ($code, $output, $errors) =
+        run_apt_query(@UPGRADE, qw(--print-uris --verbose-versions --show-upgraded -o quiet=1 -o APT::Output-Version=0));
     my %lists = $output =~ /^The following (?:NEW )?packages will be (\w+):\n((?: .*\n)*)/mg;
     my %installs = map { ($_ // '') =~ /^ +(\S+) \((?:\S+ => )?(\S+)\)$/mg } @lists{qw(installed upgraded DOWNGRADED)};
     my @removals = ($lists{REMOVED} // '') =~ /^ +([^\s*]+)/mg;
