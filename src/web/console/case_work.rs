@@ -32,7 +32,7 @@ pub(crate) fn render_technician_card(web_state: &WebState, caller: &Caller, case
         @if let Worker::Helper(work) = case.worker() { section.card data-live="round" {
             h2 { a href={ (web_state.base_path()) "/rounds/" (work.round) } { "Rolling update " (work.round) } }
             p { "The node's helper does the work. Kernel before: " (work.old_kernel) "." }
-            (crate::rounds::pages::render_job_output(&work.result.lines))
+            (crate::rounds::cards::render_job_output(&work.result.lines))
         } }
         @if (with_technician && case.worker() == Worker::Technician) || ordered { section.card {
             h2 { (title.as_deref().unwrap_or("The technician")) }

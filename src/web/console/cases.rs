@@ -72,7 +72,7 @@ fn render_open_cases(base_path: &str, cases: &[Case], snapshot: &TurnSnapshot, n
                 td { small { (formatting::render_time_and_age(now, case.phase.since())) } }
                 td { small {
                     @if let Some(took) = &case.took { (formatting::humanize_times(now, &took.to_string())) }
-                    @if let Some(time_box) = snapshot.display.time_boxes.get(&case.id) { br; "back by " (formatting::render_time(now, time_box.ends)) }
+                    @if let Some(time_box) = snapshot.display.time_boxes.get(&case.id) { br; @if case.belongs_to_round() { "time limit " } @else { "back by " } (formatting::render_time(now, time_box.ends)) }
                 } }
             } } }
         } }

@@ -61,6 +61,11 @@ pub(crate) fn format_long_date(at: Time) -> String {
     at.to_zoned(ZONE.clone()).strftime("%A %-d %B %Y").to_string()
 }
 
+/// Formats a day such as `Tuesday 12 January`.
+pub(crate) fn format_weekday_and_date(at: Time) -> String {
+    at.to_zoned(ZONE.clone()).strftime("%A %-d\u{a0}%B").to_string()
+}
+
 /// Formats a time such as `18 Dec 2026, 14:05`, for a document that is read on another day.
 pub(crate) fn format_date_and_time(at: Time) -> String {
     at.to_zoned(ZONE.clone()).strftime("%-d %b %Y, %H:%M").to_string()

@@ -70,7 +70,7 @@ pub(crate) async fn explain_refusals(State(web_state): State<WebState>, request:
     };
     let refusal = response.extensions_mut().remove::<HttpRefusal>();
     let location = response.headers().get(header::LOCATION).and_then(|to| to.to_str().ok()).map(str::to_owned);
-    let is_round = matches!(route.as_str(), "/rounds" | "/round-plan") && !typed.0.is_empty();
+    let is_round = matches!(route.as_str(), "/rounds" | "/round-plan" | "/schedules") && !typed.0.is_empty();
     if (is_round || TYPED_FIELDS.iter().any(|(name, _)| !typed.get(name).is_empty()))
         && let Some(refused) = find_form_refusal(&web_state, refusal.as_ref(), location.as_deref()).await
     {
@@ -81,7 +81,7 @@ pub(crate) async fn explain_refusals(State(web_state): State<WebState>, request:
         let is_outdated = refusal.is_none() && route.ends_with("/answer");
         let main = html! {
             section.call.you { (StatusMark::ActionNeeded.render_icon()) div { h1 { (title) } (render_sentences(&refused.cause)) } }
-            @if is_round { (crate::rounds::new_round::render_new_round_form(&web_state, &caller, &typed, true)) }
+            @if is_round { (crate::rounds::pages::render_refused_form(&web_state, &caller, &route, &typed)) }
             @else if is_outdated { section.card.narrow {
                 h2 { "What you typed" }
                 label { "Your text" textarea rows="5" readonly { (typed.get("text")) } }
@@ -178,7 +178,7 @@ fn page_of_form(path: &str, typed: &TypedFields) -> String {
     match (path, path.rsplit_once('/')) {
         ("/drain", _) if let Ok(node) = crate::api::parse_node_name(typed.get("node")) => format!("/nodes/{node}"),
         ("/rounds" | "/round-plan", _) => "/rounds".to_owned(),
-        ("/recovery", _) => "/recovery".to_owned(),
+        ("/recovery" | "/schedules", _) => path.to_owned(),
         (_, Some((parent, _))) if !parent.is_empty() => parent.to_owned(),
         _ => "/".to_owned(),
     }

@@ -26,6 +26,7 @@ use crate::auth::Caller;
 use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
 use crate::hardware::build_hardware_report;
+use crate::rounds::patch_cards::render_node_patch_card;
 
 /// How many of the newest cases are searched for this node's history.
 const CASES_READ: usize = 200;
@@ -93,6 +94,7 @@ async fn render_node_page(
             }
             div {
                 @if let Some(node_summary) = &node_summary { (render_node_facts(node_summary, web_state.jobs.machines.get(node), now)) }
+                (render_node_patch_card(web_state, node).await?)
                 (hardware::render_coverage_cards(&hardware_report))
                 @if !node_cases.is_empty() { section.card { h2 { "Its cases" } ul.list { @for case in &node_cases { li {
                     b { a href={ (base_path) "/cases/" (case.id) } { (words::to_sentence(&words::describe_case_reason(case), 200)) } } br;

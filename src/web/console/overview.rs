@@ -63,7 +63,7 @@ pub(crate) async fn show_overview(
         (render_request_result(&web_state, query.request).await?)
         (call.markup)
         (render_service_warnings(&base, &status))
-        @if let Some(round) = &round { (rounds::pages::render_round_card(&base, round, now)) }
+        @if let Some(round) = &round { (rounds::cards::render_round_card(&base, round, now)) }
         @if shows_lane { section.card data-live="lane" { (lane::render_pit_lane(&base, &open, &situations, now)) } }
         section { h2.hide { "Nodes" } (render_node_tiles(&base, &nodes, paused::is_paused(&snapshot), now)) }
         div.cols {
@@ -81,6 +81,7 @@ pub(crate) async fn show_overview(
                 p { "If their node failed, these guests could not be recovered as required." }
                 @if let Some(why) = explain_red_count(&status.nodes) { p.dim { (why) } }
             } }
+            (rounds::patch_cards::render_patch_summary_card(&web_state))
             (render_configuration_card(&base, &caller, status.config.as_ref(), now)) }
         }
     };

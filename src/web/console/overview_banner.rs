@@ -5,7 +5,7 @@ use pitlane_model::api::access::AccessRight;
 use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::case::Case;
 use pitlane_model::node_state::{NodeCondition, NodeSituation, OperatorNeed};
-use pitlane_model::rounds::RoundView;
+use pitlane_model::rounds::{Round, RoundView};
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::Time;
 
@@ -14,6 +14,7 @@ use super::planned_work::{self, ObjectionsByCase};
 use super::{case_banner, failed_node, formatting, lane, paused, roles, words};
 use crate::WebState;
 use crate::auth::Caller;
+use crate::rounds::cards::expected_return_of_node;
 
 pub(super) struct OverviewBanner {
     pub title: String,
@@ -53,9 +54,10 @@ impl OverviewFacts<'_> {
         self.paused_or_blind_banner()
             .or_else(|| self.need_banner(is_urgent))
             .or_else(|| self.incident_banner())
-            .or_else(|| self.round_banner())
+            .or_else(|| self.round_banner(self.snapshot.state.round.as_ref()?))
             .or_else(|| self.need_banner(|need| !is_urgent(need)))
             .or_else(|| self.situations.iter().find_map(|situation| self.failure_banner(situation)))
+            .or_else(|| self.snapshot.state.upcoming_rounds.iter().find_map(|round| self.round_banner(round)))
             .or_else(|| self.work_banner())
             .unwrap_or_else(|| self.quiet_banner())
     }
@@ -160,16 +162,25 @@ impl OverviewFacts<'_> {
         Some(new_banner(StatusMark::ActionNeeded, "An incident is open".to_owned(), text, link))
     }
 
-    fn round_banner(&self) -> Option<OverviewBanner> {
-        let round = self.snapshot.state.round.as_ref()?;
-        let RoundView { needs_a_person: true, waits_for: Some(wait), .. } =
+    fn round_banner(&self, round: &Round) -> Option<OverviewBanner> {
+        let RoundView { needs_a_person: true, waits_for: Some(wait), to_approve, .. } =
             crate::rounds::api::build_round_view(self.web_state, round)
         else {
             return None;
         };
-        let text = html! { p { (words::humanize_message(&wait, None, self.now)) "." } };
+        let right = if to_approve.is_some() { AccessRight::Approve } else { AccessRight::Operate };
+        let text = html! {
+            p {
+                @if let Some(date) = round.date.filter(|_| round.is_upcoming()) {
+                    b { "On " (planned_work::format_day(date.begins)) ", from " (formatting::format_time_of_day(date.begins)) "." } " "
+                }
+                (words::humanize_message(&wait, None, self.now)) "."
+            }
+            (roles::render_who_must_act(self.caller, right))
+        };
         let link = Some((format!("{}/rounds/{}", self.web_state.base_path(), round.name()), "Open the rolling update"));
-        let title = format!("Rolling update {} {}", round.name(), case_banner::needs_whom(self.caller));
+        let needs = if to_approve.is_some() { "waits for an approval" } else { case_banner::needs_whom(self.caller) };
+        let title = format!("Rolling update {} {needs}", round.name());
         Some(new_banner(StatusMark::ActionNeeded, title, text, link))
     }
 
@@ -178,7 +189,9 @@ impl OverviewFacts<'_> {
         let back_by = self.snapshot.display.time_boxes.get(&case.id).map(|time_box| time_box.ends);
         let text = html! { p {
             (words::to_sentence(&words::describe_case_reason(case), 200)) ". " (lane::case_phase_label(case, case.phase.name())) " since " (formatting::render_time_and_age(now, case.phase.since())) "."
-            @if let Some(at) = back_by { " Back by " (formatting::render_time(now, at)) " at the latest." }
+            @if case.belongs_to_round() {
+                @if let Some(at) = expected_return_of_node(self.web_state, case) { " Back at about " (formatting::render_time(now, at)) "." }
+            } @else if let Some(at) = back_by { " Back by " (formatting::render_time(now, at)) " at the latest." }
         } };
         let title = case_banner::describe_current_work(case);
         Some(new_banner(StatusMark::Working, title, text, self.case_link(case, "Watch the case")))

@@ -11,6 +11,7 @@ use pitlane_model::case::schedule::WorkDate;
 use pitlane_model::customers::{ContactStatus, Correspondence};
 use pitlane_model::ids::CaseId;
 use pitlane_model::node_state::{CustomerObjection, OperatorNeed};
+use pitlane_model::rounds::Round;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
 use pitlane_model::wait::Wait;
@@ -81,7 +82,7 @@ pub(crate) fn render_planned_work(
         Some((date.begins, render_case_row(base_path, snapshot, case, date, objections, now)))
     };
     let mut rows: Vec<(Time, Markup)> = open_cases.iter().filter_map(case_row).collect();
-    rows.extend(render_round_row(base_path, snapshot));
+    rows.extend(snapshot.state.unfinished_rounds().filter_map(|round| render_round_row(base_path, round, now)));
     rows.sort_by_key(|(begins, _)| *begins);
     html! {
         section.card #planned data-live="planned" { @if !rows.is_empty() {
@@ -131,15 +132,20 @@ fn describe_contacts(snapshot: &TurnSnapshot, case: &Case) -> String {
     }
 }
 
-/// The row of a round that waits for its calendar's next window, with the time at which that opens.
-fn render_round_row(base_path: &str, snapshot: &TurnSnapshot) -> Option<(Time, Markup)> {
-    let round = snapshot.state.round.as_ref()?;
-    let Some(Wait::OutsideWindow { shut }) = &round.wait else { return None };
-    let opens = shut.opens.as_ref()?.at;
+/// The row of a round that waits for its date or for its calendar's next window, with the time at which it goes on.
+fn render_round_row(base_path: &str, round: &Round, now: Time) -> Option<(Time, Markup)> {
+    let begins = match (round.date, &round.wait) {
+        (Some(date), _) if date.begins > now => date.begins,
+        (_, Some(Wait::OutsideWindow { shut })) => shut.opens.as_ref()?.at,
+        _ => return None,
+    };
     let row = html! { tr {
-        th scope="row" { (format_day(opens)) " " small { "from " (formatting::format_time_of_day(opens)) } }
-        td { a href={ (base_path) "/rounds/" (round.name()) } { "Rolling update " (round.name()) } " " small { (format_count(round.remaining_nodes().count(), "node")) " to do" } }
+        th scope="row" { (format_day(begins)) " " small { "from " (formatting::format_time_of_day(begins)) } }
+        td { a href={ (base_path) "/rounds/" (round.name()) } { "Rolling update " (round.name()) } " " small {
+            @if round.has_nothing_to_do() { "nothing to do so far" }
+            @else { (format_count(round.remaining_nodes().count(), "node")) " to do" @if round.plan.pending_offer().is_some() { ", not approved yet" } }
+        } }
         td.m {}
     } };
-    Some((opens, row))
+    Some((begins, row))
 }

@@ -1,6 +1,14 @@
 //! Rounds (rolling updates) in the API and in the console.
 
 pub(crate) mod api;
+pub(crate) mod cards;
 mod forms;
-pub(crate) mod new_round;
+mod new_round;
 pub(crate) mod pages;
+pub(crate) mod patch_cards;
+mod round_fields;
+mod round_page;
+mod schedule_form;
+mod schedule_pages;
+#[cfg(test)]
+mod tests;

@@ -1,0 +1,254 @@
+//! The banner of a rolling update's page: what is asked, what is wrong or what happens, and the button that goes with it.
+
+use maud::{Markup, html};
+use pitlane_model::api::access::AccessRight;
+use pitlane_model::customers::ContactStatus;
+use pitlane_model::ids::{NodeName, PlanHash};
+use pitlane_model::rounds::{NodeProgressState, RoundEnd, RoundEnding, RoundNodeState, RoundWork};
+use pitlane_model::text::words::{format_count, format_list};
+use pitlane_model::time::age_at;
+use pitlane_model::wait::Wait;
+
+use super::RoundFacts;
+use crate::console::forms::render_form_with_idempotency_key;
+use crate::console::marks::StatusMark;
+use crate::console::roles::render_who_must_act;
+use crate::console::{formatting, words};
+
+pub(super) struct RoundBanner {
+    pub markup: Markup,
+    /// Identifies the forms in the banner, so that the page reloads when they change.
+    pub shape: String,
+}
+
+impl RoundBanner {
+    fn without_forms(mark: StatusMark, title: &str, text: Markup) -> Self {
+        Self::with_forms(mark, title, text, html! {}, String::new())
+    }
+
+    fn with_forms(mark: StatusMark, title: &str, text: Markup, forms: Markup, shape: String) -> Self {
+        let is_calm = matches!(mark, StatusMark::Idle | StatusMark::Good);
+        let markup = html! { section class={ "call " (mark.css_class()) @if is_calm { " calm" } } {
+            (mark.render_icon()) div data-live="call" { h1 { (title) } (text) } (forms)
+        } };
+        Self { markup, shape }
+    }
+}
+
+impl RoundFacts<'_> {
+    pub(super) fn choose_banner(&self) -> RoundBanner {
+        let is_stopping = self.round.status.is_stopping();
+        match (&self.view.end, &self.view.to_approve) {
+            (Some(end), _) => self.ended_banner(end),
+            (None, Some(hash)) if !is_stopping => self.approval_banner(hash),
+            _ if self.view.halted || self.view.needs_a_person => self.halted_banner(),
+            _ if is_stopping => {
+                let text = html! { p { (formatting::humanize_times(self.now, &self.view.line)) "." } };
+                RoundBanner::without_forms(StatusMark::Working, "The rolling update is stopping", text)
+            }
+            _ if self.view.plan.is_none() => {
+                let text = html! { p { "No guest is touched before the plan is approved." } (self.render_wait()) };
+                RoundBanner::without_forms(StatusMark::Working, "pitlane is making the plan", text)
+            }
+            _ if self.round.is_upcoming() => self.upcoming_banner(),
+            _ => self.running_banner(),
+        }
+    }
+
+    fn render_wait(&self) -> Markup {
+        html! {
+            @if let Some(wait) = &self.view.waits_for { p { (words::humanize_message(wait, self.cluster(), self.now)) "." } }
+            @if let Some(remedy) = &self.view.remedy { p { small { (words::to_sentence(remedy, 600)) } } }
+        }
+    }
+
+    /// Such as ` on Tuesday 12 January`; empty if the rolling update has no date.
+    fn describe_date(&self) -> String {
+        let day = self.round.date.map(|date| formatting::format_weekday_and_date(date.begins));
+        day.map(|day| format!(" on {day}")).unwrap_or_default()
+    }
+
+    /// The hours and the worst effects of the work that is planned.
+    fn render_outlook(&self) -> Markup {
+        let timeline = &self.view.timeline;
+        html! {
+            "One node at a time"
+            @if let (Some(first), Some(last)) = (timeline.first(), timeline.last()) {
+                @if self.round.date.is_some_and(|date| date.begins == first.begins) { ", from " (formatting::format_time_of_day(first.begins)) }
+                @else if first.begins > self.now { ", from " (formatting::render_time(self.now, first.begins)) }
+                @else { ", from now" }
+                " to about "
+                @if age_at(last.ends, first.begins).as_secs() < 12 * 3600 { (formatting::format_time_of_day(last.ends)) }
+                @else { (formatting::render_time(self.now, last.ends)) }
+            }
+            ". " b { (self.summarize_downtime()) }
+        }
+    }
+
+    fn count_unsent_letters(&self) -> usize {
+        let rows = self.ledger.iter().flatten().flat_map(|ledger| &ledger.customers);
+        rows.filter(|row| row.standing == ContactStatus::Draft).count()
+    }
+
+    fn approval_banner(&self, hash: &PlanHash) -> RoundBanner {
+        let (letters, nodes) = (self.count_unsent_letters(), format_count(self.count_nodes_with_work(), "node"));
+        let title = match self.round.file.work {
+            _ if self.is_plan_changed() => "May pitlane go on with a changed plan?".to_owned(),
+            RoundWork::Upgrade => format!("May pitlane update {nodes}{}?", self.describe_date()),
+            RoundWork::Reboot => format!("May pitlane reboot {nodes}{}?", self.describe_date()),
+            RoundWork::Script => format!("May pitlane run the script on {nodes}{}?", self.describe_date()),
+        };
+        let first_approver = self.round.plan.pending_offer().and_then(|offer| offer.first_approver.as_ref());
+        let text = html! {
+            p {
+                @if self.is_plan_changed() { "The plan differs from the approved one. No further node begins until you decide." }
+                @else { (self.render_outlook()) }
+                @if letters > 0 { " " (format_count(letters, "customer")) @if letters == 1 { " gets" } @else { " get" } " an email." }
+            }
+            @match &self.round.wait {
+                Some(Wait::RoundApproval { news, .. }) if news.is_empty() => {}
+                Some(Wait::RoundApproval { news, .. }) => { p { (words::humanize_message(news, self.cluster(), self.now)) "." } }
+                _ => { (self.render_wait()) }
+            }
+            @if let Some(first) = first_approver { p { (first) " has approved it. A second person has to approve it too." } }
+            (render_who_must_act(self.caller, AccessRight::Approve))
+        };
+        let button = match letters {
+            0 if self.is_plan_changed() => "Approve the changed plan".to_owned(),
+            0 => "Approve the rolling update".to_owned(),
+            _ => format!("Approve and send {}", format_count(letters, "email")),
+        };
+        let form = html! { @if self.has_right(AccessRight::Approve) {
+            (render_form_with_idempotency_key(&self.form_action("approve"), html! { input type="hidden" name="plan" value=(hash); button.btn.main { (button) } }))
+        } };
+        RoundBanner::with_forms(StatusMark::ActionNeeded, &title, text, form, format!("approve {hash} {letters}"))
+    }
+
+    /// The node whose failure keeps the rolling update from going on.
+    fn failed_node(&self) -> Option<&NodeName> {
+        let stuck = self.view.nodes.iter().find(|line| line.state == NodeProgressState::Stuck).map(|line| &line.node);
+        stuck.or_else(|| self.round.status.current_halt()?.node.as_ref())
+    }
+
+    fn halted_banner(&self) -> RoundBanner {
+        let (node, is_halted) = (self.failed_node(), self.view.halted);
+        let case = self.round.current_case(&self.snapshot.state.cases).filter(|case| Some(&case.node) == node);
+        // These are the states in which `again` and `skip` are accepted.
+        let may_repeat =
+            case.is_none_or(|case| matches!(case.wait, Some(Wait::WorkFailed { .. } | Wait::RebootIgnored { .. })));
+        let may_skip = self.round.remaining_nodes().any(|remaining| Some(&remaining.node) == node);
+        let title = match node {
+            Some(node) if is_halted => format!("The rolling update is halted at {node}"),
+            Some(node) => format!("The update of {node} needs a person"),
+            None if is_halted => "The rolling update is halted".to_owned(),
+            None => "The rolling update needs a person".to_owned(),
+        };
+        let text = html! { (self.render_wait()) (render_who_must_act(self.caller, AccessRight::Operate)) };
+        let form = |request: &str, class: &str, label: String| {
+            render_form_with_idempotency_key(
+                &self.form_action(request),
+                html! {
+                    @if let Some(node) = node { input type="hidden" name="node" value=(node); } button class=(class) { (label) }
+                },
+            )
+        };
+        let repeats = node.filter(|_| may_repeat);
+        let forms = html! { @if self.has_right(AccessRight::Operate) && (is_halted || node.is_some()) {
+            div class=(if node.is_some() { "row under" } else { "row" }) {
+                @if let Some(node) = repeats { (form("again", "btn main", format!("Try {node} again"))) }
+                @if let Some(node) = node.filter(|_| may_skip) { (form("skip", "btn", format!("Skip {node}"))) }
+                @if is_halted { (form("resume", if repeats.is_some() { "btn" } else { "btn main" }, "Resume".to_owned())) }
+                @if let Some(case) = case { a.btn href={ (self.base) "/cases/" (case.id) } { "Open the case" } }
+            }
+        } };
+        let shape = format!("halted {node:?} {is_halted} {may_repeat} {may_skip}");
+        RoundBanner::with_forms(StatusMark::ActionNeeded, &title, text, forms, shape)
+    }
+
+    fn upcoming_banner(&self) -> RoundBanner {
+        if self.round.has_nothing_to_do() {
+            let text = html! { p { "Nothing is to be installed so far, and no reboot is due. pitlane plans again before that date." } };
+            return RoundBanner::without_forms(
+                StatusMark::Good,
+                &format!("Nothing to do{}", self.describe_date()),
+                text,
+            );
+        }
+        let approval = self.round.plan.approved_plan().map(|approved| &approved.approval);
+        let schedule = self.round.schedule.as_ref();
+        let schedule = schedule.filter(|schedule| approval.is_some_and(|given| given.by == schedule.acting_person()));
+        let is_before_date = self.round.date.is_some_and(|date| self.now < date.begins);
+        let text = html! {
+            p { (self.render_outlook()) }
+            @if let Some(schedule) = schedule { p { "The standing approval of schedule " (schedule.name) " covers this plan." } }
+            @else if let Some(given) = approval { p { (given.by) " approved it " (formatting::format_time_ago(self.now, given.at)) "." } }
+            @if !is_before_date || self.round.preparation.pass.is_some() { (self.render_wait()) }
+        };
+        let title = format!("The rolling update begins{}. Nothing for you to do.", self.describe_date());
+        RoundBanner::without_forms(StatusMark::Idle, &title, text)
+    }
+
+    fn running_banner(&self) -> RoundBanner {
+        let progress = html! { p {
+            b { (self.round.completion_times().len()) " of " (format_count(self.count_nodes_with_work(), "node")) } " done."
+            @if let Some(at) = self.view.over_by { " The last one is back at about " (formatting::render_time(self.now, at)) "." }
+        } };
+        let Some((case, node, line)) = self.node_under_way() else {
+            let next =
+                self.view.nodes.iter().find(|line| line.state == NodeProgressState::Waiting && line.case.is_some());
+            let next = next.filter(|line| self.view.waits_for.is_none() && !line.text.is_empty());
+            let text = html! { (progress) (self.render_wait())
+            @if let Some(line) = next { p { (line.node) " is next: " (formatting::humanize_times(self.now, &line.text)) "." } } };
+            return RoundBanner::without_forms(
+                StatusMark::Working,
+                "The rolling update waits. Nothing for you to do.",
+                text,
+            );
+        };
+        let in_place = if super::is_updated_in_place(node) { " while its guests run" } else { "" };
+        let title = format!("{} is {}{in_place}. Nothing for you to do.", case.node, self.describe_activity(line));
+        let label = format!("Pause after {}", case.node);
+        let form = html! { @if self.has_right(AccessRight::Operate) { details.kill { summary.btn { (label) }
+            form.card method="post" action=(self.form_action("pause")) {
+                input type="hidden" name="key" value=(pitlane_ports::random_hex::<16>());
+                p { (case.node) " is finished. No other node begins until you resume." }
+                label { "Reason" input name="text" required maxlength="400"; }
+                button.btn.wide { (label) }
+            }
+        } } };
+        RoundBanner::with_forms(StatusMark::Working, &title, progress, form, format!("running {}", case.node))
+    }
+
+    fn ended_banner(&self, end: &RoundEnd) -> RoundBanner {
+        let (done, all) = (self.round.completion_times().len(), self.round.nodes.len());
+        let updated = format!("{done} of {} updated", format_count(all, "node"));
+        let with_work = self.round.nodes.iter().filter(|node| node.plan.as_ref().is_none_or(|plan| !plan.idle));
+        let left_out: Vec<&NodeName> = with_work
+            .filter(|node| !matches!(node.state, RoundNodeState::Done { .. }))
+            .map(|node| &node.node)
+            .collect();
+        let (mark, title) = match end.how {
+            RoundEnding::Refused => (StatusMark::Stop, "The plan is refused. Nothing was changed.".to_owned()),
+            RoundEnding::Missed => {
+                (StatusMark::Warning, format!("The rolling update missed its date{}", self.describe_date()))
+            }
+            RoundEnding::Stopped => (StatusMark::Idle, format!("Stopped: {updated}")),
+            RoundEnding::Finished if !left_out.is_empty() => (StatusMark::Warning, format!("Finished: {updated}")),
+            RoundEnding::Finished if done == 0 => (StatusMark::Good, "Finished: there was nothing to do".to_owned()),
+            RoundEnding::Finished => (StatusMark::Good, format!("Finished: {updated}")),
+        };
+        let began = self.round.nodes.iter().filter_map(|node| node.left_at).min();
+        let text = html! {
+            p {
+                "It ended at " (formatting::render_time_and_age(self.now, end.at)) "."
+                @if let Some(at) = began { " It took " (formatting::format_rough_duration(age_at(end.at, at).as_secs())) "." }
+                @if done > 0 && !left_out.is_empty() { " " b { "Not updated: " (format_list(&left_out)) "." } }
+            }
+            @if let Some(stop) = self.round.status.stop_request() { p { (stop.by) " stopped it: “" (words::truncate_line(&stop.reason, 400)) "”" } }
+            @if let Some(last) = self.view.story.last().filter(|_| end.how == RoundEnding::Missed) {
+                p { (formatting::humanize_times(self.now, &last.text)) " The date is not made up." }
+            }
+        };
+        RoundBanner::without_forms(mark, &title, text)
+    }
+}

@@ -1,0 +1,86 @@
+//! The side column of a rolling update's page: the customer emails, the journal, and the forms that steer it.
+
+use maud::{Markup, html};
+use pitlane_model::api::access::AccessRight;
+use pitlane_model::text::words::{capitalize_first, format_count};
+
+use super::RoundFacts;
+use crate::console::forms::render_form_with_idempotency_key;
+use crate::console::{formatting, words};
+use crate::rounds::round_fields::render_begin_field;
+
+const CUSTOMERS_SHOWN: usize = 6;
+/// The newest entries are shown. The report has all.
+const JOURNAL_ENTRIES_SHOWN: usize = 60;
+
+impl RoundFacts<'_> {
+    pub(super) fn render_letters_card(&self) -> Markup {
+        let Some(ledger) = &self.ledger else { return html! {} };
+        let home = format!("{}/rounds/{}/customers", self.base, self.view.id);
+        html! { section.card { h2 { "Customer emails" }
+            @match ledger {
+                Ok(ledger) => {
+                    @if self.has_right(AccessRight::Approve) && !ledger.customers.is_empty() {
+                        ul.list { @for row in ledger.customers.iter().take(CUSTOMERS_SHOWN) { li {
+                            div.head { b { a href={ (home) "/" (row.id) } { (row.name) } } small { (capitalize_first(&row.standing.to_string())) } }
+                            small.whole { (words::truncate_line(&row.describe_effect(), 200)) }
+                        } } }
+                        p { a href=(home) { "Emails and answers of " (format_count(ledger.customers.len(), "customer")) } }
+                    }
+                    p { small { (ledger.summary_sentences().join(" ")) } }
+                }
+                Err(why) => { p { "The customer emails cannot be read: " (why) "." } }
+            }
+        } }
+    }
+
+    /// Identifies the forms of [`Self::render_actions_card`].
+    pub(super) fn describe_offered_actions(&self) -> String {
+        let (is_idle, date) = (self.node_under_way().is_none(), self.round.date.map(|date| date.begins));
+        let states = [self.round.is_upcoming(), self.round.has_begun(), self.view.halted, is_idle];
+        format!("{states:?} {date:?}")
+    }
+
+    pub(super) fn render_actions_card(&self) -> Markup {
+        let (report, story) = (self.form_action("report"), &self.view.story);
+        html! { section.card {
+            @if self.view.end.is_none() && self.has_right(AccessRight::Operate) { (self.render_controls()) }
+            details.fold { summary { "What happened" } ol.list data-live="story" { @for line in story.iter().rev().take(JOURNAL_ENTRIES_SHOWN) {
+                li { small { (formatting::render_time(self.now, line.at)) } p { (formatting::humanize_times(self.now, &line.text)) } }
+            } } }
+            p.rule { "Report: " a href={ (report) "?as=markdown" } { "as Markdown" } ", " a href={ (report) "?as=json" } { "as JSON" } }
+            @if let Some(hash) = &self.view.to_approve { p.rule { small {
+                "You approve exactly this plan, " code { (hash.short_form()) } ". Each node is checked again before it begins. For other packages or a new kind of downtime, pitlane asks again."
+            } } }
+        } }
+    }
+
+    fn render_controls(&self) -> Markup {
+        let (round, is_idle) = (self.round, self.node_under_way().is_none());
+        let reason = html! { label { "Reason" input name="text" required maxlength="400"; } };
+        let node = html! { label { "Node" select name="node" required {
+            option value="" { "Choose one" } @for entry in &round.nodes { option { (entry.node) } }
+        } } };
+        let fold = |request: &str, summary: &str, about: &str, fields: Markup, button: &str| {
+            let form = html! { p { (about) } (fields) button.btn.wide { (button) } };
+            html! { details.fold { summary { (summary) } (render_form_with_idempotency_key(&self.form_action(request), form)) } }
+        };
+        let action =
+            |request: &str, title: &str, about: &str, fields: Markup| fold(request, title, about, fields, title);
+        let skips_date = round.schedule.is_some() && !round.has_begun();
+        html! {
+            @if is_idle {
+                @let summary = if round.date.is_some() && !round.has_begun() { "Not on this date?" } else { "At a later date?" };
+                (fold("reschedule", summary, "An approval stays valid. Customers who were notified are told the new date.", render_begin_field(self.now), "Plan it for that date"))
+            }
+            @if skips_date { (action("stop", "Skip this date", "Nothing is updated. The schedule goes on with its next date.", reason.clone())) }
+            details.fold.actions { summary { "More actions" }
+                @if round.is_upcoming() { (action("replan", "Make the plan again", "pitlane reads the nodes again. If the new plan does more, it needs an approval.", html! {})) }
+                @if !self.view.halted && is_idle { (action("pause", "Pause the rolling update", "No node begins until you resume.", reason.clone())) }
+                @if round.has_begun() { (action("again", "Try a node again", "Its update starts again. Fix the cause first.", node.clone())) }
+                (action("skip", "Skip a node", "A node that is already drained gets its guests back without the update.", html! { (node) (reason) }))
+                @if !skips_date { (action("stop", "Stop the rolling update", "An installation, script or reboot that has begun is finished first. A node that is being drained, or is only drained, gets its guests back without the update. To let it finish, pause instead.", reason.clone())) }
+            }
+        }
+    }
+}
