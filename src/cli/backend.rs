@@ -18,6 +18,7 @@ use pitlane_model::observed::maintenance_api::MaintenanceCallSupport;
 use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::observed::{HelperVersion, StorageDefinition, TokenPrivileges};
 use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
+use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::seen::PortError;
 use pitlane_ports::ArchivePort;
 use serde::Serialize;
@@ -132,7 +133,12 @@ pub struct Diagnosis {
     pub customer_list: Option<(pitlane_config::TableReport, Vec<pitlane_config::Mistake>)>,
     /// Whether `pitlane-restore` answers on each node; empty without `hand.restore_key`.
     pub restore_scripts: Vec<(NodeName, Result<(), PortError>)>,
+    /// Empty without `hand.work_key`.
+    pub update_scripts: Vec<UpdateScriptAnswer>,
 }
+
+/// What `pitlane-work` says on one node.
+pub type UpdateScriptAnswer = (NodeName, Result<NodeSoftware, PortError>);
 
 /// The result of listing the backups of every storage.
 pub struct BackupChecks {

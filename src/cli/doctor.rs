@@ -6,6 +6,7 @@ mod backups;
 mod privileges;
 mod proxmox_api;
 mod restore_script;
+mod update_script;
 
 use std::path::Path;
 
@@ -20,7 +21,7 @@ use pitlane_model::time::Time;
 
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
-use super::{Diagnosis, GlobalArgs, LocalBackend, Printer, SystemChecks, local, systemd_unit};
+use super::{Diagnosis, GlobalArgs, LocalBackend, Printer, SystemChecks, UpdateScriptAnswer, local, systemd_unit};
 
 /// Replaces the hints about the configuration, which would call the simulated systems missing.
 const DEMO_FINDING: &str =
@@ -39,7 +40,7 @@ pub(crate) async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, 
     let config = service.find_cluster(global.cluster.as_deref()).map_err(|text| CliError::new(CliExit::Usage, text))?;
     let status = async { ServiceClient::new(global)?.get_json::<ServiceStatus>("/api/v1/status").await };
     let mut findings = DoctorFindings::default();
-    let (status, ()) = tokio::join!(status, add_external_system_findings(config, backend, &mut findings));
+    let (status, update_scripts) = tokio::join!(status, add_external_system_findings(config, backend, &mut findings));
     let members = status.as_ref().map(|status| status.members.clone()).unwrap_or_default();
     if status.is_ok() && is_service_a_demo(global).await {
         findings.works.push(DEMO_FINDING.to_owned());
@@ -48,6 +49,7 @@ pub(crate) async fn run_doctor(global: &GlobalArgs, backend: &dyn LocalBackend, 
     }
     if status.is_ok() {
         add_hardware_findings(global, &mut findings).await;
+        update_script::add_findings_for_stored_updates(&update_scripts, global, &mut findings).await;
     }
     findings.missing.splice(0..0, find_running_service_problems(status));
     printer.print_prose(&findings, || format_findings(&findings));
@@ -123,12 +125,12 @@ fn find_running_service_problems(status: Result<ServiceStatus, CliError>) -> Vec
     missing
 }
 
-/// Checks every external system that the configuration names.
+/// Checks every external system that the configuration names. Returns the answers of `pitlane-work` for further checks.
 async fn add_external_system_findings(
     config: &ClusterConfig,
     backend: &dyn LocalBackend,
     findings: &mut DoctorFindings,
-) {
+) -> Vec<UpdateScriptAnswer> {
     let Diagnosis {
         systems,
         reachability: answers,
@@ -139,8 +141,10 @@ async fn add_external_system_findings(
         backups: backup_checks,
         customer_list,
         restore_scripts,
+        update_scripts,
     } = backend.diagnose_systems(config).await;
     restore_script::add_restore_script_findings(&restore_scripts, findings);
+    update_script::add_update_script_findings(&update_scripts, config, findings);
     let SystemChecks { token_rights: rights, ceph_rights: ceph, helpers, sensors, tickets } = systems;
     // If Proxmox does not answer, that is reported once, below.
     if let (Some(checks), Some(Ok(_))) = (&api_checks, &rights) {
@@ -220,6 +224,7 @@ async fn add_external_system_findings(
         Some(Err(why)) => missing.push(format!("prometheus: {why}")),
         None => {}
     }
+    update_scripts
 }
 
 /// Describes how the policies in `dir` differ from the shipped ones. A directory that an earlier version of pitlane

@@ -68,7 +68,7 @@ pub use args::{
 };
 pub use backend::{
     BackupChecks, CommandOutput, ConnectionTestResults, Diagnosis, LocalBackend, ProxmoxApiChecks, SystemChecks,
-    TicketCheckResult,
+    TicketCheckResult, UpdateScriptAnswer,
 };
 pub use case_ref::CaseRef;
 pub use complete::handle_completion_request;

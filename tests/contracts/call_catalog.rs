@@ -231,7 +231,10 @@ fn no_call_destroys_anything() {
         "run pitlane-hand noout on HOST",
         "run pitlane-restore restore-begin",
         "run pitlane-restore restore-cancel ID",
+        "run pitlane-work work-begin ID check NAME HASH",
+        "run pitlane-work work-begin ID in-place HASH",
         "run pitlane-work work-begin ID reboot",
+        "run pitlane-work work-begin ID refresh",
         "run pitlane-work work-begin ID script NAME HASH",
         "run pitlane-work work-begin ID upgrade HASH",
     ];

@@ -12,7 +12,7 @@ use pitlane::adapters::helper::{HelperConfig, HelperMember, SshHelper};
 use pitlane::model::ids::NodeName;
 use pitlane::model::observed::HelperView;
 use pitlane::model::rounds::HelperJob;
-use pitlane::model::rounds::software::JobState;
+use pitlane::model::rounds::software::{JobState, NodeSoftware};
 use pitlane::model::seen::{PortError, Seen};
 use pitlane::model::step::OnOff;
 use pitlane::ports::HelperPort;
@@ -241,14 +241,18 @@ async fn a_hanging_call_times_out_and_no_other_member_is_called() {
     assert_eq!(logged_calls(dir.path()).len(), 1);
 }
 
+async fn read_recorded_software(name: &str, node: &str) -> Result<NodeSoftware, PortError> {
+    let (dir, body) = (temp_dir(), format!("cat {}/tests/data/work/{name}.json", env!("CARGO_MANIFEST_DIR")));
+    scripted_helper(dir.path(), &body).read_software(&node.into()).await
+}
+
+/// These three recordings are of the script of version 0.1, which nodes may still have. Do not record them again.
 #[tokio::test]
 async fn what_the_real_pitlane_work_printed_is_understood() {
-    let dir = temp_dir();
-    let read = async |name: &str, node: &str| {
-        let body = format!("cat {}/tests/data/work/{name}.json", env!("CARGO_MANIFEST_DIR"));
-        scripted_helper(dir.path(), &body).read_software(&node.into()).await
-    };
+    let read = read_recorded_software;
     let before = read("before", "pve1").await.expect("it is read");
+    assert!(before.supports_job(&HelperJob::Reboot) && !before.supports_job(&HelperJob::Refresh));
+    assert!(before.channels.is_none() && before.upgrade.as_ref().is_some_and(|upgrade| upgrade.needs_drain.is_none()));
     assert!(before.upgrade.is_some_and(|upgrade| !upgrade.is_empty() && upgrade.refusal.is_none()));
     let running = read("running", "pve1").await.expect("it is read");
     assert!(running.hypervisor_versions().is_none() && running.jobs.values().any(|job| job.state == JobState::Running));
@@ -258,6 +262,37 @@ async fn what_the_real_pitlane_work_printed_is_understood() {
     );
     let other = read("before", "pve2").await.expect_err("another node answers");
     assert!(other.message().contains("it calls itself pve1"), "{other}");
+}
+
+#[tokio::test]
+async fn what_the_real_pitlane_work_printed_beside_a_running_guest_is_understood() {
+    let read = async |name: &str| read_recorded_software(name, "pve1").await.expect("it is read");
+    let harmless = read("in-place").await;
+    let upgrade = harmless.upgrade.as_ref().expect("no job runs");
+    assert!(!upgrade.is_empty() && upgrade.needs_drain.as_ref().is_some_and(|reasons| reasons.is_empty()));
+    assert_eq!(upgrade.security, Some(["editor".to_owned()].into()));
+    let check = HelperJob::Check { name: "storage".into(), hash: harmless.checks["storage"].clone() };
+    for job in [HelperJob::Refresh, HelperJob::InPlace { hash: upgrade.hash.clone() }, check] {
+        assert!(harmless.supports_job(&job), "{job:?}");
+    }
+    let refused = read("needs-drain").await.upgrade.and_then(|upgrade| upgrade.needs_drain).expect("it is known");
+    assert_eq!(refused["editor"], "triggers pve-manager");
+    let jobs = read("checks").await.jobs;
+    let codes = ["refresh", "no-server", "in-place", "adds-5", "fails-first", "hangs"].map(|id| jobs[id].code);
+    assert_eq!(codes, [0, 100, 0, 3, 2, 124].map(Some));
+}
+
+#[tokio::test]
+async fn the_jobs_that_run_beside_guests_are_requested_in_the_scripts_words() {
+    let (dir, node, hash) = (temp_dir(), NodeName::from("pve2"), "ab".repeat(32));
+    let helper = scripted_helper(dir.path(), "exit 0");
+    let check = |name: &str| HelperJob::Check { name: name.into(), hash: hash.clone() };
+    for job in [HelperJob::Refresh, HelperJob::InPlace { hash: hash.clone() }, check("storage")] {
+        helper.begin_job(&node, "a", &job).await.expect("it begins");
+    }
+    helper.begin_job(&node, "a", &check("../scripts/firmware")).await.expect_err("that is no name");
+    let requests = ["refresh".to_owned(), format!("in-place {hash}"), format!("check storage {hash}")];
+    assert_eq!(logged_calls(dir.path()), requests.map(|job| format!("192.0.2.2: work-begin a {job}")));
 }
 
 #[tokio::test]

@@ -8,6 +8,7 @@ use std::fs;
 use std::os::unix::fs::symlink;
 use std::path::Path;
 
+use pitlane::model::ids::NodeName;
 use pitlane::model::time::Time;
 use pitlane::sim::SimCluster;
 use pitlane::sim::world::SimActor;
@@ -62,6 +63,46 @@ async fn a_round_over_one_node_upgrades_and_reboots_it_once() {
     assert_eq!((effects["upgrade"], effects["reboot"]), (1, 1));
     let upgraded = world.nodes.iter().filter(|(_, node)| node.system.software.kernel == KERNEL);
     assert_eq!(upgraded.map(|(name, _)| name.to_string()).collect::<Vec<_>>(), ["pve2"]);
+}
+
+/// Doctor notices the missing check. With it, a package that only a refresh shows is installed beside the guest.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "a minute: tests/run long_end_to_end"]
+async fn a_round_refreshes_checks_and_updates_in_place() {
+    let mut world = SimCluster::builder(6).starting_at(Time::now()).with_guest(102, "pve2", |_| {}).build();
+    for node in world.nodes.values_mut() {
+        node.system.repositories.publish_package("tzdata", "2027a-1");
+        node.system.job_secs = 1;
+    }
+    let mut site = TestSite::new(world, 1.0).await;
+    let _helpers = set_up_round(&site).await;
+    let keys = "work: upgrade\nnodes: [pve2]\nrefresh: true\nin_place: true\ncheck: storage\n";
+    site.write_file("round.yaml", &format!("round: december\n{keys}soak: 2s\nfirst: {{soak: 2s}}\n"));
+    let put_check = |site: &TestSite, is_installed: bool| {
+        for node in site.world.lock().expect("the simulation has not panicked").nodes.values_mut() {
+            match is_installed {
+                true => node.system.put_check("storage", "true"),
+                false => node.system.software.checks.clear(),
+            }
+        }
+    };
+    put_check(&site, true);
+    site.start_service().await;
+    let plan = run_as_operator(&site, "round start round.yaml").await;
+
+    put_check(&site, false);
+    let doctor = site.run_cli("alice", &["doctor"]).await;
+    for words in ["pitlane-work answers on pve1, ", "december uses the check storage, which is missing on pve2,"] {
+        assert!(doctor.out.contains(words), "{words}: {doctor:?}");
+    }
+    put_check(&site, true);
+
+    run_as_operator(&site, plan.trim().rsplit("pitlane ").next().expect("the command that approves")).await;
+    wait_for_round_status(&site, "1 of 1 done, finished").await;
+    let world = site.world.lock().expect("the simulation has not panicked");
+    assert_eq!(world.nodes[&NodeName::from("pve2")].system.software.packages["tzdata"], "2027a-1");
+    let effects = world.count_effects_by(SimActor::Pitlane);
+    assert_eq!(effects.keys().copied().collect::<Vec<_>>(), ["check", "in-place", "refresh"]);
 }
 
 async fn run_round(operator: OperatorInterface) {

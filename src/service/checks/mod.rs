@@ -8,6 +8,7 @@ mod proxmox_api;
 mod reachability;
 mod restore_script;
 mod sensors;
+mod update_script;
 
 use std::sync::Arc;
 
@@ -46,6 +47,7 @@ pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Cloc
         backups,
         customer_list,
         restore_scripts,
+        update_scripts,
     ) = tokio::join!(
         probe_outside_systems(config, clock.clone()),
         reachability::probe_reachability_of_systems(config, clock.clone()),
@@ -56,6 +58,7 @@ pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Cloc
         backups::probe_backup_storages(config, clock.clone()),
         reachability::probe_customer_list_url(config),
         restore_script::probe_restore_scripts(config),
+        update_script::probe_update_scripts(config, clock.clone()),
     );
     Diagnosis {
         systems,
@@ -67,6 +70,7 @@ pub(crate) async fn diagnose_systems(config: &ClusterConfig, clock: Arc<dyn Cloc
         backups,
         customer_list,
         restore_scripts,
+        update_scripts,
     }
 }
 
