@@ -1490,6 +1490,7 @@ components:
           properties:
             packages: {type: object, additionalProperties: {type: string}}
             removals: {type: array, items: {type: string}}
+            check: {type: string, description: The SHA-256 of the operator's own check}
             script: {type: [string, "null"], description: Its SHA-256}
             downtime: {type: object, description: By guest, additionalProperties: {enum: [restart, restart-with-hook, copy, "off"]}}
             versions: {type: array, items: {type: string}}

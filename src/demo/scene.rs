@@ -81,6 +81,7 @@ pub(crate) fn build_demo_cluster(start: Option<Time>) -> SimCluster {
         for node in world.nodes.values_mut() {
             node.system.offer_kernel("7.0.14-2-pve");
             node.system.offer_package("openssl", "3.5.4-1");
+            node.system.put_check("storage", "exit 0");
         }
         for job in &mut world.backups.schedule {
             job.guests = JobGuests::AllBut([GuestId(GUEST_WITHOUT_BACKUP)].into());

@@ -15,6 +15,7 @@ mod how_to_pages;
 mod instances;
 mod node_state;
 mod offline_recovery;
+mod own_check_example;
 mod planner;
 mod played_demo;
 mod printed_commands;

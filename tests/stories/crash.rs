@@ -48,6 +48,8 @@ const LETTERS_SCRIPT: &str = include_str!("crash-letters.script");
 const MAINTENANCE_API_SCRIPT: &str = include_str!("crash-maintenance-api.script");
 /// A round that installs and reboots.
 const ROUND_SCRIPT: &str = include_str!("crash-round.script");
+/// A scheduled round that refreshes the package lists and runs the operator's check.
+const SCHEDULE_SCRIPT: &str = include_str!("crash-schedule.script");
 /// Saved recovery info, a red card, and the recovery plan for a dead node.
 const RECOVERY_SCRIPT: &str = include_str!("crash-recovery.script");
 /// The monitor finds a fan's short stops in the event log.
@@ -78,6 +80,7 @@ fn play_to_end_state(
             return Err(format!("{copies} second copies of letters"));
         }
         let left = runner.describe_final_state().await? + &runner.describe_what_jobs_left().await?;
+        let left = format!("{}{left}", runner.describe_rounds_and_job_kinds().await?);
         let kept: Vec<&str> = left.lines().filter(|line| !line.starts_with("pitlane did")).collect();
 let red = runner.store.recorded_notices().iter().filter(|notice| notice.id.0.starts_with("red-cards/")).count();
         let own_episodes = runner.count_own_episodes().await?;
@@ -143,6 +146,15 @@ fn a_crash_at_any_point_of_a_round_runs_nothing_twice() {
         .expect("the story ends without deaths");
     assert!(end.contains("jobs: upgrade pve1, reboot pve1, upgrade pve2, reboot pve2\n"), "{end}");
     check_crashes_at_every_point(ROUND_SCRIPT);
+}
+
+#[test]
+fn a_crash_at_any_point_of_a_scheduled_round_starts_one_round_and_skips_no_check() {
+    let (end, _) = play_to_end_state(&parse_script(SCHEDULE_SCRIPT), CrashInjector::never_crashing(), None)
+        .expect("the story ends without deaths");
+    assert!(end.contains("jobs: upgrade pve1, reboot pve1\n"), "{end}");
+    assert!(end.contains("rounds: 1, with refresh, check, upgrade, reboot, check\n"), "{end}");
+    check_crashes_at_every_point(SCHEDULE_SCRIPT);
 }
 
 #[test]

@@ -13,12 +13,15 @@
 //!   `plan` only shows it. `start at 2026-12-08T22:00:00Z KEYS` or `start in 2d KEYS` gives it a date.
 //! - `at 1m round approve`; also `pause`, `resume`, `stop`, `skip NODE`, `again NODE`, `show`, `report`, `replan`, and
 //!   `reschedule at TIME` or `reschedule in 2d`. They concern the newest round; `round named may approve` another one.
+//! - `at 90d round expect finished 3 asked 1`: fails unless there were so many rounds, all finished without leaving out
+//!   a node that had work, and they needed a person so many times.
 
 use pitlane::model::ids::{NodeName, RequestId};
+use pitlane::model::journal::JournalEvent;
 use pitlane::model::record::RecordFilter;
 use pitlane::model::report::CaseReport;
 use pitlane::model::request::{OperatorRequest, RequestKind};
-use pitlane::model::rounds::{Round, RoundFile, RoundReport, RoundRequest, RoundView};
+use pitlane::model::rounds::{Round, RoundEnding, RoundFile, RoundNode, RoundReport, RoundRequest, RoundView};
 use pitlane::model::rules::Rules;
 use pitlane::model::time::{Period, Time, time_after};
 use pitlane::ports::{LiveQueries as _, RecordPort};
@@ -29,6 +32,7 @@ use pitlane::sim::world::own_checks::CheckOutcome;
 use crate::stories::harness::StoryRunner;
 use crate::stories::setup::parse_number;
 
+const CHANGING_JOBS: [&str; 4] = ["upgrade", "reboot", "script", "installation"];
 const DEFAULT_ROUND_KEYS: [&str; 4] = ["round: december", "work: upgrade", "soak: 20s", "first: {soak: 0s}"];
 
 pub fn allow_rounds(rules: &mut Rules) {
@@ -112,9 +116,8 @@ fn split_off_date<'w>(words: &'w [&'w str], now: Time) -> Result<(Option<Time>, 
 
 /// Lists every job that changed a node, in order. The crash tests compare this list to detect a job that ran twice.
 pub fn describe_jobs(world: &SimCluster) -> String {
-    let ran = world.effects.iter().filter(|effect| {
-        effect.by == SimActor::Pitlane && ["upgrade", "reboot", "script", "installation"].contains(&effect.kind)
-    });
+    let ran =
+        world.effects.iter().filter(|effect| effect.by == SimActor::Pitlane && CHANGING_JOBS.contains(&effect.kind));
     let ran: Vec<String> = ran.map(|effect| format!("{} {}", effect.kind, effect.subject)).collect();
     if ran.is_empty() { String::new() } else { format!("jobs: {}\n", ran.join(", ")) }
 }
@@ -145,6 +148,9 @@ impl StoryRunner {
             ["reschedule", ref date @ ..] => {
                 RoundRequest::Reschedule { round, at: split_off_date(date, self.now())?.0.ok_or("at TIME, or in 2d")? }
             }
+            ["expect", "finished", rounds, "asked", times] => {
+                return self.check_rounds_ran_by_themselves(parse_number(rounds)?, parse_number(times)?).await;
+            }
             ["replan"] => RoundRequest::Replan { round },
             ["approve"] => {
                 let hash = self.round_view(&named.ok_or("no round")?).to_approve.ok_or("no plan waits")?;
@@ -165,6 +171,44 @@ impl StoryRunner {
             ask: RequestKind::Round(kind),
         };
         self.store.submit_request(&request).await.map_err(|why| why.to_string())
+    }
+
+    async fn check_rounds_ran_by_themselves(&self, round_count: u64, question_count: u64) -> Result<(), String> {
+        let rounds = self.rounds_oldest_first().await?;
+        let is_complete = |round: &&Round| {
+            let is_idle = |entry: &RoundNode| entry.plan.as_ref().is_some_and(|plan| plan.idle);
+            round.status.round_end().is_some_and(|end| end.how == RoundEnding::Finished)
+                && round.nodes.iter().all(|entry| entry.done_at().is_some() || is_idle(entry))
+        };
+        let complete = rounds.iter().filter(is_complete).count();
+        if complete != rounds.len() || complete as u64 != round_count {
+            return Err(format!("{complete} of {} rounds updated all their nodes", rounds.len()));
+        }
+        let cases: Vec<_> = rounds.iter().flat_map(|round| &round.nodes).flat_map(|entry| &entry.cases).collect();
+        let journal = self.store.read_journal(None, 0, 10_000).await.map_err(|why| why.to_string())?;
+        let questions = journal.iter().map(|(_, entry)| entry).filter(|entry| match &entry.what {
+            JournalEvent::RoundWaits { wait, .. } => wait.needs_operator_action(),
+            JournalEvent::Waits { wait } => {
+                wait.needs_operator_action() && entry.case.is_some_and(|case| cases.contains(&&case))
+            }
+            other => matches!(other, JournalEvent::RoundHalted { .. }),
+        });
+        let questions: Vec<String> = questions.map(|entry| entry.what.to_string()).collect();
+        if questions.len() as u64 == question_count {
+            Ok(())
+        } else {
+            Err(format!("a person was asked: {questions:?}"))
+        }
+    }
+
+    /// The number of rounds, and the kinds of all their jobs in order, including refreshes and checks.
+    pub async fn describe_rounds_and_job_kinds(&self) -> Result<String, String> {
+        let rounds = self.rounds_oldest_first().await?.len();
+        let is_job = |kind: &&str| CHANGING_JOBS.contains(kind) || ["refresh", "check"].contains(kind);
+        let world = self.ports.lock_cluster();
+        let by_pitlane = world.effects.iter().filter(|effect| effect.by == SimActor::Pitlane);
+        let kinds: Vec<&str> = by_pitlane.map(|effect| effect.kind).filter(is_job).collect();
+        Ok(format!("rounds: {rounds}, with {}\n", kinds.join(", ")))
     }
 
     pub async fn newest_round(&self) -> Result<Option<Round>, String> {

@@ -48,8 +48,10 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
         return Ok(died);
     }
     schedule::escalate_faults_and_ensure_date_holds(context)?;
+    // The operator's own check runs when nothing else is in the way, so its wait comes last.
+    let held_back = context.held_back.clone().filter(|wait| wait.own_check_progress().is_none());
     // A case with a scheduled date is planned even while it may not start, because its letters need the plan.
-    context.held_back.clone().filter(|_| context.case.schedule.date.is_none()).map_or(Ok(()), Err)?;
+    held_back.clone().filter(|_| context.case.schedule.date.is_none()).map_or(Ok(()), Err)?;
     restart_guests_on_home_node(context)?;
     inventory::record_parts_baseline(context);
     check_not_in_storm(&context.case, context.view)?;
@@ -94,7 +96,7 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
     schedule::store_approved_effects(context, &plan, approval.as_ref());
     customers::check_customer_consent(context, &plan)?;
     schedule::ensure_date_reached(&context.case, context.view)?;
-    context.held_back.clone().map_or(Ok(()), Err)?;
+    held_back.map_or(Ok(()), Err)?;
     if !verdict.is_clear() {
         let reasons = verdict.blocking_reasons();
         return Err(match context.case.in_place {
@@ -102,6 +104,7 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
             None => Wait::Verdict { reasons },
         });
     }
+    context.held_back.clone().map_or(Ok(()), Err)?;
     begin_drain(context, &verdict, plan, approval)
 }
 

@@ -12,6 +12,7 @@ mod obstacles;
 mod outcome;
 mod overdue;
 mod own_case;
+mod own_check;
 mod planned_work;
 mod planning;
 mod preparation;
@@ -54,6 +55,7 @@ use super::view::unread_source_wait;
 fn advance_round<'a>(turn: &mut RoundContext<'a>, cases: &mut Vec<CaseContext<'a>>, next_case_id: &mut u64) {
     let own = cases.iter().position(|case| case.case.belongs_to_round());
     outcome::halt_on_cluster_changes(turn, cases);
+    own_check::forget_results_during_work(&mut turn.round, cases);
     let result = match own {
         Some(own) => {
             let result = own_case::continue_or_withdraw_round_case(turn, cases, own);
@@ -87,6 +89,7 @@ fn open_next_case<'a>(
     if !turn.round.plan.was_approved() {
         return turn.ensure_no_plan_awaits_approval(String::new());
     }
+    own_check::ensure_check_passed_after_work(turn, cases)?;
     loop {
         planned_work::choose_next_node(turn, cases);
         let Some(RoundNode { node, result: done, .. }) = turn.round.remaining_nodes().next().cloned() else {

@@ -89,6 +89,8 @@ fn consequence_and_advice(round: &str, event: &RoundEvent) -> Option<(&'static s
         RoundEvent::Rescheduled { .. }
         | RoundEvent::ReplanRequested { .. }
         | RoundEvent::NothingToDo { .. }
+        | RoundEvent::CheckPassed { .. }
+        | RoundEvent::CheckWaived { .. }
         | RoundEvent::StandingApprovalEnded { .. } => return None,
     })
 }

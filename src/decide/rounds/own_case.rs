@@ -47,7 +47,8 @@ pub(crate) fn continue_or_withdraw_round_case(
     gate::ensure_no_other_case_has_priority(turn, &case.node, cases)?;
     gate::ensure_software_fits_approved_plan(turn, &case.node)?;
     gate::ensure_node_may_begin_now(turn, &case.node, Some(case))?;
-    gate::wait_if_proxmox_services_restart(turn.view)
+    gate::wait_if_proxmox_services_restart(turn.view)?;
+    super::own_check::ensure_checks_pass_before_work(turn, case)
 }
 
 /// Controls a case that has begun. It runs to its end, regardless of the window or a pause.

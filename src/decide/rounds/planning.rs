@@ -17,7 +17,7 @@ use pitlane_model::text::words::{format_guest_ids, format_list};
 use pitlane_model::wait::Wait;
 
 use super::round_turn::RoundContext;
-use super::{ceph_order, obstacles, planned_work, repositories, software_checks, versions};
+use super::{ceph_order, obstacles, own_check, planned_work, repositories, software_checks, versions};
 use crate::cluster_needs::spare_nodes::is_off_on_purpose;
 use crate::own_guest::{can_move_guest_running_pitlane, find_guest_running_pitlane};
 use crate::placement::proxmox_version::is_older_release;
@@ -83,6 +83,7 @@ pub fn draft_round(
         left_at: None,
         uptimes_when_done: Default::default(),
         result: WorkResult::default(),
+        check: Default::default(),
         guest_outcome: None,
     };
     Ok(Round {
@@ -122,7 +123,7 @@ pub fn continue_planning(
 pub(super) fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
     let (view, round) = (turn.view, &mut turn.round);
     for entry in round.nodes.iter_mut().filter(|entry| entry.state == RoundNodeState::Waiting && entry.plan.is_none()) {
-        entry.plan = Some(plan_node_drain(&entry.node, view)?);
+        entry.plan = Some(plan_node_drain(&entry.node, &round.file, view)?);
     }
     sort_nodes(round, view)?;
     let read = round.remaining_nodes().map(|entry| Ok((entry.node.clone(), view.node_software(&entry.node)?)));
@@ -140,6 +141,7 @@ pub(super) fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
             !software_checks::has_work_on_node(&file, software, result, view),
         );
         refusals.add_messages(node, software_checks::reasons_to_refuse_work(&file, software));
+        refusals.add_messages(node, Vec::from_iter(own_check::reason_to_refuse_check(&file, &plan, software)));
         refusals.add_messages(node, differences_from_first_node(&file, &plan, software, &all[0]));
         warnings.add_messages(node, software_checks::software_warnings(&file, software, own.reboot.is_some()));
         if own.reboot.is_some() && !own.start_at_boot.is_empty() {
@@ -205,7 +207,7 @@ fn sort_nodes(round: &mut Round, view: &DecisionView) -> Result<(), Wait> {
     Ok(())
 }
 
-fn plan_node_drain(node: &NodeName, view: &DecisionView) -> Result<RoundNodePlan, Wait> {
+fn plan_node_drain(node: &NodeName, file: &RoundFile, view: &DecisionView) -> Result<RoundNodePlan, Wait> {
     let policy = view
         .rules
         .find_policy(&MANUAL_POLICY.into())
@@ -242,7 +244,7 @@ fn plan_node_drain(node: &NodeName, view: &DecisionView) -> Result<RoundNodePlan
         runs_pitlane: own.is_some(),
         needs_announcement: obstacles::needs_announcement(&plan, view),
         start_at_boot: plan.stays.keys().copied().filter(starts).collect(),
-        warnings: reasons.chain(warnings.map(Wait::to_string)).collect(),
+        warnings: reasons.chain(warnings.map(|warning| own_check::describe_drain_warning(warning, file))).collect(),
         refusals: refusals.collect(),
         ..RoundNodePlan::default()
     })
@@ -261,6 +263,7 @@ fn plan_work_common_to_all_nodes(
     };
     for (_, software) in software_by_node.iter().rev() {
         plan.versions.extend(versions::proxmox_and_ceph_versions(|package| software.packages.get(package)));
+        plan.check = file.check.as_ref().and_then(|name| software.checks.get(name).cloned()).or(plan.check);
         plan.script = file.script.as_ref().and_then(|name| software.scripts.get(name).cloned()).or(plan.script);
         if let Some(upgrade) = software_checks::pending_upgrade(file, software) {
             plan.packages.extend(upgrade.installs.clone());

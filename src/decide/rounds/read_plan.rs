@@ -26,6 +26,7 @@ pub(crate) fn plan_round_reads(state: &StoredState, read_plan: &mut ReadPlan) {
     if let Some(round) = state.round.as_ref().filter(|round| round.latest_plan().is_some()) {
         plan_reads_for_work(round, state, read_plan);
     }
+    super::own_check::plan_check_reads(state, read_plan);
 }
 
 fn plan_reads_for_planning(round: &Round, read_plan: &mut ReadPlan) {

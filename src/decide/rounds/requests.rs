@@ -176,6 +176,10 @@ fn skip_node(
     cancellation: CaseCancellation,
     case: Option<&mut CaseContext>,
 ) -> Result<(), String> {
+    if super::own_check::try_waive_check(turn, node, &cancellation.by, &cancellation.reason) {
+        clear_halt_for_node(turn, node);
+        return Ok(());
+    }
     let ends_by_itself =
         case.as_ref().is_some_and(|case| matches!(case.case.phase, Phase::Proving { .. } | Phase::GivingBack { .. }));
     if (node_state(turn, node)? != RoundNodeState::Waiting && case.is_none()) || ends_by_itself {

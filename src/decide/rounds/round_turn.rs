@@ -6,6 +6,7 @@ use pitlane_model::ids::{NodeName, Person};
 use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::record::Record as _;
 use pitlane_model::report::{LINES_MAX, TimelineEntry};
+use pitlane_model::rounds::own_check::CheckProgress;
 use pitlane_model::rounds::{
     HelperJob, Round, RoundEnd, RoundEnding, RoundEvent, RoundNodeState, RoundWaitReason, WorkCall,
 };
@@ -66,7 +67,11 @@ impl<'a> RoundContext<'a> {
             return;
         }
         self.round.wait.clone_from(&wait);
-        if let Some(wait) = wait.filter(|wait| !matches!(wait, Wait::RoundHalted { .. })) {
+        // A halt has its own entry, and so has the result of a check.
+        let has_own_entry = |wait: &Wait| {
+            matches!(wait, Wait::RoundHalted { .. }) || wait.own_check_progress() == Some(&CheckProgress::Running)
+        };
+        if let Some(wait) = wait.filter(|wait| !has_own_entry(wait)) {
             self.record_event(JournalEvent::RoundWaits { round: self.round_name(), wait });
         }
     }
@@ -164,6 +169,7 @@ impl<'a> RoundContext<'a> {
         }
         decision.work_calls.append(&mut self.calls);
         let is_refreshing = self.round.wait == Some(self.waiting_for(RoundWaitReason::PackageLists));
-        !self.round.status.has_ended() && (self.round.wait.is_none() || is_refreshing)
+        !self.round.status.has_ended()
+            && (self.round.wait.is_none() || is_refreshing || self.round.is_waiting_for_check())
     }
 }

@@ -5,7 +5,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use crate::ids::{Person, PlanHash};
+use crate::ids::{NodeName, Person, PlanHash};
+use crate::text::words::format_reason_as_suffix;
 use crate::time::{Time, format_timestamp};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -32,6 +33,17 @@ pub enum RoundEvent {
     },
     StillUnapproved {
         begins: Time,
+    },
+    CheckPassed {
+        check: String,
+        node: NodeName,
+    },
+    /// An operator has skipped the check on a node whose work is over.
+    CheckWaived {
+        check: String,
+        node: NodeName,
+        by: Person,
+        reason: String,
     },
     DateMissed {
         begins: Time,
@@ -64,6 +76,14 @@ impl fmt::Display for RoundEvent {
                 write!(f, "loses its approval, because schedule {schedule} has changed")
             }
             Self::StillUnapproved { begins } => write!(f, "is due at {} and not approved", format_timestamp(*begins)),
+            Self::CheckPassed { check, node } => write!(f, "has run the check {check} on {node}: passed"),
+            Self::CheckWaived { check, node, by, reason } => {
+                write!(
+                    f,
+                    "goes on without the check {check} on {node}, as {by} asks{}",
+                    format_reason_as_suffix(reason)
+                )
+            }
             Self::DateMissed { begins, why } => write!(f, "has missed its date, {}: {why}", format_timestamp(*begins)),
         }
     }

@@ -62,6 +62,9 @@ pub struct RoundFile {
     /// The name of your own check, a script on every node. It must pass before a node leaves and before the next one does.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub check: Option<String>,
+    /// How long a check that does not pass is repeated before the rolling update halts. Default: 1h.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub check_within: Option<Period>,
     /// In a fleet: begin only when another cluster has run the same packages for some time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<FleetPrecedent>,
@@ -159,12 +162,17 @@ impl RoundFile {
             refresh: false,
             in_place: false,
             check: None,
+            check_within: None,
             after: None,
         }
     }
 
     pub fn reboot_mode(&self) -> RebootMode {
         self.reboot.unwrap_or(if self.work == RoundWork::Reboot { RebootMode::Always } else { RebootMode::IfNeeded })
+    }
+
+    pub fn check_time_limit(&self) -> Period {
+        self.check_within.unwrap_or(Period::hours(1))
     }
 
     pub fn includes_node(&self, node: &NodeName) -> bool {
@@ -196,6 +204,12 @@ impl RoundFile {
             (!is_valid_name(&self.round, NAME_MAX), "round", NAME),
             (self.script.as_ref().is_some_and(|name| !is_valid_name(name, NAME_MAX)), "script", NAME),
             (self.check.as_ref().is_some_and(|name| !is_valid_name(name, NAME_MAX)), "check", NAME),
+            (self.check_within.is_some() && self.check.is_none(), "check_within", "which check? add check: NAME"),
+            (
+                !(Period::mins(5)..=Period::hours(7 * 24)).contains(&self.check_time_limit()),
+                "check_within",
+                "one run of a check may take 5 minutes; write a time from 5m to 7d",
+            ),
             (self.refresh && !upgrades, "refresh", ONLY_UPGRADES),
             (self.in_place && !upgrades, "in_place", ONLY_UPGRADES),
             (self.after.is_some() && !upgrades, "after", ONLY_UPGRADES),

@@ -7,6 +7,7 @@ mod event;
 mod file;
 mod forecast;
 mod order;
+pub mod own_check;
 mod plan;
 mod plan_state;
 mod report;
@@ -92,6 +93,8 @@ pub struct RoundNode {
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub uptimes_when_done: BTreeMap<NodeName, u64>,
     pub result: WorkResult,
+    #[serde(default, skip_serializing_if = "own_check::NodeCheck::is_unused")]
+    pub check: own_check::NodeCheck,
     /// `None` until the node is drained.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub guest_outcome: Option<GuestOutcome>,

@@ -23,6 +23,9 @@ pub struct RoundPlan {
     pub removals: BTreeSet<String>,
     /// The SHA-256 of the script.
     pub script: Option<String>,
+    /// The SHA-256 of the operator's own check.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub check: Option<String>,
     pub downtime: PlannedDowntime,
     /// The versions of Proxmox and Ceph that were running at planning time, such as `Ceph 19.2.2`.
     pub versions: BTreeSet<String>,
@@ -98,6 +101,7 @@ impl RoundPlan {
         let what = (file, &self.packages, &self.removals, &self.script, &self.downtime);
         let mut bytes = serde_json::to_vec(&what).expect("names and numbers always serialise");
         bytes.extend(self.filesystems.0.keys().flat_map(|name| format!("\ncephfs {name}").into_bytes()));
+        bytes.extend(self.check.iter().flat_map(|hash| format!("\ncheck {hash}").into_bytes()));
         PlanHash(hex::encode(Sha256::digest(bytes)))
     }
 

@@ -287,6 +287,7 @@ fn write_plan(f: &mut fmt::Formatter<'_>, plan: &RoundPlan) -> fmt::Result {
     if !plan.removals.is_empty() {
         writeln!(f, "Removed: {}.", join_into_one_line(&format_list(&plan.removals)))?;
     }
+    plan.check.iter().try_for_each(|hash| writeln!(f, "The check has the SHA-256 {}.", join_into_one_line(hash)))?;
     plan.script.iter().try_for_each(|hash| writeln!(f, "The script has the SHA-256 {}.", join_into_one_line(hash)))?;
     writeln!(f, "{}.", capitalize_first(&plan.downtime.describe_downtime()))?;
     plan.warnings.iter().try_for_each(|text| writeln!(f, "Warning: {}.", join_into_one_line(text)))?;

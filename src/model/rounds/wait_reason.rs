@@ -4,6 +4,8 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::own_check::CheckProgress;
+use crate::ids::NodeName;
 use crate::time::{Time, format_timestamp};
 use crate::wait::ResolvedBy;
 
@@ -14,6 +16,11 @@ pub enum RoundWaitReason {
     /// The plan of a round with a date was refused. It is made again until that date is missed.
     PlanRefused {
         why: String,
+    },
+    OwnCheck {
+        check: String,
+        node: NodeName,
+        progress: CheckProgress,
     },
     Date {
         begins: Time,
@@ -30,6 +37,7 @@ impl RoundWaitReason {
         match self {
             Self::PackageLists => "package-lists".to_owned(),
             Self::PlanRefused { .. } => "plan-refused".to_owned(),
+            Self::OwnCheck { node, progress, .. } => format!("own-check/{node}/{}", progress.name()),
             Self::Date { begins } => format!("date/{begins}"),
             Self::OtherRound { name } => format!("other-round/{name}"),
         }
@@ -38,6 +46,7 @@ impl RoundWaitReason {
     pub(crate) fn resolved_by(&self) -> ResolvedBy {
         match self {
             Self::PackageLists | Self::Date { .. } | Self::OtherRound { .. } => ResolvedBy::Itself,
+            Self::OwnCheck { .. } => ResolvedBy::Itself,
             Self::PlanRefused { .. } => ResolvedBy::Operator,
         }
     }
@@ -46,6 +55,7 @@ impl RoundWaitReason {
     pub(crate) fn remedy(&self, round: &str) -> Option<String> {
         match self {
             Self::PackageLists | Self::Date { .. } | Self::OtherRound { .. } => None,
+            Self::OwnCheck { .. } => None,
             Self::PlanRefused { .. } => {
                 Some(format!("fix that; pitlane plans again every hour, or at once after pitlane round replan {round}"))
             }
@@ -58,6 +68,7 @@ impl fmt::Display for RoundWaitReason {
         match self {
             Self::PackageLists => f.write_str("the nodes refresh their package lists"),
             Self::PlanRefused { why } => write!(f, "its plan is refused: {why}"),
+            Self::OwnCheck { check, node, progress } => progress.write_message(f, check, node),
             Self::Date { begins } => write!(f, "its date is {}", format_timestamp(*begins)),
             Self::OtherRound { name } => write!(f, "rolling update {name} is not over"),
         }

@@ -30,6 +30,8 @@ pub use self::remedy_parts::retry_command_with_case_placeholder;
 pub(crate) use self::resolved_by::ResolvedBy;
 pub use self::source::ReadingSource;
 use crate::ids::NodeName;
+use crate::rounds::RoundWaitReason;
+use crate::rounds::own_check::CheckProgress;
 use crate::seen::{PortError, UnseenReason};
 
 impl Wait {
@@ -74,6 +76,7 @@ impl Wait {
                 | Unconfirmed { .. }
                 | ObserveOnly
                 | HandsOffPending
+                | RoundWaiting { reason: RoundWaitReason::OwnCheck { .. }, .. }
                 | CannotSee { why: UnseenReason::Unknown(PortError::NotYet(_)), .. }
         )
     }
@@ -93,6 +96,7 @@ impl Wait {
     pub fn needs_detailed_read(&self) -> bool {
         match self {
             Self::CannotSee { why, .. } => *why == UnseenReason::NotAsked,
+            Self::RoundWaiting { .. } => self.own_check_progress() == Some(&CheckProgress::Due),
             Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } => {
                 reasons.iter().any(Self::needs_detailed_read)
             }

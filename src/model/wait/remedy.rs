@@ -357,8 +357,8 @@ impl Wait {
             }
             Self::StorageGoesOffline { .. } => "do the work at a time when nothing needs that storage".to_owned(),
             Self::StorageCopiesUnknown { .. } => {
-                "check it with its own tools before each node leaves, and give a rolling update a soak long enough \
-                 for it to resync; if no node holds its data, list it in recovery.served_outside"
+                "check it with its own tools before the node leaves; a rolling update does that with a check of your \
+                 own (docs/how-to/own-check.md); if no node holds its data, list it in recovery.served_outside"
                     .to_owned()
             }
             Self::StorageServersHidden => "give the token Datastore.Audit on /storage".to_owned(),

@@ -9,7 +9,7 @@ pub enum DocBlockKind {
     Commands,
     /// Labelled `text`: the expected output of the preceding commands. `…` matches any text.
     Output,
-    /// Labelled `yaml`, `conf`, `csv` or `json`. If the first line is a comment with a path, the rest is appended to that file.
+    /// Labelled `yaml`, `conf`, `csv`, `json` or `bash`. If the first line is a comment with a path, the rest is appended to that file.
     File,
 }
 
@@ -41,9 +41,9 @@ pub fn read_doc_blocks(place: &str) -> Vec<DocBlock> {
                 let kind = match label {
                     "sh" => DocBlockKind::Commands,
                     "text" => DocBlockKind::Output,
-                    "yaml" | "conf" | "csv" | "json" => DocBlockKind::File,
+                    "yaml" | "conf" | "csv" | "json" | "bash" => DocBlockKind::File,
                     _ => panic!(
-                        "{location}: a block of commands begins with ```sh, of their output with ```text, of a file with ```yaml, ```conf, ```csv or ```json"
+                        "{location}: a block of commands begins with ```sh, of their output with ```text, of a file with ```yaml, ```conf, ```csv, ```json or ```bash"
                     ),
                 };
                 blocks.push((heading, DocBlock { location, kind, text: String::new() }));
