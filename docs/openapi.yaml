@@ -124,6 +124,35 @@ paths:
       responses:
         "200": {description: The ledger, content: {application/json: {schema: {$ref: "#/components/schemas/CustomerLedger"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/rounds/{round}/customers:
+    get:
+      summary: The customers who are notified about the rolling update, and their answers
+      parameters: [{name: round, in: path, required: true, description: Its name or its id, schema: {type: string}}]
+      responses:
+        "200": {description: The ledger, content: {application/json: {schema: {$ref: "#/components/schemas/CustomerLedger"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/rounds/{round}/customers/{customer}/preview:
+    get:
+      summary: The customer's newest email about the rolling update, or the draft of the first
+      parameters: [{name: round, in: path, required: true, description: Its name or its id, schema: {type: string}}, {$ref: "#/components/parameters/customer"}]
+      responses:
+        "200": {description: The email; its answer link is inactive, content: {application/json: {schema: {$ref: "#/components/schemas/Preview"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/rounds/{round}/customers/{customer}/test:
+    post:
+      summary: Send that email to the test recipient
+      parameters: [{name: round, in: path, required: true, description: Its name or its id, schema: {type: string}}, {$ref: "#/components/parameters/customer"}]
+      responses:
+        "200": {description: Where it went, content: {application/json: {schema: {$ref: "#/components/schemas/Route"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/rounds/{round}/customers/{customer}/answer:
+    post:
+      summary: Record the customer's answer, or that the email bounced
+      parameters: [{name: round, in: path, required: true, description: Its name or its id, schema: {type: string}}, {$ref: "#/components/parameters/customer"}]
+      requestBody: {required: true, content: {application/json: {schema: {$ref: "#/components/schemas/RecordedAnswer"}}}}
+      responses:
+        "200": {description: The ledger, content: {application/json: {schema: {$ref: "#/components/schemas/CustomerLedger"}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/customers/{customer}:
     get:
       summary: Everything that pitlane has of one customer
@@ -772,7 +801,8 @@ components:
       type: object
       required: [case, customers, undisturbed, unowned]
       properties:
-        case: {type: integer}
+        case: {type: integer, description: "The case's number, or the one that a rolling update has reserved for its announcement"}
+        round: {type: string, description: The rolling update that the emails are about}
         undisturbed: {type: integer, description: Customers who need no email; counted until the work begins}
         unowned: {type: array, items: {type: integer}, description: Interrupted guests without a known owner}
         unseen: {type: [string, "null"], description: Why the list of customers cannot be read}

@@ -81,3 +81,11 @@ letter.data.disk_lost: "Die Festplatte {disk} ({size}) fehlt, mit allen Daten da
 letter.data.others_whole: Die übrigen Festplatten sind nicht betroffen.
 letter.data.settings: "Die Einstellungen sind die der Sicherung; spätere Änderungen daran fehlen."
 letter.data.unknown: Neuere Daten können fehlen.
+
+# Ein rollierendes Update: eine Ankündigung für alle Maschinen
+letter.rolling.announced: Wir planen ein Software-Update der Maschinen, auf denen Ihre Server laufen, eine nach der anderen.
+letter.rolling.reminder: Wir aktualisieren bald die Maschinen, auf denen Ihre Server laufen, eine nach der anderen.
+letter.rolling.begun: Wir haben begonnen, unsere Maschinen nacheinander zu aktualisieren. Wir schreiben Ihnen, wenn das Update beendet ist.
+letter.rolling.restart: "Startet während des Updates seiner Maschine zweimal neu, jeweils etwa {duration}"
+letter.rolling.off: Während des Updates seiner Maschine ausgeschaltet
+letter.rolling.expected: "{effect} (voraussichtlich: {when})"

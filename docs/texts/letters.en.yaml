@@ -81,3 +81,11 @@ letter.data.disk_lost: "Its disk {disk} ({size}) is missing, with all data on it
 letter.data.others_whole: Its other disks are not affected.
 letter.data.settings: "Its settings are those of the backup; later changes to them are undone."
 letter.data.unknown: Recent data may be missing.
+
+# A rolling update: one announcement for all hosts
+letter.rolling.announced: We are planning a software update of the hosts that run your servers, one host at a time.
+letter.rolling.reminder: We will soon update the hosts that run your servers, one host at a time.
+letter.rolling.begun: We have begun to update our hosts, one at a time. We will write to you when the update is over.
+letter.rolling.restart: "Restarts twice while its host is updated, for about {duration} each"
+letter.rolling.off: Off while its host is updated
+letter.rolling.expected: "{effect} (expected: {when})"

@@ -81,3 +81,11 @@ letter.data.disk_lost: "Son disque {disk} ({size}) manque, avec toutes ses donn�
 letter.data.others_whole: Ses autres disques ne sont pas touchés.
 letter.data.settings: "Ses paramètres sont ceux de la sauvegarde ; les modifications ultérieures sont annulées."
 letter.data.unknown: Des données récentes peuvent manquer.
+
+# Une mise à jour progressive : une seule annonce pour toutes les machines
+letter.rolling.announced: Nous prévoyons une mise à jour logicielle des machines qui hébergent vos serveurs, l’une après l’autre.
+letter.rolling.reminder: Nous mettrons bientôt à jour les machines qui hébergent vos serveurs, l’une après l’autre.
+letter.rolling.begun: Nous avons commencé à mettre à jour nos machines, l’une après l’autre. Nous vous écrirons lorsque la mise à jour sera terminée.
+letter.rolling.restart: "Redémarre deux fois pendant la mise à jour de sa machine, environ {duration} chaque fois"
+letter.rolling.off: Arrêté pendant la mise à jour de sa machine
+letter.rolling.expected: "{effect} (prévision : {when})"

@@ -123,3 +123,12 @@ status.say.no-news: Wir arbeiten weiter daran. Es gibt noch nichts Neues.
 status.say.watching: Es funktioniert wieder. Wir beobachten es genau.
 status.say.resolved: Die Störung ist behoben. Wir bitten um Entschuldigung.
 status.say.post-mortem: Wir haben untersucht, was geschehen ist.
+
+# Rollierende Updates: eine Wartung für alle Maschinen
+status.rolling.title: Software-Update unserer Maschinen
+status.rolling.step: Update läuft
+status.rolling.announced: Wir planen ein Update unserer Maschinen, eine nach der anderen.
+status.rolling.working: Wir aktualisieren unsere Maschinen, eine nach der anderen.
+status.rolling.checking: Das Update pausiert. Die übrigen Maschinen folgen später.
+status.rolling.off: Einige Server sind aus, während ihre Maschine aktualisiert wird.
+status.rolling.none_planned: Nach diesem Update sind keine weiteren Arbeiten geplant.

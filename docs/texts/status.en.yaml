@@ -123,3 +123,12 @@ status.say.no-news: We are still working on it. There is nothing new yet.
 status.say.watching: It works again. We are watching it closely.
 status.say.resolved: The problem is solved. We are sorry for the trouble.
 status.say.post-mortem: We have looked into what happened.
+
+# Rolling updates: one maintenance for all machines
+status.rolling.title: Software update of our machines
+status.rolling.step: Updating
+status.rolling.announced: We plan to update our machines, one at a time.
+status.rolling.working: We are updating our machines, one at a time.
+status.rolling.checking: The update is paused. The remaining machines follow later.
+status.rolling.off: Some servers are off while their machine is updated.
+status.rolling.none_planned: No further work is planned after this update.

@@ -123,3 +123,12 @@ status.say.no-news: Nous y travaillons toujours. Il n’y a rien de nouveau pour
 status.say.watching: Le service est rétabli. Nous le surveillons de près.
 status.say.resolved: Le problème est résolu. Nous vous prions de nous excuser.
 status.say.post-mortem: Nous avons analysé ce qui s’est passé.
+
+# Mises à jour progressives : une seule maintenance pour toutes les machines
+status.rolling.title: Mise à jour logicielle de nos machines
+status.rolling.step: Mise à jour en cours
+status.rolling.announced: Nous prévoyons de mettre à jour nos machines, l’une après l’autre.
+status.rolling.working: Nous mettons à jour nos machines, l’une après l’autre.
+status.rolling.checking: La mise à jour est en pause. Les machines restantes suivront plus tard.
+status.rolling.off: Certains serveurs sont arrêtés pendant la mise à jour de leur machine.
+status.rolling.none_planned: Aucune autre intervention n’est prévue après cette mise à jour.

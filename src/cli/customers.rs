@@ -1,4 +1,4 @@
-//! `pitlane customers`: a case's letters and answers, previews of letters before they are sent, and a customer's stored
+//! `pitlane customers`: the letters and answers of a case or round, previews of letters before they are sent, and a customer's stored
 //! data.
 
 use clap::Subcommand;
@@ -12,48 +12,48 @@ use pitlane_model::text::words::{format_count, format_list};
 use pitlane_ports::random_hex;
 use serde_json::json;
 
-use super::case_ref::CaseRef;
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
+use super::work_ref::WorkRef;
 use super::{Printer, screen};
 
 #[derive(Clone, Debug, Subcommand)]
 pub enum CustomersCommand {
-    /// Show who is notified of a case, what was delivered, and who answered.
+    /// Show who is notified of a case or a rolling update, what was delivered, and who answered.
     Ledger {
-        /// The case's number, or its node's name.
-        #[arg(value_name = "CASE|NODE")]
-        case: CaseRef,
+        /// The case's number, its node's name, or the name of a rolling update.
+        #[arg(value_name = "CASE|NODE|NAME")]
+        case: WorkRef,
     },
     /// List the customers to call, with their telephone numbers.
     Calls {
-        /// The case's number, or its node's name.
-        #[arg(value_name = "CASE|NODE")]
-        case: CaseRef,
+        /// The case's number, its node's name, or the name of a rolling update.
+        #[arg(value_name = "CASE|NODE|NAME")]
+        case: WorkRef,
     },
     /// Show the newest email to one customer, or to each.
     ///
     /// Before the plan is approved, it shows the email as it would be sent.
     Preview {
-        /// The case's number, or its node's name.
-        #[arg(value_name = "CASE|NODE")]
-        case: CaseRef,
+        /// The case's number, its node's name, or the name of a rolling update.
+        #[arg(value_name = "CASE|NODE|NAME")]
+        case: WorkRef,
         /// The customer's ID in the customer list.
         customer: Option<CustomerId>,
     },
     /// Send one customer's email to the test recipient.
     Test {
-        /// The case's number, or its node's name.
-        #[arg(value_name = "CASE|NODE")]
-        case: CaseRef,
+        /// The case's number, its node's name, or the name of a rolling update.
+        #[arg(value_name = "CASE|NODE|NAME")]
+        case: WorkRef,
         /// The customer's ID in the customer list.
         customer: CustomerId,
     },
     /// Record what a customer said, or that their email bounced.
     Answer {
-        /// The case's number, or its node's name.
-        #[arg(value_name = "CASE|NODE")]
-        case: CaseRef,
+        /// The case's number, its node's name, or the name of a rolling update.
+        #[arg(value_name = "CASE|NODE|NAME")]
+        case: WorkRef,
         /// The customer's ID in the customer list.
         customer: CustomerId,
         /// They have read it (the ledger then says "answered"), ask for a later date ("objected"), want a call ("wants
@@ -85,9 +85,7 @@ pub(crate) async fn run_customers_command(
     command: &CustomersCommand,
     printer: Printer,
 ) -> CliResult {
-    let of = async |case: &CaseRef| {
-        Ok::<_, CliError>(format!("/api/v1/cases/{}/customers", case.resolve_latest_case(client).await?))
-    };
+    let of = async |case: &WorkRef| case.resolve_ledger_path(client).await;
     let key = random_hex::<16>();
     match command {
         CustomersCommand::Ledger { case } => {
@@ -99,7 +97,7 @@ pub(crate) async fn run_customers_command(
             let mut ledger: CustomerLedger = client.get_json(&of(case).await?).await?;
             ledger.customers.retain(|line| line.to_call);
             printer.print_result(&ledger.customers, || render_customer_table(&ledger.customers));
-            let (n, case) = (format_count(ledger.customers.len(), "customer"), ledger.case);
+            let (n, case) = (format_count(ledger.customers.len(), "customer"), ledger.command_argument());
             printer.print_hint(&format!(
                 "To call: {n}. Write down what they say: pitlane customers answer {case} ID read|later|call"
             ));
@@ -120,7 +118,7 @@ pub(crate) async fn run_customers_command(
                 let summary = render_ledger_summary(&ledger);
                 format!(
                     "The answer of {customer} is noted.\n{summary}All answers: pitlane customers ledger {}\n",
-                    ledger.case
+                    ledger.command_argument()
                 )
             });
         }
@@ -164,8 +162,11 @@ async fn print_letter_previews(
 
 fn render_ledger_summary(ledger: &CustomerLedger) -> String {
     let has_calls = ledger.customers.iter().any(|line| line.to_call);
-    let next =
-        if has_calls { format!("Whom to call: pitlane customers calls {}\n", ledger.case) } else { String::new() };
+    let next = if has_calls {
+        format!("Whom to call: pitlane customers calls {}\n", ledger.command_argument())
+    } else {
+        String::new()
+    };
     screen::fit_to_terminal(&format!("{}\n{next}", ledger.summary_sentences().join("\n")))
 }
 

@@ -57,6 +57,7 @@ mod tokens;
 mod update_schedules;
 mod verdict;
 mod webhook_alerts;
+mod work_ref;
 mod wrapping;
 
 use std::io::Write as _;

@@ -19,6 +19,7 @@ use super::exit::{CliError, CliExit, CliResult};
 use super::follow::{WaitDeadline, WaitGoal, follow_case};
 use super::status_page::{DRY_RUN_END, NEWS_PATH};
 use super::time_arg::TimeArg;
+use super::work_ref::WorkRef;
 use super::{DrainArgs, Printer, node_state, outcome, request};
 
 #[derive(Clone, Debug, Default, Args)]
@@ -34,9 +35,9 @@ pub struct DateArgs {
 
 #[derive(Clone, Debug, Args)]
 pub struct ProceedArgs {
-    /// The case's number, or its node's name.
-    #[arg(value_name = "CASE|NODE")]
-    pub case: CaseRef,
+    /// The case's number, its node's name, or the name of a rolling update.
+    #[arg(value_name = "CASE|NODE|NAME")]
+    pub case: WorkRef,
     /// Why; it is recorded in the journal.
     #[arg(long)]
     pub reason: String,
@@ -153,7 +154,8 @@ fn describe_email_state(mode: AutomationMode, awaits_approval: bool) -> &'static
 
 pub(crate) async fn request_proceed(client: &ServiceClient, args: &ProceedArgs, printer: Printer) -> CliResult {
     let what = |case| RequestKind::Proceed { case, reason: args.reason.clone(), emergency: args.emergency };
-    request::submit_request_for_open_case(client, &args.case, what, None, printer).await
+    let case = CaseRef::Case(args.case.resolve_open_number(client).await?);
+    request::submit_request_for_open_case(client, &case, what, None, printer).await
 }
 
 #[cfg(test)]

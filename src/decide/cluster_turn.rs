@@ -134,6 +134,13 @@ impl<'a> ClusterTurn<'a> {
         }
     }
 
+    /// Tells customers and the status page about each round.
+    pub(crate) fn announce_rounds(&mut self) {
+        for round in self.rounds.all_mut() {
+            rounds::announce_round(round, &self.cases, &mut self.next_case, &mut self.decision);
+        }
+    }
+
     /// Collects what is to be stored, sent, done and shown, and chooses the time until the next turn.
     pub(crate) fn into_decision(self) -> TurnDecision {
         let Self { view, cases, mut rounds, outages, mut decision, .. } = self;

@@ -71,6 +71,7 @@ pub fn plan_reads(state: &StoredState) -> ReadPlan {
     let mut reads = read_plan::plan_reads(state);
     effects::plan_guest_reads(state, &mut reads);
     rounds::plan_round_reads(state, &mut reads);
+    rounds::plan_owner_reads(state, &mut reads);
     recovery::plan_outage_reads(state, &mut reads);
     recovery::plan_test_reads(state, &mut reads);
     reads
@@ -85,6 +86,7 @@ pub fn decide(state: &StoredState, observed: &Observed, rules: &Rules) -> TurnDe
     turn.advance_outages();
     turn.advance_rounds();
     turn.advance_cases();
+    turn.announce_rounds();
     turn.into_decision()
 }
 

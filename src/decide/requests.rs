@@ -62,6 +62,12 @@ pub(super) fn apply_request<'a>(
         RequestKind::Round(kind) => {
             rounds::apply_round_request(kind, &request.by, round_set, contexts, view).map(|()| None)
         }
+        RequestKind::Proceed { case, reason, emergency }
+            if let Some(round) =
+                round_set.all_mut().find(|round| rounds::is_request_to_proceed_for_round(round, *case, *emergency)) =>
+        {
+            rounds::waive_missing_answers(round, &request.by, reason, *emergency).map(|()| None)
+        }
         RequestKind::Recovery(kind) => {
             recovery::apply_recovery_request(kind, &request.by, outages, contexts, next_case_id, decision)
         }

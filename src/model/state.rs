@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::case::Case;
 use super::case::time_box::TimeBox;
-use super::customers::{AnswerHistory, CustomerLetter, CustomerOutlook};
+use super::customers::{AnswerHistory, CustomerLetter, CustomerOutlook, RoundOwnerHints};
 use super::fault::{Fault, FaultKey, UnmappedAlert};
 use super::ids::{CaseId, GuestId, NodeName, Person, RequestId};
 use super::journal::JournalEntry;
@@ -14,7 +14,7 @@ use super::notice::{ChannelName, FailingChannel, Notice, NoticeId};
 use super::patches::ClusterPatchState;
 use super::plan::Plan;
 use super::rates::MigrationRates;
-use super::record::RecordWrite;
+use super::record::{Record as _, RecordWrite};
 use super::recovery::{
     AutomaticRecoveryStage, CardCounts, Outage, PowerCall, RestoreCall, RestoreTest, RestoreTestLedger, VendorCase,
     VendorEntry,
@@ -57,14 +57,16 @@ pub struct StoredState {
     /// The migration speeds of this cluster.
     #[serde(default)]
     pub rates: MigrationRates,
-    /// The public maintenances of the open cases.
+    /// The public maintenances of the open cases and unfinished rounds.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub maintenances: Vec<PublicMaintenance>,
-    /// The letters of the open cases. Like all customer data, they are left out when the API shows a turn.
+    /// Their letters. Like all customer data, they are left out when the API shows a turn.
     #[serde(skip)]
     pub letters: Vec<CustomerLetter>,
     #[serde(skip)]
     pub answers: Vec<AnswerHistory>,
+    #[serde(skip)]
+    pub owner_hints: Vec<RoundOwnerHints>,
     /// The round that is running.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub round: Option<Round>,
@@ -93,6 +95,11 @@ impl StoredState {
     /// The running round, and then the upcoming ones.
     pub fn unfinished_rounds(&self) -> impl Iterator<Item = &Round> {
         self.round.iter().chain(&self.upcoming_rounds)
+    }
+
+    pub fn owner_hints_of(&self, round: &Round) -> Option<&RoundOwnerHints> {
+        let key = round.key();
+        self.owner_hints.iter().find(|hints| hints.round == key)
     }
 
     pub fn vendor_entry(&self, case: CaseId) -> Option<&VendorEntry> {
@@ -232,7 +239,7 @@ pub struct DisplayState {
     /// The state of each check, for the cases in `Proving`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub proofs: BTreeMap<CaseId, Vec<ProofCheckStatus>>,
-    /// The affected customers of each case that has not begun.
+    /// The affected customers of each case that has not begun, and of each round by its announcement's number.
     #[serde(skip)]
     pub outlooks: BTreeMap<CaseId, CustomerOutlook>,
 }

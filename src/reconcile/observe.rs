@@ -219,10 +219,9 @@ async fn observe_if_one_member_online(ports: &Ports, read_plan: &ReadPlan) -> Op
 }
 
 async fn read_customers(ports: &Ports, state: &StoredState) -> Seen<Arc<CustomerList>> {
-    let plans_a_round =
-        state.unfinished_rounds().any(|round| round.latest_plan().is_none() || round.preparation.pass.is_some());
+    let has_round = state.unfinished_rounds().next().is_some();
     let has_outage = state.outages.iter().any(|outage| outage.over_at.is_none());
-    let needed = !state.cases.is_empty() || !state.requests.is_empty() || plans_a_round || has_outage;
+    let needed = !state.cases.is_empty() || !state.requests.is_empty() || has_round || has_outage;
     let Some(mailing) = ports.mailing.as_ref().filter(|_| needed) else { return Seen::NotAsked };
     match tokio::time::timeout(SOURCE_TIMEOUT, mailing.customers.load_customers()).await {
         Ok(list) => list.map_or_else(Seen::from, |list| Seen::known(list, ports.clock.now())),

@@ -5,6 +5,8 @@
 //! - `guest 101 tag customer-acme`; also `notes TEXT` and `pool NAME`.
 //! - `at 1h customers acme answers read`; also `channel mail down`, `list down`, `ledger`, `public` and `acme reads`.
 //! - `at 1h customers list loses acme`, and `list gains acme owns 101`.
+//! - `at 1h customers maintenances` lists the status page's maintenances. The other events concern the newest round's
+//!   announcement, or else case 1; `customers of 3 public` names another number.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -218,11 +220,16 @@ impl CustomerChannel for MockCustomerChannel {
 }
 
 impl StoryRunner {
-    /// Plays an event that begins with `customers`. Such events always refer to case 1.
+    /// Plays an event that begins with `customers`.
     pub async fn play_customer_event(&mut self, words: &[&str]) -> Result<(), String> {
+        let (number, words) = match words {
+            ["of", number, rest @ ..] => (CaseId(parse_number(number)?), rest),
+            _ => (self.newest_round().await?.and_then(|round| round.announcement_number()).unwrap_or(CASE), words),
+        };
+        let own = || RecordFilter::OfCase(number);
         let (letters, answers): (Vec<CustomerLetter>, Vec<AnswerHistory>) =
-            (self.read_case_records().await?, self.read_case_records().await?);
-        let correspondences = Correspondence::group_by_customer(CASE, &letters, &answers);
+            (self.read_stored_records(own()).await?, self.read_stored_records(own()).await?);
+        let correspondences = Correspondence::group_by_customer(number, &letters, &answers);
         let mut lines = Vec::new();
         match words {
             [.., name, "down"] => drop(self.customers.lock_mailboxes().down.insert((*name).to_owned())),
@@ -243,7 +250,7 @@ impl StoryRunner {
                 let customer: CustomerId = id.parse()?;
                 let correspondence = correspondences.get(&customer).ok_or("they have no letter")?;
                 let mut all =
-                    AnswerHistory { customer: customer.clone(), case: CASE, all: correspondence.answers.to_vec() };
+                    AnswerHistory { customer: customer.clone(), case: number, all: correspondence.answers.to_vec() };
                 all.add_answer(CustomerAnswer::for_letter(correspondence.newest, parse_word(choice)?, "", self.now()));
                 self.store.write_records(vec![all.to_write()]).await.map_err(|why| why.to_string())?;
                 lines.push(format!("{id} answers: {choice}"));
@@ -262,11 +269,11 @@ impl StoryRunner {
                     .borrow()
                     .display
                     .outlooks
-                    .get(&CASE)
+                    .get(&number)
                     .cloned()
                     .unwrap_or_default();
                 let ledger = CustomerLedger::from_correspondence(
-                    CASE,
+                    number,
                     correspondences.into_values(),
                     &[],
                     &outlook,
@@ -278,10 +285,15 @@ impl StoryRunner {
                     to_call.map(|line| format!("call {}: {}; {}", line.name, line.standing, line.describe_effect())),
                 );
             }
+            ["maintenances"] => {
+                let all: Vec<PublicMaintenance> = self.read_stored_records(RecordFilter::All).await?;
+                let numbers: Vec<u64> = all.iter().map(|maintenance| maintenance.case.0).collect();
+                lines.push(format!("maintenances on the status page: {numbers:?}"));
+            }
             ["public"] => {
-                let all: Vec<PublicMaintenance> = self.read_case_records().await?;
+                let all: Vec<PublicMaintenance> = self.read_stored_records(own()).await?;
                 lines.push("public:".to_owned());
-                for MaintenanceUpdate { at, change, stage, begins, ends, eta, harm, emergency } in
+                for MaintenanceUpdate { at, change, stage, begins, ends, eta, harm, emergency, .. } in
                     all.iter().flat_map(PublicMaintenance::updates)
                 {
                     let [at, begins, ends] = [at, begins, ends].map(|at| at.strftime("%a %H:%M"));
@@ -298,7 +310,11 @@ impl StoryRunner {
     }
 
     pub async fn read_case_records<R: Record>(&self) -> Result<Vec<R>, String> {
+        self.read_stored_records(RecordFilter::OfCase(CASE)).await
+    }
+
+    async fn read_stored_records<R: Record>(&self, filter: RecordFilter) -> Result<Vec<R>, String> {
         let records: &dyn RecordPort = &*self.store.inner;
-        records.read_records(RecordFilter::OfCase(CASE)).await.map_err(|why| why.to_string())
+        records.read_records(filter).await.map_err(|why| why.to_string())
     }
 }

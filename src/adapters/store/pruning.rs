@@ -99,6 +99,7 @@ pub(crate) fn prune_expired(
     deletions.extend(notices::notice_pruning_queries(&horizon, ROWS_PER_PASS));
     if update_jump_guard_returning_may_delete(&mut meta, now) {
         deletions.push(records::record_pruning_query(&timestamp_before(now, ARCHIVED_AGE_MAX.0)));
+        deletions.extend(records::round_announcement_pruning_queries(tx, ARCHIVED_AGE_MAX.0, now)?);
         let oldest_test = timestamp_before(now, PastRestoreTest::KEPT_FOR.0);
         deletions.push(records::deletion_up_to_key_query(PastRestoreTest::KIND, &oldest_test));
         more |= queue_history_deletions_returning_has_more(tx, &mut meta, retention_periods, now, &mut deletions)?;

@@ -1,8 +1,13 @@
 //! [Records](pitlane_model::record) of all kinds, in one table.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
+use pitlane_model::ids::CaseId;
 use pitlane_model::record::{Record, RecordFilter, RecordWrite};
+use pitlane_model::rounds::Round;
+use pitlane_model::status_page::maintenance::PublicMaintenance;
+use pitlane_model::time::{Time, age_at};
 
 use super::checksum::{RowChecksum, checksum_columns};
 use super::documents::from_json;
@@ -111,8 +116,13 @@ pub(super) fn deletion_up_to_key_query(kind: &str, last_key: &str) -> SqlQuery {
     query!("DELETE FROM records WHERE cluster = ?1 AND kind = ?2 AND key <= ?3", kind, last_key)
 }
 
-pub(crate) fn open_case_records_query() -> SqlQuery {
-    select!("AND case_id IN (SELECT id FROM cases WHERE cluster = ?1 AND closed_at IS NULL)")
+/// Selects the records of the open cases, and those stored under the numbers that unfinished rounds have reserved.
+pub(crate) fn open_work_records_query() -> SqlQuery {
+    select!(
+        "AND case_id IN (SELECT id FROM cases WHERE cluster = ?1 AND closed_at IS NULL
+            UNION ALL SELECT case_id FROM records WHERE cluster = ?1 AND kind = ?2 AND pending = 1)",
+        Round::KIND
+    )
 }
 
 pub(crate) fn records_of_kinds_query([first, second, third, fourth, fifth, sixth]: [&str; 6]) -> SqlQuery {
@@ -151,6 +161,25 @@ pub(crate) fn record_pruning_query(cutoff: &str) -> SqlQuery {
         "DELETE FROM records WHERE cluster = ?1 AND case_id IN (SELECT id FROM cases WHERE cluster = ?1 AND closed_at < ?2)",
         cutoff,
     )
+}
+
+/// The statements that delete the letters and the maintenance of rounds that ended longer ago than `kept_for`. The rounds
+/// themselves stay.
+pub(super) fn round_announcement_pruning_queries(
+    tx: &mut dyn SqlTransaction,
+    kept_for: Duration,
+    now: Time,
+) -> Result<Vec<SqlQuery>, StoreError> {
+    let rounds: Vec<Round> = parse_records(&tx.query_rows(select!(
+        "AND kind = ?2 AND pending = 0 AND case_id IN (SELECT case_id FROM records WHERE cluster = ?1 AND kind = ?3)",
+        Round::KIND,
+        PublicMaintenance::KIND
+    ))?)?;
+    let is_expired = |round: &&Round| round.status.round_end().is_some_and(|end| age_at(now, end.at) > kept_for);
+    let deletion = |number: CaseId| {
+        query!("DELETE FROM records WHERE cluster = ?1 AND case_id = ?2 AND kind <> ?3", number.0, Round::KIND)
+    };
+    Ok(rounds.iter().filter(is_expired).filter_map(Round::announcement_number).map(deletion).collect())
 }
 
 fn document_if_checksum_matches(row: &SqlRow) -> Result<&str, StoreError> {

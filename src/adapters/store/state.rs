@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::case::{self, Case, Phase};
+use pitlane_model::customers::RoundOwnerHints;
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::CaseId;
 use pitlane_model::impl_from_json;
@@ -36,6 +37,12 @@ pub(crate) fn save_decision(tx: &mut dyn SqlTransaction, decision: &TurnDecision
     journal::append_entries(tx, &mut meta, &decision.notes)?;
     notices::save_notices(tx, &decision.notices)?;
     records::save_records(tx, &decision.records)?;
+    // A round reserves a case number by storing a record under it.
+    if let Some(number) = decision.records.iter().filter_map(|record| record.case).max()
+        && number.0 >= meta.next_case_number()?
+    {
+        meta.set_next_case_number(number.0.saturating_add(1));
+    }
     requests::save_replies(tx, &decision.replies, now)?;
     if let Some(pause) = &decision.pause {
         meta.set(PAUSE_KEY, pause.as_ref().map(|pause| to_json("the pause", pause)).transpose()?);
@@ -63,7 +70,8 @@ pub(super) fn load_state(tx: &mut dyn SqlTransaction, now: Time) -> Result<(Stor
         steps::open_cases_steps_query(),
         notices::known_notice_ids_query(&horizon),
         notices::failing_deliveries_query(),
-        records::open_case_records_query(),
+        records::open_work_records_query(),
+        records::pending_records_query(RoundOwnerHints::KIND),
         records::pending_records_query(Round::KIND),
         records::records_of_kinds_query([
             Outage::KIND,
@@ -74,7 +82,8 @@ pub(super) fn load_state(tx: &mut dyn SqlTransaction, now: Time) -> Result<(Stor
             ScheduleLedger::KIND,
         ]),
     ])?;
-    let [meta, open, closed, earlier, unanswered, steps, known, failing, records, round, recovery] = &answers[..]
+    let [meta, open, closed, earlier, unanswered, steps, known, failing, records, hints, round, recovery] =
+        &answers[..]
     else {
         return Err(StoreError::ThreadEnded);
     };
@@ -96,6 +105,7 @@ pub(super) fn load_state(tx: &mut dyn SqlTransaction, now: Time) -> Result<(Stor
         maintenances: records::parse_records(records)?,
         letters: records::parse_records(records)?,
         answers: records::parse_records(records)?,
+        owner_hints: records::parse_records(hints)?,
         round: running_rounds.pop(),
         upcoming_rounds,
         schedules: records::parse_records(recovery)?.pop().unwrap_or_default(),

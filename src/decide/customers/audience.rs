@@ -2,15 +2,17 @@
 
 use std::collections::BTreeMap;
 
-use pitlane_model::case::Case;
 use pitlane_model::customers::{
-    Customer, CustomerId, CustomerList, CustomerRules, EffectRule, GuestEffect, GuestEffects, worst_harm,
+    Customer, CustomerId, CustomerList, CustomerRules, EffectRule, GuestEffect, GuestEffects, OwnerHint,
+    RoundOwnerHints, worst_harm,
 };
 use pitlane_model::ids::GuestId;
 use pitlane_model::plan::{Plan, PlanEffect, RestartPause};
 use pitlane_model::status_page::maintenance::GuestHarm;
+use pitlane_model::time::Period;
 use pitlane_model::wait::{ReadingSource, Wait};
 
+use super::work::AnnouncedWork;
 use crate::schedule::harm_of_fate;
 use crate::view::DecisionView;
 
@@ -27,33 +29,42 @@ pub(crate) struct GuestOwner<'a> {
 }
 
 impl<'a> AffectedCustomers<'a> {
-    /// Returns `None` if no customers are configured, and an error if the owners cannot be determined.
-    pub(crate) fn from_plan(plan: &Plan, case: &Case, view: &DecisionView<'a>) -> Option<Result<Self, Wait>> {
-        view.rules.customers.as_ref().map(|rules| Self::group_by_owner(plan, rules, case, view))
+    /// Returns `None` if no customers are configured, and an error if the owners cannot be determined. `stored_hints`
+    /// stand in for the guests that this turn has not read.
+    pub(crate) fn from_guests(
+        guests: &GuestEffects,
+        stored_hints: Option<&RoundOwnerHints>,
+        work: &AnnouncedWork,
+        view: &DecisionView<'a>,
+    ) -> Option<Result<Self, Wait>> {
+        view.rules.customers.as_ref().map(|rules| Self::group_by_owner(guests, stored_hints, rules, work, view))
     }
 
-    fn group_by_owner(plan: &Plan, rules: &CustomerRules, case: &Case, view: &DecisionView<'a>) -> Result<Self, Wait> {
+    fn group_by_owner(
+        guests: &GuestEffects,
+        stored_hints: Option<&RoundOwnerHints>,
+        rules: &CustomerRules,
+        work: &AnnouncedWork,
+        view: &DecisionView<'a>,
+    ) -> Result<Self, Wait> {
         let (list, cluster) = (customer_list(view)?, view.cluster()?);
         let mut all = Self { owners: BTreeMap::new(), unowned: Vec::new() };
-        for (id, affected) in PlanEffect::from_plan(plan, Some(cluster)).guests {
+        for (&id, effect) in guests {
             let Some(guest) = cluster.guests.get(&id) else { continue };
-            let harm = harm_of_fate(affected.fate);
-            let detail = match view.guest_detail(id) {
-                Err(_) if harm == GuestHarm::Nothing => continue,
-                detail => detail?,
+            let hint = match (view.guest_detail(id), stored_hints.and_then(|hints| hints.guests.get(&id))) {
+                (Ok(detail), _) => OwnerHint::from_detail(detail, rules),
+                (Err(_), Some(stored)) => stored.clone(),
+                (Err(_), None) if effect.harm == GuestHarm::Nothing => continue,
+                (Err(unread), None) => return Err(unread),
             };
-            let Some(customer) =
-                list.find_owner(id, guest.pool.as_deref(), &detail.tags, detail.customer.as_deref(), rules)
+            let Some(customer) = list.find_owner(id, guest.pool.as_deref(), &hint.tags, hint.notes.as_deref(), rules)
             else {
-                all.unowned.extend((harm > GuestHarm::Nothing).then_some(id));
+                all.unowned.extend((effect.harm > GuestHarm::Nothing).then_some(id));
                 continue;
             };
             let mut guests = all.owners.remove(&customer.id).map(|owner| owner.guests).unwrap_or_default();
-            let off_for = (harm == GuestHarm::Restart)
-                .then(|| RestartPause::for_guest(id, Some(plan), view.migration_rates()).to_period());
-            guests
-                .insert(id, GuestEffect { name: affected.name, harm, off_for, data: None, losses: Default::default() });
-            let rule = rule_for_harm(worst_harm(&guests), rules, case, view);
+            guests.insert(id, effect.clone());
+            let rule = work.rule_for_harm(worst_harm(&guests), rules);
             all.owners.insert(&customer.id, GuestOwner { customer, guests, rule });
         }
         Ok(all)
@@ -72,6 +83,14 @@ pub(crate) fn customer_list<'a>(view: &DecisionView<'a>) -> Result<&'a CustomerL
     view.fresh_value_or_wait(ReadingSource::Customers, &view.seen.customers).map(|list| &**list)
 }
 
-pub(crate) fn rule_for_harm(harm: GuestHarm, rules: &CustomerRules, case: &Case, view: &DecisionView) -> EffectRule {
-    rules.rule_for(harm, view.case_policy(case).ok().and_then(|policy| policy.customers.as_ref()))
+/// The effect of a node's plan on each guest.
+pub(crate) fn guest_effects_of_plan(plan: &Plan, view: &DecisionView) -> GuestEffects {
+    let guests = PlanEffect::from_plan(plan, view.cluster().ok()).guests.into_iter();
+    let pause = |id| RestartPause::for_guest(id, Some(plan), view.migration_rates()).to_period();
+    guests.map(|(id, guest)| (id, new_guest_effect(guest.name, harm_of_fate(guest.fate), pause(id)))).collect()
+}
+
+pub(super) fn new_guest_effect(name: String, harm: GuestHarm, restart_pause: Period) -> GuestEffect {
+    let off_for = (harm == GuestHarm::Restart).then_some(restart_pause);
+    GuestEffect { name, harm, off_for, expected: None, data: None, losses: Default::default() }
 }

@@ -3,16 +3,18 @@
 
 use std::collections::BTreeMap;
 
-use pitlane_model::case::Case;
 use pitlane_model::customers::{ContactStatus, Correspondence, CustomerId, NoAnswerRule, has_worse_harm, worst_harm};
 use pitlane_model::plan::Plan;
-use pitlane_model::status_page::maintenance::GuestHarm;
+use pitlane_model::status_page::maintenance::{GuestHarm, MaintenanceStage};
 use pitlane_model::time::{Period, time_after};
 use pitlane_model::wait::Wait;
 
-use super::audience::{AffectedCustomers, GuestOwner, customer_list};
+use super::audience::{AffectedCustomers, GuestOwner, customer_list, guest_effects_of_plan};
 use super::is_emergency;
-use crate::schedule::{harm_by_guest, time_until_scheduled_date};
+use super::rounds::{add_worse_effects, guest_effects_of_node, round_announcing_case};
+use super::work::AnnouncedWork;
+use crate::schedule::harm_by_guest;
+use crate::status_page::latest_public_update;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -24,42 +26,62 @@ pub(crate) enum CustomerHold {
     Silence(NoAnswerRule),
 }
 
-/// Checks that the customers' answers allow the work to begin.
+/// Checks that the customers' answers allow the work to begin. For a node of a round that has a date, those are the
+/// answers to the round's announcement.
 ///
 /// # Errors
 /// The work may not begin. Missing answers are reported from `call_before` on, so that the operator has time to
 /// telephone.
 pub(crate) fn check_customer_consent(context: &CaseContext, plan: &Plan) -> Result<(), Wait> {
     let (case, view, schedule) = (&context.case, context.view, &context.case.schedule);
-    let (Some(rules), Some(audience)) = (&view.rules.customers, AffectedCustomers::from_plan(plan, case, view)) else {
-        return Ok(());
-    };
+    let Some(rules) = &view.rules.customers else { return Ok(()) };
+    let round = round_announcing_case(case, view);
+    let (mut guests, mut work) = (guest_effects_of_plan(plan, view), AnnouncedWork::of_case(case, view));
+    let mut has_round_begun = false;
+    if let Some((round, announcement)) = round.filter(|(round, _)| round.date.is_some()) {
+        work = AnnouncedWork::of_round(round, announcement, None, view);
+        // A customer who objects is promised that the work does not begin, so the first drain answers for all nodes.
+        let stage = latest_public_update(work.number, view).map(|last| last.stage);
+        has_round_begun = stage.is_some_and(MaintenanceStage::is_under_way);
+        if !has_round_begun {
+            let later_nodes = round.nodes_to_drain().filter(|entry| entry.node != case.node);
+            later_nodes.for_each(|entry| add_worse_effects(&mut guests, guest_effects_of_node(entry, view)));
+        }
+        if stage == Some(MaintenanceStage::Postponed) {
+            // The announced period is over, so the answers to it do not count.
+            work = AnnouncedWork::of_case(case, view);
+        }
+    }
+    let hints = round.and_then(|(round, _)| view.state.owner_hints_of(round));
+    let Some(audience) = AffectedCustomers::from_guests(&guests, hints, &work, view) else { return Ok(()) };
     let mut new_harm = harm_by_guest(plan, view);
     new_harm.retain(|id, harm| schedule.harm_begun.get(id) < Some(harm));
-    let undated = schedule.pending_date().is_none();
-    if is_emergency(case) || (undated && audience.is_err() && new_harm.is_empty()) {
+    let undated = schedule.has_begun() || work.planned_start.is_none();
+    if is_emergency(case) || ((undated || has_round_begun) && audience.is_err() && new_harm.is_empty()) {
         return Ok(());
     }
     let (audience, node) = (audience?, case.node.clone());
-    let mut unowned = audience.unowned.clone();
-    unowned.retain(|id| match rules.unowned {
-        NoAnswerRule::GoOn => false,
-        NoAnswerRule::Ask => !schedule.waived_guests.contains(id),
-        NoAnswerRule::Wait => true,
-    });
+    let unowned = work.unowned_guests_holding_work(&audience.unowned, rules);
     if schedule.has_begun() {
         let protected = audience.recipients().flat_map(|owner| owner.guests.keys()).chain(&unowned);
         let guests: Vec<_> = protected.filter(|id| new_harm.contains_key(id)).copied().collect();
         return if guests.is_empty() { Ok(()) } else { Err(Wait::HarmNotAnnounced { guests }) };
     }
-    let awaited = customers_holding_up_work(&audience, case, view);
+    let mut awaited = customers_holding_up_work(&audience, &work, view);
+    if has_round_begun {
+        // Customers whose guests are on other nodes do not notice this one.
+        let told = work.current_correspondences(view);
+        let has_guest_here = |one: &Correspondence| one.newest.guests.keys().any(|id| guests.contains_key(id));
+        awaited.retain(|id, _| audience.owners.contains_key(id) || told.get(id).is_some_and(has_guest_here));
+    }
+    let round = round.map(|(round, _)| round.name().to_owned());
     let count = |hold: CustomerHold| awaited.values().filter(|known| **known == hold).count();
     let (objections, calls, left) =
-        (count(CustomerHold::Objection), count(CustomerHold::Call), time_until_scheduled_date(case, view.now));
+        (count(CustomerHold::Objection), count(CustomerHold::Call), work.time_until_start(view.now));
     if undated && !(awaited.is_empty() && unowned.is_empty()) {
-        Err(Wait::WorkNotAnnounced { node, customers: awaited.len(), unowned })
+        Err(Wait::WorkNotAnnounced { node, customers: awaited.len(), unowned, round })
     } else if objections + calls > 0 {
-        Err(Wait::CustomersObject { node, objections, calls })
+        Err(Wait::CustomersObject { node, objections, calls, round })
     } else if !unowned.is_empty() {
         Err(Wait::OwnerUnknown { guests: unowned })
     } else if !awaited.is_empty() && left <= rules.call_before.0 {
@@ -74,20 +96,19 @@ pub(crate) fn check_customer_consent(context: &CaseContext, plan: &Plan) -> Resu
 /// plan, and so does a request for a call if the list has lost the customer or their guest.
 pub(crate) fn customers_holding_up_work<'a>(
     audience: &AffectedCustomers<'a>,
-    case: &Case,
+    work: &AnnouncedWork<'a>,
     view: &DecisionView<'a>,
 ) -> BTreeMap<&'a CustomerId, CustomerHold> {
-    let mut correspondences = Correspondence::group_by_customer(case.id, &view.state.letters, &view.state.answers);
-    correspondences.retain(|_, correspondence| Some(correspondence.announced_date()) == case.schedule.date);
+    let correspondences = work.current_correspondences(view);
     let mut all = BTreeMap::new();
     for owner in audience.recipients() {
         let id = &owner.customer.id;
-        all.extend(why_customer_holds_work(owner, correspondences.get(id), case).map(|hold| (id, hold)));
+        all.extend(why_customer_holds_work(owner, correspondences.get(id), work).map(|hold| (id, hold)));
     }
     for (id, correspondence) in &correspondences {
         let has_left = customer_list(view).is_ok_and(|list| !list.customers.contains_key(*id));
         let lost_guest = audience.unowned.iter().any(|guest| correspondence.newest.guests.contains_key(guest));
-        if (has_left || lost_guest) && is_call_outstanding(correspondence, case) {
+        if (has_left || lost_guest) && is_call_outstanding(correspondence, work) {
             all.insert(*id, CustomerHold::Call);
         }
     }
@@ -98,8 +119,8 @@ pub(crate) fn customers_holding_up_work<'a>(
 }
 
 /// Whether the customer asked for a call, and no operator has waived it since.
-fn is_call_outstanding(correspondence: &Correspondence, case: &Case) -> bool {
-    let waived_at = case.schedule.waived_at.filter(|_| correspondence.newest.silence != NoAnswerRule::Wait);
+fn is_call_outstanding(correspondence: &Correspondence, work: &AnnouncedWork) -> bool {
+    let waived_at = work.waived_at.filter(|_| correspondence.newest.silence != NoAnswerRule::Wait);
     correspondence.contact_status() == ContactStatus::WantsACall
         && waived_at.zip(correspondence.current_answer()).is_none_or(|(at, answer)| answer.at > at)
 }
@@ -107,7 +128,7 @@ fn is_call_outstanding(correspondence: &Correspondence, case: &Case) -> bool {
 fn why_customer_holds_work(
     owner: &GuestOwner,
     correspondence: Option<&Correspondence>,
-    case: &Case,
+    work: &AnnouncedWork,
 ) -> Option<CustomerHold> {
     let asked = correspondence.filter(|correspondence| !has_worse_harm(&owner.guests, &correspondence.newest.guests));
     let silence = match asked.is_some_and(|correspondence| was_notified_in_time(owner, correspondence))
@@ -119,7 +140,7 @@ fn why_customer_holds_work(
     // An operator may waive the wait for customers' answers. The waiver does not cover a question or an answer that
     // came after it.
     let waived = silence != NoAnswerRule::Wait
-        && asked.zip(case.schedule.waived_at).is_some_and(|(correspondence, at)| {
+        && asked.zip(work.waived_at).is_some_and(|(correspondence, at)| {
             correspondence.first_letter_of_current_announcement().update.at <= at
                 && correspondence.current_answer().is_none_or(|answer| answer.at <= at)
         });

@@ -1,46 +1,44 @@
 //! Which customer gets a letter in this turn.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
-use pitlane_model::case::Case;
 use pitlane_model::customers::{
     BusinessHours, ContactStatus, Correspondence, CustomerLetter, CustomerRules, GuestEffect, GuestEffects,
     LetterDelivery, LetterOccasion, has_worse_harm, worst_harm,
 };
 use pitlane_model::journal::JournalEvent;
-use pitlane_model::notice::ChannelName;
 use pitlane_model::record::Record as _;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::status_page::maintenance::{EtaStatus, GuestHarm, MaintenanceStage, MaintenanceUpdate};
 use pitlane_model::time::{Period, time_after};
 
 use super::audience::{self, AffectedCustomers};
-use crate::preflight::channels_hosted_on_node;
-use crate::turn::CaseContext;
+use super::work::AnnouncedWork;
 use crate::view::DecisionView;
 
 /// The least time between a letter and a following reminder.
 const REMINDER_GAP: Duration = Duration::from_secs(3600);
 
-/// Writes the letters that are due. `audience` comes from the approved plan, if this turn has one.
+/// Writes the letters that are due, and returns the events for the journal. `audience` comes from the approved plan, if
+/// this turn has one.
 pub(crate) fn write_due_letters(
-    context: &mut CaseContext,
+    work: &AnnouncedWork,
     update: &MaintenanceUpdate,
     audience: Option<&AffectedCustomers>,
+    view: &DecisionView,
     decision: &mut TurnDecision,
-) {
-    let (case, view) = (&context.case, context.view);
-    let Some(rules) = &view.rules.customers else { return };
-    let correspondences = Correspondence::group_by_customer(case.id, &view.state.letters, &view.state.answers);
+) -> Vec<JournalEvent> {
+    let Some(rules) = &view.rules.customers else { return Vec::new() };
+    let correspondences = Correspondence::group_by_customer(work.number, &view.state.letters, &view.state.answers);
     let mut letters: Vec<CustomerLetter> = correspondences
         .values()
-        .filter_map(|correspondence| next_due_letter(correspondence, update, audience, rules, context))
+        .filter_map(|correspondence| next_due_letter(correspondence, update, audience, rules, work, view))
         .collect();
     if let Some(audience) =
         audience.filter(|_| update.stage == MaintenanceStage::Announced || update.stage.is_under_way())
     {
-        let first = draft_first_letters(update, audience, case, view);
+        let first = draft_first_letters(update, audience, work, view);
         letters.extend(first.into_iter().filter(|letter| !correspondences.contains_key(&letter.customer)));
     }
     let mut counts: BTreeMap<LetterOccasion, usize> = BTreeMap::new();
@@ -48,21 +46,19 @@ pub(crate) fn write_due_letters(
         *counts.entry(letter.occasion).or_default() += 1;
         decision.records.push(letter.to_write());
     }
-    for (occasion, customers) in counts {
-        context.record_event(JournalEvent::LettersWritten { occasion, customers });
-    }
+    counts.into_iter().map(|(occasion, customers)| JournalEvent::LettersWritten { occasion, customers }).collect()
 }
 
 /// The first letter to each recipient.
 pub(crate) fn draft_first_letters(
     update: &MaintenanceUpdate,
     audience: &AffectedCustomers,
-    case: &Case,
+    work: &AnnouncedWork,
     view: &DecisionView,
 ) -> Vec<CustomerLetter> {
     let letters = audience.recipients().map(|owner| CustomerLetter {
         customer: owner.customer.id.clone(),
-        case: case.id,
+        case: work.number,
         number: 0,
         question: 0,
         first_at: view.now,
@@ -71,7 +67,7 @@ pub(crate) fn draft_first_letters(
         guests: owner.guests.clone(),
         silence: owner.rule.silence,
         delivery: LetterDelivery {
-            channels_on_node: channels_on_case_node(case, view).unwrap_or_default(),
+            channels_on_node: work.interrupted_channels(view).unwrap_or_default(),
             ..LetterDelivery::default()
         },
     });
@@ -84,17 +80,29 @@ fn next_due_letter(
     update: &MaintenanceUpdate,
     audience: Option<&AffectedCustomers>,
     rules: &CustomerRules,
-    context: &CaseContext,
+    work: &AnnouncedWork,
+    view: &DecisionView,
 ) -> Option<CustomerLetter> {
-    let (last, case, view) = (correspondence.newest, &context.case, context.view);
+    let last = correspondence.newest;
     // After a letter about an outage, write again only if a new plan affects this customer's guests.
     let concerned =
         audience.is_some_and(|audience| audience.recipients().any(|owner| owner.customer.id == last.customer));
     if last.occasion.is_about_outage() && !(concerned && last.update.stage.is_over()) {
         return None;
     }
-    let guests = current_guest_effects(last, audience);
+    let guests = current_guest_effects(last, update.stage, audience);
     let graver = has_worse_harm(&guests, &last.guests);
+    // A customer whose nodes a round has finished is not concerned by a delay or a new date for the other nodes.
+    let has_begun = last.update.stage.is_under_way() || last.update.stage.is_over();
+    let is_past_their_nodes = has_begun && !graver && work.is_over_for_recipient_of(last);
+    let update = &match update.stage {
+        _ if !is_past_their_nodes => *update,
+        MaintenanceStage::Announced => {
+            MaintenanceUpdate { stage: MaintenanceStage::Done, ends: view.now, eta: EtaStatus::OnTime, ..last.update }
+        }
+        stage if stage.is_under_way() => return None,
+        _ => *update,
+    };
     let occasion = match (update.stage, last.update.stage) {
         (now, before) if now.is_under_way() && !before.is_under_way() => LetterOccasion::Begun,
         (_, MaintenanceStage::Done | MaintenanceStage::Cancelled)
@@ -109,13 +117,13 @@ fn next_due_letter(
         // The work was postponed only because the clock was ahead, and the clock has since been set back. The answers
         // for this date stay valid.
         (MaintenanceStage::Announced, MaintenanceStage::Postponed) => LetterOccasion::Announced,
-        (MaintenanceStage::Announced, _) => due_reminder(correspondence, &guests, rules, context)?,
+        (MaintenanceStage::Announced, _) => due_reminder(correspondence, &guests, rules, work, view)?,
         _ if update.eta != EtaStatus::OnTime && update.ends != last.update.ends => LetterOccasion::Late,
         _ => return None,
     };
     let (number, asks_anew, harm) = (last.number + 1, graver || occasion == LetterOccasion::Moved, worst_harm(&guests));
     let delivery = LetterDelivery {
-        channels_on_node: channels_on_case_node(case, view).unwrap_or_else(|| last.delivery.channels_on_node.clone()),
+        channels_on_node: work.interrupted_channels(view).unwrap_or_else(|| last.delivery.channels_on_node.clone()),
         // Carry the bounces over: mail relays block senders who keep writing to dead addresses.
         tries: last.delivery.bounced_attempts().filter(|_| !asks_anew).cloned().collect(),
         ..LetterDelivery::default()
@@ -126,21 +134,26 @@ fn next_due_letter(
         occasion,
         update: MaintenanceUpdate { at: view.now, harm, ..*update },
         guests,
-        silence: audience::rule_for_harm(harm, rules, case, view).silence,
+        silence: work.rule_for_harm(harm, rules).silence,
         delivery,
         ..last.clone()
     })
 }
 
-fn current_guest_effects(last_letter: &CustomerLetter, audience: Option<&AffectedCustomers>) -> GuestEffects {
+fn current_guest_effects(
+    last_letter: &CustomerLetter,
+    stage: MaintenanceStage,
+    audience: Option<&AffectedCustomers>,
+) -> GuestEffects {
     let Some(audience) = audience else { return last_letter.guests.clone() };
     let mut guests = audience.owners.get(&last_letter.customer).map(|owner| owner.guests.clone()).unwrap_or_default();
+    let is_under_way = last_letter.update.stage.is_under_way() && stage != MaintenanceStage::Announced;
     for (id, before) in &last_letter.guests {
-        let now =
-            guests.entry(*id).or_insert(GuestEffect { harm: GuestHarm::Nothing, off_for: None, ..before.clone() });
+        let spared = GuestEffect { harm: GuestHarm::Nothing, off_for: None, expected: None, ..before.clone() };
+        let now = guests.entry(*id).or_insert(spared);
         // A guest may only seem less affected than in the previous letter: it may have lost its owner's tag, or be off
         // in the middle of its restart. In that case keep the effect that the previous letter stated.
-        if now.harm < before.harm && (audience.unowned.contains(id) || last_letter.update.stage.is_under_way()) {
+        if now.harm < before.harm && (audience.unowned.contains(id) || is_under_way) {
             *now = before.clone();
         }
     }
@@ -155,19 +168,20 @@ fn due_reminder(
     correspondence: &Correspondence,
     guests: &GuestEffects,
     rules: &CustomerRules,
-    context: &CaseContext,
+    work: &AnnouncedWork,
+    view: &DecisionView,
 ) -> Option<LetterOccasion> {
-    let (last, now) = (correspondence.newest, context.view.now);
+    let (last, now) = (correspondence.newest, view.now);
     let daytime =
-        BusinessHours::for_customer(audience::customer_list(context.view).ok()?.customers.get(&last.customer)?, rules);
-    if now >= context.case.schedule.pending_date()?.begins || !daytime.contains(now) {
+        BusinessHours::for_customer(audience::customer_list(view).ok()?.customers.get(&last.customer)?, rules);
+    if now >= work.planned_start? || !daytime.contains(now) {
         return None;
     }
     let due = |before: &Period| {
         let at = last.update.begins.checked_sub(before.0).ok().and_then(|at| daytime.latest_reminder_time(at));
         at.is_some_and(|at| time_after(last.update.at, REMINDER_GAP) <= at && at <= now)
     };
-    let announce = audience::rule_for_harm(last.update.harm, rules, &context.case, context.view).announce;
+    let announce = work.rule_for_harm(last.update.harm, rules).announce;
     let nearest = announce.iter().filter(|before| due(before)).min()?;
     match correspondence.contact_status() {
         _ if has_worse_harm(&last.guests, guests) => Some(LetterOccasion::Changed),
@@ -175,8 +189,4 @@ fn due_reminder(
         ContactStatus::Answered if announce.iter().min() != Some(nearest) => None,
         _ => Some(LetterOccasion::Reminder),
     }
-}
-
-fn channels_on_case_node(case: &Case, view: &DecisionView) -> Option<BTreeSet<ChannelName>> {
-    Some(channels_hosted_on_node(&case.node, view).ok()?.into_iter().cloned().collect())
 }

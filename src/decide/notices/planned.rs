@@ -1,13 +1,13 @@
 //! Notices to operators about planned work and its customers.
 
 use pitlane_model::case::{Case, Phase};
-use pitlane_model::customers::{AnswerChoice, Correspondence};
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::case_texts::{NoticeText, notice_text};
 use crate::clock::{is_date_missed, is_time_unknown};
+use crate::customers::AnnouncedWork;
 use crate::schedule::time_until_scheduled_date;
 use crate::turn::CaseContext;
 
@@ -80,28 +80,9 @@ pub(super) fn planned_date_notices(context: &CaseContext) -> Vec<NoticeText> {
             todo,
         )
     };
-    let mut correspondences = Correspondence::group_by_customer(id, &view.state.letters, &view.state.answers);
-    correspondences.retain(|_, correspondence| Some(correspondence.announced_date()) == case.schedule.date);
-    let mut all = Vec::new();
-    for (choice, title) in
-        [(AnswerChoice::Later, "a customer asks for another time"), (AnswerChoice::Call, "a customer asks for a call")]
-    {
-        let answers = correspondences
-            .values()
-            .filter_map(Correspondence::current_answer)
-            .filter(|answer| answer.choice == choice && answer.by.is_none());
-        // At most one notice per hour, however often a customer answers.
-        all.extend(
-            answers.map(|answer| to_call(&format!("{}-{}", choice.name(), answer.at.as_second() / 3600), title)),
-        );
-    }
-    let silent = |correspondence: &Correspondence| {
-        correspondence.needs_a_call() && correspondence.current_answer().is_none() && case.schedule.waived_at.is_none()
-    };
-    let missing = correspondences.values().any(silent) || matches!(case.wait, Some(Wait::CustomersSilent { .. }));
-    if missing && view.rules.customers.as_ref().is_some_and(|rules| left <= rules.call_before.0) {
-        all.push(to_call("calls", "answers of customers are missing"));
-    }
+    let is_held_by_silence = matches!(case.wait, Some(Wait::CustomersSilent { .. }));
+    let reasons = AnnouncedWork::of_case(case, view).reasons_to_call_customers(is_held_by_silence, view);
+    let mut all: Vec<NoticeText> = reasons.iter().map(|(topic, title)| to_call(topic, title)).collect();
     // The date that customers were promised has come, and the work has not begun. So page even for a wait that normally
     // needs no operator.
     if let Some(wait) =

@@ -230,6 +230,7 @@ fn next_outage_letter(
             eta,
             harm: GuestHarm::Off,
             emergency: true,
+            rolling: false,
         },
         guests: guest_effects(restores),
         silence: NoAnswerRule::GoOn,
@@ -263,6 +264,7 @@ fn guest_effects(restores: &[&GuestRestore]) -> GuestEffects {
             name: restore.recovery_info.name.clone(),
             harm,
             off_for: None,
+            expected: None,
             data: Some(restore.data_state_after_recovery()),
             losses: restore.recovery_losses(),
         }

@@ -4,6 +4,8 @@
 //! A round opens one case at a time. That case is checked, drained, proved and given back like any other;
 //! `working` installs and reboots.
 
+mod announcement;
+mod announcement_notices;
 mod ceph_order;
 mod dates;
 mod gate;
@@ -16,6 +18,7 @@ mod own_check;
 mod planned_work;
 mod planning;
 mod preparation;
+mod public_progress;
 mod read_plan;
 mod refresh;
 mod repositories;
@@ -29,6 +32,9 @@ mod standing_approval;
 mod versions;
 pub(crate) mod working;
 
+pub(super) use announcement::{
+    announce_round, is_request_to_proceed_for_round, plan_owner_reads, waive_missing_answers,
+};
 pub(super) use gate::{approval_from_round, wait_if_proxmox_services_restart};
 pub(super) use outcome::update_round_from_case;
 use pitlane_model::case::{CaseOrigin, Phase};

@@ -100,6 +100,7 @@ pub fn draft_round(
         date: None,
         preparation: Default::default(),
         schedule: None,
+        announcement: None,
     })
 }
 
@@ -241,6 +242,7 @@ fn plan_node_drain(node: &NodeName, file: &RoundFile, view: &DecisionView) -> Re
         move_secs: plan.forecast.map_or(0, |forecast| forecast.secs),
         downtime: PlannedDowntime::from_plan(&plan, Some(cluster)),
         effect: Some(PlanEffect::from_plan(&plan, Some(cluster))),
+        restart_pauses: obstacles::restart_pauses(&plan, view),
         runs_pitlane: own.is_some(),
         needs_announcement: obstacles::needs_announcement(&plan, view),
         start_at_boot: plan.stays.keys().copied().filter(starts).collect(),

@@ -14,7 +14,11 @@ use crate::text::words::{format_count, format_guest_ids, format_list};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct CustomerLedger {
+    /// The number of the case, or the one that the round has reserved.
     pub case: CaseId,
+    /// The round's name, if the letters are about a round.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub round: Option<String>,
     /// The customers; those who need the operator's attention come first.
     pub customers: Vec<CustomerLedgerRow>,
     /// The number of customers who have guests on the node but get no letter. It is taken from [`CustomerOutlook`]
@@ -119,11 +123,17 @@ impl CustomerLedger {
         customers.sort_by_key(|line| line.standing);
         Self {
             case,
+            round: None,
             customers,
             undisturbed: outlook.undisturbed,
             unowned: outlook.unowned.clone(),
             unseen: customer_list.err(),
         }
+    }
+
+    /// What names the work on the command line. A round's name that consists of digits would be read as a number.
+    pub fn command_argument(&self) -> String {
+        self.round.clone().filter(|name| name.parse::<u64>().is_err()).unwrap_or_else(|| self.case.to_string())
     }
 
     /// Sentences that say how many customers have each contact status, and which information is missing.

@@ -1,4 +1,4 @@
-//! A letter to one customer about one case. Each letter is complete in itself, so only the newest has to arrive.
+//! A letter to one customer about one case or round. Each letter is complete in itself, so only the newest has to arrive.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::delivery::LetterDelivery;
 use super::directory::CustomerId;
 use super::rules::NoAnswerRule;
+use crate::case::schedule::WorkDate;
 use crate::ids::{CaseId, GuestId};
 use crate::record::Record;
 use crate::recovery::{DataState, RecoveryLosses};
@@ -60,6 +61,9 @@ pub struct GuestEffect {
     pub harm: GuestHarm,
     /// For a restart: how long the guest is down each time.
     pub off_for: Option<Period>,
+    /// In a round: when the guest's node is expected to have its turn.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub expected: Option<WorkDate>,
     /// For an outage: how recent the guest's data is after the recovery.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub data: Option<DataState>,
@@ -68,7 +72,7 @@ pub struct GuestEffect {
     pub losses: RecoveryLosses,
 }
 
-/// The customers affected by the current plan of a case. It is only displayed, never stored.
+/// The customers affected by the current plan of a case or round. It is only displayed, never stored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CustomerOutlook {
     /// The first letters, as they would be sent on approval.

@@ -133,7 +133,10 @@ impl LetterWording<'_> {
     }
 
     pub fn introduction(&self) -> String {
-        self.language.render_text(&format!("letter.intro.{}", self.occasion_translation_key()), &[])
+        use LetterOccasion::{Announced, Begun, Reminder};
+        let has_own_words = self.letter.update.rolling && matches!(self.letter.occasion, Announced | Reminder | Begun);
+        let group = if has_own_words { "rolling" } else { "intro" };
+        self.language.render_text(&format!("letter.{group}.{}", self.occasion_translation_key()), &[])
     }
 
     pub fn describe_period(&self) -> String {
@@ -154,14 +157,22 @@ impl LetterWording<'_> {
         if let Some(data) = guest.data.filter(|_| self.letter.occasion.is_about_outage()) {
             return Some(self.describe_outage_effect(guest.harm, data, &guest.losses));
         }
-        (stage == MaintenanceStage::Announced || stage.is_under_way()).then(|| match guest.harm {
-            GuestHarm::Nothing => self.language.render_text("letter.effect.nothing", &[]),
-            GuestHarm::Off => self.language.render_text("letter.effect.off", &[]),
+        (stage == MaintenanceStage::Announced || stage.is_under_way()).then(|| self.describe_planned_effect(guest))
+    }
+
+    fn describe_planned_effect(&self, guest: &GuestEffect) -> String {
+        let group = if self.letter.update.rolling { "rolling" } else { "effect" };
+        let effect = match guest.harm {
+            GuestHarm::Nothing => return self.language.render_text("letter.effect.nothing", &[]),
+            GuestHarm::Off => self.language.render_text(&format!("letter.{group}.off"), &[]),
             GuestHarm::Restart => {
                 let duration = self.language.format_duration(guest.off_for.unwrap_or_default().0);
-                self.language.render_text("letter.effect.restart", &[("duration", &duration)])
+                self.language.render_text(&format!("letter.{group}.restart"), &[("duration", &duration)])
             }
-        })
+        };
+        let Some(expected) = guest.expected else { return effect };
+        let when = self.language.format_time_range(expected.begins, expected.ends, self.zone);
+        self.language.render_text("letter.rolling.expected", &[("effect", &effect), ("when", &when)])
     }
 
     fn describe_outage_effect(&self, harm: GuestHarm, data: DataState, losses: &RecoveryLosses) -> String {

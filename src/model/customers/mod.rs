@@ -11,6 +11,7 @@ mod directory;
 mod ledger;
 mod letter;
 mod message;
+mod owner_hints;
 mod rules;
 
 pub use answer::{AnswerChoice, AnswerHistory, AnswerLink, CustomerAnswer, LinkOpened};
@@ -23,4 +24,5 @@ pub use letter::{
     CustomerLetter, CustomerOutlook, GuestEffect, GuestEffects, LetterOccasion, has_worse_harm, worst_harm,
 };
 pub use message::{LetterMessage, LetterWording, Letterhead};
+pub use owner_hints::{OwnerHint, RoundOwnerHints};
 pub use rules::{CustomerRules, EffectRule, EffectRules, NoAnswerRule, OwnerSource};

@@ -13,7 +13,7 @@ use crate::case::Case;
 use crate::conversation::{ConversationView, StoredPhoto};
 use crate::customers::{
     AnswerHistory, AnswerLink, CustomerData, CustomerLedger, CustomerLedgerRow, CustomerLetter, CustomerRoute,
-    LetterPreview, LinkOpened, RecordedAnswer,
+    LetterPreview, LinkOpened, RecordedAnswer, RoundOwnerHints,
 };
 use crate::journal::{JournalEntry, JournalEvent};
 use crate::monitor::record::{LogReadTimes, MonitorRecord};
@@ -84,6 +84,7 @@ impl_from_and_to_json!(
     RestoreTest,
     RestoreTestLedger,
     Round,
+    RoundOwnerHints,
     ScheduleLedger,
     SentReminder,
     StatusPost,

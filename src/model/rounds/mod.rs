@@ -1,6 +1,7 @@
 //! A round (rolling update) is a series of cases, one per node, in which the node's helper does the work instead of a
 //! technician.
 
+mod announcement;
 mod cephfs;
 mod date;
 mod event;
@@ -24,6 +25,7 @@ mod work;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub use announcement::RoundAnnouncement;
 pub use cephfs::MultiMdsFilesystems;
 pub use date::{PlanningPass, RoundDate, RoundPreparation};
 pub use event::RoundEvent;
@@ -77,6 +79,8 @@ pub struct Round {
     pub preparation: RoundPreparation,
     /// `None` if a person started the round.
     pub schedule: Option<ScheduleOrigin>,
+    /// `None` unless there is a status page and the round is planned to drain a node.
+    pub announcement: Option<RoundAnnouncement>,
 }
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -253,6 +257,11 @@ impl Record for Round {
 
     fn key(&self) -> String {
         format!("{}-{}", self.name(), self.started_at.strftime("%Y%m%d-%H%M%S"))
+    }
+
+    /// No case has this number. It lets the store find the letters and the maintenance of a round.
+    fn owning_case(&self) -> Option<CaseId> {
+        self.announcement_number()
     }
 
     fn is_unfinished_work(&self) -> bool {

@@ -14,6 +14,7 @@ use crate::observed::ClusterSnapshot;
 use crate::plan::{GuestFate, MoveMethod, Plan, PlanEffect};
 use crate::text::hex;
 use crate::text::words::{format_count, format_guest_ids, format_list};
+use crate::time::Period;
 use crate::wait::Wait;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -83,12 +84,15 @@ pub struct RoundNodePlan {
     pub reboot: Option<String>,
     /// There is nothing to do on this node.
     pub idle: bool,
-    /// Customers must be informed, so the node's case needs a scheduled date.
+    /// Customers must be informed, so the round or the node's case needs a date.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub needs_announcement: bool,
     /// What the drain means for each guest.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub effect: Option<PlanEffect>,
+    /// How long each guest that restarts is down each time.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub restart_pauses: BTreeMap<GuestId, Period>,
     #[serde(default, skip_serializing_if = "CephRank::is_other")]
     pub ceph_rank: CephRank,
     /// The node is updated while its guests run.

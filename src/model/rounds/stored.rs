@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    ApprovedRoundPlan, PlanOffer, Round, RoundDate, RoundEnd, RoundFile, RoundHalt, RoundNode, RoundPlan,
-    RoundPlanState, RoundPreparation, RoundStatus, ScheduleOrigin,
+    ApprovedRoundPlan, PlanOffer, Round, RoundAnnouncement, RoundDate, RoundEnd, RoundFile, RoundHalt, RoundNode,
+    RoundPlan, RoundPlanState, RoundPreparation, RoundStatus, ScheduleOrigin,
 };
 use crate::case::CaseCancellation;
 use crate::fault::FaultKey;
@@ -39,6 +39,8 @@ pub(super) struct StoredRound {
     preparation: RoundPreparation,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     schedule: Option<ScheduleOrigin>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    announcement: Option<RoundAnnouncement>,
 }
 
 impl From<StoredRound> for Round {
@@ -74,6 +76,7 @@ impl From<StoredRound> for Round {
             date: stored.date,
             preparation: stored.preparation,
             schedule: stored.schedule,
+            announcement: stored.announcement,
         }
     }
 }
@@ -109,6 +112,7 @@ impl From<Round> for StoredRound {
             date: round.date,
             preparation: round.preparation,
             schedule: round.schedule,
+            announcement: round.announcement,
         }
     }
 }

@@ -1,4 +1,4 @@
-//! The public view of a case: its date, its progress and its impact. It names no node, guest or customer.
+//! The public view of a case or a round: its date, its progress and its impact. It names no node, guest or customer.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,9 +6,10 @@ use crate::ids::CaseId;
 use crate::record::Record;
 use crate::time::Time;
 
-/// The public history of one case. Only `decide` writes it, starting when the work is approved.
+/// The public history of one case or round. Only `decide` writes it, starting when the work is approved.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PublicMaintenance {
+    /// The number of the case, or the one that the round has reserved.
     pub case: CaseId,
     /// The previous updates, oldest first. The list is append-only, so an update's index serves as its ID.
     pub earlier: Vec<MaintenanceUpdate>,
@@ -29,6 +30,10 @@ pub struct MaintenanceUpdate {
     pub harm: GuestHarm,
     /// The work could not be announced, or could not wait for its date.
     pub emergency: bool,
+    /// The work is a rolling update of several nodes. Once it has begun, its stage is `Working`, or `Checking` during
+    /// a long pause between two nodes.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub rolling: bool,
 }
 
 /// What is new in an update.
@@ -92,6 +97,14 @@ impl PublicMaintenance {
 
     pub fn add_update(&mut self, update: MaintenanceUpdate) {
         self.earlier.push(std::mem::replace(&mut self.latest, update));
+    }
+}
+
+impl MaintenanceUpdate {
+    /// Whether guests may be interrupted while this update is the latest.
+    pub fn is_interrupting_guests(&self) -> bool {
+        let is_pause = self.rolling && self.stage == MaintenanceStage::Checking;
+        self.stage.is_under_way() && self.harm > GuestHarm::Nothing && !is_pause
     }
 }
 

@@ -26,7 +26,7 @@ pub use wording::StatusWording;
 use super::settings::provider::HostingProvider;
 use super::text::translations::{LanguageTexts, Translations};
 use super::time::{Time, age_at, time_after};
-use maintenance::{GuestHarm, PublicMaintenance};
+use maintenance::PublicMaintenance;
 
 /// How long a resolved incident stays on the page. Maintenances stay for the same time.
 const SHOWN_FOR: Duration = Duration::from_secs(400 * 24 * 3600);
@@ -183,7 +183,7 @@ impl StatusPageData {
     pub fn service_status_level(&self, service: Option<&String>) -> Level {
         let incidents = self.open_incidents().filter(|one| service.is_none_or(|name| one.latest.affects_service(name)));
         let first = service.is_none() || service == self.settings.services.first();
-        let works = self.running_maintenances().filter(|work| first && work.latest.harm > GuestHarm::Nothing);
+        let works = self.running_maintenances().filter(|work| first && work.latest.is_interrupting_guests());
         incidents
             .map(|one| one.latest.service_level())
             .chain(works.map(|_| Level::Maintenance))

@@ -129,21 +129,35 @@ impl<'a> StatusWording<'a> {
     }
 
     pub fn maintenance_title(&self, maintenance: &PublicMaintenance) -> String {
-        self.translate_status_key("work", if maintenance.latest.emergency { "urgent" } else { "title" })
+        match maintenance.latest {
+            MaintenanceUpdate { rolling: true, .. } => self.translate_status_key("rolling", "title"),
+            MaintenanceUpdate { emergency: true, .. } => self.translate_status_key("work", "urgent"),
+            _ => self.translate_status_key("work", "title"),
+        }
     }
 
     pub fn stage_label(&self, stage: MaintenanceStage) -> String {
         self.translate_status_key("step", stage_name(stage))
     }
 
-    pub fn describe_stage(&self, stage: MaintenanceStage) -> String {
-        self.translate_status_key("work", stage_name(stage))
+    /// The label of a step in the progress bar of this maintenance.
+    pub fn step_label(&self, step: MaintenanceStage, maintenance: &PublicMaintenance) -> String {
+        match maintenance.latest.rolling && step.is_under_way() {
+            true => self.translate_status_key("rolling", "step"),
+            false => self.stage_label(step),
+        }
+    }
+
+    pub fn describe_stage(&self, update: &MaintenanceUpdate) -> String {
+        use MaintenanceStage::{Announced, Checking, Working};
+        let has_own_words = update.rolling && matches!(update.stage, Announced | Working | Checking);
+        self.translate_status_key(if has_own_words { "rolling" } else { "work" }, stage_name(update.stage))
     }
 
     /// Describes what is new in an update.
     pub fn describe_change(&self, update: &MaintenanceUpdate) -> String {
         match update.change {
-            MaintenanceChange::Stage => self.describe_stage(update.stage),
+            MaintenanceChange::Stage => self.describe_stage(update),
             MaintenanceChange::Moved => self.translate_status_key("work", "moved"),
             MaintenanceChange::Effect => self.translate_status_key("work", "effect"),
             MaintenanceChange::Late => self.translate_status_key("work", "late"),
@@ -159,6 +173,7 @@ impl<'a> StatusWording<'a> {
         match update.stage {
             MaintenanceStage::Cancelled => self.translate_status_key("harmed", "nothing"),
             MaintenanceStage::Done => self.translate_status_key("harmed", name),
+            _ if update.rolling && update.harm == GuestHarm::Off => self.translate_status_key("rolling", name),
             _ => self.translate_status_key("harm", name),
         }
     }

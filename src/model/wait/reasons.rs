@@ -179,10 +179,23 @@ pub enum Wait {
     Scheduled { begins: Time },
     #[serde(rename = "date-missed")]
     DateMissed { node: NodeName, begins: Time },
+    /// `round` names the round whose announcement stands for the node, here and in the next reason.
     #[serde(rename = "customers-not-asked")]
-    WorkNotAnnounced { node: NodeName, customers: usize, unowned: Vec<GuestId> },
+    WorkNotAnnounced {
+        node: NodeName,
+        customers: usize,
+        unowned: Vec<GuestId>,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        round: Option<String>,
+    },
     #[serde(rename = "customers-object")]
-    CustomersObject { node: NodeName, objections: usize, calls: usize },
+    CustomersObject {
+        node: NodeName,
+        objections: usize,
+        calls: usize,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        round: Option<String>,
+    },
     /// Customers have not answered. `needed` counts the answers that no operator can waive. `due` means that the date
     /// of the work has come.
     #[serde(rename = "customers-silent")]

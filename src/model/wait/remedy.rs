@@ -129,6 +129,14 @@ impl Wait {
             Self::DateMissed { node, .. } => {
                 format!("pitlane drain {node} --at TIME, or pitlane abort {case} --reason WHY")
             }
+            Self::WorkNotAnnounced { round: Some(round), .. } => format!(
+                "pitlane round reschedule {round} --at TIME announces it for all remaining nodes; if it cannot wait: \
+                 pitlane proceed {case} --emergency --reason WHY"
+            ),
+            Self::CustomersObject { round: Some(round), .. } => format!(
+                "pitlane customers calls {round} lists them; record their answers, or move it: pitlane round \
+                 reschedule {round} --at TIME"
+            ),
             Self::WorkNotAnnounced { node, .. } => format!(
                 "pitlane drain {node} --at TIME announces it; if it cannot wait: pitlane proceed {case} --emergency \
                  --reason WHY"

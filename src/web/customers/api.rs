@@ -1,4 +1,4 @@
-//! The API about customers. It lists the customers of a case, previews letters, records answers that an operator
+//! The API about customers. It lists the customers of a case or round, previews letters, records answers that an operator
 //! enters, and exports or deletes a customer's data.
 //!
 //! These calls are not stored as requests, because a stored request would keep the customer's ID after their data is
@@ -17,15 +17,18 @@ use pitlane_model::customers::{
 use pitlane_model::ids::CaseId;
 use pitlane_model::json::FromJson;
 use pitlane_model::record::{Record, RecordFilter};
+use pitlane_model::rounds::Round;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::seen::PortError;
 use pitlane_ports::{LetterPorts, random_hex};
 
+use super::subject::{LetterSubject, announcement_number_or_error};
 use crate::access_table::RouteAccess::Api;
 use crate::auth::Caller;
 use crate::error::HttpRefusal;
 use crate::extract::Path;
 use crate::json::Json;
+use crate::rounds::api::find_round_by_name;
 use crate::routes::Routes;
 use crate::{WebContext, WebState};
 
@@ -33,6 +36,7 @@ use crate::{WebContext, WebState};
 const PREVIEW_TOKEN: &str = "preview";
 
 pub(crate) type CaseCustomerPath = Path<(u64, CustomerId)>;
+type RoundCustomerPath = Path<(String, CustomerId)>;
 
 pub(crate) fn customer_api_routes() -> Routes<WebState> {
     Routes::new()
@@ -41,6 +45,10 @@ pub(crate) fn customer_api_routes() -> Routes<WebState> {
         .get("/api/v1/cases/{case}/customers/{customer}/preview", Api(Approve), get_letter_preview)
         .post("/api/v1/cases/{case}/customers/{customer}/test", Api(Approve), send_test_letter)
         .post("/api/v1/cases/{case}/customers/{customer}/answer", Api(Operate), post_customer_answer)
+        .get("/api/v1/rounds/{round}/customers", Api(Approve), get_round_ledger)
+        .get("/api/v1/rounds/{round}/customers/{customer}/preview", Api(Approve), get_round_letter_preview)
+        .post("/api/v1/rounds/{round}/customers/{customer}/test", Api(Approve), send_round_test_letter)
+        .post("/api/v1/rounds/{round}/customers/{customer}/answer", Api(Operate), post_round_answer)
         .get("/api/v1/customers/{customer}", Api(Operate), export_customer_data)
         .post("/api/v1/customers/{customer}/forget", Api(Operate), delete_customer_data_and_count_letters)
 }
@@ -74,20 +82,63 @@ pub(crate) async fn get_customer_ledger(
     State(web_state): State<WebState>,
     Path(case): Path<u64>,
 ) -> Result<Json<CustomerLedger>, HttpRefusal> {
-    let (case, list) = (CaseId(case), web_state.require_letter_ports()?.customers.load_customers().await);
-    web_state.archive.find_case(case).await?.ok_or_else(|| HttpRefusal::Missing(format!("case {case}")))?;
+    let list = web_state.require_letter_ports()?.customers.load_customers().await;
+    let LetterSubject { number: case, round } = LetterSubject::find(&web_state, CaseId(case)).await?;
     let letters: Vec<CustomerLetter> = web_state.records.read_records(RecordFilter::OfCase(case)).await?;
     let answers: Vec<AnswerHistory> = web_state.records.read_records(RecordFilter::OfCase(case)).await?;
     let opened: Vec<LinkOpened> = web_state.records.read_records(RecordFilter::OfCase(case)).await?;
     let outlook = web_state.last_turn.borrow().display.outlooks.get(&case).cloned().unwrap_or_default();
     let correspondences = Correspondence::group_by_customer(case, &letters, &answers).into_values();
-    Ok(Json(CustomerLedger::from_correspondence(
-        case,
-        correspondences,
-        &opened,
-        &outlook,
-        list.as_deref().map_err(PortError::to_string),
-    )))
+    let list = list.as_deref().map_err(PortError::to_string);
+    let ledger = CustomerLedger::from_correspondence(case, correspondences, &opened, &outlook, list);
+    Ok(Json(CustomerLedger { round: round.map(|round| round.name().to_owned()), ..ledger }))
+}
+
+/// The ledger of a round. It is missing if there are no customers, or the round drains no node.
+pub(crate) async fn load_round_ledger(web_state: &WebState, round: &Round) -> Result<CustomerLedger, HttpRefusal> {
+    let number = announcement_number_or_error(round)?;
+    Ok(get_customer_ledger(State(web_state.clone()), Path(number.0)).await?.0)
+}
+
+async fn get_round_ledger(
+    state: State<WebState>,
+    Path(name): Path<String>,
+) -> Result<Json<CustomerLedger>, HttpRefusal> {
+    load_round_ledger(&state, &find_round_by_name(&state, &name).await?).await.map(Json)
+}
+
+async fn get_round_letter_preview(
+    state: State<WebState>,
+    path: RoundCustomerPath,
+) -> Result<Json<LetterPreview>, HttpRefusal> {
+    let path = path_with_announcement_number(&state, path).await?;
+    get_letter_preview(state, path).await
+}
+
+async fn send_round_test_letter(
+    state: State<WebState>,
+    path: RoundCustomerPath,
+) -> Result<Json<CustomerRoute>, HttpRefusal> {
+    let path = path_with_announcement_number(&state, path).await?;
+    send_test_letter(state, path).await
+}
+
+async fn post_round_answer(
+    state: State<WebState>,
+    caller: Caller,
+    path: RoundCustomerPath,
+    body: Bytes,
+) -> Result<Json<CustomerLedger>, HttpRefusal> {
+    let path = path_with_announcement_number(&state, path).await?;
+    post_customer_answer(state, caller, path, body).await
+}
+
+async fn path_with_announcement_number(
+    web_state: &WebState,
+    Path((name, customer)): RoundCustomerPath,
+) -> Result<CaseCustomerPath, HttpRefusal> {
+    let number = announcement_number_or_error(&find_round_by_name(web_state, &name).await?)?;
+    Ok(Path((number.0, customer)))
 }
 
 pub(crate) async fn get_letter_preview(
@@ -132,6 +183,8 @@ async fn build_preview_message(
     id: &CustomerId,
 ) -> Result<(Vec<CustomerRoute>, LetterMessage), HttpRefusal> {
     let mailing = web_state.require_letter_ports()?;
+    let subject = LetterSubject::find(web_state, case).await?;
+    let case = subject.number;
     let written: Option<CustomerLetter> =
         web_state.records.read_records(RecordFilter::Prefix(CustomerLetter::store_key_prefix(id, case))).await?.pop();
     let draft = || {
@@ -150,7 +203,7 @@ async fn build_preview_message(
         (Some(written), Some(draft)) if has_worse_harm(&draft.guests, &written.guests) => {
             CustomerLetter { occasion: LetterOccasion::Changed, ..draft }
         }
-        (written, draft) => written.or(draft).ok_or_else(|| no_letter_error(case, id))?,
+        (written, draft) => written.or(draft).ok_or_else(|| subject.no_letter_error(id))?,
     };
     let list = mailing.customers.load_customers().await?;
     let customer = list.customers.get(id).ok_or_else(|| HttpRefusal::Missing(format!("customer {id} in the list")))?;
@@ -192,9 +245,10 @@ pub(crate) async fn record_answer_by_operator(
             CustomerAnswer::TEXT_MAX
         )));
     }
-    let mut letters: Vec<CustomerLetter> =
-        web_state.records.read_records(RecordFilter::Prefix(CustomerLetter::store_key_prefix(id, case))).await?;
-    let newest = letters.last().ok_or_else(|| no_letter_error(case, id))?.clone();
+    let subject = LetterSubject::find(web_state, case).await?;
+    let own = RecordFilter::Prefix(CustomerLetter::store_key_prefix(id, subject.number));
+    let mut letters: Vec<CustomerLetter> = web_state.records.read_records(own).await?;
+    let newest = letters.last().ok_or_else(|| subject.no_letter_error(id))?.clone();
     if let Some(choice) = recorded_answer.answer.answer_choice() {
         let answer = CustomerAnswer::for_letter(&newest, choice, &recorded_answer.text, web_state.clock.now());
         web_state.store_customer_answer(&newest, CustomerAnswer { by: Some(caller.name.clone()), ..answer }).await?;
@@ -247,9 +301,9 @@ pub(crate) async fn delete_customer_data_and_count_letters(
         export_customer_data(State(web_state.clone()), Path(id.clone())).await?;
     let state = web_state.store.load_state().await?;
     if let Some(letter) = state.letters.iter().find(|letter| letter.customer == id && customer.is_some()) {
-        let case = letter.case;
+        let work = LetterSubject::find(&web_state, letter.case).await?;
         return Err(HttpRefusal::Malformed(format!(
-            "open case {case} would write to {id} again; take them off the list of customers first"
+            "{work} is not over and would write to {id} again; take them off the list of customers first"
         )));
     }
     let links: Vec<AnswerLink> = web_state.records.read_records(RecordFilter::All).await?;
@@ -259,8 +313,4 @@ pub(crate) async fn delete_customer_data_and_count_letters(
     writes.extend(opened.iter().map(Record::to_removal));
     web_state.records.write_records(writes).await?;
     Ok(Json(letters.len()))
-}
-
-fn no_letter_error(case: CaseId, id: &CustomerId) -> HttpRefusal {
-    HttpRefusal::Missing(format!("email to {id} about case {case}; pitlane customers ledger {case} lists them"))
 }

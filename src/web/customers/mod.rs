@@ -5,3 +5,4 @@ pub(crate) mod api;
 pub(crate) mod links;
 pub(crate) mod objections;
 pub(crate) mod pages;
+mod subject;

@@ -1,4 +1,4 @@
-//! The pages about the customers of a case: whom to call, each customer's contact status, and one customer's letters.
+//! The pages about the customers of a case or round: whom to call, each customer's contact status, and one customer's letters.
 
 use axum::Form;
 use axum::extract::State;
@@ -8,20 +8,28 @@ use pitlane_model::api::access::AccessRight;
 use pitlane_model::api::access::AccessRight::{Approve, Operate};
 use pitlane_model::customers::{ContactStatus, CustomerAnswer, CustomerId, CustomerLedgerRow, RecordedAnswer};
 use pitlane_model::ids::CaseId;
+use pitlane_model::record::Record as _;
+use pitlane_model::request::RequestKind;
+use pitlane_model::rounds::Round;
 use pitlane_model::text::words::{capitalize_first, format_count, format_list};
 use pitlane_model::time::Time;
+use pitlane_ports::random_hex;
+use serde::Deserialize;
 
 use super::api::{self as api, CaseCustomerPath};
+use super::subject::{LetterSubject, announcement_number_or_error};
 use crate::WebState;
 use crate::access_table::RouteAccess::Page;
 use crate::auth::Caller;
 use crate::console::formatting;
+use crate::console::forms::submit_and_redirect;
 use crate::console::layout::{NavTab, PageMeta, dialable_number, render_page};
 use crate::console::login::{ConsoleUser, FormSender};
 use crate::console::marks::StatusMark;
 use crate::error::HttpRefusal;
 use crate::extract::Path;
 use crate::json::Json;
+use crate::rounds::api::find_round_by_name;
 use crate::routes::Routes;
 
 pub(crate) fn customer_page_routes() -> Routes<WebState> {
@@ -31,6 +39,8 @@ pub(crate) fn customer_page_routes() -> Routes<WebState> {
         .get("/cases/{case}/customers/{customer}", Page(Approve), show_customer_page)
         .post("/cases/{case}/customers/{customer}/answer", Page(Operate), submit_customer_answer)
         .post("/cases/{case}/customers/{customer}/test", Page(Approve), submit_test_letter)
+        .get("/rounds/{round}/customers", Page(Approve), show_customers_of_round)
+        .post("/rounds/{round}/customers", Page(Operate), submit_waiver_for_round)
         .get("/customers/{customer}", Page(Operate), api::export_customer_data)
         .post("/customers/{customer}/forget", Page(Operate), submit_forget_customer)
 }
@@ -48,20 +58,45 @@ pub(crate) async fn render_customers_card(web_state: &WebState, caller: &Caller,
     }
 }
 
+/// The same summary for the page of a round. It is empty if the round concerns no customers.
+#[allow(dead_code)]
+pub(crate) async fn render_round_customers_card(web_state: &WebState, caller: &Caller, round: &Round) -> Markup {
+    match round.announcement_number() {
+        Some(number) => render_customers_card(web_state, caller, number).await,
+        None => html! {},
+    }
+}
+
+async fn show_customers_of_round(
+    state: State<WebState>,
+    user: ConsoleUser,
+    Path(name): Path<String>,
+) -> Result<Markup, HttpRefusal> {
+    let number = announcement_number_or_error(&find_round_by_name(&state, &name).await?)?;
+    show_customer_list(state, user, Path(number.0)).await
+}
+
 async fn show_customer_list(
     State(web_state): State<WebState>,
     ConsoleUser(caller): ConsoleUser,
     Path(case): Path<u64>,
 ) -> Result<Markup, HttpRefusal> {
     let Json(ledger) = api::get_customer_ledger(State(web_state.clone()), Path(case)).await?;
-    let (home, now) = (format!("{}/cases/{case}", web_state.base_path()), web_state.clock.now());
+    let (subject, base) = (LetterSubject::find(&web_state, CaseId(case)).await?, web_state.base_path());
+    let (home, now) = (format!("{base}/cases/{}", subject.number), web_state.clock.now());
+    let work_path =
+        subject.round.as_ref().map_or_else(|| home.clone(), |round| format!("{base}/rounds/{}", round.key()));
+    let may_waive = caller.role.has_right(AccessRight::Operate)
+        && subject.round.as_ref().is_some_and(|round| round.date.is_some() && !round.status.has_ended())
+        && (ledger.customers.iter().any(|line| line.to_call) || !ledger.unowned.is_empty());
     let (to_call, others): (Vec<_>, Vec<_>) = ledger.customers.iter().partition(|line| line.to_call);
-    let title = format!("Customers of case {case}");
+    let title = format!("Customers of {subject}");
     let main = html! {
-        p { a href=(home) { "Case " (case) } " " span.dim { "/ Customers" } }
+        p { a href=(work_path) { (capitalize_first(&subject.to_string())) } " " span.dim { "/ Customers" } }
         div data-live="summary" { h1 { (title) } p { (ledger.summary_sentences().join(" ")) } }
         section.card data-live="to-call" { @if !to_call.is_empty() { h2 { (format_count(to_call.len(), "customer")) " to call" } (render_customer_table(&home, &to_call, now)) } }
         section.card.screen data-live="others" { @if !others.is_empty() { h2 { @if to_call.is_empty() { "All recipients" } @else { "The others" } } (render_customer_table(&home, &others, now)) } }
+        @if may_waive { (render_waiver_form(&format!("{work_path}/customers"))) }
         p.dim { "“Sent” means that the mail server took it, not that it arrived. A link may have been opened by a mail scanner." }
     };
     let title = if to_call.is_empty() {
@@ -71,6 +106,37 @@ async fn show_customer_list(
     };
     let about = PageMeta { title: &title, tab: NavTab::Cases, shape: Some("customers".to_owned()) };
     Ok(render_page(&web_state, &caller, &about, main))
+}
+
+fn render_waiver_form(action: &str) -> Markup {
+    html! {
+        details.fold.card.screen { summary { "Answers are missing" } form method="post" action=(action) {
+            input type="hidden" name="key" value=(random_hex::<16>());
+            p { "The rolling update goes on without them, where the policy allows that. An objection still stops it." }
+            label { "Reason" input name="text" required maxlength="400"; }
+            button.btn.wide { "Go on without the answers" }
+        } }
+    }
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct WaiverForm {
+    /// An idempotency key, so that sending the form twice stores one request.
+    key: String,
+    text: String,
+}
+
+async fn submit_waiver_for_round(
+    State(web_state): State<WebState>,
+    FormSender(caller): FormSender,
+    Path(name): Path<String>,
+    Form(form): Form<WaiverForm>,
+) -> Result<Redirect, HttpRefusal> {
+    let round = find_round_by_name(&web_state, &name).await?;
+    let request =
+        RequestKind::Proceed { case: announcement_number_or_error(&round)?, reason: form.text, emergency: false };
+    submit_and_redirect(&web_state, &caller, request, &form.key, &format!("/rounds/{}", round.key())).await
 }
 
 fn render_customer_table(case_path: &str, rows: &[&CustomerLedgerRow], now: Time) -> Markup {
@@ -123,8 +189,9 @@ async fn show_customer_page(
     let (base, now, operates) =
         (web_state.base_path(), web_state.clock.now(), caller.role.has_right(AccessRight::Operate));
     let home = format!("{base}/cases/{case}/customers");
+    let subject = LetterSubject::find(&web_state, CaseId(case)).await?;
     let main = html! {
-        p { a href=(home) { "Customers of case " (case) } }
+        p { a href=(home) { "Customers of " (subject) } }
         div.head { h1 { (line.name) } span { (render_phone_link(line)) } }
         div.cols {
             div {

@@ -3,7 +3,7 @@
 use pitlane_config::texts::shipped_texts;
 use pitlane_model::customers::{Customer, CustomerLetter, LetterDelivery, Letterhead};
 use pitlane_model::settings::provider::HostingProvider;
-use pitlane_model::status_page::{StatusPageData, StatusPageFiles, StatusPageSettings};
+use pitlane_model::status_page::{STATE_FILE, StatusPageData, StatusPageFiles, StatusPageSettings};
 use pitlane_model::time::Time;
 use serde_json::{Value, from_value, json};
 
@@ -100,4 +100,36 @@ fn planned_work_has_the_indicator_maintenance() {
     let files = render_site(test_provider(), json!([{"case": 7, "latest": test_update("working"), "earlier": []}]));
     let status: Value = serde_json::from_str(&files["api/v2/status.json"]).expect("JSON");
     assert_eq!(status["status"]["indicator"], "maintenance");
+}
+
+fn rolling_update(stage: &str) -> Value {
+    let mut update = test_update(stage);
+    update["rolling"] = true.into();
+    update
+}
+
+#[test]
+fn a_rolling_update_has_its_own_words_in_every_public_file() {
+    let earlier = ["announced", "working", "checking"].map(rolling_update);
+    let files =
+        render_site(test_provider(), json!([{"case": 7, "latest": rolling_update("working"), "earlier": earlier}]));
+    for (path, text) in files.iter().filter(|(path, _)| *path != STATE_FILE) {
+        for wrong in ["echnician", "one machine", "No work is planned", "Techniker", "einer Maschine"] {
+            assert!(!text.contains(wrong), "{path} says {wrong:?}");
+        }
+    }
+    for path in ["index.html", "feed.atom", "maintenance.ics", "api/v2/summary.json"] {
+        assert!(files[path].contains("Software update of our machines"), "{path}");
+    }
+    assert!(files["index.html"].contains("Maintenance interrupts some servers"));
+}
+
+#[test]
+fn a_pause_between_two_nodes_interrupts_nobody_and_is_not_the_end() {
+    let earlier = [rolling_update("working")];
+    let files =
+        render_site(test_provider(), json!([{"case": 7, "latest": rolling_update("checking"), "earlier": earlier}]));
+    for words in ["Everything works", "The update is paused", "No further work is planned", ">Updating</li>"] {
+        assert!(files["index.html"].contains(words), "{words}");
+    }
 }

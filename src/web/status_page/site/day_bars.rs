@@ -5,7 +5,6 @@ use std::ops::RangeInclusive;
 use jiff::ToSpan as _;
 use jiff::civil::Date;
 use maud::{Markup, html};
-use pitlane_model::status_page::maintenance::GuestHarm;
 use pitlane_model::status_page::{DayObservation, HISTORY_DAYS};
 use pitlane_model::time::Time;
 
@@ -62,8 +61,7 @@ fn mark_days(renderer: &SiteRenderer, service: &str) -> Vec<(Date, DayMark)> {
     let mut maintenance_days: Vec<RangeInclusive<Date>> = Vec::new();
     for work in &site.maintenances {
         let ends = work.updates().skip(1).map(|next| next.at).chain([now]);
-        let running = work.updates().zip(ends).filter(|(update, _)| update.stage.is_under_way());
-        let harmful = running.filter(|(update, _)| update.harm > GuestHarm::Nothing);
+        let harmful = work.updates().zip(ends).filter(|(update, _)| update.is_interrupting_guests());
         maintenance_days.extend(harmful.map(|(update, end)| date(update.at)..=date(end)));
     }
     // The first service stands for the guests.

@@ -13,7 +13,7 @@ pub(crate) fn render_maintenance_page(renderer: &SiteRenderer, maintenance: &Pub
         div.head { h1 { (words.maintenance_title(maintenance)) } (renderer.render_maintenance_tag(maintenance)) }
         section.card {
             (renderer.render_progress_steps(maintenance))
-            p.big { (words.describe_stage(latest.stage)) }
+            p.big { (words.describe_stage(latest)) }
             @if !latest.stage.is_over() { (renderer.render_last_and_next_update_times(PromisedUpdate::for_maintenance(maintenance, renderer.now))) }
         }
         section.card {

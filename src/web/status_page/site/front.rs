@@ -20,7 +20,7 @@ pub(crate) fn render_front_page(renderer: &SiteRenderer) -> SiteFile {
         section class={ "call " (status_mark_for_service_level(level).css_class()) } { (status_mark_for_service_level(level).render_icon()) div {
             h1 { (words.headline(level)) }
             @if let (None, Some(work)) = (site.open_incidents().next(), site.running_maintenances().next()) {
-                p { (words.describe_stage(work.latest.stage)) }
+                p { (words.describe_stage(&work.latest)) }
             }
             (renderer.render_last_and_next_update_times(next_update))
         } }
@@ -61,12 +61,15 @@ fn render_service_list(renderer: &SiteRenderer) -> Markup {
 }
 
 fn render_planned_work(renderer: &SiteRenderer) -> Markup {
+    // A rolling update that has begun still has nodes to come, perhaps in later nights.
+    let is_rolling = renderer.site.running_maintenances().any(|work| work.latest.rolling);
+    let none_planned = if is_rolling { "status.rolling.none_planned" } else { "status.none_planned" };
     html! { section.card {
         h2 { (renderer.translate_key("status.planned")) }
-        @if renderer.site.planned_maintenances().next().is_none() { p.dim { (renderer.translate_key("status.none_planned")) } }
+        @if renderer.site.planned_maintenances().next().is_none() { p.dim { (renderer.translate_key(none_planned)) } }
         @else { ul.list { @for work in renderer.site.planned_maintenances() { li {
             b { a href=(maintenance_path(work)) { (renderer.words.maintenance_title(work)) } } br;
-            @if work.latest.stage == MaintenanceStage::Postponed { (renderer.words.describe_stage(MaintenanceStage::Postponed)) }
+            @if work.latest.stage == MaintenanceStage::Postponed { (renderer.words.describe_stage(&work.latest)) }
             @else { (renderer.page_layout().render_time_window(work.latest.begins, work.latest.ends)) }
             br; small { (renderer.words.describe_harm(&work.latest)) }
         } } } }

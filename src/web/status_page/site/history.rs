@@ -34,7 +34,7 @@ pub(crate) fn collect_past_events(renderer: &SiteRenderer) -> Vec<PastEvent> {
     let works = renderer.site.maintenances.iter().filter(|work| work.latest.stage.is_over()).map(|work| {
         let last = &work.latest;
         let (at, how) = match last.stage {
-            MaintenanceStage::Cancelled => (last.at, words.describe_stage(last.stage)),
+            MaintenanceStage::Cancelled => (last.at, words.describe_stage(last)),
             _ => (
                 last.begins,
                 format!("{} · {}", language.format_duration(age_at(last.ends, last.begins)), words.describe_harm(last)),

@@ -15,6 +15,9 @@ const STEPS: [MaintenanceStage; 5] = [
     MaintenanceStage::Checking,
     MaintenanceStage::Done,
 ];
+/// Every node of a rolling update passes the middle steps, so they are shown as one.
+const ROLLING_STEPS: [MaintenanceStage; 3] =
+    [MaintenanceStage::Announced, MaintenanceStage::Working, MaintenanceStage::Done];
 
 pub(crate) fn status_mark_for_service_level(level: Level) -> StatusMark {
     match level {
@@ -43,13 +46,16 @@ impl SiteRenderer<'_> {
     /// Renders the stages of a maintenance as a progress bar. A skipped stage gets no tick; urgent work, for example,
     /// is never announced.
     pub(crate) fn render_progress_steps(&self, maintenance: &PublicMaintenance) -> Markup {
-        let stage = maintenance.latest.stage;
+        let (steps, stage) = match maintenance.latest.stage {
+            stage if !maintenance.latest.rolling => (&STEPS[..], stage),
+            stage => (&ROLLING_STEPS[..], if stage.is_under_way() { MaintenanceStage::Working } else { stage }),
+        };
         let reached = |step| maintenance.updates().any(|update| update.stage == step);
-        let here = STEPS.iter().position(|step| *step == stage);
-        html! { @if let Some(here) = here { ol.five { @for (n, step) in STEPS.into_iter().enumerate() {
-            @if reached(step) && (n < here || stage == MaintenanceStage::Done) { li.past { (self.words.stage_label(step)) } }
-            @else if n == here { li.here aria-current="step" { (self.words.stage_label(step)) } }
-            @else { li { (self.words.stage_label(step)) } }
+        let here = steps.iter().position(|step| *step == stage);
+        html! { @if let Some(here) = here { ol.five { @for (n, step) in steps.iter().copied().enumerate() {
+            @if reached(step) && (n < here || stage == MaintenanceStage::Done) { li.past { (self.words.step_label(step, maintenance)) } }
+            @else if n == here { li.here aria-current="step" { (self.words.step_label(step, maintenance)) } }
+            @else { li { (self.words.step_label(step, maintenance)) } }
         } } } }
     }
 

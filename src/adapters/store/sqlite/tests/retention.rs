@@ -3,6 +3,8 @@
 use pitlane_model::ids::GuestId;
 use pitlane_model::record::{Record as _, RecordFilter, RecordWrite};
 use pitlane_model::recovery::{PastRestoreTest, RestoreTest};
+use pitlane_model::rounds::{Round, RoundEnd, RoundEnding};
+use pitlane_model::status_page::maintenance::PublicMaintenance;
 use pitlane_ports::RecordPort as _;
 
 use super::*;
@@ -181,5 +183,36 @@ async fn the_history_of_restore_tests_is_kept_for_more_than_13_months_and_the_ne
         assert_eq!(fixture.store().load_state().await.expect("loads, and prunes").trials, [test]);
         let history = fixture.store().read_records_as_json(PastRestoreTest::KIND, RecordFilter::All).await;
         assert_eq!(history.expect("read").len(), kept, "after {days} days");
+    }
+}
+
+#[tokio::test]
+async fn a_rounds_announcement_keeps_its_number_is_loaded_until_its_end_and_pruned_400_days_later() {
+    let at = test_time_after_secs(10);
+    let mut round: Round = serde_json::from_value(serde_json::json!({
+        "file": {"round": "december", "work": "upgrade"}, "by": "operator", "started_at": at, "yes": false,
+        "nodes": [], "known_faults": [], "story": [], "announcement": {"number": 4},
+    }))
+    .expect("a round");
+    let maintenance: PublicMaintenance = serde_json::from_value(serde_json::json!({"case": 4, "earlier": [], "latest": {
+        "at": at, "change": "stage", "stage": "announced", "begins": at, "ends": at, "eta": "on-time", "harm": "off",
+        "emergency": false,
+    }}))
+    .expect("a maintenance");
+    let unfinished = round.to_write();
+    round.end_with(RoundEnd { at, how: RoundEnding::Stopped });
+    for (days, kept) in [(400, 1), (401, 0)] {
+        let fixture = store_with_three_cases().await;
+        let records = vec![unfinished.clone(), maintenance.to_write()];
+        fixture.commit(TurnDecision { records, ..TurnDecision::default() }).await.expect("commits");
+        let state = fixture.store().load_state().await.expect("loads");
+        assert_eq!((state.next_case, state.maintenances.len()), (5, 1));
+        fixture.store().write_records(vec![round.to_write()]).await.expect("written");
+        fixture.set_clock(test_time_after_secs(days * DAY));
+        assert_eq!(fixture.store().load_state().await.expect("loads, and prunes").maintenances, []);
+        for (kind, expected) in [(PublicMaintenance::KIND, kept), (Round::KIND, 1)] {
+            let stored = fixture.store().read_records_as_json(kind, RecordFilter::All).await.expect("read");
+            assert_eq!(stored.len(), expected, "{kind} after {days} days");
+        }
     }
 }
