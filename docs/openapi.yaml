@@ -1104,7 +1104,7 @@ components:
         next: {type: [string, "null"]}
         next_at: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
         delivered: {type: boolean}
-        do: {enum: [start, approve, pause, resume, stop, skip, again, save-schedule, remove-schedule, say, log-work, answer, read, tick, check-serial, new-link], description: What is asked about a rolling update or in a conversation}
+        do: {enum: [start, reschedule, replan, approve, pause, resume, stop, skip, again, save-schedule, remove-schedule, say, log-work, answer, read, tick, check-serial, new-link], description: What is asked about a rolling update or in a conversation}
         report: {enum: [more-damage, cannot-finish, wrong-machine, null]}
         photos: {type: array, items: {type: string}}
         then: {enum: [stop, go-on, null]}
@@ -1505,7 +1505,16 @@ components:
         started_at: {$ref: "#/components/schemas/Time"}
         line: {type: string}
         over_by: {type: [string, "null"], format: date-time}
-        end: {type: [object, "null"], properties: {at: {$ref: "#/components/schemas/Time"}, how: {enum: [finished, stopped, refused]}}}
+        end: {type: [object, "null"], properties: {at: {$ref: "#/components/schemas/Time"}, how: {enum: [finished, stopped, refused, missed]}}}
+        date:
+          type: object
+          description: Absent if it begins as soon as it is approved
+          properties:
+            begins: {$ref: "#/components/schemas/Time"}
+            begin_by: {$ref: "#/components/schemas/Time"}
+            is_reached: {type: boolean, description: "False while it is upcoming, and holds up no other rolling update"}
+        refusals: {type: array, items: {type: string}, description: Why the plan of an upcoming rolling update is refused so far}
+        schedule: {type: string, description: The schedule that started it}
         halted: {type: boolean}
         needs_a_person: {type: boolean}
         waits_for: {type: [string, "null"]}
@@ -1524,6 +1533,9 @@ components:
             script: {type: [string, "null"], description: Its SHA-256}
             downtime: {type: object, description: By guest, additionalProperties: {enum: [restart, restart-with-hook, copy, "off"]}}
             versions: {type: array, items: {type: string}}
+            installed: {type: object, description: The versions that the packages replace, additionalProperties: {type: string}}
+            reboots: {type: boolean}
+            needs_person: {type: array, items: {type: string}, description: What no standing approval covers}
             filesystems: {type: object, description: "CephFS filesystems with several metadata servers at work, by name", additionalProperties: {type: object, properties: {max_mds: {type: [integer, "null"]}, allow_standby_replay: {type: [boolean, "null"]}}}}
             warnings: {type: array, items: {type: string}}
             refusals: {type: array, items: {type: string}}

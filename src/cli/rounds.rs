@@ -38,7 +38,7 @@ pub enum RoundCommand {
     },
     /// Start a rolling update; it shows its plan and waits for approval.
     ///
-    /// Exits with 3 if it is refused, and with --wait with 1 if it is stopped.
+    /// Exits with 3 if it is refused, and with --wait with 1 if it is stopped or misses its date.
     Start {
         /// The file that describes the update; `pitlane files round.example.yaml` prints an example.
         file: PathBuf,
@@ -121,7 +121,7 @@ pub enum RoundCommand {
     },
     /// Show the progress of a rolling update.
     ///
-    /// Without a name it shows the newest, and lists the earlier ones.
+    /// Without a name it shows the one that runs, or else the newest, and lists the others.
     #[command(visible_aliases = ["status", "list"])]
     Show {
         /// The rolling update's name, which means the newest of that name, or an ID from `round show`.
@@ -223,9 +223,10 @@ async fn show_round(client: &ServiceClient, round: Option<&str>, printer: Printe
     let all: Vec<RoundView> = client.get_json("/api/v1/rounds").await?;
     printer.print_prose(&all, || match all.split_first() {
         None => "There was no rolling update yet. pitlane round start FILE begins one.\n".to_owned(),
-        Some((newest, earlier)) => earlier
-            .iter()
-            .fold(newest.to_string(), |text, round| format!("{text}Earlier: {} ({})\n", round.line, round.id)),
+        Some((newest, earlier)) => earlier.iter().fold(newest.to_string(), |text, round| {
+            let label = if round.is_upcoming() { "Upcoming" } else { "Earlier" };
+            format!("{text}{label}: {} ({})\n", round.line, round.id)
+        }),
     });
     Ok(CliExit::Done)
 }
@@ -282,7 +283,8 @@ async fn follow_round(client: &ServiceClient, api_path: &str, wait_for_end: bool
             Some(RoundEnding::Refused) => return Ok(CliExit::Refused),
             Some(RoundEnding::Stopped | RoundEnding::Missed) => return Ok(CliExit::Failed),
             None if wait_for_end => last = Some(view),
-            None => return Ok(if view.plan.is_some() { CliExit::Done } else { CliExit::Unseen }),
+            None if view.plan.is_some() => return Ok(CliExit::Done),
+            None => return Ok(if view.refusals.is_empty() { CliExit::Unseen } else { CliExit::Refused }),
         }
     }
 }

@@ -118,7 +118,10 @@ pub(super) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
 /// Adds the notice for an entry of a round's journal, if the entry has one.
 pub(super) fn add_round_notice(round: &Round, event: &JournalEvent, view: &DecisionView, decision: &mut TurnDecision) {
     let Some(text) = crate::rounds::notices::round_notice(round, event, view) else { return };
-    let text = NoticeText { facts: facts::describe_round(round), ..text }.linking_to(ConsolePage::Round(round.key()));
+    let calendar = view.rules.rounds.calendar_for(&round.file).ok();
+    let expected_end = calendar.and_then(|calendar| round.expected_end(calendar, &view.state.cases, view.now));
+    let text = NoticeText { facts: facts::describe_round(round, expected_end), ..text }
+        .linking_to(ConsolePage::Round(round.key()));
     let (id, recipients) = (NoticeId(format!("round/{}/{}", round.key(), text.subject)), NoticeRecipients::default());
     let again = matches!(event, JournalEvent::RoundHalted { .. });
     add_notice(

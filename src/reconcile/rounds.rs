@@ -91,9 +91,7 @@ pub(super) async fn preview_round_or_explain_mistake(
     let nothing = Observed::empty_at(Time::MIN);
     let mut seen = observe_all(ports, rules, &ReadPlan::default(), &state, &nothing).await?;
     seen.cluster_read_error().map_or(Ok(()), Err)?;
-    // A preview changes nothing, so it takes the package lists as they are.
-    let unrefreshed = RoundFile { refresh: false, ..file.clone() };
-    let mut round = match pitlane_decide::draft_round(&unrefreshed, "pitlane".into(), &state, &seen, rules) {
+    let mut round = match pitlane_decide::draft_round(file, "pitlane".into(), &state, &seen, rules) {
         Ok(round) => round,
         Err(wrong) => return Ok(Err(wrong)),
     };
@@ -104,7 +102,7 @@ pub(super) async fn preview_round_or_explain_mistake(
         state.round = Some(round.clone());
         seen = observe_all(ports, rules, &pitlane_decide::plan_reads(&state), &state, &seen).await?;
         round = match pitlane_decide::continue_planning(round, &state, &seen, rules) {
-            (round, Ok(())) => return Ok(Ok(Round { wait: None, file: file.clone(), ..round })),
+            (round, Ok(())) => return Ok(Ok(Round { wait: None, ..round })),
             (round, Err(wait)) if wait.needs_detailed_read() && passes_left > 0 => round,
             (round, Err(wait)) if wait.is_about_stale_reading() && passes_left > 0 => {
                 Round { wait: Some(wait), ..round }

@@ -94,7 +94,11 @@ pub(crate) async fn build_status(web_state: &WebState, caller: &Caller) -> Servi
         pace: snapshot.turn_interval,
         paused: snapshot.state.paused.clone(),
         kill_file: snapshot.observed.kill_file,
-        round: super::rounds::api::current_round_view(web_state).map(|round| round.line),
+        round: snapshot
+            .state
+            .unfinished_rounds()
+            .next()
+            .map(|round| super::rounds::api::build_round_view(web_state, round).line),
         outages: snapshot.state.outage_headlines(),
         restore_tests: snapshot.state.test_ledger.describe_copies(&snapshot.observed),
         red_cards: snapshot.state.card_counts.count_of(CardColour::Red),

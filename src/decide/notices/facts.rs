@@ -9,7 +9,7 @@ use pitlane_model::plan::{GuestFate, Plan, PlanEffect, RestartPause};
 use pitlane_model::rounds::Round;
 use pitlane_model::text::sanitize::{join_into_one_line, sanitize_name};
 use pitlane_model::text::words::{format_count, format_list};
-use pitlane_model::time::format_timestamp;
+use pitlane_model::time::{Time, format_timestamp};
 use pitlane_model::wait::Wait;
 
 use crate::customers::count_letter_recipients;
@@ -54,18 +54,22 @@ pub(super) fn describe_case(context: &CaseContext) -> Vec<String> {
     lines
 }
 
-pub(super) fn describe_round(round: &Round) -> Vec<String> {
+pub(super) fn describe_round(round: &Round, expected_end: Option<Time>) -> Vec<String> {
     let nodes = format_count(round.nodes.len(), "node");
     let mut lines =
         vec![format_line("Reason", &format!("{} on {nodes}, asked by {}", round.file.describe_work(), round.by))];
     let is_shown = round.is_upcoming() || (round.plan.pending_offer().is_some() && !round.status.has_ended());
     if let Some(plan) = round.latest_plan().filter(|_| is_shown) {
         let date = match (round.date, &round.file.when) {
-            (Some(date), _) => format_timestamp(date.begins),
+            (Some(date), _) => {
+                let until = expected_end.map(|end| format!(" to about {}", format_timestamp(end)));
+                format!("{}{}", format_timestamp(date.begins), until.unwrap_or_default())
+            }
             (None, Some(calendar)) => format!("once it is approved, whenever calendar {calendar} is open"),
             (None, None) => "as soon as it is approved, node after node".to_owned(),
         };
         lines.push(format_line("Date", &date));
+        lines.extend(round.describe_planned_packages().map(|packages| format_line("Installs", &packages)));
         lines.push(format_line("Effect", &plan.downtime.describe_downtime()));
         lines.extend(format_warnings(&plan.warnings));
     }

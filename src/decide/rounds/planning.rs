@@ -177,6 +177,10 @@ pub(super) fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
     }
     let is_new_release = find_new_proxmox_release(&plan, &all).is_some();
     planned_work::add_planned_work_warnings(&mut plan, round, is_new_release, view);
+    if file.refresh && round.preparation.pass.is_none() {
+        plan.warnings
+            .push("a preview does not refresh the package lists, so the real plan may have other packages".to_owned());
+    }
     plan.warnings.extend(obstacles::obstacle_warnings(round, view));
     plan.warnings.extend(warnings.into_lines(all.len()));
     plan.refusals.extend(refusals.into_lines(all.len()));

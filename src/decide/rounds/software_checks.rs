@@ -8,7 +8,8 @@ use pitlane_model::text::words::format_list;
 
 use crate::view::DecisionView;
 
-/// The maximum age of apt's package lists, in seconds. Proxmox's `pveupgrade` has the same limit.
+/// The maximum age of apt's package lists, in seconds. Proxmox's `pveupgrade` has the same limit. It does not apply
+/// to a round that refreshes the lists itself.
 const MAX_PACKAGE_LIST_AGE: u64 = 3 * 24 * 3600;
 /// The number of packages that a message names; the rest are only counted.
 const MAX_PACKAGES_NAMED: usize = 3;
@@ -76,7 +77,7 @@ pub(crate) fn reasons_to_refuse_work(file: &RoundFile, software: &NodeSoftware) 
         .collect();
     let Some(upgrade) = pending_upgrade(file, software) else { return all };
     all.extend(upgrade.refusal.iter().chain(&software.repository_problems).cloned());
-    if software.lists_age.is_none_or(|age| age > MAX_PACKAGE_LIST_AGE) {
+    if !file.refresh && software.lists_age.is_none_or(|age| age > MAX_PACKAGE_LIST_AGE) {
         all.push("its lists of packages were not fetched in the last 3 days; run apt-get update".to_owned());
     }
     for (product, package) in [("Proxmox", PROXMOX_PACKAGE), ("Ceph", CEPH_PACKAGE)] {

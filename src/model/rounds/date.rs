@@ -115,7 +115,7 @@ impl Round {
     pub fn draft_being_planned(&self) -> Option<Self> {
         let nodes = match &self.preparation.pass {
             Some(pass) if pass.to_refresh.is_empty() => &pass.nodes,
-            None if self.latest_plan().is_none() && !self.is_planned_in_passes() => &self.nodes,
+            None if self.latest_plan().is_none() && self.date.is_none() => &self.nodes,
             _ => return None,
         };
         Some(Self { nodes: nodes.clone(), plan: RoundPlanState::Planning, ..self.clone() })

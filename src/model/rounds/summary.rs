@@ -65,6 +65,19 @@ impl Round {
     fn describe_installed_packages(&self) -> Option<String> {
         let changed = self.nodes.iter().map(|entry| &entry.result.installed).filter(|installed| !installed.is_empty());
         let packages: PackageVersions = changed.clone().flat_map(PackageVersions::clone).collect();
+        let names = self.name_packages(&packages);
+        let (count, nodes) = (format_count(packages.len(), "package"), format_count(changed.count(), "node"));
+        (!names.is_empty()).then(|| format!("{count} on {nodes}: {}", format_list(names)))
+    }
+
+    /// What the latest plan would install, such as `3 packages: Proxmox 9.2.3 to 9.2.5, curl and openssl`.
+    pub fn describe_planned_packages(&self) -> Option<String> {
+        let packages = Some(&self.latest_plan()?.packages).filter(|packages| !packages.is_empty())?;
+        Some(format!("{}: {}", format_count(packages.len(), "package"), format_list(self.name_packages(packages))))
+    }
+
+    /// Proxmox and Ceph with their versions, then a few other packages, then the number of the rest.
+    fn name_packages(&self, packages: &PackageVersions) -> Vec<String> {
         let products = [(PROXMOX_PACKAGE, "Proxmox"), (CEPH_PACKAGE, "Ceph")];
         let product = |(package, product): &(&str, &str)| {
             let new = upstream_version(packages.get(*package)?);
@@ -77,8 +90,7 @@ impl Round {
             let more = names.split_off(PACKAGES_NAMED_MAX).len();
             names.push(format!("{more} more"));
         }
-        let (count, nodes) = (format_count(packages.len(), "package"), format_count(changed.count(), "node"));
-        (!names.is_empty()).then(|| format!("{count} on {nodes}: {}", format_list(names)))
+        names
     }
 
     fn describe_script_runs(&self) -> Option<String> {

@@ -44,6 +44,9 @@ pub struct RoundView {
     pub timeline: Vec<NodeSlot>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub date: Option<RoundDate>,
+    /// Why the plan of an upcoming round is refused so far.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub refusals: Vec<String>,
     /// The name of the schedule that started the round.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub schedule: Option<String>,
@@ -137,8 +140,13 @@ impl RoundView {
             story: round.journal.clone(),
             timeline: timeline.unwrap_or_else(|| round.finished_slots()),
             date: round.date,
+            refusals: round.preparation.refusals.clone(),
             schedule: round.schedule.as_ref().map(|schedule| schedule.name.clone()),
         }
+    }
+
+    pub fn is_upcoming(&self) -> bool {
+        self.end.is_none() && self.date.is_some_and(|date| !date.is_reached)
     }
 
     pub fn is_refused(&self) -> bool {
@@ -260,7 +268,7 @@ fn node_progress(node: &RoundNode, case: Option<&Case>, is_round_running: bool) 
     NodeProgress { node: node.node.clone(), state, text, case: node.cases.last().copied(), lines: result.lines.clone() }
 }
 
-/// Formats the round for the terminal. The plan is included while it awaits approval or if it was refused.
+/// Formats the round for the terminal. The plan is included while it awaits approval or its date, or if it was refused.
 impl fmt::Display for RoundView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         writeln!(f, "{}", self.line)?;
@@ -269,7 +277,9 @@ impl fmt::Display for RoundView {
             writeln!(f, "  {node:width$}  {state:9}  {}", join_into_one_line(text))?;
             lines.iter().try_for_each(|line| writeln!(f, "    | {}", join_into_one_line(line)))?;
         }
-        if let Some(plan) = self.plan.as_ref().filter(|_| self.to_approve.is_some() || self.is_refused()) {
+        if let Some(plan) =
+            self.plan.as_ref().filter(|_| self.to_approve.is_some() || self.is_refused() || self.is_upcoming())
+        {
             write_plan(f, plan)?;
         }
         self.waits_for.iter().try_for_each(|wait| writeln!(f, "Waiting: {}.", join_into_one_line(wait)))?;

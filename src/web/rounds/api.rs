@@ -34,7 +34,7 @@ pub(crate) fn round_api_routes() -> Routes<WebState> {
         .with_limits(BODY_MAX, PLANNING_TIMEOUT)
 }
 
-/// Returns the rounds newest first.
+/// Returns the running round, the upcoming ones, and then those that have ended, newest first.
 pub(crate) async fn list_round_views(web_state: &WebState) -> Result<Vec<RoundView>, HttpRefusal> {
     Ok(load_all_rounds(web_state)
         .await?
@@ -117,6 +117,10 @@ pub(crate) fn build_round_view(web_state: &WebState, round: &Round) -> RoundView
 
 async fn load_all_rounds(web_state: &WebState) -> Result<Vec<Round>, HttpRefusal> {
     let mut all: Vec<Round> = web_state.records.read_records(RecordFilter::All).await?;
-    all.sort_by_key(|round| std::cmp::Reverse(round.started_at));
+    // A round with a date may have been started long before rounds that have ended since.
+    all.sort_by_key(|round| {
+        let time = round.status.round_end().map_or(round.started_at, |end| end.at);
+        (round.status.has_ended(), round.is_upcoming(), std::cmp::Reverse(time))
+    });
     Ok(all)
 }
