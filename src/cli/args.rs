@@ -138,6 +138,15 @@ pub enum CliCommand {
         #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
         node: Option<String>,
     },
+    /// Show pending packages, reboots that are due, and firmware that differs.
+    ///
+    /// Without a node it shows one line for each node. With a node it lists the pending packages, with their old and new
+    /// versions. Nodes are read once an hour. Exits with 4 if a node's state is unknown.
+    Patches {
+        /// The node's name, as Proxmox shows it.
+        #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
+        node: Option<String>,
+    },
     /// List the clusters that the service manages, with their state.
     ///
     /// If there are several, every other command takes --cluster NAME.

@@ -44,6 +44,7 @@ pub(crate) async fn dispatch_command(
             None => request::request_drain(&client()?, args, printer).await,
         },
         CliCommand::Nodes => nodes::list_nodes(&client()?, printer).await,
+        CliCommand::Patches { node } => super::patches::show_patches(&client()?, node.as_deref(), printer).await,
         CliCommand::Hardware { node } => super::hardware::show_hardware(&client()?, node.as_deref(), printer).await,
         CliCommand::Proceed(args) => schedule::request_proceed(&client()?, args, printer).await,
         CliCommand::Recovery(args) => recovery::run_recovery_command(global, args, backend, printer).await,

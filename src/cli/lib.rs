@@ -36,6 +36,7 @@ mod node_state;
 mod nodes;
 mod outcome;
 mod owed;
+mod patches;
 mod plan;
 mod planner;
 mod policy_test;

@@ -3,11 +3,14 @@
 //! A cluster's file has the same format as that of a single-cluster service, without the process-wide settings. A
 //! cluster therefore joins a fleet by moving its file and its state there.
 
+mod peers;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 
 use pitlane_model::alert::site::AlertSite;
 use pitlane_model::ids::ClusterName;
+use pitlane_model::rounds::FleetPeers;
 use pitlane_model::rules::shared_budget::{CountedNodes, SharedBudget, SharedBudgetRules};
 
 use super::file::{ConfigFile, SharedBudgetSettings};
@@ -98,7 +101,7 @@ pub fn load_service_config(path: &Path) -> Result<ServiceConfig, Mistakes> {
             return load_fleet(document, &mut mistakes);
         }
         report_fleet_keys_in_cluster_file(&document, &mut mistakes);
-        build_cluster_config(document, &mut mistakes).map(|config| ServiceConfig::Single(Box::new(config)))
+        build_cluster_config(document, None, &mut mistakes).map(|config| ServiceConfig::Single(Box::new(config)))
     });
     let mut service = mistakes.into_result(service)?;
     match &mut service {
@@ -138,14 +141,16 @@ fn load_fleet(document: CheckedDocument, mistakes: &mut Mistakes) -> Option<Serv
     // Read the budgets separately, so that they are available even if the rest of the file is invalid.
     let budgets: Vec<SharedBudgetSettings> = file.get("shared_budgets").unwrap_or_default();
     let (path, place) = (PathBuf::from(mistakes.current_file()), document.root.nearest_node("clusters").place);
-    let front = build_cluster_config(document, mistakes);
+    let front = build_cluster_config(document, None, mistakes);
     if let Some(front) = &front {
         report_tokens_for_unknown_clusters(front, &names, &path, mistakes);
     }
     let mut clusters: Vec<(&ClusterName, &Path, ClusterConfig)> = Vec::new();
+    let peers = peers::read_fleet_peers(&files);
     for (name, file) in &files {
+        let fleet = FleetPeers { own: name.clone(), clusters: peers.clone() };
         let config = mistakes
-            .with_mistakes_attributed_to_file(&path, |mistakes| load_fleet_cluster(name, file, place, mistakes));
+            .with_mistakes_attributed_to_file(&path, |mistakes| load_fleet_cluster(fleet, file, place, mistakes));
         clusters.extend(config.map(|config| (name, file.as_path(), config)));
     }
     report_duplicate_endpoints(&clusters, mistakes);
@@ -168,11 +173,12 @@ pub(super) fn cluster_files_by_name(mut paths: Vec<PathBuf>) -> Vec<(ClusterName
 }
 
 fn load_fleet_cluster(
-    name: &ClusterName,
+    fleet: FleetPeers,
     path: &Path,
     reference_position: SourcePosition,
     mistakes: &mut Mistakes,
 ) -> Option<ClusterConfig> {
+    let name = &fleet.own;
     let mut document = read_config_document(path, reference_position, mistakes)?;
     let file = &mut SectionChecker::for_document(&document, mistakes);
     if validate_cluster_name(name.as_str()).is_err() {
@@ -193,7 +199,7 @@ fn load_fleet_cluster(
     if let Some(json) = document.json.as_object_mut() {
         json.insert("name".to_owned(), name.as_str().into());
     }
-    build_cluster_config(document, mistakes)
+    build_cluster_config(document, Some(fleet), mistakes)
 }
 
 /// Adds the fleet's shared settings to the configuration of one cluster.

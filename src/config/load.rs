@@ -8,7 +8,7 @@ use pitlane_model::api::access::KnownToken;
 use pitlane_model::calendar::Calendar;
 use pitlane_model::people::People;
 use pitlane_model::recovery::RecoveryRules;
-use pitlane_model::rounds::RoundRules;
+use pitlane_model::rounds::{FleetPeers, RoundRules};
 use pitlane_model::rules::{AlarmsSetup, BackupRequired, HelperSetup, Policy, RecoveryLimits, Rules};
 use pitlane_model::text::translations::Translations;
 
@@ -61,7 +61,7 @@ pub fn load_cluster_config(path: &Path) -> Result<ClusterConfig, Mistakes> {
     let mut mistakes = Mistakes::for_file(path.display().to_string());
     let config = read_config_document(path, SourcePosition::START, &mut mistakes).and_then(|document| {
         report_fleet_keys_in_cluster_file(&document, &mut mistakes);
-        build_cluster_config(document, &mut mistakes)
+        build_cluster_config(document, None, &mut mistakes)
     });
     let mut config = mistakes.into_result(config)?;
     load_tables(&mut config);
@@ -98,7 +98,11 @@ pub(crate) fn report_fleet_keys_in_cluster_file(document: &CheckedDocument, mist
 
 /// Builds the configuration from a parsed file and the policies, tokens and templates that it names. The result is
 /// valid only if no mistakes were reported.
-pub(crate) fn build_cluster_config(mut document: CheckedDocument, mistakes: &mut Mistakes) -> Option<ClusterConfig> {
+pub(crate) fn build_cluster_config(
+    mut document: CheckedDocument,
+    fleet: Option<FleetPeers>,
+    mistakes: &mut Mistakes,
+) -> Option<ClusterConfig> {
     let own_name = mistakes.current_file().to_owned();
     file::report_general_config_mistakes(&document, mistakes);
     tickets::resolve_ticket_template(&mut document, mistakes);
@@ -133,6 +137,7 @@ pub(crate) fn build_cluster_config(mut document: CheckedDocument, mistakes: &mut
     super::update_schedules::report_update_section_mistakes(
         &mut SectionChecker::for_document(&document, mistakes),
         &calendars,
+        fleet.clone(),
     );
     notify::report_unknown_channels_in_policies(&policies, &document, mistakes);
     if let Some(file) = &mut file {
@@ -143,7 +148,7 @@ pub(crate) fn build_cluster_config(mut document: CheckedDocument, mistakes: &mut
         file.tickets = file.tickets.take().filter(|tickets| tickets.kind != TicketKind::Board);
     }
     file.map(|file| ClusterConfig {
-        rules: build_rules(&file, policies, calendars.clone()),
+        rules: build_rules(&file, policies, calendars.clone(), fleet),
         texts,
         tokens: tokens.unwrap_or_default(),
         calendars,
@@ -156,7 +161,7 @@ pub(crate) fn build_cluster_config(mut document: CheckedDocument, mistakes: &mut
     })
 }
 
-fn build_rules(file: &ConfigFile, policies: Vec<Policy>, calendars: Vec<Calendar>) -> Rules {
+fn build_rules(file: &ConfigFile, policies: Vec<Policy>, calendars: Vec<Calendar>, fleet: Option<FleetPeers>) -> Rules {
     let endpoints = file.proxmox.as_ref().map(|proxmox| proxmox.endpoints.as_slice()).unwrap_or_default();
     let mut mapping = file.mapping.to_mapping(file.cluster.as_deref(), endpoints);
     if file.monitor.webhook {
@@ -193,6 +198,7 @@ fn build_rules(file: &ConfigFile, policies: Vec<Policy>, calendars: Vec<Calendar
             allowed: file.helper.as_ref().is_some_and(|helper| helper.work_key.is_some()),
             calendars,
             schedules: file.updates.schedules.clone(),
+            fleet,
         },
     }
 }

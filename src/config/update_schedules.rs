@@ -1,8 +1,8 @@
 //! The section `updates`, and the file that describes one schedule.
 
 use pitlane_model::calendar::Calendar;
-use pitlane_model::rounds::RoundRules;
 use pitlane_model::rounds::schedule::{SCHEDULES_MAX, UpdateSchedule};
+use pitlane_model::rounds::{FleetPeers, RoundRules};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;
@@ -41,10 +41,14 @@ pub fn parse_schedule_file(
     mistakes.into_result(schedule)
 }
 
-pub(crate) fn report_update_section_mistakes(file: &mut SectionChecker, calendars: &[Calendar]) {
+pub(crate) fn report_update_section_mistakes(
+    file: &mut SectionChecker,
+    calendars: &[Calendar],
+    fleet: Option<FleetPeers>,
+) {
     const LIST: &str = "updates.schedules";
     let allowed = file.is_key_in_file("hand.work_key");
-    let rules = RoundRules { allowed, calendars: calendars.to_vec(), ..RoundRules::default() };
+    let rules = RoundRules { allowed, calendars: calendars.to_vec(), fleet, ..RoundRules::default() };
     file.report_duplicate_values_in_list(LIST, "name");
     for (index, valid_keys) in file.get_list(LIST).iter().enumerate() {
         if let Some(mut section) = file.subsection(&format!("{LIST}.{index}")) {

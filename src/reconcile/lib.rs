@@ -24,6 +24,7 @@ mod observe;
 mod on_request;
 mod patches;
 mod power;
+mod precedents;
 mod read_only;
 mod recovery;
 mod restore_jobs;
@@ -63,6 +64,7 @@ use pitlane_ports::{
     LetterPorts, LiveQueries, LoopMetrics, PvePort, RecordPort, RestorePort, SensorPort, SharedBudgetPort, StorePort,
     TicketPort,
 };
+pub use precedents::FleetRecords;
 pub use recovery::load_recovery_catalog;
 pub use stagger::TurnOffset;
 use store_cache::StoreCache;
@@ -131,6 +133,7 @@ pub struct Reconciler {
     recovery_refresh: tokio::sync::Mutex<recovery::LastRenewal>,
     monitor: monitor::HardwareMonitor,
     patches: patches::PatchTracker,
+    fleet_records: FleetRecords,
     /// The reasons why Proxmox tasks failed.
     reasons: tokio::sync::Mutex<failure_reasons::FailureReasons>,
     /// Polls running migrations between turns, to notice when one ends.
@@ -172,6 +175,7 @@ impl Reconciler {
             recovery_refresh: Default::default(),
             monitor: Default::default(),
             patches: Default::default(),
+            fleet_records: FleetRecords::default(),
             quick_look,
             log_reader,
             reasons,
@@ -186,6 +190,12 @@ impl Reconciler {
     #[must_use]
     pub fn with_turn_offset(self, offset: TurnOffset) -> Self {
         Self { spread: offset, ..self }
+    }
+
+    /// Lets rounds wait for the other clusters of the fleet.
+    #[must_use]
+    pub fn with_fleet_records(self, fleet_records: FleetRecords) -> Self {
+        Self { fleet_records, ..self }
     }
 
     /// Publishes snapshots on an existing channel, so that subscribers are kept when one loop of a cluster replaces
@@ -322,7 +332,8 @@ impl LiveQueries for Reconciler {
     async fn plan_round_or_explain_mistake(&self, file: &RoundFile) -> Result<Result<Round, String>, PortError> {
         let inputs = self.current_inputs();
         let ports = inputs.ports.for_reading();
-        rounds::preview_round_or_explain_mistake(&ports, &inputs.rules, &self.store_cache, file).await
+        rounds::preview_round_or_explain_mistake(&ports, &inputs.rules, &self.store_cache, &self.fleet_records, file)
+            .await
     }
 
     async fn assess_node(&self, node: &NodeName) -> Result<VerdictWithPlan, PortError> {

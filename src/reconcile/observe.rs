@@ -141,6 +141,7 @@ pub(crate) async fn observe_all(
         places,
         customers,
         software,
+        precedents: BTreeMap::new(),
         running_tasks,
         kill_file,
         recovery_catalog: Seen::NotAsked,

@@ -14,7 +14,7 @@ use pitlane_model::time::{Time, age_at};
 use tracing::warn;
 
 use super::observe::{SOURCE_TIMEOUT, observe_all, timed_out_reading};
-use super::{Ports, StoreCache, act};
+use super::{FleetRecords, Ports, StoreCache, act};
 
 /// The maximum number of ssh processes per turn. Nodes beyond this limit are read in later turns.
 const SSH_CALLS_MAX: usize = 8;
@@ -81,6 +81,7 @@ pub(super) async fn preview_round_or_explain_mistake(
     ports: &Ports,
     rules: &Rules,
     store_cache: &StoreCache,
+    fleet_records: &FleetRecords,
     file: &RoundFile,
 ) -> Result<Result<Round, String>, PortError> {
     let mut state = StoredState {
@@ -95,12 +96,14 @@ pub(super) async fn preview_round_or_explain_mistake(
         Ok(round) => round,
         Err(wrong) => return Ok(Err(wrong)),
     };
+    let precedents = fleet_records.read_precedents(vec![file], &nothing, seen.at).await;
     // Limit the passes of the loop below. Each pass normally plans at least one node. A few extra passes allow for
     // readings that were too old when they arrived.
     let mut passes_left = round.nodes.len() + SLOW_READS_MAX;
     loop {
         state.round = Some(round.clone());
         seen = observe_all(ports, rules, &pitlane_decide::plan_reads(&state), &state, &seen).await?;
+        seen.precedents.clone_from(&precedents);
         round = match pitlane_decide::continue_planning(round, &state, &seen, rules) {
             (round, Ok(())) => return Ok(Ok(Round { wait: None, ..round })),
             (round, Err(wait)) if wait.needs_detailed_read() && passes_left > 0 => round,

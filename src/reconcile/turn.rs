@@ -60,12 +60,15 @@ impl Reconciler {
     ) -> Result<Observed, TurnError> {
         let TurnInputs { ports, rules } = inputs;
         let read_plan = drain_requests::add_requested_nodes(pitlane_decide::plan_reads(state), &state.requests);
-        let (observed, token) = tokio::join!(
+        let round_files = state.unfinished_rounds().map(|round| &round.file).collect();
+        let (observed, token, precedents) = tokio::join!(
             observe::observe_all(ports, rules, &read_plan, state, previous),
             token_expiry::refresh_token_expiry_if_due(ports, &read_plan.avoid, &previous.pve.token),
+            self.fleet_records.read_precedents(round_files, previous, ports.clock.now()),
         );
         let mut observed = observed.map_err(TurnError::Load)?;
         observed.pve.token = token;
+        observed.precedents = precedents;
         observed.hardware = self.monitored_hardware(inputs, &observed);
         observed.power_calls = self.power_reports.lock_ignoring_poison().clone();
         observed.backup_fails = self.backup_failure.lock_ignoring_poison().clone();

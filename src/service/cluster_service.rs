@@ -34,6 +34,8 @@ pub(crate) struct ProcessContext {
     pub configuration: Option<Arc<dyn ConfigPort>>,
     /// Whether the process serves a fleet of clusters.
     pub in_fleet: bool,
+    /// The records of the fleet's clusters, for the rounds that wait for another cluster.
+    pub fleet_records: pitlane_reconcile::FleetRecords,
     /// The fleet's shared budgets, if it uses SQLite.
     pub sqlite_budgets: Option<Arc<dyn SharedBudgetPort>>,
     /// The PostgreSQL database that instances share, and the poller that reports who holds its leases; `None` with
@@ -96,11 +98,15 @@ impl ClusterService {
                 process.sqlite_budgets.clone(),
             ),
         };
+        if let Some(name) = &name {
+            process.fleet_records.add_cluster(name.clone(), stored.records.clone());
+        }
         let (loop_metrics, begun) = systemd::watchdog_metrics_and_first_turn_signal(metrics.clone());
         let context = ClusterContext {
             cluster: name.clone(),
             stored,
             directory: process.directory.clone(),
+            fleet_records: process.fleet_records.clone(),
             clock: process.clock.clone(),
             metrics,
             loop_metrics,

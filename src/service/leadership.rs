@@ -82,7 +82,8 @@ impl Leadership {
             .as_ref()
             .map_or_else(TurnOffset::default, |name| TurnOffset::from_cluster_name(name.as_str()));
         let ports = current.adapters.ports_with_store(&store_handles);
-        let reconciler = Reconciler::new(ports, current.rules.clone(), self.context.wake.clone());
+        let reconciler = Reconciler::new(ports, current.rules.clone(), self.context.wake.clone())
+            .with_fleet_records(self.context.fleet_records.clone());
         let reconciler = Arc::new(reconciler.with_turn_offset(spread).with_snapshot_channel(self.snapshot.clone()));
         let delivery = Arc::new(notify::build_notice_delivery(current.channels.clone(), &self.context, &store_handles));
         let term = LeaderTerm { reconciler, delivery, stored: store_handles, wakes: wake_count };
@@ -208,11 +209,14 @@ impl Leadership {
         let current = self.lock_setup();
         match &current.term {
             Some(term) => term.reconciler.clone(),
-            None => Arc::new(Reconciler::new(
-                current.adapters.ports_with_store(&self.context.stored),
-                current.rules.clone(),
-                Arc::default(),
-            )),
+            None => Arc::new(
+                Reconciler::new(
+                    current.adapters.ports_with_store(&self.context.stored),
+                    current.rules.clone(),
+                    Arc::default(),
+                )
+                .with_fleet_records(self.context.fleet_records.clone()),
+            ),
         }
     }
 }

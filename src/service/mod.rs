@@ -196,6 +196,8 @@ pub(crate) struct ClusterContext {
     pub stored: StoreHandles,
     /// The directory that assigns each alert to its cluster. It is used only in a fleet.
     pub directory: alertmanager::SharedDirectory,
+    /// The records of all clusters of the fleet.
+    pub fleet_records: pitlane_reconcile::FleetRecords,
     pub clock: Arc<dyn Clock>,
     pub metrics: Arc<ServiceMetrics>,
     pub loop_metrics: Arc<systemd::WatchdogMetrics>,

@@ -73,6 +73,7 @@ impl RunningService {
             sqlite_budgets: None,
             database: None,
             directory: Default::default(),
+            fleet_records: Default::default(),
             stop: CancellationToken::new(),
         };
         process.database = store_handles::connect_configured_database(process_config).await?.map(|database| {

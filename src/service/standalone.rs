@@ -115,6 +115,7 @@ pub(super) fn build_standalone_ports(config: &ClusterConfig, stored: StoreHandle
         cluster: None,
         stored,
         directory: Default::default(),
+        fleet_records: Default::default(),
         clock: Arc::new(SystemClock),
         metrics,
         loop_metrics,

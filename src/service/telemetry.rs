@@ -7,6 +7,7 @@
 mod backups;
 mod hardware;
 mod logging;
+mod patches;
 mod pins;
 mod recovery;
 mod schedules;
@@ -73,6 +74,7 @@ pub struct ServiceMetrics {
     config_read: Gauge,
     config_restart: IntGauge,
     hardware: hardware::HardwareMetrics,
+    patches: patches::PatchMetrics,
     pins: pins::PinMetrics,
     recovery: recovery::RecoveryMetrics,
     schedules: schedules::ScheduleMetrics,
@@ -192,6 +194,7 @@ impl ServiceMetrics {
                 "0 while the configuration on disk is invalid and the previous one is in effect.",
             )?,
             hardware: hardware::HardwareMetrics::new(&registry)?,
+            patches: patches::PatchMetrics::new(&registry)?,
             pins: pins::PinMetrics::new(&registry)?,
             recovery: recovery::RecoveryMetrics::new(&registry)?,
             schedules: schedules::ScheduleMetrics::new(&registry)?,
@@ -266,6 +269,7 @@ impl ServiceMetrics {
         replace_series(&self.owed, owed);
         self.overdue.set(overdue);
         self.hardware.update_from_snapshot(snapshot);
+        self.patches.update_from_snapshot(snapshot);
         self.pins.update_from_snapshot(snapshot);
         self.recovery.update_from_state(&snapshot.state);
         self.schedules.update_from_ledger(&snapshot.state.schedules);

@@ -134,3 +134,39 @@ fn a_fleet_without_clusters_and_a_cluster_with_a_fleets_keys_are_refused() {
     let message = crate::load_cluster_config(&path).expect_err("one cluster was asked for").to_string();
     assert!(message.contains("--cluster"), "{message}");
 }
+
+/// The mistakes about `after` in a fleet whose clusters wait as these pairs say. An empty name waits for none.
+fn mistakes_about_waiting(waits: &[(&str, &str)]) -> Vec<String> {
+    let to_file = |(name, awaited): &(&str, &str)| {
+        let after = if awaited.is_empty() { String::new() } else { format!("after: {{cluster: {awaited}, for: 7d}}") };
+        let key = if *name == "keyless" { "" } else { "work_key: key" };
+        let schedule = format!("    - name: monthly\n      every: Sunday\n      {after}\n");
+        (format!("{name}.yaml"), format!("hand: {{{key}}}\nupdates:\n  schedules:\n{schedule}"))
+    };
+    let files: Vec<(String, String)> = waits.iter().map(to_file).collect();
+    let files: Vec<(&str, &str)> = files.iter().map(|(name, text)| (name.as_str(), text.as_str())).collect();
+    let lines = fleet_mistakes(FLEET, &files);
+    let about_after = lines.lines().filter(|line| line.contains(".after: "));
+    about_after.filter_map(|line| Some(line.split_once("clusters/")?.1.to_owned())).collect()
+}
+
+#[test]
+fn a_schedule_waits_only_for_another_cluster_that_can_go_first() {
+    assert!(mistakes_about_waiting(&[("a", ""), ("b", "a"), ("c", "b")]).is_empty());
+    for (waits, count, words) in [
+        (vec![("a", "x"), ("b", "")], 1, "there is no cluster x"),
+        (vec![("a", "a"), ("b", "")], 1, "this cluster itself"),
+        (vec![("a", "keyless"), ("keyless", "")], 1, "set hand.work_key in keyless.yaml"),
+        (vec![("a", "b"), ("b", "c"), ("c", "a"), ("d", "a")], 3, "in turn waits for a"),
+    ] {
+        let found = mistakes_about_waiting(&waits);
+        assert_eq!(found.len(), count, "{found:?}");
+        assert!(found[0].starts_with("a.yaml:6:") && found[0].contains(words), "{found:?}");
+    }
+    let alone = "updates:\n  schedules:\n    - {name: monthly, every: Sunday, after: {cluster: a, for: 7d}}\n";
+    let said = fleet_mistakes(alone, &[]);
+    assert!(
+        said.lines().any(|line| line.contains("pitlane.yaml:3:") && line.contains("manages one cluster")),
+        "{said}"
+    );
+}

@@ -39,7 +39,8 @@ pub(crate) fn ensure_no_other_case_has_priority(
     first.map_or(Ok(()), |first| Err(Wait::OtherCaseFirst { case: first.id, node: first.node.clone() }))
 }
 
-/// Checks that the mode allows work, that the first node's soak is over, and that the round's time window is open.
+/// Checks that the mode allows work, that the first node's soak is over, that another cluster went first if one must, and
+/// that the round's time window is open.
 /// `case` is the node's open case, if any. The window does not apply if an operator gave that case a date or declared
 /// it an emergency.
 pub(crate) fn ensure_node_may_begin_now(turn: &RoundContext, node: &NodeName, case: Option<&Case>) -> Result<(), Wait> {
@@ -48,6 +49,7 @@ pub(crate) fn ensure_node_may_begin_now(turn: &RoundContext, node: &NodeName, ca
     if let Some(until) = round.first_soak_end().filter(|until| *until > view.now) {
         return Err(Wait::FirstSoak { until });
     }
+    super::precedent::ensure_other_cluster_went_first(turn, node)?;
     let calendar = view.rules.rounds.calendar_for(&round.file).map_err(|why| node_unfit_wait(round, node, why))?;
     let Some(calendar) =
         calendar.filter(|_| case.is_none_or(|case| case.schedule.date.is_none() && !case.schedule.emergency))

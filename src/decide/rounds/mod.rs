@@ -17,6 +17,7 @@ mod own_case;
 mod own_check;
 mod planned_work;
 mod planning;
+mod precedent;
 mod preparation;
 mod public_progress;
 mod read_plan;

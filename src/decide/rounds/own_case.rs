@@ -78,6 +78,7 @@ fn supervise_started_round_case(turn: &mut RoundContext, case: &mut CaseContext)
         }
         if not_begun {
             gate::ensure_software_fits_approved_plan(turn, &case.case.node)?;
+            super::precedent::ensure_other_cluster_went_first(turn, &case.case.node)?;
         }
     }
     Ok(())

@@ -50,6 +50,7 @@ pub fn draft_round(
         );
     }
     wrong.extend(rules.rounds.calendar_for(file).err());
+    wrong.extend(rules.rounds.find_precedent_mistake(file).map(|remedy| format!("after: {remedy}")));
     let named = file.listed_nodes().iter().chain(&file.except).chain(&file.order);
     let unknown: BTreeSet<_> = named.filter(|node| !cluster.nodes.contains_key(*node)).collect();
     if !unknown.is_empty() {
@@ -177,6 +178,7 @@ pub(super) fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
     }
     let is_new_release = find_new_proxmox_release(&plan, &all).is_some();
     planned_work::add_planned_work_warnings(&mut plan, round, is_new_release, view);
+    super::precedent::add_precedent_warnings(&mut plan, round, view)?;
     if file.refresh && round.preparation.pass.is_none() {
         plan.warnings
             .push("a preview does not refresh the package lists, so the real plan may have other packages".to_owned());

@@ -59,6 +59,7 @@ impl<'a> RoundSet<'a> {
                 running = Some(turn.round_name());
             }
         }
+        self.all_mut().for_each(super::precedent::update_precedent_outlook);
     }
 
     /// Advances no round, because pitlane is paused. A date can be missed meanwhile.

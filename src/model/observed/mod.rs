@@ -124,6 +124,9 @@ pub struct Observed {
     /// The installed software of the nodes that a round asks about. The round also sets how old each reading may be.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub software: BTreeMap<NodeName, Seen<crate::rounds::software::NodeSoftware>>,
+    /// What the clusters for which a round waits have stored. It is too large for bug reports.
+    #[serde(skip)]
+    pub precedents: BTreeMap<crate::ids::ClusterName, Seen<crate::rounds::PrecedentEvidence>>,
     /// The running tasks of all members, read while a round has a case.
     #[serde(default)]
     pub running_tasks: Seen<Vec<PveTask>>,
@@ -200,6 +203,7 @@ impl Observed {
             places: Seen::NotAsked,
             customers: Seen::NotAsked,
             software: BTreeMap::new(),
+            precedents: BTreeMap::new(),
             running_tasks: Seen::NotAsked,
             recovery_catalog: Seen::NotAsked,
             posts: Vec::new(),

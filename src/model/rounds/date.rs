@@ -36,6 +36,9 @@ pub struct RoundPreparation {
     /// What the round's case waited for when the date was missed. It is kept while that case closes.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub missed_because: Option<Wait>,
+    /// From when the cluster that the round waits for lets nodes begin. Only the forecast reads it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub precedent: Option<super::PrecedentOutlook>,
 }
 
 /// One attempt to plan a round. It works on its own copy of the nodes, so the round keeps its previous plan meanwhile.

@@ -5,7 +5,8 @@ use std::collections::BTreeSet;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::ids::{CalendarName, ClusterName, NodeName};
+use super::FleetPrecedent;
+use crate::ids::{CalendarName, NodeName};
 use crate::time::Period;
 
 const NAME_MAX: usize = 40;
@@ -68,18 +69,6 @@ pub struct RoundFile {
     /// In a fleet: begin only when another cluster has run the same packages for some time.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub after: Option<FleetPrecedent>,
-}
-
-/// Another cluster of the fleet that has to run the packages first.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-#[schemars(rename = "After")]
-pub struct FleetPrecedent {
-    /// The other cluster's name.
-    pub cluster: ClusterName,
-    /// How long it must have run them.
-    #[serde(rename = "for")]
-    pub duration: Period,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -236,7 +225,8 @@ impl RoundFile {
             ),
             (self.at_once != 1, "at_once", "updates restart corosync, which is safe on one node at a time; write 1"),
         ];
-        rules.into_iter().filter(|(broken, ..)| *broken).map(|(_, key, text)| (key, text)).collect()
+        let of_after = self.after.as_ref().and_then(FleetPrecedent::find_invalid_value).map(|text| ("after", text));
+        rules.into_iter().filter(|(broken, ..)| *broken).map(|(_, key, text)| (key, text)).chain(of_after).collect()
     }
 }
 

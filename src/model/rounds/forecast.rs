@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{Round, RoundNode, RoundWork};
+use super::{PrecedentOutlook, Round, RoundNode, RoundWork};
 use crate::calendar::Calendar;
 use crate::case::{Case, Phase};
 use crate::ids::NodeName;
@@ -134,7 +134,11 @@ impl Round {
     }
 
     fn earliest_next_start(&self, now: Time) -> Time {
-        self.earliest_start(now).max(self.first_soak_end().unwrap_or(now))
+        let start = self.earliest_start(now).max(self.first_soak_end().unwrap_or(now));
+        match self.preparation.precedent {
+            Some(PrecedentOutlook::MetFrom(met)) => start.max(met),
+            Some(PrecedentOutlook::Unknown) | None => start,
+        }
     }
 }
 
@@ -202,7 +206,8 @@ impl<'a> Forecast<'a> {
         let node_case = self.case_of_node(node);
         let date = node_case.and_then(|case| case.schedule.date);
         let has_own_time = date.is_some() || node_case.is_some_and(|case| case.schedule.emergency);
-        if !has_own_time && self.round.needs_own_date(node) {
+        let awaits_other_cluster = self.round.preparation.precedent == Some(PrecedentOutlook::Unknown);
+        if awaits_other_cluster || (!has_own_time && self.round.needs_own_date(node)) {
             return None;
         }
         let (needs, calendar) = (self.round.expected_node_duration(node), self.calendar.filter(|_| !has_own_time));

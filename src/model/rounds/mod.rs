@@ -11,6 +11,7 @@ mod order;
 pub mod own_check;
 mod plan;
 mod plan_state;
+mod precedent;
 mod report;
 pub mod schedule;
 pub mod software;
@@ -29,13 +30,14 @@ pub use announcement::RoundAnnouncement;
 pub use cephfs::MultiMdsFilesystems;
 pub use date::{PlanningPass, RoundDate, RoundPreparation};
 pub use event::RoundEvent;
-pub use file::{
-    AllNodes, FirstNodes, FleetPrecedent, NodeSelection, RebootMode, RoundFile, RoundWork, StopOn, validate_round_name,
-};
+pub use file::{AllNodes, FirstNodes, NodeSelection, RebootMode, RoundFile, RoundWork, StopOn, validate_round_name};
 pub use forecast::NodeSlot;
 pub use order::CephRank;
 pub use plan::{DowntimeKind, PlannedDowntime, RoundNodePlan, RoundPlan};
 pub use plan_state::{ApprovedRoundPlan, PlanOffer, RoundPlanState};
+pub use precedent::{
+    FleetPeer, FleetPeers, FleetPrecedent, PrecedentEvidence, PrecedentObstacle, PrecedentOutlook, PrecedentWait,
+};
 pub use report::RoundReport;
 use serde::{Deserialize, Serialize};
 pub use standing_approval::{ApprovedDowntime, ChangeKind, ScheduleOrigin, StandingApproval};
@@ -183,6 +185,9 @@ pub struct RoundRules {
     /// The schedules of the configuration.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub schedules: Vec<schedule::UpdateSchedule>,
+    /// `None` outside a fleet.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fleet: Option<FleetPeers>,
 }
 
 impl RoundRules {

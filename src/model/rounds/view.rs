@@ -162,6 +162,16 @@ fn explain_unknown_end(round: &Round, own_case: Option<&Case>, open_cases: &[Cas
     if let Some(late) = round.find_overdue_node(now) {
         return Some(format!("end unknown, because {} takes much longer than expected", late.node));
     }
+    let is_met_too_late = |met| !round.has_begun() && round.date.is_some_and(|date| met > date.begin_by);
+    match round.file.after.as_ref().map(|after| &after.cluster).zip(round.preparation.precedent) {
+        Some((cluster, super::PrecedentOutlook::Unknown)) => {
+            return Some(format!("end unknown until cluster {cluster} runs its packages"));
+        }
+        Some((cluster, super::PrecedentOutlook::MetFrom(met))) if is_met_too_late(met) => {
+            return Some(format!("will miss its date, because it waits for {cluster} until {}", format_timestamp(met)));
+        }
+        _ => {}
+    }
     let mut others = open_cases.iter().filter(|case| own_case.is_none_or(|own| own.id != case.id));
     let is_undated = |case: &&Case| match case.has_missed_date() {
         true => round.remaining_nodes().any(|node| node.node == case.node && !round.may_overtake_case(node, case, now)),

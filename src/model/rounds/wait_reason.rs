@@ -22,6 +22,8 @@ pub enum RoundWaitReason {
         node: NodeName,
         progress: CheckProgress,
     },
+    /// The cluster that `after` names has not run the packages for long enough.
+    Precedent(Box<super::PrecedentWait>),
     Date {
         begins: Time,
     },
@@ -38,6 +40,7 @@ impl RoundWaitReason {
             Self::PackageLists => "package-lists".to_owned(),
             Self::PlanRefused { .. } => "plan-refused".to_owned(),
             Self::OwnCheck { node, progress, .. } => format!("own-check/{node}/{}", progress.name()),
+            Self::Precedent(wait) => wait.deduplication_key(),
             Self::Date { begins } => format!("date/{begins}"),
             Self::OtherRound { name } => format!("other-round/{name}"),
         }
@@ -47,7 +50,8 @@ impl RoundWaitReason {
         match self {
             Self::PackageLists | Self::Date { .. } | Self::OtherRound { .. } => ResolvedBy::Itself,
             Self::OwnCheck { .. } => ResolvedBy::Itself,
-            Self::PlanRefused { .. } => ResolvedBy::Operator,
+            Self::Precedent(wait) if wait.remedy().is_none() => ResolvedBy::Itself,
+            Self::PlanRefused { .. } | Self::Precedent(_) => ResolvedBy::Operator,
         }
     }
 
@@ -56,6 +60,7 @@ impl RoundWaitReason {
         match self {
             Self::PackageLists | Self::Date { .. } | Self::OtherRound { .. } => None,
             Self::OwnCheck { .. } => None,
+            Self::Precedent(wait) => wait.remedy(),
             Self::PlanRefused { .. } => {
                 Some(format!("fix that; pitlane plans again every hour, or at once after pitlane round replan {round}"))
             }
@@ -69,6 +74,7 @@ impl fmt::Display for RoundWaitReason {
             Self::PackageLists => f.write_str("the nodes refresh their package lists"),
             Self::PlanRefused { why } => write!(f, "its plan is refused: {why}"),
             Self::OwnCheck { check, node, progress } => progress.write_message(f, check, node),
+            Self::Precedent(wait) => write!(f, "{wait}"),
             Self::Date { begins } => write!(f, "its date is {}", format_timestamp(*begins)),
             Self::OtherRound { name } => write!(f, "rolling update {name} is not over"),
         }

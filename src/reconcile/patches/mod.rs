@@ -128,10 +128,17 @@ impl Reconciler {
         let (source, at_once) =
             if has_key { (PatchSource::Helper, READS_AT_ONCE) } else { (PatchSource::ProxmoxApi, 1) };
         let mut schedule = self.patches.software.lock().await;
-        let due = schedule.list_due_nodes(inputs, snapshot, cluster, |stored| {
+        let mut due = schedule.list_due_nodes(inputs, snapshot, cluster, |stored| {
             let is_usable = stored.software.value.as_ref().is_some_and(|software| software.source == source);
             stored.software.read_at.filter(|_| is_usable && stored.software.failure.is_none())
         });
+        // A node that goes down is unknown at once: another cluster may be about to rely on it.
+        let known = snapshot.state.patches.nodes.iter().filter(|(_, stored)| stored.software.failure.is_none());
+        let offline =
+            known.map(|(node, _)| node).filter(|node| cluster.nodes.get(*node).is_some_and(|row| !row.online));
+        due.extend(offline.cloned());
+        due.sort();
+        due.dedup();
         let held = snapshot.state.cases.iter().filter(|case| case.is_holding_node());
         let avoid = held.map(|case| case.node.clone()).filter(|node| *node != cluster.member).collect();
         for nodes in due.chunks(NODES_PER_WRITE) {

@@ -141,6 +141,10 @@ fn every_metric_that_operators_are_shown_exists() {
     let smart = SourceStatus { readings: Default::default(), read_at: None, max_age: Period::mins(1), failure: None };
     let hardware = NodeHardware { sources: [(MonitorSource::Smart, smart)].into(), ..Default::default() };
     snapshot.observed.hardware.insert("pve1".into(), hardware.into());
+    let reboot_due = Some(pitlane_model::patches::RebootDue { reason: String::new(), since: snapshot.turn_at });
+    let patches = std::sync::Arc::make_mut(&mut snapshot.state).patches.nodes.entry("pve1".into()).or_default();
+    patches.software.value = Some(pitlane_model::patches::SoftwareSummary { reboot_due, ..Default::default() });
+    patches.software.read_at = Some(snapshot.turn_at);
     metrics.record_turn(Duration::from_millis(20), &snapshot);
     metrics.record_read(ReadingSource::Ceph, Ok(()));
     metrics.count_notice_attempt(&Ok(()));

@@ -72,6 +72,8 @@ pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("Resolve an alert of Zabbix whose recovery was not reported", "pitlane alerts --resolve zabbix:23456"),
     ("See the health of every node's hardware", "pitlane hardware"),
     ("Show each part of a node, and what is not watched", "pitlane hardware pve2"),
+    ("See which nodes need updates or a reboot", "pitlane patches"),
+    ("List the pending packages of a node", "pitlane patches pve2"),
     ("Save the report of a case", "pitlane report 12 > case-12.md"),
     ("Summarise the last month", "pitlane report --since 30d"),
     ("See what pitlane has changed and not yet undone", "pitlane owed"),

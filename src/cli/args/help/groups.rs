@@ -20,7 +20,10 @@ pub(super) const DAILY_GROUP: CommandGroup = CommandGroup {
 
 /// On a narrow terminal the overview only names these.
 pub(super) const OTHER_GROUPS: [CommandGroup; 9] = [
-    CommandGroup { title: "Look", commands: &["cases", "plan", "alerts", "hardware", "report", "owed", "clusters"] },
+    CommandGroup {
+        title: "Look",
+        commands: &["cases", "plan", "alerts", "hardware", "patches", "report", "owed", "clusters"],
+    },
     CommandGroup { title: "Intervene", commands: &["pause", "resume", "undrain", "retry", "heal", "accept", "retire"] },
     CommandGroup {
         title: "Technicians",

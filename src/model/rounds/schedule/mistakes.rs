@@ -58,6 +58,7 @@ impl UpdateSchedule {
                           (docs/reference/rolling-update-access.md)";
             mistakes.push(("", remedy.to_owned()));
         }
+        mistakes.extend(rules.find_precedent_mistake(&self.file).map(|remedy| ("after", remedy)));
         match rules.calendar_for(&self.file) {
             Ok(Some(calendar)) => mistakes.extend(self.mistake_in_window(calendar)),
             Ok(None) => {}

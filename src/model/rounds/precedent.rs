@@ -1,0 +1,199 @@
+//! A round that waits until another cluster of the fleet, its precedent, has run the same packages.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt;
+use std::sync::Arc;
+
+use schemars::JsonSchema;
+use serde::{Deserialize, Serialize};
+
+use super::software::PackageVersions;
+use super::{ChangeKind, RoundFile, RoundRules};
+use crate::ids::{ClusterName, NodeName};
+use crate::patches::{ClusterPatchState, NodePackages};
+use crate::text::words::format_list;
+use crate::time::{Period, Time, format_in_days, format_timestamp};
+
+const DURATION_MAX: Period = Period::hours(90 * 24);
+const KINDS_OF_PACKAGES: [ChangeKind; 4] =
+    [ChangeKind::Packages, ChangeKind::Kernel, ChangeKind::Proxmox, ChangeKind::Ceph];
+
+/// Another cluster of the fleet that has to run the packages first.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+#[schemars(rename = "After")]
+pub struct FleetPrecedent {
+    /// The other cluster's name.
+    pub cluster: ClusterName,
+    /// How long it must have run them.
+    #[serde(rename = "for")]
+    pub duration: Period,
+    /// Wait only for these kinds of package: `kernel`, `proxmox`, `ceph`, or `packages` for the rest. Default: all.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub changes: BTreeSet<ChangeKind>,
+}
+
+/// What a cluster's configuration knows of the fleet that it belongs to.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FleetPeers {
+    pub own: ClusterName,
+    pub clusters: BTreeMap<ClusterName, FleetPeer>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FleetPeer {
+    pub has_work_key: bool,
+    /// The clusters that the schedules in its configuration wait for.
+    pub waits_for: BTreeSet<ClusterName>,
+}
+
+/// What the other cluster has stored about itself.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PrecedentEvidence {
+    pub summary: ClusterPatchState,
+    pub packages: Arc<BTreeMap<NodeName, NodePackages>>,
+    /// The packages of each of its halted rounds, by the round's name. A round that only reboots has none.
+    pub halted_rounds: BTreeMap<String, PackageVersions>,
+}
+
+/// When the other cluster will have run the packages for long enough.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum PrecedentOutlook {
+    MetFrom(Time),
+    Unknown,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PrecedentWait {
+    pub cluster: ClusterName,
+    pub duration: Period,
+    pub obstacle: PrecedentObstacle,
+}
+
+/// Packages are given as name and version.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "is")]
+pub enum PrecedentObstacle {
+    Unknown {
+        why: String,
+    },
+    Halted {
+        round: String,
+    },
+    /// The other cluster has gone on to newer versions before these had run for long enough.
+    Overtaken {
+        packages: Vec<String>,
+    },
+    NotRunning {
+        packages: Vec<String>,
+        nodes: Vec<NodeName>,
+    },
+    Running {
+        packages: Vec<String>,
+        until: Time,
+    },
+}
+
+impl FleetPrecedent {
+    pub fn applies_to(&self, kind: ChangeKind) -> bool {
+        self.changes.is_empty() || self.changes.contains(&kind)
+    }
+
+    /// The remedy for a value that is wrong in any fleet.
+    pub(super) fn find_invalid_value(&self) -> Option<&'static str> {
+        if self.duration > DURATION_MAX {
+            return Some("write a time of 90d or less, such as for: 7d");
+        }
+        let is_of_packages = self.changes.iter().all(|kind| KINDS_OF_PACKAGES.contains(kind));
+        (!is_of_packages).then_some("changes may name only kernel, proxmox, ceph and packages")
+    }
+}
+
+impl RoundRules {
+    /// Why the file cannot wait for the cluster that its `after` names, with the remedy.
+    pub fn find_precedent_mistake(&self, file: &RoundFile) -> Option<String> {
+        self.why_cannot_wait_for(&file.after.as_ref()?.cluster)
+    }
+
+    pub fn why_cannot_wait_for(&self, other: &ClusterName) -> Option<String> {
+        let Some(fleet) = &self.fleet else {
+            let remedy = "take it out, or see docs/reference/multi-cluster.md";
+            return Some(format!("this service manages one cluster, so there is no other to wait for; {remedy}"));
+        };
+        match fleet.clusters.get(other) {
+            _ if *other == fleet.own => {
+                Some(format!("{other} is this cluster itself; name another, or use first.soak"))
+            }
+            None => Some(format!("there is no cluster {other}; its file would be {other}.yaml")),
+            Some(peer) if !peer.has_work_key => {
+                Some(format!("pitlane cannot read the packages of cluster {other}; set hand.work_key in {other}.yaml"))
+            }
+            Some(_) if fleet.does_wait_for_own_cluster(other) => Some(format!(
+                "a schedule of {other} in turn waits for {}, directly or through others, so neither would begin; \
+                 take one after out",
+                fleet.own
+            )),
+            Some(_) => None,
+        }
+    }
+}
+
+impl FleetPeers {
+    fn does_wait_for_own_cluster(&self, start: &ClusterName) -> bool {
+        let (mut reached, mut next) = (BTreeSet::new(), vec![start]);
+        while let Some(name) = next.pop() {
+            if reached.insert(name) {
+                next.extend(self.clusters.get(name).into_iter().flat_map(|peer| &peer.waits_for));
+            }
+        }
+        reached.contains(&self.own)
+    }
+}
+
+impl PrecedentWait {
+    pub(super) fn deduplication_key(&self) -> String {
+        let obstacle = match &self.obstacle {
+            PrecedentObstacle::Unknown { .. } => "unknown".to_owned(),
+            PrecedentObstacle::Halted { round } => format!("halted/{round}"),
+            PrecedentObstacle::Overtaken { .. } => "overtaken".to_owned(),
+            PrecedentObstacle::NotRunning { .. } => "not-running".to_owned(),
+            PrecedentObstacle::Running { until, .. } => format!("running/{until}"),
+        };
+        format!("precedent/{}/{obstacle}", self.cluster)
+    }
+
+    /// What a person has to do; `None` if the wait can end by itself.
+    pub(super) fn remedy(&self) -> Option<String> {
+        matches!(self.obstacle, PrecedentObstacle::Overtaken { .. }).then(|| {
+            format!("refresh the package lists, so that this cluster gets the versions that {} runs", self.cluster)
+        })
+    }
+}
+
+impl fmt::Display for PrecedentWait {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (cluster, duration) = (&self.cluster, format_in_days(self.duration));
+        match &self.obstacle {
+            PrecedentObstacle::Unknown { why } => write!(f, "it is unknown what cluster {cluster} runs: {why}"),
+            PrecedentObstacle::Halted { round } => write!(f, "rolling update {round} of cluster {cluster} is halted"),
+            PrecedentObstacle::Overtaken { packages } => write!(
+                f,
+                "cluster {cluster} has gone on to newer versions without running {} for {duration}",
+                format_list(packages)
+            ),
+            PrecedentObstacle::NotRunning { packages, nodes } => write!(
+                f,
+                "cluster {cluster} must first run {} for {duration}, and has not begun to on {}",
+                format_list(packages),
+                format_list(nodes)
+            ),
+            PrecedentObstacle::Running { packages, until } => write!(
+                f,
+                "cluster {cluster} will have run {} for {duration} at {}",
+                format_list(packages),
+                format_timestamp(*until)
+            ),
+        }
+    }
+}
