@@ -172,6 +172,9 @@ impl WaitDeadline {
 fn result_if_wait_over(case: &Case, goal: WaitGoal) -> Option<CliResult> {
     let failed = |text: String| Some(Err(CliError::new(CliExit::Failed, text)));
     match (&case.phase, goal) {
+        (_, WaitGoal::Drained) if case.is_updated_in_place() => {
+            failed(format!("not drained: {} is updated in place; see pitlane show {}", case.node, case.id))
+        }
         (Phase::HandedOver { .. } | Phase::Proving { .. }, WaitGoal::Drained) => Some(Ok(CliExit::Done)),
         (Phase::Stranded { .. }, _) => {
             failed(format!("{} failed with guests on it; see pitlane show {}", case.node, case.id))

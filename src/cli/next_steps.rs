@@ -44,17 +44,18 @@ fn describe_phase(view: &CaseView) -> String {
         Phase::Preparing { .. } => format!("the maintenance of {node} has not begun"),
         Phase::Draining { .. } if case.in_place.is_some() => format!("{node} is being prepared for the disk change"),
         Phase::Draining { .. } => format!("{node} is being drained{moved}"),
-        Phase::HandedOver { .. } if case.active_helper_work().is_some() => {
+        Phase::HandedOver { handover: Handover::Drained { .. }, .. } if case.active_helper_work().is_some() => {
             format!("{node} is drained, and its helper does the work")
         }
         Phase::HandedOver { claim: Some(_), .. } => format!("the work on {node} is reported as done"),
-        Phase::HandedOver { cancelled: Some(_), .. } => {
+        Phase::HandedOver { cancelled: Some(_), .. } if !case.is_updated_in_place() => {
             format!("aborted, but nothing is undone while somebody may be working on {node}")
         }
         Phase::HandedOver { handover, .. } => match handover {
             Handover::Drained { .. } => format!("{node} is drained and handed over"),
             Handover::Died { .. } => format!("{node} has failed and is handed over for repair"),
             Handover::InPlace { .. } => format!("the disk of {node} is handed over; the node stays in service"),
+            Handover::UpdatingInPlace => format!("{node} is updated in place, and its guests are still on it"),
             Handover::Halfway => format!("{node} is handed over, and may still run guests"),
         },
         Phase::Proving { .. } => format!("the health checks of {node} are running"),

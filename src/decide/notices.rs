@@ -62,7 +62,9 @@ pub(super) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
         let usual = planned::planned_work_notice(&entry.what, case).or_else(|| notice_for_event(&entry.what, case));
         let text = match case.worker() {
             Worker::Technician => usual,
-            Worker::Helper(work) => crate::rounds::notices::round_case_notice(&entry.what, context, work, usual),
+            Worker::Helper(work) => {
+                crate::rounds::in_place_update::notice_for_round_case(&entry.what, context, work, usual)
+            }
         };
         if let Some(text) = text {
             // The first reason in a verdict changes every few minutes. So do not repeat the notice that the node may
@@ -72,6 +74,7 @@ pub(super) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
                 JournalEvent::Waits {
                     wait: Wait::Verdict { .. }
                         | Wait::NotInPlaceNow { .. }
+                        | Wait::UpdateInPlaceBlocked { .. }
                         | Wait::Approval { .. }
                         | Wait::SecondPerson { .. }
                 }

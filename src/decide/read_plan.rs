@@ -39,7 +39,7 @@ pub(crate) fn plan_reads(state: &StoredState) -> ReadPlan {
             read_plan.inventory.insert(case.node.clone());
         }
         let leaving = matches!(case.phase, Phase::Preparing { .. } | Phase::Draining { .. });
-        if leaving && case.in_place.is_none() && !queued {
+        if leaving && case.in_place.is_none() && !case.is_updated_in_place() && !queued {
             read_plan.surveys.insert(case.node.clone());
         }
         if matches!(case.phase, Phase::HandedOver { .. }) || !case.owed.locate.is_empty() {

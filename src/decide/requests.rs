@@ -181,6 +181,7 @@ fn request_drain<'a>(
                 // If the case belongs to a round, a drain request takes it out of the round. A request that only sets a
                 // date leaves it in the round.
                 context.case.work.take_if(|_| matches!(request.ask, RequestKind::Drain { .. }));
+                context.case.give_up_update_in_place();
                 // A new `--yes` applies to the current plan, so the earlier approval is dropped.
                 context.case.schedule.approved.take_if(|_| is_preapproved);
                 // A case opened by an alarm continues as the operator's case and keeps its faults.
@@ -402,6 +403,7 @@ pub(super) fn abort_case(context: &mut CaseContext, cancellation: CaseCancellati
     let ending = CaseEnding::Aborted { by: cancellation.by.clone(), reason: cancellation.reason.clone() };
     let (order_is_out, by_helper) =
         (context.case.owed.work_order.is_some(), context.case.active_helper_work().is_some());
+    let by_helper = by_helper || context.case.is_updated_in_place();
     match &mut context.case.phase {
         Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Draining { .. } if order_is_out => {
             let (by, reason) = (cancellation.by.clone(), cancellation.reason.clone());

@@ -50,6 +50,8 @@ const MAINTENANCE_API_SCRIPT: &str = include_str!("crash-maintenance-api.script"
 const ROUND_SCRIPT: &str = include_str!("crash-round.script");
 /// A scheduled round that refreshes the package lists and runs the operator's check.
 const SCHEDULE_SCRIPT: &str = include_str!("crash-schedule.script");
+/// A round that installs while the guests run.
+const ROUND_IN_PLACE_SCRIPT: &str = include_str!("crash-round-in-place.script");
 /// Saved recovery info, a red card, and the recovery plan for a dead node.
 const RECOVERY_SCRIPT: &str = include_str!("crash-recovery.script");
 /// The monitor finds a fan's short stops in the event log.
@@ -146,6 +148,14 @@ fn a_crash_at_any_point_of_a_round_runs_nothing_twice() {
         .expect("the story ends without deaths");
     assert!(end.contains("jobs: upgrade pve1, reboot pve1, upgrade pve2, reboot pve2\n"), "{end}");
     check_crashes_at_every_point(ROUND_SCRIPT);
+}
+
+#[test]
+fn a_crash_at_any_point_of_an_update_in_place_installs_once_and_drains_nothing() {
+    let (end, _) = play_to_end_state(&parse_script(ROUND_IN_PLACE_SCRIPT), CrashInjector::never_crashing(), None)
+        .expect("the story ends without deaths");
+    assert!(end.contains("jobs: installation pve1, installation pve2\n"), "{end}");
+    check_crashes_at_every_point(ROUND_IN_PLACE_SCRIPT);
 }
 
 #[test]

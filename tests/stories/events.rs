@@ -87,6 +87,7 @@ impl StoryRunner {
                 self.ports.lock_cluster().machine_suspended += parse_number(secs)?;
                 Ok(())
             }
+            ["node-state", node] => self.remark_node_state(node),
             ["page", node] => self.remark_power_off_status(node),
             ["status"] => self.remark_case_waits().await,
             ["verdict", node] => self.remark_verdict(node),

@@ -16,6 +16,16 @@ impl StoryRunner {
         Ok(())
     }
 
+    /// Adds to the history what the API, the pages and the metrics derive a node's state from.
+    pub(super) fn remark_node_state(&mut self, node: &str) -> Result<(), String> {
+        let nodes = self.reconciler.subscribe_snapshots().borrow().node_summaries(|_| None);
+        let summary = nodes.iter().find(|summary| summary.name.as_str() == node).ok_or("no such node")?;
+        let (condition, actor) = (summary.situation.condition.name(), summary.situation.actor);
+        let text = format!("(the state of {node}: {condition}, out: {}, next to act: {actor})", summary.out);
+        self.remarks.push((self.now(), text));
+        Ok(())
+    }
+
     pub(super) fn power_off_status(&self, node: &str) -> Result<Result<(), String>, String> {
         let snapshot = self.reconciler.subscribe_snapshots().borrow().clone();
         let node = NodeName::from(node);

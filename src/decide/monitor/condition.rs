@@ -47,7 +47,7 @@ impl NodeMonitor {
     ) -> bool {
         let case = state.cases.iter().find(|case| case.node == self.record.node && case.is_open());
         let phase = case.map(|case| &case.phase);
-        let condition = match phase {
+        let condition = match phase.filter(|_| !case.is_some_and(Case::is_updated_in_place)) {
             Some(Phase::HandedOver { handover: Handover::InPlace { .. }, .. }) if is_online => NodeCondition::DiskWork,
             Some(Phase::HandedOver { .. }) if case.is_some_and(is_updated_unattended) => NodeCondition::Offline,
             Some(Phase::HandedOver { .. }) => NodeCondition::HandedOver,

@@ -196,6 +196,10 @@ pub(crate) fn confirm_safe_to_power_off_now(case: &Case, view: &DecisionView) ->
     if let Phase::HandedOver { handover: Handover::Halfway, .. } = &case.phase {
         return Err(Wait::HandsOffPending);
     }
+    if case.is_updated_in_place() {
+        let doing = "is updated in place, and was not drained".to_owned();
+        return Err(Wait::HelperWorking { node: case.node.clone(), doing });
+    }
     presence::check_is_member(&case.node, view)?;
     emptiness::confirm_node_is_empty(&case.node, view)?;
     if let Some(wait) = second_failure::find_second_failure(case, view)? {

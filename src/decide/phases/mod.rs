@@ -28,6 +28,11 @@ pub(super) fn run_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
     if matches!(context.case.phase, Phase::HandedOver { .. } | Phase::Proving { .. } | Phase::Stranded { .. }) {
         restart_evacuated_guests(context);
     }
+    if context.case.is_updated_in_place()
+        && let Some(next) = crate::rounds::in_place_update::run_in_place_update_phase(context)
+    {
+        return next;
+    }
     if let Some(work) = context.case.active_helper_work().cloned() {
         return crate::rounds::working::run_helper_work(context, work);
     }
@@ -45,7 +50,10 @@ pub(super) fn run_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
 
 pub(super) use giving_back::prepare_new_drain;
 pub(super) use handed_over::{confirm_disks_safe_to_pull_now, confirm_safe_to_power_off_now};
-pub(super) use proving::{proof_check_results, reset_soak_timer};
+pub(super) use preparing::record_health_baseline;
+pub(super) use proving::{
+    failing_health_checks, proof_check_results, reset_soak_timer, return_to_technician, run_proving_phase,
+};
 
 #[cfg(test)]
 mod tests;

@@ -257,6 +257,14 @@ fn journal_early_start(context: &mut CaseContext, expected_duration: Duration) {
     }
 }
 
+/// Records the parts, OSDs and storages that the health checks expect to find after the work.
+pub(crate) fn record_health_baseline(context: &mut CaseContext) -> Result<(), Wait> {
+    inventory::wait_for_first_parts_reading(context)?;
+    inventory::journal_parts_baseline(context);
+    record_expected_osds(context)?;
+    super::storages_back::record_active_storages(context)
+}
+
 fn begin_drain(
     context: &mut CaseContext,
     verdict: &Verdict,
@@ -266,10 +274,7 @@ fn begin_drain(
     if let Some(first) = context.starting_node.clone() {
         return Err(Wait::OtherDrainFirst { first });
     }
-    inventory::wait_for_first_parts_reading(context)?;
-    inventory::journal_parts_baseline(context);
-    record_expected_osds(context)?;
-    super::storages_back::record_active_storages(context)?;
+    record_health_baseline(context)?;
     let hash = plan.approval_hash();
     let expected_duration = Duration::from_secs(plan.forecast.map_or(0, |forecast| forecast.secs));
     let osds: Vec<_> = plan.in_place.iter().copied().collect();

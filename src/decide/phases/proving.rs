@@ -8,6 +8,7 @@ use pitlane_model::case::{Case, CaseEnding, ClaimSource, Handover, Phase};
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::OsdId;
 use pitlane_model::journal::JournalEvent;
+use pitlane_model::rounds::WorkStage;
 use pitlane_model::rules::{AlarmsSetup, ProofCheck};
 use pitlane_model::state::ProofCheckStatus;
 use pitlane_model::text::words::{format_list, format_osds_with_is_or_are};
@@ -31,7 +32,7 @@ const MAX_ALARM_AFTER_REPAIR: Duration = Duration::from_secs(3600);
 /// The services that a node needs to work as a cluster member.
 const REQUIRED_SERVICES: [&str; 5] = ["corosync", "pve-cluster", "pvedaemon", "pveproxy", "pvestatd"];
 
-pub(super) fn run_proving_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
+pub(crate) fn run_proving_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
     let next = advance_proof(context);
     if let Err(wait) = &next
         && !matches!(wait, Wait::Soaking { .. })
@@ -109,6 +110,10 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
     journal_replaced_osds(context);
     let why = match cancelled {
         Some(c) => CaseEnding::Aborted { by: c.by, reason: c.reason },
+        // Nothing was changed that would have to be undone.
+        None if context.case.is_updated_in_place() => {
+            return Ok(context.giving_back_phase(CaseEnding::UpdatedInPlace, None));
+        }
         None if in_place => CaseEnding::RepairedInPlace,
         None => CaseEnding::Returned,
     };
@@ -193,8 +198,9 @@ fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: Pr
     return_to_technician(context, &text).ok_or(wait)
 }
 
-/// Returns the hand-over phase, and reopens the work order for another repair attempt.
-pub(super) fn return_to_technician(context: &mut CaseContext, reason: &str) -> Option<Phase> {
+/// Returns the hand-over phase, and reopens the work order for another repair attempt. An update in place has no
+/// technician, so it fails and waits for an operator.
+pub(crate) fn return_to_technician(context: &mut CaseContext, reason: &str) -> Option<Phase> {
     let (handover, cancelled) = match &context.case.phase {
         Phase::Proving { handover, cancelled, .. } => (handover.clone(), cancelled.clone()),
         Phase::GivingBack { handover: Some(handover), .. } => (handover.clone(), None),
@@ -205,6 +211,9 @@ pub(super) fn return_to_technician(context: &mut CaseContext, reason: &str) -> O
     }
     if let Some(work) = &mut context.case.work {
         work.result.failure = Some(reason.to_owned());
+        if work.in_place.is_some() {
+            work.stage = WorkStage::Failed { why: reason.to_owned(), at_reboot: false };
+        }
     }
     Some(context.handed_over_phase(handover, cancelled))
 }
@@ -224,6 +233,20 @@ pub(crate) fn proof_check_results(context: &CaseContext) -> Vec<ProofCheckStatus
         ProofCheckStatus { check: *check, why }
     };
     wanted.map(line).collect()
+}
+
+/// Why the node would fail its health checks before any work. Only the checks that need no baseline are run.
+pub(crate) fn failing_health_checks(context: &CaseContext) -> Result<Vec<Wait>, Wait> {
+    let checks = context.view.case_policy(&context.case)?.prove.checks.iter().copied();
+    let checks = checks
+        .filter(|check| matches!(check, ProofCheck::AlertsClear | ProofCheck::NodeServices | ProofCheck::TimeSync));
+    let failure = |check| match run_proof_check(check, context).err()? {
+        ProofFailure::Unseen(wait) => Some(wait),
+        ProofFailure::Elsewhere(why) | ProofFailure::NotYet(why) | ProofFailure::Bad(why) => {
+            Some(Wait::Unproved { check, why })
+        }
+    };
+    Ok(checks.filter_map(failure).collect())
 }
 
 /// Whether the check has anything to examine on this node. One that has not always passes, and is not shown as good.

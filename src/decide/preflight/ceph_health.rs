@@ -23,7 +23,8 @@ pub(super) fn check_ceph_health(context: &CheckContext) -> VerdictCheck {
     }
 }
 
-fn evaluate_ceph_health(context: &CheckContext) -> Result<CheckResult, Wait> {
+/// Ceph's health as it is, whether or not the node could leave.
+pub(super) fn evaluate_ceph_health_with_all_nodes(context: &CheckContext) -> Result<CheckResult, Wait> {
     let ceph = context.view.ceph_status()?;
     let mut result = CheckResult::new(format!(
         "{} of {} monitors, {} OSDs, {} health codes",
@@ -44,6 +45,11 @@ fn evaluate_ceph_health(context: &CheckContext) -> Result<CheckResult, Wait> {
     if !dead.is_empty() {
         result.add_warning(Wait::OsdsDead { osds: dead });
     }
+    Ok(result)
+}
+
+fn evaluate_ceph_health(context: &CheckContext) -> Result<CheckResult, Wait> {
+    let (mut result, ceph) = (evaluate_ceph_health_with_all_nodes(context)?, context.view.ceph_status()?);
     evaluate_ceph_managers(context, ceph, &mut result)?;
     match context.view.count_monitors_without_node(context.node) {
         Ok(left) if left * 2 > ceph.monitors.len() => {}

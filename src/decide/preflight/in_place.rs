@@ -98,7 +98,7 @@ fn evaluate_membership(context: &CheckContext) -> Result<CheckResult, Wait> {
 }
 
 /// HA maintenance or a noout that pitlane did not set means that a person is working on the machine.
-fn evaluate_foreign_maintenance(context: &CheckContext) -> Result<CheckResult, Wait> {
+pub(super) fn evaluate_foreign_maintenance(context: &CheckContext) -> Result<CheckResult, Wait> {
     let mut result = CheckResult::new("nobody else has marked the node");
     let ours = context.case.is_some_and(|case| case.owed.maintenance.is_some());
     if context.view.ha_status()?.is_maintenance_requested(context.node) && !ours {

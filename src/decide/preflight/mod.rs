@@ -25,6 +25,7 @@ mod quorum;
 mod recoverability;
 mod redundancy;
 mod storage;
+mod update_in_place;
 mod window;
 
 pub(crate) use budgets::blocking_budgets;
@@ -37,6 +38,7 @@ use pitlane_model::rules::Policy;
 use pitlane_model::verdict::Verdict;
 use pitlane_model::wait::Wait;
 pub use privileges::REQUIRED_PRIVILEGES;
+pub(crate) use update_in_place::reasons_against_update_in_place;
 pub(super) use window::{WindowOpen, find_open_window, is_only_window_closed, next_opening_and_wait};
 
 use super::plan::{PlanWithProblems, plan_drain};

@@ -155,6 +155,9 @@ fn open_or_strand_case<'t, 'a>(
             new_case(CaseId(*next_case_id), &outage.node, policy.name.clone(), origin, stranded, view),
         ));
         *next_case_id += 1;
+    } else if contexts[at].case.is_updated_in_place() {
+        contexts[at].case.give_up_update_in_place();
+        contexts[at].case.phase = stranded;
     } else if matches!(
         contexts[at].case.phase,
         Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Draining { .. }

@@ -12,7 +12,7 @@ use pitlane_model::time::time_after;
 use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::round_turn::RoundContext;
-use super::{ceph_order, software_checks, standing_approval, versions};
+use super::{ceph_order, in_place_update, software_checks, standing_approval, versions};
 use crate::preflight::next_opening_and_wait;
 use crate::requests::MANUAL_POLICY;
 use crate::time_box::is_clock_trusted;
@@ -109,9 +109,10 @@ pub(crate) fn ensure_software_fits_approved_plan<'a>(
     let mut refusals = software_checks::reasons_to_refuse_work(&turn.round.file, software);
     refusals.extend(software_checks::describe_script_mismatch(&turn.round.file, approved, software));
     refusals.extend(versions::why_running_versions_forbid_work(&turn.round, approved, node, software, view)?);
-    let other = software_checks::adjusted_plan_and_package_differences(&turn.round.file, approved, software)
-        .filter(|_| refusals.is_empty());
-    let (mut offer, differences) = other.unzip();
+    let other = software_checks::adjusted_plan_and_package_differences(&turn.round.file, approved, software);
+    let other = in_place_update::add_needed_drains_to_offer(&turn.round, node, software, other, view);
+    let (mut offer, differences) = other.filter(|_| refusals.is_empty()).unzip();
+    let adds_drains = offer.as_ref().is_some_and(|offer| !offer.nodes_newly_drained(approved).is_empty());
     let mut ceph_news = Vec::new();
     if refusals.is_empty() && ceph_order::changes_ceph_version(&turn.round.file, software, view) {
         let mut plan = offer.as_ref().unwrap_or(approved).clone();
@@ -122,6 +123,7 @@ pub(crate) fn ensure_software_fits_approved_plan<'a>(
         Some(plan) => turn.round.plan.offer_plan_for_approval(plan),
         None => turn.round.plan.withdraw_changed_plan(),
     }
+    in_place_update::align_node_plans(&mut turn.round, node, software, view);
     if !refusals.is_empty() {
         return Err(node_unfit_wait(&turn.round, node, refusals.join(". Also: ")));
     }
@@ -133,7 +135,7 @@ pub(crate) fn ensure_software_fits_approved_plan<'a>(
     let Some(differences) = differences else {
         return Ok(software);
     };
-    if !turn.round.file.stop_on.contains(&StopOn::OtherPackages) {
+    if !turn.round.file.stop_on.contains(&StopOn::OtherPackages) && !adds_drains {
         turn.round.plan.adopt_changed_plan();
         turn.record_event(JournalEvent::RoundTakesPackages { round: turn.round_name(), news: differences.clone() });
     }
@@ -152,7 +154,7 @@ fn node_unfit_wait(round: &Round, node: &NodeName, reason: String) -> Wait {
 /// of downtime that was not approved for the round.
 pub(crate) fn approval_from_round(case: &Case, plan: &Plan, view: &DecisionView) -> Option<PlanApproval> {
     let round = view.state.round.as_ref().filter(|_| case.belongs_to_round())?;
-    let approved = round.plan.approved_plan()?;
+    let approved = round.plan.approved_plan().filter(|approved| !approved.plan.in_place.contains(&case.node))?;
     let covered = PlannedDowntime::from_plan(plan, view.cluster().ok()).0.into_iter().all(|(guest, kind)| {
         approved.plan.downtime.covers_guest(guest, kind) || standing_approval::covers_downtime(round, kind)
     });

@@ -9,6 +9,7 @@ mod announcement_notices;
 mod ceph_order;
 mod dates;
 mod gate;
+pub(crate) mod in_place_update;
 pub(crate) mod notices;
 mod obstacles;
 mod outcome;
@@ -67,6 +68,7 @@ fn advance_round<'a>(turn: &mut RoundContext<'a>, cases: &mut Vec<CaseContext<'a
         Some(own) => {
             let result = own_case::continue_or_withdraw_round_case(turn, cases, own);
             cases[own].held_back = result.clone().err();
+            in_place_update::drain_if_approved_plan_does(&mut turn.round, &mut cases[own]);
             result
         }
         None => open_next_case(turn, cases, next_case_id),
@@ -120,7 +122,7 @@ fn open_next_case<'a>(
         }
         planned_work::ensure_own_maintenance_leaves_time(turn, &node, cases)?;
         gate::ensure_node_may_begin_now(turn, &node, None)?;
-        let work = new_node_work(&turn.round, software, done, turn.view.now);
+        let work = new_node_work(&turn.round, &node, software, done, turn.view.now);
         cases.push(open_round_case(turn, &node, work, CaseId(*next_case_id)));
         *next_case_id += 1;
         return Ok(());
@@ -155,8 +157,15 @@ fn open_round_case<'a>(turn: &mut RoundContext<'a>, node: &NodeName, work: NodeW
     case
 }
 
-fn new_node_work(round: &Round, software: &NodeSoftware, earlier_result: WorkResult, since: Time) -> NodeWork {
+fn new_node_work(
+    round: &Round,
+    node: &NodeName,
+    software: &NodeSoftware,
+    earlier_result: WorkResult,
+    since: Time,
+) -> NodeWork {
     let file = &round.file;
+    let in_place = in_place_update::is_approved_in_place(round, node);
     NodeWork {
         round: file.round.clone(),
         work: file.work,
@@ -172,6 +181,7 @@ fn new_node_work(round: &Round, software: &NodeSoftware, earlier_result: WorkRes
         newer: versions::nodes_with_new_hypervisor(round),
         silent_since: None,
         reported: false,
-        result: WorkResult { failure: None, lines: Vec::new(), ..earlier_result },
+        result: WorkResult { failure: None, lines: Vec::new(), in_place, ..earlier_result },
+        in_place: in_place.then(Default::default),
     }
 }

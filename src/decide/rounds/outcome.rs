@@ -6,7 +6,9 @@ use pitlane_model::case::{CaseEnding, Phase};
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::plan::{GuestFate, PlanEffect};
-use pitlane_model::rounds::{NodeWork, PlannedDowntime, RoundNode, RoundNodeState, StopOn, WorkStage};
+use pitlane_model::rounds::{
+    InPlaceUpdateEvent, NodeWork, PlannedDowntime, RoundNode, RoundNodeState, StopOn, WorkStage,
+};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
@@ -85,7 +87,7 @@ pub(crate) fn update_round_from_case(turn: &mut RoundContext, case: &mut CaseCon
     let skipped = entry.state != RoundNodeState::Waiting;
     entry.result.clone_from(&work.result);
     record_guest_outcome(entry, case);
-    if case.case.is_holding_node() {
+    if case.case.is_holding_node() || case.case.active_helper_work().is_some() {
         entry.left_at.get_or_insert(turn.view.now);
     }
     let mut halts = case.journal.iter().filter_map(|note| halt_kind_and_reason(&note.what, skipped));
@@ -127,7 +129,7 @@ fn record_closed_case(turn: &mut RoundContext, case: &CaseContext, work: &NodeWo
     let Some(entry) = turn.round.node_mut(&node) else { return };
     match ending {
         _ if entry.state != RoundNodeState::Waiting => {}
-        CaseEnding::Returned if work.stage == WorkStage::Over => {
+        CaseEnding::Returned | CaseEnding::UpdatedInPlace if work.stage == WorkStage::Over => {
             entry.state = RoundNodeState::Done { at: turn.view.now, watched: true };
             entry.uptimes_when_done = turn.view.cluster().map(uptime_secs_by_member).unwrap_or_default();
             turn.record_event(JournalEvent::NodeDone { round, node, result: work.result.describe_result() });
@@ -150,6 +152,7 @@ fn halt_kind_and_reason(event: &JournalEvent, is_node_skipped: bool) -> Option<(
         JournalEvent::Waits {
             wait:
                 wait @ (Wait::WorkFailed { .. }
+                | Wait::UpdateInPlaceFailed { .. }
                 | Wait::WorkHangs { .. }
                 | Wait::RebootIgnored { .. }
                 | Wait::BridgesMissing { .. }
@@ -164,7 +167,9 @@ fn halt_kind_and_reason(event: &JournalEvent, is_node_skipped: bool) -> Option<(
         | JournalEvent::ReturnStopped { .. }
         | JournalEvent::NodeDied { .. } => (StopOn::Failure, sentence()),
         JournalEvent::StaysAway { .. } if !is_node_skipped => (StopOn::Failure, sentence()),
-        JournalEvent::GuestUnhealthy { .. } | JournalEvent::BroughtBack { .. } => (StopOn::StoppedGuest, sentence()),
+        JournalEvent::InPlaceUpdate { step: InPlaceUpdateEvent::GuestStopped { .. }, .. }
+        | JournalEvent::GuestUnhealthy { .. }
+        | JournalEvent::BroughtBack { .. } => (StopOn::StoppedGuest, sentence()),
         _ => return None,
     })
 }

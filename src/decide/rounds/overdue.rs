@@ -42,6 +42,10 @@ pub(super) fn poll_node_software_until_overdue<'a>(
     if age_at(view.now, since) < work.back_within.0 || (member.is_some() && !settled && work.reported) {
         return context.case.wait.clone().filter(|_| work.is_stuck()).map_or(Ok(None), Err);
     }
+    if work.in_place.is_some() {
+        let at = "pitlane-work does not answer".to_owned();
+        return Err(record_work_failure(work, Wait::WorkHangs { node: node.clone(), at }));
+    }
     let seen = match member {
         Some(_) => "it is online, but pitlane-work does not answer",
         None if over_ssh => "it answers over SSH, but is not in the cluster",

@@ -55,6 +55,8 @@ pub(crate) fn continue_or_withdraw_round_case(
 fn supervise_started_round_case(turn: &mut RoundContext, case: &mut CaseContext) -> Result<(), Wait> {
     let Some(work) = &mut case.case.work else { return Ok(()) };
     let (not_begun, installed) = (work.stage == WorkStage::NotBegun, work.stage == WorkStage::Installed);
+    // A node that keeps its guests has nothing to wait for when its round is stopped.
+    let has_failed_in_place = work.in_place.is_some() && matches!(work.stage, WorkStage::Failed { .. });
     let seen = turn.view.node_software(&case.case.node).ok().and_then(NodeSoftware::hypervisor_versions);
     if let Some((hypervisor, entry)) = seen.zip(turn.round.node_mut(&case.case.node)) {
         (work.result.hypervisor, entry.result.hypervisor) = (hypervisor.clone(), hypervisor);
@@ -64,15 +66,20 @@ fn supervise_started_round_case(turn: &mut RoundContext, case: &mut CaseContext)
     let goes_on = has_no_technician
         && case.case.pending_cancellation().is_none()
         && !matches!(case.case.phase, Phase::GivingBack { .. });
-    if !goes_on || !(not_begun || installed) {
+    if !goes_on || !(not_begun || installed || has_failed_in_place) {
         return Ok(());
     }
     let jobs_held = turn.round.status.current_halt().is_some_and(|halt| halt.holds_jobs);
-    if let Some(stop) = turn.round.status.stop_request().cloned().filter(|_| not_begun || jobs_held) {
+    if let Some(stop) =
+        turn.round.status.stop_request().cloned().filter(|_| not_begun || jobs_held || has_failed_in_place)
+    {
         // The result can be ignored. The abort is refused only if the node has died, and the case has then already
         // alerted an operator.
         drop(abort_case(case, stop));
-    } else if case.case.active_helper_work().is_some() && !try_convert_to_alarm_case(turn, case) {
+    } else if case.case.active_helper_work().is_some()
+        && !has_failed_in_place
+        && (case.case.is_updated_in_place() || !try_convert_to_alarm_case(turn, case))
+    {
         if jobs_held {
             gate::ensure_not_halted(&turn.round)?;
         }

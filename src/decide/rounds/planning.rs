@@ -17,7 +17,7 @@ use pitlane_model::text::words::{format_guest_ids, format_list};
 use pitlane_model::wait::Wait;
 
 use super::round_turn::RoundContext;
-use super::{ceph_order, obstacles, own_check, planned_work, repositories, software_checks, versions};
+use super::{ceph_order, in_place_update, obstacles, own_check, planned_work, repositories, software_checks, versions};
 use crate::cluster_needs::spare_nodes::is_off_on_purpose;
 use crate::own_guest::{can_move_guest_running_pitlane, find_guest_running_pitlane};
 use crate::placement::proxmox_version::is_older_release;
@@ -66,7 +66,7 @@ pub fn draft_round(
     for node in &nodes {
         if !cluster.is_online(node) {
             wrong.push(format!("{node} is offline; bring it back, or write except: [{node}]"));
-        } else if rules.own.declared == DeclaredLocation::Node((*node).clone()) {
+        } else if !file.in_place && rules.own.declared == DeclaredLocation::Node((*node).clone()) {
             wrong.push(format!("pitlane runs on {node} and cannot watch its reboot; write except: [{node}]"));
         }
     }
@@ -142,6 +142,8 @@ pub(super) fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
             software_checks::reboot_reason(&file, software, view),
             !software_checks::has_work_on_node(&file, software, result, view),
         );
+        in_place_update::plan_node_in_place(&file, node, software, own, view);
+        plan.in_place.extend(own.in_place.then(|| node.clone()));
         refusals.add_messages(node, software_checks::reasons_to_refuse_work(&file, software));
         refusals.add_messages(node, Vec::from_iter(own_check::reason_to_refuse_check(&file, &plan, software)));
         refusals.add_messages(node, differences_from_first_node(&file, &plan, software, &all[0]));
@@ -285,7 +287,8 @@ fn plan_work_common_to_all_nodes(
         software_by_node.iter().map(|(node, software)| (node, *software)),
         view,
     )?);
-    if view.ha_status()?.is_in_use() && !view.ha_status()?.armed {
+    let needs_drain = |(_, software): &(NodeName, &NodeSoftware)| in_place_update::needs_drain(file, software, view);
+    if software_by_node.iter().any(needs_drain) && view.ha_status()?.is_in_use() && !view.ha_status()?.armed {
         plan.refusals.push(format!("{}; {}", Wait::HaDisarmed, Wait::HaDisarmed.remedy()));
     }
     if let Some(new) = find_new_proxmox_release(&plan, software_by_node) {

@@ -206,7 +206,10 @@ fn retry_node(
     node_state(turn, node)?;
     let is_out = case.is_some();
     if let Some(CaseContext { case, .. }) = case {
-        let repeats = matches!(case.wait, Some(Wait::WorkFailed { .. } | Wait::RebootIgnored { .. }));
+        let repeats = matches!(
+            case.wait,
+            Some(Wait::WorkFailed { .. } | Wait::UpdateInPlaceFailed { .. } | Wait::RebootIgnored { .. })
+        );
         let (id, work) = (case.id, case.work.as_mut().filter(|_| repeats));
         let work = work
             .ok_or_else(|| format!("{node} has no failed work to repeat; pitlane show {id} tells what it waits for"))?;

@@ -8,13 +8,14 @@ use std::time::Duration;
 use pitlane_model::case::{ClaimSource, DoneClaim, Phase};
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::rounds::software::{JobReport, JobState, NodeSoftware, PackageVersions, ceph_restart_reason};
-use pitlane_model::rounds::{HelperJob, NodeWork, RebootMode, RoundWork, WorkStage};
+use pitlane_model::rounds::{HelperJob, InPlaceUpdateEvent, NodeWork, RebootMode, RoundWork, WorkStage};
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
+use pitlane_model::text::words::format_list;
 use pitlane_model::time::{age_at, is_within_last};
 use pitlane_model::wait::Wait;
 
-use super::overdue;
+use super::{in_place_update, overdue};
 use crate::effects::{hold_silence, keep_flags_set_after_handover, release_noout, release_silence};
 use crate::faults::whole_seconds;
 use crate::phases::handed_over::{confirm_safe_to_power_off_now, unexpected_guests_wait};
@@ -43,7 +44,9 @@ pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> 
     if let (false, true, Phase::HandedOver { cancelled, .. }) = (was_stuck, work.is_stuck(), &mut context.case.phase) {
         *cancelled = None;
     }
-    match work.is_stuck() {
+    // A node that keeps its guests is never silenced: its alerts are about production.
+    let in_place = work.in_place.is_some();
+    match work.is_stuck() || in_place {
         true => drop(release_silence(context)),
         false => hold_silence(context),
     }
@@ -56,12 +59,16 @@ pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> 
         let second = second_failure::find_second_failure(&context.case, context.view)
             .ok()
             .flatten()
-            .filter(|_| was_stuck || progress.is_ok());
+            .filter(|_| !in_place && (was_stuck || progress.is_ok()));
         return Err(overdue::escalate_if_overdue(second.or(progress.err()).unwrap_or(busy), context, &work));
     }
     let Phase::HandedOver { handover, cancelled, .. } = context.case.phase.clone() else { return Err(busy) };
     let claim = DoneClaim { by: "pitlane".into(), at: context.view.now, note, source: ClaimSource::Here };
-    context.record_event(JournalEvent::NodeBack { node });
+    if !in_place {
+        context.record_event(JournalEvent::NodeBack { node });
+    } else if cancelled.is_none() {
+        context.record_event(JournalEvent::InPlaceUpdate { node, step: InPlaceUpdateEvent::HealthChecksBegin });
+    }
     Ok(Phase::Proving { since: context.view.now, handover, claim, good_since: None, cancelled })
 }
 
@@ -85,8 +92,12 @@ fn advance_work_stage(
         WorkStage::Back if !(called_off && node.work.reported) => node.finish_once_network_bridges_return(),
         _ if called_off => node.enter_stage(WorkStage::Over),
         WorkStage::NotBegun => node.start_work(),
+        WorkStage::Installed if node.work.in_place.is_some() => node.enter_stage(WorkStage::Back),
         WorkStage::Installed => node.reboot_if_needed(),
-        WorkStage::Failed { why, .. } => Err(node.work_failed_wait(why)),
+        WorkStage::Failed { why, .. } => {
+            node.keep_output_of_installation_in_place();
+            Err(node.work_failed_wait(why))
+        }
         WorkStage::Back | WorkStage::Over => Ok(()),
     }
 }
@@ -106,6 +117,9 @@ impl NodeWorker<'_, '_> {
             self.software.upgrade.clone().filter(|upgrade| self.work.work == RoundWork::Upgrade && !upgrade.is_empty());
         let script = self.work.script.as_ref().and_then(|name| self.software.scripts.get_key_value(name));
         let (job, installs) = match (upgrade, script) {
+            (Some(upgrade), _) if self.work.in_place.is_some() => {
+                (HelperJob::InPlace { hash: upgrade.hash }, upgrade.installs)
+            }
             (Some(upgrade), _) => (HelperJob::Upgrade { hash: upgrade.hash }, upgrade.installs),
             (_, Some((name, hash))) if !self.work.result.job_done => {
                 (HelperJob::Script { name: name.clone(), hash: hash.clone() }, PackageVersions::new())
@@ -135,6 +149,10 @@ impl NodeWorker<'_, '_> {
 
     fn start_job(&mut self, job: &HelperJob, stage: WorkStage, reason: String) -> Result<(), Wait> {
         self.request_job(job)?;
+        if let Some(update) = &mut self.work.in_place {
+            let (cluster, node) = (self.turn.view.cluster()?, &self.turn.case.node);
+            update.watched_guests = in_place_update::running_guests_with_uptimes(cluster, node);
+        }
         self.enter_stage(stage)?;
         self.turn.record_event(JournalEvent::JobAsked {
             node: self.turn.case.node.clone(),
@@ -144,17 +162,22 @@ impl NodeWorker<'_, '_> {
         Ok(())
     }
 
-    /// Requests a job. An installation restarts corosync, so it has the same preconditions as switching the node off.
+    /// Requests a job. Unless it is an installation in place, it may restart corosync, so it has the same preconditions
+    /// as switching the node off.
     fn request_job(&mut self, job: &HelperJob) -> Result<(), Wait> {
         let (id, key) = (self.job_id(job), self.job_step_key(job));
         let context = &mut *self.turn;
         context.ensure_not_observe_only()?;
         self.flags_held.clone()?;
-        let guests = self.software.guests.clone().filter(|guests| !guests.is_empty());
-        unexpected_guests_wait(context)?
-            .or(guests.map(|guests| Wait::GuestsStartedOnNode { guests }))
-            .map_or(Ok(()), Err)?;
-        confirm_safe_to_power_off_now(&context.case, context.view)?;
+        if matches!(job, HelperJob::InPlace { .. }) {
+            in_place_update::ensure_node_may_install(context)?;
+        } else {
+            let guests = self.software.guests.clone().filter(|guests| !guests.is_empty());
+            unexpected_guests_wait(context)?
+                .or(guests.map(|guests| Wait::GuestsStartedOnNode { guests }))
+                .map_or(Ok(()), Err)?;
+            confirm_safe_to_power_off_now(&context.case, context.view)?;
+        }
         wait_if_proxmox_services_restart(context.view)?;
         context.plan_step_if_due(
             &key,
@@ -205,7 +228,7 @@ impl NodeWorker<'_, '_> {
             return if may_arrive { Ok(()) } else { self.enter_stage(WorkStage::Over) };
         }
         // Proxmox has fetched new package lists meanwhile, so the upgrade is evaluated again.
-        if let (HelperJob::Upgrade { hash }, Some(now)) = (job, &self.software.upgrade)
+        if let (HelperJob::Upgrade { hash } | HelperJob::InPlace { hash }, Some(now)) = (job, &self.software.upgrade)
             && now.hash != *hash
         {
             return self.enter_stage(WorkStage::NotBegun);
@@ -242,6 +265,9 @@ impl NodeWorker<'_, '_> {
         match bridges.is_empty() {
             true => self.enter_stage(WorkStage::Over),
             false if age_at(self.turn.view.now, self.work.since) < BRIDGES_WITHIN => Ok(()),
+            false if self.work.in_place.is_some() => {
+                self.fail_work(format!("it has lost its bridge {}", format_list(bridges)), false)
+            }
             false => {
                 let (round, node) = (self.work.round.clone(), self.turn.case.node.clone());
                 Err(overdue::record_work_failure(self.work, Wait::BridgesMissing { round, node, bridges }))
@@ -256,13 +282,30 @@ impl NodeWorker<'_, '_> {
     }
 
     fn fail_job(&mut self, job: &HelperJob, reason: String) -> Result<(), Wait> {
+        self.fail_work(reason, *job == HelperJob::Reboot)
+    }
+
+    fn fail_work(&mut self, reason: String, at_reboot: bool) -> Result<(), Wait> {
         self.work.result.failure = Some(reason.clone());
-        self.work.stage = WorkStage::Failed { why: reason.clone(), at_reboot: *job == HelperJob::Reboot };
+        (self.work.stage, self.work.since) = (WorkStage::Failed { why: reason.clone(), at_reboot }, self.turn.view.now);
+        self.keep_output_of_installation_in_place();
         Err(self.work_failed_wait(reason))
     }
 
+    /// If the node is unhealthy after an installation that succeeded, its output is the best clue to the cause.
+    fn keep_output_of_installation_in_place(&mut self) {
+        let id = self.job_id(&HelperJob::InPlace { hash: String::new() });
+        if let Some(report) = self.software.jobs.get(&id) {
+            self.work.result.lines.clone_from(&report.lines);
+        }
+    }
+
     fn work_failed_wait(&self, reason: String) -> Wait {
-        Wait::WorkFailed { round: self.work.round.clone(), node: self.turn.case.node.clone(), why: reason }
+        let (round, node) = (self.work.round.clone(), self.turn.case.node.clone());
+        match self.work.in_place {
+            Some(_) => Wait::UpdateInPlaceFailed { round, node, why: reason },
+            None => Wait::WorkFailed { round, node, why: reason },
+        }
     }
 
     fn job_step_key(&self, job: &HelperJob) -> StepKey {

@@ -189,12 +189,15 @@ pub enum Handover {
     /// The drain was cancelled while a technician had a work order and may be working on the machine. Guests may still
     /// be on the node. No new debts are taken, and existing ones are kept until the work is over.
     Halfway,
+    /// Only the node's helper has the node, to install packages. The node keeps running its guests, and is not out of
+    /// service.
+    UpdatingInPlace,
 }
 
 impl Handover {
     /// Whether the node still runs guests. If so, it must not be switched off, and its failure strands them.
     pub fn is_node_in_service(&self) -> bool {
-        matches!(self, Self::InPlace { .. } | Self::Halfway)
+        matches!(self, Self::InPlace { .. } | Self::Halfway | Self::UpdatingInPlace)
     }
 }
 
@@ -246,6 +249,8 @@ pub enum CaseEnding {
     /// The disks were replaced while the node stayed in service.
     #[serde(rename = "served")]
     RepairedInPlace,
+    /// A round installed packages while the node stayed in service.
+    UpdatedInPlace,
     FalseAlarm,
     Aborted {
         by: Person,
@@ -295,11 +300,14 @@ impl Case {
 
     /// The round's work, if the node's helper rather than a technician is currently doing it.
     pub fn active_helper_work(&self) -> Option<&NodeWork> {
-        let drained = matches!(self.phase, Phase::HandedOver { handover: Handover::Drained { .. }, .. });
+        let is_ready = matches!(
+            self.phase,
+            Phase::HandedOver { handover: Handover::Drained { .. } | Handover::UpdatingInPlace, .. }
+        );
         match self.worker() {
             Worker::Technician => None,
             Worker::Helper(work) => {
-                (drained && work.stage != WorkStage::Over && self.owed.work_order.is_none()).then_some(work)
+                (is_ready && work.stage != WorkStage::Over && self.owed.work_order.is_none()).then_some(work)
             }
         }
     }
@@ -342,6 +350,8 @@ impl Case {
     pub fn is_holding_node(&self) -> bool {
         match self.phase {
             Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Closed { .. } => false,
+            Phase::HandedOver { handover: Handover::UpdatingInPlace, .. }
+            | Phase::Proving { handover: Handover::UpdatingInPlace, .. } => false,
             // If only the work order is still owed, the node is already back in service. The case may stay open just
             // because the ticket system is unreachable.
             Phase::GivingBack { .. } => !self.owed.is_settled_except_work_order(),
@@ -442,6 +452,7 @@ impl fmt::Display for CaseEnding {
         match self {
             Self::Returned => f.write_str("the node is back in service"),
             Self::RepairedInPlace => f.write_str("the disks are replaced"),
+            Self::UpdatedInPlace => f.write_str("the node is updated in place"),
             Self::FalseAlarm => f.write_str("a false alarm"),
             Self::Aborted { by, reason } if reason.is_empty() => write!(f, "aborted by {by}"),
             Self::Aborted { by, reason } => write!(f, "aborted by {by}: {reason}"),

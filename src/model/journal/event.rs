@@ -382,6 +382,8 @@ pub enum JournalEvent {
     RoundOver { round: String, done: usize, nodes: usize },
     #[serde(rename = "handed-to-helper")]
     HandedToHelper { node: NodeName },
+    #[serde(rename = "in-place-update")]
+    InPlaceUpdate { node: NodeName, step: crate::rounds::InPlaceUpdateEvent },
     #[serde(rename = "job-asked")]
     JobAsked { node: NodeName, doing: String, why: String },
     #[serde(rename = "work-called-off")]

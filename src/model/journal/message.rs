@@ -470,6 +470,7 @@ impl fmt::Display for JournalEvent {
             | Self::NodeDownAgain { .. }
             | Self::RoundOver { .. }
             | Self::HandedToHelper { .. }
+            | Self::InPlaceUpdate { .. }
             | Self::JobAsked { .. }
             | Self::WorkCalledOff { .. }
             | Self::JobEnded { .. }

@@ -41,6 +41,7 @@ impl JournalEvent {
                 write!(f, "Rolling update {round} is over: {done} of {} done.", format_count(*nodes, "node"))
             }
             Self::HandedToHelper { node } => write!(f, "The work on {node} can begin."),
+            Self::InPlaceUpdate { node, step } => step.write_sentence(f, node),
             Self::JobAsked { node, doing, why } => write!(f, "{node} {doing}{}.", format_reason_as_suffix(why)),
             Self::WorkCalledOff { by, reason } => write!(
                 f,

@@ -261,7 +261,9 @@ fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSummary> {
         let JournalEvent::Waits { wait } = &entry.what else { continue };
         let over = entries[n + 1..].iter().find(|later| is_end_of_wait(&later.what)).map_or(end, |later| later.at);
         let reasons: Vec<&Wait> = match wait {
-            Wait::Verdict { reasons } | Wait::NotInPlaceNow { reasons } => reasons.iter().collect(),
+            Wait::Verdict { reasons } | Wait::NotInPlaceNow { reasons } | Wait::UpdateInPlaceBlocked { reasons } => {
+                reasons.iter().collect()
+            }
             // Waiting for the technician is the work itself, not a blocker.
             Wait::Technician | Wait::DisksWithTechnician { .. } => continue,
             other => vec![other],
@@ -355,6 +357,7 @@ pub fn phase_started_by(event: &JournalEvent) -> Option<PhaseName> {
         | JournalEvent::Conversation { entry: crate::conversation::ConversationEntry::DoneWithdrawn, .. }
         | JournalEvent::WorkResumed => PhaseName::HandedOver,
         JournalEvent::NodeBack { .. } => PhaseName::Proving,
+        JournalEvent::InPlaceUpdate { step, .. } => return step.started_phase(),
         JournalEvent::ReturnBegins { .. } | JournalEvent::FalseAlarm { .. } => PhaseName::GivingBack,
         JournalEvent::NodeDied { .. } | JournalEvent::RecoveryBegun { .. } => PhaseName::Stranded,
         _ => return None,

@@ -42,10 +42,12 @@ impl Round {
     /// The expected time from the start of the node's first migration until its last guest has returned.
     pub fn expected_node_duration(&self, node: &RoundNode) -> Duration {
         let reboots = node.plan.as_ref().is_none_or(|plan| plan.reboot.is_some());
-        let guess = self.file.assumed_node_duration(reboots);
+        let in_place = node.plan.as_ref().is_some_and(|plan| plan.in_place);
+        let guess = self.file.assumed_node_duration(reboots).saturating_sub(ASSUMED_FLAG_TIME * u32::from(in_place));
         let alike = self
             .nodes
             .iter()
+            .filter(|done| done.result.in_place == in_place)
             .filter(|done| done.result.failure.is_none() && done.result.back_after.is_some() == reboots);
         let measured = alike.filter_map(|done| {
             Some(age_at(done.done_at()?, done.left_at?).saturating_sub(guests_round_trip_time(done)))

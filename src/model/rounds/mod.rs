@@ -7,6 +7,7 @@ mod date;
 mod event;
 mod file;
 mod forecast;
+mod in_place_update;
 mod order;
 pub mod own_check;
 mod plan;
@@ -32,6 +33,7 @@ pub use date::{PlanningPass, RoundDate, RoundPreparation};
 pub use event::RoundEvent;
 pub use file::{AllNodes, FirstNodes, NodeSelection, RebootMode, RoundFile, RoundWork, StopOn, validate_round_name};
 pub use forecast::NodeSlot;
+pub use in_place_update::{InPlaceUpdate, InPlaceUpdateEvent};
 pub use order::CephRank;
 pub use plan::{DowntimeKind, PlannedDowntime, RoundNodePlan, RoundPlan};
 pub use plan_state::{ApprovedRoundPlan, PlanOffer, RoundPlanState};
@@ -93,7 +95,7 @@ pub struct RoundNode {
     pub plan: Option<RoundNodePlan>,
     /// The node's cases in this round, oldest first.
     pub cases: Vec<CaseId>,
-    /// When the node's guests began to migrate.
+    /// When the node's guests began to migrate, or its update in place began.
     pub left_at: Option<Time>,
     /// Every member's uptime in seconds when this node was done.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]

@@ -9,7 +9,7 @@ use sha2::{Digest, Sha256};
 use super::file::RoundFile;
 use super::software::PackageVersions;
 use super::{CephRank, MultiMdsFilesystems};
-use crate::ids::{GuestId, PlanHash};
+use crate::ids::{GuestId, NodeName, PlanHash};
 use crate::observed::ClusterSnapshot;
 use crate::plan::{GuestFate, MoveMethod, Plan, PlanEffect};
 use crate::text::hex;
@@ -42,6 +42,9 @@ pub struct RoundPlan {
     /// What no standing approval covers. Each is a phrase that ends "the standing approval does not cover".
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub needs_person: BTreeSet<String>,
+    /// The nodes that are not drained: they are updated in place, or have nothing to do.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub in_place: BTreeSet<NodeName>,
     /// Empty unless Ceph's version changes.
     #[serde(default, skip_serializing_if = "MultiMdsFilesystems::is_empty")]
     pub filesystems: MultiMdsFilesystems,
@@ -98,6 +101,9 @@ pub struct RoundNodePlan {
     /// The node is updated while its guests run.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub in_place: bool,
+    /// For a node in place, the plan with a drain, which applies if its packages change; and the other way round.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub alternative: Option<Box<RoundNodePlan>>,
 }
 
 impl RoundPlan {
@@ -106,6 +112,7 @@ impl RoundPlan {
         let mut bytes = serde_json::to_vec(&what).expect("names and numbers always serialise");
         bytes.extend(self.filesystems.0.keys().flat_map(|name| format!("\ncephfs {name}").into_bytes()));
         bytes.extend(self.check.iter().flat_map(|hash| format!("\ncheck {hash}").into_bytes()));
+        bytes.extend(self.in_place.iter().flat_map(|node| format!("\nin place {node}").into_bytes()));
         PlanHash(hex::encode(Sha256::digest(bytes)))
     }
 
@@ -115,11 +122,12 @@ impl RoundPlan {
             && other.removals.is_subset(&self.removals)
             && self.downtime.covers_downtime(&other.downtime)
             && other.needs_person.is_subset(&self.needs_person)
+            && other.nodes_newly_drained(self).is_empty()
             && (self.reboots || !other.reboots);
         // Everything else that the hash covers has to be equal.
-        let Self { packages, removals, downtime, filesystems, .. } = self.clone();
+        let Self { packages, removals, downtime, filesystems, in_place, .. } = self.clone();
         does_no_more
-            && Self { packages, removals, downtime, filesystems, ..other.clone() }.approval_hash(file)
+            && Self { packages, removals, downtime, filesystems, in_place, ..other.clone() }.approval_hash(file)
                 == self.approval_hash(file)
     }
 }
@@ -185,6 +193,9 @@ impl RoundNodePlan {
     pub fn describe_work(&self) -> String {
         if self.idle {
             return "nothing to do".to_owned();
+        }
+        if self.in_place {
+            return format!("{} in place; no guest moves", format_count(self.packages, "package"));
         }
         let packages = (self.packages > 0).then(|| format_count(self.packages, "package"));
         let reboot = self.reboot.as_ref().map_or_else(|| "no reboot".to_owned(), |why| format!("a reboot ({why})"));

@@ -33,7 +33,7 @@ impl RoundReport {
         let (mut out, mut packages) = (BTreeMap::new(), BTreeMap::<String, Vec<NodeName>>::new());
         for node in &round.nodes {
             let took = node.done_at().zip(node.left_at).map(|(done, left)| Period::secs(age_at(done, left).as_secs()));
-            out.extend(took.map(|took| (node.node.clone(), took)));
+            out.extend(took.filter(|_| !node.result.in_place).map(|took| (node.node.clone(), took)));
             for (name, version) in &node.result.installed {
                 packages.entry(format!("{name} {version}")).or_default().push(node.node.clone());
             }

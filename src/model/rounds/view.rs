@@ -198,6 +198,8 @@ fn describe_stop(case: Option<&Case>) -> String {
         _ => true,
     });
     match has_work_begun {
+        true if case.is_updated_in_place() => format!("stops when {} is updated", case.node),
+        false if case.is_updated_in_place() => format!("stops without updating {}", case.node),
         true => format!("stops when {} is back in service", case.node),
         false => format!("stops without updating {}; guests that have moved go back", case.node),
     }

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::file::{RebootMode, RoundWork};
+use super::in_place_update::InPlaceUpdate;
 use super::software::PackageVersions;
 use crate::ids::NodeName;
 use crate::text::words::format_count;
@@ -35,6 +36,9 @@ pub struct NodeWork {
     /// An operator was paged because the node is overdue.
     pub reported: bool,
     pub result: WorkResult,
+    /// Set if the node is updated while its guests run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub in_place: Option<InPlaceUpdate>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -55,7 +59,7 @@ pub enum WorkStage {
     },
     /// The node is up again, and its bridges still have to come up.
     Back,
-    /// The node stays empty until an operator runs `again` or `skip`.
+    /// The node stays as it is until an operator runs `again` or `skip`.
     Failed {
         why: String,
         at_reboot: bool,
@@ -130,6 +134,9 @@ pub struct WorkResult {
     /// The most recent failure. `lines` holds the end of that job's output.
     pub failure: Option<String>,
     pub lines: Vec<String>,
+    /// The node's latest case updates it in place, so the node has not been out of service.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub in_place: bool,
 }
 
 impl NodeWork {
@@ -147,9 +154,13 @@ impl NodeWork {
     pub fn describe_activity(&self) -> String {
         match &self.stage {
             WorkStage::Running { job: HelperJob::Script { name, .. }, .. } => format!("runs the script {name}"),
+            WorkStage::Running { job: HelperJob::InPlace { .. }, installs } => {
+                format!("installs {} while its guests run", format_count(installs.len(), "package"))
+            }
             WorkStage::Running { installs, .. } => format!("installs {}", format_count(installs.len(), "package")),
             WorkStage::Rebooting { .. } => "reboots".to_owned(),
             WorkStage::NotBegun => "is about to begin its work".to_owned(),
+            WorkStage::Installed if self.in_place.is_some() => "has installed its packages".to_owned(),
             WorkStage::Installed => "reboots next, if it needs to".to_owned(),
             WorkStage::Back | WorkStage::Over => "has finished its work; the health checks come next".to_owned(),
             WorkStage::Failed { .. } => "waits for a person".to_owned(),
@@ -197,7 +208,11 @@ impl WorkResult {
         let parts = [
             (!self.installed.is_empty()).then(|| format_count(self.installed.len(), "package")),
             self.kernel.as_ref().map(|kernel| format!("kernel {kernel}")),
-            Some(self.back_after.map_or_else(|| "no reboot".to_owned(), |took| format!("back after {took}"))),
+            Some(match self.back_after {
+                _ if self.in_place => "in place".to_owned(),
+                Some(took) => format!("back after {took}"),
+                None => "no reboot".to_owned(),
+            }),
         ];
         parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
     }

@@ -406,6 +406,8 @@ impl fmt::Display for Wait {
             Self::NodeUnfit { node, why, .. } => write!(f, "the work cannot begin on {node}: {why}"),
             Self::HelperWorking { node, doing } => write!(f, "{node} {doing}"),
             Self::WorkHangs { node, at } => write!(f, "the work on {node} takes too long: {at}"),
+            Self::UpdateInPlaceBlocked { reasons } => write!(f, "cannot install now: {}", summarize_reasons(reasons)),
+            Self::UpdateInPlaceFailed { node, why, .. } => write!(f, "the update of {node} in place failed: {why}"),
             Self::WorkFailed { node, why, .. } => write!(f, "the work on {node} failed: {why}"),
             Self::NotBackAfterReboot { node, since, kernel, seen, .. } => {
                 write!(f, "{node} is away since {}; it should run kernel {kernel}; {seen}", format_timestamp(*since))

@@ -97,7 +97,7 @@ impl Wait {
         match self {
             Self::CannotSee { why, .. } => *why == UnseenReason::NotAsked,
             Self::RoundWaiting { .. } => self.own_check_progress() == Some(&CheckProgress::Due),
-            Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } => {
+            Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } | Self::UpdateInPlaceBlocked { reasons } => {
                 reasons.iter().any(Self::needs_detailed_read)
             }
             _ => false,

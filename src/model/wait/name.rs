@@ -170,6 +170,8 @@ impl Wait {
             Self::NodeUnfit { .. } => "node-unfit",
             Self::HelperWorking { .. } => "working",
             Self::WorkHangs { .. } => "work-hangs",
+            Self::UpdateInPlaceBlocked { .. } => "update-in-place-blocked",
+            Self::UpdateInPlaceFailed { .. } => "update-in-place-failed",
             Self::WorkFailed { .. } => "work-failed",
             Self::NotBackAfterReboot { .. } => "node-stays-away",
             Self::RebootIgnored { .. } => "reboot-ignored",

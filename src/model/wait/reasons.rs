@@ -432,6 +432,10 @@ pub enum Wait {
     HelperWorking { node: NodeName, doing: String },
     #[serde(rename = "work-hangs")]
     WorkHangs { node: NodeName, at: String },
+    #[serde(rename = "update-in-place-blocked")]
+    UpdateInPlaceBlocked { reasons: Vec<Wait> },
+    #[serde(rename = "update-in-place-failed")]
+    UpdateInPlaceFailed { round: String, node: NodeName, why: String },
     #[serde(rename = "work-failed")]
     WorkFailed { round: String, node: NodeName, why: String },
     /// The node has not returned from its reboot. `kernel` is the kernel that it should boot. `seen` describes what its

@@ -48,7 +48,7 @@ impl Wait {
             ),
 
             // The reasons below concern verdicts, privileges and approvals.
-            Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } => {
+            Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } | Self::UpdateInPlaceBlocked { reasons } => {
                 reasons.first().map(|first| first.format_remedy(case)).unwrap_or_default()
             }
             Self::MissingPrivilege { privilege, path } => format!("give the token a role with {privilege} on {path}"),
@@ -337,6 +337,10 @@ impl Wait {
                 format!("fix that, and the rolling update continues; or pitlane round skip {round} {node}")
             }
             Self::WorkHangs { .. } => "check the node; pitlane never kills a job, and continues when it can".to_owned(),
+            Self::UpdateInPlaceFailed { round, node, .. } => format!(
+                "fix it on the running node, then pitlane round again {round} {node}; to move its guests away first, \
+                 pitlane round pause {round} --reason WHY, pitlane round skip {round} {node} and pitlane drain {node}"
+            ),
             Self::WorkFailed { round, node, .. } => format!(
                 "fix it on the node, then pitlane round again {round} {node}; pitlane round skip {round} {node} \
                  moves its guests back without the fix"

@@ -44,7 +44,7 @@ impl Wait {
     pub fn has_advice(&self) -> bool {
         match self {
             // A verdict's remedy is that of its first reason.
-            Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } => {
+            Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } | Self::UpdateInPlaceBlocked { reasons } => {
                 reasons.first().is_some_and(Self::has_advice)
             }
             other => other.resolved_by() != ResolvedBy::Itself,
@@ -54,8 +54,12 @@ impl Wait {
     pub(crate) fn resolved_by(&self) -> ResolvedBy {
         match self {
             // The next turn's detailed read of the cluster may change every reason, so no operator is called before it.
-            Self::Verdict { .. } | Self::NotInPlaceNow { .. } if self.needs_detailed_read() => ResolvedBy::Time,
-            Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } => {
+            Self::Verdict { .. } | Self::NotInPlaceNow { .. } | Self::UpdateInPlaceBlocked { .. }
+                if self.needs_detailed_read() =>
+            {
+                ResolvedBy::Time
+            }
+            Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } | Self::UpdateInPlaceBlocked { reasons } => {
                 reasons.iter().map(Self::resolved_by).max().unwrap_or(ResolvedBy::Itself)
             }
             Self::CannotSee { why, .. } if *why == UnseenReason::NotAsked || why.is_first_read_pending() => {
@@ -226,6 +230,7 @@ impl Wait {
             | Self::NodeUnfit { .. }
             | Self::WorkHangs { .. }
             | Self::WorkFailed { .. }
+            | Self::UpdateInPlaceFailed { .. }
             | Self::NotBackAfterReboot { .. }
             | Self::RebootIgnored { .. }
             | Self::BridgesMissing { .. }

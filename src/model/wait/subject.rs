@@ -15,7 +15,7 @@ impl Wait {
             Self::UnknownDomain { domain } => format!("{name}/{domain}"),
             Self::CorrelatedAlarms { class, .. } => format!("{name}/{class}"),
             Self::SecondFailure { what, .. } | Self::NoHelper { what } => format!("{name}/{what}"),
-            Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } => {
+            Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } | Self::UpdateInPlaceBlocked { reasons } => {
                 format!("{name}/{}", join_deduplication_keys(reasons))
             }
             Self::MissingPrivilege { privilege, path } => format!("{name}/{privilege}@{path}"),
@@ -162,6 +162,7 @@ impl Wait {
             | Self::ServicesRestart { .. }
             | Self::WorkHangs { .. }
             | Self::WorkFailed { .. }
+            | Self::UpdateInPlaceFailed { .. }
             | Self::RebootIgnored { .. }
             | Self::HaFailbackToOlder { .. }
             | Self::StorageServersHidden
@@ -178,7 +179,7 @@ impl Wait {
     /// A coarser form of [`Wait::deduplication_key`]. A wait is reported to people again only when this key changes.
     pub fn notification_key(&self) -> String {
         match self {
-            Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } => {
+            Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } | Self::UpdateInPlaceBlocked { reasons } => {
                 reasons.first().map(Self::notification_key).unwrap_or_default()
             }
             Self::OsdsDown { .. } => self.name().to_owned(),

@@ -49,7 +49,8 @@ pub(crate) fn render_cancel_case_form(base_path: &str, case: &Case, css_class: &
         "abort",
         css_class,
         html! {
-            p { @if case.active_helper_work().is_some() { "pitlane waits for a running update job. Then the guests migrate back, and the rolling update halts." }
+            p { @if case.is_updated_in_place() { "pitlane waits for a running installation. Then the case closes, and the rolling update halts." }
+            @else if case.active_helper_work().is_some() { "pitlane waits for a running update job. Then the guests migrate back, and the rolling update halts." }
             @else if matches!(case.phase, Phase::HandedOver { .. }) { "The job sheet says STOP WORKING. All changes are undone as soon as nobody works on the server." }
             @else if case.in_place.is_some() { "All changes are undone." } @else { "The guests migrate back, and all other changes are undone." } }
             label { "Reason" input name="text" required maxlength="400"; }

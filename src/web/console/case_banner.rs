@@ -137,7 +137,7 @@ pub(crate) fn banner_mark_title_and_text(
                 @if let CaseEnding::Aborted { by, reason } | CaseEnding::Retired { by, reason } = ending {
                     "By " (by) @if !reason.is_empty() { ": “" (words::truncate_line(reason, 400)) "”" } ". "
                 }
-                "All changes were undone. It took " (formatting::format_duration(case_duration_secs(case, now))) ", until " (formatting::render_time(now, *at)) "."
+                @if case.is_updated_in_place() { "No guest was moved. " } @else { "All changes were undone. " } "It took " (formatting::format_duration(case_duration_secs(case, now))) ", until " (formatting::render_time(now, *at)) "."
             };
             (mark, word.to_owned(), text)
         }
@@ -174,6 +174,9 @@ pub(crate) fn banner_mark_title_and_text(
         }
         Phase::Preparing { .. } if case.schedule.pending_date().is_some() => {
             (StatusMark::Idle, format!("{node} waits for its date"), why)
+        }
+        Phase::Preparing { .. } if case.is_updated_in_place() => {
+            (StatusMark::Idle, format!("{node} waits until it can be updated in place"), why)
         }
         Phase::Preparing { .. } => (StatusMark::Idle, format!("{node} waits until it can be drained"), why),
         phase => {

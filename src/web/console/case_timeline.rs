@@ -39,11 +39,16 @@ pub(crate) fn render_case_timeline(case_view: &CaseView, now: Time) -> Markup {
         div.head { h2 { "Progress" } @if case.is_open() { small { (formatting::render_time_with_seconds(now, now)) " now" } } }
         ol.run {
             @for part in &parts { (render_timeline_phase(part, case, now)) }
-            @if case.is_open() { @for phase in &NORMAL_PHASES[after..] {
+            @if case.is_open() { @for phase in NORMAL_PHASES[after..].iter().filter(|phase| is_phase_expected(case, **phase)) {
                 li.idle { (StatusMark::NotStarted.render_icon()) div.next.dim { span { b { (case_phase_label(case, *phase)) } } span { small { (render_expected_time(*phase, case_view, now)) } } } }
             } }
         }
     }
+}
+
+/// A node that is updated in place is not drained, and so does not return either.
+fn is_phase_expected(case: &Case, phase: PhaseName) -> bool {
+    !(case.is_updated_in_place() && matches!(phase, PhaseName::Draining | PhaseName::GivingBack))
 }
 
 /// Renders when a future phase is expected, if the case's time box gives a time for that phase.

@@ -31,6 +31,7 @@ pub(crate) fn render_technician_card(web_state: &WebState, caller: &Caller, case
     html! {
         @if let Worker::Helper(work) = case.worker() { section.card data-live="round" {
             h2 { a href={ (web_state.base_path()) "/rounds/" (work.round) } { "Rolling update " (work.round) } }
+            @if case.is_updated_in_place() { p { "The node is updated in place: its guests stay on it. Do not switch it off." } }
             p { "The node's helper does the work. Kernel before: " (work.old_kernel) "." }
             (crate::rounds::cards::render_job_output(&work.result.lines))
         } }

@@ -117,6 +117,7 @@ pub(crate) fn case_ending_mark_and_label(ending: &CaseEnding) -> (StatusMark, &'
     match ending {
         CaseEnding::Returned => (StatusMark::Good, "Back in service"),
         CaseEnding::RepairedInPlace => (StatusMark::Good, "Disk replaced"),
+        CaseEnding::UpdatedInPlace => (StatusMark::Good, "Updated in place"),
         CaseEnding::FalseAlarm => (StatusMark::Idle, "False alarm"),
         CaseEnding::Aborted { .. } => (StatusMark::Stop, "Aborted"),
         CaseEnding::Retired { .. } => (StatusMark::Stop, "Retired"),

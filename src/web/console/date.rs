@@ -27,7 +27,7 @@ pub(crate) fn render_date_card(web_state: &WebState, caller: &Caller, case: &Cas
     let (base, date, customers) =
         (web_state.base_path(), case.schedule.pending_date(), web_state.rules.customers.is_some());
     let operates = caller.role.has_right(AccessRight::Operate);
-    let waits = matches!(case.phase, Phase::Preparing { .. }) && case.in_place.is_none();
+    let waits = matches!(case.phase, Phase::Preparing { .. }) && case.in_place.is_none() && !case.is_updated_in_place();
     let reason = html! { label { "Reason" input name="text" required maxlength="400"; } };
     html! {
         @if waits && (operates || date.is_some()) { section.card {

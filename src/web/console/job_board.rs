@@ -69,6 +69,11 @@ pub(crate) fn choose_job_banner(case_view: &CaseView, context: &BannerContext<'_
         Err(why) => no(why),
     };
     match &case_view.case.phase {
+        _ if case_view.case.is_updated_in_place() => new_banner(
+            StatusMark::Stop,
+            "DO NOT TOUCH",
+            html! { (node) " is in service. There is no job for a technician." },
+        ),
         Phase::HandedOver { cancelled: Some(_), claim: None, .. } => new_banner(
             StatusMark::Stop,
             "STOP WORKING",
