@@ -67,9 +67,15 @@ pub enum DemoCommand {
     },
     /// Start a rolling update that installs a new kernel.
     RollingUpdate,
+    /// Skip ahead to the schedule's next plan, or to its date.
+    ScheduledUpdate,
+    /// Offer a newer package, which changes an approved plan.
+    NewPackages,
+    /// Make the next installation fail, which halts its update.
+    BreakUpdate,
     /// Move the demo's clock forward.
     ///
-    /// It stops early where planned maintenance begins.
+    /// It stops early where planned maintenance or a rolling update is due.
     Skip {
         /// How far, such as 30m or 2d.
         time: String,
@@ -100,6 +106,9 @@ pub(crate) async fn run_demo_command(global: &GlobalArgs, command: &DemoCommand,
         DemoCommand::FailBack { node } => DemoScenario::FailBack { node: parse_node_name(node)? },
         DemoCommand::PlanMaintenance { node } => DemoScenario::PlanMaintenance { node: parse_node_name(node)? },
         DemoCommand::RollingUpdate => DemoScenario::RollingUpdate,
+        DemoCommand::ScheduledUpdate => DemoScenario::ScheduledUpdate,
+        DemoCommand::NewPackages => DemoScenario::NewPackages,
+        DemoCommand::BreakUpdate => DemoScenario::BreakUpdate,
         DemoCommand::Skip { time } => DemoScenario::Skip { time: time.clone() },
     };
     let outcome: DemoOutcome = client.post_json("/api/v1/demo/scenarios", &scenario, "demo").await?;

@@ -19,6 +19,7 @@ mod scene;
 mod serving;
 mod showcase;
 mod status_page;
+mod update_scenarios;
 
 use std::io::IsTerminal;
 use std::path::Path;
@@ -72,6 +73,7 @@ async fn run_in_directory(dir: &Path, args: &DemoArgs, json: bool) -> anyhow::Re
         environment.start_optional_features().await?;
         // The user's first command should find the cluster observed and the guests' configurations saved.
         environment.run_turn_and_background_work().await?;
+        environment.save_schedule_if_none_exists().await?;
         narrator.print_serving_help(environment.address, environment.status_page, dir);
         environment.serve_until_interrupted(orders).await
     }

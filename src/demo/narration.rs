@@ -26,6 +26,7 @@ Then try these, or press the buttons on the page Demo:
   pitlane demo kill-node          a node dies; approve its recovery plan
   pitlane demo plan-maintenance   customers are notified; read: demo mails
   pitlane demo rolling-update     one node after the other gets a new kernel
+  pitlane demo scheduled-update   skip to the monthly update's plan, then date
   pitlane demo skip 2d            move the demo's clock forward
   pitlane recovery                how fast each guest would be back
   pitlane recovery test 304 --wait

@@ -1,7 +1,7 @@
-//! The scenarios that a user starts in the served demo. Those about a dead node are in `dead_node`.
+//! The scenarios that a user starts in the served demo. Those about a dead node are in `dead_node`, and those about
+//! scheduled updates in `update_scenarios`.
 
 use std::fmt;
-use std::time::Duration;
 
 use pitlane_config::rounds::parse_round_file;
 use pitlane_model::api::demo::{DemoOutcome, DemoScenario, MAINTENANCE_NODE};
@@ -62,6 +62,9 @@ impl DemoEnvironment {
             DemoScenario::FailBack { node } => self.move_guests_back(&node, by).await,
             DemoScenario::PlanMaintenance { node } => self.plan_maintenance(node, by).await,
             DemoScenario::RollingUpdate => self.start_rolling_update(by).await,
+            DemoScenario::ScheduledUpdate => self.skip_to_scheduled_update().await,
+            DemoScenario::NewPackages => Ok(self.offer_newer_packages()),
+            DemoScenario::BreakUpdate => Ok(self.break_next_installation()),
             DemoScenario::Skip { time } => self.skip_time(&time).await,
         }
     }
@@ -158,27 +161,43 @@ impl DemoEnvironment {
         if span.0 > SKIP_MAX.0 {
             return Err(not_possible(format!("{typed} is too far; skip at most {}", format_in_days(SKIP_MAX))));
         }
-        let (start, end) = (self.now(), time_after(self.now(), span.0));
+        self.skip_until(time_after(self.now(), span.0)).await
+    }
+
+    /// Moves the clock to `end`, or to the date of work that comes before it.
+    pub(super) async fn skip_until(&self, end: Time) -> anyhow::Result<DemoOutcome> {
+        let start = self.now();
         // Maintenance whose window is skipped would be postponed.
         let turn = self.last_turn();
         let dates = turn.state.cases.iter().filter_map(|case| Some((case.schedule.date?.begins, &case.node)));
         let maintenance = dates.filter(|(begins, _)| start < *begins && *begins <= end).min();
-        let total_secs = age_at(maintenance.map_or(end, |(begins, _)| begins), start).as_secs();
+        let end = maintenance.map_or(end, |(begins, _)| begins);
+        let total_secs = age_at(end, start).as_secs();
         let turns = if total_secs < LONG_SKIP_SECS { SKIP_TURNS_MAX } else { LONG_SKIP_TURNS };
-        let (step_secs, mut left_secs) = (total_secs.div_ceil(turns).max(10), total_secs);
-        while left_secs > 0 {
+        let step_secs = total_secs.div_ceil(turns).max(10);
+        // A schedule can create a rolling update on the way, so its date is looked up before each step.
+        let due_round = loop {
+            let round = self.next_round_date().filter(|(begins, _)| *begins <= end);
+            let left = age_at(round.as_ref().map_or(end, |(begins, _)| *begins), self.now());
+            let left_secs = left.as_secs() + u64::from(left.subsec_nanos() > 0);
             self.advance_time(step_secs.min(left_secs))?;
-            left_secs = left_secs.saturating_sub(step_secs);
             self.run_turn_and_background_work().await?;
-        }
-        let skipped = format_in_days(Period::rounded_up_to_minutes(Duration::from_secs(total_secs)));
+            if left_secs <= step_secs {
+                break round;
+            }
+        };
+        let skipped = format_in_days(Period::rounded_up_to_minutes(age_at(self.now(), start)));
         let text = format!("The demo's clock has moved forward by {skipped}.");
-        Ok(match maintenance {
-            Some((_, node)) => {
+        Ok(match (due_round, maintenance) {
+            (Some((_, name)), _) => {
+                let text = format!("{text} It stopped where rolling update {name} is due.");
+                describe_outcome(text, &format!("/rounds/{name}"), &[&format!("round show {name}")])
+            }
+            (None, Some((_, node))) => {
                 let text = format!("{text} It stopped where the maintenance of {node} is due.");
                 describe_outcome(text, "/", &[&format!("show {node}")])
             }
-            None => describe_outcome(text, "/", &["status"]),
+            (None, None) => describe_outcome(text, "/", &["status"]),
         })
     }
 }

@@ -82,6 +82,8 @@ pub(crate) fn build_demo_cluster(start: Option<Time>) -> SimCluster {
             node.system.offer_kernel("7.0.14-2-pve");
             node.system.offer_package("openssl", "3.5.4-1");
             node.system.put_check("storage", "exit 0");
+            node.system.offer_package("pve-manager", "9.2.14");
+            node.system.repositories.security.insert("openssl".to_owned());
         }
         for job in &mut world.backups.schedule {
             job.guests = JobGuests::AllBut([GuestId(GUEST_WITHOUT_BACKUP)].into());

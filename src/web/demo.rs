@@ -124,9 +124,14 @@ fn render_demo_page(web_state: &WebState, caller: &Caller, played: Option<Result
         section.card { h2 { "Rolling update" }
             p { "A new kernel is waiting. One node after the other is drained, updated, rebooted and checked." }
             (form("rolling-update", "Start a rolling update", html! {}))
+            p { "There is also a monthly schedule. The first click skips ahead to its plan, and the second to its date." }
+            (form("scheduled-update", "Skip to the scheduled update", html! {}))
+            p { "Newer packages change an approved plan. A failed installation halts the update." }
+            (form("new-packages", "Offer newer packages", html! {}))
+            (form("break-update", "Make the next installation fail", html! {}))
         }
         section.card { h2 { "The clock" }
-            p { "The demo's clock runs fast, and shows " (render_time(now, now)) ". Skipping stops where planned maintenance begins." }
+            p { "The demo's clock runs fast, and shows " (render_time(now, now)) ". Skipping stops where planned maintenance or a rolling update is due." }
             (form("skip", "Skip ahead", html! { label { "Time" input name="time" value="1d" required maxlength="40"; } }))
         }
     };

@@ -40,6 +40,11 @@ pub enum DemoScenario {
         node: NodeName,
     },
     RollingUpdate,
+    /// Moves the clock to the next step of a schedule: its plan, or else the date of that plan.
+    ScheduledUpdate,
+    NewPackages,
+    /// Makes the next installation fail.
+    BreakUpdate,
     /// Moves the clock forward by a duration as people type it, such as `2d`.
     Skip {
         time: String,

@@ -10,7 +10,6 @@ use pitlane_model::customers::{ContactStatus, CustomerAnswer, CustomerId, Custom
 use pitlane_model::ids::CaseId;
 use pitlane_model::record::Record as _;
 use pitlane_model::request::RequestKind;
-use pitlane_model::rounds::Round;
 use pitlane_model::text::words::{capitalize_first, format_count, format_list};
 use pitlane_model::time::Time;
 use pitlane_ports::random_hex;
@@ -55,15 +54,6 @@ pub(crate) async fn render_customers_card(web_state: &WebState, caller: &Caller,
     html! {
         section.card { h2 { "Customers" } p data-live="customers" { (summary) }
             @if caller.role.has_right(AccessRight::Approve) { a.btn.wide href={ (web_state.base_path()) "/cases/" (case) "/customers" } { "Emails and answers" } } }
-    }
-}
-
-/// The same summary for the page of a round. It is empty if the round concerns no customers.
-#[allow(dead_code)]
-pub(crate) async fn render_round_customers_card(web_state: &WebState, caller: &Caller, round: &Round) -> Markup {
-    match round.announcement_number() {
-        Some(number) => render_customers_card(web_state, caller, number).await,
-        None => html! {},
     }
 }
 

@@ -74,6 +74,9 @@ fn parse_new_round(web_state: &WebState, fields: &mut RoundFields<'_>) -> (Round
     for (key, remedy) in file.invalid_keys_with_remedies() {
         fields.add_mistake(key, remedy);
     }
+    if let Some(remedy) = web_state.rules.rounds.find_precedent_mistake(&file) {
+        fields.add_mistake("after", remedy);
+    }
     let date = fields.parse_field("at", |text| {
         let calendar = web_state.rules.rounds.calendar_for(&file).ok().flatten();
         RoundDate::beginning_at(read_begin_time(web_state, text)?, calendar)

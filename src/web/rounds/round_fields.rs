@@ -6,7 +6,6 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::rounds::{FleetPrecedent, NodeSelection, RebootMode, RoundFile, RoundWork, StopOn};
 use pitlane_model::time::{Period, Time, format_in_days};
 use pitlane_model::typed_time::read_duration;
-use serde_json::json;
 
 use crate::WebState;
 use crate::console::kept_form::TypedFields;
@@ -137,6 +136,7 @@ impl<'a> RoundFields<'a> {
         file.script = self.given_text("script").filter(|_| file.work == RoundWork::Script).map(str::to_owned);
         file.when = self.given_text("when").map(Into::into);
         file.check = self.given_text("check").map(str::to_owned);
+        file.check_within = self.parse_field("check_within", read_duration).filter(|_| file.check.is_some());
         if file.work == RoundWork::Upgrade {
             (file.refresh, file.in_place) =
                 (self.given_text("refresh").is_some(), self.given_text("in_place").is_some());
@@ -151,15 +151,17 @@ impl<'a> RoundFields<'a> {
     }
 
     fn parse_fleet_precedent(&mut self, earlier: Option<&FleetPrecedent>) -> Option<FleetPrecedent> {
-        let cluster = self.given_text("after")?;
+        let cluster = self.given_text("after")?.into();
         let Some(duration) = self.parse_field("after_for", read_duration) else {
             self.add_mistake("after_for", "write how long, such as 7d");
             return None;
         };
-        // Keys that the form has no field for keep their earlier value.
-        let mut keys = earlier.map_or_else(|| json!({}), |earlier| json!(earlier));
-        (keys["cluster"], keys["for"]) = (json!(cluster), json!(duration));
-        serde_json::from_value(keys).map_err(|why| self.add_mistake("after", why.to_string())).ok()
+        // The form has no field for `changes`, so it keeps its earlier value.
+        Some(FleetPrecedent {
+            cluster,
+            duration,
+            changes: earlier.map(|earlier| earlier.changes.clone()).unwrap_or_default(),
+        })
     }
 
     /// Renders `control` with its label, and below it the mistake of its field.
@@ -219,6 +221,7 @@ impl<'a> RoundFields<'a> {
             // The mistakes and choices of a form that was sent must be in sight.
             details.fold open[self.was_sent()] { summary { "More" } div.cards.fields {
                 (self.render_text("check", "its name on the nodes; it must pass before and after each node"))
+                (self.render_text("check_within", "later, the update halts; empty for 1h"))
                 (self.render_text("first_nodes", "that are watched for so long"))
                 (self.render_text("script", "its name on the nodes"))
                 (self.render_text("nodes", "empty for all"))
@@ -262,6 +265,7 @@ pub(super) fn fill_round_fields(file: &RoundFile, others: Vec<(String, String)>)
         ("when", file.when.as_ref().map(ToString::to_string).unwrap_or_default()),
         ("script", file.script.clone().unwrap_or_default()),
         ("check", file.check.clone().unwrap_or_default()),
+        ("check_within", format_optional_period(file.check_within)),
         ("after", file.after.as_ref().map(|after| after.cluster.to_string()).unwrap_or_default()),
         ("after_for", format_optional_period(file.after.as_ref().map(|after| after.duration))),
         ("nodes", names(file.listed_nodes())),

@@ -32,6 +32,7 @@ use crate::console::layout::{NavTab, PageMeta, render_page};
 use crate::console::login::ConsoleUser;
 use crate::console::request_result::{RequestQuery, render_request_result};
 use crate::console::{formatting, paused, words};
+use crate::customers::api::load_round_ledger;
 use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
 
@@ -62,7 +63,7 @@ pub(super) async fn show_round_page(
 ) -> Result<Markup, HttpRefusal> {
     let round = api::find_round_by_name(&web_state, &name).await?;
     let mut facts = RoundFacts::new(&web_state, &caller, &round);
-    facts.add_customers(Err(HttpRefusal::Missing("customers".to_owned())));
+    facts.add_customers(load_round_ledger(&web_state, &round).await);
     let (base, now, runs) = (&facts.base, facts.now, facts.view.end.is_none());
     let report =
         if !runs && round.has_begun() { Some(api::build_round_report(&web_state, &round).await?) } else { None };

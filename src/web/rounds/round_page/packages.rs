@@ -70,6 +70,7 @@ impl RoundFacts<'_> {
                 p { (capitalize_first(&file.describe_work())) "." }
                 @if let Some(hash) = &plan.script { p { "The script's SHA-256 is " code.whole { (hash) } "." } }
             }
+            @if let Some((name, hash)) = file.check.as_ref().zip(plan.check.as_ref()) { p { small { "Your check " (name) " has the SHA-256 " code.whole { (hash) } "." } } }
             p { small { (self.describe_reboots_and_progress(plan)) } }
         } }
     }
@@ -120,6 +121,7 @@ impl RoundFacts<'_> {
                 } } }
                 @if !removed.is_empty() { li.whole { b.say.you { "Removed as well: " } (removed.join(", ")) } }
                 @if let Some(hash) = new.script.as_ref().filter(|_| new.script != old.script) { li { b { "Another script: " } code.whole { (hash) } } }
+                @if let Some(hash) = new.check.as_ref().filter(|_| new.check != old.check) { li { b { "Another check: " } code.whole { (hash) } } }
                 @for (name, version) in &changed { li.head {
                     b { (name) } (render_version_change(Some(old.packages.get(*name).map_or("not in the plan", String::as_str)), version))
                 } }

@@ -22,7 +22,7 @@ impl RoundFacts<'_> {
                 Ok(ledger) => {
                     @if self.has_right(AccessRight::Approve) && !ledger.customers.is_empty() {
                         ul.list { @for row in ledger.customers.iter().take(CUSTOMERS_SHOWN) { li {
-                            div.head { b { a href={ (home) "/" (row.id) } { (row.name) } } small { (capitalize_first(&row.standing.to_string())) } }
+                            div.head { b { a href={ (self.base) "/cases/" (ledger.case) "/customers/" (row.id) } { (row.name) } } small { (capitalize_first(&row.standing.to_string())) } }
                             small.whole { (words::truncate_line(&row.describe_effect(), 200)) }
                         } } }
                         p { a href=(home) { "Emails and answers of " (format_count(ledger.customers.len(), "customer")) } }

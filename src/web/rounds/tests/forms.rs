@@ -19,7 +19,7 @@ use crate::tests::fakes::{WebFixture, time_after_noon};
 fn monthly_schedule() -> UpdateSchedule {
     let schedule = json!({
         "name": "monthly", "every": "second Tuesday", "when": "nights", "plan_ahead": "10d", "in_place": true,
-        "check": "drbd", "except": ["pve3"], "after": {"cluster": "staging", "for": "7d"}, "stop_on": ["failure"],
+        "check": "drbd", "except": ["pve3"], "check_within": "2h", "stop_on": ["failure"],
         "standing_approval": {"changes": ["packages", "kernel"], "downtime": ["restart", "disk-copy"]},
     });
     serde_json::from_value(schedule).expect("a schedule")
