@@ -173,6 +173,10 @@ recovery:                           # see docs/how-to/recovery-readiness.md
   # accept_backup_privileges: true  # no warning about the two privileges that listing backups takes
   # enabled: true
 
+# updates:                          # see docs/how-to/scheduled-updates.md; needs hand.work_key
+#   schedules:
+#     - {name: monthly, every: second Tuesday, when: nights, standing_approval: {changes: [packages, kernel]}}
+
 packing:
   # cpu_overcommit: 4               # vCPUs for each core
   # memory_overcommit: 1            # configured memory of guests for each byte of a node; real use always has to fit

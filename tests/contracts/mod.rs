@@ -41,6 +41,7 @@ mod oidc_server;
 mod postgres_connections;
 mod postgres_records;
 mod postgres_retention;
+mod postgres_schedules;
 mod postgres_store;
 mod promtool;
 mod pve_9_3;

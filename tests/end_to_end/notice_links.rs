@@ -99,6 +99,7 @@ async fn every_channel_links_to_the_case_and_everybody_reads_the_same_pause() {
         ConsolePage::Overview,
         ConsolePage::Node("pve1".into()),
         ConsolePage::Recovery,
+        ConsolePage::Schedules,
         ConsolePage::RestorePlan("pve1".into()),
         ConsolePage::StatusPageEditor,
     ] {

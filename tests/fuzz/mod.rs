@@ -20,6 +20,8 @@ mod ceph_json;
 mod configuration;
 #[path = "targets/customers.rs"]
 mod customers;
+#[path = "targets/day_rule.rs"]
+mod day_rule;
 #[path = "targets/icalendar.rs"]
 mod icalendar;
 #[path = "targets/ipmi_output.rs"]

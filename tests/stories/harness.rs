@@ -195,6 +195,9 @@ impl StoryRunner {
                 // deterministic.
                 self.reconciler.measure_migrations().await;
                 self.reconciler.run_due_monitor_reads().await;
+                if self.rules.rounds.schedules.iter().any(|schedule| schedule.reboot_due.is_some()) {
+                    self.reconciler.refresh_patch_state().await;
+                }
                 self.reconciler.renew_recovery_catalog().await.map_err(TurnError::Commit)?;
                 // Sending fails while a story's customer list is down; the history shows which letters arrived.
                 let _ = self.reconciler.send_letters_and_report_if_more().await;
