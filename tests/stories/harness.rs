@@ -31,7 +31,8 @@ use crate::stories::setup::build_cluster_and_rules;
 use crate::stories::story_store::StoryStore;
 use crate::stories::{customers, restore_script};
 
-/// A story that runs longer than this is considered endless and fails.
+/// A story without a time for its end is considered endless after this long, and fails. The history of a longer one
+/// gives dates.
 const MAX_STORY_DURATION: Duration = Duration::from_secs(14 * 24 * 3600);
 const MAX_TURNS: usize = 60_000;
 
@@ -157,7 +158,7 @@ impl StoryRunner {
             if done {
                 return Ok(());
             }
-            if spent > MAX_STORY_DURATION {
+            if spent > MAX_STORY_DURATION && matches!(until, StoryEnd::Closed) {
                 return Err("the story does not end".to_owned());
             }
             let mut next = time_after(now, pace.max(Duration::from_secs(1)));
@@ -341,9 +342,13 @@ impl StoryRunner {
         lines.extend(jobs.into_iter().map(|(at, text)| (at, 0, format!("({text})"))));
         lines.sort();
         let mut text = String::new();
+        let has_dates = age_at(self.now(), self.began) > MAX_STORY_DURATION;
         for (at, _, line) in lines {
             let secs = age_at(at, self.began).as_secs();
-            let _ = writeln!(text, "{:02}:{:02}:{:02}  {line}", secs / 3600, secs / 60 % 60, secs % 60);
+            let _ = match has_dates {
+                true => writeln!(text, "{}  {line}", at.strftime("%Y-%m-%d %H:%M:%S")),
+                false => writeln!(text, "{:02}:{:02}:{:02}  {line}", secs / 3600, secs / 60 % 60, secs % 60),
+            };
         }
         let _ = write!(text, "--\n{}", self.describe_final_state().await?);
         Ok(text)
