@@ -214,7 +214,7 @@ impl CheckRunner<'_, '_> {
             Some(CheckRun::Failed { seen_at }) if is_within_last(now, seen_at, REPEAT_AFTER) => {}
             _ => self.request_run(),
         }
-        let failure = self.state.failure.clone();
+        let failure = self.state.failure.clone().map(Box::new);
         Some(failure.map_or(CheckProgress::Running, |failure| CheckProgress::Failing { failure, halts_at }))
     }
 

@@ -63,7 +63,7 @@ pub enum CheckProgress {
     Due,
     Running,
     Failing {
-        failure: CheckFailure,
+        failure: Box<CheckFailure>,
         halts_at: Time,
     },
 }
