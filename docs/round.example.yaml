@@ -4,7 +4,7 @@ work: upgrade                 # or: reboot; or: script
 # script: firmware            # for work: script
 nodes: all                    # or a list
 except: []
-order: []                     # these first; then the emptiest; pitlane's own node last
+order: []                     # these first; then Ceph's monitors, if Ceph is updated; then the emptiest
 first: {nodes: 1, soak: 1h}   # they carry their guests for so long before the others follow
 # reboot: if-needed           # or: always (the default of work: reboot); or: never
 # when: nights                # a calendar beside the policies

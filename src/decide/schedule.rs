@@ -73,9 +73,17 @@ pub(crate) fn tolerate_refusal_before_scheduled_date(
     match context.case.schedule.approved {
         _ if left.is_zero() || refusal.needs_detailed_read() => Err(refusal),
         None if whole => Ok(()),
-        Some(_) if left > VERDICT_LEAD_TIME => ensure_date_reached(&context.case, context.view),
+        Some(_) if left > VERDICT_LEAD_TIME || is_round_updating_a_node(context.view) => {
+            ensure_date_reached(&context.case, context.view)
+        }
         _ => Err(refusal),
     }
+}
+
+/// A round takes a node out only if it will be back before any planned work, so that is no reason to warn anybody.
+fn is_round_updating_a_node(view: &DecisionView) -> bool {
+    let goes_well = view.state.round.as_ref().is_some_and(|round| !round.status.is_halted());
+    goes_well && view.state.cases.iter().any(|case| case.belongs_to_round() && case.is_holding_node())
 }
 
 /// Applies the approval of an earlier plan to this plan, if it covers this plan's effects.

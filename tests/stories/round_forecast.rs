@@ -14,9 +14,9 @@ use super::script::{StoryEnd, parse_story_script};
 const CLUSTER: &str = "
     nodes 3
     begins 2026-12-07T20:00:00Z
-    quiet-turns 10m
+    quiet-turns 1h
     soak 20s
-    when nights UTC mon-sun 22:00-22:40
+    when nights UTC mon-sun 22:00-22:30
     rounds
     when any
     vm 101 on pve1
@@ -35,12 +35,12 @@ const SCENARIOS: [(&str, &str); 5] = [
     ("planned work in a week", "at 0s ask plan pve3 in 7d for 1h yes\nat 10s round begin"),
     (
         "planned work before which there is no time",
-        "at 0s ask plan pve3 in 3h for 40m yes\nat 10s round begin\nafter case-1:handed-over 38m ask done",
+        "at 0s ask plan pve3 in 3h for 20m yes\nat 10s round begin\nafter case-1:handed-over 15m ask done",
     ),
     (
         "planned work during a window, after a soak",
-        "at 0s ask plan pve1 in 2h for 1h yes\nat 10s round begin \"when: nights\" \"first: {soak: 30h}\"\n\
-         after case-1:handed-over 55m ask done",
+        "at 0s ask plan pve1 in 2h for 20m yes\nat 10s round begin \"when: nights\" \"first: {soak: 3h}\"\n\
+         after case-1:handed-over 15m ask done",
     ),
 ];
 

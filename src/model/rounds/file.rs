@@ -29,7 +29,7 @@ pub struct RoundFile {
     /// Nodes to leave out.
     #[serde(default)]
     pub except: Vec<NodeName>,
-    /// Nodes to update first, in this order. The others follow, emptiest first; the node that runs pitlane is last.
+    /// Nodes to update first, in this order. Then come Ceph's monitors if Ceph is updated, and then the emptiest nodes.
     #[serde(default)]
     pub order: Vec<NodeName>,
     /// The canary nodes, which run with their guests for a while before the others follow.

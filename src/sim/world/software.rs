@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::debian_version::compare_debian_versions;
 use pitlane_model::ids::NodeName;
 use pitlane_model::rounds::HelperJob;
 use pitlane_model::rounds::software::{
@@ -277,7 +278,9 @@ impl SimCluster {
         let Some(node) = self.nodes.get_mut(name) else { return };
         let installs: PackageVersions = node.system.pending_upgrade().installs;
         let software = &mut node.system.software;
-        if let Some(kernel) = installs.keys().filter_map(|name| kernel_release(name)).next_back() {
+        let kernels = installs.keys().filter_map(|name| kernel_release(name)).chain(software.next_kernel.as_deref());
+        let newest = kernels.max_by(|left, right| compare_debian_versions(left, right));
+        if let Some(kernel) = newest.filter(|_| installs.keys().any(|name| kernel_release(name).is_some())) {
             software.next_kernel = software.pinned_kernel.clone().or(Some(kernel.to_owned()));
         }
         software.new_microcode |= installs.keys().any(|name| name.ends_with("-microcode"));

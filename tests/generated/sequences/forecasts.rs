@@ -1,8 +1,11 @@
 //! A forecast must not end before a known blocker does, and there must be none if the end depends on a person.
 
+use std::time::Duration;
+
 use pitlane::model::case::Case;
+use pitlane::model::case::schedule::WorkDate;
 use pitlane::model::rounds::Round;
-use pitlane::model::time::Time;
+use pitlane::model::time::{Time, age_at};
 use pitlane::model::wait::Wait;
 
 use super::SequenceProperty;
@@ -19,7 +22,7 @@ pub fn check_forecasts(run: &mut SequenceRun) {
         }
     }
     let (Some(round), Some(view)) = (&snapshot.state.round, run.round_view()) else { return };
-    for (until, what) in timed_blockers(round, &snapshot.state.cases) {
+    for (until, what) in timed_blockers(round, &snapshot.state.cases, snapshot.observed.at) {
         run.findings.record_check(
             SequenceProperty::ForecastFollowsBlockers,
             view.over_by.is_none_or(|end| end >= until),
@@ -34,7 +37,7 @@ pub fn check_forecasts(run: &mut SequenceRun) {
 }
 
 /// What the round has to wait for, and until when.
-fn timed_blockers(round: &Round, cases: &[Case]) -> Vec<(Time, String)> {
+fn timed_blockers(round: &Round, cases: &[Case], now: Time) -> Vec<(Time, String)> {
     let mut all = Vec::new();
     if let Some(Wait::FirstSoak { until }) = round.wait {
         all.push((until, "the first nodes are watched".to_owned()));
@@ -45,7 +48,12 @@ fn timed_blockers(round: &Round, cases: &[Case]) -> Vec<(Time, String)> {
             .any(|entry| entry.node == case.node && entry.plan.as_ref().is_some_and(|plan| !plan.idle))
     };
     for case in cases.iter().filter(has_work) {
-        if let Some(date) = case.schedule.pending_date() {
+        // A healthy node is updated before maintenance that is far enough away, or that has missed its date.
+        let may_be_overtaken = |date: &WorkDate| {
+            let is_far = age_at(date.begins, now) > Duration::from_secs(12 * 3600);
+            !case.belongs_to_round() && case.faults.is_empty() && (is_far || case.has_missed_date())
+        };
+        if let Some(date) = case.schedule.pending_date().filter(|date| !may_be_overtaken(date)) {
             all.push((date.begins, format!("case {} of {} waits for its date", case.id, case.node)));
         }
         if let Some(Wait::Soaking { until }) = case.wait {
