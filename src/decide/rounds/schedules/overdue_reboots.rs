@@ -12,6 +12,9 @@ const RETRY_AFTER_MIN: Period = Period::hours(7 * 24);
 /// A reboot that did not help will hardly help the next time. It is still tried again some day, since the node may have
 /// been fixed meanwhile.
 const RETRY_USELESS_REBOOT_AFTER: Period = Period::hours(90 * 24);
+/// A reboot that is first seen to be due this soon after an attempt is the same one. Older scripts do not report its age,
+/// and the nodes are read only once an hour.
+const SAME_REBOOT_WITHIN: Period = Period::hours(2);
 
 impl ScheduleTurn<'_> {
     /// The date whose round is due, if any. Reports a chosen date that has passed without one.
@@ -45,8 +48,9 @@ impl ScheduleTurn<'_> {
     }
 
     fn is_reboot_overdue(&self, node: &NodeName, due_since: Time, due_for: Period) -> bool {
-        let is_resting_after =
-            |attempt: Time, pause: Period| due_since <= attempt && age_at(self.now, attempt) < pause.0;
+        let is_resting_after = |attempt: Time, pause: Period| {
+            age_at(due_since, attempt) <= SAME_REBOOT_WITHIN.0 && age_at(self.now, attempt) < pause.0
+        };
         let last_date = self.history.dates.iter().rfind(|record| !record.outcome.is_awaiting_round());
         let last_attempt = last_date.map(|record| record.date.begins.max(record.since));
         self.schedule.file.includes_node(node)
