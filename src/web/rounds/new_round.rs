@@ -12,7 +12,7 @@ use pitlane_model::time::Time;
 use pitlane_model::typed_time::{TimeDirection, read_time};
 
 use super::round_fields::{RoundFields, fill_round_fields};
-use super::{api, round_page};
+use super::round_page;
 use crate::WebState;
 use crate::auth::Caller;
 use crate::console::formatting;
@@ -52,7 +52,9 @@ pub(super) async fn submit_plan_only_form(
     let mut fields = RoundFields::new(&typed);
     let (file, date) = parse_new_round(&web_state, &mut fields);
     fields.ensure_no_mistakes().map_err(HttpRefusal::Malformed)?;
-    let mut round = api::plan_round(&web_state, &file).await?;
+    let _permit = web_state.rate_limiter.acquire_query_permit()?;
+    let mut round =
+        web_state.live_queries.plan_round_or_explain_mistake(&file).await?.map_err(HttpRefusal::Malformed)?;
     round.date = date;
     let (mark, title) = match round.status.has_ended() {
         true => (StatusMark::Stop, "This rolling update would be refused"),
@@ -85,7 +87,7 @@ fn parse_new_round(web_state: &WebState, fields: &mut RoundFields<'_>) -> (Round
 }
 
 pub(super) fn read_begin_time(web_state: &WebState, text: &str) -> Result<Time, String> {
-    read_time(text, &TimeZone::system(), web_state.clock.now(), TimeDirection::Future)
+    read_time(text, &TimeZone::system(), web_state.clock.now(), TimeDirection::Future).map_err(|why| why.to_string())
 }
 
 /// The form's values for repeating `last_round` under the name of this month, or the defaults if there was none.

@@ -119,7 +119,7 @@ async fn fixture_showing(round: &Round, stage: Option<(WorkStage, Option<Wait>)>
     fixture.change_snapshot(|snapshot| {
         let state = Arc::make_mut(&mut snapshot.state);
         let case = state.cases.pop().zip(stage).map(|(case, (stage, wait))| Case {
-            work: Some(node_work(stage)),
+            work: Some(Box::new(node_work(stage))),
             wait,
             ..case
         });
@@ -245,10 +245,11 @@ async fn a_running_round_shows_the_bars_first_and_its_own_forecast() {
             "Over: wiki1 restarted",
         ],
     );
-    let case = fixture.app.last_turn.borrow().state.cases[0].clone();
-    let back = super::cards::expected_return_of_node(&fixture.app, &case).expect("a forecast");
-    let end = super::api::current_round_view(&fixture.app).and_then(|view| view.over_by).expect("an end");
-    assert!(time_after_noon(0) < back && back < end, "{back} {end}");
+    let overview = open_page(&fixture, "/").await;
+    let time_after =
+        |words: &str| text_between(&overview, &format!(r#"{words} <time datetime=""#), "\"").parse::<Time>();
+    let back = time_after("Back at about").expect("a time");
+    assert!(time_after_noon(0) < back && back < time_after_noon(1_800) && !overview.contains("Back by"), "{overview}");
 }
 
 #[tokio::test]

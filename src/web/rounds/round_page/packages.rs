@@ -112,13 +112,14 @@ impl RoundFacts<'_> {
         let removed: Vec<&str> = new.removals.difference(&old.removals).map(String::as_str).collect();
         let worse = new.downtime.0.iter().filter(|(id, kind)| old.downtime.0.get(id) != Some(kind));
         let worse = worse.map(|(id, kind)| (GuestEffect::from_downtime(*kind), *id)).collect::<BTreeSet<_>>();
-        let worse = Vec::from_iter(worse);
+        let (worse, drained) = (Vec::from_iter(worse), new.nodes_newly_drained(old));
         html! { section.card {
             div.head { h2 { "What has changed" } small { "approved → now" } }
             ul.list {
                 @for equal in worse.chunk_by(|left, right| left.0 == right.0) { li { b.say.you {
                     (format_list(equal.iter().map(|(_, id)| words::guest_display_name(*id, self.cluster())))) " " (equal[0].0.verb_phrase(equal.len()))
                 } } }
+                @if !drained.is_empty() { li { b.say.you { "Drained instead of updated in place: " } (format_list(&drained)) } }
                 @if !removed.is_empty() { li.whole { b.say.you { "Removed as well: " } (removed.join(", ")) } }
                 @if let Some(hash) = new.script.as_ref().filter(|_| new.script != old.script) { li { b { "Another script: " } code.whole { (hash) } } }
                 @if let Some(hash) = new.check.as_ref().filter(|_| new.check != old.check) { li { b { "Another check: " } code.whole { (hash) } } }
