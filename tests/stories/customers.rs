@@ -7,6 +7,7 @@
 //! - `at 1h customers list loses acme`, and `list gains acme owns 101`.
 //! - `at 1h customers maintenances` lists the status page's maintenances. The other events concern the newest round's
 //!   announcement, or else case 1; `customers of 3 public` names another number.
+//! - `at 1m customers round as released` removes from the stored round what released versions did not store.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
@@ -15,7 +16,7 @@ use async_trait::async_trait;
 use pitlane::model::calendar::NamedTimeZone;
 use pitlane::model::customers::{
     AnswerHistory, Correspondence, Customer, CustomerAnswer, CustomerId, CustomerLedger, CustomerLetter, CustomerList,
-    CustomerRoute, EffectRule, EffectRules, LetterMessage, Letterhead, RouteOutcome,
+    CustomerRoute, EffectRule, EffectRules, LetterMessage, Letterhead, RoundOwnerHints, RouteOutcome,
 };
 use pitlane::model::ids::{CaseId, GuestId};
 use pitlane::model::record::{Record, RecordFilter};
@@ -284,6 +285,16 @@ impl StoryRunner {
                 lines.extend(
                     to_call.map(|line| format!("call {}: {}; {}", line.name, line.standing, line.describe_effect())),
                 );
+            }
+            ["round", "as", "released"] => {
+                let mut round = self.newest_round().await?.ok_or("no round")?;
+                round.announcement = None;
+                for plan in round.nodes.iter_mut().filter_map(|entry| entry.plan.as_mut()) {
+                    (plan.effect, plan.restart_pauses) = (None, BTreeMap::new());
+                }
+                let hints = RoundOwnerHints { round: round.key(), guests: BTreeMap::new() };
+                let writes = vec![round.to_write(), hints.to_removal()];
+                self.store.write_records(writes).await.map_err(|why| why.to_string())?;
             }
             ["maintenances"] => {
                 let all: Vec<PublicMaintenance> = self.read_stored_records(RecordFilter::All).await?;
