@@ -116,6 +116,9 @@ fn record_guest_outcome(entry: &mut RoundNode, case: &CaseContext) {
             ) => {
                 entry.guest_outcome.get_or_insert_default().disrupted.insert(*guest);
             }
+            (JournalEvent::InPlaceUpdate { step: InPlaceUpdateEvent::GuestStopped { guest, .. }, .. }, _) => {
+                entry.guest_outcome.get_or_insert_default().stopped_in_place.insert(*guest);
+            }
             (JournalEvent::Closed { stay, .. }, _) if *stay > 0 => {
                 entry.guest_outcome.get_or_insert_default().not_returned = *stay;
             }

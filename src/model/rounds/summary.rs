@@ -22,6 +22,9 @@ pub struct GuestOutcome {
     pub downtime: PlannedDowntime,
     /// Guests that did not run after a migration.
     pub disrupted: BTreeSet<GuestId>,
+    /// Guests that stopped while their node was updated in place.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub stopped_in_place: BTreeSet<GuestId>,
     /// The number of guests that stayed on other nodes.
     pub not_returned: usize,
 }
@@ -120,16 +123,20 @@ impl Round {
             all.moved_live += outcome.moved_live;
             all.downtime.0.extend(outcome.downtime.0);
             all.disrupted.extend(outcome.disrupted);
+            all.stopped_in_place.extend(outcome.stopped_in_place);
             all.not_returned += outcome.not_returned;
         }
         if all == GuestOutcome::default() {
             return (!self.completion_times().is_empty()).then(|| "none stopped".to_owned());
         }
         let disrupted: Vec<GuestId> = all.disrupted.into_iter().collect();
+        let stopped: Vec<GuestId> = all.stopped_in_place.into_iter().collect();
         let count =
             |label: &str, count: usize| (count > 0).then(|| format!("{label}: {}", format_count(count, "guest")));
         let parts = [
-            (all.downtime.0.is_empty() && disrupted.is_empty()).then(|| "none stopped".to_owned()),
+            (all.downtime.0.is_empty() && disrupted.is_empty() && stopped.is_empty())
+                .then(|| "none stopped".to_owned()),
+            (!stopped.is_empty()).then(|| format!("stopped during an installation: {}", format_guest_ids(&stopped))),
             (!disrupted.is_empty()).then(|| format!("did not run after a move: {}", format_guest_ids(&disrupted))),
             (!all.downtime.0.is_empty()).then(|| all.downtime.describe_downtime()),
             count("moved while running", all.moved_live),

@@ -141,6 +141,7 @@ fn render_station(base_path: &str, station: &LaneStation, in_lane: &[(&Case, &No
                         Some(date) => { b { "For " (planned_work::format_day(date.begins)) } }
                         None => { small { "since " (formatting::render_time_and_age(now, case.phase.since())) } }
                     }
+                    @if case.is_updated_in_place() { br; "In place: it stays in service" }
                     @if let Some(need) = situation.customer_need() { br; (need) }
                 } } }
             }

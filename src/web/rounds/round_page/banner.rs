@@ -134,8 +134,12 @@ impl RoundFacts<'_> {
         let (node, is_halted) = (self.failed_node(), self.view.halted);
         let case = self.round.current_case(&self.snapshot.state.cases).filter(|case| Some(&case.node) == node);
         // These are the states in which `again` and `skip` are accepted.
-        let may_repeat =
-            case.is_none_or(|case| matches!(case.wait, Some(Wait::WorkFailed { .. } | Wait::RebootIgnored { .. })));
+        let may_repeat = case.is_none_or(|case| {
+            matches!(
+                case.wait,
+                Some(Wait::WorkFailed { .. } | Wait::UpdateInPlaceFailed { .. } | Wait::RebootIgnored { .. })
+            )
+        });
         let may_skip = self.round.remaining_nodes().any(|remaining| Some(&remaining.node) == node);
         let title = match node {
             Some(node) if is_halted => format!("The rolling update is halted at {node}"),

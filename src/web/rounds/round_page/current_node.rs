@@ -26,6 +26,7 @@ fn current_step(case: &Case) -> Option<NodeStep> {
         (Phase::Draining { .. }, _) => NodeStep::Drain,
         (Phase::GivingBack { .. }, _) => NodeStep::Failback,
         (Phase::Proving { .. }, _) | (_, Some(WorkStage::Over)) => NodeStep::HealthChecks,
+        (_, Some(WorkStage::Back)) if case.is_updated_in_place() => NodeStep::HealthChecks,
         (_, Some(WorkStage::Rebooting { .. } | WorkStage::Back | WorkStage::Failed { at_reboot: true, .. })) => {
             NodeStep::Reboot
         }
