@@ -102,7 +102,7 @@ async fn a_round_refreshes_checks_and_updates_in_place() {
     let world = site.world.lock().expect("the simulation has not panicked");
     assert_eq!(world.nodes[&NodeName::from("pve2")].system.software.packages["tzdata"], "2027a-1");
     let effects = world.count_effects_by(SimActor::Pitlane);
-    assert_eq!(effects.keys().copied().collect::<Vec<_>>(), ["check", "in-place", "refresh"]);
+    assert_eq!(effects.keys().copied().collect::<Vec<_>>(), ["check", "installation", "refresh"]);
 }
 
 async fn run_round(operator: OperatorInterface) {

@@ -9,9 +9,9 @@ import labkit
 from checks import check
 
 TOP = pathlib.Path(__file__).resolve().parents[2]
-SOURCES = TOP / "src/adapters/helper"
+SCRIPT_SOURCES = TOP / "src/adapters/helper"
 # The one file that a node gets.
-SCRIPT = "".join(path.read_text() for path in (SOURCES / "pitlane-work", *sorted(SOURCES.glob("PitlaneWork/*.pm"))))
+SCRIPT = "".join(path.read_text() for path in (SCRIPT_SOURCES / "pitlane-work", *sorted(SCRIPT_SOURCES.glob("PitlaneWork/*.pm"))))
 OLD, NEW = "7.0.9-1-pve", "7.0.14-2-pve"
 PVECM = "#!/bin/sh\necho 'Quorate:          %s'\n"
 HA_STATUS = '{"node_status":{"pve1":"%s","pve2":"maintenance"},"node_request":{"pve1":{"maintenance":1}}}'

@@ -7,7 +7,7 @@ import subprocess
 import time
 
 from checks import check
-from work_node import HA_STATUS, NEW, OLD, PVECM, SOURCES as SCRIPT_SOURCES
+from work_node import HA_STATUS, NEW, OLD, PVECM, SCRIPT_SOURCES
 from work_quick import SOURCES, STATUS, installed, offered
 
 INFO, TRIGGERS, WORKS = "var/lib/dpkg/info/", "var/lib/dpkg/triggers/", "var/lib/pitlane-work/works/"
