@@ -4,6 +4,7 @@
 //! - `schedule "every: second Tuesday" "plan_ahead: 1h"`: in the configuration. Write it after `when` and `rounds`.
 //! - `at 1h schedule configure "every: Friday"`, `schedule unconfigure`: changes the configuration and reloads it.
 //! - `at 1h schedule save "every: Friday"`, `schedule remove`: an operator's requests.
+//! - `at 1h schedule calendar closed 2027-01-12 freeze`: reloads with a calendar command applied; `when any` removes it.
 //! - `at 1h schedule show`
 
 use pitlane::config::update_schedules::parse_schedule_file;
@@ -12,6 +13,7 @@ use pitlane::model::request::{OperatorRequest, RequestKind};
 use pitlane::model::rounds::schedule::{ScheduleView, UpdateSchedule};
 use pitlane::model::rounds::{RoundRequest, RoundRules};
 
+use crate::stories::calendar_commands::apply_calendar_command;
 use crate::stories::harness::StoryRunner;
 
 const DEFAULT_NAME: &str = "monthly";
@@ -45,6 +47,12 @@ impl StoryRunner {
             }
             ["unconfigure", ..] => {
                 self.rules.rounds.schedules.retain(|schedule| schedule.name() != name);
+                self.restart_process();
+                return Ok(());
+            }
+            ["calendar", command @ ..] => {
+                apply_calendar_command(command, &mut self.rules).ok_or("no such calendar")??;
+                self.rules.rounds.calendars = self.rules.policies[0].respond.when.iter().cloned().collect();
                 self.restart_process();
                 return Ok(());
             }

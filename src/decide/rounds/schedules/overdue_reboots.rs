@@ -35,7 +35,12 @@ impl ScheduleTurn<'_> {
             self.history.dates.retain(|record| record.date.day != date.day);
         }
         // A running round may be about to reboot these nodes.
-        let has_round = self.history.dates.iter().any(|record| record.outcome == DateOutcome::Started);
+        let has_round = view
+            .state
+            .upcoming_rounds
+            .iter()
+            .filter_map(|round| round.schedule.as_ref())
+            .any(|origin| origin.name == self.schedule.name());
         if nodes.is_empty() || has_round || view.state.round.is_some() {
             return None;
         }

@@ -188,8 +188,12 @@ fn describe_last_date(record: &DateRecord) -> LastDate {
 /// Formats the schedule for the terminal.
 impl fmt::Display for ScheduleView {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let source = self.saved_by.as_ref().map(|by| format!(" (saved by {by})")).unwrap_or_default();
-        writeln!(f, "Schedule {}: {}{}.", self.name, self.schedule.describe_schedule(), join_into_one_line(&source))?;
+        let source = self
+            .saved_by
+            .as_ref()
+            .map(|by| format!(" (saved by {})", join_into_one_line(&by.to_string())))
+            .unwrap_or_default();
+        writeln!(f, "Schedule {}: {}{}.", self.name, self.schedule.describe_schedule(), source)?;
         for ComingDate { begins, plan_sent, round, blocked_by, .. } in &self.next_dates {
             match (round, blocked_by) {
                 (Some(round), _) => writeln!(f, "  {begins}, planned as {round}")?,
