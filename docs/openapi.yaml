@@ -40,6 +40,28 @@ paths:
       responses:
         "200": {description: The monitor's last readings, content: {application/json: {schema: {$ref: "#/components/schemas/HardwareReport"}}}}
         default: {$ref: "#/components/responses/Error"}
+  /api/v1/nodes/{node}/patches:
+    get:
+      summary: Like /api/v1/patches, for one node and with its pending packages
+      parameters: [{$ref: "#/components/parameters/node"}]
+      responses:
+        "200": {description: The report with this node only, content: {application/json: {schema: {$ref: "#/components/schemas/PatchReport"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/patches:
+    get:
+      summary: Each node's pending packages, due reboot, kernel and firmware
+      responses:
+        "200": {description: The last readings, content: {application/json: {schema: {$ref: "#/components/schemas/PatchReport"}}}}
+        default: {$ref: "#/components/responses/Error"}
+  /api/v1/precedents/{cluster}:
+    get:
+      summary: Whether a rolling update may name this cluster in its key after
+      parameters: [{name: cluster, in: path, required: true, schema: {type: string}}]
+      responses:
+        "200":
+          description: The reason against it, or null
+          content: {application/json: {schema: {type: object, required: [mistake], properties: {mistake: {type: [string, "null"]}}}}}
+        default: {$ref: "#/components/responses/Error"}
   /api/v1/faults:
     get:
       summary: Each part that failed lately, and when
@@ -578,6 +600,72 @@ components:
       type: object
       required: [node, class, component]
       properties: {node: {type: string}, class: {type: string}, component: {type: string}}
+    PatchReport:
+      type: object
+      required: [now, nodes, firmware_differences]
+      properties:
+        now: {$ref: "#/components/schemas/Time"}
+        nodes: {type: array, items: {$ref: "#/components/schemas/NodePatches"}}
+        firmware_differences:
+          type: array
+          items:
+            type: object
+            required: [maker, model, firmware, versions]
+            properties:
+              maker: {type: string}
+              model: {type: string}
+              firmware: {enum: [bios, bmc]}
+              versions: {type: object, description: The nodes by version, additionalProperties: {type: array, items: {type: string}}}
+    NodePatches:
+      type: object
+      required: [node, status, unknown, is_current, software, read_at, firmware, firmware_read_at, firmware_unknown, firmware_differs]
+      properties:
+        node: {type: string}
+        status: {enum: [up-to-date, updates-pending, reboot-due, unknown]}
+        unknown: {type: array, items: {type: string}, description: Why the node may need more than is shown}
+        is_current: {type: boolean, description: "Whether `software` is recent, and no later reading has failed"}
+        read_at: {type: [string, "null"], format: date-time}
+        software:
+          type: [object, "null"]
+          required: [source, pending, security, reboot_due, kernel]
+          properties:
+            source: {enum: [helper, proxmox-api], description: "Proxmox's API lists only its main packages"}
+            pending: {type: integer}
+            security: {type: [integer, "null"]}
+            held: {type: array, items: {type: string}}
+            lists_fetched_at: {type: [string, "null"], format: date-time}
+            reboot_due:
+              type: [object, "null"]
+              required: [reason, since]
+              properties: {reason: {type: string}, since: {$ref: "#/components/schemas/Time"}}
+            boot_id: {type: [string, "null"]}
+            kernel: {type: string}
+            next_kernel: {type: [string, "null"]}
+            pinned_kernel: {type: [string, "null"]}
+            proxmox: {type: [string, "null"]}
+            ceph: {type: [string, "null"]}
+            problems: {type: array, items: {type: string}}
+        firmware:
+          type: [object, "null"]
+          properties:
+            maker: {type: [string, "null"]}
+            model: {type: [string, "null"]}
+            bios: {type: [string, "null"]}
+            bmc: {type: [string, "null"]}
+        firmware_read_at: {type: [string, "null"], format: date-time}
+        firmware_unknown: {type: [string, "null"], description: "Why `firmware` is missing or outdated"}
+        firmware_differs: {type: array, items: {enum: [bios, bmc]}}
+        packages:
+          description: Only in the report of one node
+          type: array
+          items:
+            type: object
+            required: [name, installed, candidate, security]
+            properties:
+              name: {type: string}
+              installed: {type: [string, "null"], description: Null for a new package}
+              candidate: {type: [string, "null"], description: Null for a package that is removed}
+              security: {type: [boolean, "null"]}
     HardwareReport:
       type: object
       required: [now, monitor, senders, led_by, nodes, ignore_warnings]

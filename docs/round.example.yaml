@@ -16,4 +16,4 @@ refresh: false                # true: run apt-get update on every node before th
 in_place: false               # true: no drain if a node needs no reboot and nothing restarts that guests depend on
 # check: storage              # your own check, which must pass before a node leaves and before the next one does
 # check_within: 1h            # a check that fails is repeated for so long; then the rolling update halts
-# after: {cluster: staging, for: 7d}   # in a fleet: that cluster runs the same packages first
+# after: {cluster: staging, for: 7d}   # in a fleet: that cluster runs the same packages first; changes: [kernel] limits it

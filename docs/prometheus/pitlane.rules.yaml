@@ -142,6 +142,16 @@ groups:
           manual: docs/how-to/troubleshooting.md#hardware-is-not-watched
           action: "pitlane hardware names the source that does not answer, and what to do."
 
+      - alert: PitlaneRebootOverdue
+        # A monthly rolling update does not reach this age.
+        expr: time() - pitlane_patch_reboot_due_timestamp_seconds > 35 * 86400
+        for: 1h
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.node }} has needed a reboot for more than 35 days"
+          manual: docs/how-to/patch-state.md#see-all-nodes
+          action: "pitlane patches says why. A rolling update reboots the node without stopping its VMs."
+
       - alert: PitlaneCannotNotify
         expr: pitlane_channels_silent > 0
         for: 5m

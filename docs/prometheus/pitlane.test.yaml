@@ -55,6 +55,7 @@ tests:
       - {series: 'pitlane_proxmox_token_expiry_timestamp_seconds{job="pitlane", instance="a", cluster="expiring", token="pitlane@pve!ctl"}', values: '1900000x3000'}
       - {series: 'pitlane_monitor_source_up{job="pitlane", instance="a", cluster="deaf", node="pve1", source="smart"}', values: '1x3000'}
       - {series: 'pitlane_monitor_source_up{job="pitlane", instance="a", cluster="deaf", node="pve1", source="bmc-summary"}', values: '0x3000'}
+      - {series: 'pitlane_patch_reboot_due_timestamp_seconds{job="pitlane", instance="a", cluster="unbooted", node="pve1"}', values: '-2900000x3000'}
       - {series: 'pitlane_channels_silent{job="pitlane", instance="a", cluster="mute"}', values: '1x3000'}
       - {series: 'pitlane_recovery_cards{job="pitlane", instance="a", cluster="risky", colour="red"}', values: '2x3000'}
       - {series: 'pitlane_recovery_read_timestamp_seconds{job="pitlane", instance="a", cluster="unread"}', values: '60x3000'}
@@ -85,6 +86,7 @@ tests:
           - {value: 1, labels: '{alertname="PitlaneCertificatePinEnds", cluster="pinned", instance="a", node="pve1", severity="warning"}'}
           - {value: 1, labels: '{alertname="PitlaneTokenExpires", cluster="expiring", instance="a", severity="warning"}'}
           - {value: 1, labels: '{alertname="PitlaneHardwareUnwatched", cluster="deaf", instance="a", node="pve1", severity="warning"}'}
+          - {value: 1, labels: '{alertname="PitlaneRebootOverdue", cluster="unbooted", instance="a", node="pve1", severity="warning"}'}
           - {value: 1, labels: '{alertname="PitlaneCannotNotify", cluster="mute", instance="a", severity="critical"}'}
           - {value: 1, labels: '{alertname="PitlaneRedCards", cluster="risky", instance="a", severity="warning"}'}
           - {value: 1, labels: '{alertname="PitlaneCardsOld", cluster="unread", instance="a", severity="warning"}'}

@@ -40,6 +40,7 @@ mod patches;
 mod plan;
 mod planner;
 mod policy_test;
+mod precedents;
 mod printer;
 mod progress;
 mod recovery;

@@ -147,14 +147,14 @@ pub(crate) async fn run_round_command(
     let request = match command.clone() {
         RoundCommand::Plan { file } => {
             let start = format!("Start it: pitlane round start {}\n", quote_for_shell(&file.to_string_lossy()));
-            let file = read_round_file(&file)?;
+            let file = read_round_file(&make_client, &file).await?;
             let view: RoundView =
                 make_client()?.with_deadline(PLANNING_TIMEOUT.0).post_json("/api/v1/round-plan", &file, "plan").await?;
             printer.print_prose(&view, || view.to_string() + if view.is_refused() { "" } else { &start });
             return Ok(if view.is_refused() { CliExit::Refused } else { CliExit::Done });
         }
         RoundCommand::Start { file, yes, at, wait, timeout } => {
-            let (file, client) = (read_round_file(&file)?, make_client()?);
+            let (file, client) = (read_round_file(&make_client, &file).await?, make_client()?);
             let at = match at {
                 Some(at) => Some(at.resolve_with_service_clock(&client).await?),
                 None => None,
@@ -177,7 +177,7 @@ pub(crate) async fn run_round_command(
         RoundCommand::Stop { round, reason } => RoundRequest::Stop { round, reason },
         RoundCommand::Skip { round, node, reason } => RoundRequest::Skip { round, node: node.as_str().into(), reason },
         RoundCommand::Schedules => return update_schedules::show_schedules(&make_client()?, printer).await,
-        RoundCommand::Schedule(command) => update_schedules::build_schedule_request(command)?,
+        RoundCommand::Schedule(command) => update_schedules::build_schedule_request(&make_client, command).await?,
         RoundCommand::Again { round, node } => RoundRequest::Again { round, node: node.as_str().into() },
     };
     request_and_await_reply(&make_client()?, &RequestKind::Round(request), None, printer).await?;
@@ -320,9 +320,15 @@ fn parse_round_date(text: &str) -> Result<TimeArg, String> {
     TimeArg::parse_typed(text, TimeDirection::Future).map_err(|why| why.to_string())
 }
 
-fn read_round_file(file: &Path) -> Result<RoundFile, CliError> {
-    pitlane_config::rounds::parse_round_file(&input::display_name(file), &input::read_text(file)?)
-        .map_err(|mistakes| CliError::new(CliExit::Usage, mistakes.to_string()))
+async fn read_round_file(
+    make_client: &impl Fn() -> Result<ServiceClient, CliError>,
+    file: &Path,
+) -> Result<RoundFile, CliError> {
+    let (name, text) = (input::display_name(file), input::read_text(file)?);
+    let round = pitlane_config::rounds::parse_round_file(&name, &text)
+        .map_err(|mistakes| CliError::new(CliExit::Usage, mistakes.to_string()))?;
+    super::precedents::refuse_unusable_precedent(make_client, &name, &text, &round).await?;
+    Ok(round)
 }
 
 fn round_api_path(round: &str) -> Result<String, CliError> {

@@ -28,13 +28,18 @@ pub enum UpdateScheduleCommand {
     },
 }
 
-pub(crate) fn build_schedule_request(command: UpdateScheduleCommand) -> Result<RoundRequest, CliError> {
+pub(crate) async fn build_schedule_request(
+    make_client: &impl Fn() -> Result<ServiceClient, CliError>,
+    command: UpdateScheduleCommand,
+) -> Result<RoundRequest, CliError> {
     let usage = |text: String| CliError::new(CliExit::Usage, text);
     match command {
         UpdateScheduleCommand::Add { file } => {
             let (name, text) = (input::display_name(&file), input::read_text(&file)?);
             let schedule = pitlane_config::update_schedules::parse_schedule_file(&name, &text, None);
-            Ok(RoundRequest::SaveSchedule { schedule: Box::new(schedule.map_err(|wrong| usage(wrong.to_string()))?) })
+            let schedule = schedule.map_err(|wrong| usage(wrong.to_string()))?;
+            super::precedents::refuse_unusable_precedent(make_client, &name, &text, &schedule.file).await?;
+            Ok(RoundRequest::SaveSchedule { schedule: Box::new(schedule) })
         }
         UpdateScheduleCommand::Remove { name } => {
             validate_schedule_name(&name).map_err(|_| {

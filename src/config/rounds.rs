@@ -23,6 +23,15 @@ pub fn parse_round_file(file_name: &str, text: &str) -> Result<RoundFile, Mistak
     mistakes.into_result(file)
 }
 
+/// Gives a mistake that only the service can find the position of its key in the file.
+pub fn place_mistake_at_key(file_name: &str, text: &str, key: &str, mistake: &str) -> Mistakes {
+    let mut mistakes = Mistakes::for_file(file_name);
+    if let Some(root) = super::yaml_tree::parse_yaml(text, &mut mistakes) {
+        mistakes.add_mistake(root.nearest_node(key).place, format!("{key}: {mistake}"));
+    }
+    mistakes
+}
+
 #[cfg(test)]
 mod tests {
     use pitlane_model::rounds::RoundWork;
@@ -33,6 +42,16 @@ mod tests {
     fn the_example_shows_the_defaults() {
         let example = parse_round_file("example", include_str!("../../docs/round.example.yaml")).expect("it is right");
         assert_eq!(example, RoundFile::new("monthly", RoundWork::Upgrade));
+    }
+
+    #[test]
+    fn a_wait_for_another_cluster_is_about_packages_and_ends_within_months() {
+        let parse =
+            |after: &str| parse_round_file("r.yaml", &format!("round: may\nwork: upgrade\nafter: {{{after}}}\n"));
+        assert!(parse("cluster: staging, for: 7d, changes: [kernel, ceph]").is_ok());
+        for wrong in ["cluster: a, for: 91d", "cluster: a, for: 7d, changes: [script]", "cluster: a/b, for: 7d"] {
+            assert!(parse(wrong).expect_err(wrong).to_string().starts_with("r.yaml:3:"), "{wrong}");
+        }
     }
 
     #[test]

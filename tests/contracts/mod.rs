@@ -38,6 +38,7 @@ mod notify_forms;
 pub mod notify_services;
 mod notify_webhook;
 mod oidc_server;
+mod patch_loop;
 mod postgres_connections;
 mod postgres_records;
 mod postgres_retention;

@@ -102,6 +102,10 @@ impl FleetPrecedent {
 
     /// The remedy for a value that is wrong in any fleet.
     pub(super) fn find_invalid_value(&self) -> Option<&'static str> {
+        let name = self.cluster.as_str();
+        if name.is_empty() || !name.chars().all(|c| c.is_ascii_alphanumeric() || c == '-' || c == '_') {
+            return Some("write the cluster's name as in the name of its file, such as cluster: staging");
+        }
         if self.duration > DURATION_MAX {
             return Some("write a time of 90d or less, such as for: 7d");
         }
@@ -113,7 +117,7 @@ impl FleetPrecedent {
 impl RoundRules {
     /// Why the file cannot wait for the cluster that its `after` names, with the remedy.
     pub fn find_precedent_mistake(&self, file: &RoundFile) -> Option<String> {
-        self.why_cannot_wait_for(&file.after.as_ref()?.cluster)
+        self.why_cannot_wait_for(&file.after.as_ref().filter(|after| after.find_invalid_value().is_none())?.cluster)
     }
 
     pub fn why_cannot_wait_for(&self, other: &ClusterName) -> Option<String> {

@@ -28,6 +28,7 @@ pub(crate) fn round_api_routes() -> Routes<WebState> {
         .get("/api/v1/rounds", Api(View), async |State(web_state): State<WebState>| list_round_views(&web_state).await.map(Json))
         // This route uses POST, but it only computes a plan and changes nothing.
         .post("/api/v1/round-plan", Api(View), post_round_plan)
+        .get("/api/v1/precedents/{cluster}", Api(View), get_precedent)
         .get("/api/v1/rounds/{round}", Api(View), get_round)
         .get("/api/v1/rounds/{round}/report", Api(View), get_round_report)
         .get("/api/v1/schedules", Api(View), async |State(web_state): State<WebState>| list_schedule_views(&web_state).await.map(Json))
@@ -72,6 +73,11 @@ pub(super) async fn plan_round(web_state: &WebState, file: &RoundFile) -> Result
     let _permit = web_state.rate_limiter.acquire_query_permit()?;
     let round = web_state.live_queries.plan_round_or_explain_mistake(file).await?.map_err(HttpRefusal::Malformed)?;
     Ok(build_round_view(web_state, &round))
+}
+
+/// Says why a round of this cluster could not wait for `cluster`, if there is a reason.
+async fn get_precedent(State(web_state): State<WebState>, Path(cluster): Path<String>) -> Json<serde_json::Value> {
+    Json(serde_json::json!({"mistake": web_state.rules.rounds.why_cannot_wait_for(&cluster.as_str().into())}))
 }
 
 async fn get_round(

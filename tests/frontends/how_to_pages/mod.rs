@@ -32,7 +32,7 @@ const STAND_INS: &[(&str, &[&str])] = &[
 /// How often a read-only command is repeated, each time half a simulated minute later.
 const WAITS_MAX: usize = 20;
 /// Commands that change nothing, and may therefore be repeated.
-const READ_ONLY_COMMANDS: [&str; 18] = [
+const READ_ONLY_COMMANDS: [&str; 19] = [
     "alerts",
     "cases",
     "check",
@@ -44,6 +44,7 @@ const READ_ONLY_COMMANDS: [&str; 18] = [
     "news",
     "nodes",
     "owed",
+    "patches",
     "plan",
     "recovery plan",
     "recovery trial",
