@@ -102,8 +102,7 @@ pub(super) fn render_plan_preview(web_state: &WebState, caller: &Caller, round: 
 /// Whether the node is updated while its guests run.
 fn is_updated_in_place(node: &RoundNode) -> bool {
     node.result.in_place
-        || (node.done_at().is_none() && node.plan.as_ref().is_some_and(|plan| plan.in_place && !plan.idle)
-            || node.result.in_place)
+        || (node.done_at().is_none() && node.plan.as_ref().is_some_and(|plan| plan.in_place && !plan.idle))
 }
 
 impl<'a> RoundFacts<'a> {
