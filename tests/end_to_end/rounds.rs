@@ -105,6 +105,39 @@ async fn a_round_refreshes_checks_and_updates_in_place() {
     assert_eq!(effects.keys().copied().collect::<Vec<_>>(), ["check", "installation", "refresh"]);
 }
 
+/// Both clusters use the same sshds, so `staging` reports the packages of the simulated `production`.
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs six sshds: tests/run long_end_to_end"]
+async fn a_cluster_of_a_fleet_sees_the_patch_state_of_the_one_that_it_waits_for() {
+    let (mut site, staging) =
+        (TestSite::new(six_node_cluster(), 1.0).await, TestSite::new(six_node_cluster(), 1.0).await);
+    let helpers = set_up_round(&site).await;
+    let http = format!("http: {{listen: \"{}\", tokens_file: tokens.yaml}}", site.listen_address());
+    site.write_file("pitlane.yaml", &format!("state: state\nkill_file: stop\n{http}\nclusters: clusters\n"));
+    let common = QUICK_CONFIG.replace("policies: policies", "policies: ../policies");
+    let helper = helpers.config_section().replace(": known_hosts", ": ../known_hosts") + "  work_key: ../work\n";
+    for (name, proxmox) in [("production", site.proxmox_section()), ("staging", staging.proxmox_section())] {
+        let own = format!("mode: act\nself: {{outside: true}}\nceph: {{setup: none}}\n{common}{proxmox}{helper}");
+        site.write_file(&format!("clusters/{name}.yaml"), &own);
+    }
+    site.start_service().await;
+    let patches = async || site.run_cli("alice", &["--cluster", "staging", "patches"]).await;
+    site.wait_until("staging is read", EVENT_TIMEOUT, patches, |said| said.code == 0).await;
+    assert!(run_as_operator(&site, "--cluster staging patches pve6").await.contains(KERNEL));
+
+    let write_round = |cluster: &str| {
+        let keys = "round: december\nwork: upgrade\nnodes: [pve2]";
+        site.write_file("round.yaml", &format!("{keys}\nafter: {{cluster: {cluster}, for: 7d}}\n"));
+    };
+    write_round("staging");
+    let plan = run_as_operator(&site, "--cluster production round plan round.yaml").await;
+    let plan = plan.split_whitespace().collect::<Vec<_>>().join(" ");
+    assert!(plan.contains(&format!("cluster staging must first run kernel {KERNEL} for 7 days")), "{plan}");
+    write_round("stage");
+    let said = site.run_cli("alice", &["--cluster", "production", "round", "start", "round.yaml"]).await;
+    assert!(said.err.contains("round.yaml:4:") && said.err.contains("there is no cluster stage"), "{said:?}");
+}
+
 async fn run_round(operator: OperatorInterface) {
     let mut site = TestSite::new(six_node_cluster(), 1.0).await;
     let _helpers = set_up_round(&site).await;
