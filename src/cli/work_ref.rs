@@ -53,7 +53,9 @@ impl WorkRef {
         }
     }
 
-    fn as_case(&self) -> Result<&CaseRef, CliError> {
+    /// # Errors
+    /// The text can only name a round.
+    pub fn as_case(&self) -> Result<&CaseRef, CliError> {
         self.case.as_ref().map_err(|why| CliError::new(CliExit::Usage, why.clone()))
     }
 

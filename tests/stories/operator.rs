@@ -98,7 +98,7 @@ impl StoryRunner {
                 RequestKind::Retry { case: self.resolve_case(case)?, guest: guest.map(GuestId) }
             }
             CliCommand::Proceed(args) => RequestKind::Proceed {
-                case: self.resolve_case(args.case)?,
+                case: self.resolve_case(args.case.as_case().map_err(|why| why.text)?.clone())?,
                 reason: args.reason,
                 emergency: args.emergency,
             },
