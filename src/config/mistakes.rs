@@ -103,6 +103,13 @@ impl Mistakes {
         self.all.push(Mistake { key_path: path.to_owned(), is_null_value: value.is_null(), ..mistake });
     }
 
+    /// Appends an example to the mistakes about the key at the dotted `path` in the current file.
+    pub(crate) fn append_example(&mut self, path: &str, example: &str) {
+        for mistake in self.all.iter_mut().filter(|one| one.key_path == path && one.file == self.current_file) {
+            mistake.text += &format!("; write for example {example}");
+        }
+    }
+
     pub(crate) fn add_note(&mut self, place: SourcePosition, text: impl Into<String>) {
         self.notes.push(Mistake::new(&self.current_file, place, text));
     }

@@ -88,6 +88,11 @@ impl<'a> SectionChecker<'a> {
         self.mistakes.add_key_mistake(&path, place, text);
     }
 
+    /// Appends an example to the mistakes that were reported for `key`.
+    pub(crate) fn append_example(&mut self, key: &str, example: &str) {
+        self.mistakes.append_example(&join_key_path(&self.path, key), example);
+    }
+
     /// Adds a note about a value that is valid but may be unintended.
     pub(crate) fn add_note(&mut self, key: &str, text: impl Display) {
         let path = join_key_path(&self.path, key);

@@ -59,6 +59,8 @@ pub(crate) fn report_update_section_mistakes(
 
 /// Judges the valid keys even if others are invalid, so that all mistakes are reported at once, and each only once.
 fn report_mistakes_of_schedule(section: &mut SectionChecker, valid_keys: &Value, rules: Option<&RoundRules>) {
+    section.append_example("standing_approval", "{changes: [packages, kernel], downtime: [restart]}");
+    section.append_example("standing_approval.changes", "[packages, kernel]");
     let Some(schedule) = read_valid_keys(valid_keys) else { return };
     let is_invalid = |key: &str| section.is_key_in_file(key) && !section.has_valid_value(key);
     let is_reported = |key: &str| match key {

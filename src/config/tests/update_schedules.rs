@@ -76,6 +76,8 @@ fn each_mistake_is_reported_once_with_its_line_and_an_example() {
         ("soak: 5m", "work: script", "which script?"),
         ("soak: 5m", "work: skript\n      script: bios", "did you mean script?"),
         ("soak: 5m", "round: december", "round is not known"),
+        ("{changes: [packages, kernel]}", "true", "write for example {changes: [packages, kernel], downtime"),
+        ("changes: [packages, kernel]", "", "changes is missing; write for example [packages, kernel]"),
         ("packages, kernel", "packages, kernels", "did you mean kernel?"),
     ];
     assert_each_edit_causes_one_mistake(CONFIG, &edits, load_mistakes);
