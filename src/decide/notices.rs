@@ -6,7 +6,7 @@
 pub(crate) mod case_texts;
 mod conversation;
 mod downtime;
-mod facts;
+pub(crate) mod facts;
 mod planned;
 mod token_expiry;
 

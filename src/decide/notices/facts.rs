@@ -54,7 +54,7 @@ pub(super) fn describe_case(context: &CaseContext) -> Vec<String> {
     lines
 }
 
-pub(super) fn describe_round(round: &Round, expected_end: Option<Time>) -> Vec<String> {
+pub(crate) fn describe_round(round: &Round, expected_end: Option<Time>) -> Vec<String> {
     let nodes = format_count(round.nodes.len(), "node");
     let mut lines =
         vec![format_line("Reason", &format!("{} on {nodes}, asked by {}", round.file.describe_work(), round.by))];

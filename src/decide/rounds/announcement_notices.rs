@@ -11,7 +11,8 @@ use pitlane_model::state::TurnDecision;
 use pitlane_model::wait::{ReadingSource, Wait};
 
 use crate::customers::AnnouncedWork;
-use crate::notices::case_texts::notice_text;
+use crate::notices::case_texts::{NoticeText, notice_text};
+use crate::notices::facts::describe_round;
 use crate::notices::{NoticeDraft, add_notice};
 use crate::view::DecisionView;
 
@@ -30,7 +31,7 @@ pub(super) fn add_customer_notices<'a>(
         let text = notice_text(Tell, topic, title, "does not interrupt these guests while this is so.", todo);
         let draft = NoticeDraft {
             id: NoticeId(format!("round/{}/planned-{}/{topic}", round.key(), start.as_second())),
-            text: text.linking_to(ConsolePage::Round(round.key())),
+            text: NoticeText { facts: describe_round(round, None), ..text }.linking_to(ConsolePage::Round(round.key())),
             node: None,
             case: None,
             recipients: NoticeRecipients::default(),

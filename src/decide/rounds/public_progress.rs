@@ -104,14 +104,29 @@ impl<'r> RoundOutline<'r> {
     pub(super) fn guest_effects(&self, is_selected: impl Fn(&RoundNode) -> bool) -> GuestEffects {
         let mut all = GuestEffects::new();
         for entry in self.nodes.iter().filter(|entry| is_selected(entry)) {
-            let slot = self.slots.iter().flatten().find(|slot| slot.node == entry.node);
+            let expected = self.expected_period_of_node(entry);
             let mut guests = guest_effects_of_node(entry, self.view);
             for guest in guests.values_mut().filter(|guest| guest.harm > GuestHarm::Nothing) {
-                guest.expected = slot.map(|slot| WorkDate { begins: slot.begins, ends: slot.ends });
+                guest.expected = expected;
             }
             add_worse_effects(&mut all, guests);
         }
         all
+    }
+
+    /// The period ends with the node's slot. It begins after the last pause before it, because the nodes ahead of it are
+    /// often quicker than forecast.
+    fn expected_period_of_node(&self, entry: &RoundNode) -> Option<WorkDate> {
+        let mut period: Option<WorkDate> = None;
+        for slot in self.slots.iter().flatten() {
+            let without_pause = period.filter(|before| slot.begins <= time_after(before.ends, PAUSE_MIN));
+            period =
+                Some(WorkDate { begins: without_pause.map_or(slot.begins, |before| before.begins), ends: slot.ends });
+            if slot.node == entry.node {
+                return period;
+            }
+        }
+        None
     }
 
     pub(super) fn public_progress(&self, harm: Option<GuestHarm>) -> PublicProgress {
