@@ -324,7 +324,7 @@ paths:
         default: {$ref: "#/components/responses/Error"}
   /api/v1/rounds:
     get:
-      summary: The newest 50 rolling updates, newest first
+      summary: "At most 50 rolling updates: the running one, the upcoming ones, then those that have ended, newest first"
       responses:
         "200": {description: Found, content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Round"}}}}}
         default: {$ref: "#/components/responses/Error"}

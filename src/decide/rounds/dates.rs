@@ -81,23 +81,33 @@ fn is_date_missed(round: &Round, own_case: Option<&Case>, view: &DecisionView) -
 
 /// Why the round's case, which has not begun, has to close: the round was moved, or has missed its date.
 pub(super) fn reason_to_withdraw_case(turn: &mut RoundContext, case: &Case) -> Option<&'static str> {
+    remember_obstacle(turn, case);
     if is_date_missed(&turn.round, Some(case), turn.view) {
-        turn.round.preparation.missed_because = turn.round.wait.clone().or_else(|| case.wait.clone());
         return Some("its rolling update has missed its date");
     }
     ensure_date_has_come(turn).is_err().then_some("its rolling update has a later date")
 }
 
-/// Whether the round waits for a later date, or is about to end because it has missed its date.
-pub(super) fn is_outside_its_date(turn: &RoundContext) -> bool {
-    ensure_date_has_come(turn).is_err() || is_date_missed(&turn.round, None, turn.view)
+/// Keeps what holds up the round's case, to explain a missed date. In its last minutes every window is too short, which
+/// explains nothing.
+fn remember_obstacle(turn: &mut RoundContext, case: &Case) {
+    let Some(wait) = case.wait.as_ref().filter(|wait| turn.round.date.is_some() && !wait.needs_detailed_read()) else {
+        return;
+    };
+    let obstacle = &mut turn.round.preparation.obstacle;
+    let is_news = |known: &Wait| {
+        known.deduplication_key() != wait.deduplication_key() && !matches!(wait, Wait::OutsideWindow { .. })
+    };
+    if obstacle.as_ref().is_none_or(is_news) {
+        *obstacle = Some(wait.clone());
+    }
 }
 
 /// Ends a round that has missed its date. It must have no open case.
 pub(super) fn end_if_date_is_missed(turn: &mut RoundContext) {
     let has_work = !turn.round.status.has_ended() && turn.round.remaining_nodes().next().is_some();
     if has_work && is_date_missed(&turn.round, None, turn.view) {
-        let cause = turn.round.preparation.missed_because.take().or_else(|| turn.round.wait.clone());
+        let cause = turn.round.preparation.obstacle.take().or_else(|| turn.round.wait.clone());
         record_missed_date(turn, cause);
         turn.end_round(RoundEnding::Missed);
     }
@@ -142,6 +152,7 @@ pub(super) fn reschedule_round(
     }
     let date = validate_round_date(&turn.round.file, begins, turn.view)?;
     turn.round.date = Some(RoundDate { is_reached: !turn.round.is_upcoming(), ..date });
+    turn.round.preparation.obstacle = None;
     turn.note_event(RoundEvent::Rescheduled { by: operator.clone(), begins });
     Ok(())
 }

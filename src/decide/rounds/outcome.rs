@@ -13,7 +13,6 @@ use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
 
-use super::dates;
 use super::restarts::{has_restarted, uptime_secs_by_member};
 use super::round_turn::RoundContext;
 use crate::turn::CaseContext;
@@ -140,7 +139,7 @@ fn record_closed_case(turn: &mut RoundContext, case: &CaseContext, work: &NodeWo
         CaseEnding::Retired { .. } => turn.mark_node_skipped(&node, ending.to_string()),
         _ => {
             entry.left_at = None;
-            if !turn.round.status.is_stopping() && !dates::is_outside_its_date(turn) {
+            if !turn.round.status.is_stopping() {
                 turn.halt_round(format!("the case of {node} closed with the work unfinished ({ending})"), Some(node));
             }
         }

@@ -26,15 +26,21 @@ pub(super) fn keep_plan_current(turn: &mut RoundContext) -> Result<(), Wait> {
     if turn.round.preparation.pass.is_none() && is_pass_due(&turn.round, turn.view.now) {
         begin_pass(turn);
     }
-    if turn.round.preparation.pass.is_some() {
-        ensure_no_other_round_is_working(turn)?;
-        refresh::refresh_package_lists(turn)?;
-        continue_pass(turn)?;
-    }
+    let progress = advance_pass(turn);
+    // A refusal stands until a pass ends without it. So the hourly passes do not fill the journal.
     match turn.round.preparation.refusals.as_slice() {
-        [] => Ok(()),
+        [] => progress,
         refusals => Err(turn.waiting_for(RoundWaitReason::PlanRefused { why: refusals.join(". Also: ") })),
     }
+}
+
+fn advance_pass(turn: &mut RoundContext) -> Result<(), Wait> {
+    if turn.round.preparation.pass.is_none() {
+        return Ok(());
+    }
+    ensure_no_other_round_is_working(turn)?;
+    refresh::refresh_package_lists(turn)?;
+    plan_nodes_of_pass(turn)
 }
 
 fn is_pass_due(round: &Round, now: Time) -> bool {
@@ -52,6 +58,7 @@ pub(super) fn begin_pass(turn: &mut RoundContext) {
         nodes: round.nodes.iter().map(|node| RoundNode { plan: None, ..node.clone() }).collect(),
         to_refresh: round.remaining_nodes().filter(|_| refreshes).map(|entry| entry.node.clone()).collect(),
         progress_at: now,
+        stalled_at: None,
         refresh_failures: BTreeMap::new(),
     });
 }
@@ -69,7 +76,7 @@ fn ensure_no_other_round_is_working(turn: &mut RoundContext) -> Result<(), Wait>
     Err(turn.waiting_for(RoundWaitReason::OtherRound { name: other.name().to_owned() }))
 }
 
-fn continue_pass(turn: &mut RoundContext) -> Result<(), Wait> {
+fn plan_nodes_of_pass(turn: &mut RoundContext) -> Result<(), Wait> {
     let Some(draft) = turn.round.draft_being_planned() else { return Ok(()) };
     let mut draft = RoundContext::new(turn.view, draft);
     let Some(pass) = &mut turn.round.preparation.pass else { return Ok(()) };

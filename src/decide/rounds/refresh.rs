@@ -17,6 +17,8 @@ use super::round_turn::RoundContext;
 /// How long the nodes may take without any of them finishing. A refresh takes seconds, but may have to wait for
 /// Proxmox's own, and apt tries a silent mirror for minutes.
 const STALL_MAX: Duration = Duration::from_secs(15 * 60);
+/// The time that the nodes still get once a stall is noticed. pitlane itself may have been paused or down until then.
+const LAST_CHANCE: Duration = Duration::from_secs(2 * 60);
 
 /// Sends the refresh jobs of the current pass, and records their results.
 ///
@@ -29,12 +31,11 @@ pub(super) fn refresh_package_lists(turn: &mut RoundContext) -> Result<(), Wait>
         (turn.round.preparation.pass, turn.round.preparation.planned_at) = (None, None);
         return Err(wait);
     }
-    // After a pause or an outage of pitlane the time is up, although the nodes have not been asked yet.
-    if turn.round.wait != Some(turn.waiting_for(RoundWaitReason::PackageLists)) {
-        pass.progress_at = view.now;
+    if age_at(view.now, pass.progress_at) >= STALL_MAX {
+        pass.stalled_at.get_or_insert(view.now);
     }
+    let is_stalled = pass.stalled_at.is_some_and(|since| age_at(view.now, since) >= LAST_CHANCE);
     let job_id = format!("refresh-{}", pass.since.as_second());
-    let is_stalled = age_at(view.now, pass.progress_at) >= STALL_MAX;
     for node in nodes {
         let failure = match follow_refresh_job(turn, &node, &job_id) {
             RefreshProgress::Succeeded => None,
@@ -44,7 +45,7 @@ pub(super) fn refresh_package_lists(turn: &mut RoundContext) -> Result<(), Wait>
         };
         pass.to_refresh.remove(&node);
         pass.refresh_failures.extend(failure.map(|why| (node, why)));
-        pass.progress_at = view.now;
+        (pass.progress_at, pass.stalled_at) = (view.now, None);
     }
     turn.round.preparation.pass = Some(pass);
     // Even if all nodes are done, the plan needs the readings of another turn.

@@ -129,6 +129,7 @@ fn add_round<'a>(start: RoundStart, rounds: &mut RoundSet<'a>, view: &'a Decisio
         by,
         work: file.describe_work(),
         nodes: round.nodes.len(),
+        begins: date.map(|date| date.begins),
     };
     let mut turn = RoundContext::new(view, Round { yes, date, schedule, ..round });
     turn.record_event(started);
@@ -146,6 +147,7 @@ fn replan_round(turn: &mut RoundContext, operator: &Person) -> Result<(), String
             "rolling update {name} does not wait for a date; for a new plan, stop it and start it again"
         ));
     }
+    turn.round.preparation.refusals.clear();
     preparation::begin_pass(turn);
     turn.note_event(RoundEvent::ReplanRequested { by: operator.clone() });
     Ok(())

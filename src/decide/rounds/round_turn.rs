@@ -168,8 +168,9 @@ impl<'a> RoundContext<'a> {
             decision.records.push(self.round.to_write());
         }
         decision.work_calls.append(&mut self.calls);
-        let is_refreshing = self.round.wait == Some(self.waiting_for(RoundWaitReason::PackageLists));
+        let is_planning =
+            self.round.preparation.pass.is_some() && matches!(self.round.wait, Some(Wait::RoundWaiting { .. }));
         !self.round.status.has_ended()
-            && (self.round.wait.is_none() || is_refreshing || self.round.is_waiting_for_check())
+            && (self.round.wait.is_none() || is_planning || self.round.is_waiting_for_check())
     }
 }

@@ -351,7 +351,14 @@ pub enum JournalEvent {
 
     // The events below concern rolling updates (rounds).
     #[serde(rename = "round-started")]
-    RoundStarted { round: String, by: Person, work: String, nodes: usize },
+    RoundStarted {
+        round: String,
+        by: Person,
+        work: String,
+        nodes: usize,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        begins: Option<Time>,
+    },
     #[serde(rename = "round-refused")]
     RoundRefused { round: String, why: String },
     #[serde(rename = "round-approved")]

@@ -4,12 +4,17 @@ use std::fmt;
 
 use super::JournalEvent;
 use crate::text::words::{format_count, format_guest_ids, format_reason_as_suffix};
+use crate::time::format_timestamp;
 
 impl JournalEvent {
     /// `Display` lists the events that it passes here, so that the compiler asks for the sentence of every new event.
     pub(super) fn write_update_or_recovery_message(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::RoundStarted { round, by, work, nodes } => {
+            Self::RoundStarted { round, by, work, nodes, begins: Some(begins) } => {
+                let (begins, nodes) = (format_timestamp(*begins), format_count(*nodes, "node"));
+                write!(f, "{by} plans rolling update {round} for {begins}: {work} on {nodes}.")
+            }
+            Self::RoundStarted { round, by, work, nodes, begins: None } => {
                 write!(f, "{by} starts rolling update {round}: {work} on {}.", format_count(*nodes, "node"))
             }
             Self::RoundRefused { round, why } => write!(f, "Rolling update {round} is refused: {why}."),

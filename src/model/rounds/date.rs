@@ -33,9 +33,9 @@ pub struct RoundPreparation {
     pub planned_at: Option<Time>,
     /// Why the last pass refused the plan. The round does not begin until a later pass accepts it.
     pub refusals: Vec<String>,
-    /// What the round's case waited for when the date was missed. It is kept while that case closes.
+    /// What last kept the round's case from beginning. It explains a missed date.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub missed_because: Option<Wait>,
+    pub obstacle: Option<Wait>,
     /// From when the cluster that the round waits for lets nodes begin. Only the forecast reads it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub precedent: Option<super::PrecedentOutlook>,
@@ -51,6 +51,8 @@ pub struct PlanningPass {
     pub to_refresh: BTreeSet<NodeName>,
     /// When a node last finished its refresh, or else when the pass began.
     pub progress_at: Time,
+    /// When it was noticed that the refresh takes too long.
+    pub stalled_at: Option<Time>,
     pub refresh_failures: BTreeMap<NodeName, String>,
 }
 

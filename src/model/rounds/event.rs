@@ -70,7 +70,7 @@ impl fmt::Display for RoundEvent {
             Self::ReplanRequested { by } => write!(f, "is planned again, as {by} asks"),
             Self::NothingToDo { begins } => write!(f, "has nothing to do so far on {}", format_timestamp(*begins)),
             Self::ApprovedBySchedule { schedule, hash } => {
-                write!(f, "has plan {}, which the standing approval of schedule {schedule} covers", hash.short_form())
+                write!(f, "is covered by the standing approval of schedule {schedule}, with plan {}", hash.short_form())
             }
             Self::StandingApprovalEnded { schedule } => {
                 write!(f, "loses its approval, because schedule {schedule} has changed")

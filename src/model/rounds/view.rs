@@ -215,6 +215,7 @@ fn summary_line(round: &Round, case: Option<&Case>, needs_a_person: bool, foreca
         (Some(RoundEnding::Missed), _) => Some("missed its date".to_owned()),
         _ if round.status.is_stopping() => Some(describe_stop(case)),
         _ if round.status.is_halted() => Some("halted".to_owned()),
+        _ if !round.preparation.refusals.is_empty() => Some("its plan is refused so far".to_owned()),
         _ if round.latest_plan().is_none() => Some("is being planned".to_owned()),
         (_, Some(Wait::RoundApproval { .. })) => Some("waits for an approval".to_owned()),
         (_, Some(Wait::RoundWaiting { reason: RoundWaitReason::Date { begins }, .. })) => {
