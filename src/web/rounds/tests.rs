@@ -123,6 +123,8 @@ async fn fixture_showing(round: &Round, stage: Option<(WorkStage, Option<Wait>)>
             wait,
             ..case
         });
+        *fixture.store.work.lock().expect("no test panics holding it") =
+            case.as_ref().and_then(|case| case.work.clone());
         state.cases = case.into_iter().collect();
         match round.is_upcoming() {
             true => state.upcoming_rounds.push(round.clone()),

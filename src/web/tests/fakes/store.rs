@@ -16,6 +16,7 @@ use pitlane_model::owed::{Debt, FailedMigrations, Owed, WorkOrderDebt};
 use pitlane_model::rates::{DrainForecast, DrainTimes, ForecastBasis};
 use pitlane_model::recovery::{Outage, TestCopy};
 use pitlane_model::request::{OperatorRequest, RequestReply};
+use pitlane_model::rounds::NodeWork;
 use pitlane_model::seen::PortError;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::step::{StepAttempt, StepId, StepOutcome};
@@ -32,6 +33,8 @@ pub(crate) struct FakeWebStore {
     pub(super) phase: Mutex<Option<Phase>>,
     /// Overrides the wait of case 7. It is ignored while the case awaits approval of a plan.
     pub(super) wait: Mutex<Option<Wait>>,
+    /// Makes case 7 a case of a rolling update.
+    pub(crate) work: Mutex<Option<Box<NodeWork>>>,
     /// Untrusted text to use for every name that comes from outside. If empty, ordinary names are used.
     pub(super) untrusted_text: Mutex<String>,
     /// Why the turn refuses every request; `None` if it accepts them.
@@ -73,6 +76,7 @@ impl FakeWebStore {
             let failure = FailedMigrations { phase, failed: 3, last: phase, why, cleared: false, given_up: true };
             case.owed.tries.insert(guest, failure);
         }
+        case.work = self.work.lock().expect("no test panics holding it").clone();
         case.conversation = self.conversation.lock().expect("no test panics holding it").clone();
         case
     }
