@@ -205,7 +205,7 @@ async fn a_rounds_announcement_keeps_its_number_is_loaded_until_its_end_and_prun
         let fixture = store_with_three_cases().await;
         let records = vec![unfinished.clone(), maintenance.to_write()];
         fixture.commit(TurnDecision { records, ..TurnDecision::default() }).await.expect("commits");
-        let state = fixture.store().load_state().await.expect("loads");
+        let state = fixture.store().load_state_read_only().await.expect("loads");
         assert_eq!((state.next_case, state.maintenances.len()), (5, 1));
         fixture.store().write_records(vec![round.to_write()]).await.expect("written");
         fixture.set_clock(test_time_after_secs(days * DAY));
