@@ -215,7 +215,8 @@ async fn production_begins_when_staging_has_run_the_packages_and_booted_the_kern
     fleet.step(10, 5).await;
     fleet.assert_production_waits_for(&format!("must first run kernel {KERNEL} and openssl 3.5.4-1 for 4h")).await;
     let view = fleet.production.round_view().await;
-    assert!(view.to_string().contains("no node of cluster staging has nvidia-driver"), "{view}");
+    let warnings = view.plan.as_ref().expect("a plan").warnings.concat();
+    assert!(warnings.contains("no node of cluster staging has nvidia-driver"), "{warnings}");
     assert_eq!(view.over_by, None);
 
     for node in ["pve1", "pve2", "pve3"] {

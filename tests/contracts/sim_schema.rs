@@ -31,6 +31,7 @@ const SERVED_CALLS: &[(&str, &str)] = &[
     ("GET", "/cluster/status"),
     ("GET", "/cluster/tasks"),
     ("GET", "/nodes"),
+    ("GET", "/nodes/{node}/apt/versions"),
     ("GET", "/nodes/{node}/ceph/cmd-safety"),
     ("GET", "/nodes/{node}/ceph/osd"),
     ("GET", "/nodes/{node}/ceph/status"),
