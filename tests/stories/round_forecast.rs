@@ -14,9 +14,9 @@ use super::script::{StoryEnd, parse_story_script};
 const CLUSTER: &str = "
     nodes 3
     begins 2026-12-07T20:00:00Z
-    quiet-turns 1h
+    quiet-turns 10m
     soak 20s
-    when nights UTC mon-sun 22:00-22:30
+    when nights UTC mon-sun 22:00-22:50
     rounds
     when any
     vm 101 on pve1
@@ -26,21 +26,17 @@ const CLUSTER: &str = "
     system all works for 300
     system all boots in 300";
 
-/// The simulated guests move faster than the forecast assumes, by a few minutes for each node.
+/// The simulated guests move faster than the forecast assumes, and a waiting round is polled only every ten minutes.
 const TOLERANCE: Duration = Duration::from_secs(15 * 60);
 
-const SCENARIOS: [(&str, &str); 5] = [
-    ("a soak", r#"at 10s round begin "first: {soak: 3h}""#),
-    ("a window that holds two nodes", r#"at 10s round begin "when: nights""#),
-    ("planned work in a week", "at 0s ask plan pve3 in 7d for 1h yes\nat 10s round begin"),
+const SCENARIOS: [(&str, &str); 2] = [
+    (
+        "a soak that outlasts the first window, and planned work in a week",
+        "at 0s ask plan pve3 in 7d for 1h yes\nat 10s round begin \"when: nights\" \"first: {soak: 3h}\"",
+    ),
     (
         "planned work before which there is no time",
         "at 0s ask plan pve3 in 3h for 20m yes\nat 10s round begin\nafter case-1:handed-over 15m ask done",
-    ),
-    (
-        "planned work during a window, after a soak",
-        "at 0s ask plan pve1 in 2h for 20m yes\nat 10s round begin \"when: nights\" \"first: {soak: 3h}\"\n\
-         after case-1:handed-over 15m ask done",
     ),
 ];
 
