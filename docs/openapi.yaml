@@ -1623,6 +1623,7 @@ components:
             versions: {type: array, items: {type: string}}
             installed: {type: object, description: The versions that the packages replace, additionalProperties: {type: string}}
             reboots: {type: boolean}
+            in_place: {type: array, items: {type: string}, description: "The nodes that are not drained: they are updated in place, or have nothing to do"}
             needs_person: {type: array, items: {type: string}, description: What no standing approval covers}
             filesystems: {type: object, description: "CephFS filesystems with several metadata servers at work, by name", additionalProperties: {type: object, properties: {max_mds: {type: [integer, "null"]}, allow_standby_replay: {type: [boolean, "null"]}}}}
             warnings: {type: array, items: {type: string}}

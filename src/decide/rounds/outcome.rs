@@ -89,7 +89,14 @@ pub(crate) fn update_round_from_case(turn: &mut RoundContext, case: &mut CaseCon
     if case.case.is_holding_node() || case.case.active_helper_work().is_some() {
         entry.left_at.get_or_insert(turn.view.now);
     }
-    let mut halts = case.journal.iter().filter_map(|note| halt_kind_and_reason(&note.what, skipped));
+    // Failed health checks of an update in place are followed by its failure, which halts the round.
+    let is_repeated =
+        |event: &JournalEvent| work.in_place.is_some() && matches!(event, JournalEvent::ProofBroken { .. });
+    let mut halts = case
+        .journal
+        .iter()
+        .filter(|note| !is_repeated(&note.what))
+        .filter_map(|note| halt_kind_and_reason(&note.what, skipped));
     if let Some((_, why)) = halts.find(|(kind, _)| turn.round.file.stop_on.contains(kind)) {
         turn.halt_round(why, Some(node.clone()));
     }

@@ -98,3 +98,22 @@ impl RoundNodePlan {
         self.alternative = Some(Box::new(replaced));
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::rounds::{RoundFile, RoundWork};
+
+    #[test]
+    fn an_approval_in_place_does_not_cover_a_drain() {
+        let file = RoundFile { in_place: true, ..RoundFile::new("december", RoundWork::Upgrade) };
+        let keeping = |nodes: &[&str]| RoundPlan {
+            in_place: nodes.iter().map(|node| NodeName::from(*node)).collect(),
+            ..RoundPlan::default()
+        };
+        let (both, one) = (keeping(&["pve1", "pve2"]), keeping(&["pve1"]));
+        assert_ne!(both.approval_hash(&file), one.approval_hash(&file));
+        assert!(!both.covers_plan(&one, &file));
+        assert!(one.covers_plan(&both, &file), "fewer drains need no new approval");
+    }
+}

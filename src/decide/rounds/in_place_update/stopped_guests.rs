@@ -34,9 +34,7 @@ pub(super) fn record_stopped_guests(context: &mut CaseContext) {
     let mut events = Vec::new();
     update.watched_guests.retain(|(id, uptime_before)| {
         let Some(guest) = cluster.guests.get(id).filter(|guest| guest.node == node) else { return false };
-        // Proxmox reports an uptime of zero for a guest whose statistics are missing.
-        let is_younger = (1..uptime_before.saturating_sub(UPTIME_LAG_SECS)).contains(&guest.uptime);
-        let runs_again = guest.power == PowerState::Running && is_younger;
+        let runs_again = guest.power == PowerState::Running && has_restarted(*uptime_before, guest.uptime);
         let has_stopped = runs_again || guest.power == PowerState::Stopped;
         if has_stopped {
             events.push(InPlaceUpdateEvent::GuestStopped { guest: *id, name: guest.name.clone(), runs_again });
@@ -45,5 +43,20 @@ pub(super) fn record_stopped_guests(context: &mut CaseContext) {
     });
     for event in events {
         record_step(context, event);
+    }
+}
+
+/// Proxmox reports an uptime of zero for a guest whose statistics are missing, so zero proves nothing.
+fn has_restarted(uptime_before: u64, uptime: u64) -> bool {
+    (1..uptime_before.saturating_sub(UPTIME_LAG_SECS)).contains(&uptime)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_clearly_shorter_uptime_is_a_restart() {
+        assert_eq!([5, 0, 990, 1060].map(|uptime| has_restarted(1000, uptime)), [true, false, false, false]);
     }
 }
