@@ -86,8 +86,16 @@ impl DemoEnvironment {
             let text = format!("{} The plan is not ready yet.", skipped.text);
             return Ok(describe_outcome(text, "/rounds", &["round schedules"]));
         };
-        let text = format!("{} The schedule has planned rolling update {name}.", skipped.text);
-        Ok(describe_outcome(text, &format!("/rounds/{key}"), &[&format!("round show {name}"), "demo scheduled-update"]))
+        let text = format!(
+            "{} The schedule has planned rolling update {name}.\nIf it restarts customers' containers, it \
+             also waits for their answers to its email.",
+            skipped.text
+        );
+        Ok(describe_outcome(
+            text,
+            &format!("/rounds/{key}"),
+            &[&format!("round show {name}"), "demo mails", "demo scheduled-update"],
+        ))
     }
 
     /// When a skip has to stop so that a rolling update does not miss its date, and the name of that update.

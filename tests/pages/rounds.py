@@ -13,7 +13,7 @@ from playwright.sync_api import Page, expect, sync_playwright  # type: ignore[im
 from walk import CHROMIUM, PATIENCE, Walk, demo, wait_for
 
 # In pixels, with the demo's five nodes and 40 guests.
-PHONE_PAGE_MAX = 3_200
+PHONE_PAGE_MAX = 4_000
 
 
 def start(walk: Walk, page: Page) -> None:
@@ -124,9 +124,13 @@ def follow_scheduled_update(walk: Walk, page: Page) -> None:
     page.get_by_text("Not on this date?").click()
     page.fill("[name=at]", "2026-03-25T22:00")
     page.get_by_role("button", name="Plan it for that date").click()
-    wait_for(page, address, "begins on Wednesday 25", "")
+    wait_for(page, address, "on Wednesday 25", "")
     look_at_round(walk, "round-approved", path)
     play(walk, page, "Skip to the scheduled update")
+    skip_until(walk, page, address, "no answer from 2 customers")
+    for customer in ("acme", "globex"):
+        answer = f"{walk.base}/api/v1{path}/customers/{customer}/answer"
+        assert page.request.post(answer, headers=walk.description.headers, data={"answer": "read"}).ok
     skip_until(walk, page, address, "1 of 5")
     play(walk, page, "Make the next installation fail")
     skip_until(walk, page, address, "is halted at")
@@ -135,6 +139,7 @@ def follow_scheduled_update(walk: Walk, page: Page) -> None:
     wait_for(page, address, "Pause after", "")
     look_at_round(walk, "round-running", path)
     walk.look("round-running-overview", "/")
+    wait_for(page, walk.base, "Back at about", "")
     skip_until(walk, page, address, "Finished: 5 of 5 nodes updated")
     look_at_round(walk, "round-finished", path)
     walk.look("node-patches", "/nodes/pve3")

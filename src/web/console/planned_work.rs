@@ -82,7 +82,9 @@ pub(crate) fn render_planned_work(
         Some((date.begins, render_case_row(base_path, snapshot, case, date, objections, now)))
     };
     let mut rows: Vec<(Time, Markup)> = open_cases.iter().filter_map(case_row).collect();
-    rows.extend(snapshot.state.unfinished_rounds().filter_map(|round| render_round_row(base_path, round, now)));
+    rows.extend(
+        snapshot.state.unfinished_rounds().filter_map(|round| render_round_row(base_path, snapshot, round, now)),
+    );
     rows.sort_by_key(|(begins, _)| *begins);
     html! {
         section.card #planned data-live="planned" { @if !rows.is_empty() {
@@ -123,17 +125,25 @@ fn render_case_row(
 
 /// Says how many customers have a letter about the case, and how many of them agree.
 fn describe_contacts(snapshot: &TurnSnapshot, case: &Case) -> String {
-    let written_to = Correspondence::group_by_customer(case.id, &snapshot.state.letters, &snapshot.state.answers);
+    match snapshot.count_letters_on_approval(case) {
+        Some(1..) => "not notified yet".to_owned(),
+        _ => describe_letters(snapshot, case.id, true),
+    }
+}
+
+/// Like [`describe_contacts`], for the letters with this number. Work that is not approved has none yet.
+fn describe_letters(snapshot: &TurnSnapshot, number: CaseId, is_approved: bool) -> String {
+    let written_to = Correspondence::group_by_customer(number, &snapshot.state.letters, &snapshot.state.answers);
     let agree = written_to.values().filter(|one| one.contact_status() == ContactStatus::Answered).count();
-    match (written_to.len(), snapshot.count_letters_on_approval(case)) {
-        (_, Some(1..)) => "not notified yet".to_owned(),
-        (0, _) => "no emails".to_owned(),
-        (all, _) => format!("emails to {}; {agree} confirmed", format_count(all, "customer")),
+    match written_to.len() {
+        0 if is_approved => "no emails".to_owned(),
+        0 => "no emails before the approval".to_owned(),
+        all => format!("emails to {}; {agree} confirmed", format_count(all, "customer")),
     }
 }
 
 /// The row of a round that waits for its date or for its calendar's next window, with the time at which it goes on.
-fn render_round_row(base_path: &str, round: &Round, now: Time) -> Option<(Time, Markup)> {
+fn render_round_row(base_path: &str, snapshot: &TurnSnapshot, round: &Round, now: Time) -> Option<(Time, Markup)> {
     let begins = match (round.date, &round.wait) {
         (Some(date), _) if date.begins > now => date.begins,
         (_, Some(Wait::OutsideWindow { shut })) => shut.opens.as_ref()?.at,
@@ -145,7 +155,7 @@ fn render_round_row(base_path: &str, round: &Round, now: Time) -> Option<(Time, 
             @if round.has_nothing_to_do() { "nothing to do so far" }
             @else { (format_count(round.remaining_nodes().count(), "node")) " to do" @if round.plan.pending_offer().is_some() { ", not approved yet" } }
         } }
-        td.m {}
+        td { @if let Some(number) = round.announcement_number() { span.dim { (describe_letters(snapshot, number, round.plan.was_approved())) } } }
     } };
     Some((begins, row))
 }

@@ -71,7 +71,7 @@ pub(super) async fn show_round_page(
     let banner = facts.choose_banner();
     let main = html! {
         p { a href={ (base) "/rounds" } { "Rolling updates" } " " span.dim {
-            "/ " (round.name()) ", started by " (round.by) " " (formatting::render_time_and_age(now, round.started_at))
+            "/ " (round.name()) ", started by " (round.by) " at " (formatting::render_time_and_age(now, round.started_at))
         } }
         (render_request_result(&web_state, query.request).await?)
         @if let Some(banner) = &paused { (banner) }

@@ -170,7 +170,7 @@ async fn the_approval_names_the_date_and_the_guests_with_the_worst_first() {
             ", 3 restart.",
             "The standing approval does not cover downtime of the kind shutdown.",
             "Approve the rolling update",
-            "&lt;render&gt; is shut down from about",
+            "&lt;render&gt; is shut down on",
             "3 containers restart twice",
             "wiki1",
             "5 guests keep running",

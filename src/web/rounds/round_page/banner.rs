@@ -90,6 +90,19 @@ impl RoundFacts<'_> {
         rows.filter(|row| row.standing == ContactStatus::Draft).count()
     }
 
+    fn count_customers_to_call(&self) -> usize {
+        self.ledger.iter().flatten().flat_map(|ledger| &ledger.customers).filter(|row| row.to_call).count()
+    }
+
+    /// Leads to the page on which answers are recorded, or waived.
+    fn render_customers_to_call(&self) -> Markup {
+        let count = self.count_customers_to_call();
+        html! { @if count > 0 { p {
+            b { (format_count(count, "customer")) @if count == 1 { " has" } @else { " have" } " not agreed yet." }
+            @if self.has_right(AccessRight::Approve) { " " a href=(self.form_action("customers")) { "See whom to call" } }
+        } } }
+    }
+
     fn approval_banner(&self, hash: &PlanHash) -> RoundBanner {
         let (letters, nodes) = (self.count_unsent_letters(), format_count(self.count_nodes_with_work(), "node"));
         let title = match self.round.file.work {
@@ -119,7 +132,7 @@ impl RoundFacts<'_> {
             _ => format!("Approve and send {}", format_count(letters, "email")),
         };
         let form = html! { @if self.has_right(AccessRight::Approve) {
-            (render_form_with_idempotency_key(&self.form_action("approve"), html! { input type="hidden" name="plan" value=(hash); button.btn.main { (button) } }))
+            (render_form_with_idempotency_key(&self.form_action("approve"), html! { input type="hidden" name="plan" value=(hash); button.btn.main.wide { (button) } }))
         } };
         RoundBanner::with_forms(StatusMark::ActionNeeded, &title, text, form, format!("approve {hash} {letters}"))
     }
@@ -147,7 +160,7 @@ impl RoundFacts<'_> {
             None if is_halted => "The rolling update is halted".to_owned(),
             None => "The rolling update needs a person".to_owned(),
         };
-        let text = html! { (self.render_wait()) (render_who_must_act(self.caller, AccessRight::Operate)) };
+        let text = html! { (self.render_wait()) (self.render_customers_to_call()) (render_who_must_act(self.caller, AccessRight::Operate)) };
         let form = |request: &str, class: &str, label: String| {
             render_form_with_idempotency_key(
                 &self.form_action(request),
@@ -186,10 +199,19 @@ impl RoundFacts<'_> {
             p { (self.render_outlook()) }
             @if let Some(schedule) = schedule { p { "The standing approval of schedule " (schedule.name) " covers this plan." } }
             @else if let Some(given) = approval { p { (given.by) " approved it " (formatting::format_time_ago(self.now, given.at)) "." } }
+            (self.render_customers_to_call())
             @if !is_before_date || self.round.preparation.pass.is_some() { (self.render_wait()) }
         };
-        let title = format!("The rolling update begins{}. Nothing for you to do.", self.describe_date());
-        RoundBanner::without_forms(StatusMark::Idle, &title, text)
+        match self.count_customers_to_call() {
+            0 => {
+                let title = format!("The rolling update begins{}. Nothing for you to do.", self.describe_date());
+                RoundBanner::without_forms(StatusMark::Idle, &title, text)
+            }
+            _ => {
+                let title = format!("The rolling update is planned{}", self.describe_date());
+                RoundBanner::without_forms(StatusMark::Idle, &title, text)
+            }
+        }
     }
 
     fn running_banner(&self) -> RoundBanner {

@@ -218,7 +218,7 @@ impl RoundFacts<'_> {
                     None => {}
                 }
                 (subject) " " (verb)
-                @if let Some(slot) = slot { " from about " (formatting::render_time(self.now, slot.begins)) " to " (formatting::format_time_of_day(slot.ends)) }
+                @if let Some(slot) = slot { " on " (formatting::render_short_date(self.now, slot.begins)) " from about " (formatting::format_time_of_day(slot.begins)) " to " (formatting::format_time_of_day(slot.ends)) }
             }
             @if !is_over { p { (explain_effect(effect, guests)) } }
             @match guests {
@@ -229,6 +229,9 @@ impl RoundFacts<'_> {
     }
 
     fn render_guest_chips(&self, mark: StatusMark, guests: &[&RoundGuest<'_>]) -> Markup {
+        let mut guests = guests.to_vec();
+        // Customers' guests come first, so that they are not the ones that are folded.
+        guests.sort_by_key(|guest| !self.owners.contains_key(&guest.id));
         let (shown, more) = guests.split_at(guests.len().min(GUESTS_SHOWN));
         html! {
             div.chips { @for guest in shown { span class={ "guest " (mark.css_class()) } {
