@@ -127,12 +127,14 @@ impl DemoEnvironment {
         describe_outcome(text, "/rounds", &["demo rolling-update", "round show"])
     }
 
-    /// Removes the fault of [`Self::break_next_installation`] once a node has shown it.
+    /// Removes the fault of [`Self::break_next_installation`] once a node has shown it, as an operator would who runs
+    /// `dpkg --configure -a`.
     pub(super) fn repair_failed_installation(&self) {
         let turn = self.last_turn();
         if turn.state.cases.iter().any(|case| case.work.as_ref().is_some_and(|work| work.is_stuck())) {
             for node in self.ports.lock_cluster().nodes.values_mut() {
                 node.system.quirks.remove(&UpdateFault::JobFails);
+                node.system.software.broken.clear();
             }
         }
     }

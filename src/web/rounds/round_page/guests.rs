@@ -264,6 +264,11 @@ impl RoundFacts<'_> {
         let line = |mark: StatusMark, text: &str| {
             html! { li class=(mark.css_class()) { (mark.render_icon()) span.whole { (words::humanize_message(text, self.cluster(), self.now)) "." } } }
         };
+        // Once the work has begun they were read, and only lengthen the page.
+        if self.round.has_begun() && self.view.to_approve.is_none() {
+            return html! { @if !plan.warnings.is_empty() { details.fold.card { summary { "Warnings of the plan" }
+            ul.list.why { @for text in &plan.warnings { (line(StatusMark::Warning, text)) } } } } };
+        }
         let (shown, more) = plan.warnings.split_at(plan.warnings.len().min(WARNINGS_SHOWN));
         html! { @if !plan.refusals.is_empty() || !shown.is_empty() { section.card {
             h2 { @if !plan.refusals.is_empty() { "Why it is refused" } @else if self.view.to_approve.is_some() { "Before you approve" } @else { "Warnings of the plan" } }
