@@ -4,6 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::own_check::CheckProgress;
 use super::waiting::{RoundBlocker, is_case_stuck};
 use super::work::{WorkResult, WorkStage};
 use super::{
@@ -107,6 +108,10 @@ impl RoundView {
         // if the approval came now.
         let has_an_end = match round.wait {
             Some(Wait::RoundApproval { .. }) => !round.plan.was_approved(),
+            Some(Wait::RoundWaiting {
+                reason: RoundWaitReason::OwnCheck { progress: CheckProgress::Failing { .. }, .. },
+                ..
+            }) => false,
             _ => !needs_a_person,
         };
         let known = round.latest_plan().is_some() && !round.status.is_stopping() && has_an_end;
