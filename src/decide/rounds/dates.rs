@@ -13,7 +13,7 @@ use crate::requests::MAX_LEAD_TIME;
 use crate::time_box::is_clock_trusted;
 use crate::view::DecisionView;
 
-const NOTHING_TO_DO: &str = "there is nothing to install, and no reboot is due";
+pub(super) const NOTHING_TO_DO: &str = "there is nothing to install, and no reboot is due";
 
 /// Keeps the plan of an upcoming round current, and makes it the running round at its date. `running_round` is the name
 /// of the round that runs instead, if any.
@@ -21,10 +21,7 @@ const NOTHING_TO_DO: &str = "there is nothing to install, and no reboot is due";
 /// # Errors
 /// What the round waits for.
 pub(super) fn advance_upcoming_round(turn: &mut RoundContext, running_round: Option<&str>) -> Result<(), Wait> {
-    if turn.round.status.is_stopping() {
-        turn.end_round(RoundEnding::Stopped);
-    }
-    end_if_date_is_missed(turn);
+    end_if_stopped_or_missed(turn);
     if !turn.round.is_upcoming() {
         return Ok(());
     }
@@ -79,11 +76,15 @@ fn is_date_missed(round: &Round, own_case: Option<&Case>, view: &DecisionView) -
     view.now > date.begin_by && !has_begun && !case_goes_on && is_time_reliable(view)
 }
 
-/// Why the round's case, which has not begun, has to close: the round was moved, or has missed its date.
+/// Why the round's case, which has not begun, has to close: the round was moved or changed, or has missed its
+/// date.
 pub(super) fn reason_to_withdraw_case(turn: &mut RoundContext, case: &Case) -> Option<&'static str> {
     remember_obstacle(turn, case);
     if is_date_missed(&turn.round, Some(case), turn.view) {
         return Some("its rolling update has missed its date");
+    }
+    if turn.has_outdated_keys {
+        return Some("the schedule of its rolling update has changed");
     }
     ensure_date_has_come(turn).is_err().then_some("its rolling update has a later date")
 }
@@ -103,8 +104,11 @@ fn remember_obstacle(turn: &mut RoundContext, case: &Case) {
     }
 }
 
-/// Ends a round that has missed its date. It must have no open case.
-pub(super) fn end_if_date_is_missed(turn: &mut RoundContext) {
+/// Ends a round that was stopped or has missed its date. It must have no open case.
+pub(super) fn end_if_stopped_or_missed(turn: &mut RoundContext) {
+    if turn.round.status.is_stopping() {
+        turn.end_round(RoundEnding::Stopped);
+    }
     let has_work = !turn.round.status.has_ended() && turn.round.remaining_nodes().next().is_some();
     if has_work && is_date_missed(&turn.round, None, turn.view) {
         let cause = turn.round.preparation.obstacle.take().or_else(|| turn.round.wait.clone());

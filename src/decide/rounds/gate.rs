@@ -111,6 +111,7 @@ pub(crate) fn ensure_software_fits_approved_plan<'a>(
     refusals.extend(versions::why_running_versions_forbid_work(&turn.round, approved, node, software, view)?);
     let other = software_checks::adjusted_plan_and_package_differences(&turn.round.file, approved, software);
     let other = in_place_update::add_needed_drains_to_offer(&turn.round, node, software, other, view);
+    let other = standing_approval::add_unapproved_reboot_to_offer(&turn.round, software, other, view);
     let (mut offer, differences) = other.filter(|_| refusals.is_empty()).unzip();
     let adds_drains = offer.as_ref().is_some_and(|offer| !offer.nodes_newly_drained(approved).is_empty());
     let mut ceph_news = Vec::new();
@@ -135,7 +136,10 @@ pub(crate) fn ensure_software_fits_approved_plan<'a>(
     let Some(differences) = differences else {
         return Ok(software);
     };
-    if !turn.round.file.stop_on.contains(&StopOn::OtherPackages) && !adds_drains {
+    // A schedule cannot approve more than its standing approval names, whatever `stop_on` says.
+    let takes_any_packages = !turn.round.file.stop_on.contains(&StopOn::OtherPackages)
+        && !standing_approval::is_approved_by_schedule(&turn.round);
+    if takes_any_packages && !adds_drains {
         turn.round.plan.adopt_changed_plan();
         turn.record_event(JournalEvent::RoundTakesPackages { round: turn.round_name(), news: differences.clone() });
     }
@@ -158,5 +162,10 @@ pub(crate) fn approval_from_round(case: &Case, plan: &Plan, view: &DecisionView)
     let covered = PlannedDowntime::from_plan(plan, view.cluster().ok()).0.into_iter().all(|(guest, kind)| {
         approved.plan.downtime.covers_guest(guest, kind) || standing_approval::covers_downtime(round, kind)
     });
-    covered.then(|| PlanApproval { hash: plan.approval_hash(), ..approved.approval.clone() })
+    let mut approval = PlanApproval { hash: plan.approval_hash(), ..approved.approval.clone() };
+    let wants_two = view.case_policy(case).is_ok_and(|policy| policy.respond.second_person);
+    if wants_two && standing_approval::is_approved_by_configuration(round, view) {
+        approval.second = Some(approval.by.clone());
+    }
+    covered.then_some(approval)
 }

@@ -81,13 +81,12 @@ fn open_next_case<'a>(
     cases: &mut Vec<CaseContext<'a>>,
     next_case_id: &mut u64,
 ) -> Result<(), Wait> {
-    if turn.round.status.is_stopping() {
-        turn.end_round(RoundEnding::Stopped);
+    dates::end_if_stopped_or_missed(turn);
+    if turn.round.status.has_ended() {
         return Ok(());
     }
-    dates::end_if_date_is_missed(turn);
     dates::postpone_if_date_lies_ahead(turn);
-    if turn.round.latest_plan().is_none() && !turn.round.is_upcoming() && !turn.round.status.has_ended() {
+    if turn.round.latest_plan().is_none() && !turn.round.is_upcoming() {
         make_first_plan(turn)?;
     }
     if turn.round.status.has_ended() {
@@ -111,12 +110,8 @@ fn open_next_case<'a>(
             let earlier = done.job_done || done.rebooted_at.is_some();
             turn.mark_node_skipped(
                 &node,
-                if earlier {
-                    "its work was done before its case was given up"
-                } else {
-                    "there is nothing to install, and no reboot is due"
-                }
-                .to_owned(),
+                if earlier { "its work was done before its case was given up" } else { dates::NOTHING_TO_DO }
+                    .to_owned(),
             );
             continue;
         }

@@ -5,7 +5,7 @@ use pitlane_model::console_page::ConsolePage;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::notice::NoticeId;
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
-use pitlane_model::rounds::{NodeWork, Round, RoundEvent};
+use pitlane_model::rounds::{NodeWork, PrecedentObstacle, Round, RoundEvent, RoundWaitReason};
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_count;
 use pitlane_model::wait::Wait;
@@ -42,6 +42,13 @@ fn notice_for_round_event(event: &JournalEvent) -> Option<NoticeText> {
         JournalEvent::RoundWaits { wait: Wait::PlannedWorkFirst { round, node, .. }, .. } => (
             "goes on by itself after that maintenance.",
             format!("nothing; to leave the node out: pitlane round skip {round} {node}"),
+        ),
+        JournalEvent::RoundWaits {
+            wait: Wait::RoundWaiting { round, reason: RoundWaitReason::Precedent(wait) },
+            ..
+        } if !matches!(wait.obstacle, PrecedentObstacle::Running { .. }) => (
+            "takes no further node out while this is so, and cannot tell how long that is.",
+            format!("look at cluster {}; or give up: pitlane round stop {round} --reason WHY", wait.cluster),
         ),
         JournalEvent::RoundHalted { round, .. } => (
             "takes no further node out for this rolling update. A faulty node can still be drained.",
@@ -171,7 +178,22 @@ fn has_sent_notice(context: &CaseContext) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use pitlane_model::rounds::PrecedentWait;
+    use pitlane_model::time::{Period, Time};
+
     use super::*;
+
+    #[test]
+    fn a_wait_for_another_cluster_is_notified_unless_its_end_is_known() {
+        let is_notified = |obstacle| {
+            let wait = PrecedentWait { cluster: "staging".into(), duration: Period::hours(24), obstacle };
+            let wait = Wait::RoundWaiting { round: "may".into(), reason: RoundWaitReason::Precedent(Box::new(wait)) };
+            notice_for_round_event(&JournalEvent::RoundWaits { round: "may".into(), wait }).is_some()
+        };
+        assert!(is_notified(PrecedentObstacle::Halted { round: "april".into() }));
+        assert!(is_notified(PrecedentObstacle::NotRunning { packages: Vec::new(), nodes: Vec::new() }));
+        assert!(!is_notified(PrecedentObstacle::Running { packages: Vec::new(), until: Time::UNIX_EPOCH }));
+    }
 
     #[test]
     fn the_id_of_a_notification_does_not_follow_its_title() {

@@ -165,7 +165,10 @@ fn approve_round(turn: &mut RoundContext, operator: &Person, hash: &PlanHash) ->
         .verify_starts_with(&hash.0)
         .map_err(|why| format!("rolling update {name}: {why}"))?;
     if let Some(first) = &offer.first_approver {
-        ensure_other_person(&turn.view.rules.people, operator, [first, &round.by], "started it or approved first")
+        // A schedule is no person, so nobody can be mistaken for it.
+        let starter = round.schedule.is_none().then_some(&round.by);
+        let involved = std::iter::once(first).chain(starter);
+        ensure_other_person(&turn.view.rules.people, operator, involved, "started it or approved first")
             .map_err(|why| format!("rolling update {name}: {why}"))?;
     }
     turn.record_approval(operator.clone());

@@ -1,12 +1,13 @@
 //! The unfinished rounds of a cluster during one turn: at most one that runs, and those that wait for their date.
 
+use pitlane_model::rounds::Round;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::words::format_list;
 use pitlane_model::wait::Wait;
 
 use super::round_turn::RoundContext;
 use super::schedules::ScheduleTracker;
-use super::{advance_round, dates};
+use super::{advance_round, dates, preparation};
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -19,7 +20,7 @@ pub(crate) struct RoundSet<'a> {
 
 impl<'a> RoundSet<'a> {
     pub(crate) fn from_view(view: &'a DecisionView<'a>) -> Self {
-        let context = |round: &pitlane_model::rounds::Round| RoundContext::new(view, round.clone());
+        let context = |round: &Round| RoundContext::new(view, round.clone());
         Self {
             running: view.state.round.as_ref().map(context),
             upcoming: view.state.upcoming_rounds.iter().map(context).collect(),
@@ -65,10 +66,11 @@ impl<'a> RoundSet<'a> {
     /// Advances no round, because pitlane is paused. A date can be missed meanwhile.
     pub(crate) fn hold_rounds_while_paused(&mut self, paused_by: &str) {
         for turn in self.all_mut() {
+            preparation::abandon_pass(&mut turn.round);
             turn.set_wait(Some(Wait::Paused { by: paused_by.to_owned() }));
         }
         for turn in &mut self.upcoming {
-            dates::end_if_date_is_missed(turn);
+            dates::end_if_stopped_or_missed(turn);
         }
     }
 

@@ -22,13 +22,15 @@ use crate::view::DecisionView;
 pub(crate) struct RoundContext<'a> {
     pub view: &'a DecisionView<'a>,
     pub round: Round,
+    /// The round's schedule has other keys, which the round takes over once its open case is closed.
+    pub has_outdated_keys: bool,
     events: Vec<JournalEvent>,
     calls: Vec<WorkCall>,
 }
 
 impl<'a> RoundContext<'a> {
     pub(crate) fn new(view: &'a DecisionView<'a>, round: Round) -> Self {
-        Self { view, round, events: Vec::new(), calls: Vec::new() }
+        Self { view, round, has_outdated_keys: false, events: Vec::new(), calls: Vec::new() }
     }
 
     pub(crate) fn round_name(&self) -> String {

@@ -3,26 +3,25 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::case::PlanApproval;
+use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::rounds::{
     ApprovedDowntime, ChangeKind, DowntimeKind, PlanOffer, Round, RoundEvent, RoundPlan, RoundPlanState,
-    ScheduleOrigin, StandingApproval,
+    StandingApproval,
 };
 use pitlane_model::text::words::format_list;
 
 use super::round_turn::RoundContext;
+use super::software_checks::reboot_reason;
+use crate::view::DecisionView;
 
 /// Approves the offered plan if the standing approval covers it. Otherwise returns what goes beyond that approval.
 /// Returns `None` as well if there is no such approval or no offer.
 pub(super) fn approve_if_covered(turn: &mut RoundContext) -> Option<String> {
     let schedule = turn.round.schedule.clone()?;
-    withdraw_if_narrowed(turn, &schedule);
     let (round, standing) = (&turn.round, schedule.standing_approval.as_ref()?);
     let plan = &round.plan.pending_offer()?.plan;
     // What a person has approved needs no standing approval, and neither does what has been under way.
-    let settled = round
-        .plan
-        .approved_plan()
-        .filter(|approved| approved.approval.by != schedule.acting_person() || round.has_begun());
+    let settled = round.plan.approved_plan().filter(|_| !is_approved_by_schedule(round) || round.has_begun());
     let beyond = describe_uncovered(standing, round, plan, settled.map(|approved| &approved.plan));
     if !beyond.is_empty() {
         return Some(format!("the standing approval does not cover {}", format_list(beyond)));
@@ -39,27 +38,79 @@ pub(super) fn approve_if_covered(turn: &mut RoundContext) -> Option<String> {
     None
 }
 
-/// Whether the standing approval covers this downtime, which a node's drain plan has and the round's plan lacks.
-pub(super) fn covers_downtime(round: &Round, kind: DowntimeKind) -> bool {
-    let standing = round.schedule.as_ref().and_then(|schedule| schedule.standing_approval.as_ref());
-    standing.is_some_and(|standing| standing.covers_downtime(kind))
+/// Whether the round's schedule, and no person, approved the plan that is in force.
+pub(super) fn is_approved_by_schedule(round: &Round) -> bool {
+    let both = round.schedule.as_ref().zip(round.plan.approved_plan());
+    both.is_some_and(|(schedule, approved)| approved.approval.by == schedule.acting_person())
 }
 
-/// Takes back the schedule's approval of an upcoming round if the schedule would not give it today.
-fn withdraw_if_narrowed(turn: &mut RoundContext, schedule: &ScheduleOrigin) {
+/// Whether the round is approved by a schedule of the configuration, which also stands for a second person.
+pub(super) fn is_approved_by_configuration(round: &Round, view: &DecisionView) -> bool {
+    is_approved_by_schedule(round)
+        && round.schedule.as_ref().is_some_and(|schedule| view.rules.rounds.has_configured_schedule(&schedule.name))
+}
+
+/// Whether the standing approval covers this downtime, which a node's drain plan has and the round's plan lacks.
+pub(super) fn covers_downtime(round: &Round, kind: DowntimeKind) -> bool {
+    standing_approval_of(round).is_some_and(|standing| standing.covers_downtime(kind))
+}
+
+/// Extends `offer`, a changed plan with a description of its changes, if the next node needs a reboot that nobody has
+/// approved. That happens without any other package, if something else has installed a kernel since the plan was made.
+pub(super) fn add_unapproved_reboot_to_offer(
+    round: &Round,
+    software: &NodeSoftware,
+    offer: Option<(RoundPlan, String)>,
+    view: &DecisionView,
+) -> Option<(RoundPlan, String)> {
+    let may_reboot = !is_approved_by_schedule(round)
+        || standing_approval_of(round).is_some_and(|standing| standing.covers_change(ChangeKind::Reboot));
+    let approved = round.plan.approved_plan().filter(|approved| !may_reboot && !approved.plan.reboots);
+    let Some((approved, reason)) = approved.zip(reboot_reason(&round.file, software, view)) else { return offer };
+    let (plan, news) = offer
+        .unwrap_or_else(|| (approved.plan.clone(), format!("the approved packages, but needs a reboot ({reason})")));
+    Some((RoundPlan { reboots: true, ..plan }, news))
+}
+
+/// Takes back what the `earlier` standing approval has approved, if the round's present one would not. An upcoming round
+/// asks for an approval again. A running one halts, so that a node that is out of service can still be finished.
+pub(super) fn withdraw_if_narrowed(turn: &mut RoundContext, earlier: &StandingApproval) {
     let round = &turn.round;
-    let Some(approved) = round.plan.approved_plan().filter(|approved| approved.approval.by == schedule.acting_person())
-    else {
+    let Some((schedule, approved)) = round.schedule.as_ref().zip(round.plan.approved_plan()) else { return };
+    // The schedule may have added to a plan that a person approved.
+    let is_as_a_person_approved =
+        !is_approved_by_schedule(round) && approved.approval.hash == approved.plan.approval_hash(&round.file);
+    let needed = approval_needed_for(&approved.plan, &RoundPlan::default());
+    let present = schedule.standing_approval.clone().unwrap_or_default();
+    let is_narrowed = needed.changes.iter().any(|kind| earlier.covers_change(*kind) && !present.covers_change(*kind))
+        || earlier.downtime.difference(&present.downtime).any(|kind| needed.downtime.contains(kind));
+    if is_as_a_person_approved || !is_narrowed {
         return;
-    };
-    let still_covers = |standing| describe_uncovered(standing, round, &approved.plan, None).is_empty();
-    if !round.is_upcoming() || schedule.standing_approval.as_ref().is_some_and(still_covers) {
-        return;
+    }
+    let name = schedule.name.clone();
+    if !round.is_upcoming() {
+        return turn.halt_round(format!("schedule {name} has withdrawn the standing approval for its plan"), None);
     }
     let offer = round.plan.pending_offer().cloned();
     let offer = offer.unwrap_or_else(|| PlanOffer { plan: approved.plan.clone(), first_approver: None });
     turn.round.plan = RoundPlanState::Offered(offer);
-    turn.note_event(RoundEvent::StandingApprovalEnded { schedule: schedule.name.clone() });
+    turn.note_event(RoundEvent::StandingApprovalEnded { schedule: name });
+}
+
+fn standing_approval_of(round: &Round) -> Option<&StandingApproval> {
+    round.schedule.as_ref()?.standing_approval.as_ref()
+}
+
+/// The narrowest standing approval that covers what `plan` has beyond the plan that is `settled` already.
+fn approval_needed_for(plan: &RoundPlan, settled: &RoundPlan) -> StandingApproval {
+    let new_packages = plan.packages.iter().filter(|(name, version)| settled.packages.get(*name) != Some(version));
+    let mut changes: BTreeSet<ChangeKind> = new_packages.map(|(name, _)| ChangeKind::of_package(name)).collect();
+    changes.extend((!plan.removals.is_subset(&settled.removals)).then_some(ChangeKind::Removals));
+    changes.extend((plan.script != settled.script).then_some(ChangeKind::Script));
+    let is_reboot_explained = changes.contains(&ChangeKind::Kernel) || changes.contains(&ChangeKind::Ceph);
+    changes.extend((plan.reboots && !settled.reboots && !is_reboot_explained).then_some(ChangeKind::Reboot));
+    let new_downtime = plan.downtime.0.iter().filter(|(guest, kind)| !settled.downtime.covers_guest(**guest, **kind));
+    StandingApproval { changes, downtime: new_downtime.map(|(_, kind)| ApprovedDowntime::needed_for(*kind)).collect() }
 }
 
 /// What `plan` has beyond both the standing approval and the plan that is `settled` already.
@@ -71,26 +122,16 @@ fn describe_uncovered(
 ) -> Vec<String> {
     let nothing = RoundPlan::default();
     let settled = settled.unwrap_or(&nothing);
-    let new_packages = plan.packages.iter().filter(|(name, version)| settled.packages.get(*name) != Some(version));
-    let mut changes: BTreeSet<ChangeKind> = new_packages.map(|(name, _)| ChangeKind::of_package(name)).collect();
-    changes.extend((!plan.removals.is_subset(&settled.removals)).then_some(ChangeKind::Removals));
-    changes.extend((plan.script != settled.script).then_some(ChangeKind::Script));
-    let is_reboot_explained = changes.contains(&ChangeKind::Kernel) || changes.contains(&ChangeKind::Ceph);
-    changes.extend((plan.reboots && !settled.reboots && !is_reboot_explained).then_some(ChangeKind::Reboot));
+    let needed = approval_needed_for(plan, settled);
     // Once the first node is done, later nodes would get another kernel, Proxmox or Ceph than the one that was tried.
     let is_covered =
         |kind: ChangeKind| standing.covers_change(kind) && (kind == ChangeKind::Packages || !round.has_begun());
     let changes =
-        changes.into_iter().filter(|kind| !is_covered(*kind)).map(|kind| match standing.covers_change(kind) {
+        needed.changes.iter().filter(|kind| !is_covered(**kind)).map(|kind| match standing.covers_change(*kind) {
             true => format!("a change of the kind {} after the first node has begun", kind.name()),
             false => format!("changes of the kind {}", kind.name()),
         });
-
     let downtime =
-        plan.downtime.0.iter().filter(|(guest, kind)| {
-            !standing.covers_downtime(**kind) && !settled.downtime.covers_guest(**guest, **kind)
-        });
-    let downtime: BTreeSet<ApprovedDowntime> = downtime.map(|(_, kind)| ApprovedDowntime::needed_for(*kind)).collect();
-    let downtime = downtime.into_iter().map(|kind| format!("downtime of the kind {}", kind.name()));
+        needed.downtime.difference(&standing.downtime).map(|kind| format!("downtime of the kind {}", kind.name()));
     changes.chain(downtime).chain(plan.needs_person.difference(&settled.needs_person).cloned()).collect()
 }

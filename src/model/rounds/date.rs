@@ -104,10 +104,10 @@ impl Round {
         self.nodes.iter().any(|node| node.left_at.or(node.done_at()).is_some())
     }
 
-    /// Whether the nodes have been planned, and none of them has anything to do.
+    /// Whether the nodes have been planned, and none that was not skipped has anything to do.
     pub fn has_nothing_to_do(&self) -> bool {
         self.latest_plan().is_some()
-            && self.nodes.iter().all(|node| node.plan.as_ref().is_some_and(|plan| plan.idle))
+            && self.remaining_nodes().all(|node| node.plan.as_ref().is_some_and(|plan| plan.idle))
             && !self.has_begun()
     }
 

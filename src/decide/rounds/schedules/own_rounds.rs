@@ -11,7 +11,7 @@ use pitlane_model::rounds::{Round, RoundEnding, RoundEvent, RoundFile, RoundPlan
 use pitlane_model::text::words::{format_count, format_reason_as_suffix};
 
 use super::ScheduleTracker;
-use crate::rounds::{RoundContext, draft_round};
+use crate::rounds::{RoundContext, draft_round, standing_approval};
 
 impl ScheduleTracker {
     /// A round always follows its schedule's standing approval. Until its first node begins, it also follows the keys
@@ -22,14 +22,28 @@ impl ScheduleTracker {
         let (name, by) = (origin.name.clone(), origin.acting_person());
         let schedule = schedules.iter().find(|schedule| schedule.name() == name);
         let approval = schedule.and_then(|schedule| schedule.standing_approval.as_ref());
+        let mut earlier_approval = None;
         if origin.standing_approval.as_ref() != approval {
-            origin.standing_approval = approval.cloned();
+            earlier_approval = std::mem::replace(&mut origin.standing_approval, approval.cloned());
             let event = ScheduleEvent::StandingApprovalChanged { round: round_name, is_withdrawn: approval.is_none() };
             self.events.push((name.clone(), event));
         }
-        if turn.round.has_begun() || turn.round.status.stop_request().is_some() {
-            return;
+        if !turn.round.has_begun() && !turn.round.status.is_stopping() {
+            self.follow_keys_and_date(turn, schedule, name, by);
         }
+        if let Some(earlier) = earlier_approval.filter(|_| !turn.round.status.is_stopping()) {
+            standing_approval::withdraw_if_narrowed(turn, &earlier);
+        }
+    }
+
+    /// `schedule` is `None` if the schedule `name` was removed.
+    fn follow_keys_and_date(
+        &mut self,
+        turn: &mut RoundContext,
+        schedule: Option<&UpdateSchedule>,
+        name: String,
+        by: Person,
+    ) {
         let Some(schedule) = schedule else { return cancel_round(turn, by, "the schedule was removed") };
         let Some(history) = self.ledger.histories.get_mut(&name) else { return };
         let key = Some(turn.round.key());
@@ -90,7 +104,11 @@ fn follow_date(
 /// No round can be drafted with these keys.
 fn follow_changed_keys(turn: &mut RoundContext, file: RoundFile) -> Result<bool, String> {
     let (view, round) = (turn.view, &mut turn.round);
-    if round.file == file || view.cluster().is_err() || round.current_case(&view.state.cases).is_some() {
+    if round.file == file || view.cluster().is_err() {
+        return Ok(false);
+    }
+    if round.current_case(&view.state.cases).is_some() {
+        turn.has_outdated_keys = true;
         return Ok(false);
     }
     let mut nodes = draft_round(&file, round.by.clone(), view.state, view.seen, view.rules)?.nodes;
