@@ -17,11 +17,6 @@ use super::{planning, refresh};
 /// the lists, and early enough for a person to approve a changed plan during working hours.
 const LAST_PASS_LEAD: Duration = Duration::from_secs(8 * 3600);
 const PASS_INTERVAL_WHILE_REFUSED: Duration = Duration::from_secs(3600);
-/// How long a pass may take without progress on any node. A refresh takes seconds, but may have to wait for Proxmox's
-/// own, and apt tries a silent mirror for minutes.
-const STALL_MAX: Duration = Duration::from_secs(15 * 60);
-/// The time that the nodes still get once a stall is noticed. pitlane itself may have been down until then.
-const LAST_CHANCE: Duration = Duration::from_secs(2 * 60);
 
 /// Begins or continues a pass if one is due.
 ///
@@ -75,14 +70,6 @@ pub(super) fn abandon_pass(round: &mut Round) {
     }
 }
 
-/// Notes when the pass stalls, and returns whether it is time to give up on the nodes that it waits for.
-pub(super) fn detect_stall(pass: &mut PlanningPass, now: Time) -> bool {
-    if age_at(now, pass.progress_at) >= STALL_MAX {
-        pass.stalled_at.get_or_insert(now);
-    }
-    pass.stalled_at.is_some_and(|since| age_at(now, since) >= LAST_CHANCE)
-}
-
 /// Waits while another round has a node out. The nodes differ at such a time, and their guests are elsewhere.
 fn ensure_no_other_round_is_working(turn: &mut RoundContext) -> Result<(), Wait> {
     let state = turn.view.state;
@@ -98,29 +85,18 @@ fn ensure_no_other_round_is_working(turn: &mut RoundContext) -> Result<(), Wait>
 fn plan_nodes_of_pass(turn: &mut RoundContext) -> Result<(), Wait> {
     let Some(draft) = turn.round.draft_being_planned() else { return Ok(()) };
     let mut draft = RoundContext::new(turn.view, draft);
-    let (is_upcoming, now) = (turn.round.is_upcoming(), turn.view.now);
     let Some(pass) = &mut turn.round.preparation.pass else { return Ok(()) };
     let mut refusals = refresh::describe_refresh_failures(&pass.refresh_failures);
     if refusals.is_empty() {
         let result = planning::plan_round(&mut draft);
-        let count_planned = |nodes: &[RoundNode]| nodes.iter().filter(|node| node.plan.is_some()).count();
-        if count_planned(&draft.round.nodes) > count_planned(&pass.nodes) {
-            (pass.progress_at, pass.stalled_at) = (now, None);
-        }
         pass.nodes.clone_from(&draft.round.nodes);
-        if let Err(wait) = result {
-            // Nobody watches a round with a date being planned. A refusal tells the operators while there is time.
-            if !is_upcoming || !detect_stall(pass, now) {
-                return Err(wait);
-            }
-            refusals.push(wait.to_string());
-        }
+        result?;
     }
     let mut plan = draft.round.latest_plan().cloned().unwrap_or_default();
     refusals.append(&mut plan.refusals);
     let was_planned = turn.round.latest_plan().is_some();
-    (turn.round.preparation.pass, turn.round.preparation.planned_at) = (None, Some(now));
-    if !is_upcoming && !refusals.is_empty() {
+    (turn.round.preparation.pass, turn.round.preparation.planned_at) = (None, Some(turn.view.now));
+    if !turn.round.is_upcoming() && !refusals.is_empty() {
         turn.round.plan.offer_plan_for_approval(RoundPlan { refusals, ..plan });
         turn.end_round(RoundEnding::Refused);
         return Ok(());

@@ -1,16 +1,24 @@
 //! Refreshes the package lists of a round's nodes before it is planned.
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::rounds::software::{JobReport, JobState};
 use pitlane_model::rounds::{HelperJob, RoundWaitReason};
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::{format_list, format_reason_as_suffix};
+use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
 
 use super::round_turn::RoundContext;
 use super::{gate, preparation};
+
+/// How long the nodes may take without any of them finishing. A refresh takes seconds, but may have to wait for
+/// Proxmox's own, and apt tries a silent mirror for minutes.
+const STALL_MAX: Duration = Duration::from_secs(15 * 60);
+/// The time that the nodes still get once a stall is noticed. pitlane itself may have been down until then.
+const LAST_CHANCE: Duration = Duration::from_secs(2 * 60);
 
 /// Sends the refresh jobs of the current pass, and records their results.
 ///
@@ -23,7 +31,10 @@ pub(super) fn refresh_package_lists(turn: &mut RoundContext) -> Result<(), Wait>
         preparation::abandon_pass(&mut turn.round);
         return Err(wait);
     }
-    let is_stalled = preparation::detect_stall(&mut pass, view.now);
+    if age_at(view.now, pass.progress_at) >= STALL_MAX {
+        pass.stalled_at.get_or_insert(view.now);
+    }
+    let is_stalled = pass.stalled_at.is_some_and(|since| age_at(view.now, since) >= LAST_CHANCE);
     let job_id = format!("refresh-{}", pass.since.as_second());
     for node in nodes {
         let failure = match follow_refresh_job(turn, &node, &job_id) {
