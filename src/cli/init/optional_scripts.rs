@@ -86,12 +86,15 @@ impl OptionalScript {
         is_requested: bool,
         config_dir: &ConfigDir,
     ) -> Result<String, CliError> {
-        let (key, commands) = match is_requested || config_dir.has_file(self.key_file) {
-            true => (
-                read_or_generate_ssh_public_key(config_dir, self.key_file, self.name).await?,
-                self.build_install_commands(),
-            ),
-            false => Default::default(),
+        let key = match is_requested || config_dir.has_file(self.key_file) {
+            true => Some(read_or_generate_ssh_public_key(config_dir, self.key_file, self.name).await),
+            false => None,
+        };
+        let (key, commands) = match key {
+            Some(Ok(key)) => (key, self.build_install_commands()),
+            Some(Err(error)) if is_requested => return Err(error),
+            // A key that nobody asked about must not stop the setup. The next steps say that its script was not updated.
+            Some(Err(_)) | None => Default::default(),
         };
         let (variable, requested) = (self.variable, if is_requested { "1" } else { "" });
         Ok(format!(

@@ -19,7 +19,11 @@ pub(super) async fn read_or_generate_ssh_public_key(
     let (private, public) = (config_dir.path(file), config_dir.path(&public_file));
     if !public.exists() {
         // A key that the operator made may be in use without its public half.
-        if let Ok(line) = run_ssh_keygen(&["-y", "-P", ""], &private).await {
+        if is_whole_private_key(&private) {
+            let line = run_ssh_keygen(&["-y", "-P", ""], &private).await.map_err(|_| {
+                let (private, public) = (private.display(), public.display());
+                usage_error(format!("ssh-keygen -y cannot read {private}; put its public key into {public}"))
+            })?;
             config_dir.write_file(&public_file, &line, false)?;
         } else {
             // What an interrupted run left must go, or ssh-keygen would ask whether to overwrite it.
@@ -32,6 +36,14 @@ pub(super) async fn read_or_generate_ssh_public_key(
     Ok(line.trim().to_owned())
 }
 
+/// ssh-keygen also refuses a key that works for the service, for example one of root's that its group may read.
+fn is_whole_private_key(path: &Path) -> bool {
+    match std::fs::read(path) {
+        Ok(bytes) => String::from_utf8_lossy(&bytes).contains("-----END "),
+        Err(error) => error.kind() != std::io::ErrorKind::NotFound,
+    }
+}
+
 async fn run_ssh_keygen(options: &[&str], private_key: &Path) -> Result<String, CliError> {
     let output =
         Command::new("ssh-keygen").args(options).arg("-f").arg(private_key).stdin(Stdio::null()).output().await;
@@ -40,4 +52,19 @@ async fn run_ssh_keygen(options: &[&str], private_key: &Path) -> Result<String, 
         return Err(usage_error(format!("ssh-keygen: {}", String::from_utf8_lossy(&output.stderr).trim())));
     }
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_whole_key_that_cannot_be_read_is_not_replaced() {
+        let directory = tempfile::tempdir().expect("a directory");
+        let (path, key) = (directory.path().join("work"), "-----BEGIN KEY-----\nunreadable\n-----END KEY-----\n");
+        std::fs::write(&path, key).expect("writable");
+        let config_dir = ConfigDir::for_current_user(directory.path());
+        assert!(read_or_generate_ssh_public_key(&config_dir, "work", "pitlane-work").await.is_err());
+        assert_eq!(std::fs::read_to_string(&path).expect("it is still there"), key);
+    }
 }

@@ -4,7 +4,7 @@
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::CephView;
 use pitlane_model::rounds::software::{CEPH_PACKAGE, NodeSoftware};
-use pitlane_model::rounds::{CephRank, MultiMdsFilesystems, Round, RoundFile, RoundPlan};
+use pitlane_model::rounds::{CephRank, MultiMdsFilesystems, Round, RoundFile, RoundNode, RoundNodeState, RoundPlan};
 use pitlane_model::text::words::format_list;
 use pitlane_model::wait::Wait;
 
@@ -13,8 +13,7 @@ use crate::view::DecisionView;
 
 /// Whether the round restarts the node's Ceph daemons with another version.
 pub(super) fn changes_ceph_version(file: &RoundFile, software: &NodeSoftware, view: &DecisionView) -> bool {
-    let is_new = pending_upgrade(file, software).is_some_and(|upgrade| upgrade.installs.contains_key(CEPH_PACKAGE))
-        || outdated_osds_reason(software, view).is_some();
+    let is_new = installs_ceph(file, software) || outdated_osds_reason(software, view).is_some();
     view.has_ceph() && is_new && reboot_reason(file, software, view).is_some()
 }
 
@@ -32,6 +31,43 @@ pub(super) fn ceph_rank_of_node(node: &NodeName, view: &DecisionView) -> Result<
     } else {
         CephRank::Other
     })
+}
+
+/// Puts the remaining nodes into Ceph's order if `software`, that of the next node, has a new version of Ceph that has
+/// appeared since the nodes were planned. Returns whether that changed anything.
+pub(super) fn sort_nodes_for_unplanned_ceph_version(
+    round: &mut Round,
+    software: &NodeSoftware,
+    view: &DecisionView,
+) -> Result<bool, Wait> {
+    let was_planned = round.latest_plan().is_some_and(|plan| plan.installed.contains_key(CEPH_PACKAGE));
+    if was_planned || !installs_ceph(&round.file, software) || !changes_ceph_version(&round.file, software, view) {
+        return Ok(false);
+    }
+    let mut nodes = round.nodes.clone();
+    for entry in nodes.iter_mut().filter(|entry| entry.state == RoundNodeState::Waiting) {
+        if let Some(plan) = &mut entry.plan {
+            plan.ceph_rank = ceph_rank_of_node(&entry.node, view)?;
+        }
+    }
+    if nodes == round.nodes {
+        return Ok(false);
+    }
+    let file = &round.file;
+    nodes.sort_by_key(|entry| {
+        (entry.state == RoundNodeState::Waiting, position_in_order(file, entry), entry.ceph_rank())
+    });
+    round.nodes = nodes;
+    Ok(true)
+}
+
+/// The node's place under the key `order`. The nodes that it does not list come last.
+pub(super) fn position_in_order(file: &RoundFile, entry: &RoundNode) -> usize {
+    file.order.iter().position(|node| *node == entry.node).unwrap_or(usize::MAX)
+}
+
+fn installs_ceph(file: &RoundFile, software: &NodeSoftware) -> bool {
+    pending_upgrade(file, software).is_some_and(|upgrade| upgrade.installs.contains_key(CEPH_PACKAGE))
 }
 
 fn managers(ceph: &CephView) -> impl Iterator<Item = &String> {

@@ -97,8 +97,8 @@ fn open_next_case<'a>(
     if !turn.round.plan.was_approved() {
         return turn.ensure_no_plan_awaits_approval(String::new());
     }
-    own_check::ensure_check_passed_after_work(turn, cases)?;
     loop {
+        own_check::ensure_check_passed_after_work(turn, cases)?;
         planned_work::choose_next_node(turn, cases);
         let Some(RoundNode { node, result: done, .. }) = turn.round.remaining_nodes().next().cloned() else {
             turn.end_round(RoundEnding::Finished);
@@ -106,6 +106,9 @@ fn open_next_case<'a>(
         };
         gate::ensure_no_other_case_has_priority(turn, &node, cases)?;
         let software = gate::ensure_software_fits_approved_plan(turn, &node)?;
+        if ceph_order::sort_nodes_for_unplanned_ceph_version(&mut turn.round, software, turn.view)? {
+            continue;
+        }
         if !software_checks::has_work_on_node(&turn.round.file, software, &done, turn.view) {
             let earlier = done.job_done || done.rebooted_at.is_some();
             turn.mark_node_skipped(

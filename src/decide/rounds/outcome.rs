@@ -86,8 +86,11 @@ pub(crate) fn update_round_from_case(turn: &mut RoundContext, case: &mut CaseCon
     let skipped = entry.state != RoundNodeState::Waiting;
     entry.result.clone_from(&work.result);
     record_guest_outcome(entry, case);
-    if case.case.is_holding_node() || case.case.active_helper_work().is_some() {
+    if case.case.is_working_on_node() {
         entry.left_at.get_or_insert(turn.view.now);
+    } else if work.in_place.is_some() && matches!(case.case.phase, Phase::Preparing { .. }) {
+        // The installation was postponed, so the node's time has not begun.
+        entry.left_at = None;
     }
     // Failed health checks of an update in place are followed by its failure, which halts the round.
     let is_repeated =

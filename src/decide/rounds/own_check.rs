@@ -6,7 +6,7 @@
 
 use std::time::Duration;
 
-use pitlane_model::case::{Case, Phase};
+use pitlane_model::case::Case;
 use pitlane_model::ids::{NodeName, Person};
 use pitlane_model::observed::ReadPlan;
 use pitlane_model::rounds::own_check::{CheckFailure, CheckProgress, CheckRun, NodeCheck};
@@ -65,11 +65,7 @@ pub(super) fn ensure_check_passed_after_work(turn: &mut RoundContext, cases: &[C
 /// Drops all results while a node is out of service or is being updated. What was true before says nothing about the
 /// time after.
 pub(super) fn forget_results_during_work(round: &mut Round, cases: &[CaseContext]) {
-    let has_begun = |case: &Case| match case.phase {
-        Phase::Preparing { .. } => case.is_holding_node(),
-        _ => case.is_holding_node() || case.belongs_to_round(),
-    };
-    if !cases.iter().any(|context| has_begun(&context.case)) {
+    if !cases.iter().any(|context| context.case.is_working_on_node()) {
         return;
     }
     for entry in &mut round.nodes {
@@ -91,9 +87,13 @@ pub(super) fn try_waive_check(turn: &mut RoundContext, node: &NodeName, operator
     true
 }
 
-/// Reads the nodes on which a run is awaited in every turn.
+/// Reads the nodes on which a run is awaited in every turn. While the check is only due, which may last for days, nothing
+/// collects the result of an earlier run.
 pub(super) fn plan_check_reads(state: &StoredState, read_plan: &mut ReadPlan) {
-    let Some(round) = state.round.as_ref().filter(|round| round.is_waiting_for_check()) else { return };
+    let awaits_result = |round: &&Round| {
+        round.wait.as_ref().and_then(Wait::own_check_progress).is_some_and(|progress| *progress != CheckProgress::Due)
+    };
+    let Some(round) = state.round.as_ref().filter(awaits_result) else { return };
     let running = round.nodes.iter().filter(|entry| entry.check.is_running());
     read_plan.software.extend(running.map(|entry| (entry.node.clone(), Period::secs(0))));
 }

@@ -49,12 +49,12 @@ pub(super) fn find_case_in_the_way<'c>(
     others.find(|case| !turn.round.may_overtake_case(entry, case, turn.view.now))
 }
 
-/// If a newer case has this case's node out of service, returns what this case waits for meanwhile. It must not be
+/// If a newer case is working on this case's node, returns what this case waits for meanwhile. It must not be
 /// planned again then: the empty node would void its approval, and tell customers that they are not affected.
 pub(crate) fn wait_if_overtaken(context: &mut CaseContext) -> Option<Wait> {
     let (view, case) = (context.view, &context.case);
     let mut others = view.state.cases.iter().filter(|_| matches!(case.phase, Phase::Preparing { .. }));
-    let newer = others.find(|other| other.node == case.node && other.id > case.id && other.is_holding_node())?;
+    let newer = others.find(|other| other.node == case.node && other.id > case.id && other.is_working_on_node())?;
     let earlier = case.wait.clone().filter(|wait| matches!(wait, Wait::Approval { .. } | Wait::SecondPerson { .. }));
     let wait = match case.schedule.pending_date() {
         Some(date) if !time_until_scheduled_date(case, view.now).is_zero() => {
@@ -109,6 +109,26 @@ pub(super) fn add_planned_work_warnings(
                  the cluster after that maintenance, or move them back later"
             ));
             plan.needs_person.insert(format!("a new Proxmox release around the maintenance of {node}"));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::api::views::TurnSnapshot;
+    use pitlane_model::ids::CaseId;
+
+    use super::*;
+    use crate::fixture::{case_in_phase, secs_after_noon};
+
+    #[test]
+    fn a_node_with_two_cases_is_shown_with_the_one_that_holds_it() {
+        let since = secs_after_noon(0);
+        for (holder, other) in [(2, 1), (1, 2)] {
+            let holds = Case { id: CaseId(holder), ..case_in_phase(Phase::Stranded { since, cancelled: None }) };
+            let waits = Case { id: CaseId(other), ..case_in_phase(Phase::new_preparing(since)) };
+            let situations = TurnSnapshot::before_first_turn().node_situations_with_cases(&[waits, holds]);
+            assert_eq!(Vec::from_iter(situations.iter().map(|node| node.case)), [Some(CaseId(holder))]);
         }
     }
 }

@@ -209,7 +209,7 @@ fn sort_nodes(round: &mut Round, view: &DecisionView) -> Result<(), Wait> {
     let has_planned_work =
         |node: &NodeName| view.state.cases.iter().any(|case| &case.node == node && case.planned_end(start).is_some());
     round.nodes.sort_by_key(|entry| {
-        let named = round.file.order.iter().position(|node| *node == entry.node).unwrap_or(usize::MAX);
+        let named = ceph_order::position_in_order(&round.file, entry);
         let (runs_pitlane, guests) = entry.plan.as_ref().map(|plan| (plan.runs_pitlane, plan.guests)).unzip();
         (named, entry.ceph_rank(), runs_pitlane, has_planned_work(&entry.node), guests)
     });

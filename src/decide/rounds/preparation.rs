@@ -70,12 +70,12 @@ pub(super) fn abandon_pass(round: &mut Round) {
     }
 }
 
-/// Waits while another round has a node out. The nodes differ at such a time, and their guests are elsewhere.
+/// Waits while another round works on a node. The nodes differ at such a time, and their guests are elsewhere.
 fn ensure_no_other_round_is_working(turn: &mut RoundContext) -> Result<(), Wait> {
     let state = turn.view.state;
     let is_working = |other: &&Round| {
         turn.round.is_upcoming()
-            && (other.wait.is_none() || other.current_case(&state.cases).is_some_and(|case| case.is_holding_node()))
+            && (other.wait.is_none() || other.current_case(&state.cases).is_some_and(|case| case.is_working_on_node()))
     };
     let Some(other) = state.round.as_ref().filter(is_working) else { return Ok(()) };
     abandon_pass(&mut turn.round);

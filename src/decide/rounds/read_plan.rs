@@ -61,23 +61,44 @@ fn plan_reads_for_work(round: &Round, state: &StoredState, read_plan: &mut ReadP
 
 #[cfg(test)]
 mod tests {
-    use pitlane_model::rounds::{RoundNodeState, WorkResult};
+    use pitlane_model::rounds::own_check::{CheckProgress, CheckRun};
+    use pitlane_model::rounds::{RoundNodeState, RoundWaitReason, WorkResult};
     use pitlane_model::seen::UnseenReason;
     use pitlane_model::wait::ReadingSource;
     use serde_json::json;
 
     use super::*;
 
-    fn count_nodes_read_during_wait(wait: Option<&Wait>) -> usize {
+    fn round_with_wait(wait: Option<&Wait>) -> Round {
         let nodes = ["pve1", "pve2", "pve3"].map(|node| json!({"node": node, "state": RoundNodeState::Waiting, "cases": [], "result": WorkResult::default()}));
         let round = json!({
             "file": {"round": "december", "work": "upgrade"}, "by": "operator", "started_at": "2026-03-01T10:00:00Z",
             "yes": false, "nodes": nodes, "wait": wait, "known_faults": [], "story": [],
         });
-        let state = StoredState { round: serde_json::from_value(round).expect("a round"), ..StoredState::default() };
+        serde_json::from_value(round).expect("a round")
+    }
+
+    fn plan_reads_of(round: Round) -> ReadPlan {
         let mut reads = ReadPlan::default();
-        plan_round_reads(&state, &mut reads);
-        reads.nodes.len()
+        plan_round_reads(&StoredState { round: Some(round), ..StoredState::default() }, &mut reads);
+        reads
+    }
+
+    fn count_nodes_read_during_wait(wait: Option<&Wait>) -> usize {
+        plan_reads_of(round_with_wait(wait)).nodes.len()
+    }
+
+    #[test]
+    fn a_check_that_is_only_due_reads_no_node_in_every_turn() {
+        let is_read_in_every_turn = |progress| {
+            let reason = RoundWaitReason::OwnCheck { check: "storage".into(), node: "pve1".into(), progress };
+            let mut round = round_with_wait(Some(&Wait::RoundWaiting { round: "december".into(), reason }));
+            let at = round.started_at;
+            round.nodes[0].check.newest_run =
+                Some(CheckRun::Requested { job_id: "check-1".into(), sent_at: at, unfinished_at: at });
+            plan_reads_of(round).software.values().any(|age_max| *age_max == MAX_AGE_WORKING)
+        };
+        assert_eq!([CheckProgress::Running, CheckProgress::Due].map(is_read_in_every_turn), [true, false]);
     }
 
     #[test]

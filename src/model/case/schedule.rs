@@ -72,13 +72,15 @@ impl WorkDate {
     }
 }
 
-/// Orders the open cases so that the first one of a node is the one that acts on it. A node has two cases only while a
-/// rolling update overtakes its planned maintenance, whose case is the older one.
+/// The open case that acts on the node. A node has two cases only while a rolling update overtakes its planned
+/// maintenance, whose case is the older one.
+pub fn find_acting_case<'c>(open_cases: &'c [Case], node: &NodeName) -> Option<&'c Case> {
+    open_cases.iter().filter(|case| &case.node == node).max_by_key(|case| (case.is_holding_node(), case.id))
+}
+
+/// Orders the open cases so that the first one of a node is the one that acts on it.
 pub fn put_overtaken_cases_last(cases: &mut [Case]) {
-    let mut newest: BTreeMap<NodeName, CaseId> = BTreeMap::new();
-    for case in cases.iter() {
-        let id = newest.entry(case.node.clone()).or_insert(case.id);
-        *id = case.id.max(*id);
-    }
-    cases.sort_by_key(|case| newest.get(&case.node) != Some(&case.id));
+    let acting: BTreeSet<CaseId> =
+        cases.iter().filter_map(|case| find_acting_case(cases, &case.node)).map(|case| case.id).collect();
+    cases.sort_by_key(|case| !acting.contains(&case.id));
 }

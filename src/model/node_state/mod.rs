@@ -12,6 +12,7 @@ pub use needs::{CustomerObjection, OperatorNeed};
 use serde::{Deserialize, Serialize};
 
 use crate::api::views::TurnSnapshot;
+use crate::case::schedule::find_acting_case;
 use crate::case::{Case, Phase};
 use crate::ids::{CaseId, NodeName};
 
@@ -94,8 +95,7 @@ impl TurnSnapshot {
             self.state.outages.iter().filter(|outage| outage.is_reported_or_in_recovery()).map(|outage| &outage.node);
         let nodes: BTreeSet<&NodeName> =
             members.chain(open_cases.iter().map(|case| &case.node)).chain(failed).collect();
-        let case_of = |node: &NodeName| open_cases.iter().find(|case| &case.node == node);
-        nodes.into_iter().map(|node| self.node_situation(node, case_of(node))).collect()
+        nodes.into_iter().map(|node| self.node_situation(node, find_acting_case(open_cases, node))).collect()
     }
 
     /// The situation of the node of an open case; `None` for a closed case.

@@ -7,7 +7,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::{RoundNodePlan, RoundPlan};
-use crate::case::{Case, PhaseName};
+use crate::case::{Case, Phase, PhaseName};
 use crate::ids::{GuestId, NodeName};
 
 /// The part of a node's work that exists only if the node is updated in place.
@@ -66,6 +66,12 @@ impl Case {
     /// Whether the case updates its node without a drain. Such a node never leaves service.
     pub fn is_updated_in_place(&self) -> bool {
         self.work.as_ref().is_some_and(|work| work.in_place.is_some())
+    }
+
+    /// Whether the case has its node out of service, or has begun to update it in place.
+    pub fn is_working_on_node(&self) -> bool {
+        let has_begun = matches!(self.phase, Phase::HandedOver { .. } | Phase::Proving { .. });
+        self.is_holding_node() || (has_begun && self.is_updated_in_place())
     }
 
     /// Takes the case out of its round if it would update the node in place, because something else needs the node.

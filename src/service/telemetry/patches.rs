@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
-use pitlane_model::patches::{FirmwareKind, NodePatchView, PatchReport, PatchSource, SoftwareSummary};
+use pitlane_model::patches::{FirmwareKind, NodePatchView, PatchReport, SoftwareSummary};
 use pitlane_model::state::StoredState;
 use pitlane_model::time::Time;
 use prometheus::core::{Collector, Desc};
@@ -82,7 +82,7 @@ impl PatchMetrics {
             self.read_at.with_label_values(&[node]).set(at.as_second());
         }
         if let Some(software) = view.current_software() {
-            self.set_software_gauges(node, software);
+            self.set_software_gauges(node, software, view.unknown.is_empty());
         }
         let firmware = view.firmware.as_ref().filter(|_| view.firmware_unknown.is_none());
         for (kind, label) in [(FirmwareKind::Bios, "bios"), (FirmwareKind::Bmc, "bmc")] {
@@ -93,13 +93,13 @@ impl PatchMetrics {
         }
     }
 
-    fn set_software_gauges(&self, node: &str, software: &SoftwareSummary) {
+    fn set_software_gauges(&self, node: &str, software: &SoftwareSummary, is_complete: bool) {
         let to_value = |count: usize| i64::try_from(count).unwrap_or(i64::MAX);
-        // Proxmox's API lists few packages, so its zero would mislead.
-        let pending = Some(software.pending).filter(|count| *count > 0 || software.source == PatchSource::Helper);
+        // A zero from old package lists, a failed simulation or Proxmox's short list would mislead.
+        let is_telling = |count: &usize| *count > 0 || is_complete;
         for (gauge, value) in [
-            (&self.pending, pending.map(to_value)),
-            (&self.security, software.security.map(to_value)),
+            (&self.pending, Some(software.pending).filter(is_telling).map(to_value)),
+            (&self.security, software.security.filter(is_telling).map(to_value)),
             (&self.lists_fetched_at, software.lists_fetched_at.map(|at| at.as_second())),
             (&self.reboot_due_since, software.reboot_due.as_ref().map(|due| due.since.as_second())),
         ] {
@@ -169,6 +169,9 @@ mod tests {
             };
             Arc::make_mut(&mut snapshot.state).patches.nodes.insert(node.into(), state);
         }
+        let unfetched = SoftwareSummary { pending: 0, security: Some(0), lists_fetched_at: None, ..software };
+        Arc::make_mut(&mut snapshot.state).patches.nodes.entry("pve3".into()).or_default().software =
+            TimedReading { value: Some(unfetched), read_at: Some(at), failure: None };
         let metrics = ServiceMetrics::new().expect("distinct names");
         metrics.update_gauges(&snapshot);
         let text = metrics.encode_text();
@@ -186,6 +189,7 @@ mod tests {
             assert!(text.contains(line), "{line} is not in\n{text}");
         }
         assert!(!text.contains(r#"packages{node="pve2"}"#), "{text}");
+        assert!(!text.contains(r#"packages{node="pve3"}"#), "{text}");
 
         metrics.set_leading(false);
         assert!(!metrics.encode_text().contains("pitlane_patch_"));

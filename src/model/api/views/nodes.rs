@@ -5,6 +5,7 @@ use std::sync::Arc;
 use serde::{Deserialize, Serialize};
 
 use super::{PartHistory, TurnSnapshot};
+use crate::case::schedule::find_acting_case;
 use crate::case::{Case, PhaseName};
 use crate::ids::{CaseId, NodeName};
 use crate::node_state::{NodeCondition, NodeSituation};
@@ -174,7 +175,7 @@ impl TurnSnapshot {
         let parts = self.part_histories();
         let changed = self.last_availability_change();
         let line = |name: &NodeName| {
-            let case = open_cases.iter().find(|case| &case.node == name);
+            let case = find_acting_case(open_cases, name);
             let situation = self.node_situation(name, case);
             NodeSummary {
                 name: name.clone(),
