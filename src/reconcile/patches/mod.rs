@@ -70,6 +70,8 @@ impl Reconciler {
 
     async fn repeat_patch_task(&self, task: PatchTask) {
         let mut turns = self.subscribe_snapshots();
+        // The first turn may have ended before this task was first polled.
+        turns.mark_changed();
         while turns.changed().await.is_ok() {
             self.run_patch_task(task).await;
         }
