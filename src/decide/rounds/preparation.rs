@@ -70,6 +70,16 @@ pub(super) fn abandon_pass(round: &mut Round) {
     }
 }
 
+/// Makes a new pass due if an operator has skipped a node or put one back, and that matters to the planning: a pass or a
+/// refusal may be held up by the skipped node, and a node that was skipped has no plan.
+pub(super) fn plan_again_for_changed_nodes(round: &mut Round) {
+    let lacks_node_plan = round.is_upcoming() && round.remaining_nodes().any(|entry| entry.plan.is_none());
+    let preparation = &mut round.preparation;
+    if lacks_node_plan || preparation.pass.is_some() || !preparation.refusals.is_empty() {
+        (preparation.pass, preparation.planned_at) = (None, None);
+    }
+}
+
 /// Waits while another round works on a node. The nodes differ at such a time, and their guests are elsewhere.
 fn ensure_no_other_round_is_working(turn: &mut RoundContext) -> Result<(), Wait> {
     let state = turn.view.state;
@@ -103,19 +113,10 @@ fn plan_nodes_of_pass(turn: &mut RoundContext) -> Result<(), Wait> {
     }
     turn.round.preparation.refusals = refusals;
     if turn.round.preparation.refusals.is_empty() {
-        adopt_planned_nodes(&mut turn.round, draft.round.nodes);
+        turn.round.nodes = draft.round.nodes;
         offer_unless_approved(turn, plan, was_planned);
     }
     Ok(())
-}
-
-/// Takes the order and the plans of `planned`. What an operator did to a node during the pass is kept.
-fn adopt_planned_nodes(round: &mut Round, planned: Vec<RoundNode>) {
-    let with_current_state = |node: RoundNode| match round.nodes.iter().find(|current| current.node == node.node) {
-        Some(current) => RoundNode { state: current.state.clone(), ..node },
-        None => node,
-    };
-    round.nodes = planned.into_iter().map(with_current_state).collect();
 }
 
 fn offer_unless_approved(turn: &mut RoundContext, plan: RoundPlan, was_planned: bool) {

@@ -74,12 +74,14 @@ pub(crate) fn apply_round_request<'a>(
         RoundRequest::Skip { round, node, reason } => {
             let turn = rounds.find_by_name(round)?;
             let case = find_round_case(&turn.round, node, cases);
-            skip_node(turn, node, cancel(reason), case)?
+            skip_node(turn, node, cancel(reason), case)?;
+            preparation::plan_again_for_changed_nodes(&mut turn.round);
         }
         RoundRequest::Again { round, node } => {
             let turn = rounds.find_by_name(round)?;
             let case = find_round_case(&turn.round, node, cases);
-            retry_node(turn, node, operator, case)?
+            retry_node(turn, node, operator, case)?;
+            preparation::plan_again_for_changed_nodes(&mut turn.round);
         }
     }
     Ok(())

@@ -99,7 +99,7 @@ impl<'a> RoundContext<'a> {
     pub(crate) fn end_round(&mut self, ending: RoundEnding) {
         let round = &mut self.round;
         round.end_with(RoundEnd { at: self.view.now, how: ending });
-        round.preparation.pass = None;
+        (round.preparation.pass, round.wait) = (None, None);
         let (name, done, nodes) = (round.name().to_owned(), round.completion_times().len(), round.nodes.len());
         let refusals = round.latest_plan().map(|plan| plan.refusals.join(". Also: "));
         self.record_event(match ending {
