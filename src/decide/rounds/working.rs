@@ -31,6 +31,8 @@ const CALL_DELAY_MAX: Duration = Duration::from_secs(120);
 const TRIES_MAX: u32 = 8;
 /// How long the node's network bridges may take to appear after a boot. Links and bonds need a few seconds to come up.
 const BRIDGES_WITHIN: Duration = Duration::from_secs(120);
+/// The exit code of an installation that the node's script gave up before it installed anything.
+const REFUSED_AFTER_DOWNLOAD: i32 = 3;
 
 pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> Result<Phase, Wait> {
     let flags_held = match context.case.heal {
@@ -207,6 +209,10 @@ impl NodeWorker<'_, '_> {
                 self.turn.record_event(JournalEvent::JobEnded { job: job.name().to_owned() });
                 return self.enter_stage(WorkStage::Installed);
             }
+            // Nothing is installed, so this is no failure to page anybody for. The round asks for a drain instead.
+            (JobState::Ended, Some(REFUSED_AFTER_DOWNLOAD)) if self.has_download_shown_need_for_drain(job) => {
+                return self.enter_stage(WorkStage::NotBegun);
+            }
             (JobState::Ended, Some(code)) => format!("ended with code {code}"),
             _ => "was cut off".to_owned(),
         };
@@ -216,6 +222,11 @@ impl NodeWorker<'_, '_> {
         self.work.result.installed.extend(arrived);
         self.work.result.lines.clone_from(lines);
         self.fail_job(job, format!("the {} {how}", job.name()))
+    }
+
+    fn has_download_shown_need_for_drain(&self, job: &HelperJob) -> bool {
+        let packages = self.software.upgrade.as_ref().and_then(|upgrade| upgrade.needs_drain.as_ref());
+        matches!(job, HelperJob::InPlace { .. }) && packages.is_some_and(|packages| !packages.is_empty())
     }
 
     /// Handles a job that the node does not list.

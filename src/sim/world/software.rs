@@ -337,6 +337,10 @@ impl SimCluster {
                 system.record_job_report(&id, JobState::Ended, Some(100), &REFRESH_FAILURE_LINES);
             }
             HelperJob::Refresh => system.refresh_package_lists(),
+            HelperJob::InPlace { .. } if !system.packages_needing_drain(&job).is_empty() => {
+                let line = "pitlane-work: refused after the download, nothing is installed: the upgrade needs a drain";
+                system.record_job_report(&id, JobState::Ended, Some(3), &[line]);
+            }
             _ if system.quirks.contains(&UpdateFault::JobFails) => {
                 system.software.broken.extend(system.pending_upgrade().installs.into_keys().take(1));
                 system.record_job_report(

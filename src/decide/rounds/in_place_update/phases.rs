@@ -81,7 +81,10 @@ fn install_packages(context: &mut CaseContext, work: NodeWork) -> Result<Phase, 
     let was_requested = matches!(work.stage, WorkStage::Running { .. });
     let next = run_helper_work(context, work);
     // The new packages may need an approval that comes hours later. No guest has moved, so the window applies again.
-    if was_requested && context.case.work.as_ref().is_some_and(|work| work.stage == WorkStage::NotBegun) {
+    let is_postponed =
+        was_requested && context.case.work.as_ref().is_some_and(|work| work.stage == WorkStage::NotBegun);
+    // `Preparing` would forget an abort.
+    if is_postponed && context.case.pending_cancellation().is_none() {
         record_step(context, InPlaceUpdateEvent::Postponed);
         context.held_back = Some(unread_source_wait(ReadingSource::Node));
         return Ok(Phase::new_preparing(context.view.now));
