@@ -1,10 +1,11 @@
-//! When each calendar is open and which policies use it. `config check` prints this, so that the operator can confirm
+//! When each calendar is open and which policies and schedules use it. `config check` prints this, so that the operator can confirm
 //! that a calendar means what was intended.
 
 use std::fmt;
 
 use pitlane_model::calendar::{Calendar, FAR_DAYS, LocalMoment};
 use pitlane_model::ids::CalendarName;
+use pitlane_model::rounds::schedule::UpdateSchedule;
 use pitlane_model::rules::Policy;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Period, Time, age_at};
@@ -21,9 +22,15 @@ pub(crate) struct CalendarStatus {
     /// The time until the calendar opens or closes.
     within: Option<Period>,
     policies: Vec<String>,
+    schedules: Vec<String>,
 }
 
-pub(crate) fn calendar_statuses(calendars: &[Calendar], policies: &[Policy], now: Time) -> Vec<CalendarStatus> {
+pub(crate) fn calendar_statuses(
+    calendars: &[Calendar],
+    policies: &[Policy],
+    schedules: &[UpdateSchedule],
+    now: Time,
+) -> Vec<CalendarStatus> {
     let named = |calendar: &Calendar| {
         let waits = policies.iter().filter(|p| p.respond.when.as_ref().is_some_and(|w| w.name == calendar.name));
         waits.map(|policy| policy.name.to_string()).collect()
@@ -40,6 +47,11 @@ pub(crate) fn calendar_statuses(calendars: &[Calendar], policies: &[Policy], now
             closes: closes.map(|at| calendar.local_moment(at)),
             within: opens.or(closes).map(|at| Period::secs(age_at(at, now).as_secs())),
             policies: named(calendar),
+            schedules: schedules
+                .iter()
+                .filter(|schedule| schedule.file.when.as_ref() == Some(&calendar.name))
+                .map(|schedule| schedule.name().to_owned())
+                .collect(),
         }
     };
     calendars.iter().map(told).collect()
@@ -57,7 +69,9 @@ impl fmt::Display for CalendarStatus {
             (false, Some(opens), _) => write!(f, "closed, opens {opens}{within}")?,
             (false, None, _) => write!(f, "closed, and does not open within {FAR_DAYS} days")?,
         }
-        match self.policies.as_slice() {
+        let schedules = self.schedules.iter().map(|name| format!("schedule {name}"));
+        let users: Vec<String> = self.policies.iter().cloned().chain(schedules).collect();
+        match users.as_slice() {
             [] => f.write_str("; no policy names it."),
             some => write!(f, "; named by {}.", format_list(some)),
         }
@@ -77,15 +91,17 @@ mod tests {
         policies.iter_mut().filter(|p| p.name.as_str() == "fan").for_each(|p| {
             p.respond.when = calendars.iter().find(|c| c.name.as_str() == "staffed-hours").cloned();
         });
+        let monthly = serde_json::json!({"name": "monthly", "every": "second Tuesday", "when": "staffed-hours"});
+        let schedules = [serde_json::from_value(monthly).expect("a schedule")];
         let said = |at: &str| {
-            let told = calendar_statuses(&calendars, &policies, at.parse().expect("an instant"));
+            let told = calendar_statuses(&calendars, &policies, &schedules, at.parse().expect("an instant"));
             told.iter().map(ToString::to_string).collect::<Vec<_>>()
         };
         assert_eq!(
             said("2026-01-11T20:48:00Z"),
             [
                 "Calendar nights: closed, opens Sun 2026-01-11 22:00 Europe/Berlin (in 12m); no policy names it.",
-                "Calendar staffed-hours: closed, opens Mon 2026-01-12 07:00 Europe/Berlin (in 9h12m); named by fan.",
+                "Calendar staffed-hours: closed, opens Mon 2026-01-12 07:00 Europe/Berlin (in 9h12m); named by fan and schedule monthly.",
             ]
         );
         assert!(said("2026-01-12T15:00:00Z")[1].contains("open, closes Mon 2026-01-12 17:00 Europe/Berlin (in 1h); "));

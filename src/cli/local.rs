@@ -161,7 +161,17 @@ fn report_valid_config(service: &ServiceConfig, path: &Path, with_health_codes: 
     let hints = pitlane_config::config_hints_for_all_clusters(service);
     let all = service.clusters().iter();
     let clusters: Vec<_> = all
-        .map(|one| (one, calendar_status::calendar_statuses(&one.calendars, &one.rules.policies, Time::now())))
+        .map(|one| {
+            (
+                one,
+                calendar_status::calendar_statuses(
+                    &one.calendars,
+                    &one.rules.policies,
+                    &one.rules.rounds.schedules,
+                    Time::now(),
+                ),
+            )
+        })
         .collect();
     let json = match (service, &clusters[..]) {
         (ServiceConfig::Single(one), [(_, hours)]) => {

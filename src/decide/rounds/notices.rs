@@ -111,7 +111,7 @@ fn notification_subject(event: &JournalEvent) -> Option<String> {
         JournalEvent::RoundHalted { round, why } => format!("Round {round} halts: {why}"),
         JournalEvent::RoundRefused { round, why } => format!("Round {round} is refused: {why}"),
         JournalEvent::NodeDownAgain { round, node } => format!("{node} went down after its work in round {round}"),
-        JournalEvent::RoundOver { round, done, nodes } => {
+        JournalEvent::RoundOver { round, done, nodes, .. } => {
             format!("Round {round} is over: {done} of {} done", format_count(*nodes, "node"))
         }
         _ => return None,

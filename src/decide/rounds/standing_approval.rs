@@ -128,10 +128,9 @@ fn describe_uncovered(
         |kind: ChangeKind| standing.covers_change(kind) && (kind == ChangeKind::Packages || !round.has_begun());
     let changes =
         needed.changes.iter().filter(|kind| !is_covered(**kind)).map(|kind| match standing.covers_change(*kind) {
-            true => format!("a change of the kind {} after the first node has begun", kind.name()),
-            false => format!("changes of the kind {}", kind.name()),
+            true => format!("{} changes after the first node has begun", kind.name()),
+            false => format!("{} changes", kind.name()),
         });
-    let downtime =
-        needed.downtime.difference(&standing.downtime).map(|kind| format!("downtime of the kind {}", kind.name()));
+    let downtime = needed.downtime.difference(&standing.downtime).map(|kind| format!("downtime by {}", kind.name()));
     changes.chain(downtime).chain(plan.needs_person.difference(&settled.needs_person).cloned()).collect()
 }

@@ -386,7 +386,13 @@ pub enum JournalEvent {
     #[serde(rename = "node-down-again")]
     NodeDownAgain { round: String, node: NodeName },
     #[serde(rename = "round-over")]
-    RoundOver { round: String, done: usize, nodes: usize },
+    RoundOver {
+        round: String,
+        done: usize,
+        nodes: usize,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        nothing_to_do: bool,
+    },
     #[serde(rename = "handed-to-helper")]
     HandedToHelper { node: NodeName },
     #[serde(rename = "in-place-update")]

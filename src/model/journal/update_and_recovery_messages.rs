@@ -42,7 +42,10 @@ impl JournalEvent {
             Self::NodeDownAgain { round, node } => {
                 write!(f, "{node} went down after its work in rolling update {round}.")
             }
-            Self::RoundOver { round, done, nodes } => {
+            Self::RoundOver { round, nothing_to_do: true, .. } => {
+                write!(f, "Rolling update {round} is over: there was nothing to do.")
+            }
+            Self::RoundOver { round, done, nodes, .. } => {
                 write!(f, "Rolling update {round} is over: {done} of {} done.", format_count(*nodes, "node"))
             }
             Self::HandedToHelper { node } => write!(f, "The work on {node} can begin."),

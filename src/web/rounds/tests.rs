@@ -80,7 +80,7 @@ fn offered_round(nodes: u32, guests_per_node: u32) -> Round {
     };
     let hash = plan.approval_hash(&round.file);
     round.plan.offer_plan_for_approval(plan);
-    let news = "the standing approval does not cover downtime of the kind shutdown".to_owned();
+    let news = "the standing approval does not cover downtime by shutdown".to_owned();
     round.wait = Some(Wait::RoundApproval { round: "january".into(), hash, news, second: false });
     round.date = Some(RoundDate { begins: night_after(0), begin_by: night_after(1), is_reached: false });
     round
@@ -168,7 +168,7 @@ async fn the_approval_names_the_date_and_the_guests_with_the_worst_first() {
             &format!("from {} to about", format_time_of_day(night_after(0))),
             "1 guest is off for about",
             ", 3 restart.",
-            "The standing approval does not cover downtime of the kind shutdown.",
+            "The standing approval does not cover downtime by shutdown.",
             "Approve the rolling update",
             "&lt;render&gt; is shut down on",
             "3 containers restart twice",
