@@ -1579,6 +1579,7 @@ components:
             round: {type: [string, "null"], description: The ID of its rolling update}
         missed_dates: {type: integer}
         mistakes: {type: array, items: {type: string}}
+        notes: {type: array, items: {type: string}, description: What else keeps it from running by itself}
         schedule: {$ref: "#/components/schemas/ScheduleKeys"}
     RoundFile:
       description: The keys of round.example.yaml; `pitlane files` writes its whole schema

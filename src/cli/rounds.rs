@@ -5,6 +5,7 @@ use std::time::{Duration, Instant};
 
 use clap::Subcommand;
 use clap_complete::ArgValueCandidates;
+use pitlane_config::update_schedules::{is_schedule_file, parse_schedule_file};
 use pitlane_model::api::views::ServiceStatus;
 use pitlane_model::ids::PlanHash;
 use pitlane_model::json::ToJson;
@@ -146,15 +147,27 @@ pub(crate) async fn run_round_command(
 ) -> CliResult {
     let request = match command.clone() {
         RoundCommand::Plan { file } => {
-            let start = format!("Start it: pitlane round start {}\n", quote_for_shell(&file.to_string_lossy()));
-            let file = read_round_file(&make_client, &file).await?;
+            let path = quote_for_shell(&file.to_string_lossy());
+            let (file, is_schedule) = read_round_or_schedule_file(&make_client, &file).await?;
+            let start = match is_schedule {
+                true => {
+                    format!("This is what the schedule would do today. Save it: pitlane round schedule add {path}\n")
+                }
+                false => format!("Start it: pitlane round start {path}\n"),
+            };
             let view: RoundView =
                 make_client()?.with_deadline(PLANNING_TIMEOUT.0).post_json("/api/v1/round-plan", &file, "plan").await?;
             printer.print_prose(&view, || view.to_string() + if view.is_refused() { "" } else { &start });
             return Ok(if view.is_refused() { CliExit::Refused } else { CliExit::Done });
         }
         RoundCommand::Start { file, yes, at, wait, timeout } => {
-            let (file, client) = (read_round_file(&make_client, &file).await?, make_client()?);
+            let path = quote_for_shell(&file.to_string_lossy());
+            let (file, is_schedule) = read_round_or_schedule_file(&make_client, &file).await?;
+            if is_schedule {
+                let text = format!("this file describes a schedule; save it: pitlane round schedule add {path}");
+                return Err(CliError::new(CliExit::Usage, text));
+            }
+            let client = make_client()?;
             let at = match at {
                 Some(at) => Some(at.resolve_with_service_clock(&client).await?),
                 None => None,
@@ -177,7 +190,9 @@ pub(crate) async fn run_round_command(
         RoundCommand::Stop { round, reason } => RoundRequest::Stop { round, reason },
         RoundCommand::Skip { round, node, reason } => RoundRequest::Skip { round, node: node.as_str().into(), reason },
         RoundCommand::Schedules => return update_schedules::show_schedules(&make_client()?, printer).await,
-        RoundCommand::Schedule(command) => update_schedules::build_schedule_request(&make_client, command).await?,
+        RoundCommand::Schedule(command) => {
+            return update_schedules::run_schedule_command(&make_client, command, printer).await;
+        }
         RoundCommand::Again { round, node } => RoundRequest::Again { round, node: node.as_str().into() },
     };
     request_and_await_reply(&make_client()?, &RequestKind::Round(request), None, printer).await?;
@@ -320,15 +335,20 @@ fn parse_round_date(text: &str) -> Result<TimeArg, String> {
     TimeArg::parse_typed(text, TimeDirection::Future).map_err(|why| why.to_string())
 }
 
-async fn read_round_file(
+/// Reads a round file. For a schedule's file, returns what each of its rounds does, and true.
+async fn read_round_or_schedule_file(
     make_client: &impl Fn() -> Result<ServiceClient, CliError>,
     file: &Path,
-) -> Result<RoundFile, CliError> {
+) -> Result<(RoundFile, bool), CliError> {
     let (name, text) = (input::display_name(file), input::read_text(file)?);
-    let round = pitlane_config::rounds::parse_round_file(&name, &text)
-        .map_err(|mistakes| CliError::new(CliExit::Usage, mistakes.to_string()))?;
+    let is_schedule = is_schedule_file(&text);
+    let round = match is_schedule {
+        true => parse_schedule_file(&name, &text, None).map(|schedule| schedule.file),
+        false => pitlane_config::rounds::parse_round_file(&name, &text),
+    };
+    let round = round.map_err(|mistakes| CliError::new(CliExit::Usage, mistakes.to_string()))?;
     super::precedents::refuse_unusable_precedent(make_client, &name, &text, &round).await?;
-    Ok(round)
+    Ok((round, is_schedule))
 }
 
 fn round_api_path(round: &str) -> Result<String, CliError> {

@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::Subcommand;
+use pitlane_model::request::RequestKind;
 use pitlane_model::rounds::RoundRequest;
 use pitlane_model::rounds::schedule::{ScheduleLedger, ScheduleView, validate_schedule_name};
 use pitlane_model::rules::Rules;
@@ -10,6 +11,7 @@ use pitlane_model::time::Time;
 
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
+use super::request::request_and_await_reply;
 use super::{Printer, input};
 
 const SCHEDULES_PATH: &str = "/api/v1/schedules";
@@ -28,7 +30,29 @@ pub enum UpdateScheduleCommand {
     },
 }
 
-pub(crate) async fn build_schedule_request(
+pub(crate) async fn run_schedule_command(
+    make_client: &impl Fn() -> Result<ServiceClient, CliError>,
+    command: UpdateScheduleCommand,
+    printer: Printer,
+) -> CliResult {
+    let (request, client) = (build_schedule_request(make_client, command).await?, make_client()?);
+    let replaced = match &request {
+        RoundRequest::SaveSchedule { schedule } => {
+            // If the service does not answer, the request itself reports that.
+            let all: Vec<ScheduleView> = client.get_json(SCHEDULES_PATH).await.unwrap_or_default();
+            all.into_iter().find(|view| view.name == schedule.name())
+        }
+        _ => None,
+    };
+    request_and_await_reply(&client, &RequestKind::Round(request), None, printer).await?;
+    if let Some(ScheduleView { name, schedule, .. }) = replaced {
+        let (did, approval) = (schedule.describe_schedule(), schedule.describe_approval());
+        printer.print_summary(&format!("It replaced the earlier schedule {name}: {did}; {approval}.\n"));
+    }
+    Ok(CliExit::Done)
+}
+
+async fn build_schedule_request(
     make_client: &impl Fn() -> Result<ServiceClient, CliError>,
     command: UpdateScheduleCommand,
 ) -> Result<RoundRequest, CliError> {

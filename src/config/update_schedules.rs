@@ -41,6 +41,13 @@ pub fn parse_schedule_file(
     mistakes.into_result(schedule)
 }
 
+/// Whether the YAML text is meant as a schedule, with or without mistakes, and not as a single rolling update.
+pub fn is_schedule_file(text: &str) -> bool {
+    let document = parse_document::<UpdateSchedule>(text, &mut Mistakes::for_file(""));
+    let keys = ["every", "reboot_due", "plan_ahead", "standing_approval"];
+    document.is_some_and(|document| keys.iter().any(|key| document.json.get(key).is_some()))
+}
+
 pub(crate) fn report_update_section_mistakes(
     file: &mut SectionChecker,
     calendars: &[Calendar],

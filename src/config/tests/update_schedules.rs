@@ -1,9 +1,11 @@
 //! Tests the section `updates`, and the file of one schedule.
 
+use pitlane_model::customers::{CustomerRules, EffectRule, NoAnswerRule};
 use pitlane_model::rounds::{RebootMode, RoundWork};
+use pitlane_model::rules::{AutomationMode, Rules};
 
 use super::{assert_each_edit_causes_one_mistake, load_config_and_format_mistakes, load_config_with_files};
-use crate::update_schedules::parse_schedule_file;
+use crate::update_schedules::{is_schedule_file, parse_schedule_file};
 
 const CONFIG: &str = r#"policies: .
 state: state
@@ -75,6 +77,8 @@ fn each_mistake_is_reported_once_with_its_line_and_an_example() {
         ("name: monthly", "at_once: 1", "name is missing"),
         ("soak: 5m", "work: script", "which script?"),
         ("soak: 5m", "work: skript\n      script: bios", "did you mean script?"),
+        ("soak: 5m", "work: script\n      script: bios", "write changes: [packages, kernel, script]"),
+        ("14d, when", "14d, standing_approval: {changes: [packages]}, when", "reboot; write changes: [reboot]"),
         ("soak: 5m", "round: december", "round is not known"),
         ("{changes: [packages, kernel]}", "true", "write for example {changes: [packages, kernel], downtime"),
         ("changes: [packages, kernel]", "", "changes is missing; write for example [packages, kernel]"),
@@ -91,6 +95,30 @@ fn all_mistakes_are_reported_at_once() {
     let lines: Vec<&str> = said.lines().filter_map(|line| line.split(':').nth(1)).collect();
     assert_eq!(lines, ["14", "15", "16", "18", "20"], "{said}");
     assert_eq!(said.matches("set hand.work_key").count(), 2, "{said}");
+}
+
+#[test]
+fn the_mode_and_awaited_answers_are_noted() {
+    let config = with_files(CONFIG, load_config_with_files).unwrap_or_else(|mistakes| panic!("{mistakes}"));
+    let mut rules = Rules::clone(&config.rules);
+    let text = "name: m\nevery: tue\nwhen: nights\nstanding_approval: {changes: [kernel], downtime: [restart]}\n";
+    let schedule = parse_schedule_file("s.yaml", text, None).expect("it is right");
+    let notes = |rules: &Rules| schedule.notes_with_remedies(rules).join("\n");
+    rules.mode = AutomationMode::Observe;
+    assert!(notes(&rules).contains("nothing will run") && !notes(&rules).contains("go_on"));
+    let mut customers = CustomerRules::default();
+    rules.customers = Some(customers.clone());
+    assert!(notes(&rules).contains("silence: go_on in customers.effects.restart"));
+    customers.effects.restart = Some(EffectRule { announce: Vec::new(), silence: NoAnswerRule::GoOn });
+    rules.customers = Some(customers);
+    assert!(!notes(&rules).contains("go_on"));
+}
+
+#[test]
+fn a_schedule_is_told_from_a_single_rolling_update() {
+    assert!(is_schedule_file("name: weekly\nevery: Sunday\nwhen: nights\n"));
+    assert!(is_schedule_file("name: weekly\nreboot_due: 14d\nsoke: 5m\n"));
+    assert!(!is_schedule_file("round: may\nwork: upgrade\nwhen: nights\n"));
 }
 
 #[test]

@@ -37,6 +37,7 @@ pub(crate) fn apply_round_request<'a>(
             add_round(RoundStart { file, by: operator.clone(), yes: *yes, date, schedule: None }, rounds, view)?;
         }
         RoundRequest::Reschedule { round, at } => {
+            rounds.schedules.ensure_before_next_date(round, *at, view)?;
             let turn = rounds.find_by_name(round)?;
             let own_case = turn.round.current_case(&view.state.cases);
             dates::reschedule_round(turn, *at, operator, own_case)?;

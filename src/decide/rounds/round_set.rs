@@ -37,12 +37,26 @@ impl<'a> RoundSet<'a> {
     /// # Errors
     /// There is none; the message names those that there are.
     pub(crate) fn find_by_name(&mut self, name: &str) -> Result<&mut RoundContext<'a>, String> {
-        let names: Vec<String> = self.all_mut().map(|turn| turn.round_name()).collect();
-        self.all_mut().find(|turn| turn.round.has_name_or_key(name)).ok_or_else(|| match names.len() {
-            0 => "no rolling update is running; pitlane round start FILE begins one".to_owned(),
-            1 => format!("rolling update {name} is not running; {} is", names[0]),
-            _ => format!("rolling update {name} is not running; {} are", format_list(&names)),
-        })
+        let explanation = self.explain_missing_round(name);
+        self.all_mut().find(|turn| turn.round.has_name_or_key(name)).ok_or(explanation)
+    }
+
+    fn explain_missing_round(&self, name: &str) -> String {
+        let describe = |turn: &RoundContext| {
+            let state = if turn.round.is_upcoming() { "waits for its date" } else { "is running" };
+            format!("{} {state}", turn.round_name())
+        };
+        let others: Vec<String> = self.running.iter().chain(&self.upcoming).map(describe).collect();
+        let listed = if others.is_empty() { String::new() } else { format!(" ({})", format_list(&others)) };
+        match self.schedules.find_schedule_of_round_name(name) {
+            Some(schedule) => format!(
+                "schedule {schedule} has no unfinished rolling update {name}{listed}; to skip a later date, close that \
+                 day in the schedule's calendar, or stop its rolling update once it is planned; pitlane round \
+                 schedules shows when that is"
+            ),
+            None if others.is_empty() => "no rolling update is running; pitlane round start FILE begins one".to_owned(),
+            None => format!("there is no unfinished rolling update {name}; {}", format_list(&others)),
+        }
     }
 
     /// Lets the running round open its next case or hold back its open one, and prepares the upcoming rounds. Call it

@@ -159,7 +159,10 @@ fn explain_missing_date(view: &ScheduleView) -> &'static str {
 }
 
 fn render_schedule_mistakes(view: &ScheduleView) -> Markup {
-    html! { @for text in &view.mistakes { p { (StatusMark::Stop.render_inline(&words::to_sentence(text, 600))) } } }
+    html! {
+        @for text in &view.mistakes { p { (StatusMark::Stop.render_inline(&words::to_sentence(text, 600))) } }
+        @for text in &view.notes { p { (words::to_sentence(text, 600)) } }
+    }
 }
 
 fn render_next_date(base_path: &str, date: &ComingDate, now: Time) -> Markup {

@@ -1,8 +1,11 @@
-//! Applies operators' requests to save and to remove a schedule.
+//! Applies operators' requests to save and to remove a schedule, and judges those about its rounds.
 
 use pitlane_model::ids::Person;
+use pitlane_model::record::Record as _;
+use pitlane_model::rounds::Round;
 use pitlane_model::rounds::schedule::{SCHEDULES_MAX, SavedSchedule, ScheduleEvent, UpdateSchedule};
 use pitlane_model::text::words::format_list;
+use pitlane_model::time::{Time, format_timestamp};
 
 use super::ScheduleTracker;
 use crate::view::DecisionView;
@@ -52,6 +55,40 @@ impl ScheduleTracker {
         }
         self.events.push((name.to_owned(), ScheduleEvent::Removed { by: operator.clone() }));
         Ok(())
+    }
+
+    /// The schedule whose rounds have names like this one. The longest name wins, since names may contain dashes.
+    pub(crate) fn find_schedule_of_round_name(&self, round: &str) -> Option<&str> {
+        let is_named_after =
+            |name: &&str| round.strip_prefix(*name).is_some_and(|rest| rest.is_empty() || rest.starts_with('-'));
+        self.ledger.histories.keys().map(String::as_str).filter(is_named_after).max_by_key(|name| name.len())
+    }
+
+    /// # Errors
+    /// The round belongs to a schedule whose next date is not after `begins`.
+    pub(crate) fn ensure_before_next_date(&self, name: &str, begins: Time, view: &DecisionView) -> Result<(), String> {
+        let mut rounds = view.state.round.iter().chain(&view.state.upcoming_rounds);
+        let Some(round) = rounds.find(|round| round.has_name_or_key(name)) else { return Ok(()) };
+        match self.find_date_after_round(round, view) {
+            Some(next) if begins >= next => Err(format!(
+                "the schedule's next date is {}; name an earlier time, or skip this date with pitlane round stop {} \
+                 --reason WHY",
+                format_timestamp(next),
+                round.file.round
+            )),
+            _ => Ok(()),
+        }
+    }
+
+    /// When the date begins that follows the round's own in its schedule. Closed and skipped dates do not count.
+    fn find_date_after_round(&self, round: &Round, view: &DecisionView) -> Option<Time> {
+        let name = round.schedule.as_ref()?.name.as_str();
+        let schedule = self.ledger.schedules_in_use(&view.rules.rounds).find(|schedule| schedule.name() == name)?;
+        let calendar = view.rules.rounds.calendar_for(&schedule.file).ok().flatten()?;
+        let (history, key) = (self.ledger.histories.get(name)?, round.key());
+        let own_day = history.dates.iter().find(|record| record.round.as_ref() == Some(&key))?.date.day;
+        let next = schedule.coming_dates(calendar, Some(history), view.now).find(|date| date.day > own_day)?;
+        Some(next.begins)
     }
 }
 

@@ -6,7 +6,7 @@ use jiff::civil::{Weekday, date};
 
 use super::UpdateSchedule;
 use crate::calendar::Calendar;
-use crate::rounds::{RebootMode, RoundFile, RoundRules, RoundWork};
+use crate::rounds::{ChangeKind, RebootMode, RoundFile, RoundRules, RoundWork};
 use crate::rules::Rules;
 use crate::text::words::format_list;
 use crate::time::{Period, format_in_days};
@@ -118,7 +118,29 @@ impl UpdateSchedule {
         ];
         let broken = rules.into_iter().filter(|(is_broken, ..)| *is_broken);
         mistakes.extend(broken.map(|(_, key, remedy)| (key, remedy.to_owned())));
+        mistakes.extend(self.find_work_beyond_approval().map(|remedy| ("standing_approval", remedy)));
         mistakes
+    }
+
+    /// Finds a standing approval that lacks a kind of change which every plan of this schedule has.
+    fn find_work_beyond_approval(&self) -> Option<String> {
+        let approval = self.standing_approval.as_ref().filter(|approval| !approval.changes.is_empty())?;
+        let file = &self.file;
+        let runs_script = file.work == RoundWork::Script && file.script.is_some();
+        let always_reboots = file.work == RoundWork::Reboot || file.reboot_mode() == RebootMode::Always;
+        let certain = [runs_script.then_some(ChangeKind::Script), always_reboots.then_some(ChangeKind::Reboot)];
+        let missing: Vec<ChangeKind> =
+            certain.into_iter().flatten().filter(|kind| !approval.covers_change(*kind)).collect();
+        if missing.is_empty() {
+            return None;
+        }
+        let kept = approval.changes.iter().filter(|_| file.work != RoundWork::Reboot);
+        let correct: Vec<&str> = kept.chain(&missing).map(|kind| kind.name()).collect();
+        Some(format!(
+            "it can never approve a plan, because it does not cover this schedule's {}; write changes: [{}]",
+            format_list(missing.iter().map(|kind| kind.name())),
+            correct.join(", ")
+        ))
     }
 
     /// Judges an ordinary week of the calendar. Single closed days are reported when their time comes.

@@ -7,6 +7,7 @@ mod events;
 mod keys;
 mod ledger;
 mod mistakes;
+mod notes;
 #[cfg(test)]
 mod tests;
 mod view;

@@ -35,6 +35,9 @@ pub struct ScheduleView {
     pub missed_dates: u64,
     /// What keeps it from running as it is written, each with a remedy.
     pub mistakes: Vec<String>,
+    /// What else keeps it from running by itself, each with a remedy.
+    #[serde(default)]
+    pub notes: Vec<String>,
     /// Its keys, in the form in which it can be saved again.
     pub schedule: UpdateSchedule,
 }
@@ -107,7 +110,11 @@ fn build_view(
     }
     let dates = calendar.map(|calendar| {
         let coming = schedule.coming_dates(calendar, history, now).take(DATES_SHOWN);
-        coming.map(|date| describe_coming_date(schedule, calendar, date, history, rounds)).collect()
+        let mut dates: Vec<ComingDate> =
+            coming.map(|date| describe_coming_date(schedule, calendar, date, history, rounds)).collect();
+        // A date that a person has moved can lie before that of an earlier day.
+        dates.sort_by_key(|date| date.begins.at);
+        dates
     });
     let last = history.and_then(|history| history.dates.iter().rfind(|record| has_result(record, now)));
     ScheduleView {
@@ -121,6 +128,7 @@ fn build_view(
         last: last.map(describe_last_date),
         missed_dates: history.map_or(0, |history| history.missed),
         mistakes,
+        notes: if is_hidden { Vec::new() } else { schedule.notes_with_remedies(rules) },
         schedule: schedule.clone(),
     }
 }
@@ -216,6 +224,7 @@ impl fmt::Display for ScheduleView {
             let round = round.as_ref().map(|round| format!(" (pitlane round report {round})")).unwrap_or_default();
             writeln!(f, "  Last: {day}, {}{round}.", join_into_one_line(text))?;
         }
+        self.notes.iter().try_for_each(|text| writeln!(f, "  Note: {}.", join_into_one_line(text)))?;
         self.mistakes.iter().try_for_each(|text| writeln!(f, "  Problem: {}.", join_into_one_line(text)))
     }
 }
