@@ -569,6 +569,7 @@ components:
         out: {type: boolean, description: "Its case has taken it out of service, also if a person is needed"}
         case: {type: [integer, "null"]}
         phase: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Phase"}], description: The phase of its case}
+        updated_in_place: {type: boolean, description: "The node is updated in place, so it has its guests even in the phase handed-over"}
         load:
           type: [object, "null"]
           properties:
@@ -866,6 +867,7 @@ components:
         id: {type: integer}
         node: {type: string}
         phase: {$ref: "#/components/schemas/Phase"}
+        updated_in_place: {type: boolean, description: "The node is updated in place, so it has its guests even in the phase handed-over"}
         since: {$ref: "#/components/schemas/Time"}
         age: {$ref: "#/components/schemas/Span"}
         opened_at: {$ref: "#/components/schemas/Time"}
@@ -1071,7 +1073,7 @@ components:
         vendor: {type: array, items: {$ref: "#/components/schemas/Line"}}
         phases:
           type: array
-          items: {type: object, properties: {phase: {$ref: "#/components/schemas/Phase"}, since: {$ref: "#/components/schemas/Time"}, took: {$ref: "#/components/schemas/Span"}}}
+          items: {type: object, properties: {phase: {$ref: "#/components/schemas/Phase"}, updated_in_place: {type: boolean}, since: {$ref: "#/components/schemas/Time"}, took: {$ref: "#/components/schemas/Span"}}}
         timeline: {type: array, items: {$ref: "#/components/schemas/Line"}}
         cut: {type: integer}
     Line: {type: object, properties: {at: {$ref: "#/components/schemas/Time"}, text: {type: string}}}

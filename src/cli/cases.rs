@@ -45,7 +45,7 @@ pub(crate) fn format_log_line(line: &JournalLine) -> String {
 fn format_case_state(view: &CaseView) -> String {
     let (case, now) = (&view.case, view.now);
     let age = text::format_age(now, case.phase.since());
-    let mut out = format!("Case {} of {}: {}, {age}\n", case.id, case.node, case.phase.name().label());
+    let mut out = format!("Case {} of {}: {}, {age}\n", case.id, case.node, case.phase_label());
     out.extend(case.wait.iter().map(next_steps::format_wait));
     if let Some(hold) = case.conversation.hold().filter(|hold| case.is_open() && case.wait.as_ref() != Some(hold)) {
         out.push_str(&format!("Also waits: {hold}.\n"));

@@ -69,11 +69,11 @@ pub(crate) fn case_completion_candidates() -> Vec<CompletionCandidate> {
     let status: Option<ServiceStatus> = try_fetch_from_service("/api/v1/status");
     let cases = status.map(|status| status.cases).unwrap_or_default();
     let numbers = cases.iter().map(|case: &CaseListEntry| {
-        completion_candidate(case.id, Some(format!("{}, {}", case.node, case.phase.label())))
+        completion_candidate(case.id, Some(format!("{}, {}", case.node, case.phase_label())))
     });
     let nodes = cases
         .iter()
-        .map(|case| completion_candidate(&case.node, Some(format!("case {}, {}", case.id, case.phase.label()))));
+        .map(|case| completion_candidate(&case.node, Some(format!("case {}, {}", case.id, case.phase_label()))));
     numbers.chain(nodes).collect()
 }
 

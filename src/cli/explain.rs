@@ -55,7 +55,7 @@ fn render_decision(recorded: &RecordedTurn, decision: &TurnDecision, verdicts: &
     }
     for case in &decision.cases {
         let wait = case.wait.as_ref().map_or_else(String::new, |wait| format!(", waits: {wait}"));
-        out.push_str(&format!("Case {} of {}: {}{wait}\n", case.id, case.node, case.phase.name().label()));
+        out.push_str(&format!("Case {} of {}: {}{wait}\n", case.id, case.node, case.phase_label()));
     }
     if !decision.notes.is_empty() {
         out.push_str("Journal:\n");

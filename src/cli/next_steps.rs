@@ -4,6 +4,7 @@ use pitlane_model::api::views::CaseView;
 use pitlane_model::case::{Case, Handover, Phase};
 use pitlane_model::node_state::OperatorNeed;
 use pitlane_model::owed::GuestLocation;
+use pitlane_model::rounds::warn_of_guests_on_node;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::capitalize_first;
 use pitlane_model::wait::Wait;
@@ -80,6 +81,9 @@ pub(crate) fn format_clearance(view: &CaseView) -> String {
              A guest that was skipped stays down until {node} is back.\n",
             node = view.case.node
         ),
+        Err(_) if view.case.is_updated_in_place() && view.case.is_working_on_node() => {
+            format!("{}.\n", warn_of_guests_on_node(&view.case.node))
+        }
         Err(why) if view.case.is_holding_node() => format!("Do not power it off: {why}.\n"),
         Err(_) => String::new(),
     }

@@ -33,10 +33,10 @@ fn format_node_table(nodes: &[NodeSummary]) -> String {
             Some(load) => load.guests.to_string(),
             None => "unknown".to_owned(),
         };
-        let case = node
-            .case
-            .zip(node.phase)
-            .map_or_else(|| "-".to_owned(), |(case, phase)| format!("{case} {}", phase.label()));
+        let case = node.case.zip(node.phase).map_or_else(
+            || "-".to_owned(),
+            |(case, phase)| format!("{case} {}", phase.label_for_work(node.updated_in_place)),
+        );
         let actor = match node.situation.actor {
             NextActor::Nobody => "-".to_owned(),
             actor => actor.to_string(),

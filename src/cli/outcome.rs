@@ -5,10 +5,12 @@ use std::time::{Duration, Instant};
 
 use pitlane_model::api::views::{CaseView, SAFE_FOR, ServiceStatus};
 use pitlane_model::case::Phase;
+use pitlane_model::customers::CustomerLedger;
 use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::json::FromJson;
 use pitlane_model::node_state::NodeFailure;
 use pitlane_model::request::RequestKind;
+use pitlane_model::rounds::RoundView;
 use pitlane_model::text::words::format_guest_ids;
 use pitlane_model::time::is_within_last;
 use pitlane_model::wait::Wait;
@@ -29,6 +31,7 @@ pub(crate) async fn print_outcome(client: &ServiceClient, kind: &RequestKind, ca
         (RequestKind::Vendor { entry, .. }, Some(case)) if !entry.to_string().is_empty() => {
             describe_case_now(client, case).await.map(|state| format!("Noted: {entry}.\n{state}"))
         }
+        (RequestKind::Proceed { case, .. }, None) => describe_round_of_number(client, *case).await,
         (_, Some(case)) => describe_case_now(client, case).await,
         (_, None) => describe_service_now(client, matches!(kind, RequestKind::Pause { .. })).await,
     };
@@ -41,6 +44,21 @@ pub(crate) async fn print_outcome(client: &ServiceClient, kind: &RequestKind, ca
 pub(crate) async fn describe_case_now(client: &ServiceClient, case: CaseId) -> Result<String, CliError> {
     let view: CaseView = fetch_when_settled(client, &format!("/api/v1/cases/{case}?limit=1"), is_case_settled).await?;
     Ok(next_steps::describe_case_and_next_steps(&view))
+}
+
+/// Says how the round stands that is announced under this number, or that has a case with it.
+async fn describe_round_of_number(client: &ServiceClient, number: CaseId) -> Result<String, CliError> {
+    let all: Vec<RoundView> = client.get_json("/api/v1/rounds").await?;
+    for view in all.iter().filter(|view| view.end.is_none()) {
+        let name = &view.file.round;
+        // A round that is not announced has no ledger.
+        let ledger: Result<CustomerLedger, CliError> =
+            client.get_json(&format!("/api/v1/rounds/{name}/customers")).await;
+        if ledger.is_ok_and(|ledger| ledger.case == number) || view.nodes.iter().any(|node| node.case == Some(number)) {
+            return Ok(format!("{view}Follow it: pitlane round show {name}\n"));
+        }
+    }
+    Ok("Follow it: pitlane round show\n".to_owned())
 }
 
 /// Whether the case is past the states that last only until the service's next poll, which follows at once.

@@ -64,7 +64,7 @@ impl ProgressDisplay {
             }
             // No guest is being moved, so a bar would mean nothing.
             None => {
-                bar.set_prefix(case.phase.name().label());
+                bar.set_prefix(case.phase_label());
                 bar.set_style(bar_style(PLAIN_TEMPLATE));
             }
         }

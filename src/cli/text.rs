@@ -6,10 +6,12 @@ use pitlane_model::api::rights::TokenRights;
 use pitlane_model::api::views::{
     ActiveConfig, CaseListEntry, ClusterSummary, OwedView, ServiceStatus, UnreadableDeliveries, VerdictWithPlan,
 };
+use pitlane_model::case::PhaseName;
 use pitlane_model::ids::GuestId;
 use pitlane_model::local_time::format_local_time;
 use pitlane_model::plan::Plan;
 use pitlane_model::recovery::explain_red_count;
+use pitlane_model::rounds::warn_of_guests_on_node;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::capitalize_first;
 use pitlane_model::time::{Period, Time, age_at, time_after};
@@ -299,7 +301,7 @@ pub(crate) fn format_case_list(cases: &[CaseListEntry]) -> String {
     let header = ["case", "node", "phase", "since", "what"];
     let row = |line: &CaseListEntry| {
         let age = format!("{} ago", round_down_for_lists(line.age));
-        [line.id.to_string(), line.node.to_string(), line.phase.label(), age, summarize_case(line)]
+        [line.id.to_string(), line.node.to_string(), line.phase_label(), age, summarize_case(line)]
     };
     let cells: Vec<[String; 5]> = cases.iter().map(row).collect();
     let width_of = |column: usize| cells.iter().map(|row| row[column].len()).fold(header[column].len(), usize::max);
@@ -309,7 +311,9 @@ pub(crate) fn format_case_list(cases: &[CaseListEntry]) -> String {
     for [case, node, phase, since, what] in cells {
         rows.add_row([case, node, phase, since, shorten_between_words(&what, room)]);
     }
-    render_table(rows)
+    // The warning has a line of its own, because the last column is cut to the terminal's width.
+    let installing = cases.iter().filter(|line| line.updated_in_place && line.phase == PhaseName::HandedOver);
+    installing.fold(render_table(rows), |text, line| format!("{text}{}.\n", warn_of_guests_on_node(&line.node)))
 }
 
 /// Drops the seconds from a minute on, and the minutes from a day on.

@@ -292,10 +292,7 @@ fn apply_request_to_case(
                 context.case.phase = context.giving_back_phase(why, None);
                 Ok(())
             }
-            _ => Err(format!(
-                "case {id} is {}; only a node that is out can be retired",
-                context.case.phase.name().label()
-            )),
+            _ => Err(format!("case {id} is {}; only a node that is out can be retired", context.case.phase_label())),
         },
         RequestKind::Accept { part, reason, .. } if part.eq_ignore_ascii_case("led") => {
             let giving_back = matches!(context.case.phase, Phase::GivingBack { .. });

@@ -20,7 +20,7 @@ use super::turn::CaseContext;
 pub(super) fn approve_plan(context: &mut CaseContext, new_approval: PlanApproval) -> Result<(), String> {
     let id = context.case.id;
     let Phase::Preparing { approval, shown, .. } = &context.case.phase else {
-        return Err(format!("case {id} is {}; there is nothing to approve", context.case.phase.name().label()));
+        return Err(format!("case {id} is {}; there is nothing to approve", context.case.phase_label()));
     };
     let Some(shown) = shown else {
         return Err(format!("case {id} has no plan to approve yet; pitlane show {id} says why"));

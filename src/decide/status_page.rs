@@ -18,6 +18,9 @@ use crate::view::DecisionView;
 pub(crate) const UPDATE_INTERVAL: Duration = Duration::from_secs(30 * 60);
 /// Added to a new estimate, so that it is not corrected again a minute later.
 const ESTIMATE_MARGIN: Duration = Duration::from_secs(10 * 60);
+/// A rolling update's delay is published ahead of its announced end once the forecast is this much later. Smaller
+/// delays are often made up, and each new estimate costs every waiting customer a letter.
+const FORESEEN_DELAY_MIN: Duration = Duration::from_secs(60 * 60);
 
 /// The state of work in this turn, as far as it is public.
 pub(crate) struct PublicProgress {
@@ -123,6 +126,16 @@ pub(crate) fn next_maintenance_update(
         _ if stage.is_under_way() && view.now >= last.ends => {
             let (eta, ends) = estimate_new_end(maintenance, progress.expected_end, view);
             MaintenanceUpdate { change: MaintenanceChange::Late, eta, ends, ..same }
+        }
+        // A rolling update that loses a window knows a day ahead that it will be late. An unknown end promises nothing.
+        _ if stage.is_under_way() && last.rolling && last.eta != EtaStatus::Unknown => {
+            let end = progress.expected_end.filter(|end| *end > time_after(last.ends, FORESEEN_DELAY_MIN))?;
+            MaintenanceUpdate {
+                change: MaintenanceChange::Late,
+                eta: EtaStatus::Late,
+                ends: time_after(end, ESTIMATE_MARGIN),
+                ..same
+            }
         }
         _ => return None,
     })

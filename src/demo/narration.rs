@@ -91,10 +91,8 @@ impl DemoNarrator {
             world.guests.len()
         );
         match case {
-            Some(case) => self.print_event(
-                "cluster",
-                &format!("{text} It continues with case {}, {}.", case.id, case.phase.name().label()),
-            ),
+            Some(case) => self
+                .print_event("cluster", &format!("{text} It continues with case {}, {}.", case.id, case.phase_label())),
             None => self.print_event("cluster", &text),
         }
     }

@@ -13,6 +13,7 @@ use pitlane_model::request::{OperatorRequest, RequestKind, RequestReply};
 use pitlane_model::rounds::RoundRequest;
 use pitlane_model::time::{Period, Time, age_at, format_in_days, time_after};
 use pitlane_model::typed_time::read_duration;
+use pitlane_model::wait::Wait;
 use pitlane_ports::{StorePort, random_hex};
 
 use super::environment::DemoEnvironment;
@@ -28,6 +29,8 @@ const SKIP_TURNS_MAX: u64 = 40;
 /// A skip of this length takes fewer turns, because each one finds everything outdated and reads it again.
 const LONG_SKIP_SECS: u64 = 3 * 24 * 3_600;
 const LONG_SKIP_TURNS: u64 = 10;
+/// A node's update advances by one step in each turn, so longer steps would keep the node out for the whole skip.
+const STEP_SECS_MAX_WHILE_UPDATING: u64 = 90;
 /// The shipped policies confirm a fault after ten minutes.
 const CONFIRMED_WITHIN_SECS: u64 = 15 * 60;
 const REPLY_TURNS_MAX: usize = 20;
@@ -175,6 +178,13 @@ impl DemoEnvironment {
         let total_secs = age_at(end, start).as_secs();
         let turns = if total_secs < LONG_SKIP_SECS { SKIP_TURNS_MAX } else { LONG_SKIP_TURNS };
         let step_secs = total_secs.div_ceil(turns).max(10);
+        let node_in_the_way = || self.node_being_updated().filter(|_| step_secs > STEP_SECS_MAX_WHILE_UPDATING);
+        if let Some((node, name)) = node_in_the_way() {
+            return Err(not_possible(format!(
+                "rolling update {name} is working on {node}, which would stand still during a long skip; wait for it, \
+                 or skip an hour at most: pitlane demo skip 10m"
+            )));
+        }
         // A schedule can create a rolling update on the way, so its date is looked up before each step.
         let due_round = loop {
             let round = self.next_round_date().filter(|(begins, _)| *begins <= end);
@@ -185,9 +195,15 @@ impl DemoEnvironment {
             if left_secs <= step_secs {
                 break round;
             }
+            if let Some((node, name)) = node_in_the_way() {
+                let text = format!(
+                    "{} It stopped because rolling update {name} is working on {node}.",
+                    self.describe_skip_since(start)
+                );
+                return Ok(describe_outcome(text, &format!("/rounds/{name}"), &[&format!("round show {name}")]));
+            }
         };
-        let skipped = format_in_days(Period::rounded_up_to_minutes(age_at(self.now(), start)));
-        let text = format!("The demo's clock has moved forward by {skipped}.");
+        let text = self.describe_skip_since(start);
         Ok(match (due_round, maintenance) {
             (Some((_, name)), _) => {
                 let text = format!("{text} It stopped where rolling update {name} is due.");
@@ -199,6 +215,21 @@ impl DemoEnvironment {
             }
             (None, None) => describe_outcome(text, "/", &["status"]),
         })
+    }
+
+    fn describe_skip_since(&self, start: Time) -> String {
+        let skipped = format_in_days(Period::rounded_up_to_minutes(age_at(self.now(), start)));
+        format!("The demo's clock has moved forward by {skipped}.")
+    }
+
+    /// The node that a rolling update is working on, and the update's name. A node that waits for a person does not
+    /// count, because it stands still anyway.
+    fn node_being_updated(&self) -> Option<(NodeName, String)> {
+        let turn = self.last_turn();
+        let round = turn.state.round.as_ref()?;
+        let case = round.current_case(&turn.state.cases)?;
+        let is_stuck = case.needs_a_person() || case.wait == Some(Wait::Technician);
+        (case.is_working_on_node() && !is_stuck).then(|| (case.node.clone(), round.name().to_owned()))
     }
 }
 

@@ -142,6 +142,8 @@ fn broken_parts_are_repaired_and_a_rolling_update_starts() {
     }
     demo.run_command("demo rolling-update");
     demo.skip_until("the first node is drained", || demo.try_command("cases").1.contains("draining"));
+    let refusal = demo.try_command("demo skip 1d").1;
+    assert!(refusal.contains("would stand still during a long skip"), "{refusal}");
 }
 
 #[tokio::test]

@@ -23,6 +23,7 @@ use super::case::PhaseName;
 use super::ids::{CaseId, NodeName};
 use super::journal::{JournalEntry, JournalEvent};
 use super::recovery::GuestOutcome;
+use super::rounds::InPlaceUpdateEvent;
 use super::time::{Period, Time, age_at, time_after};
 use super::wait::Wait;
 
@@ -121,6 +122,9 @@ pub struct GuestCounts {
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct PhaseSpan {
     pub phase: PhaseName,
+    /// Whether the node was being updated in place, with its guests on it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub updated_in_place: bool,
     pub since: Time,
     pub took: Period,
 }
@@ -370,5 +374,20 @@ fn phase_spans(entries: &[JournalEntry], end: Time) -> Vec<PhaseSpan> {
     begun.dedup_by_key(|(phase, _)| *phase);
     let ends = begun.iter().skip(1).map(|(_, at)| *at).chain([end]).collect::<Vec<_>>();
     let spans = begun.into_iter().zip(ends);
-    spans.map(|((phase, since), until)| PhaseSpan { phase, since, took: period_between(since, until) }).collect()
+    let span = |((phase, since), until)| PhaseSpan {
+        phase,
+        updated_in_place: was_updated_in_place_at(entries, since),
+        since,
+        took: period_between(since, until),
+    };
+    spans.map(span).collect()
+}
+
+fn was_updated_in_place_at(entries: &[JournalEntry], at: Time) -> bool {
+    let latest = entries.iter().rev().filter(|entry| entry.at <= at).find_map(|entry| match &entry.what {
+        JournalEvent::InPlaceUpdate { step, .. } => Some(*step != InPlaceUpdateEvent::BecomesDrain),
+        JournalEvent::HandedOver { .. } => Some(false),
+        _ => None,
+    });
+    latest.unwrap_or(false)
 }

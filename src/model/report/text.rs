@@ -27,7 +27,13 @@ impl fmt::Display for CaseReport {
         self.write_notes(f)?;
         writeln!(f, "## How long each phase took\n")?;
         for span in &self.phases {
-            writeln!(f, "- {}: {}, from {}", span.phase.label(), span.took, format_timestamp(span.since))?;
+            writeln!(
+                f,
+                "- {}: {}, from {}",
+                span.phase.label_for_work(span.updated_in_place),
+                span.took,
+                format_timestamp(span.since)
+            )?;
         }
         writeln!(f)?;
         self.write_timeline(f)

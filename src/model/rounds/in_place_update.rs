@@ -62,7 +62,24 @@ impl InPlaceUpdateEvent {
     }
 }
 
+impl PhaseName {
+    /// The name for people. "Handed over" means that the node is empty, which is untrue of an update in place.
+    pub fn label_for_work(self, is_updated_in_place: bool) -> String {
+        if self == Self::HandedOver && is_updated_in_place { "updating".to_owned() } else { self.label() }
+    }
+}
+
+/// The warning that goes with an update in place once it has begun.
+pub fn warn_of_guests_on_node(node: &NodeName) -> String {
+    format!("{node} was not drained: its guests are still on it, so do not switch it off")
+}
+
 impl Case {
+    /// The name of the case's phase for people.
+    pub fn phase_label(&self) -> String {
+        self.phase.name().label_for_work(self.is_updated_in_place())
+    }
+
     /// Whether the case updates its node without a drain. Such a node never leaves service.
     pub fn is_updated_in_place(&self) -> bool {
         self.work.as_ref().is_some_and(|work| work.in_place.is_some())
@@ -109,6 +126,13 @@ impl RoundNodePlan {
 mod tests {
     use super::*;
     use crate::rounds::{RoundFile, RoundWork};
+
+    #[test]
+    fn a_node_that_keeps_its_guests_is_not_called_handed_over() {
+        assert_eq!(PhaseName::HandedOver.label_for_work(true), "updating");
+        assert_eq!(PhaseName::HandedOver.label_for_work(false), "handed over");
+        assert_eq!(PhaseName::Proving.label_for_work(true), "verifying");
+    }
 
     #[test]
     fn an_approval_in_place_does_not_cover_a_drain() {

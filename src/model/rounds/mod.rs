@@ -33,7 +33,7 @@ pub use date::{PlanningPass, RoundDate, RoundPreparation};
 pub use event::RoundEvent;
 pub use file::{AllNodes, FirstNodes, NodeSelection, RebootMode, RoundFile, RoundWork, StopOn, validate_round_name};
 pub use forecast::NodeSlot;
-pub use in_place_update::{InPlaceUpdate, InPlaceUpdateEvent};
+pub use in_place_update::{InPlaceUpdate, InPlaceUpdateEvent, warn_of_guests_on_node};
 pub use order::CephRank;
 pub use plan::{DowntimeKind, PlannedDowntime, RoundNodePlan, RoundPlan};
 pub use plan_state::{ApprovedRoundPlan, PlanOffer, RoundPlanState};

@@ -21,6 +21,10 @@ impl RoundBlocker {
         if let Some(case) = current_case.filter(|case| is_case_stuck(case)) {
             let (what, remedy) =
                 case.wait.as_ref().map(|wait| (wait.to_string(), wait.remedy_for_case(case.id))).unzip();
+            let what = what.map(|what| match case.is_updated_in_place() && case.is_working_on_node() {
+                true => format!("{what}; {}", super::warn_of_guests_on_node(&case.node)),
+                false => what,
+            });
             return Self { what, remedy, needs_a_person: true };
         }
         let Some(wait) = &round.wait else {

@@ -8,6 +8,8 @@ use maud::{Markup, html};
 use pitlane_model::rates::RoundedSeconds;
 use pitlane_model::time::{Period, Time, age_at};
 
+const DAY_AND_TIME: &str = "%-d %b %H:%M";
+
 static ZONE: LazyLock<TimeZone> = LazyLock::new(TimeZone::system);
 
 /// Formats the local time zone, such as `Europe/Berlin (UTC+01:00)`.
@@ -27,7 +29,7 @@ pub(crate) fn render_time(now: Time, at: Time) -> Markup {
 
 fn format_time(now: Time, at: Time) -> String {
     let (here, today) = (at.to_zoned(ZONE.clone()), now.to_zoned(ZONE.clone()).date());
-    let pattern = if here.date() == today { "%H:%M" } else { "%-d %b %H:%M" };
+    let pattern = if here.date() == today { "%H:%M" } else { DAY_AND_TIME };
     here.strftime(pattern).to_string()
 }
 
@@ -84,9 +86,22 @@ pub(crate) fn format_period(period: Period) -> String {
 /// Reformats the timestamps and durations inside a text: `2026-12-18T14:05:31Z` becomes `14:05`, and `5m21s` becomes `5
 /// min 21 s`.
 pub(crate) fn humanize_times(now: Time, text: &str) -> String {
+    reformat_times(text, |at| format_time(now, at))
+}
+
+/// Like [`humanize_times`], for a log entry. In an entry of another day, a bare `22:00` would be read as a time of that
+/// day, so every time has its date.
+pub(crate) fn humanize_times_in_log(now: Time, written_at: Time, text: &str) -> String {
+    match written_at.to_zoned(ZONE.clone()).date() == now.to_zoned(ZONE.clone()).date() {
+        true => humanize_times(now, text),
+        false => reformat_times(text, |at| at.to_zoned(ZONE.clone()).strftime(DAY_AND_TIME).to_string()),
+    }
+}
+
+fn reformat_times(text: &str, format_instant: impl Fn(Time) -> String) -> String {
     let said = |word: &str| {
         if let Ok(at) = word.parse::<Time>() {
-            return Some(format_time(now, at));
+            return Some(format_instant(at));
         }
         let span = word.starts_with(|c: char| c.is_ascii_digit()) && word.ends_with(['s', 'm', 'h', 'd']);
         let period = word.parse::<Period>().ok().filter(|_| span)?;
@@ -148,6 +163,15 @@ mod tests {
             [60, 24 * 60, 26 * 60 + 10, 71 * 60].map(|mins| format_period(Period::mins(mins)).replace('\u{a0}', " "));
         assert_eq!(periods, ["60 min", "24 h", "26 h 10 min", "2 days 23 h"]);
         assert_eq!(format_percent(1, 3), "33.3%");
+    }
+
+    #[test]
+    fn an_older_log_entry_names_the_day_of_a_time_that_is_today() {
+        let [written_at, now] =
+            ["2027-01-05T12:00:00Z", "2027-01-12T12:00:00Z"].map(|at| at.parse::<Time>().expect(at));
+        let text = "gets the date 2027-01-12T12:00:00Z";
+        assert!(humanize_times_in_log(now, written_at, text).contains(" Jan "));
+        assert_eq!(humanize_times_in_log(now, now, text), format!("gets the date {}", format_time_of_day(now)));
     }
 
     #[test]

@@ -79,6 +79,7 @@ pub(crate) fn phase_label(phase: PhaseName) -> &'static str {
 /// The name of a phase for this case. In a round, the helper does the work instead of a technician.
 pub(crate) fn case_phase_label(case: &Case, phase: PhaseName) -> &'static str {
     match case.worker() {
+        _ if phase == PhaseName::HandedOver && case.is_updated_in_place() => "Updating",
         Worker::Helper(_) if phase == PhaseName::HandedOver && case.owed.work_order.is_none() => "Updating",
         Worker::Helper(_) | Worker::Technician => phase_label(phase),
     }

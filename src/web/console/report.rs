@@ -130,7 +130,7 @@ fn render_case_report(base_path: &str, report: &CaseReport, now: Time) -> Markup
                     br; small { (CaseSummary::DURATIONS_LEGEND) } } }
             @if !report.promises.is_empty() { section.card { h2 { "Promised and kept" } (render_promised_durations_table(&report.promises, now)) } }
             @if !report.vendor.is_empty() { section.card { h2 { "The vendor's response time" } ul.list {
-                @for line in &report.vendor { li { p { (formatting::humanize_times(now, &line.text)) " " small { (formatting::render_time(now, line.at)) } } } }
+                @for line in &report.vendor { li { p { (formatting::humanize_times_in_log(now, line.at, &line.text)) " " small { (formatting::render_time(now, line.at)) } } } }
             } } }
             @let prevented: Vec<_> = report.waits.iter().filter_map(|wait| Some((wait, wait.would_have.as_ref()?))).collect();
             @if !prevented.is_empty() { section.card { h2 { "What did not go wrong" } ul.list {

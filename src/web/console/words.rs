@@ -126,7 +126,7 @@ pub(crate) fn format_journal_entry(line: &JournalLine, now: Time) -> String {
             | CalledOffHalfway { .. }
             | CalledOffProving { .. }
     );
-    if persons { line.text.clone() } else { formatting::humanize_times(now, &line.text) }
+    if persons { line.text.clone() } else { formatting::humanize_times_in_log(now, line.at, &line.text) }
 }
 
 /// What an operator can do about a wait; empty if it resolves by itself.

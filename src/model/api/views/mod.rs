@@ -293,6 +293,9 @@ pub struct CaseListEntry {
     pub id: CaseId,
     pub node: NodeName,
     pub phase: PhaseName,
+    /// Whether the case updates its node in place. Its guests are then on the node in every phase.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub updated_in_place: bool,
     pub since: Time,
     /// How long the case has been in its phase, by the service's clock.
     pub age: Period,
@@ -318,6 +321,7 @@ impl CaseListEntry {
             id: case.id,
             node: case.node.clone(),
             phase: case.phase.name(),
+            updated_in_place: case.is_updated_in_place(),
             since: case.phase.since(),
             age: Period::secs(age_at(now, case.phase.since()).as_secs()),
             opened_at: case.opened_at,
@@ -325,6 +329,10 @@ impl CaseListEntry {
             took: case.took,
             time_box: None,
         }
+    }
+
+    pub fn phase_label(&self) -> String {
+        self.phase.label_for_work(self.updated_in_place)
     }
 
     /// Adds the maintenance's time limit, as computed by the last turn.

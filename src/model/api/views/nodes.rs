@@ -37,6 +37,9 @@ pub struct NodeSummary {
     /// The phase of the node's open case.
     #[serde(default)]
     pub phase: Option<PhaseName>,
+    /// Whether the case updates its node in place. Its guests are then on the node in every phase.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub updated_in_place: bool,
     /// The node's guest count and memory use. `None` if the cluster does not report its capacity.
     pub load: Option<NodeLoad>,
     /// How many of the node's OSDs are up. `None` if it has none or Ceph cannot be read.
@@ -184,6 +187,7 @@ impl TurnSnapshot {
                 out: case.is_some_and(|case| case.is_holding_node() && case.in_place.is_none()),
                 case: case.map(|case| case.id),
                 phase: case.map(|case| case.phase.name()),
+                updated_in_place: case.is_some_and(Case::is_updated_in_place),
                 load: node_load(cluster, name),
                 osds: self.count_osds(name),
                 last_fault: find_last_fault(&parts, name),

@@ -46,7 +46,7 @@ impl RoundFacts<'_> {
         html! { section.card {
             @if self.view.end.is_none() && self.has_right(AccessRight::Operate) { (self.render_controls()) }
             details.fold { summary { "What happened" } ol.list data-live="story" { @for line in story.iter().rev().take(JOURNAL_ENTRIES_SHOWN) {
-                li { small { (formatting::render_time(self.now, line.at)) } p { (formatting::humanize_times(self.now, &line.text)) } }
+                li { small { (formatting::render_time(self.now, line.at)) } p { (formatting::humanize_times_in_log(self.now, line.at, &line.text)) } }
             } } }
             p.rule { "Report: " a href={ (report) "?as=markdown" } { "as Markdown" } ", " a href={ (report) "?as=json" } { "as JSON" } }
             @if let Some(hash) = &self.view.to_approve { p.rule { small {
