@@ -31,7 +31,8 @@ pub fn assert_linked_and_explained(notice: &Notice) {
     if asks_for_approval && (parts[0] == "round" || parts[1].starts_with("approve-")) {
         labels.extend(["Date", "Effect"]);
     }
-    if parts[0] == "round" && notice.title.contains(" is over: ") && !notice.title.contains(": 0 of ") {
+    let updated_no_node = [": 0 of ", "nothing to do"].iter().any(|words| notice.title.contains(words));
+    if parts[0] == "round" && notice.title.contains(" is over: ") && !updated_no_node {
         labels.extend(["Duration", "Guests"]);
     }
     for label in labels {
