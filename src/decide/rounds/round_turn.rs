@@ -101,7 +101,8 @@ impl<'a> RoundContext<'a> {
         round.end_with(RoundEnd { at: self.view.now, how: ending });
         (round.preparation.pass, round.wait) = (None, None);
         let (name, done, nodes) = (round.name().to_owned(), round.completion_times().len(), round.nodes.len());
-        let nothing_to_do = ending == RoundEnding::Finished && round.has_nothing_to_do();
+        let was_idle = round.nodes.iter().all(|entry| entry.plan.as_ref().is_some_and(|plan| plan.idle));
+        let nothing_to_do = ending == RoundEnding::Finished && was_idle && !round.has_begun();
         let refusals = round.latest_plan().map(|plan| plan.refusals.join(". Also: "));
         self.record_event(match ending {
             RoundEnding::Refused => JournalEvent::RoundRefused { round: name, why: refusals.unwrap_or_default() },
