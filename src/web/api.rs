@@ -225,8 +225,9 @@ pub(crate) async fn get_case(
     Path(id): Path<u64>,
     Query(page): Query<PageQuery>,
 ) -> JsonResult<CaseView> {
+    let case = load_case(&web_state, CaseId(id)).await?;
     let journal = web_state.archive.read_journal(Some(CaseId(id)), page.after, page.capped_limit()).await?;
-    let mut case_view = build_case_view(&web_state, CaseId(id), journal).await?;
+    let mut case_view = build_case_view(&web_state, case, journal);
     case_view.objections = crate::customers::objections::load_objections(&web_state, &caller, CaseId(id)).await;
     case_view.sheet_link = crate::conversation::api::sheet_link_for_caller(&web_state, &caller, &case_view.case);
     if crate::conversation::has_job_sheet(&case_view.case) {
@@ -245,8 +246,9 @@ async fn load_checklist(web_state: &WebState, id: CaseId) -> Result<Vec<Checklis
 
 /// Loads one case with its whole journal.
 pub(crate) async fn load_case_view(web_state: &WebState, id: CaseId) -> Result<CaseView, HttpRefusal> {
+    let case = load_case(web_state, id).await?;
     let journal = load_case_journal(web_state, id).await?;
-    build_case_view(web_state, id, journal).await
+    Ok(build_case_view(web_state, case, journal))
 }
 
 pub(crate) async fn load_case_journal(
@@ -266,13 +268,14 @@ pub(crate) async fn load_case_journal(
     Ok(journal)
 }
 
-async fn build_case_view(
-    web_state: &WebState,
-    id: CaseId,
-    journal: Vec<(u64, JournalEntry)>,
-) -> Result<CaseView, HttpRefusal> {
-    let case = web_state.archive.find_case(id).await?.ok_or_else(|| HttpRefusal::Missing(format!("case {id}")))?;
-    let now = web_state.clock.now();
+/// Call it before reading the case's journal. A turn may commit in between, and a client that stops at a phase must have
+/// been given every entry that led to it.
+async fn load_case(web_state: &WebState, id: CaseId) -> Result<Case, HttpRefusal> {
+    web_state.archive.find_case(id).await?.ok_or_else(|| HttpRefusal::Missing(format!("case {id}")))
+}
+
+fn build_case_view(web_state: &WebState, case: Case, journal: Vec<(u64, JournalEntry)>) -> CaseView {
+    let (id, now) = (case.id, web_state.clock.now());
     let journal: Vec<JournalLine> = journal.into_iter().map(JournalLine::from).collect();
     let here = journal.iter().filter(|line| line.at >= case.phase.since());
     let moves = match case.phase {
@@ -282,7 +285,7 @@ async fn build_case_view(
     // Clone the snapshot, so that its guard is released at once. If the guard were held while a turn publishes a new
     // snapshot, a second `borrow()` would deadlock.
     let (snapshot, latest) = (web_state.last_turn.borrow().clone(), web_state.clock.latest_possible_now());
-    Ok(CaseView {
+    CaseView {
         now,
         situation: snapshot.case_situation(&case),
         objections: Vec::new(),
@@ -297,7 +300,7 @@ async fn build_case_view(
         checklist: Vec::new(),
         story: journal,
         case,
-    })
+    }
 }
 
 /// Returns when the node was found safe to power off, or why it is not safe. For a closed case it is never safe,
