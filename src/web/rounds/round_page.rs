@@ -83,7 +83,8 @@ pub(super) async fn show_round_page(
                 (facts.render_actions_card())
             }
         }
-        @if let Some(schedule) = &round.schedule { (schedule_pages::render_schedule_card(&web_state, &caller, Some(&schedule.name)).await?) }
+        // Whoever opens a halted update has a node to look after, often on a phone.
+        @if let Some(schedule) = round.schedule.as_ref().filter(|_| !facts.view.halted) { (schedule_pages::render_schedule_card(&web_state, &caller, Some(&schedule.name)).await?) }
     };
     let shape =
         runs.then(|| format!("round {} {} {}", banner.shape, facts.describe_offered_actions(), paused.is_some()));
