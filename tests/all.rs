@@ -1,6 +1,6 @@
 //! All integration tests, in one binary so that it is linked only once.
 //!
-//! `cargo test --test all stories::` runs one kind. `tests/run` runs them all, and installs what they need.
+//! `cargo test --test all stories::` runs one kind. `tests/run --list` shows the tier of each.
 
 mod child_test;
 mod contracts;

@@ -83,6 +83,6 @@ async fn run_browser_step(step: &str, site: &TestSite) {
         .args([step, &site.url])
         .output()
         .await
-        .expect("tests/run installs it");
+        .expect("tests/run real installs it");
     assert!(done.status.success(), "{step}: {}", String::from_utf8_lossy(&done.stderr));
 }

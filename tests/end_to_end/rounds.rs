@@ -268,6 +268,6 @@ async fn run_as_operator(site: &TestSite, command: &str) -> String {
 }
 
 async fn run_checked(command: &mut Command) {
-    let output = command.kill_on_drop(true).output().await.expect("tests/run installs it");
+    let output = command.kill_on_drop(true).output().await.expect("tests/run real installs it");
     assert!(output.status.success(), "{command:?}: {}", String::from_utf8_lossy(&output.stderr));
 }

@@ -7,7 +7,7 @@ use std::net::TcpListener;
 use std::path::{Path, PathBuf};
 use std::process::{Output, Stdio};
 use std::sync::atomic::{AtomicU16, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, LazyLock, Mutex};
 use std::time::{Duration, Instant};
 
 use pitlane::model::ids::GuestId;
@@ -304,7 +304,12 @@ fn wrapped_pitlane_command(before: &[String], dir: &Path) -> Command {
 /// a kill and restart and can be given to Alertmanager in advance.
 pub fn free_port() -> u16 {
     static NEXT_OFFSET: AtomicU16 = AtomicU16::new(0);
-    let first = 10_000 + u16::try_from(std::process::id() % 9_000).expect("below nine thousand");
+    // Test programs run side by side. Each claims a block of ports by listening on the first one.
+    static BLOCK: LazyLock<TcpListener> = LazyLock::new(|| {
+        let claim = (10_000..20_000).step_by(1_000).find_map(|port: u16| TcpListener::bind(("127.0.0.1", port)).ok());
+        claim.expect("one of ten blocks is free")
+    });
+    let first = BLOCK.local_addr().expect("it is bound").port() + 1;
     let mut ports = std::iter::repeat_with(|| first + NEXT_OFFSET.fetch_add(1, Ordering::Relaxed)).take(900);
     ports.find(|port| TcpListener::bind(("127.0.0.1", *port)).is_ok()).expect("one of 900 ports is free")
 }

@@ -9,7 +9,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio_rustls::TlsAcceptor;
 
 use super::run_pitlane;
-use crate::contracts::tls_certificates::{certificate_fingerprint, generate_certificate, tls_acceptor};
+use crate::contracts::real::tls_certificates::{certificate_fingerprint, generate_certificate, tls_acceptor};
 
 /// A TLS server with a replaceable certificate. It records every line that clients send inside TLS.
 #[derive(Clone)]

@@ -14,7 +14,7 @@ def archive(suite, kept, included):
         new = kept / (suite + ".new.tar")
         # With mounts of its own: killed, it leaves none in the chroot.
         subprocess.run(["unshare", "--mount", "mmdebstrap", "--quiet", "--mode=root", "--variant=apt", "--include=" + included, suite,
-                        str(new)], check=True, timeout=900)
+                        str(new)], check=True)
         new.rename(path)
     return path
 

@@ -1,8 +1,10 @@
 """What the labs share: recorded processes, free ports, waiting with a deadline.
 
 A lab is a directory. Every process it starts is written down there with its pid *and* its start time, and only a process that
-matches both is ever signalled: pids are used again, and the machine belongs to others too. Nothing listens outside 127.0.0.0/8.
+matches both, or descends from one, is ever signalled: pids are used again, and the machine belongs to others too.
+Nothing listens outside 127.0.0.0/8.
 """
+import contextlib
 import hashlib
 import json
 import os
@@ -34,6 +36,22 @@ def start_time(pid):
         return None if fields[0] == "Z" else fields[19]
     except OSError:
         return None
+
+
+def descendants(pids):
+    """The start time of each process below these, by its pid."""
+    children = {}
+    for path in pathlib.Path("/proc").glob("[0-9]*"):
+        with contextlib.suppress(OSError):
+            fields = (path / "stat").read_bytes().rsplit(b")", 1)[1].decode().split()
+            children.setdefault(int(fields[1]), {})[int(path.name)] = fields[19]
+    found = {}
+    parents = list(pids)
+    while parents:
+        below = children.pop(parents.pop(), {})
+        found.update(below)
+        parents.extend(below)
+    return found
 
 
 def need(packages, *tools):
@@ -159,7 +177,13 @@ class Lab:
     def down(self, first=signal.SIGKILL, keep=False):
         if not self.mark.exists():
             return
+        # An sshd's connections and their commands have sessions of their own, and would outlive it.
+        below = descendants(process["pid"] for name, process in self.pids().items() if self.alive(name))
         self.end(self.pids(), first)
+        for pid, start in below.items():
+            if start_time(pid) == start:
+                with contextlib.suppress(ProcessLookupError):
+                    os.kill(pid, signal.SIGKILL)
         (self.dir / "pids.json").unlink(missing_ok=True)
         if not keep:
             shutil.rmtree(self.dir)

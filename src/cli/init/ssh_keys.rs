@@ -54,8 +54,9 @@ async fn run_ssh_keygen(options: &[&str], private_key: &Path) -> Result<String, 
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
+/// Tests that need the real ssh-keygen.
 #[cfg(test)]
-mod tests {
+mod real {
     use super::*;
 
     #[tokio::test]

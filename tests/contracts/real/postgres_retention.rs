@@ -10,7 +10,7 @@ use pitlane::model::state::TurnDecision;
 use pitlane::model::time::Time;
 use pitlane::ports::{Clock as _, StorePort as _};
 
-use crate::contracts::postgres_store::{FixedStoreClock, decision_with_remarks, fixed_clock};
+use super::postgres_store::{FixedStoreClock, decision_with_remarks, fixed_clock};
 use crate::postgres::{LONG_LEASE, open_store_as_leader, shared_database, unique_cluster_name};
 
 #[tokio::test]

@@ -151,7 +151,7 @@ async fn errors_explain_a_missing_client_certificate_or_a_plain_http_port() {
     let certificate = ClientCertificate { chain: ours.pem, key: ours.key };
     assert_eq!(try_get(&url, trust.clone(), Some(certificate)).await, Ok(()));
 
-    let plain = super::webhook_server::serve_on_loopback(axum::Router::new()).await;
+    let plain = crate::contracts::webhook_server::serve_on_loopback(axum::Router::new()).await;
     let result = try_get(&format!("https://{plain}/"), trust, None).await.expect_err("it speaks HTTP");
     assert!(result.contains("does not speak TLS on this port"), "{result}");
 }
