@@ -9,6 +9,7 @@ pub fn current_test_name() -> String {
 
 /// Fails unless the child ran exactly one test, and that test passed. A name that matches no test also ends with exit code 0.
 pub fn assert_child_passed(output: &Output) {
-    let (stdout, stderr) = (String::from_utf8_lossy(&output.stdout), String::from_utf8_lossy(&output.stderr));
+    let stdout = String::from_utf8_lossy(&output.stdout);
+    let stderr = String::from_utf8_lossy(&output.stderr);
     assert!(output.status.success() && stdout.contains("test result: ok. 1 passed;"), "{stdout}{stderr}");
 }

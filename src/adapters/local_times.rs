@@ -125,7 +125,8 @@ mod tests {
 
     #[tokio::test]
     async fn a_notification_shows_local_times_and_keeps_its_id() {
-        let (channel, id) = (receiver_in_berlin(), "vendor/late/2027-01-12T21:00:00Z");
+        let channel = receiver_in_berlin();
+        let id = "vendor/late/2027-01-12T21:00:00Z";
         let notice = Notice {
             id: NoticeId(id.to_owned()),
             at: jiff::Timestamp::UNIX_EPOCH,
@@ -145,7 +146,9 @@ mod tests {
 
     #[tokio::test]
     async fn every_text_of_a_work_order_shows_local_times() {
-        let (tickets, key, case) = (receiver_in_berlin(), StepId("1/step".to_owned()), CaseId(1));
+        let tickets = receiver_in_berlin();
+        let key = StepId("1/step".to_owned());
+        let case = CaseId(1);
         let order = WorkOrder { node: "pve1".into(), title: "Fan".into(), body: STORED.into(), checklist: Vec::new() };
         tickets.open_work_order(&key, case, &order).await.expect("opened");
         tickets.add_comment(&key, case, STORED).await.expect("commented");

@@ -208,7 +208,8 @@ impl SmtpClient {
         reply_to: &str,
         calendar: &str,
     ) -> Result<(), SmtpError> {
-        let (id, recipient) = (self.message_id(mail.key), [parse_mailbox(recipient)?]);
+        let id = self.message_id(mail.key);
+        let recipient = [parse_mailbox(recipient)?];
         let kind = ContentType::parse("text/calendar; charset=utf-8").map_err(message_build_error)?;
         let file = Attachment::new("maintenance.ics".to_owned()).body(calendar.to_owned(), kind);
         let parts = MultiPart::mixed().singlepart(SinglePart::plain(sanitize_multiline(mail.body))).singlepart(file);

@@ -43,7 +43,8 @@ pub(crate) fn format_log_line(line: &JournalLine) -> String {
 }
 
 fn format_case_state(view: &CaseView) -> String {
-    let (case, now) = (&view.case, view.now);
+    let case = &view.case;
+    let now = view.now;
     let age = text::format_age(now, case.phase.since());
     let mut out = format!("Case {} of {}: {}, {age}\n", case.id, case.node, case.phase_label());
     out.extend(case.wait.iter().map(next_steps::format_wait));

@@ -35,11 +35,10 @@ pub(crate) async fn run_check_command(
     if let (Some(_), [one]) = (&node, verdicts.as_slice()) {
         let situation = situations.iter().find(|situation| situation.node == one.verdict.node);
         printer.print_prose(one, || {
-            let checks = match options.all {
-                true => verdict::format_full_verdict(&one.verdict),
-                false => {
-                    verdict::format_verdict_summary(&one.verdict, if options.standalone { " --standalone" } else { "" })
-                }
+            let checks = if options.all {
+                verdict::format_full_verdict(&one.verdict)
+            } else {
+                verdict::format_verdict_summary(&one.verdict, if options.standalone { " --standalone" } else { "" })
             };
             add_node_state(&one.verdict, checks, situation)
         });

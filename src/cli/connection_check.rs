@@ -75,7 +75,8 @@ fn result_to_json<T: Serialize>(result: Option<&Result<T, PortError>>) -> Option
 }
 
 fn helper_result_to_json((node, result): &HelperTestResult) -> Value {
-    let (version, error) = (result.as_ref().ok(), result.as_ref().err().map(ToString::to_string));
+    let version = result.as_ref().ok();
+    let error = result.as_ref().err().map(ToString::to_string);
     json!({
         "node": node,
         "version": version.map(|version| version.installed),
@@ -89,9 +90,10 @@ fn format_channel_results(channels: &[ChannelTestResult]) -> String {
         Ok(()) => format!("{name}: a test notification was accepted.\n"),
         Err(why) => format!("{name}: {why}.\n"),
     };
-    match channels.is_empty() {
-        true => "There is no channel; add notify.channels to get notifications.\n".to_owned(),
-        false => channels.iter().map(line).collect(),
+    if channels.is_empty() {
+        "There is no channel; add notify.channels to get notifications.\n".to_owned()
+    } else {
+        channels.iter().map(line).collect()
     }
 }
 

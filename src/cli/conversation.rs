@@ -117,7 +117,8 @@ pub(crate) async fn run_conversation_command(
                 .await?;
         }
         ConversationCommand::Say { case, text, report, photo } => {
-            let (client, text) = (client.with_deadline(PHOTO_TIMEOUT), text.clone().unwrap_or_default());
+            let client = client.with_deadline(PHOTO_TIMEOUT);
+            let text = text.clone().unwrap_or_default();
             return send_message(&client, case, text, *report, photo, printer).await;
         }
         ConversationCommand::Photos { case, save } => {
@@ -161,7 +162,8 @@ async fn send_message(
     printer: Printer,
 ) -> CliResult {
     let case = case.resolve_open_case(client).await?;
-    let (mut photos, mut failures) = (Vec::new(), Vec::new());
+    let mut photos = Vec::new();
+    let mut failures = Vec::new();
     for file in files {
         let stored = match std::fs::read(file) {
             Ok(bytes) => client.post_file::<StoredPhoto>(&format!("/api/v1/cases/{case}/photos"), bytes).await,
@@ -196,9 +198,8 @@ async fn list_or_save_photos(
             *name = file.display().to_string();
         }
     }
-    printer.print_result(&json!({"case": case, "photos": photos}), || match photos.is_empty() {
-        true => format!("Case {case} has no photos.\n"),
-        false => photos.join("\n") + "\n",
+    printer.print_result(&json!({"case": case, "photos": photos}), || {
+        if photos.is_empty() { format!("Case {case} has no photos.\n") } else { photos.join("\n") + "\n" }
     });
     Ok(CliExit::Done)
 }

@@ -97,7 +97,8 @@ pub(crate) async fn run_customers_command(
             let mut ledger: CustomerLedger = client.get_json(&of(case).await?).await?;
             ledger.customers.retain(|line| line.to_call);
             printer.print_result(&ledger.customers, || render_customer_table(&ledger.customers));
-            let (n, case) = (format_count(ledger.customers.len(), "customer"), ledger.command_argument());
+            let n = format_count(ledger.customers.len(), "customer");
+            let case = ledger.command_argument();
             printer.print_hint(&format!(
                 "To call: {n}. Write down what they say: pitlane customers answer {case} ID read|later|call"
             ));

@@ -150,9 +150,10 @@ pub(crate) fn render_config_yaml(
     }
     line("");
     line("proxmox:");
-    line(match args.api_ca_file.is_none() && args.fingerprint.is_none() {
-        true => "  endpoints:                  # every node that may be asked",
-        false => "  endpoints:                  # one is enough: the other nodes are found through it",
+    line(if args.api_ca_file.is_none() && args.fingerprint.is_none() {
+        "  endpoints:                  # every node that may be asked"
+    } else {
+        "  endpoints:                  # one is enough: the other nodes are found through it"
     });
     line(&format!("    - {{node: {}, url: {:?}}}", discovered.member, args.endpoint));
     for (node, url) in fallback_members_with_urls(discovered, args, existing) {
@@ -185,9 +186,10 @@ pub(crate) fn render_config_yaml(
     }
     line("");
     line("# Alerts may name a node with these domains. One from another domain drains no node without approval.");
-    line(&match existing.domains.is_empty() {
-        true => "# mapping: {domains: [example.org]}".to_owned(),
-        false => format!("mapping: {{domains: {}}}", json!(existing.domains)),
+    line(&if existing.domains.is_empty() {
+        "# mapping: {domains: [example.org]}".to_owned()
+    } else {
+        format!("mapping: {{domains: {}}}", json!(existing.domains))
     });
     line("");
     let off = if existing.helper { "" } else { "# " };
@@ -228,9 +230,10 @@ pub(crate) fn render_config_yaml(
     line("");
     line("http:");
     line("  listen: 127.0.0.1:9690");
-    line(match existing.tokens {
-        true => "  tokens_file: tokens.yaml    # who may ask what",
-        false => "  # tokens_file: tokens.yaml  # who may ask what; docs/reference/permissions.md#tokens",
+    line(if existing.tokens {
+        "  tokens_file: tokens.yaml    # who may ask what"
+    } else {
+        "  # tokens_file: tokens.yaml  # who may ask what; docs/reference/permissions.md#tokens"
     });
     out
 }
@@ -248,9 +251,8 @@ fn fallback_members_with_urls(
         let others = existing.urls.iter().filter(|(node, _)| *node != discovered.member.as_str());
         return others.map(|(node, url)| (node.as_str().into(), url.clone())).collect();
     }
-    let direct = |address: &String| match address.contains(':') {
-        true => format!("https://[{address}]:8006"),
-        false => format!("https://{address}:8006"),
+    let direct = |address: &String| {
+        if address.contains(':') { format!("https://[{address}]:8006") } else { format!("https://{address}:8006") }
     };
     let first = discovered.nodes.get(&discovered.member).and_then(Option::as_ref).map(direct);
     if first.as_ref() != Some(&args.endpoint) {

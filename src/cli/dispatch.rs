@@ -93,9 +93,8 @@ pub(crate) async fn dispatch_command(
             let client = client()?;
             let report: CaseReport =
                 client.get_json(&format!("/api/v1/cases/{}/report", case.resolve_latest_case(&client).await?)).await?;
-            printer.print_result(&report, || match post_mortem {
-                true => PostMortem(&report).to_string(),
-                false => report.to_string(),
+            printer.print_result(&report, || {
+                if post_mortem { PostMortem(&report).to_string() } else { report.to_string() }
             });
             Ok(CliExit::Done)
         }

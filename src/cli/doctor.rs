@@ -230,7 +230,8 @@ async fn add_external_system_findings(
 /// Describes how the policies in `dir` differ from the shipped ones. A directory that an earlier version of pitlane
 /// wrote lacks later changes to those policies.
 fn describe_differences_from_shipped_policies(dir: &Path) -> Vec<String> {
-    let (mut absent, mut other) = (Vec::new(), Vec::new());
+    let mut absent = Vec::new();
+    let mut other = Vec::new();
     for (path, text) in shipped::POLICIES {
         let name = path.trim_start_matches("policies/");
         match std::fs::read_to_string(dir.join(name)) {

@@ -116,9 +116,10 @@ fn format_node_hardware(view: &NodeHardwareView, now: Time) -> String {
 fn format_part_rows(group: &PartGroup, part: &WatchedPart, now: Time) -> Vec<[String; 5]> {
     let health = if part.ignored && !part.is_bad() { "ignored" } else { describe_part_health(part.health) };
     // `monitor.ignore` needs a disk's serial number, because its device name changes.
-    let name = match part.display_name() == part.name {
-        true => group.describe_part(part),
-        false => format!("{} ({})", group.describe_part(part), part.name),
+    let name = if part.display_name() == part.name {
+        group.describe_part(part)
+    } else {
+        format!("{} ({})", group.describe_part(part), part.name)
     };
     let mut first = Some((name, health.to_owned()));
     let row = |finding: &PartFinding| {
@@ -134,7 +135,8 @@ fn format_gaps(report: &HardwareReport) -> String {
     for (gap, nodes) in report.group_gaps_by_nodes() {
         let place =
             if report.nodes.len() > 1 { format!(" ({})", report.describe_nodes(&nodes)) } else { String::new() };
-        let (what, remedy) = (capitalize_first(&gap.what), capitalize_first(&gap.remedy));
+        let what = capitalize_first(&gap.what);
+        let remedy = capitalize_first(&gap.remedy);
         out.push_str(&format!("  - {what}{place}: {}. {remedy}.\n", gap.why));
     }
     out.push_str(&format!("{}\n", report.senders.describe_cover()));

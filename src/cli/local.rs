@@ -22,7 +22,8 @@ use super::{calendar_status, holiday_files, policy_test, screen};
 
 /// Prints all mistakes, as JSON or as lines that editors can jump to.
 fn report_mistakes(mistakes: &Mistakes, printer: Printer) -> CliResult {
-    let (list, notes) = (mistakes.as_slice(), mistakes.notes());
+    let list = mistakes.as_slice();
+    let notes = mistakes.notes();
     printer.print_result(&json!({"mistakes": list, "notes": notes}), || format!("{mistakes}\n{}", format_notes(notes)));
     Ok(CliExit::Usage)
 }

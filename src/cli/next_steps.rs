@@ -23,7 +23,8 @@ pub(crate) fn describe_case_and_next_steps(view: &CaseView) -> String {
     if matches!(case.phase, Phase::HandedOver { claim: None, .. }) && case.active_helper_work().is_none() {
         out.push_str(&format_clearance(view));
     }
-    let (commands, id) = (format_next_commands(view), case.id);
+    let commands = format_next_commands(view);
+    let id = case.id;
     out + &match case.phase {
         Phase::Closed { .. } => format!("Its report: pitlane report {id}\n"),
         _ if !commands.is_empty() => commands,
@@ -37,7 +38,8 @@ pub(crate) fn format_wait(wait: &Wait) -> String {
 }
 
 fn describe_phase(view: &CaseView) -> String {
-    let (case, node) = (&view.case, &view.case.node);
+    let case = &view.case;
+    let node = &view.case.node;
     let progress = view.progress.filter(|progress| progress.all > 0);
     let moved = progress.map(|moved| format!(" ({} of {} guests moved)", moved.done, moved.all)).unwrap_or_default();
     match &case.phase {
@@ -91,7 +93,9 @@ pub(crate) fn format_clearance(view: &CaseView) -> String {
 
 /// What people can do for the case, a line each. Empty if there is nothing to do.
 pub(crate) fn format_next_commands(view: &CaseView) -> String {
-    let (case, id, node) = (&view.case, view.case.id, &view.case.node);
+    let case = &view.case;
+    let id = view.case.id;
+    let node = &view.case.node;
     let Some(situation) = &view.situation else { return String::new() };
     let mut out = String::new();
     let is_cancelled = matches!(case.phase, Phase::HandedOver { cancelled: Some(_), claim: None, .. });

@@ -60,7 +60,8 @@ pub(crate) async fn fetch_open_case(client: &ServiceClient, node: &NodeName) -> 
 pub(crate) fn format_date_and_letters(view: &CaseView) -> String {
     let mut out = String::new();
     if let Some(date) = view.case.schedule.pending_date() {
-        let (begins, ends) = (format_time_for_people(date.begins), format_time_for_people(date.ends));
+        let begins = format_time_for_people(date.begins);
+        let ends = format_time_for_people(date.ends);
         out.push_str(&format!("Date: {begins} to {ends}.\n"));
     }
     out.extend(view.letters_on_approval.map(|count| format!("{}\n", describe_letters_on_approval(count))));
@@ -94,7 +95,8 @@ pub(crate) fn format_failure(node: &NodeName, failure: &NodeFailure) -> String {
         RecoveryStep::Repair if failure.is_closed_with_guests_down() => format!(": pitlane recovery begin {node}"),
         RecoveryStep::Begin | RecoveryStep::RestoreGuests | RecoveryStep::Repair => ".".to_owned(),
     };
-    let (headline, since) = (failure.headline(node), format_time_for_people(failure.since));
+    let headline = failure.headline(node);
+    let since = format_time_for_people(failure.since);
     format!("{headline}, since {since}.{plan}\n  {}{command}\n", failure.describe_next_step())
 }
 

@@ -80,7 +80,9 @@ async fn print_fleet_owed(
     backend: &dyn LocalBackend,
     printer: Printer,
 ) -> CliResult {
-    let (mut all, mut lines, mut unread) = (Vec::new(), String::new(), Vec::new());
+    let mut all = Vec::new();
+    let mut lines = String::new();
+    let mut unread = Vec::new();
     for (cluster, state) in cluster_stores {
         match read_owed_from_database(&state, backend).await {
             Ok(views) if views.is_empty() => {}

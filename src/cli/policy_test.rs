@@ -292,7 +292,8 @@ fn describe_mismatches(
     let mut wrong = Vec::new();
     let mut same = |what: &str, expected: Option<&str>, found: Option<&str>| {
         if expected.is_some() && expected != found {
-            let (expected, found) = (expected.unwrap_or("none"), found.unwrap_or("none"));
+            let expected = expected.unwrap_or("none");
+            let found = found.unwrap_or("none");
             wrong.push(format!("{what}: expected {expected:?}, found {found:?} ({})", actual.why));
         }
     };

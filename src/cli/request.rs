@@ -102,23 +102,27 @@ async fn submit_request(client: &ServiceClient, kind: &RequestKind) -> Result<Re
         other => return other.map_err(|failed| failed.stop),
     };
     client.try_post_json("/api/v1/requests", kind, &key).await.map_err(
-        |ServiceCallError { stop: error, may_have_arrived }| match first.may_have_arrived || may_have_arrived {
-            true => CliError::new(
-                error.exit,
-                format!("the request may have been stored: {error}. {}", describe_pending_request(kind)),
-            ),
-            false => error,
+        |ServiceCallError { stop: error, may_have_arrived }| {
+            if first.may_have_arrived || may_have_arrived {
+                CliError::new(
+                    error.exit,
+                    format!("the request may have been stored: {error}. {}", describe_pending_request(kind)),
+                )
+            } else {
+                error
+            }
         },
     )
 }
 
 /// Explains what will happen to a stored request that has no reply yet.
 fn describe_pending_request(kind: &RequestKind) -> String {
-    let counts = match kind.has_expiry() {
-        true => format!(
+    let counts = if kind.has_expiry() {
+        format!(
             "It counts if the service takes it up within {REQUEST_VALID_FOR}, also after a restart; later it is refused"
-        ),
-        false => "It counts as soon as the service takes it up, also after a restart".to_owned(),
+        )
+    } else {
+        "It counts as soon as the service takes it up, also after a restart".to_owned()
     };
     format!("{counts}. `pitlane audit export` shows what became of it")
 }
@@ -239,9 +243,12 @@ pub(crate) async fn request_drain(client: &ServiceClient, args: &DrainArgs, prin
             "Mode observe: nothing will be touched, also with --yes; the case only shows what would be done.",
         );
     }
-    let watched = async |case, wait_deadline: &WaitDeadline| match args.standalone {
-        true => follow_case_without_ctrl_c_handler(client, case, WaitGoal::Drained, wait_deadline, printer).await,
-        false => follow_case(client, case, WaitGoal::Drained, wait_deadline, printer).await,
+    let watched = async |case, wait_deadline: &WaitDeadline| {
+        if args.standalone {
+            follow_case_without_ctrl_c_handler(client, case, WaitGoal::Drained, wait_deadline, printer).await
+        } else {
+            follow_case(client, case, WaitGoal::Drained, wait_deadline, printer).await
+        }
     };
     let under_way = status.cases.iter().find(|case| case.node == node && case.phase == PhaseName::Draining);
     if let (Some(wait_deadline), Some(case)) = (&wait_deadline, under_way) {

@@ -149,11 +149,10 @@ pub(crate) async fn run_round_command(
         RoundCommand::Plan { file } => {
             let path = quote_for_shell(&file.to_string_lossy());
             let (file, is_schedule) = read_round_or_schedule_file(&make_client, &file).await?;
-            let start = match is_schedule {
-                true => {
-                    format!("This is what the schedule would do today. Save it: pitlane round schedule add {path}\n")
-                }
-                false => format!("Start it: pitlane round start {path}\n"),
+            let start = if is_schedule {
+                format!("This is what the schedule would do today. Save it: pitlane round schedule add {path}\n")
+            } else {
+                format!("Start it: pitlane round start {path}\n")
             };
             let view: RoundView =
                 make_client()?.with_deadline(PLANNING_TIMEOUT.0).post_json("/api/v1/round-plan", &file, "plan").await?;
@@ -256,8 +255,8 @@ async fn start_round(
     wait_timeout: Option<Period>,
     printer: Printer,
 ) -> CliResult {
-    let (path, until) =
-        (round_api_path(&file.round)?, WaitDeadline::from_timeout(wait_timeout.unwrap_or(PLANNING_TIMEOUT)));
+    let path = round_api_path(&file.round)?;
+    let until = WaitDeadline::from_timeout(wait_timeout.unwrap_or(PLANNING_TIMEOUT));
     let goes_on = format!("the rolling update continues; follow it: pitlane round show {}", file.round);
     request_and_await_reply(
         client,
@@ -274,7 +273,8 @@ async fn start_round(
 }
 
 async fn follow_round(client: &ServiceClient, api_path: &str, wait_for_end: bool, printer: Printer) -> CliResult {
-    let (mut last, mut seen_at) = (None, Instant::now());
+    let mut last = None;
+    let mut seen_at = Instant::now();
     loop {
         tokio::time::sleep(POLL_INTERVAL).await;
         let view: RoundView = match client.get_json(api_path).await {
@@ -340,11 +340,13 @@ async fn read_round_or_schedule_file(
     make_client: &impl Fn() -> Result<ServiceClient, CliError>,
     file: &Path,
 ) -> Result<(RoundFile, bool), CliError> {
-    let (name, text) = (input::display_name(file), input::read_text(file)?);
+    let name = input::display_name(file);
+    let text = input::read_text(file)?;
     let is_schedule = is_schedule_file(&text);
-    let round = match is_schedule {
-        true => parse_schedule_file(&name, &text, None).map(|schedule| schedule.file),
-        false => pitlane_config::rounds::parse_round_file(&name, &text),
+    let round = if is_schedule {
+        parse_schedule_file(&name, &text, None).map(|schedule| schedule.file)
+    } else {
+        pitlane_config::rounds::parse_round_file(&name, &text)
     };
     let round = round.map_err(|mistakes| CliError::new(CliExit::Usage, mistakes.to_string()))?;
     super::precedents::refuse_unusable_precedent(make_client, &name, &text, &round).await?;

@@ -108,7 +108,8 @@ pub(crate) async fn schedule_drain(
     printer: Printer,
 ) -> CliResult {
     let start_time = start_time.resolve_with_service_clock(client).await?;
-    let (node, reason) = (super::parse_node_name(&args.node)?, args.reason.clone());
+    let node = super::parse_node_name(&args.node)?;
+    let reason = args.reason.clone();
     let request = RequestKind::Schedule { node, reason, yes: args.yes, at: start_time, lasts: args.date.lasts };
     let case = request::submit_and_await_acceptance(client, &request, None).await?;
     request::print_acceptance(case, printer);

@@ -53,7 +53,8 @@ fn add_options(text: &str, options: &[TypedOption]) -> String {
     for line in text.split_inclusive('\n') {
         let mut copied_until = 0;
         for (start, _) in line.match_indices(PROGRAM) {
-            let (before, after) = (&line[..start], &line[start + PROGRAM.len()..]);
+            let before = &line[..start];
+            let after = &line[start + PROGRAM.len()..];
             let name = after.split(|c: char| !c.is_ascii_alphanumeric() && c != '-').next().unwrap_or_default();
             if !may_begin_command(before) || !is_command(name) {
                 continue;

@@ -243,7 +243,8 @@ fn format_alert_lines(status: &ServiceStatus) -> String {
 pub(crate) fn format_unreadable_deliveries(deliveries: &UnreadableDeliveries) -> String {
     let mut out = format!("{} kept, the newest first.\n", deliveries.count);
     for one in &deliveries.newest {
-        let (at, size) = (format_time_for_people(one.at), one.size);
+        let at = format_time_for_people(one.at);
+        let size = one.size;
         out.push_str(&format!("\n{at}  {size} bytes: {}\n", one.why));
         for line in one.beginning.lines().take(UNREAD_LINES_MAX) {
             // Strip control characters: untrusted input must not control the terminal.

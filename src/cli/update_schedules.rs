@@ -35,7 +35,8 @@ pub(crate) async fn run_schedule_command(
     command: UpdateScheduleCommand,
     printer: Printer,
 ) -> CliResult {
-    let (request, client) = (build_schedule_request(make_client, command).await?, make_client()?);
+    let request = build_schedule_request(make_client, command).await?;
+    let client = make_client()?;
     let replaced = match &request {
         RoundRequest::SaveSchedule { schedule } => {
             // If the service does not answer, the request itself reports that.
@@ -46,7 +47,8 @@ pub(crate) async fn run_schedule_command(
     };
     request_and_await_reply(&client, &RequestKind::Round(request), None, printer).await?;
     if let Some(ScheduleView { name, schedule, .. }) = replaced {
-        let (did, approval) = (schedule.describe_schedule(), schedule.describe_approval());
+        let did = schedule.describe_schedule();
+        let approval = schedule.describe_approval();
         printer.print_summary(&format!("It replaced the earlier schedule {name}: {did}; {approval}.\n"));
     }
     Ok(CliExit::Done)
@@ -59,7 +61,8 @@ async fn build_schedule_request(
     let usage = |text: String| CliError::new(CliExit::Usage, text);
     match command {
         UpdateScheduleCommand::Add { file } => {
-            let (name, text) = (input::display_name(&file), input::read_text(&file)?);
+            let name = input::display_name(&file);
+            let text = input::read_text(&file)?;
             let schedule = pitlane_config::update_schedules::parse_schedule_file(&name, &text, None);
             let schedule = schedule.map_err(|wrong| usage(wrong.to_string()))?;
             super::precedents::refuse_unusable_precedent(make_client, &name, &text, &schedule.file).await?;
@@ -76,13 +79,14 @@ async fn build_schedule_request(
 
 pub(crate) async fn show_schedules(client: &ServiceClient, printer: Printer) -> CliResult {
     let all: Vec<ScheduleView> = client.get_json(SCHEDULES_PATH).await?;
-    printer.print_result(&all, || match all.is_empty() {
-        true => {
+    printer.print_result(&all, || {
+        if all.is_empty() {
             "There is no schedule. Write one, and save it:\n  pitlane files schedule.example.yaml > monthly.yaml\n  \
                  pitlane round schedule add monthly.yaml\n"
                 .to_owned()
+        } else {
+            all.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n")
         }
-        false => all.iter().map(ToString::to_string).collect::<Vec<_>>().join("\n"),
     });
     Ok(CliExit::Done)
 }

@@ -28,7 +28,8 @@ fn format_webhook_alerts(list: &WebhookAlertList) -> String {
     for alert in &list.alerts {
         let Some(firing) = alert.current_firing() else { continue };
         let doubt = if firing.is_unknown { "; the sender cannot check it at present" } else { "" };
-        let (since, problem) = (format_time_for_people(firing.since), firing.problem.describe_in_one_line());
+        let since = format_time_for_people(firing.since);
+        let problem = firing.problem.describe_in_one_line();
         out.push_str(&format!("{}  since {since}{doubt}\n    {problem}\n", alert.id));
     }
     if list.count > list.alerts.len() {

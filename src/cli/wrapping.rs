@@ -10,9 +10,8 @@ const SHELL_PROGRAMS: [&str; 8] = ["ceph", "pveum", "pvesh", "ssh", "ssh-keygen"
 
 /// Breaks every line that is wider than `width`, unless `is_verbatim` holds for it.
 pub(crate) fn wrap_lines(text: &str, width: usize, is_verbatim: impl Fn(&str) -> bool) -> String {
-    let wrap = |line: &str| match measure_text_width(line) <= width || is_verbatim(line) {
-        true => line.to_owned(),
-        false => wrap_line(line, width),
+    let wrap = |line: &str| {
+        if measure_text_width(line) <= width || is_verbatim(line) { line.to_owned() } else { wrap_line(line, width) }
     };
     text.split('\n').map(wrap).collect::<Vec<_>>().join("\n")
 }
@@ -22,7 +21,8 @@ fn wrap_line(line: &str, width: usize) -> String {
     // Text that follows a column, such as the time of a log entry, continues below itself if that leaves enough room.
     let column = text.rfind("  ").map(|gap| indent.len() + measure_text_width(&text[..gap]) + 2);
     let hanging = column.filter(|column| *column <= width / 3).unwrap_or(indent.len() + HANGING_INDENT);
-    let (mut lines, mut current) = (Vec::new(), indent.to_owned());
+    let mut lines = Vec::new();
+    let mut current = indent.to_owned();
     for piece in split_into_pieces(text, width.saturating_sub(hanging)) {
         if !current.trim().is_empty() && measure_text_width(&current) + measure_text_width(piece.trim_end()) > width {
             lines.push(current.trim_end().to_owned());
@@ -39,7 +39,8 @@ fn wrap_line(line: &str, width: usize) -> String {
 /// never broken, since it could not be pasted.
 fn split_into_pieces(text: &str, room: usize) -> Vec<String> {
     let words: Vec<&str> = text.split_inclusive(' ').collect();
-    let (mut pieces, mut rest) = (Vec::new(), &words[..]);
+    let mut pieces = Vec::new();
+    let mut rest = &words[..];
     while let Some(first) = rest.first() {
         let ends_command = |word: &&str| word.trim_end().ends_with(['.', ',', ';', '`', ')']);
         let word = first.trim_start_matches(['`', '(']).trim_end();
@@ -119,7 +120,8 @@ mod tests {
 
     #[test]
     fn a_shortened_line_keeps_its_date() {
-        let (planned, broken) = ("planned for 2027-01-12 22:00 CET", "planned for\n  2027-01-12 22:00 CET");
+        let planned = "planned for 2027-01-12 22:00 CET";
+        let broken = "planned for\n  2027-01-12 22:00 CET";
         assert_eq!(shorten_between_words(planned, 30), broken);
         assert_eq!(shorten_between_words(&format!("{planned} by alice"), 30), format!("{broken} …"));
         assert_eq!(shorten_between_words(&format!("{planned} by alice"), 35), format!("{planned} …"));

@@ -125,9 +125,10 @@ fn load_fleet(document: CheckedDocument, mistakes: &mut Mistakes) -> Option<Serv
     for (path, text) in files::misnamed_yaml_files_with_messages(&paths) {
         // A file like `paris.yml` was probably meant to be loaded, so it is reported as a mistake. A file like
         // `paris.yaml.txt` may be a backup copy, so it causes only a note.
-        match path.extension().is_some_and(|ending| ending == "yml") {
-            true => file.report_mistake("clusters", text),
-            false => file.add_note("clusters", text),
+        if path.extension().is_some_and(|ending| ending == "yml") {
+            file.report_mistake("clusters", text)
+        } else {
+            file.add_note("clusters", text)
         }
     }
     let files = cluster_files_by_name(paths);
@@ -140,7 +141,8 @@ fn load_fleet(document: CheckedDocument, mistakes: &mut Mistakes) -> Option<Serv
     report_unknown_sign_in_clusters(file, &names);
     // Read the budgets separately, so that they are available even if the rest of the file is invalid.
     let budgets: Vec<SharedBudgetSettings> = file.get("shared_budgets").unwrap_or_default();
-    let (path, place) = (PathBuf::from(mistakes.current_file()), document.root.nearest_node("clusters").place);
+    let path = PathBuf::from(mistakes.current_file());
+    let place = document.root.nearest_node("clusters").place;
     let front = build_cluster_config(document, None, mistakes);
     if let Some(front) = &front {
         report_tokens_for_unknown_clusters(front, &names, &path, mistakes);

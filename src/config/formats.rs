@@ -250,7 +250,8 @@ mod tests {
 
     #[test]
     fn each_format_reads_what_is_right_and_says_what_to_write_instead_of_the_rest() {
-        let (digits, colons) = ("ab".repeat(32), vec!["AB"; 32].join(":"));
+        let digits = "ab".repeat(32);
+        let colons = vec!["AB"; 32].join(":");
         for (format, good, read_as, bad) in [
             ("size", "2GiB", json!(2_u64 << 30), "2GB"),
             ("size", "1 KiB", json!(1024), "99999999TiB"),

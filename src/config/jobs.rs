@@ -42,7 +42,8 @@ impl ClusterConfig {
         // Each cluster gets its own subdirectory, because case numbers repeat across clusters.
         let shared = |dir: PathBuf| dir.join(path_prefix.rsplit('/').next().unwrap_or_default());
         jobs.photos = Some(photos.map_or_else(|| self.file.state.join("photos"), shared));
-        (jobs.phone, jobs.machines) = (phone, machines.into());
+        jobs.phone = phone;
+        jobs.machines = machines.into();
         jobs.may_confirm_power_off = confirm_power_off;
         jobs
     }

@@ -84,9 +84,10 @@ pub(crate) fn parse_mail_address(text: &str) -> Result<String, String> {
             "{text:?} is not a valid email address that every server takes; write one with only ASCII before the @"
         ));
     }
-    let address = match domain.is_ascii() {
-        true => text.to_owned(),
-        false => format!("{user}@{}", idna::domain_to_ascii_strict(domain).map_err(|_| wrong())?),
+    let address = if domain.is_ascii() {
+        text.to_owned()
+    } else {
+        format!("{user}@{}", idna::domain_to_ascii_strict(domain).map_err(|_| wrong())?)
     };
     if address.parse::<lettre::Address>().is_ok() { Ok(address) } else { Err(wrong()) }
 }

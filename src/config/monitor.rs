@@ -35,7 +35,8 @@ pub(crate) fn report_monitor_section_mistakes(file: &mut SectionChecker) {
 }
 
 fn note_frequent_reads(file: &mut SectionChecker) {
-    let (bmcs, nodes) = ("BMCs, which can then hang or refuse logins", "the nodes and their disks");
+    let bmcs = "BMCs, which can then hang or refuse logins";
+    let nodes = "the nodes and their disks";
     for (key, least, switch, loaded) in [
         ("monitor.poll_every", Period::secs(30), "monitor.bmc", bmcs),
         ("monitor.details_every", Period::mins(5), "monitor.bmc", bmcs),

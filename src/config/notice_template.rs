@@ -91,10 +91,8 @@ pub(crate) fn report_notice_template_mistakes(template: &NoticeTemplate, file: &
     }
     for (path, text, form) in template_parts(template) {
         let used = used_variables(text);
-        let (full, least) = (
-            build_sample_variables(template, &used, &Value::from("x")),
-            build_sample_variables(template, &used, &Value::from(())),
-        );
+        let full = build_sample_variables(template, &used, &Value::from("x"));
+        let least = build_sample_variables(template, &used, &Value::from(()));
         let given = if validate_template_rendering(text, &full, form).is_err() { full } else { least };
         report_render_failure(file, &path, text, &given, form);
     }

@@ -9,7 +9,8 @@ use super::notify::ChannelSettings;
 const TEAMS: &str = "Microsoft Teams";
 
 pub(crate) fn add_notify_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
-    let (channels, rules) = (&config.notify.channels, &config.rules.notify);
+    let channels = &config.notify.channels;
+    let rules = &config.rules.notify;
     if config.http.public_url.is_none() && !(rules.page.is_empty() && rules.tell.is_empty()) {
         hints.push(
             "no http.public_url: notifications have no links; write the address at which people open pitlane"

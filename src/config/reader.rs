@@ -195,7 +195,8 @@ impl<'s> SchemaChecker<'s, '_> {
 
     fn report_unknown_key<'k>(&mut self, entry: &YamlEntry, path: &str, known_keys: impl Iterator<Item = &'k String>) {
         let known_keys: Vec<&str> = known_keys.map(String::as_str).collect();
-        let (key, whole) = (&entry.key, join_key_path(path, &entry.key));
+        let key = &entry.key;
+        let whole = join_key_path(path, &entry.key);
         let file = known_keys.iter().copied().find(|known_keys| known_keys.strip_suffix("_file") == Some(key));
         let near = file.or_else(|| closest_match(key, known_keys.iter().copied()));
         let near = near.or_else(|| known_keys.iter().copied().find(|known| is_longer_form_of_word(key, known)));
@@ -222,7 +223,8 @@ impl<'s> SchemaChecker<'s, '_> {
         let YamlValue::List(items) = &node.kind else {
             return self.report_wrong_type(node, path, "a list, such as [one, two]");
         };
-        let (count, least) = (items.len() as u64, schema["minItems"].as_u64().unwrap_or(0));
+        let count = items.len() as u64;
+        let least = schema["minItems"].as_u64().unwrap_or(0);
         if count < least {
             self.mistakes.add_key_mistake(path, node.place, format!("{path} needs at least {least} entry"));
             return None;
@@ -380,7 +382,8 @@ fn enum_values(schema: &Value) -> Option<Vec<&str>> {
 
 fn validate_number_bounds(schema: &Value, value: &Value) -> Result<(), String> {
     let Some(n) = value.as_f64() else { return Ok(()) };
-    let (min, max) = (schema["minimum"].as_f64(), schema["maximum"].as_f64());
+    let min = schema["minimum"].as_f64();
+    let max = schema["maximum"].as_f64();
     let above = schema["exclusiveMinimum"].as_f64();
     let width = match schema["format"].as_str() {
         Some("uint8") => f64::from(u8::MAX),

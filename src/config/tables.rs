@@ -49,7 +49,8 @@ pub(crate) fn load_tables(config: &mut ClusterConfig) {
 }
 
 fn load_machine_table(config: &mut ClusterConfig, path: &Path) -> Result<TableSummary, String> {
-    let (bytes, mut mistakes) = (read_table_file(path)?, Mistakes::for_file(path.display().to_string()));
+    let bytes = read_table_file(path)?;
+    let mut mistakes = Mistakes::for_file(path.display().to_string());
     let summary = add_machines(config, &bytes, &mut mistakes);
     config.notes.extend(mistakes.take_notes());
     config.tables.good_machine_table = summary.is_ok().then(|| bytes.into());
@@ -85,7 +86,8 @@ pub(crate) fn machine_table_hints(config: &ClusterConfig, discovered_members: &[
     }
     let mut members = configured_members(config);
     members.extend(discovered_members.iter().cloned());
-    let (mut no_serial, mut no_place) = (Vec::new(), Vec::new());
+    let mut no_serial = Vec::new();
+    let mut no_place = Vec::new();
     for node in &members {
         let machine = config.rules.recovery.machines.get(node).cloned().unwrap_or_default();
         no_serial.extend(machine.split_serial_into_shown_and_hidden().is_none().then_some(node.as_str()));

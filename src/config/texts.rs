@@ -185,7 +185,8 @@ mod tests {
 
     #[test]
     fn times_are_localized_and_values_are_not_expanded() {
-        let (texts, zone) = (shipped_texts(), jiff::tz::TimeZone::get("Europe/Paris").expect("a zone"));
+        let texts = shipped_texts();
+        let zone = jiff::tz::TimeZone::get("Europe/Paris").expect("a zone");
         let at = |text: &str| text.parse().expect("a time");
         let moment = |code| texts.language_or_default(code).format_date_time(at("2026-12-22T21:00:00Z"), &zone);
         assert_eq!(moment("de_CH"), "Dienstag, 22. Dezember 2026, 22:00 CET");
@@ -203,7 +204,8 @@ mod tests {
 
     fn load_with_text_file(language: &str, file_name: &str, texts: &str) -> Result<ClusterConfig, Mistakes> {
         let dir = tempfile::tempdir().expect("a directory");
-        let (file, own) = (dir.path().join("pitlane.yaml"), dir.path().join("texts"));
+        let file = dir.path().join("pitlane.yaml");
+        let own = dir.path().join("texts");
         let public = "provider: A, url: 'https://a.example', mail: a@a.example, texts: texts";
         std::fs::write(&file, format!("public: {{{public}, language: {language}}}")).expect("written");
         std::fs::create_dir(&own).and_then(|()| std::fs::write(own.join(file_name), texts)).expect("written");

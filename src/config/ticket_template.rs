@@ -45,7 +45,8 @@ pub(crate) fn report_ticket_template_mistakes(
         check.report_unrenderable_text(&format!("headers.{name}"), text, &[], RenderFormat::Plain);
     }
     // The variables that each request may use in addition to `values` and `secrets`.
-    let (on_ticket, change) = (&["ticket"][..], &["ticket", "text"][..]);
+    let on_ticket = &["ticket"][..];
+    let change = &["ticket", "text"][..];
     for (path, request, names) in [
         ("find.request", Some(&template.find.request), &["id"][..]),
         ("create.request", Some(&template.create.request), &["id", "case", "node", "title", "body"]),

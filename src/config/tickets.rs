@@ -198,7 +198,8 @@ fn load_named_template(tickets: &mut SectionChecker) -> Option<Value> {
     let path = PathBuf::from(tickets.get_str("template")?);
     let written = tickets.raw_text("template")?;
     let keys = |key: &str| tickets.child_keys(key).into_iter().map(str::to_owned).collect::<Vec<_>>();
-    let (values, secrets) = (keys("values"), keys("secret_files"));
+    let values = keys("values");
+    let secrets = keys("secret_files");
     let shipped = find_shipped_template(written, &SHIPPED_TICKET_TEMPLATES);
     let lacks = shipped.map(|text| missing_template_keys(text, &values, &secrets)).unwrap_or_default();
     for key in &lacks {

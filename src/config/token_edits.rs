@@ -44,7 +44,9 @@ impl TokensText {
 
     /// Returns the text with one more token, or `None` if its layout is too unusual to be edited.
     pub fn with_token(&self, token: &KnownToken) -> Option<Self> {
-        let (mut text, mut expected, entry) = (self.text.clone(), self.tokens.clone(), format_token_entry(token));
+        let mut text = self.text.clone();
+        let mut expected = self.tokens.clone();
+        let entry = format_token_entry(token);
         let newline = if text.contains("\r\n") { "\r\n" } else { "\n" };
         let indent = match block_items(&text).first() {
             Some(first) => " ".repeat(indentation(&text[first.clone()])),
@@ -70,7 +72,8 @@ impl TokensText {
 
     /// Returns the text without the token that has this hash, or `None` if its layout is too unusual to be edited.
     pub fn without_token(&self, sha256: &[u8; 32]) -> Option<Self> {
-        let (mut text, mut expected) = (self.text.clone(), self.tokens.clone());
+        let mut text = self.text.clone();
+        let mut expected = self.tokens.clone();
         let index = expected.iter().position(|token| token.sha256 == *sha256)?;
         expected.remove(index);
         match block_items(&text).get(index) {
@@ -84,7 +87,8 @@ impl TokensText {
             }
             None => {
                 let hash = find_outside_comments(&text.to_ascii_lowercase(), &hex::encode(sha256))?;
-                let (start, end) = (text[..hash].rfind('{')?, hash + text[hash..].find('}')? + 1);
+                let start = text[..hash].rfind('{')?;
+                let end = hash + text[hash..].find('}')? + 1;
                 let entry =
                     match (text[..start].trim_end().strip_suffix(','), text[end..].trim_start().strip_prefix(',')) {
                         (Some(before), _) => before.len()..end,
@@ -106,7 +110,9 @@ impl TokensText {
 pub fn format_token_entry(token: &KnownToken) -> String {
     let clusters =
         token.clusters.as_ref().map(|clusters| format!(", clusters: {}", json!(clusters))).unwrap_or_default();
-    let (name, role, sha256) = (json!(token.name), token.role.name(), hex::encode(token.sha256));
+    let name = json!(token.name);
+    let role = token.role.name();
+    let sha256 = hex::encode(token.sha256);
     format!("{{name: {name}, role: {role}, sha256: {sha256}{clusters}}}")
 }
 

@@ -62,7 +62,8 @@ impl FromStr for WallTime {
         if time.minute_of_day() >= ClockTime::MINUTES_PER_DAY {
             return Err(wrong());
         }
-        let (hour, minute) = ((time.minute_of_day() / 60) as i8, (time.minute_of_day() % 60) as i8);
+        let hour = (time.minute_of_day() / 60) as i8;
+        let minute = (time.minute_of_day() % 60) as i8;
         let offset = match text.get(16..).unwrap_or_default() {
             "" => None,
             "Z" => Some(0),
@@ -86,7 +87,8 @@ impl fmt::Display for WallTime {
         match self.offset {
             None => Ok(()),
             Some(minutes) => {
-                let (sign, minutes) = (if minutes < 0 { '-' } else { '+' }, minutes.abs());
+                let sign = if minutes < 0 { '-' } else { '+' };
+                let minutes = minutes.abs();
                 write!(f, "{sign}{:02}:{:02}", minutes / 60, minutes % 60)
             }
         }

@@ -129,7 +129,8 @@ fn has_reached_threshold(chain: &[PolicyPeriod]) -> bool {
     let mut last: BinaryHeap<Reverse<(Time, &NodeName)>> = BinaryHeap::new();
     let mut at_once: BTreeMap<&NodeName, usize> = BTreeMap::new();
     for newest in chain {
-        let (node, began) = (&newest.fault.key.node, newest.period.began);
+        let node = &newest.fault.key.node;
+        let began = newest.period.began;
         *at_once.entry(node).or_default() += 1;
         if let Some(ended) = newest.period.ended {
             last.push(Reverse((time_after(ended, required_quiet_time(newest)), node)));
@@ -163,7 +164,8 @@ fn required_quiet_time(period: &PolicyPeriod) -> Duration {
 fn fault_periods(fault: &Fault, policy: &Policy, now: Time) -> Vec<FaultPeriod> {
     let mut periods: Vec<FaultPeriod> = Vec::new();
     for episode in &fault.episodes {
-        let (began, ended) = (episode.effective_start(now), episode.ends_at);
+        let began = episode.effective_start(now);
+        let ended = episode.ends_at;
         match periods.last_mut() {
             // If either of the two firings has no known end, the merged period has none.
             Some(last) if last.ended.is_none_or(|end| age_at(began, end) < policy.confirm.clears_after.0) => {

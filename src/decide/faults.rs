@@ -52,13 +52,12 @@ pub(crate) fn derive_faults(
     state: &StoredState,
 ) -> DerivedFaults {
     let mut unseen = None;
-    let (mut faults, mut correlatable) = (EpisodesByFault::default(), EpisodesByFault::default());
+    let mut faults = EpisodesByFault::default();
+    let mut correlatable = EpisodesByFault::default();
     let mut repaired = EpisodesByFault::default();
     let mut unplaced = UnplacedAlerts::default();
-    let (dealt_with, namesakes) = (
-        last_case_closing_time_by_fault(&state.past),
-        AmbiguousHostNames::from_episodes(&seen.episodes, &rules.mapping),
-    );
+    let dealt_with = last_case_closing_time_by_fault(&state.past);
+    let namesakes = AmbiguousHostNames::from_episodes(&seen.episodes, &rules.mapping);
     for episode in &seen.episodes {
         let placed = map_alert_to_fault(&episode.labels, cluster, rules)
             .and_then(|placed| namesakes.why_alert_may_concern_other_site(&episode.labels).map_or(Ok(placed), Err));

@@ -216,15 +216,16 @@ pub(crate) fn draining_phase(start_secs: u64, plan: Plan) -> Phase {
     let verdict =
         Verdict { node: plan.node.clone(), at: secs_after_noon(start_secs), checks: vec![pass], cards: Vec::new() };
     let clearance = DrainClearance::from_verdict(&verdict, plan, None).expect("nothing stands in the way");
-    let (course, failed_at) = (Vec::new(), BTreeMap::new());
+    let course = Vec::new();
+    let failed_at = BTreeMap::new();
     Phase::Draining { since: secs_after_noon(start_secs), clearance, empty: None, course, failed_at }
 }
 
 /// A firing alert about a part of `pve2`, received at `start_secs`. `origin` is empty for one of Alertmanager.
 pub(crate) fn part_alert(origin: &str, class: &str, component: &str, start_secs: u64) -> AlertEpisode {
     let labels = [("node", "pve2"), ("alarm_class", class), ("component", component), (ORIGIN_LABEL, origin)];
-    let (labels, at) =
-        (labels.into_iter().filter(|(_, value)| !value.is_empty()).collect(), secs_after_noon(start_secs));
+    let labels = labels.into_iter().filter(|(_, value)| !value.is_empty()).collect();
+    let at = secs_after_noon(start_secs);
     let fingerprint = format!("{origin}/{class}/{component}").into();
     AlertEpisode { fingerprint, labels, starts_at: at, received_at: at, ends_at: None }
 }

@@ -158,7 +158,8 @@ pub(super) enum PartsMismatch {
 
 /// Checks with every source of the baseline that all parts are still there.
 pub(super) fn compare_parts_with_baseline(case: &Case, view: &DecisionView) -> Result<(), PartsMismatch> {
-    let (mut gone, mut unseen) = (Vec::new(), None);
+    let mut gone = Vec::new();
+    let mut unseen = None;
     for (source, base) in &case.parts.baseline {
         if case.parts.given_up.contains_key(source) {
             continue;
@@ -339,7 +340,8 @@ pub(super) fn accept_parts_difference(
         return Err(format!("case {id} is {phase}; parts can be accepted once the node was handed over"));
     }
     let parts = &mut context.case.parts;
-    let (by, reason) = (accepted.by.clone(), accepted.reason.clone());
+    let by = accepted.by.clone();
+    let reason = accepted.reason.clone();
     let source = [("bmc", PartSource::Bmc), ("proxmox", PartSource::Proxmox)]
         .into_iter()
         .find(|(word, _)| word.eq_ignore_ascii_case(part_or_source_name));

@@ -58,7 +58,8 @@ pub(crate) fn other_nodes_out(node: &NodeName, view: &DecisionView) -> Result<BT
 /// # Errors
 /// Too many nodes are out, or that cannot be determined.
 pub(crate) fn check_nodes_out_budget(node: &NodeName, view: &DecisionView) -> Result<(), Wait> {
-    let (out, max) = (other_nodes_out(node, view)?, view.rules.budgets.nodes_out_max);
+    let out = other_nodes_out(node, view)?;
+    let max = view.rules.budgets.nodes_out_max;
     // If no other node is out, a running drain continues even if the budget has been lowered to zero.
     if out.is_empty() || u32::try_from(out.len()).unwrap_or(u32::MAX) < max {
         return Ok(());
@@ -75,7 +76,9 @@ mod tests {
 
     /// Whether a running drain of `pve2` may continue with these nodes offline and this budget.
     fn may_drain_continue(offline_nodes: &[&str], nodes_out_max: u32) -> bool {
-        let (state, mut rules, mut seen) = (StoredState::default(), test_rules(), observed_cluster());
+        let state = StoredState::default();
+        let mut rules = test_rules();
+        let mut seen = observed_cluster();
         rules.budgets.nodes_out_max = nodes_out_max;
         set_nodes_offline(&mut seen, offline_nodes);
         check_nodes_out_budget(&"pve2".into(), &DecisionView::new(&state, &seen, &rules)).is_ok()

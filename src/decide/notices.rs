@@ -125,7 +125,8 @@ pub(super) fn add_round_notice(round: &Round, event: &JournalEvent, view: &Decis
     let expected_end = calendar.and_then(|calendar| round.expected_end(calendar, &view.state.cases, view.now));
     let text = NoticeText { facts: facts::describe_round(round, expected_end), ..text }
         .linking_to(ConsolePage::Round(round.key()));
-    let (id, recipients) = (NoticeId(format!("round/{}/{}", round.key(), text.subject)), NoticeRecipients::default());
+    let id = NoticeId(format!("round/{}/{}", round.key(), text.subject));
+    let recipients = NoticeRecipients::default();
     let again = matches!(event, JournalEvent::RoundHalted { .. });
     add_notice(
         NoticeDraft { id, text, node: None, case: None, recipients, mode: view.rules.mode, over: false },
@@ -272,7 +273,8 @@ fn add_storm_notice(storm: &AlarmStorm, view: &DecisionView, decision: &mut Turn
     };
     let added = add_notice(draft, false, view, decision);
     if matches!(added, NoticeOutcome::Sent | NoticeOutcome::NoRecipient) {
-        let (class, nodes) = (class.clone(), nodes.clone());
+        let class = class.clone();
+        let nodes = nodes.clone();
         add_journal_entry(
             view,
             decision,
@@ -469,7 +471,8 @@ mod tests {
 
     #[test]
     fn a_channel_whose_incident_is_open_learns_that_the_case_is_closed() {
-        let (mut rules, seen) = (test_rules(), observed_cluster());
+        let mut rules = test_rules();
+        let seen = observed_cluster();
         rules.notify.page = vec!["pager".into(), "phone".into()];
         rules.notify.tell = vec!["chat".into()];
         rules.notify.incidents = ["pager".into()].into();

@@ -87,7 +87,9 @@ fn checked_event(fault: &FaultKey, case: &Case, view: &DecisionView) -> (Option<
 type PartReadingResult = Result<SensorReading, Wait>;
 
 fn combine_readings(readings: impl Iterator<Item = PartReadingResult>) -> PartReadingResult {
-    let (mut good, mut blank, mut failed) = (None::<SensorReading>, None, None);
+    let mut good = None::<SensorReading>;
+    let mut blank = None;
+    let mut failed = None;
     for result in readings {
         match result {
             Ok(reading) if !reading.good => return Ok(reading),
@@ -267,7 +269,8 @@ mod tests {
             let bmc = Seen::known(listed.clone(), fixture::secs_after_noon(now - age));
             let lists = NodeInventories { asked_at: fixture::secs_after_noon(now), proxmox: Seen::NotAsked, bmc };
             seen.inventory.insert("pve2".into(), lists);
-            let (state, rules) = (StoredState::default(), fixture::test_rules());
+            let state = StoredState::default();
+            let rules = fixture::test_rules();
             let query = SensorQuery { promql: Vec::new(), bmc: true };
             let result =
                 part_reading(&fault, &query, &fixture::case_in_phase(phase), &DecisionView::new(&state, &seen, &rules));

@@ -92,9 +92,10 @@ pub(crate) fn find_disk_serial<'a>(fault: &FaultKey, case: Option<&'a Case>, see
     let bays = monitored(MonitorSource::BmcDetails).filter_map(DiskNames::from_reading).collect();
     let current = [listed(false), inventory(PartSource::Proxmox), bays, inventory(PartSource::Bmc)];
     let earlier = [recorded(PartSource::Proxmox), recorded(PartSource::Bmc), listed(true)];
-    let lists: Vec<&Vec<DiskNames>> = match case.is_some_and(|case| case.faults.contains(fault)) {
-        true => earlier.iter().chain(&current).collect(),
-        false => current.iter().chain(&earlier).collect(),
+    let lists: Vec<&Vec<DiskNames>> = if case.is_some_and(|case| case.faults.contains(fault)) {
+        earlier.iter().chain(&current).collect()
+    } else {
+        current.iter().chain(&earlier).collect()
     };
     let serials = lists.into_iter().find_map(|disks| {
         let named = disks.iter().filter(|disk| disk.has_name(&fault.component));

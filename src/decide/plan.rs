@@ -264,7 +264,8 @@ impl DeparturePlanner<'_> {
         if guest.kind == GuestKind::Lxc && guest.power != PowerState::Stopped {
             self.warnings.push(Wait::ContainerRestarts { guest: id });
         }
-        let (view, leaving) = (self.view, self.plan.node.clone());
+        let view = self.view;
+        let leaving = self.plan.node.clone();
         let mut nodes = match ha::candidate_nodes(id, &leaving, view.cluster()?, view.ha_status()?, view.ha_rules()?) {
             Ok(nodes) => nodes,
             Err(no_place) => return Ok(self.record_stuck_guest(no_place)),
@@ -416,7 +417,9 @@ mod tests {
             [(7, "pve2"), (8, "pve2"), (9, "pve4")].map(|(id, on)| (GuestId(id), running_vm_on(on))).into();
         let lost = [(GuestId(8), "too full".to_owned())].into();
         let request_of = |within| {
-            let (moves, failed_at, mut request) = (&approved.moves, BTreeMap::new(), PlacementRequest::default());
+            let moves = &approved.moves;
+            let failed_at = BTreeMap::new();
+            let mut request = PlacementRequest::default();
             let prior = PriorPlan { approved: &approved, moves, lost: &lost, failed_at: &failed_at, within };
             apply_prior_plan(&mut request, None, Some(&prior), &cluster);
             request

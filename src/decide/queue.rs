@@ -80,7 +80,9 @@ mod tests {
         queue_position: usize,
         starting_node: Option<&str>,
     ) -> Option<String> {
-        let (state, mut rules, mut seen) = (StoredState::default(), test_rules(), observed_cluster());
+        let state = StoredState::default();
+        let mut rules = test_rules();
+        let mut seen = observed_cluster();
         rules.budgets.nodes_out_max = 1;
         set_nodes_offline(&mut seen, offline_nodes);
         let view = DecisionView::new(&state, &seen, &rules);

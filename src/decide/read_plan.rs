@@ -11,7 +11,8 @@ use super::queue;
 
 /// Decides what the next observation must read. It uses only the stored state, because it runs before the observation.
 pub(crate) fn plan_reads(state: &StoredState) -> ReadPlan {
-    let (mut read_plan, mut cases_ahead) = (ReadPlan::default(), 0);
+    let mut read_plan = ReadPlan::default();
+    let mut cases_ahead = 0;
     for case in &state.cases {
         if !matches!(case.phase, Phase::Draining { .. } | Phase::GivingBack { .. } | Phase::Closed { .. }) {
             read_plan.faults.extend(case.faults_and_aliases().cloned());

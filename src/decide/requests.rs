@@ -206,8 +206,10 @@ fn request_drain<'a>(
             Phase::GivingBack { .. } if context.case.conversation.hold().is_some() => {
                 let phase =
                     phases::prepare_new_drain(context, "the node is drained again").map_err(|wait| wait.to_string())?;
-                (context.case.phase, context.case.origin) = (phase, origin);
-                (context.case.policy, context.case.in_place) = (PolicyName::from(MANUAL_POLICY), None);
+                context.case.phase = phase;
+                context.case.origin = origin;
+                context.case.policy = PolicyName::from(MANUAL_POLICY);
+                context.case.in_place = None;
                 context.record_event(JournalEvent::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
                 Ok(Some(id))
             }
@@ -231,7 +233,8 @@ fn apply_request_to_case(
     context: &mut CaseContext,
     decision: &mut TurnDecision,
 ) -> Result<(), String> {
-    let (by, at) = (request.by.clone(), request.at);
+    let by = request.by.clone();
+    let at = request.at;
     let id = context.case.id;
     match &request.ask {
         RequestKind::Approve { hash, .. } => {
@@ -398,12 +401,13 @@ pub(super) fn abort_case(context: &mut CaseContext, cancellation: CaseCancellati
         context.case.faults.clear();
     }
     let ending = CaseEnding::Aborted { by: cancellation.by.clone(), reason: cancellation.reason.clone() };
-    let (order_is_out, by_helper) =
-        (context.case.owed.work_order.is_some(), context.case.active_helper_work().is_some());
+    let order_is_out = context.case.owed.work_order.is_some();
+    let by_helper = context.case.active_helper_work().is_some();
     let by_helper = by_helper || context.case.is_updated_in_place();
     match &mut context.case.phase {
         Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Draining { .. } if order_is_out => {
-            let (by, reason) = (cancellation.by.clone(), cancellation.reason.clone());
+            let by = cancellation.by.clone();
+            let reason = cancellation.reason.clone();
             context.record_event(JournalEvent::CalledOffHalfway { by, reason });
             context.case.in_place = None;
             context.case.phase = context.handed_over_phase(Handover::Halfway, Some(cancellation));
@@ -424,10 +428,12 @@ pub(super) fn abort_case(context: &mut CaseContext, cancellation: CaseCancellati
             *cancelled = Some(cancellation.clone());
             let CaseCancellation { by, reason, .. } = cancellation;
             let in_place = matches!(handover, Handover::InPlace { .. });
-            context.record_event(match in_place {
-                true => JournalEvent::CalledOffInPlace { by, reason },
-                false if by_helper => JournalEvent::WorkCalledOff { by, reason },
-                false => JournalEvent::Cancelled { by, reason },
+            context.record_event(if in_place {
+                JournalEvent::CalledOffInPlace { by, reason }
+            } else if by_helper {
+                JournalEvent::WorkCalledOff { by, reason }
+            } else {
+                JournalEvent::Cancelled { by, reason }
             });
             Ok(())
         }

@@ -206,7 +206,8 @@ impl NodeSearch<'_> {
             }
             MemberMatch::Many => {
                 self.record_miss("label", || format!("label {label} is {value}, which matches more than one node"));
-                let (label, value) = (label.to_owned(), value.to_owned());
+                let label = label.to_owned();
+                let value = value.to_owned();
                 self.misfit.get_or_insert(UnmappedReason::Ambiguous { label, value });
             }
             MemberMatch::NoMember => {
@@ -417,7 +418,8 @@ mod tests {
     #[test]
     fn labels_that_name_different_nodes_are_a_conflict() {
         let given = labels_from_pairs(&[("node", "pve1"), ("instance", "10.0.0.2:9100")]);
-        let (members, ceph) = (cluster_with_two_members(), ceph_with_one_osd());
+        let members = cluster_with_two_members();
+        let ceph = ceph_with_one_osd();
         let cluster = ResolverCluster { members: &members, ceph: Some(&ceph) };
         let (tried, node) = resolve_node_with_explanation(&given, &rules_with_mapping(NodeMapping::default()), cluster);
         assert!(matches!(node, Err(UnmappedReason::Conflict { .. })));
@@ -431,7 +433,8 @@ mod tests {
 
     #[test]
     fn a_node_of_the_same_name_at_another_site_is_not_matched() {
-        let (members, ceph) = (cluster_with_two_members(), ceph_with_one_osd());
+        let members = cluster_with_two_members();
+        let ceph = ceph_with_one_osd();
         let cluster = ResolverCluster { members: &members, ceph: Some(&ceph) };
         let mut mapping = NodeMapping::default();
         mapping.site.clusters.insert("berlin".to_owned());

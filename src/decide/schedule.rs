@@ -158,7 +158,8 @@ fn exceeds_approved_harm(harm: &BTreeMap<GuestId, GuestHarm>, approved: &BTreeMa
 /// fault would have to wait too. If its policy drains automatically, the work becomes an emergency; otherwise an
 /// operator is alerted and decides.
 fn escalate_new_faults(context: &mut CaseContext) {
-    let (view, case) = (context.view, &context.case);
+    let view = context.view;
+    let case = &context.case;
     let held_back = case.schedule.pending_date().is_some() || matches!(case.wait, Some(Wait::WorkNotAnnounced { .. }));
     if !held_back || matches!(case.origin, CaseOrigin::Alarm { .. }) {
         return;
@@ -183,9 +184,11 @@ fn escalate_new_faults(context: &mut CaseContext) {
         if emergency {
             // From here on the case counts as opened by the alarm. The checks for alarms apply, and the alarm's policy
             // decides what may happen to guests.
-            (context.case.origin, context.case.policy) =
-                (CaseOrigin::Alarm { fault: key.clone() }, policy.name.clone());
-            (context.case.schedule.date, context.case.schedule.approved, context.case.work) = (None, None, None);
+            context.case.origin = CaseOrigin::Alarm { fault: key.clone() };
+            context.case.policy = policy.name.clone();
+            context.case.schedule.date = None;
+            context.case.schedule.approved = None;
+            context.case.work = None;
             context.case.phase = Phase::new_preparing(view.now);
         }
         context.record_event(JournalEvent::FaultBeforeTheDate { fault: key, emergency });

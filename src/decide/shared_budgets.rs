@@ -30,7 +30,8 @@ pub(super) fn exhausted_budgets(
     for budget in shared.budgets.iter().filter(|budget| budget.includes_node(node)) {
         let out = other_nodes_in_budget(node, &shared.cluster, budget, slots, local_nodes_out);
         if u32::try_from(out.len()).unwrap_or(u32::MAX) >= budget.nodes_out_max {
-            let (budget, max) = (budget.name.clone(), budget.nodes_out_max);
+            let max = budget.nodes_out_max;
+            let budget = budget.name.clone();
             full.push(Wait::SharedBudgetSpent { budget, out: out.into_iter().collect(), max });
         }
     }
@@ -70,7 +71,8 @@ pub(super) fn wanted_budget_slots(decision: &TurnDecision, view: &DecisionView) 
     for budget in &shared.budgets {
         for node in nodes.iter().filter(|node| budget.includes_node(node)) {
             let case = out_cases.iter().find(|case| &case.node == *node).map(|case| case.id);
-            let (name, cluster) = (budget.name.clone(), shared.cluster.clone());
+            let name = budget.name.clone();
+            let cluster = shared.cluster.clone();
             let place = BudgetSlot { budget: name, cluster, node: (*node).clone(), case, since: view.now };
             let since = ours.iter().find(|old| old.is_same_slot(&place)).map_or(view.now, |old| old.since);
             wanted.push(BudgetSlot { since, ..place });

@@ -95,7 +95,8 @@ pub(crate) fn next_maintenance_update(
     view: &DecisionView,
 ) -> Option<MaintenanceUpdate> {
     let last = maintenance.latest;
-    let (stage, harm) = (progress.stage, progress.harm.unwrap_or(last.harm));
+    let stage = progress.stage;
+    let harm = progress.harm.unwrap_or(last.harm);
     let same = MaintenanceUpdate { at: view.now, change: MaintenanceChange::Stage, stage, ..last };
     let fresh = MaintenanceUpdate { harm, stage, ..progress.first_update };
     let starting_stage = if last.rolling { MaintenanceStage::Working } else { MaintenanceStage::Moving };

@@ -153,7 +153,8 @@ fn estimate_migration_time(
     direction: MoveDirection,
 ) -> Duration {
     let Ok(cluster) = view.cluster() else { return Duration::ZERO };
-    let (packing, rates) = (&view.rules.packing, view.migration_rates());
+    let packing = &view.rules.packing;
+    let rates = view.migration_rates();
     let slots = match direction {
         MoveDirection::Away => packing.slots_out,
         MoveDirection::Home => packing.slots_in,
@@ -219,7 +220,10 @@ pub(super) fn abort_if_late(context: &mut CaseContext) {
     );
     let why = CaseEnding::Aborted { by: Person::from("pitlane"), reason };
     context.record_event(JournalEvent::ReturnBegins { why: why.clone() });
-    let (since, clean_since, handover, course) = (context.view.now, None, None, Vec::new());
+    let since = context.view.now;
+    let clean_since = None;
+    let handover = None;
+    let course = Vec::new();
     context.case.phase = Phase::GivingBack { since, why, clean_since, handover, course };
 }
 

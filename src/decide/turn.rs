@@ -42,7 +42,9 @@ pub(super) struct CaseContext<'a> {
 
 impl<'a> CaseContext<'a> {
     pub(crate) fn new(view: &'a DecisionView<'a>, case: Case) -> Self {
-        let (journal, steps, new_moves) = (Vec::new(), Vec::new(), BTreeMap::new());
+        let journal = Vec::new();
+        let steps = Vec::new();
+        let new_moves = BTreeMap::new();
         Self {
             view,
             case,

@@ -57,7 +57,8 @@ pub(crate) struct DecisionView<'a> {
 
 impl<'a> DecisionView<'a> {
     pub(crate) fn new(state: &'a StoredState, observed: &'a Observed, rules: &'a Rules) -> Self {
-        let (now, new_moves) = (observed.at, BTreeMap::new());
+        let now = observed.at;
+        let new_moves = BTreeMap::new();
         let base = Self { state, seen: observed, rules, now, derived: Rc::default(), storms: Rc::default(), new_moves };
         match base.cluster() {
             Ok(members) => {
@@ -121,7 +122,8 @@ impl<'a> DecisionView<'a> {
     /// The node's packages and kernel. Any age is accepted, because the observation already drops readings that are
     /// older than the round allows.
     pub(crate) fn node_software(&self, node: &NodeName) -> Result<&'a NodeSoftware, Wait> {
-        let (source, seen) = (ReadingSource::Software, self.seen.software.get(node));
+        let source = ReadingSource::Software;
+        let seen = self.seen.software.get(node);
         seen.ok_or_else(|| unread_source_wait(source))?
             .fresh_value(self.now, Duration::MAX)
             .map_err(|why| Wait::CannotSee { source, why })
@@ -144,7 +146,8 @@ impl<'a> DecisionView<'a> {
     /// # Errors
     /// The privilege is missing, or the privileges are unknown.
     pub(crate) fn ensure_guests_visible(&self) -> Result<(), Wait> {
-        let (privilege, path) = ("VM.Audit", "/vms");
+        let privilege = "VM.Audit";
+        let path = "/vms";
         if self
             .fresh_value_or_wait(ReadingSource::Privileges, &self.seen.pve.privileges)?
             .has_privilege(privilege, path)

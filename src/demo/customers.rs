@@ -81,7 +81,8 @@ impl DemoMailbox {
         .with_context(|| format!("reading {}", file.display()))?;
         let old_site = std::mem::replace(&mut received.site, site.to_owned());
         for mail in &mut received.mails {
-            (mail.body, mail.link) = (mail.body.replace(&old_site, site), mail.link.replace(&old_site, site));
+            mail.body = mail.body.replace(&old_site, site);
+            mail.link = mail.link.replace(&old_site, site);
         }
         Ok(Self { file, received: Mutex::new(received) })
     }

@@ -110,7 +110,8 @@ impl DemoEnvironment {
             return Err(not_possible(format!("{node} has not passed its health checks yet.\n{advice}{next}")));
         }
         let commands = plan.home.iter().flat_map(|instruction| &instruction.commands);
-        let (mut moving, mut lines) = (Vec::new(), Vec::new());
+        let mut moving = Vec::new();
+        let mut lines = Vec::new();
         for (guest, command) in commands.filter_map(|command| Some((guest_migrated_by(command)?, command))) {
             let mut world = self.ports.lock_cluster();
             let Some(mut host) = world.guests.get(&guest).map(|guest| guest.node.clone()) else { continue };
@@ -175,7 +176,8 @@ impl DemoEnvironment {
         }
         self.save_sim_cluster()?;
         self.run_turns_until(10, 30, |_| None::<()>).await?;
-        let (mut text, mut next) = (results.join("\n"), vec![format!("recovery {node}")]);
+        let mut text = results.join("\n");
+        let mut next = vec![format!("recovery {node}")];
         let left = self.read_recovery_plan(node).await?.map(|plan| plan.lines).unwrap_or_default();
         if left.iter().any(|line| line.state == GuestRestoreState::Ready) {
             next.push("demo restore-guest".to_owned());
@@ -189,7 +191,8 @@ impl DemoEnvironment {
     }
 
     async fn wait_for_approved_guests(&self, guests: &[GuestId]) -> anyhow::Result<String> {
-        let (step_secs, names) = (10, format_guest_ids(guests));
+        let step_secs = 10;
+        let names = format_guest_ids(guests);
         for _ in 0..RECOVERED_WITHIN_SECS / step_secs {
             self.advance_time(step_secs)?;
             self.run_turn_and_background_work().await?;
@@ -214,7 +217,8 @@ impl DemoEnvironment {
 
     /// Pastes the guest's block into a simulated root shell, and says how that ended.
     fn run_recovery_commands(&self, line: &GuestRestoreView) -> String {
-        let (guest, mut world) = (line.guest, self.ports.lock_cluster());
+        let guest = line.guest;
+        let mut world = self.ports.lock_cluster();
         // The block's first command names the node on which it runs.
         let mut host = NodeName::from("");
         let block = line.todo.iter().flat_map(|todo| &todo.commands);

@@ -87,12 +87,14 @@ impl DemoEnvironment {
         // The store's lock comes before any file is written, so a second demo cannot overwrite those of the first.
         let store = store::open_store(&dir.join("state"), clock.clone())?;
         let listening = BoundListener::bind(SocketAddr::from(([127, 0, 0, 1], 0)), None).await?;
-        let (address, url) = (listening.address, format!("http://{}", listening.address));
+        let address = listening.address;
+        let url = format!("http://{}", listening.address);
         files::write_missing_files(dir)?;
         files::write_configuration(dir, &api, address)?;
         let config = load_cluster_config(&dir.join(CONFIG_FILE)).map_err(|mistakes| anyhow!("{mistakes}"))?;
         let rules = scene::demo_rules(config.rules.clone());
-        let (metrics, wake) = (Arc::new(ServiceMetrics::new()?), Arc::new(Notify::new()));
+        let metrics = Arc::new(ServiceMetrics::new()?);
+        let wake = Arc::new(Notify::new());
         let mut loop_ports = Ports {
             pve: Arc::new(connect_proxmox(&api, clock.clone())?),
             helper: Some(Arc::new(ports.clone())),
@@ -116,7 +118,8 @@ impl DemoEnvironment {
             kill_files: config.kill_files.clone(),
         };
         let reconciler = Arc::new(Reconciler::new(loop_ports.clone(), rules.clone(), wake.clone()));
-        let ((remote, orders), mailing) = (DemoRemote::new(clock.now()), watch::Sender::new(None));
+        let (remote, orders) = DemoRemote::new(clock.now());
+        let mailing = watch::Sender::new(None);
         let clock_lock = Arc::new(RwLock::new(()));
         let app = WebContext {
             cluster: None,
@@ -185,7 +188,10 @@ impl DemoEnvironment {
         match load_cluster_config(&self.dir.join(CONFIG_FILE)) {
             Ok(config) => {
                 self.apply_configuration(config);
-                self.remote.active_config.send_modify(|active| (active.since, active.refused) = (now, None));
+                self.remote.active_config.send_modify(|active| {
+                    active.since = now;
+                    active.refused = None;
+                });
             }
             Err(mistakes) => {
                 let mistakes = mistakes.as_slice().iter().map(ToString::to_string).collect();
@@ -216,12 +222,14 @@ impl DemoEnvironment {
     }
 
     fn apply_configuration(&self, config: ClusterConfig) {
-        let (mut rules, mut loop_ports) = (scene::demo_rules(config.rules.clone()), self.loop_ports.clone());
+        let mut rules = scene::demo_rules(config.rules.clone());
+        let mut loop_ports = self.loop_ports.clone();
         if self.is_serving.get() {
             recovery_scene::allow_restores_and_power(&mut rules);
             loop_ports.bmc = Some(Arc::new(self.ports.clone()));
         } else {
-            (rules.monitor.proxmox, rules.monitor.bmc) = (false, false);
+            rules.monitor.proxmox = false;
+            rules.monitor.bmc = false;
         }
         self.reconciler.replace_inputs(loop_ports, rules.clone());
         let alert_tokens = config.tokens.iter().filter(|token| token.role == Role::Alerts);

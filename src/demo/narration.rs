@@ -204,8 +204,9 @@ impl DemoNarrator {
     /// Prints the addresses and commands for exploring the running demo.
     pub(crate) fn print_serving_help(&self, address: SocketAddr, status_page: SocketAddr, dir: &Path) {
         let [token_file, config] = ["operator.token", CONFIG_FILE].map(|file| dir.join(file).display().to_string());
-        let (url, status_page, dir) =
-            (format!("http://{address}"), format!("http://{status_page}"), dir.display().to_string());
+        let url = format!("http://{address}");
+        let status_page = format!("http://{status_page}");
+        let dir = dir.display().to_string();
         if self.json {
             let line = json!({
                 "who": "serving", "url": url, "token_file": token_file, "status_page": status_page, "dir": dir,

@@ -210,7 +210,8 @@ impl DemoActors {
         let url = format!("{}{path}", self.url);
         let request = self.http.build_request(Method::POST, &url).bearer_auth(token).json(body);
         let answer = self.http.send(request).await.context("asking pitlane")?;
-        let (status, text) = (answer.status(), String::from_utf8_lossy(answer.body()));
+        let status = answer.status();
+        let text = String::from_utf8_lossy(answer.body());
         ensure!(status.is_success(), "pitlane answers {status} to {path}: {text}");
         Ok(())
     }

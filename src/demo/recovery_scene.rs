@@ -62,7 +62,8 @@ pub(super) fn invent_earlier_tests(world: &SimCluster) -> Vec<RestoreTest> {
 }
 
 fn invent_test(world: &SimCluster, id: GuestId, guest: &SimGuest, hours_ago: i64) -> RestoreTest {
-    let (bytes, has_agent) = (world.guest_setup(id, guest).backup_bytes(), id != GUEST_WITHOUT_AGENT);
+    let bytes = world.guest_setup(id, guest).backup_bytes();
+    let has_agent = id != GUEST_WITHOUT_AGENT;
     RestoreTest {
         guest: id,
         from: NIGHTLY_STORAGE.to_owned(),

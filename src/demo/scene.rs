@@ -66,8 +66,14 @@ pub(crate) fn build_demo_cluster(start: Option<Time>) -> SimCluster {
                     }
                     // With `onboot`, Proxmox would start it when the technician switches the node on, before the
                     // work is reported as done, and pitlane would rightly page about that.
-                    7 if node == 2 => (guest.devices, guest.onboot) = (vec!["hostpci0".to_owned()], false),
-                    8 => (guest.run, guest.onboot) = (SimRunState::Stopped, false),
+                    7 if node == 2 => {
+                        guest.devices = vec!["hostpci0".to_owned()];
+                        guest.onboot = false;
+                    }
+                    8 => {
+                        guest.run = SimRunState::Stopped;
+                        guest.onboot = false;
+                    }
                     _ => {}
                 }
             });
@@ -125,8 +131,10 @@ pub(crate) fn demo_rules(mut rules: Rules) -> Rules {
         policy.respond.immovable = ImmovablePolicy::ShutDown;
         policy.prove.soak.0 = policy.prove.soak.0.min(Period::mins(20).0);
     }
-    (rules.ceph, rules.helper) = (CephSetup::Hyperconverged, HelperSetup::Installed);
-    (rules.public, rules.rounds.allowed) = (true, true);
+    rules.ceph = CephSetup::Hyperconverged;
+    rules.helper = HelperSetup::Installed;
+    rules.public = true;
+    rules.rounds.allowed = true;
     rules.recovery.service = Some(super::status_page::SERVICES[0].to_owned());
     rules.monitor.bmc_endpoints = SimBmc::endpoints_of_nodes(machine_locations().into_keys());
     rules.recovery.machines = machine_locations().into();

@@ -19,7 +19,8 @@ pub(super) const SERVICES: [&str; 4] = ["Virtual servers", "Storage", "Backups",
 /// Serves the status page until `stop` is cancelled, and returns its address.
 pub(crate) async fn serve_status_page(app: WebContext, stop: &CancellationToken) -> std::io::Result<SocketAddr> {
     let listening = BoundListener::bind(SocketAddr::from(([127, 0, 0, 1], 0)), None).await?;
-    let (address, texts) = (listening.address, texts::shipped_texts());
+    let address = listening.address;
+    let texts = texts::shipped_texts();
     let provider = HostingProvider {
         name: "Example Hosting".to_owned(),
         url: format!("http://{address}"),

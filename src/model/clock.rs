@@ -119,7 +119,8 @@ impl ClockCorrection {
     pub fn correct_from_member_clocks(&mut self, member_offsets_secs: &[i64], newest_stored_timestamp: Option<Time>) {
         self.has_asked_members = true;
         let Some(members) = common_clock_offset(member_offsets_secs) else { return };
-        let (now, machine) = (self.last_reading_time(), self.machine_ahead);
+        let now = self.last_reading_time();
+        let machine = self.machine_ahead;
         let latest_own = machine.max(SignedDuration::ZERO);
         let is_before_stored = newest_stored_timestamp.is_some_and(|stored| {
             shift_time(now, latest_own).duration_until(stored).as_secs() > TOLERANCE.as_secs().cast_signed()
@@ -129,7 +130,8 @@ impl ClockCorrection {
             members if is_before_stored => members,
             members => zero_if_offset_is_small(members.min(latest_own)),
         };
-        let (since, lead) = (self.in_doubt_since.take(), members.saturating_sub(shift));
+        let since = self.in_doubt_since.take();
+        let lead = members.saturating_sub(shift);
         self.misdated = match since {
             Some(from) if !shift.is_zero() => Some(MisdatedRange { from, to: now, secs: shift.as_secs() }),
             // The machine's clock was behind when this process started. Without a clock battery, a machine resumes at

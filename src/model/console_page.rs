@@ -42,9 +42,12 @@ impl ConsolePage {
 
 /// Percent-encodes a name. Templates put links into Markdown, where a bracket would end the link.
 fn encode_path_segment(name: &str) -> String {
-    let encode = |byte: u8| match byte.is_ascii_alphanumeric() || b"-._".contains(&byte) {
-        true => char::from(byte).to_string(),
-        false => format!("%{byte:02X}"),
+    let encode = |byte: u8| {
+        if byte.is_ascii_alphanumeric() || b"-._".contains(&byte) {
+            char::from(byte).to_string()
+        } else {
+            format!("%{byte:02X}")
+        }
     };
     name.bytes().map(encode).collect()
 }

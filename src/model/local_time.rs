@@ -69,7 +69,9 @@ fn read_calendar_time(text: &str) -> Option<(jiff::Zoned, usize)> {
 }
 
 fn localize_line(line: &str, zone: &TimeZone) -> String {
-    let (mut localized, mut copied_until, mut is_quoted) = (String::new(), 0, false);
+    let mut localized = String::new();
+    let mut copied_until = 0;
+    let mut is_quoted = false;
     for (start, c) in line.char_indices() {
         is_quoted ^= c == '"';
         let Some(at) = (!is_quoted).then(|| read_timestamp_word(line, start)).flatten() else { continue };

@@ -161,7 +161,8 @@ mod tests {
             ("bob", "proxmox:root@pam", Unknown),
             ("proxmox:carol@pve", "oidc:c@example.org", Unknown),
         ] {
-            let (first, second) = (Person::from(first), Person::from(second));
+            let first = Person::from(first);
+            let second = Person::from(second);
             assert_eq!(listed_people().compare(&first, &second), expected, "{first} and {second}");
             assert_eq!(listed_people().compare(&second, &first), expected, "{second} and {first}");
         }

@@ -34,7 +34,8 @@ pub trait Record: FromJson + ToJson {
 
     /// Returns the write that removes this record.
     fn to_removal(&self) -> RecordWrite {
-        let (kind, key) = (Self::KIND.to_owned(), self.key());
+        let kind = Self::KIND.to_owned();
+        let key = self.key();
         RecordWrite { kind, key, case: self.owning_case(), pending: self.is_unfinished_work(), doc: None }
     }
 }

@@ -129,7 +129,8 @@ fn build_timetable(
     canary: Option<GuestIndex>,
     options: &PlannerOptions,
 ) -> MoveTimetable {
-    let (foreign, effort) = (&options.ha_moves, options.effort);
+    let foreign = &options.ha_moves;
+    let effort = options.effort;
     let theirs = |m: &OrderedMove| foreign.guests.binary_search(&m.guest).is_ok();
     if !moves.iter().any(theirs) {
         return schedule::schedule_moves(inst, foreign, moves, lower_bound_secs, canary, effort);
@@ -227,7 +228,8 @@ fn stopped_and_unplaced_guests(
     inst: &PlannerInstance,
     board: &PlacementBoard,
 ) -> (Vec<GuestIndex>, Vec<UnplacedGuest>) {
-    let (mut stops, mut left) = (Vec::new(), Vec::new());
+    let mut stops = Vec::new();
+    let mut left = Vec::new();
     // Put unplaced guests back on their nodes, so that anti-affinity rules take them into account.
     let mut end: ClusterLoad = board.load.clone();
     for (at, guest) in inst.guests.iter().enumerate() {

@@ -107,7 +107,8 @@ impl AffinityIndex {
 impl<'a> ClusterLoad<'a> {
     /// The load before anything moves.
     pub(crate) fn from_instance(inst: &'a PlannerInstance) -> Self {
-        let (s, d) = (inst.storages.len(), inst.devices.len());
+        let s = inst.storages.len();
+        let d = inst.devices.len();
         let mut load = Self {
             inst,
             memory: inst.nodes.iter().map(|node| node.memory).collect(),
@@ -181,7 +182,8 @@ impl<'a> ClusterLoad<'a> {
         guest_index: GuestIndex,
         node: NodeIndex,
     ) -> Option<UnplacedReason> {
-        let (inst, guest) = (self.inst, &self.inst.guests[guest_index]);
+        let inst = self.inst;
+        let guest = &self.inst.guests[guest_index];
         let there = &inst.nodes[node];
         if guest.way == PlannerMoveMethod::No {
             return Some(UnplacedReason::Immovable);
@@ -293,7 +295,8 @@ mod tests {
         let mut inst = test_instance(3, vec![live_guest("x", 1, 1), live_guest("y", 0, 1)]);
         inst.storages[0].shared = false;
         inst.nodes.iter_mut().for_each(|node| node.storages = vec![(0, Some(70)), (1, Some(100))]);
-        (inst.guests[0].disks, inst.guests[1].disks) = (vec![(1, 60)], vec![(1, 60)]);
+        inst.guests[0].disks = vec![(1, 60)];
+        inst.guests[1].disks = vec![(1, 60)];
         // The node's free space already excludes the disk that is on it.
         inst.nodes[1].storages[1].1 = Some(40);
         let mut load = ClusterLoad::from_instance(&inst);

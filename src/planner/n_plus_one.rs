@@ -31,7 +31,8 @@ impl HaGuests {
         let mut order: Vec<GuestIndex> =
             (0..inst.guests.len()).filter(|g| inst.guests[*g].ha && inst.guests[*g].running).collect();
         order.sort_by(|a, b| {
-            let (x, y) = (&inst.guests[*a], &inst.guests[*b]);
+            let x = &inst.guests[*a];
+            let y = &inst.guests[*b];
             y.memory.cmp(&x.memory).then_with(|| x.id.cmp(&y.id))
         });
         Self { remaining: inst.remaining_nodes().collect(), rank, order }
@@ -74,7 +75,8 @@ impl HaGuests {
         let mut finder = RestartSearch::new(self, load, affinity);
         let mut least = there.clone();
         for fit in [RestartSearch::try_restarting_on_emptiest_nodes, RestartSearch::try_restarting_on_tightest_nodes] {
-            let (mut tried, mut without) = (there.clone(), Vec::new());
+            let mut tried = there.clone();
+            let mut without = Vec::new();
             // A guest that does not fit is left out, and the others are tried again.
             while !fit(&mut finder, failed_node, &tried) {
                 let Some(largest) = (0..tried.len()).find(|n| !fit(&mut finder, failed_node, &tried[..=*n])) else {

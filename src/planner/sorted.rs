@@ -15,7 +15,8 @@ pub(crate) fn plan_in_name_order(
     if nodes.is_sorted() && guests.is_sorted() {
         return planner(inst, options);
     }
-    let (node_to, guest_to) = (inverse_permutation(&nodes), inverse_permutation(&guests));
+    let node_to = inverse_permutation(&nodes);
+    let guest_to = inverse_permutation(&guests);
     let there = |all: &[NodeIndex]| {
         let mut all: Vec<NodeIndex> = all.iter().map(|at| node_to[*at]).collect();
         all.sort_unstable();
@@ -45,7 +46,8 @@ pub(crate) fn plan_in_name_order(
     };
     let mut done: Vec<usize> = options.done.iter().map(|at| guest_to[*at]).collect();
     done.sort_unstable();
-    let (running, keep) = (pairs(&options.running), pairs(&options.keep));
+    let running = pairs(&options.running);
+    let keep = pairs(&options.keep);
     let sorted_wishes = PlannerOptions { done, running, keep, ha_moves, ..options.clone() };
     let planned = planner(&sorted, &sorted_wishes)?;
     let back = |all: Vec<usize>| all.into_iter().map(|at| guests[at]).collect::<Vec<_>>();

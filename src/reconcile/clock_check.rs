@@ -19,8 +19,8 @@ impl Reconciler {
     /// Asks the members for their time if that is due. Each turn starts with this, and an instance without the lease
     /// calls it separately.
     pub async fn correct_clock_if_due(&self) {
-        let (inputs, is_blind) =
-            (self.current_inputs(), self.snapshot.borrow().observed.cluster_read_error().is_some());
+        let inputs = self.current_inputs();
+        let is_blind = self.snapshot.borrow().observed.cluster_read_error().is_some();
         match inputs.ports.clock.as_corrected_clock().and_then(|clock| clock.due_clock_comparison()) {
             Some(ClockCheck::Repeated) if !is_blind => correct_clock_from_members(&inputs.ports, LONG_TIMEOUT).await,
             Some(_) => correct_clock_from_members(&inputs.ports, SHORT_TIMEOUT).await,

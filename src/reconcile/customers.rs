@@ -54,7 +54,8 @@ impl Reconciler {
 
     /// Sends a batch after each turn, and further ones while letters are pending.
     pub(super) async fn run_letter_sender(&self) {
-        let (mut turns, mut logged) = (self.subscribe_snapshots(), None);
+        let mut turns = self.subscribe_snapshots();
+        let mut logged = None;
         loop {
             let batch = self.send_letters_and_report_if_more().await;
             if let Some(error) = batch.as_ref().err().filter(|error| logged.as_ref() != Some(*error)) {
@@ -129,7 +130,10 @@ impl LetterBatch<'_> {
                     let outcome = self.send_by_route(&letter, customer, route).await?;
                     letter.delivery.record_attempt(route, outcome, self.ports.clock.now());
                 }
-                (DeliveryStep::Done, _) => (letter.delivery.ended, letter.delivery.exhausted) = (true, false),
+                (DeliveryStep::Done, _) => {
+                    letter.delivery.ended = true;
+                    letter.delivery.exhausted = false;
+                }
                 (DeliveryStep::Exhausted, _) => letter.delivery.exhausted = true,
                 (DeliveryStep::Send(_) | DeliveryStep::Wait, _) => break,
             }
@@ -156,8 +160,8 @@ impl LetterBatch<'_> {
         let LetterPorts { letterhead, records, .. } = self.mailing;
         // Store the links first, so that no letter is sent with a link that does not work.
         records.write_records(letterhead.answer_links(letter).iter().map(Record::to_write).collect()).await?;
-        let (message, began) =
-            (letterhead.render_message(letter, customer, &letterhead.answer_token(letter)), Instant::now());
+        let message = letterhead.render_message(letter, customer, &letterhead.answer_token(letter));
+        let began = Instant::now();
         self.sender.sent.push(self.ports.clock.monotonic_elapsed());
         let sent =
             lease::run_within_lease(&*self.ports.lease, SEND_MAX, self.mailing.send_letter(route, &message)).await;

@@ -56,7 +56,8 @@ impl NoticeDelivery {
         clock: Arc<dyn Clock>,
         on_result: DeliveryCallback,
     ) -> Self {
-        let (channels, lease) = (watch::Sender::new(Arc::new(channels)), Arc::new(FileLock));
+        let channels = watch::Sender::new(Arc::new(channels));
+        let lease = Arc::new(FileLock);
         Self { outbox, channels, clock, lease, on_result }
     }
 

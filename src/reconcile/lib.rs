@@ -234,7 +234,8 @@ impl Reconciler {
 
     /// Measures the migrations that the last turn saw finish, from their task logs.
     pub async fn measure_migrations(&self) {
-        let (inputs, snapshot) = (self.current_inputs(), Arc::clone(&self.snapshot.borrow()));
+        let inputs = self.current_inputs();
+        let snapshot = Arc::clone(&self.snapshot.borrow());
         self.log_reader.lock().await.read_new_logs(&inputs.ports, &snapshot).await;
     }
 
@@ -261,7 +262,8 @@ impl Reconciler {
     /// display. Otherwise a process that was started on a full disk would appear to have no cases.
     async fn publish_failure(&self, turn_error: &TurnError) {
         self.snapshot.send_modify(|snapshot| Arc::make_mut(snapshot).failing = Some(turn_error.to_string()));
-        let (inputs, has_turned) = (self.current_inputs(), self.snapshot.borrow().turn_at != Time::MIN);
+        let inputs = self.current_inputs();
+        let has_turned = self.snapshot.borrow().turn_at != Time::MIN;
         if !has_turned && let Ok(state) = inputs.ports.store.load_state_read_only().await {
             self.snapshot.send_modify(|snapshot| Arc::make_mut(snapshot).state = Arc::new(state));
         }

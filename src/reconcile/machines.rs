@@ -101,9 +101,10 @@ async fn read_node_inventories(
 ) -> NodeInventories {
     let proxmox = async {
         // Skip a node that is off, because the request would only time out and delay the whole observation.
-        match is_offline {
-            true => Seen::<PartInventory>::NotAsked,
-            false => read_with_timeout("Proxmox", timeout, ports.pve.read_inventory(node, avoided_nodes)).await,
+        if is_offline {
+            Seen::<PartInventory>::NotAsked
+        } else {
+            read_with_timeout("Proxmox", timeout, ports.pve.read_inventory(node, avoided_nodes)).await
         }
     };
     let (proxmox, bmc) = tokio::join!(proxmox, read_bmc_inventory(ports, node, timeout));

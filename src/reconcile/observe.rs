@@ -45,7 +45,8 @@ pub(crate) async fn observe_all(
 ) -> Result<Observed, PortError> {
     clock_check::correct_clock_if_jumped(ports).await;
     let machine_was_ahead = previous.clock.machine_ahead;
-    let (jumped, nothing) = (clock_jump_secs(ports, previous), Observed::empty_at(ports.clock.now()));
+    let jumped = clock_jump_secs(ports, previous);
+    let nothing = Observed::empty_at(ports.clock.now());
     let clock_off = previous.clock_off.saturating_add(jumped.unwrap_or(0));
     // The age of readings from before a clock jump is unknown, so none of them is reused.
     let previous = if jumped.is_some() { &nothing } else { previous };
@@ -112,8 +113,8 @@ pub(crate) async fn observe_all(
     }
     let CephReadings { ceph, ok_to_stop, may_stop } = ceph;
     clock_check::correct_clock_if_jumped(ports).await;
-    let (at, clock) =
-        (ports.clock.now(), ports.clock.as_corrected_clock().map(|clock| clock.status()).unwrap_or_default());
+    let at = ports.clock.now();
+    let clock = ports.clock.as_corrected_clock().map(|clock| clock.status()).unwrap_or_default();
     let memory_use =
         pve.first.last_value().map(|cluster| MemoryUse::updated_for_each_node(cluster, &previous.memory_use, at));
     let mut observed = Observed {

@@ -34,7 +34,8 @@ impl FleetRecords {
     ) -> BTreeMap<ClusterName, Seen<PrecedentEvidence>> {
         let clusters: BTreeSet<&ClusterName> =
             files.into_iter().filter_map(|file| file.after.as_ref()).map(|after| &after.cluster).collect();
-        let (deadline, mut all) = (tokio::time::Instant::now() + SOURCE_TIMEOUT, BTreeMap::new());
+        let deadline = tokio::time::Instant::now() + SOURCE_TIMEOUT;
+        let mut all = BTreeMap::new();
         for cluster in clusters {
             let known = previous.precedents.get(cluster).and_then(Seen::last_value);
             let seen = match tokio::time::timeout_at(deadline, self.read_evidence(cluster, known)).await {

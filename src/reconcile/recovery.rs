@@ -42,14 +42,18 @@ impl Reconciler {
     /// # Errors
     /// The store cannot be read or written.
     pub async fn renew_recovery_catalog(&self) -> Result<(), PortError> {
-        let (inputs, snapshot) = (self.current_inputs(), Arc::clone(&self.snapshot.borrow()));
-        let (ports, rules, now) = (&inputs.ports, &inputs.rules, snapshot.observed.at);
+        let inputs = self.current_inputs();
+        let snapshot = Arc::clone(&self.snapshot.borrow());
+        let ports = &inputs.ports;
+        let rules = &inputs.rules;
+        let now = snapshot.observed.at;
         let Some(cluster) =
             snapshot.observed.pve.first.last_value().filter(|cluster| cluster.quorate && rules.recovery.enabled)
         else {
             return Ok(());
         };
-        let (mut last, listed) = (self.recovery_refresh.lock().await, guest_list_hash(cluster, &snapshot.state));
+        let mut last = self.recovery_refresh.lock().await;
+        let listed = guest_list_hash(cluster, &snapshot.state);
         let due = CatalogReadPlan::is_backup_poll_due(snapshot.state.card_counts.read_at, &snapshot.state, now);
         let request = recovery::backup_lists_requested_at(&snapshot.state);
         let is_new = |newest: Option<Time>, served: Option<Time>| newest.is_some() && newest != served;
@@ -69,7 +73,8 @@ impl Reconciler {
         };
         // Load the state again: an outage may have begun during the reads.
         let state = self.store_cache.load_state(ports).await?;
-        let (rules, mut cards) = (rules.clone(), std::mem::take(&mut last.cards));
+        let rules = rules.clone();
+        let mut cards = std::mem::take(&mut last.cards);
         let (decision, cards) = run_on_blocking_thread(move || {
             let seen = &snapshot.observed;
             (recovery::decide_catalog_update(&catalog, readings, &state, seen, &rules, &mut cards), cards)
@@ -89,10 +94,13 @@ impl Reconciler {
 
     /// Answers a recovery query, from the last turn's observation if that is still fresh.
     pub(super) async fn answer_recovery_query(&self, query: RecoveryQuery) -> Result<RecoveryView, PortError> {
-        let (inputs, snapshot) = (self.current_inputs(), Arc::clone(&self.snapshot.borrow()));
+        let inputs = self.current_inputs();
+        let snapshot = Arc::clone(&self.snapshot.borrow());
         // Leave Alertmanager out: a recovery plan needs no alerts, and polling them would write to the store.
-        let (ports, rules) = (&Ports { alarms: None, ..inputs.ports.for_reading() }, &inputs.rules);
-        let (state, mut seen) = (self.store_cache.load_state(ports).await?, snapshot.observed.clone());
+        let ports = &Ports { alarms: None, ..inputs.ports.for_reading() };
+        let rules = &inputs.rules;
+        let state = self.store_cache.load_state(ports).await?;
+        let mut seen = snapshot.observed.clone();
         if !is_within_last(ports.clock.now(), seen.at, rules.limits.fresh_for.0) {
             let mut read_plan = ReadPlan::default();
             recovery::plan_outage_reads(&state, &mut read_plan);

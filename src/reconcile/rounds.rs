@@ -25,7 +25,8 @@ pub(super) async fn refresh_stale_software_readings(
     read_plan: &ReadPlan,
     previous: &Observed,
 ) -> BTreeMap<NodeName, Seen<NodeSoftware>> {
-    let (mut all, mut due) = (BTreeMap::new(), Vec::new());
+    let mut all = BTreeMap::new();
+    let mut due = Vec::new();
     for (node, age_max) in &read_plan.software {
         match previous.software.get(node) {
             Some(seen @ Seen::Known { at, .. }) if age_at(ports.clock.now(), *at) < age_max.0 => {

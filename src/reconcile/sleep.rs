@@ -127,7 +127,8 @@ mod tests {
     #[test]
     fn what_is_shown_as_safe_is_judged_again_before_it_is_too_old() {
         let now: Time = "2026-03-01T10:00:00Z".parse().expect("an instant");
-        let (mut snapshot, pause) = (TurnSnapshot::before_first_turn(), Duration::from_secs(10));
+        let mut snapshot = TurnSnapshot::before_first_turn();
+        let pause = Duration::from_secs(10);
         let mut estimate = TurnTimeEstimate::default();
         estimate.record_turn(Duration::from_secs(8));
         assert_eq!(estimate.pause_capped_for_safety_recheck(pause, &snapshot, now), pause, "nobody is told anything");
@@ -150,7 +151,8 @@ mod tests {
 
     #[tokio::test]
     async fn wake_up_or_shutdown_ends_the_wait_for_the_first_turn() {
-        let (wake, stop) = (Notify::new(), CancellationToken::new());
+        let wake = Notify::new();
+        let stop = CancellationToken::new();
         // The notification arrives before the loop starts to wait.
         wake.notify_one();
         wait_for_first_turn(HOUR, &wake, &stop).await;

@@ -42,14 +42,12 @@ pub(super) async fn read_pve_and_storages(
     // The cluster is read through an avoided member only if that member is the last one online. In that case, read the
     // storages through it too.
     let nobody = BTreeSet::new();
-    let reader = match read_plan.avoid.contains(&cluster.member) {
-        true => {
-            let reader = StorageReader { avoid: &nobody, ..reader };
-            readings.layout =
-                reader.reuse_or_read(Some(&previous.layout), ports.pve.read_cluster_layout(&nobody)).await;
-            reader
-        }
-        false => reader,
+    let reader = if read_plan.avoid.contains(&cluster.member) {
+        let reader = StorageReader { avoid: &nobody, ..reader };
+        readings.layout = reader.reuse_or_read(Some(&previous.layout), ports.pve.read_cluster_layout(&nobody)).await;
+        reader
+    } else {
+        reader
     };
     if readings.layout.last_value().is_some_and(has_storage_server) {
         let online: Vec<_> = read_plan.nodes.iter().filter(|node| cluster.is_online(node)).collect();

@@ -85,8 +85,8 @@ pub async fn watch_store_outages(
             if let Some((page, left)) = outage.take().and_then(|outage| outage.notice) {
                 let channels: Vec<ChannelName> = page.to.iter().filter(|name| !left.contains(name)).cloned().collect();
                 let id = NoticeId(format!("{}/over", page.id));
-                let (title, body) =
-                    ("pitlane has resumed: its store can be written again", "There is nothing to do.\n");
+                let title = "pitlane has resumed: its store can be written again";
+                let body = "There is nothing to do.\n";
                 let ends = vec![page.id];
                 let notice =
                     Notice { ends, ..build_urgent_notice(id, clock.as_ref(), title, body.to_owned(), channels) };
@@ -154,7 +154,9 @@ pub async fn page_operators_about_unserved_cluster(
 }
 
 fn build_urgent_notice(id: NoticeId, clock: &dyn Clock, title: &str, body: String, to: Vec<ChannelName>) -> Notice {
-    let (at, urgency, title) = (clock.now(), NoticeUrgency::Page, title.to_owned());
+    let at = clock.now();
+    let urgency = NoticeUrgency::Page;
+    let title = title.to_owned();
     Notice {
         id,
         at,
@@ -177,7 +179,8 @@ mod tests {
     #[test]
     fn a_failing_channel_is_retried_with_growing_pauses_for_ever() {
         let begun = Instant::now();
-        let (mut next, mut now) = (StoreOutage::starting_at(begun).next, begun);
+        let mut next = StoreOutage::starting_at(begun).next;
+        let mut now = begun;
         let pauses: Vec<u64> = (0..8)
             .map(|_| {
                 next.record_failure(now);

@@ -33,7 +33,8 @@ impl Reconciler {
     /// Reads the node's backups, replication jobs and processors ahead of its next verdict. This is for a process that
     /// runs no turns and therefore has no recovery catalog. Use one `lister` for all nodes.
     pub async fn prefetch_survey(&self, node: &NodeName, lister: &BackupLister, privileges: Option<&TokenPrivileges>) {
-        let (inputs, avoid) = (self.current_inputs(), BTreeSet::from([node.clone()]));
+        let inputs = self.current_inputs();
+        let avoid = BTreeSet::from([node.clone()]);
         let survey = read_survey_with_long_timeout(&inputs.ports, lister, privileges, node, &avoid).await;
         self.snapshot
             .send_modify(|snapshot| drop(Arc::make_mut(snapshot).observed.surveys.insert(node.clone(), survey)));
@@ -62,7 +63,8 @@ pub(super) async fn read_surveys(
     previous: &Observed,
     timeout: Duration,
 ) -> BTreeMap<NodeName, NodeSurvey> {
-    let (now, lister) = (ports.clock.now(), &BackupLister::from_ports(ports));
+    let now = ports.clock.now();
+    let lister = &BackupLister::from_ports(ports);
     let answers = read_plan.surveys.iter().map(|node| async move {
         let recent = previous.surveys.get(node).filter(|survey| {
             age_at(now, survey.asked_at)
@@ -85,7 +87,8 @@ async fn read_survey_within_turn(
     previous: &Observed,
     timeout: Duration,
 ) -> NodeSurvey {
-    let (now, until) = (ports.clock.now(), tokio::time::Instant::now() + timeout);
+    let now = ports.clock.now();
+    let until = tokio::time::Instant::now() + timeout;
     let read_privileges = async {
         match previous.pve.privileges.last_value() {
             _ if !lister.has_sources() => None,
@@ -111,7 +114,8 @@ async fn read_survey_within_turn(
 }
 
 async fn with_current_storages(mut survey: NodeSurvey, ports: &Ports, read_plan: &ReadPlan) -> NodeSurvey {
-    let (now, until) = (ports.clock.now(), tokio::time::Instant::now() + STORAGES_TIMEOUT);
+    let now = ports.clock.now();
+    let until = tokio::time::Instant::now() + STORAGES_TIMEOUT;
     let mut readings = Vec::new();
     for (node, seen) in &mut survey.machines {
         let Seen::Known { value: machine, at } = seen else { continue };

@@ -24,7 +24,8 @@ pub(crate) fn start_backup_task(
 ) -> Result<(), CliError> {
     let Some(backup) = config.store.backup.clone() else { return Ok(()) };
     let metrics = BackupMetrics::new(&context.metrics.registry()).map_err(|e| command_failed_error("metrics", e))?;
-    let (clock, reconciler) = (context.clock.clone(), reconciler.clone());
+    let clock = context.clock.clone();
+    let reconciler = reconciler.clone();
     let mut fails: Option<StoreBackupFailure> = None;
     let on_result = {
         let clock = clock.clone();

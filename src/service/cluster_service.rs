@@ -84,7 +84,9 @@ impl ClusterService {
             &ProcessContext { clock: Arc::new(CorrectedClock::new(process.clock.clone())), ..process.clone() };
         let shared = process.database.clone().map(|(database, leases)| {
             let identity = ClusterName(config.cluster.clone().unwrap_or_default());
-            let (clock, retention, in_fleet) = (process.clock.clone(), retention_periods(config), process.in_fleet);
+            let clock = process.clock.clone();
+            let retention = retention_periods(config);
+            let in_fleet = process.in_fleet;
             (SharedClusterStore { database, cluster: identity, clock, retention, in_fleet }, leases)
         });
         let stored = match &shared {
@@ -118,12 +120,14 @@ impl ClusterService {
         };
         let adapters = wiring::build_adapters(config, &context)?;
         if let Some(ticket_system) = adapters.ticket_system() {
-            let (reload, since) = (process.reload.clone(), process.reload.config_active_since());
+            let reload = process.reload.clone();
+            let since = process.reload.config_active_since();
             tokio::spawn(async move {
                 reload.record_ticket_problems(since, tickets::find_ticket_configuration_problems(&ticket_system).await)
             });
         }
-        let (hook, channels) = (adapters.ticket_webhook_router(), notify::build_channels(config, name.as_ref())?);
+        let hook = adapters.ticket_webhook_router();
+        let channels = notify::build_channels(config, name.as_ref())?;
         let leadership = Leadership::new(context.clone(), adapters, config.rules.clone(), channels);
         let ownership = match shared {
             Some((shared, leases)) => DecisionAuthority::Lease(shared, leases),
@@ -158,11 +162,12 @@ impl ClusterService {
             rights::log_privilege_and_pin_warnings(leadership.subscribe_snapshot(), stop.clone())
                 .instrument(span.clone()),
         );
-        let (snapshot, direct_delivery, pages) =
-            (leadership.subscribe_snapshot(), leadership.direct_delivery.clone(), {
-                let leadership = leadership.clone();
-                move || leadership.paging_channels()
-            });
+        let snapshot = leadership.subscribe_snapshot();
+        let direct_delivery = leadership.direct_delivery.clone();
+        let pages = {
+            let leadership = leadership.clone();
+            move || leadership.paging_channels()
+        };
         let outage_alerts = store_outage_alerts::watch_store_outages(
             snapshot,
             pages,
@@ -175,7 +180,8 @@ impl ClusterService {
             DecisionAuthority::File(term) => term.spawn_tasks(&leadership, stop),
             DecisionAuthority::Lease(shared, leases) => {
                 let mut tasks = JoinSet::new();
-                let (shared, leases) = (shared.clone(), leases.clone());
+                let shared = shared.clone();
+                let leases = leases.clone();
                 tasks.spawn(lease_loop::run_lease_loop(shared, leases, leadership, self.context.clone(), stop.clone()));
                 tasks
             }

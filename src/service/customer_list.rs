@@ -127,7 +127,8 @@ impl CustomerListSource {
         }
         match result {
             Ok((list, _)) => {
-                (cache.good, cache.error) = (Some((Arc::new(list), Instant::now() + STALE_LIST_MAX)), None)
+                cache.good = Some((Arc::new(list), Instant::now() + STALE_LIST_MAX));
+                cache.error = None;
             }
             Err(error) => {
                 if cache.good.is_none() {

@@ -53,7 +53,8 @@ pub(crate) async fn discover_cluster(
     let member = ProxmoxMember { node: node.clone(), url: args.endpoint.clone(), trust };
     let pve = ProxmoxAdapter::with_https(ProxmoxOptions::new(vec![member], token()), clock)
         .map_err(|e| unseen(format_error_chain(&e)))?;
-    let (no_nodes, no_guests) = (BTreeSet::new(), BTreeSet::new());
+    let no_nodes = BTreeSet::new();
+    let no_guests = BTreeSet::new();
     let (view, ceph, version) =
         tokio::join!(pve.observe_cluster(&no_nodes, &no_guests, &no_nodes), pve.detect_ceph(), pve.fetch_version(),);
     let snapshot = match view.first {

@@ -95,7 +95,8 @@ fn fleet_alert_router(
     let current = build_alert_directory(service, config, cluster_services, fleet_parts);
     directory.replace_directory(current.clone());
     let sinks = cluster_services.iter().filter_map(|cluster_service| {
-        let (inbox, wake) = (cluster_service.context.stored.inbox.clone(), cluster_service.context.wake.clone());
+        let inbox = cluster_service.context.stored.inbox.clone();
+        let wake = cluster_service.context.wake.clone();
         Some((cluster_service.name.clone()?, ClusterInbox { inbox, wake }))
     });
     let clock = fleet_clock(cluster_services);
@@ -108,7 +109,8 @@ fn fleet_alert_router(
     let of_alerts = config.tokens.iter().filter(|t| t.role == Role::Alerts && t.clusters.is_none());
     let tokens = alertmanager::WebhookTokens::from_hashes(of_alerts.map(|token| token.sha256));
     let reports = super::webhook::fleet_report_router(service, cluster_services, fleet_parts, current, tokens.clone());
-    let (metrics, all) = (fleet_parts.metrics.clone(), cluster_services.clone());
+    let metrics = fleet_parts.metrics.clone();
+    let all = cluster_services.clone();
     let on_outcome = Arc::new(move |answer: &IntakeOutcome| {
         count_alert_delivery(&metrics, answer);
         if matches!(answer, IntakeOutcome::Truncated { .. }) {

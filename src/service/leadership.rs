@@ -159,7 +159,9 @@ impl Leadership {
             term.reconciler.replace_inputs(adapters.ports_with_store(&term.stored), rules.clone());
             term.delivery.replace_channels(channels.clone());
         }
-        (current.adapters, current.rules, current.channels) = (adapters, rules, channels);
+        current.adapters = adapters;
+        current.rules = rules;
+        current.channels = channels;
     }
 
     fn lock_setup(&self) -> MutexGuard<'_, CurrentSetup> {
@@ -171,8 +173,9 @@ impl LeaderTerm {
     /// Spawns the term's reconcile loop and its notice delivery.
     pub(crate) fn spawn_tasks(&self, leadership: &Leadership, stop: &CancellationToken) -> JoinSet<()> {
         let span = leadership.context.tracing_span();
-        let (reconciler, delivery, wake) =
-            (self.reconciler.clone(), self.delivery.clone(), self.reconciler.notice_delivery_wake_signal());
+        let reconciler = self.reconciler.clone();
+        let delivery = self.delivery.clone();
+        let wake = self.reconciler.notice_delivery_wake_signal();
         let mut tasks = JoinSet::new();
         let ends = stop.clone();
         tasks.spawn(async move { delivery.run_delivery_loop(wake, ends).await });

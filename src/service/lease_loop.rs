@@ -52,7 +52,8 @@ pub(crate) async fn run_lease_loop(
             Ok(LeaseState { holder: None, wakes: wake_count }) => {
                 match cluster_store.database.leases().try_acquire_lease(&cluster_store.cluster).await {
                     Ok(Some(lease)) => {
-                        (standby.logged, standby.loaded) = (None, None);
+                        standby.logged = None;
+                        standby.loaded = None;
                         lead_under_lease(&cluster_store, &leadership, lease, wake_count, &stop).await;
                     }
                     Ok(None) => {}

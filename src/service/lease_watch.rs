@@ -98,7 +98,8 @@ mod tests {
     #[tokio::test]
     async fn each_receiver_reads_an_answer_once_and_a_cluster_without_holder_is_free() {
         let (sender, receiver) = watch::channel(None);
-        let (mut one, cluster) = (LeaseWatch(receiver), ClusterName::from("north"));
+        let mut one = LeaseWatch(receiver);
+        let cluster = ClusterName::from("north");
         let mut other = one.clone();
         let taken = LeaseState { holder: Some("a".to_owned()), wakes: 3 };
         sender.send_replace(Some(Arc::new(Ok([(cluster.clone(), taken.clone())].into()))));

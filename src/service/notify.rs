@@ -190,7 +190,8 @@ fn cluster_pages_url(public_url: &str, cluster: Option<&ClusterName>) -> String 
 /// # Errors
 /// A fingerprint is malformed.
 pub(crate) fn build_smtp_config(mail: &MailSettings, section: &str) -> Result<SmtpConfig, CliError> {
-    let (port, login) = (mail.port(), mail.to_login());
+    let port = mail.port();
+    let login = mail.to_login();
     let MailSettings { host, tls, ca_pem, fingerprint, from, from_name, helo_name, to, .. } = mail.clone();
     let trust = build_tls_trust(section, ca_pem, fingerprint.as_slice())?;
     Ok(SmtpConfig { host, port, tls, login, trust, from, from_name, helo_name, to, limit: None })

@@ -54,8 +54,8 @@ async fn recovery_view_from_store(
     config: Option<&ClusterConfig>,
     query: &RecoveryQuery,
 ) -> Result<RecoveryView, PortError> {
-    let (state, catalog) =
-        (handles.store.load_state_read_only().await?, load_recovery_catalog(&*handles.records).await?);
+    let state = handles.store.load_state_read_only().await?;
+    let catalog = load_recovery_catalog(&*handles.records).await?;
     let rules = config.map_or_else(|| pitlane_config::policy::minimal_rules(Vec::new()), |config| config.rules.clone());
     let mut seen = Observed::empty_at(SystemClock.now());
     seen.pve.first = PortError::NotConfigured("the configuration gives no access to it".to_owned()).into();

@@ -299,7 +299,8 @@ impl Reloader {
         if let Some(what) = self.fixed.describe_cluster_set_change(&FixedSettings::from_service(&service)) {
             return Err(vec![format!("{}: {what}", self.path.display())]);
         }
-        let (mut cluster_setups, mut hooks) = (Vec::new(), Vec::new());
+        let mut cluster_setups = Vec::new();
+        let mut hooks = Vec::new();
         for cluster_service in self.cluster_services.iter() {
             let name = cluster_service.name.as_ref().map(ClusterName::as_str);
             let config = service.find_cluster(name).map_err(|text| vec![text])?.clone();

@@ -142,7 +142,8 @@ impl RunningService {
             tokio::spawn(wakes::poll_wake_counters(database, cluster_services.clone(), stop.clone()));
         }
         if let Some(config_path) = config_path {
-            let (fixed, renewal) = (FixedSettings::from_service(&service), listening.tls_renewer());
+            let fixed = FixedSettings::from_service(&service);
+            let renewal = listening.tls_renewer();
             let reload = Reloader {
                 path: config_path,
                 fixed,
@@ -208,7 +209,8 @@ type OpenedClusters = (Vec<(ClusterService, Router)>, BTreeMap<String, String>);
 
 /// Opens every cluster whose state is usable. For each cluster that cannot be opened, returns the reason.
 fn open_cluster_services(clusters: &[ClusterConfig], process: &ProcessContext) -> Result<OpenedClusters, CliError> {
-    let (mut cluster_services, mut broken) = (Vec::new(), BTreeMap::new());
+    let mut cluster_services = Vec::new();
+    let mut broken = BTreeMap::new();
     for config in clusters {
         let name = config.cluster.clone().unwrap_or_default();
         let metrics = ServiceMetrics::for_cluster(Some(&name)).map_err(|e| command_failed_error("metrics", e))?;

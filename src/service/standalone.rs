@@ -44,7 +44,8 @@ pub(crate) async fn compute_verdicts(
     }
     let memory = StoreHandles::from_memory_store(&MemoryStore::in_memory(clock));
     let ports = build_standalone_ports(&config, memory.clone())?;
-    let (pve, lister) = (ports.pve.clone(), &BackupLister::from_ports(&ports));
+    let pve = ports.pve.clone();
+    let lister = &BackupLister::from_ports(&ports);
     let reconciler = Reconciler::new(ports, config.rules.clone(), Arc::default());
     let unseen = |why: &dyn std::fmt::Display| CliError::new(CliExit::Unseen, why.to_string());
     let nobody = Default::default();
@@ -68,8 +69,10 @@ pub(crate) async fn compute_verdicts(
     };
     let stored = tokio::time::timeout(STORE_TIMEOUT, load_service_state(state, &memory)).await;
     let state = &stored.ok().flatten().unwrap_or_default();
-    let (reconciler, is_seen) = (&reconciler, view.first.last_value().is_some());
-    let (mut checks, privileges) = (Vec::new(), view.privileges.last_value());
+    let reconciler = &reconciler;
+    let is_seen = view.first.last_value().is_some();
+    let mut checks = Vec::new();
+    let privileges = view.privileges.last_value();
     for node in &nodes {
         checks.push(async move {
             if is_seen {
@@ -107,7 +110,9 @@ pub(super) fn build_standalone_ports(config: &ClusterConfig, stored: StoreHandle
     let mut config = config.clone();
     // A verdict needs only Proxmox, Ceph, the helper and the Backup Servers.
     let file = &mut config.file;
-    (file.alertmanager, file.prometheus, file.tickets) = (None, None, None);
+    file.alertmanager = None;
+    file.prometheus = None;
+    file.tickets = None;
     (file.bmc, file.notify) = Default::default();
     let metrics = Arc::new(ServiceMetrics::new().map_err(|e| command_failed_error("metrics", e))?);
     let (loop_metrics, _) = systemd::watchdog_metrics_and_first_turn_signal(metrics.clone());

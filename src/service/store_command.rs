@@ -41,7 +41,8 @@ pub async fn run_store_command(location: &StoreLocation, command: &StoreCommand)
 }
 
 async fn run_sqlite_command(state_dir: &Path, command: &StoreCommand) -> Result<CommandOutput, CliError> {
-    let (state_dir, now) = (state_dir.to_owned(), Time::now());
+    let state_dir = state_dir.to_owned();
+    let now = Time::now();
     match command {
         StoreCommand::Migrate => Err(CliError::new(
             CliExit::Usage,

@@ -124,7 +124,8 @@ pub(crate) fn unmatched_alert_store(
     database: &PostgresFleet,
     clock: &Arc<dyn Clock>,
 ) -> Result<StoreHandles, CliError> {
-    let (cluster, clock) = (ClusterName::from(NO_CLUSTER), clock.clone());
+    let cluster = ClusterName::from(NO_CLUSTER);
+    let clock = clock.clone();
     SharedClusterStore {
         database: database.clone(),
         cluster,

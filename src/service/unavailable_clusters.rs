@@ -62,7 +62,9 @@ pub(crate) fn start_paging_about_unserved_clusters(
         let count_result = Arc::new(move |_: &_, sent: &Result<_, _>| metrics.count_notice_attempt(sent));
         let clock = Arc::new(SystemClock);
         let delivery = NoticeDelivery::new(fleet_parts.refused.outbox.clone(), channels, clock.clone(), count_result);
-        let (why, to, stop) = (why.clone(), config.rules.notify.page.clone(), stop.clone());
+        let why = why.clone();
+        let to = config.rules.notify.page.clone();
+        let stop = stop.clone();
         tokio::spawn(async move {
             tokio::select! {
                 () = stop.cancelled() => {}

@@ -20,7 +20,8 @@ use super::telemetry::ServiceMetrics;
 
 /// The webhook of one cluster. The address names the cluster, so a report's field `cluster` must not name another.
 pub(super) fn cluster_report_router(config: &ClusterConfig, context: &ClusterContext, tokens: WebhookTokens) -> Router {
-    let (inbox, mut site) = (report_inbox(context), config.rules.mapping.site.clone());
+    let inbox = report_inbox(context);
+    let mut site = config.rules.mapping.site.clone();
     site.clusters.extend(context.cluster.iter().map(ClusterName::to_string));
     let route = move |parsed: &ParsedReport| {
         let labels: Labels = parsed.cluster.iter().map(|name| ("cluster", name)).collect();
@@ -29,7 +30,9 @@ pub(super) fn cluster_report_router(config: &ClusterConfig, context: &ClusterCon
             None => ReportRouting::Store(vec![inbox.clone()]),
         }
     };
-    let (refused, clock, metrics) = (context.stored.inbox.clone(), context.clock.clone(), context.metrics.clone());
+    let refused = context.stored.inbox.clone();
+    let clock = context.clock.clone();
+    let metrics = context.metrics.clone();
     build_report_router(tokens, config.rules.monitor.webhook, route, refused, clock, metrics)
 }
 
@@ -50,8 +53,10 @@ pub(super) fn fleet_report_router(
     };
     let inboxes = directory.clusters.keys().filter(is_enabled).map(inbox).collect();
     let fleet = FleetInboxes { directory, inboxes };
-    let (is_any_enabled, clock) = (!fleet.inboxes.is_empty(), super::fleet::fleet_clock(cluster_services));
-    let (refused, metrics) = (fleet_parts.refused.inbox.clone(), fleet_parts.metrics.clone());
+    let is_any_enabled = !fleet.inboxes.is_empty();
+    let clock = super::fleet::fleet_clock(cluster_services);
+    let refused = fleet_parts.refused.inbox.clone();
+    let metrics = fleet_parts.metrics.clone();
     let route = move |parsed: &ParsedReport| fleet.route_report(parsed);
     build_report_router(tokens, is_any_enabled, route, refused, clock, metrics)
 }

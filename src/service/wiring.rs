@@ -74,7 +74,8 @@ impl Adapters {
 /// # Errors
 /// The configuration is invalid. The external systems need not be reachable.
 pub(crate) fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -> Result<Adapters, CliError> {
-    let (stored, clock) = (&context.stored, context.clock.clone());
+    let stored = &context.stored;
+    let clock = context.clock.clone();
     let board = stored.board.clone();
     let tickets = tickets::build_ticket_setup(config, board.clone(), clock.clone(), context.wake.clone())?;
     let proxmox = config.proxmox.as_ref().ok_or_else(|| {
@@ -85,7 +86,8 @@ pub(crate) fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -
     let options = pve::ProxmoxOptions { has_other_backup_sources, ..proxmox_settings(proxmox)? };
     let pve = ProxmoxAdapter::with_https(options, clock.clone()).map_err(|e| command_failed_error("proxmox", e))?;
     // One adapter serves both ports of a system, so that a BMC has one session.
-    let (pve, bmcs) = (Arc::new(pve), build_bmc_adapter(config, &clock)?);
+    let pve = Arc::new(pve);
+    let bmcs = build_bmc_adapter(config, &clock)?;
     // Only the service monitors. A command would leave alerts behind that nothing ends.
     let is_service = context.is_long_running();
     let ports = Ports {

@@ -275,7 +275,8 @@ async fn load_case(web_state: &WebState, id: CaseId) -> Result<Case, HttpRefusal
 }
 
 fn build_case_view(web_state: &WebState, case: Case, journal: Vec<(u64, JournalEntry)>) -> CaseView {
-    let (id, now) = (case.id, web_state.clock.now());
+    let id = case.id;
+    let now = web_state.clock.now();
     let journal: Vec<JournalLine> = journal.into_iter().map(JournalLine::from).collect();
     let here = journal.iter().filter(|line| line.at >= case.phase.since());
     let moves = match case.phase {
@@ -284,7 +285,8 @@ fn build_case_view(web_state: &WebState, case: Case, journal: Vec<(u64, JournalE
     };
     // Clone the snapshot, so that its guard is released at once. If the guard were held while a turn publishes a new
     // snapshot, a second `borrow()` would deadlock.
-    let (snapshot, latest) = (web_state.last_turn.borrow().clone(), web_state.clock.latest_possible_now());
+    let snapshot = web_state.last_turn.borrow().clone();
+    let latest = web_state.clock.latest_possible_now();
     CaseView {
         now,
         situation: snapshot.case_situation(&case),

@@ -159,7 +159,8 @@ async fn show_mail_page(
     State(web_state): State<WebState>,
     ConsoleUser(caller): ConsoleUser,
 ) -> Result<Markup, HttpRefusal> {
-    let (mails, now) = (demo_port(&web_state)?.received_mails().mails, web_state.clock.now());
+    let mails = demo_port(&web_state)?.received_mails().mails;
+    let now = web_state.clock.now();
     let main = html! {
         h1 { "The customers' emails" }
         @if mails.is_empty() { p { "No email has been sent yet. " a href="/demo" { "Plan maintenance" } " to send some." } }

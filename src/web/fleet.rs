@@ -110,12 +110,12 @@ pub fn fleet_router(fleet_context: FleetWebContext, alerts: Router) -> Router {
 async fn forward_to_cluster(members: Arc<BTreeMap<ClusterName, FleetMember>>, mut request: Request) -> Response {
     let target = split_cluster_uri(request.uri()).and_then(|(name, rest)| Some((members.get(&name)?, rest)));
     let Some((member, rest)) = target else {
-        let refused = match request.uri().path().starts_with("/api/v1/") {
-            true => HttpRefusal::Missing(CLUSTER_MISSING.to_owned()),
-            false if request.uri().path().starts_with("/clusters/") => {
-                HttpRefusal::Missing("such cluster here; pitlane clusters lists those that there are".to_owned())
-            }
-            false => error::route_not_found(request.uri().clone()).await,
+        let refused = if request.uri().path().starts_with("/api/v1/") {
+            HttpRefusal::Missing(CLUSTER_MISSING.to_owned())
+        } else if request.uri().path().starts_with("/clusters/") {
+            HttpRefusal::Missing("such cluster here; pitlane clusters lists those that there are".to_owned())
+        } else {
+            error::route_not_found(request.uri().clone()).await
         };
         return add_security_headers(refused.into_response()).await;
     };

@@ -35,13 +35,16 @@ pub(crate) async fn get_readiness(State(web_state): State<WebState>) -> (StatusC
         Some(why) => no(format!("the cluster cannot be read ({}); see `pitlane status`", why.metric_label())),
         // The service is ready even if its Proxmox token has missing or excessive privileges. The details appear only
         // in the authenticated status.
-        None => match snapshot.token_rights(web_state.needed_rights).is_none_or(|found| found.is_acceptable()) {
-            true => (StatusCode::OK, "ok\n".to_owned()),
-            false => (
-                StatusCode::OK,
-                "ok; the Proxmox token's privileges are not as they should be, see `pitlane status`\n".to_owned(),
-            ),
-        },
+        None => {
+            if snapshot.token_rights(web_state.needed_rights).is_none_or(|found| found.is_acceptable()) {
+                (StatusCode::OK, "ok\n".to_owned())
+            } else {
+                (
+                    StatusCode::OK,
+                    "ok; the Proxmox token's privileges are not as they should be, see `pitlane status`\n".to_owned(),
+                )
+            }
+        }
     }
 }
 

@@ -271,7 +271,9 @@ mod tests {
 
     #[test]
     fn wrong_tokens_lock_out_an_address_except_for_recent_callers() {
-        let (limiter, access, now) = (RateLimiter::default(), test_tokens(), Instant::now());
+        let limiter = RateLimiter::default();
+        let access = test_tokens();
+        let now = Instant::now();
         let here = parse_peer("192.0.2.1");
         assert!(limiter.authenticate_at(here, &access, "alice", now).is_ok(), "alice works from here");
         let wrong =
@@ -287,7 +289,9 @@ mod tests {
 
     #[test]
     fn wrong_tokens_from_alertmanagers_address_block_no_alert() {
-        let (limiter, access, now) = (RateLimiter::default(), test_tokens(), Instant::now());
+        let limiter = RateLimiter::default();
+        let access = test_tokens();
+        let now = Instant::now();
         let here = parse_peer("192.0.2.1");
         for _ in 0..50 {
             let _ = limiter.authenticate_at(here, &access, "Prometheus' old token", now);
@@ -298,7 +302,9 @@ mod tests {
 
     #[test]
     fn the_exemption_of_a_recent_caller_expires() {
-        let (limiter, access, now) = (RateLimiter::default(), test_tokens(), Instant::now());
+        let limiter = RateLimiter::default();
+        let access = test_tokens();
+        let now = Instant::now();
         let here = parse_peer("192.0.2.1");
         assert!(limiter.authenticate_at(here, &access, "alice", now).is_ok());
         let later = now + TRUSTED_FOR;
@@ -310,7 +316,9 @@ mod tests {
 
     #[test]
     fn the_number_of_tracked_addresses_is_bounded() {
-        let (limiter, access, now) = (RateLimiter::default(), test_tokens(), Instant::now());
+        let limiter = RateLimiter::default();
+        let access = test_tokens();
+        let now = Instant::now();
         for n in 0..100_000_u32 {
             let from = PeerAddress::from_ip(IpAddr::V4(n.into()));
             let _ = limiter.authenticate_at(from, &access, "guess", now + Duration::from_micros(n.into()));
@@ -331,7 +339,8 @@ mod tests {
         let limiter = RateLimiter::default();
         let caller = |name: &str, role| Caller { name: name.into(), role, clusters: None };
         let count = |caller: Caller| (0..5000).filter(|_| limiter.enforce_caller_rate_limit(&caller).is_ok()).count();
-        let (alice, sender) = (count(caller("alice", Role::Operate)), count(caller("am", Role::Alerts)));
+        let alice = count(caller("alice", Role::Operate));
+        let sender = count(caller("am", Role::Alerts));
         assert!((500..2500).contains(&alice) && sender == 5000, "{alice} {sender}");
         // On a slow machine Alice's token bucket has partly refilled by now, so empty it again.
         let again = || limiter.enforce_caller_rate_limit(&caller("alice", Role::Operate));

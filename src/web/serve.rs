@@ -194,7 +194,8 @@ pub async fn serve_with_limits(
             continue;
         };
         let Some(peer_slot) = counts.try_acquire_slot(peer, limits.per_address_max) else { continue };
-        let (tls_state, stop) = (listener.tls_state.borrow().clone(), stop.clone());
+        let tls_state = listener.tls_state.borrow().clone();
+        let stop = stop.clone();
         let router = router.clone().layer(axum::Extension(peer));
         open.spawn(async move {
             let _held = (slot, peer_slot);

@@ -265,8 +265,8 @@ async fn a_reload_does_not_reset_the_live_query_limit() {
         let request = Request::get("/api/v1/nodes/pve1/verdict").header(header::AUTHORIZATION, "Bearer read");
         reloaded.oneshot(request.body(Body::empty()).expect("a valid request"))
     };
-    let (first, second) =
-        (rate_limiter.acquire_query_permit().expect("one"), rate_limiter.acquire_query_permit().expect("two"));
+    let first = rate_limiter.acquire_query_permit().expect("one");
+    let second = rate_limiter.acquire_query_permit().expect("two");
     let refused = verdict().await.expect("answers");
     assert_eq!(refused.status(), StatusCode::SERVICE_UNAVAILABLE);
     assert!(body_text(refused).await.contains("too many live queries"));

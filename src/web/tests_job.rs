@@ -72,7 +72,8 @@ async fn a_link_that_opens_nothing_says_why() {
     let (fixture, code) = fixture_with_job_code();
     let paid = SettledProof::from_owed(&Default::default()).expect("nothing is owed");
     fixture.set_phase(Phase::Closed { at: time_after_noon(0), ending: CaseEnding::Returned, paid });
-    let (no_case, guessed) = (fixture.app.jobs.access_code(CaseId(9)), format!("7-{}", "0".repeat(32)));
+    let no_case = fixture.app.jobs.access_code(CaseId(9));
+    let guessed = format!("7-{}", "0".repeat(32));
     for (link, words) in [
         (code.as_str(), "This job is over"),
         (&code[..code.len() - 1], "This link is incomplete"),

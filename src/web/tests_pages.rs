@@ -111,7 +111,8 @@ fn api_name_and_form_path(kind: &RequestKind) -> (&'static str, &'static str) {
 
 #[tokio::test]
 async fn every_request_kind_has_a_form_and_is_in_the_openapi_file() {
-    let (case, reason) = (CaseId(7), "why".to_owned());
+    let case = CaseId(7);
+    let reason = "why".to_owned();
     let all = [
         RequestKind::Drain { node: "pve1".into(), reason: reason.clone(), yes: false },
         RequestKind::Approve { case, hash: PlanHash("0123456789ab".into()) },

@@ -59,7 +59,8 @@ async fn a_name_is_published_only_if_the_author_allows_it() {
 
 #[tokio::test]
 async fn a_post_is_stored_once_and_no_merge_changes_it() {
-    let (fixture, draft) = (fixture_with_status_page(), json!({"say": "known", "incident": "new"}));
+    let fixture = fixture_with_status_page();
+    let draft = json!({"say": "known", "incident": "new"});
     assert_eq!(
         post_to_status_page(&fixture, "posts", draft.clone()).await,
         post_to_status_page(&fixture, "posts", draft).await
@@ -122,7 +123,9 @@ async fn the_tab_is_green_only_while_no_incident_is_open() {
         (hour.clone(), true, "An incident is open; pitlane posts the next update by 13:00 UTC"),
         (hour, false, "Post an update by 13:00 UTC"),
     ] {
-        let (fixture, id, at) = (fixture_with_status_page(), "0123456789ab", time_after_noon(0));
+        let fixture = fixture_with_status_page();
+        let id = "0123456789ab";
+        let at = time_after_noon(0);
         let post = json!({
             "id": id, "incident": id, "at": at, "order": at, "progress": "identified", "impact": "partial", "services": [],
             "say": "found", "text": "", "next": next, "next_by_pitlane": next_by_pitlane,

@@ -114,7 +114,8 @@ impl AlarmBench {
         std::fs::create_dir_all(&dir).expect("a directory");
         let clock: Arc<dyn Clock> = Arc::new(ports.clone());
         let store = store::open_store(&dir.join("state"), clock.clone()).expect("opens");
-        let (watch, wake) = (Arc::new(LoopEventLog::default()), Arc::new(Notify::new()));
+        let watch = Arc::new(LoopEventLog::default());
+        let wake = Arc::new(Notify::new());
         let outside = build_loop_ports(&ports, &store, &watch);
         let reconciler = Arc::new(Reconciler::new(outside, rules, wake.clone()));
         Self { ports, watch, store, reconciler, wake, dir }
@@ -217,9 +218,11 @@ async fn measure_wake_latency(nodes: u32, guests: u32) {
     let bench = AlarmBench::new(build_cluster(nodes, guests), rules_for_mode(AutomationMode::Observe));
     let target = bench.serve_webhook().await;
     let stop = CancellationToken::new();
-    let (reconciler, stopped) = (bench.reconciler.clone(), stop.clone());
+    let reconciler = bench.reconciler.clone();
+    let stopped = stop.clone();
     let running = tokio::spawn(async move { reconciler.run(stopped).await });
-    let (watch, at) = (bench.watch.clone(), bench.now_text());
+    let watch = bench.watch.clone();
+    let at = bench.now_text();
     let durations = tokio::task::spawn_blocking(move || {
         let mut line = load::HttpConnection::connect_to(&target).expect("it listens");
         let mut durations = Vec::new();
@@ -313,7 +316,8 @@ async fn measure_alarm_storm(nodes: u32) {
     }
     let before = cpu_seconds();
     bench.store.ingest_alerts(body).await.expect("stored");
-    let (mut turns, mut cases) = (0, 0);
+    let mut turns = 0;
+    let mut cases = 0;
     while cases < nodes as usize && turns < 50 {
         bench.reconciler.run_turn().await.expect("a turn");
         turns += 1;
@@ -340,7 +344,9 @@ async fn measure_alarm_storm(nodes: u32) {
 
 /// Runs `turns` turns a minute apart, and returns the most nodes that cases held at once.
 async fn run_minute_turns(bench: &AlarmBench, turns: usize) -> usize {
-    let (before, mut longest, mut out) = (cpu_seconds(), 0.0_f64, 0);
+    let before = cpu_seconds();
+    let mut longest = 0.0_f64;
+    let mut out = 0;
     for _ in 0..turns {
         bench.ports.advance_secs(60);
         let began = cpu_seconds();

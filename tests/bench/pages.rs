@@ -104,7 +104,8 @@ fn build_app(store: &SqliteStore, reconciler: Arc<Reconciler>, clock: Arc<dyn Cl
 
 #[tokio::main]
 async fn main() {
-    let (nodes, cases) = (number_arg("--nodes", 100), number_arg("--cases", 1000));
+    let nodes = number_arg("--nodes", 100);
+    let cases = number_arg("--cases", 1000);
     let mut world = SimCluster::builder(nodes);
     for node in 1..=nodes {
         for guest in 0..GUESTS_PER_NODE {

@@ -80,7 +80,8 @@ impl BenchFleet {
     /// Runs one turn of every cluster and returns the total cost.
     async fn run_turn(&self) -> TurnCost {
         self.clock.advance_secs(60);
-        let (calls, bytes) = (self.counters.calls.load(Relaxed), self.counters.bytes.load(Relaxed));
+        let calls = self.counters.calls.load(Relaxed);
+        let bytes = self.counters.bytes.load(Relaxed);
         let began = UsageSnapshot::now();
         for each in &self.loops {
             each.run_turn().await.expect("a turn");
@@ -129,7 +130,8 @@ fn to_millis(time: Duration) -> f64 {
 
 fn print_costs(what: &str, cost: &[TurnCost]) {
     let cpu = |at: Duration| format!("{:.1}", to_millis(at));
-    let (min, max) = (cost.iter().map(|t| t.cpu).min(), cost.iter().map(|t| t.cpu).max());
+    let min = cost.iter().map(|t| t.cpu).min();
+    let max = cost.iter().map(|t| t.cpu).max();
     let (now, most) = resident_mib();
     println!(
         "{what:<22} cpu {} ms (least {}, most {}; median of {}), {} allocations, resident {now:.1} MiB (most {most:.1})",
@@ -142,7 +144,8 @@ fn print_costs(what: &str, cost: &[TurnCost]) {
 }
 
 async fn measure_turns(args: &TurnsBenchArgs, state: Option<&Path>) {
-    let (clock, counters) = (SteppedClock::new(), Arc::new(CallCounters::default()));
+    let clock = SteppedClock::new();
+    let counters = Arc::new(CallCounters::default());
     println!("before anything: resident {:.1} MiB", resident_mib().0);
     let mut fleet = BenchFleet::new(args, &clock, &counters, state);
     println!("loops and stores made: resident {:.1} MiB", resident_mib().0);

@@ -235,7 +235,8 @@ async fn describe_decisions(recording: &AlarmRecording, how: AlarmsSetup) -> Str
         let _ = writeln!(told, "{:>4} s  {case}{what}", age_at(entry.at, began).as_secs());
     }
     for fault in &snapshot.borrow().display.faults {
-        let (key, starts) = (&fault.key, fault.count_failures_since(Time::UNIX_EPOCH));
+        let key = &fault.key;
+        let starts = fault.count_failures_since(Time::UNIX_EPOCH);
         let now = if fault.is_firing() { "fires" } else { "quiet" };
         let drains = action_suffix(rules.find_policy(&fault.policy));
         let key = key.to_string().escape_debug().to_string();

@@ -49,7 +49,8 @@ fn write_file(dir: &Path, name: &str, text: &str) -> std::path::PathBuf {
 async fn without_a_token_only_a_known_certificate_may_deliver_alerts() {
     let _ = rustls::crypto::ring::default_provider().install_default();
     let dir = tempfile::tempdir().expect("a directory");
-    let (ours, theirs) = (new_authority(), new_authority());
+    let ours = new_authority();
+    let theirs = new_authority();
     let (cert, key) = issue_leaf(&ours, "localhost", ExtendedKeyUsagePurpose::ServerAuth);
     let tls = load_tls_config(
         &write_file(dir.path(), "cert.pem", &cert),
@@ -124,7 +125,8 @@ fn an_unusable_ca_file_or_client_name_is_refused() {
     let dir = tempfile::tempdir().expect("a directory");
     let ours = new_authority();
     let (cert, key) = issue_leaf(&ours, "localhost", ExtendedKeyUsagePurpose::ServerAuth);
-    let (cert, key) = (write_file(dir.path(), "cert.pem", &cert), write_file(dir.path(), "key.pem", &key));
+    let cert = write_file(dir.path(), "cert.pem", &cert);
+    let key = write_file(dir.path(), "key.pem", &key);
     let empty = write_file(dir.path(), "empty.pem", "");
     let error = load_tls_config(&cert, &key, Some(&empty)).expect_err("no authority");
     assert!(error.to_string().contains("empty.pem"), "{error}");

@@ -152,10 +152,8 @@ async fn a_polled_alert_has_the_same_key_as_its_webhook_delivery() {
 
 #[tokio::test]
 async fn every_member_is_asked_and_the_union_counts() {
-    let (one, two) = (
-        start_alertmanager(responds_with_alerts(&[1, 2])).await,
-        start_alertmanager(responds_with_alerts(&[2, 3])).await,
-    );
+    let one = start_alertmanager(responds_with_alerts(&[1, 2])).await;
+    let two = start_alertmanager(responds_with_alerts(&[2, 3])).await;
     let view = poll_known_view(&[&one, &two]).await;
     assert!(view.whole);
     let mut listed: Vec<&str> = view.listed.iter().map(|l| &l.episode.labels["node"]).collect();
@@ -175,7 +173,8 @@ async fn a_failing_member_makes_the_view_incomplete() {
         (PollBehaviour::BreaksOff(format!("[{},", alert_json(3))), GENEROUS_TIMEOUT),
         (PollBehaviour::Hangs(format!("[{},", alert_json(3))), Duration::from_secs(1)),
     ] {
-        let (good, bad) = (start_alertmanager(responds_with_alerts(&[1])).await, start_alertmanager(behaviour).await);
+        let good = start_alertmanager(responds_with_alerts(&[1])).await;
+        let bad = start_alertmanager(behaviour).await;
         let Seen::Known { value: view, .. } = poll_once(config_for(&[&good, &bad]), limit).await else {
             panic!("one of two answers")
         };
@@ -189,8 +188,8 @@ async fn a_failing_member_makes_the_view_incomplete() {
 #[tokio::test]
 async fn a_member_that_asks_us_to_wait_is_left_alone_and_the_other_one_is_not() {
     let _ = rustls::crypto::ring::default_provider().install_default();
-    let (busy, good) =
-        (start_alertmanager(PollBehaviour::RetryLater).await, start_alertmanager(responds_with_alerts(&[1])).await);
+    let busy = start_alertmanager(PollBehaviour::RetryLater).await;
+    let good = start_alertmanager(responds_with_alerts(&[1])).await;
     let both = Alertmanagers::new(config_for(&[&busy, &good]), Arc::new(TestWallClock)).expect("a good configuration");
     for _ in 0..3 {
         let Seen::Known { value: view, .. } = both.poll_alerts().await else { panic!("one of two answers") };
@@ -202,7 +201,8 @@ async fn a_member_that_asks_us_to_wait_is_left_alone_and_the_other_one_is_not() 
 
 #[tokio::test]
 async fn if_no_member_responds_the_view_is_unknown_and_not_empty() {
-    let (one, two) = (dead_alertmanager().await, dead_alertmanager().await);
+    let one = dead_alertmanager().await;
+    let two = dead_alertmanager().await;
     match poll_once(config_for(&[&one, &two]), GENEROUS_TIMEOUT).await {
         Seen::Unknown { why: PortError::Unreachable(text) } => {
             assert_eq!(text.matches(';').count(), 1, "{text}")

@@ -125,8 +125,9 @@ fn apply_change(book: &mut SilenceState, method: &Method, path: &str, body: &[u8
         if silence["status"]["state"] == "expired" {
             return (StatusCode::INTERNAL_SERVER_ERROR, "\"already expired\"").into_response();
         }
-        (silence["status"]["state"], silence["endsAt"], silence["updatedAt"]) =
-            (json!("expired"), json!(now), json!(now));
+        silence["status"]["state"] = json!("expired");
+        silence["endsAt"] = json!(now);
+        silence["updatedAt"] = json!(now);
         return StatusCode::OK.into_response();
     }
     let mut asked: Value = serde_json::from_slice(body).expect("JSON");
@@ -136,13 +137,18 @@ fn apply_change(book: &mut SilenceState, method: &Method, path: &str, body: &[u8
             return (StatusCode::NOT_FOUND, "\"silence not found\"").into_response();
         };
         if known["matchers"] == asked["matchers"] && known["status"]["state"] == "active" {
-            (known["endsAt"], known["updatedAt"]) = (asked["endsAt"].clone(), json!(now));
+            known["endsAt"] = asked["endsAt"].clone();
+            known["updatedAt"] = json!(now);
             return json_response(json!({"silenceID": id}));
         }
-        (known["status"]["state"], known["endsAt"], known["updatedAt"]) = (json!("expired"), json!(now), json!(now));
+        known["status"]["state"] = json!("expired");
+        known["endsAt"] = json!(now);
+        known["updatedAt"] = json!(now);
     }
     let id = format!("00000000-0000-0000-0000-{:012}", book.silences.len());
-    (asked["id"], asked["updatedAt"], asked["status"]) = (json!(id), json!(now), json!({"state": "active"}));
+    asked["id"] = json!(id);
+    asked["updatedAt"] = json!(now);
+    asked["status"] = json!({"state": "active"});
     book.silences.push(asked);
     json_response(json!({"silenceID": id}))
 }
@@ -215,7 +221,8 @@ async fn setting_a_silence_twice_extends_it() {
 
 #[tokio::test]
 async fn a_lost_response_does_not_cause_a_second_silence() {
-    let (member, other) = (FakeSilenceServer::start_alone().await, FakeSilenceServer::start_alone().await);
+    let member = FakeSilenceServer::start_alone().await;
+    let other = FakeSilenceServer::start_alone().await;
     member.set_behaviour(SilenceBehaviour::LosesResponse);
     let ours = silence_for_case(7, "pve2");
     let hasty = adapter_for(&[&member, &other], Duration::from_secs(5));
@@ -236,11 +243,9 @@ async fn a_lost_response_does_not_cause_a_second_silence() {
 #[tokio::test]
 async fn a_change_is_sent_to_only_one_member_of_a_pair() {
     let book: Arc<Mutex<SilenceState>> = Arc::default();
-    let (dead, one, two) = (
-        FakeSilenceServer::new_dead().await,
-        FakeSilenceServer::start_with_state(book.clone()).await,
-        FakeSilenceServer::start_with_state(book).await,
-    );
+    let dead = FakeSilenceServer::new_dead().await;
+    let one = FakeSilenceServer::start_with_state(book.clone()).await;
+    let two = FakeSilenceServer::start_with_state(book).await;
     let pitlane = adapter_for(&[&dead, &one, &two], GENEROUS_TIMEOUT);
     let ours = silence_for_case(7, "pve2");
     pitlane.set_silence(&ours, from_now(HOUR)).await.expect("it is set");
@@ -253,7 +258,8 @@ async fn a_change_is_sent_to_only_one_member_of_a_pair() {
 
 #[tokio::test]
 async fn the_newer_of_two_versions_of_a_silence_counts() {
-    let (one, two) = (FakeSilenceServer::start_alone().await, FakeSilenceServer::start_alone().await);
+    let one = FakeSilenceServer::start_alone().await;
+    let two = FakeSilenceServer::start_alone().await;
     let ours = silence_for_case(7, "pve2");
     adapter_for(&[&one], GENEROUS_TIMEOUT).set_silence(&ours, from_now(HOUR)).await.expect("it is set");
     // The silence is ended on the second member, and the first has not learned of that yet.
@@ -275,9 +281,11 @@ async fn what_is_not_ours_is_not_touched() {
     let pitlane = adapter_for(&[&member], GENEROUS_TIMEOUT);
     pitlane.set_silence(&ours, from_now(HOUR)).await.expect("it is set");
     let mut changed = member.all_silences()[0].clone();
-    (changed["id"], changed["matchers"][0]["value"]) = (json!("changed"), json!(".+"));
+    changed["id"] = json!("changed");
+    changed["matchers"][0]["value"] = json!(".+");
     let mut foreign = member.all_silences()[0].clone();
-    (foreign["id"], foreign["createdBy"]) = (json!("foreign"), json!("alice"));
+    foreign["id"] = json!("foreign");
+    foreign["createdBy"] = json!("alice");
     let strange = json!({"id": 7, "createdBy": "pitlane", "comment": "by hand", "status": "odd"});
     member.state.lock().expect("whole").silences = vec![changed, foreign, strange];
 

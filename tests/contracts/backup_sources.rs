@@ -70,7 +70,8 @@ impl BackupLab {
         });
         let options = ProxmoxOptions::new(members.into(), ApiToken::new("pitlane@pve!ctl", "secret"));
         let options = ProxmoxOptions { has_other_backup_sources: true, ..options };
-        let (cluster, dir) = (Arc::new(script), tempfile::tempdir().expect("a directory"));
+        let cluster = Arc::new(script);
+        let dir = tempfile::tempdir().expect("a directory");
         let pve = ProxmoxAdapter::with_transport(cluster.clone(), options, Arc::new(FrozenClock));
         let server = ServedBackupServer::start(vec![build_snapshot("vm", "500", 1_767_229_200)]).await;
         let helper = Arc::new(SshHelper::new(scripted_config(dir.path(), helper_script), Arc::new(FrozenClock)));
@@ -86,7 +87,8 @@ impl BackupLab {
 
     /// Also returns why sources were passed over.
     async fn survey_node(&self, node: &str) -> (NodeSurvey, Vec<String>) {
-        let (node, limit) = (NodeName::from(node), BackupListLimit::EachWithin(TIMEOUT));
+        let node = NodeName::from(node);
+        let limit = BackupListLimit::EachWithin(TIMEOUT);
         let privileges = self.pve.fetch_privileges().await.expect("they are scripted");
         let mut survey = self.pve.survey_node(&node, &BTreeSet::new()).await;
         let unused =

@@ -238,7 +238,8 @@ async fn a_hanging_program_is_the_only_session_and_ends_with_its_read() {
 
 #[tokio::test]
 async fn firmware_is_read_although_the_bmc_refuses_to_name_the_bios() {
-    let (bmc, node) = (ReplayedBmc::new(), "pve1".into());
+    let bmc = ReplayedBmc::new();
+    let node = "pve1".into();
     let read = bmc.adapter.read_firmware(&node).await.expect("versions");
     let fields = [&read.maker, &read.model, &read.bios, &read.bmc].map(Option::as_deref);
     assert_eq!(fields, [Some("Lab"), Some("Board"), None, Some("2.10")]);

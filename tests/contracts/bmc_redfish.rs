@@ -350,7 +350,9 @@ async fn links_to_other_hosts_and_endless_trees_are_refused() {
 async fn a_controller_that_never_answers_is_too_slow_and_holds_nobody_up() {
     let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
     let url = format!("http://{}", listener.local_addr().expect("it is bound"));
-    let (bmcs, node, took) = (adapter_for(&url, "secret"), "pve2".into(), std::time::Instant::now());
+    let bmcs = adapter_for(&url, "secret");
+    let node = "pve2".into();
+    let took = std::time::Instant::now();
     // The listener never accepts, so the kernel completes the connection but nothing responds.
     assert!(matches!(expect_unknown(bmcs.observe_bmc(&node).await), PortError::NotYet(_)));
     assert!(took.elapsed() < Duration::from_secs(5), "the loop goes on");

@@ -14,7 +14,8 @@ const METADATA_SERVERS: &str = include_str!("../data/ceph/17-mds.json");
 /// Returns the output of each command, keyed by the command without the leading `ceph`.
 pub fn healthy_outputs() -> BTreeMap<&'static str, Value> {
     let read = |text: &str| -> Value { serde_json::from_str(text).expect("a recording") };
-    let (healthy, servers) = (read(HEALTHY), read(METADATA_SERVERS));
+    let healthy = read(HEALTHY);
+    let servers = read(METADATA_SERVERS);
     let find = |file: &Value, command: &str| {
         let calls = file["calls"].as_array().expect("a list of calls");
         let call = calls.iter().find(|call| call["command"] == command);

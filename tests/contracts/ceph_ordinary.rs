@@ -44,7 +44,8 @@ fn flatten_osd_tree(node: &Value, into: &mut Vec<Value>) {
 /// Returns a replay of the cluster that was recorded under this tag.
 fn replay_of_tag(tag: &str) -> Arc<CephReplay> {
     let replay = Arc::new(CephReplay::new_healthy());
-    let (status, dump) = (recorded_body(&format!("ceph-{tag}-status")), recorded_body(&format!("ceph-{tag}-osd-dump")));
+    let status = recorded_body(&format!("ceph-{tag}-status"));
+    let dump = recorded_body(&format!("ceph-{tag}-osd-dump"));
     let mut nodes = Vec::new();
     flatten_osd_tree(&recorded_body(&format!("ceph-{tag}-osd"))["root"], &mut nodes);
     let hosts = [(0, "pve1"), (1, "pve2"), (2, "pve3"), (3, "pve3")];

@@ -331,7 +331,8 @@ async fn the_settings_for_several_metadata_servers_are_read() {
         (serde_json::json!({ "max_mds": null, "flags": null }), (None, None)),
     ] {
         let replay = Arc::new(CephReplay::new_healthy());
-        let (mut status, mut dump) = (replay.next_json("status"), replay.next_json("fs dump"));
+        let mut status = replay.next_json("status");
+        let mut dump = replay.next_json("fs dump");
         status["fsmap"]["by_rank"] = serde_json::json!([{ "rank": 0 }]);
         let map = dump["filesystems"][0]["mdsmap"].as_object_mut().expect("a map");
         map.extend(change.as_object().cloned().expect("a map"));

@@ -254,7 +254,9 @@ async fn flags_are_seen_on_hosts_buckets_classes_and_osds() {
 async fn the_manager_fails_over_once_and_only_if_there_is_a_standby() {
     let fail = "mgr fail node1";
     let replay = Arc::new(CephReplay::new_healthy());
-    let (before, between, after) = (mgr_dump("node1", &["node2"]), mgr_dump("", &[]), mgr_dump("node2", &["node1"]));
+    let before = mgr_dump("node1", &["node2"]);
+    let between = mgr_dump("", &[]);
+    let after = mgr_dump("node2", &["node1"]);
     replay.set_outputs(
         "mgr dump",
         [scripted_output(0, &before, ""), scripted_output(0, &between, ""), scripted_output(0, &after, "")],

@@ -25,14 +25,17 @@ pub fn build_downtime_channel(file: &Path) -> ServiceChannel {
     let ChannelSettings { webhook, template, values, token, ca_pem, .. } =
         config.notify.channels.values().next().expect("one channel").clone();
     let trust = TlsTrust::from_config(ca_pem.map(Into::into), &[]).expect("a certificate");
-    let (url, bearer) = (webhook.expect("written").parse().expect("a URL"), token.map(|token| token.0));
+    let url = webhook.expect("written").parse().expect("a URL");
+    let bearer = token.map(|token| token.0);
     let webhook = WebhookConfig { url, bearer, trust, certificate: None, limit: None };
-    let (template, cluster) = (*template.expect("written"), Some("lab".into()));
+    let template = *template.expect("written");
+    let cluster = Some("lab".into());
     ServiceChannel::new(ServiceChannelConfig { webhook, template, values, cluster, pages: None }).expect("is made")
 }
 
 pub fn downtime_notice(host: &str, is_ending: bool) -> Notice {
-    let (start, at) = (NoticeId("downtime/case-7/1".into()), Time::now());
+    let start = NoticeId("downtime/case-7/1".into());
+    let at = Time::now();
     Notice {
         id: if is_ending { NoticeId(format!("{start}/end")) } else { start.clone() },
         at,

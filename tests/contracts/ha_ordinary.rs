@@ -46,7 +46,8 @@ impl HaTimeline {
         let rows = self.last_response("cluster-resources", at).as_array().expect("rows");
         for row in rows.iter().filter(|row| row["type"] == "qemu") {
             let id = row["id"].as_str().and_then(|id| id.strip_prefix("qemu/")).expect("an id");
-            let (id, runs) = (id.parse().expect("a number"), row["status"] == "running");
+            let id = id.parse().expect("a number");
+            let runs = row["status"] == "running";
             builder = builder.with_guest(id, row["node"].as_str().expect("a node"), |guest| {
                 guest.run = if runs { SimRunState::Running } else { SimRunState::Stopped };
                 guest.template = row["template"] == 1;

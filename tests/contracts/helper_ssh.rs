@@ -242,7 +242,8 @@ async fn a_hanging_call_times_out_and_no_other_member_is_called() {
 }
 
 async fn read_recorded_software(name: &str, node: &str) -> Result<NodeSoftware, PortError> {
-    let (dir, body) = (temp_dir(), format!("cat {}/tests/data/work/{name}.json", env!("CARGO_MANIFEST_DIR")));
+    let dir = temp_dir();
+    let body = format!("cat {}/tests/data/work/{name}.json", env!("CARGO_MANIFEST_DIR"));
     scripted_helper(dir.path(), &body).read_software(&node.into()).await
 }
 
@@ -284,7 +285,9 @@ async fn what_the_real_pitlane_work_printed_beside_a_running_guest_is_understood
 
 #[tokio::test]
 async fn the_jobs_that_run_beside_guests_are_requested_in_the_scripts_words() {
-    let (dir, node, hash) = (temp_dir(), NodeName::from("pve2"), "ab".repeat(32));
+    let dir = temp_dir();
+    let node = NodeName::from("pve2");
+    let hash = "ab".repeat(32);
     let helper = scripted_helper(dir.path(), "exit 0");
     let check = |name: &str| HelperJob::Check { name: name.into(), hash: hash.clone() };
     for job in [HelperJob::Refresh, HelperJob::InPlace { hash: hash.clone() }, check("storage")] {
@@ -297,7 +300,9 @@ async fn the_jobs_that_run_beside_guests_are_requested_in_the_scripts_words() {
 
 #[tokio::test]
 async fn a_job_goes_to_its_own_node_alone_with_the_second_key() {
-    let (dir, node, hash) = (temp_dir(), NodeName::from("pve2"), "ab".repeat(32));
+    let dir = temp_dir();
+    let node = NodeName::from("pve2");
+    let hash = "ab".repeat(32);
     let unreachable = scripted_helper(dir.path(), "exit 255");
     let script = |name: &str| HelperJob::Script { name: name.into(), hash: hash.clone() };
     for job in [script("firmware"), script("a; reboot"), HelperJob::Upgrade { hash: "-y".into() }] {

@@ -49,8 +49,10 @@ impl Drop for OpenResponseGuard {
 }
 
 async fn start_server() -> LimitedServer {
-    let (chunks, open_responses) = (Arc::new(AtomicUsize::new(0)), Arc::new(AtomicUsize::new(0)));
-    let (count, open) = (chunks.clone(), open_responses.clone());
+    let chunks = Arc::new(AtomicUsize::new(0));
+    let open_responses = Arc::new(AtomicUsize::new(0));
+    let count = chunks.clone();
+    let open = open_responses.clone();
     let endless = get(move || async move {
         open.fetch_add(1, Ordering::SeqCst);
         let state = (OpenResponseGuard(open), count);
@@ -62,7 +64,8 @@ async fn start_server() -> LimitedServer {
     });
     let router = Router::new().route("/", get(|| async { "ok" })).route("/endless", endless);
     let listening = BoundListener::bind(([127, 0, 0, 1], 0).into(), None).await.expect("binds");
-    let (address, stop) = (listening.address, CancellationToken::new());
+    let address = listening.address;
+    let stop = CancellationToken::new();
     tokio::spawn(serve_with_limits(BOUNDS, listening, router, stop.clone()));
     LimitedServer { address, chunks, open_responses, stop }
 }

@@ -45,7 +45,8 @@ fn run_migration(
         let task = world.tasks.iter().find(|task| task.upid == upid).expect("a task");
         if let SimTaskState::Ended { at, status } = &task.state {
             let ended = Some(TaskEnd { at: *at, status: status.clone() });
-            let (kind, started) = (task.kind.to_owned(), task.started);
+            let kind = task.kind.to_owned();
+            let started = task.started;
             let log = TaskLog { lines: task.log_lines(), cut: false };
             let task = PveTask { upid, node: "pve1".into(), kind, guest: Some(id), started, ended };
             return (world, task, log);
@@ -106,7 +107,10 @@ fn a_simulated_log_has_the_recorded_lines_in_the_recorded_order() {
 
 #[test]
 fn measurements_from_a_simulated_log_match_the_simulation() {
-    let quiet = |g: &mut pitlane::sim::world::SimGuest| (g.memory_used, g.dirty_rate) = (16 * GIB, 0);
+    let quiet = |g: &mut pitlane::sim::world::SimGuest| {
+        g.memory_used = 16 * GIB;
+        g.dirty_rate = 0;
+    };
     let one = measure_migration(SimCluster::builder(3).with_guest(101, "pve1", quiet), 101);
     let sent = one.memory.expect("it was live");
     assert!(sent.bytes.abs_diff(16 * GIB) < GIB / 8, "{sent:?}");
@@ -117,7 +121,10 @@ fn measurements_from_a_simulated_log_match_the_simulation() {
     assert!(one.fixed_ms.is_some_and(|ms| (2_000..=10_000).contains(&ms)), "{one:?}");
 
     let busy = measure_migration(
-        SimCluster::builder(3).with_guest(101, "pve1", |g| (g.memory_used, g.dirty_rate) = (16 * GIB, 200 * MIB)),
+        SimCluster::builder(3).with_guest(101, "pve1", |g| {
+            g.memory_used = 16 * GIB;
+            g.dirty_rate = 200 * MIB;
+        }),
         101,
     );
     let dirty = busy.dirty.expect("more was sent than there is");

@@ -200,8 +200,8 @@ async fn a_deposed_leader_that_still_runs_doubles_nothing() {
 #[tokio::test]
 async fn neither_an_instance_without_the_lease_nor_a_command_touches_the_alerts() {
     let cluster = MonitoredCluster::watching(&["pve2"]);
-    let (follower, command) =
-        (cluster.start_process(&cluster.ports).await, cluster.start_process(&cluster.ports).await);
+    let follower = cluster.start_process(&cluster.ports).await;
+    let command = cluster.start_process(&cluster.ports).await;
     follower.replace_inputs(Ports { lease: Arc::new(NoLease), ..cluster.ports.clone() }, cluster.rules.clone());
     command.replace_inputs(Ports { bmc_monitor: None, ..cluster.ports.clone() }, cluster.rules.clone());
     cluster.set_fan_health("FAN3", PartHealth::Critical);

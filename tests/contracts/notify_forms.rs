@@ -216,7 +216,8 @@ fn service_response(
 }
 
 fn require_equal(found: impl Serialize, wanted: impl Serialize) -> FormatCheck {
-    let (found, wanted) = (json!(found), json!(wanted));
+    let found = json!(found);
+    let wanted = json!(wanted);
     if found == wanted { Ok(()) } else { Err(format!("{found} is not {wanted}")) }
 }
 
@@ -255,9 +256,10 @@ fn check_slack(request: &ReceivedRequest) -> FormatCheck {
                     let link = element["text"].as_str().is_some_and(|text| {
                         text.starts_with("<https://pitlane.example/") && text.ends_with("|Open in pitlane>")
                     });
-                    match element["type"] == "mrkdwn" && link {
-                        true => require_only_keys(element, &["type", "text"])?,
-                        false => plain(element, 2000)?,
+                    if element["type"] == "mrkdwn" && link {
+                        require_only_keys(element, &["type", "text"])?
+                    } else {
+                        plain(element, 2000)?
                     }
                 }
             }

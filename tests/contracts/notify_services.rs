@@ -46,7 +46,8 @@ pub async fn start_fake_service(
 ) -> (String, Arc<Mutex<Vec<ReceivedRequest>>>) {
     let _ = rustls::crypto::ring::default_provider().install_default();
     let arrived: Arc<Mutex<Vec<ReceivedRequest>>> = Arc::default();
-    let (answer, all) = (Arc::new(answer), arrived.clone());
+    let answer = Arc::new(answer);
+    let all = arrived.clone();
     let router = Router::new().fallback(async move |method: Method, uri: Uri, headers: HeaderMap, body: Bytes| {
         let body = serde_json::from_slice(&body).unwrap_or_default();
         let one = ReceivedRequest { method, path: uri.to_string(), headers, body };
@@ -85,7 +86,8 @@ fn service_notifier(form: &ServiceContract, url: &str, pages: Option<&str>) -> S
     let url = webhook.expect("written").parse().expect("a URL");
     let bearer = token.map(|token| token.0);
     let webhook = WebhookConfig { url, bearer, trust: TlsTrust::System, certificate: None, limit: None };
-    let (template, pages) = (*template.expect("written"), pages.map(str::to_owned));
+    let template = *template.expect("written");
+    let pages = pages.map(str::to_owned);
     ServiceChannel::new(ServiceChannelConfig { webhook, template, values, cluster: Some("lab".into()), pages })
         .expect("is made")
 }
@@ -174,7 +176,8 @@ async fn the_end_of_a_case_closes_what_its_notices_opened() {
         let ends = ids.map(|id| NoticeId(id.to_owned())).to_vec();
         channel.send_notice(&Notice { ends, ..hostile_notice("case-7/closed") }).await.expect("sent");
         let all = std::mem::take(&mut *arrived.lock().expect("unhurt"));
-        let (mut opened, mut closed) = (all[..2].to_vec(), all[2..].to_vec());
+        let mut opened = all[..2].to_vec();
+        let mut closed = all[2..].to_vec();
         let Some(incident) = form.incident else {
             assert_eq!(closed.len(), 1, "{}: it is told as any other", form.template);
             continue;
@@ -197,21 +200,22 @@ async fn nothing_is_sent_before_the_service_wants_to_be_asked_again() {
     let telegram = SERVICES.iter().find(|form| form.template == "telegram").expect("there");
     let busy = || {
         let first = std::sync::atomic::AtomicBool::new(true);
-        move |_: &ReceivedRequest| match first.swap(false, std::sync::atomic::Ordering::SeqCst) {
-            true => (429, Some(1), r#"{"ok":false,"description":"Too Many Requests: retry after 1"}"#.to_owned()),
-            false => (200, None, r#"{"ok":true}"#.to_owned()),
+        move |_: &ReceivedRequest| {
+            if first.swap(false, std::sync::atomic::Ordering::SeqCst) {
+                (429, Some(1), r#"{"ok":false,"description":"Too Many Requests: retry after 1"}"#.to_owned())
+            } else {
+                (200, None, r#"{"ok":true}"#.to_owned())
+            }
         }
     };
     for own in [false, true] {
         let (url, arrived) = start_fake_service(busy()).await;
-        let channel: Box<dyn Notifier> = match own {
-            false => Box::new(service_notifier(telegram, &url, None)),
-            true => {
-                let url = url.parse().expect("a URL");
-                let webhook =
-                    WebhookConfig { url, bearer: None, trust: TlsTrust::System, certificate: None, limit: None };
-                Box::new(WebhookChannel::new(webhook).expect("is made"))
-            }
+        let channel: Box<dyn Notifier> = if own {
+            let url = url.parse().expect("a URL");
+            let webhook = WebhookConfig { url, bearer: None, trust: TlsTrust::System, certificate: None, limit: None };
+            Box::new(WebhookChannel::new(webhook).expect("is made"))
+        } else {
+            Box::new(service_notifier(telegram, &url, None))
         };
         // The channel counts as unreachable until then, so its other notices wait as well.
         for _ in 0..3 {

@@ -110,9 +110,10 @@ async fn serve_tokens(
 ) -> ProviderAnswer {
     let mut provider = provider.lock().expect("not poisoned");
     let secret_in_form = form.get("client_secret").is_some_and(|secret| secret == CLIENT_SECRET);
-    let is_client = match provider.metadata["token_endpoint_auth_methods_supported"].is_array() {
-        true => secret_in_form,
-        false => headers.get("authorization").is_some_and(|value| value == CLIENT_AUTHORIZATION),
+    let is_client = if provider.metadata["token_endpoint_auth_methods_supported"].is_array() {
+        secret_in_form
+    } else {
+        headers.get("authorization").is_some_and(|value| value == CLIENT_AUTHORIZATION)
     };
     if !is_client {
         return (StatusCode::UNAUTHORIZED, Json(json!({"error": "invalid_client"})));

@@ -60,7 +60,9 @@ impl ManagedCluster {
             kill_files: Vec::new(),
         };
         let mut rules = minimal_rules(load_policies(None, &mut Default::default()));
-        (rules.mode, rules.helper, rules.rounds.allowed) = (AutomationMode::Approve, HelperSetup::Installed, true);
+        rules.mode = AutomationMode::Approve;
+        rules.helper = HelperSetup::Installed;
+        rules.rounds.allowed = true;
         rules.own.declared = DeclaredLocation::Outside;
         let peer = FleetPeer { has_work_key: true, ..FleetPeer::default() };
         let clusters = ["staging", "production"].map(|name| (name.into(), peer.clone())).into();
@@ -162,13 +164,15 @@ async fn nodes_are_read_hourly_and_their_packages_are_stored_only_when_they_chan
     let packages = async || cluster.store.read_records_as_json(NodePackages::KIND, RecordFilter::All).await;
     cluster.step(600).await;
     assert_eq!(cluster.statuses().await, [PatchStatus::UpdatesPending; 3]);
-    let (first, writes) = (packages().await, cluster.store.read_change_counter().await);
+    let first = packages().await;
+    let writes = cluster.store.read_change_counter().await;
     cluster.world.lock_cluster().install_upgrades(&"pve2".into());
     cluster.step(3000).await;
     assert_eq!(cluster.store.read_change_counter().await, writes, "nothing is due yet");
     cluster.step(700).await;
     assert_eq!(cluster.statuses().await[1], PatchStatus::RebootDue);
-    let (first, second) = (first.expect("readable"), packages().await.expect("readable"));
+    let first = first.expect("readable");
+    let second = packages().await.expect("readable");
     assert_eq!(first.iter().zip(&second).map(|(a, b)| a == b).collect::<Vec<_>>(), [true, false, true]);
 
     cluster.world.lock_cluster().node_dies(&"pve3".into());

@@ -50,7 +50,9 @@ async fn each_nodes_answer_says_whether_it_takes_the_call_and_asking_changes_not
 #[tokio::test]
 async fn a_request_is_made_once_and_is_seen_queued_and_then_requested() {
     let lab = start_mixed_cluster("").await;
-    let (pve, node, old) = (tls_client(&lab), NodeName::from("pve4"), BTreeSet::from([NodeName::from("pve2")]));
+    let pve = tls_client(&lab);
+    let node = NodeName::from("pve4");
+    let old = BTreeSet::from([NodeName::from("pve2")]);
     let only_node = BTreeSet::from([node.clone()]);
     assert_eq!(pve.set_ha_maintenance(&node, OnOff::On).await, Ok(()));
     assert_eq!(count_maintenance_requests(&lab), 1);

@@ -21,7 +21,8 @@ fn member_script(name: &'static str) -> impl Fn(&RawRequest) -> RawServerAction 
         let row = |node: &str, ip: &str| {
             format!(r#"{{"type":"node","name":"{node}","online":1,"ip":"{ip}","local":{}}}"#, local(node))
         };
-        let (one, two) = (row("pve1", "127.0.0.1"), row("pve2", "127.0.0.2"));
+        let one = row("pve1", "127.0.0.1");
+        let two = row("pve2", "127.0.0.2");
         let body = if asked.head.contains("/cluster/status") {
             format!(r#"{{"data":[{{"type":"cluster","name":"c","quorate":1,"nodes":2}},{one},{two}]}}"#)
         } else {
@@ -54,7 +55,8 @@ fn adapter_for(one: &RawTlsServer, others: DiscoveryTrust) -> ProxmoxAdapter {
 
 /// Polls once through any member and then avoiding `pve1`. Returns the member that answered the second poll.
 async fn poll_avoiding_pve1(pve: &ProxmoxAdapter) -> Option<NodeName> {
-    let (none, first) = (BTreeSet::new(), BTreeSet::from([NodeName::from("pve1")]));
+    let none = BTreeSet::new();
+    let first = BTreeSet::from([NodeName::from("pve1")]);
     let view = pve.observe_cluster(&BTreeSet::new(), &BTreeSet::new(), &none).await;
     assert!(matches!(view.first, Seen::Known { .. }), "{:?}", view.first);
     match pve.observe_cluster(&BTreeSet::new(), &BTreeSet::new(), &first).await.first {

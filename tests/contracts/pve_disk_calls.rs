@@ -64,7 +64,8 @@ fn health_of_disks(parts: &PartInventory) -> [Option<bool>; 4] {
 #[tokio::test]
 async fn hanging_disks_take_one_worker_and_delay_no_other_call() {
     let script = Arc::new(cluster_with_disks().with_reply(SMART, Silent));
-    let (adapter, node) = (patient_adapter(&script, WAIT_MAX), NodeName::from("pve1"));
+    let adapter = patient_adapter(&script, WAIT_MAX);
+    let node = NodeName::from("pve1");
     let disks = ["/dev/sda", "/dev/sdb", "/dev/sdc"].map(disk_at_path);
     let hanging = async {
         let read = |index: usize| adapter.read_smart(&node, &disks[index]);
@@ -87,7 +88,8 @@ async fn hanging_disks_take_one_worker_and_delay_no_other_call() {
 #[tokio::test]
 async fn a_failed_disk_call_is_not_held_against_the_member() {
     let script = Arc::new(cluster_with_disks().with_member_reply("pve1", SMART, ScriptedReply::NoConnection));
-    let (adapter, node) = (scripted_adapter(&script), NodeName::from("pve1"));
+    let adapter = scripted_adapter(&script);
+    let node = NodeName::from("pve1");
     adapter.read_smart(&node, &disk_at_path("/dev/sda")).await.expect("through pve2");
     adapter.read_replication_jobs(&node, &BTreeSet::new()).await.expect("the jobs");
     assert_eq!(script.logged_requests().last().map(String::as_str), Some("pve1: GET /nodes/pve1/replication"));

@@ -39,7 +39,9 @@ fn decode_body<T: DeserializeOwned>(body: &Value) -> T {
 /// Replays a timeline's polls, and returns a line for each change in what `describe` returns.
 fn describe_changes(file: &str, describe: impl Fn(&ClusterSnapshot, &HaView) -> String) -> Vec<String> {
     let member = NodeName::from("pve1");
-    let (mut status, mut resources, mut ha) = (None, None, None);
+    let mut status = None;
+    let mut resources = None;
+    let mut ha = None;
     let mut lines: Vec<String> = Vec::new();
     let mut last = String::new();
     for sample in read_samples(file) {

@@ -162,7 +162,9 @@ async fn start_resumes_what_is_paused_and_leaves_alone_what_runs() {
     for (state, expected) in cases {
         let script = healthy_cluster().with_reply("GET /nodes/pve3/qemu/107/status/current", recorded_reply(state));
         let script = Arc::new(script.with_reply("POST *", ScriptedReply::Data(json!(TASK_UPID))));
-        let (guest, on, avoid) = (GuestId(107), NodeName::from("pve3"), NodeName::from("pve1"));
+        let guest = GuestId(107);
+        let on = NodeName::from("pve3");
+        let avoid = NodeName::from("pve1");
         scripted_adapter(&script).start_guest(guest, GuestKind::Qemu, &on, &avoid).await.expect("accepted");
         let posts: Vec<String> = script.logged_requests().into_iter().filter(|line| line.contains("POST")).collect();
         let expected: Vec<String> =

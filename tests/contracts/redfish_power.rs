@@ -84,7 +84,8 @@ impl SwitchedBmc {
     }
 
     fn add_system(&self, id: &str, serial: &str) {
-        let (mut bmc, path) = (self.server.lock_state(), format!("/redfish/v1/Systems/{id}"));
+        let mut bmc = self.server.lock_state();
+        let path = format!("/redfish/v1/Systems/{id}");
         bmc.tree.insert(path.clone(), json!({"Id": id, "SerialNumber": serial, "PowerState": "On"}));
         bmc.offer_reset(&path, &RESET_TYPES);
         let systems = bmc.tree.get_mut("/redfish/v1/Systems").expect("a collection");

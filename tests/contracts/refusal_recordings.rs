@@ -65,8 +65,9 @@ fn the_simulation_refuses_with_the_recorded_messages() {
     ] {
         assert!(recorded_data(recording).to_string().contains(message), "{recording}");
         let script = script::parse_story_script(&format!("nodes 3\nvm 101 on pve1\n{lines}")).expect("a script");
-        let (world, guest, target) =
-            (build_cluster_and_rules(&script).expect("a setting").0, GuestId(101), NodeName::from("pve2"));
+        let world = build_cluster_and_rules(&script).expect("a setting").0;
+        let guest = GuestId(101);
+        let target = NodeName::from("pve2");
         let refusal = world
             .guest_start_refusal_message(guest, &target)
             .or_else(|| world.migration_refusal_message(guest, &target));

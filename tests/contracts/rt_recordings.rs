@@ -62,9 +62,11 @@ async fn every_recording_gives_what_the_table_expects() {
                 }
             }
             _ => {
-                let (asked, said) = (&recording["request"], &recording["response"]);
+                let asked = &recording["request"];
+                let said = &recording["response"];
                 let text = |value: &Value| value.as_str().expect("a text").to_owned();
-                let (method, path) = (text(&asked["method"]), text(&asked["path"]));
+                let method = text(&asked["method"]);
+                let path = text(&asked["path"]);
                 let what = replay_exchange(&file, &method, &path, said["status"].clone(), said["body"].clone()).await;
                 described.insert(file, what);
             }

@@ -150,7 +150,10 @@ async fn a_session_follows_the_groups_and_ends_with_the_refresh_token() {
 
     lab.change_provider(|provider| provider.id_token = json!({"groups": null}));
     assert_eq!(lab.client.recheck(&user).await, Err(SignInRefusal::NoRole { login: "ann".into() }));
-    lab.change_provider(|provider| (provider.id_token, provider.refresh_token) = (json!({}), None));
+    lab.change_provider(|provider| {
+        provider.id_token = json!({});
+        provider.refresh_token = None;
+    });
     assert_eq!(lab.client.recheck(&user).await, Err(SignInRefusal::Ended));
 }
 

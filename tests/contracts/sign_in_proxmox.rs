@@ -115,7 +115,8 @@ async fn only_realms_that_take_a_password_are_offered_and_the_default_comes_firs
 
 #[tokio::test]
 async fn a_real_clusters_answers_let_the_right_people_in_and_no_secret_is_kept() {
-    let (sign_in, code) = (recorded_sign_in(false), recorded_totp_code());
+    let sign_in = recorded_sign_in(false);
+    let code = recorded_totp_code();
     let spaced_code = format!("{} {}", &code[..3], &code[3..]);
     let wrong = Err(SignInRefusal::WrongCredentials);
     for (login, expected) in [
@@ -178,7 +179,8 @@ async fn the_simulated_api_answers_as_recorded() {
     }
     let token = SimApiToken::for_pitlane(SECRET);
     for (name, recording) in &recordings {
-        let (request, recorded) = (&recording["request"], &recording["response"]);
+        let request = &recording["request"];
+        let recorded = &recording["response"];
         let parameters = recorded_parameters(recording);
         let mut form: Vec<(&str, &str)> =
             parameters.iter().map(|(key, value)| (key.as_str(), value.as_str())).collect();

@@ -142,7 +142,8 @@ async fn an_unsafe_call_stops_the_simulation_and_is_recorded() {
     let lab = ApiLab::start_paused(recorded_cluster()).await;
     assert_eq!(lab.api.safety_violation(), None);
     lab.change_cluster(|world| world.nodes.get_mut(&pve_node(2)).expect("a member").chassis_open = true);
-    let (token, path) = (SimApiToken::for_pitlane(SECRET), "/nodes/pve3/qemu/109/migrate");
+    let token = SimApiToken::for_pitlane(SECRET);
+    let path = "/nodes/pve3/qemu/109/migrate";
     let response = lab.send_request("POST", "pve3", path, &[("target", "pve2"), ("online", "1")], Some(&token)).await;
     assert_eq!(response.status, 500, "{response:?}");
     let violation = lab.api.safety_violation().expect("it stopped");

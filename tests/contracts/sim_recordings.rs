@@ -157,7 +157,8 @@ fn add_recorded_guests(world: &mut SimCluster) {
     // This guest's migration was aborted at the last moment.
     add(140, 109, &|g| {
         g.node = "pve2".into();
-        (g.run, g.lock) = (SimRunState::Postmigrate, Some("migrate".to_owned()));
+        g.run = SimRunState::Postmigrate;
+        g.lock = Some("migrate".to_owned());
     });
     let job = world.backups.jobs[0].clone();
     world.backups.jobs.push(ReplicationJob { job: "127-0".to_owned(), guest: GuestId(127), ..job });
@@ -181,7 +182,8 @@ fn translate_path(lab: &ApiLab, recording: &PveRecording) -> String {
                 .iter()
                 .find(|task| task.is_running() == running && task.upid.as_str().contains('!') == by_token);
             let task = found.expect("the world has tasks of all kinds");
-            (parts[2], parts[4]) = (task.node.to_string(), task.upid.to_string());
+            parts[2] = task.node.to_string();
+            parts[4] = task.upid.to_string();
         }
     }
     let query: Vec<String> = match &recording.query {

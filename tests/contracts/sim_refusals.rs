@@ -51,7 +51,9 @@ fn task_logs(world: &SimCluster) -> String {
 }
 
 fn migrate_to_pve2(world: &mut SimCluster) {
-    let (kind, node, target) = (world.guests[&GUEST].kind, "pve1".into(), "pve2".into());
+    let kind = world.guests[&GUEST].kind;
+    let node = "pve1".into();
+    let target = "pve2".into();
     let call = SimMigrateCall { guest: GUEST, kind, node, target, online: true, with_local_disks: true, restart: true };
     world.request_migration(SimActor::Human, &"pve1".into(), &call).expect("a task is started");
     world.advance_secs(120);
@@ -139,7 +141,8 @@ fn a_storage_can_be_lost_by_a_reboot() {
 
 #[test]
 fn a_failed_storage_is_listed_as_available_for_five_minutes() {
-    let (mut world, node) = (cluster_from_script("storage ceph-vm fails on pve2"), NodeName::from("pve2"));
+    let mut world = cluster_from_script("storage ceph-vm fails on pve2");
+    let node = NodeName::from("pve2");
     for (secs, listed_inactive) in [(290, false), (20, true)] {
         world.advance_secs(secs);
         assert!(world.guest_start_refusal_message(GUEST, &node).is_some());

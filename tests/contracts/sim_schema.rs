@@ -138,7 +138,8 @@ async fn call_method(
     method: &Value,
     params: &[(&str, &str)],
 ) -> crate::contracts::sim_world::RawApiResponse {
-    let (verb, path) = (str_field(method, "method"), example_path(method));
+    let verb = str_field(method, "method");
+    let path = example_path(method);
     if matches!(verb, "POST" | "PUT") {
         return lab.send_request(verb, "pve1", &path, params, Some(&root_token())).await;
     }
@@ -231,7 +232,8 @@ fn valid_value(param: &Value) -> &str {
 #[tokio::test]
 async fn answers_have_the_types_of_the_schema() {
     let lab = start_lab().await;
-    let (mut mistakes, mut answered) = (Vec::new(), 0);
+    let mut mistakes = Vec::new();
+    let mut answered = 0;
     for method in schema_methods() {
         let path = str_field(&method, "path");
         let asked = ("GET", path);

@@ -40,7 +40,8 @@ fn string_set(all: &[&str]) -> BTreeSet<String> {
 #[tokio::test]
 async fn servers_addresses_and_users_are_read_through_the_api() {
     let lab = ApiLab::start_paused(cluster_with_served_storages()).await;
-    let (pve, nobody) = (tls_client(&lab), BTreeSet::new());
+    let pve = tls_client(&lab);
+    let nobody = BTreeSet::new();
 
     let layout = pve.read_cluster_layout(&nobody).await.expect("the layout");
     assert_eq!(layout.stores["san"].server.as_deref(), Some("10.50.0.1:3260"));

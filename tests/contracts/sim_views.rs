@@ -78,7 +78,8 @@ async fn assert_views_match(lab: &ApiLab, what: &str) {
     let guests: BTreeSet<GuestId> = [101, 102, 103, 104, 200].map(GuestId).into();
     let over_tls = tls_client(lab).observe_cluster(&nodes, &guests, &nodes).await;
     let direct = direct_ports(lab).observe_cluster(&nodes, &guests, &nodes).await;
-    let (over_tls, direct) = (comparable_view(&over_tls), comparable_view(&direct));
+    let over_tls = comparable_view(&over_tls);
+    let direct = comparable_view(&direct);
     let node = NodeName::from("pve1");
     let surveyed = comparable_survey(&tls_client(lab).survey_node(&node, &nodes).await);
     let straight = self::comparable_survey(&direct_ports(lab).survey_node(&node, &nodes).await);
@@ -93,7 +94,8 @@ fn collect_differences(at: &str, one: &Value, two: &Value, into: &mut Vec<String
         (Value::Object(a), Value::Object(b)) => {
             let keys: BTreeSet<&String> = a.keys().chain(b.keys()).collect();
             for key in keys {
-                let (a, b) = (a.get(key).unwrap_or(&Value::Null), b.get(key).unwrap_or(&Value::Null));
+                let a = a.get(key).unwrap_or(&Value::Null);
+                let b = b.get(key).unwrap_or(&Value::Null);
                 collect_differences(&format!("{at}.{key}"), a, b, into);
             }
         }

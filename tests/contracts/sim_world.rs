@@ -191,7 +191,9 @@ pub async fn read_response(answer: reqwest::Response) -> RawApiResponse {
         Some(reason) => String::from_utf8_lossy(reason.as_bytes()).into_owned(),
         None => answer.status().canonical_reason().unwrap_or_default().to_owned(),
     };
-    let (connection, server, content_type) = (header("connection"), header("server"), header("content-type"));
+    let connection = header("connection");
+    let server = header("server");
+    let content_type = header("content-type");
     let status = answer.status().as_u16();
     let text = answer.text().await.expect("a body");
     let body = serde_json::from_str(&text).unwrap_or_else(|_| json!(text));
@@ -230,7 +232,8 @@ pub fn load_recordings() -> Vec<PveRecording> {
     let read = |path: PathBuf| {
         let file = path.file_name().expect("a name").to_string_lossy().into_owned();
         let whole: Value = serde_json::from_slice(&std::fs::read(&path).ok()?).ok()?;
-        let (asked, response) = (whole.get("request")?, whole.get("response")?);
+        let asked = whole.get("request")?;
+        let response = whole.get("response")?;
         Some(PveRecording {
             file,
             method: asked["method"].as_str()?.to_owned(),

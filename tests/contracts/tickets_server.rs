@@ -55,7 +55,8 @@ pub async fn start_ticket_server(
 ) -> MockTicketServer {
     let _ = rustls::crypto::ring::default_provider().install_default();
     let requests: Arc<Mutex<Vec<TicketRequest>>> = Arc::default();
-    let (answer, list) = (Arc::new(answer), requests.clone());
+    let answer = Arc::new(answer);
+    let list = requests.clone();
     let router =
         Router::new().fallback(async move |method: Method, uri: Uri, headers: axum::http::HeaderMap, body: Bytes| {
             let header =

@@ -373,8 +373,8 @@ pub fn mock_gitlab(tickets: &mut MockTicketStore, request: &TicketRequest) -> Mo
             Some((200, tickets.rows.iter().filter(|row| row.title.contains(&wanted)).map(show).collect()))
         }
         ("POST", ["issues"]) => {
-            let (title, body) =
-                (string_or_empty(&request.body["title"]), string_or_empty(&request.body["description"]));
+            let title = string_or_empty(&request.body["title"]);
+            let body = string_or_empty(&request.body["description"]);
             let row = MockTicket { title, body, status: "opened".into(), ..MockTicket::default() };
             let no = json!({"message": {"title": ["is too long (maximum is 255 characters)"]}});
             handle_create(tickets, row, (400, no), |n| json!({"id": 900 + n, "iid": n}))

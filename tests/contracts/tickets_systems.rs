@@ -177,7 +177,8 @@ struct TicketFixture {
 impl TicketFixture {
     async fn start(setup: &TicketSystemSetup) -> Self {
         let shelf: Arc<Mutex<MockTicketStore>> = Arc::default();
-        let (state, shape) = (shelf.clone(), setup.handler);
+        let state = shelf.clone();
+        let shape = setup.handler;
         let answer =
             move |heard: &TicketRequest| -> MockTicketResponse { shape(&mut state.lock().expect("unhurt"), heard) };
         let server = start_ticket_server(answer).await;
@@ -199,7 +200,8 @@ impl TicketFixture {
         // These tests do not wait for a search index. The ticket contract tests cover that delay.
         template.index_lag = None;
         let secrets: BTreeMap<_, _> = tickets.secrets.into_iter().map(|(name, secret)| (name, secret.0)).collect();
-        let (url, values) = (server.url.clone(), tickets.values);
+        let url = server.url.clone();
+        let values = tickets.values;
         let config = HttpTicketConfig {
             url,
             trust: pitlane::net::tls::TlsTrust::System,
@@ -232,7 +234,8 @@ fn template_path(name: &str) -> PathBuf {
 #[tokio::test]
 async fn a_work_order_is_opened_commented_reopened_and_closed() {
     for setup in TICKET_SYSTEMS {
-        let (fixture, name) = (TicketFixture::start(&setup).await, setup.name);
+        let fixture = TicketFixture::start(&setup).await;
+        let name = setup.name;
         let tickets = new_ticket_adapter(fixture.new_client());
         let first = open_work_order(&tickets).await.unwrap_or_else(|why| panic!("{name}: {why}"));
         assert_eq!(
@@ -310,7 +313,8 @@ async fn a_lost_response_does_not_duplicate_the_ticket() {
 #[tokio::test]
 async fn a_refusal_is_reported_with_the_systems_own_message() {
     for setup in TICKET_SYSTEMS {
-        let (mut fixture, name) = (TicketFixture::start(&setup).await, setup.name);
+        let mut fixture = TicketFixture::start(&setup).await;
+        let name = setup.name;
         fixture.tickets.lock().expect("unhurt").creates_to_refuse = 1;
         let result = open_work_order(&new_ticket_adapter(fixture.new_client())).await.expect_err(name);
         assert!(
@@ -336,7 +340,8 @@ async fn a_refusal_is_reported_with_the_systems_own_message() {
 #[tokio::test]
 async fn an_expired_token_neither_closes_a_ticket_nor_opens_another() {
     for setup in TICKET_SYSTEMS {
-        let (mut fixture, name) = (TicketFixture::start(&setup).await, setup.name);
+        let mut fixture = TicketFixture::start(&setup).await;
+        let name = setup.name;
         let ticket = open_work_order(&new_ticket_adapter(fixture.new_client()))
             .await
             .unwrap_or_else(|why| panic!("{name}: {why}"));
@@ -397,7 +402,8 @@ async fn a_session_is_closed_after_rate_limiting_or_a_cancelled_read() {
 #[tokio::test]
 async fn a_status_that_the_template_does_not_name_is_an_error() {
     for setup in TICKET_SYSTEMS {
-        let (fixture, name) = (TicketFixture::start(&setup).await, setup.name);
+        let fixture = TicketFixture::start(&setup).await;
+        let name = setup.name;
         open_work_order(&new_ticket_adapter(fixture.new_client())).await.unwrap_or_else(|why| panic!("{name}: {why}"));
         fixture.set_ticket_status("77");
         let result = work_order_status(&new_ticket_adapter(fixture.new_client())).await.expect_err(name);
@@ -408,7 +414,8 @@ async fn a_status_that_the_template_does_not_name_is_an_error() {
 #[tokio::test]
 async fn a_malformed_response_is_not_taken_for_an_empty_list() {
     for setup in TICKET_SYSTEMS {
-        let (mut fixture, name) = (TicketFixture::start(&setup).await, setup.name);
+        let mut fixture = TicketFixture::start(&setup).await;
+        let name = setup.name;
         let other = start_ticket_server(|heard: &TicketRequest| {
             let session = heard.path.ends_with("initSession");
             Some((200, if session { serde_json::json!({"session_token": "s"}) } else { Value::from("<html>") }))

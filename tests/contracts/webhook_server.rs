@@ -65,7 +65,8 @@ pub struct InProcessWebhook {
 pub async fn serve_in_process(dir: &Path, limits: IntakeLimits) -> InProcessWebhook {
     let store = store::open_store(dir, Arc::new(TestWallClock)).expect("opens");
     let missed = Arc::new(AtomicBool::new(false));
-    let (wake, intake) = (Arc::new(Notify::new()), Arc::new(WebhookIntake::new(limits, Arc::clone(&missed))));
+    let wake = Arc::new(Notify::new());
+    let intake = Arc::new(WebhookIntake::new(limits, Arc::clone(&missed)));
     let answers = Arc::new(Mutex::new(Vec::new()));
     let recorded = answers.clone();
     let receiver = WebhookState {

@@ -24,7 +24,8 @@ fn new_adapter(lab: &LabEnvironment) -> BmcAdapter {
         programs: None,
     };
     let login = PowerLogin { user: lab.get_fact("power_user"), password: lab.get_fact("password") };
-    let (nodes, logins) = ([("pve1".into(), BmcConfig::Ipmi(config))], [("pve1".into(), login)]);
+    let nodes = [("pve1".into(), BmcConfig::Ipmi(config))];
+    let logins = [("pve1".into(), login)];
     BmcAdapter::with_power_logins(nodes.into(), logins.into(), lab.work_dir().join("private"), Arc::new(RealClock))
         .expect("a good configuration")
 }
@@ -43,7 +44,8 @@ async fn await_reading(bmcs: &BmcAdapter, serial: &str) -> Option<PowerReading> 
 #[tokio::test]
 async fn ipmi_switches_only_the_right_server_off_and_on() {
     let lab = LabEnvironment::start("bmc-lab", &["--only", "ipmi", "--power", "on"]);
-    let (bmcs, node) = (new_adapter(&lab), NodeName::from("pve1"));
+    let bmcs = new_adapter(&lab);
+    let node = NodeName::from("pve1");
     bmcs.check_power_account(&node, SERIAL).await.expect("a good account");
 
     let outcome = bmcs.switch_power(&node, "SER-BOARD-2", OnOff::Off).await;

@@ -18,7 +18,8 @@ const WAIT_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// `pve1` uses IPMI and `pve2` uses Redfish; both refer to the lab's single machine.
 fn new_bmc_adapter(lab: &LabEnvironment, private: PathBuf) -> BmcAdapter {
-    let (user, password) = (lab.get_fact("user"), lab.get_fact("password"));
+    let user = lab.get_fact("user");
+    let password = lab.get_fact("password");
     let ipmi = IpmiConfig {
         address: lab.get_fact("ipmi"),
         user: user.clone(),

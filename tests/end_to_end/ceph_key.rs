@@ -112,8 +112,8 @@ impl CephKeyFixture {
 
     async fn check_missing_capabilities_are_reported(&self, ceph: &CephClient) {
         let marks = || {
-            let (osds, mgrs) =
-                (run_ceph_admin(&self.lab, &["osd", "dump"]), run_ceph_admin(&self.lab, &["mgr", "dump"]));
+            let osds = run_ceph_admin(&self.lab, &["osd", "dump"]);
+            let mgrs = run_ceph_admin(&self.lab, &["mgr", "dump"]);
             (osds["epoch"].clone(), mgrs["active_gid"].clone(), mgrs["standbys"].clone())
         };
         let before = marks();

@@ -222,7 +222,8 @@ async fn check_lost_quorum_becomes_unknown(lab: &LabEnvironment, ceph: &CephClie
     // Use a shorter timeout than usual, because these calls hang until it expires.
     let short = CephTimeouts { call: Duration::from_secs(6), ..CephTimeouts::default() };
     let hasty = CephClient::new(Arc::new(ceph_program(lab)), Arc::new(RealClock), short);
-    let (host, began) = (node2_host(), Instant::now());
+    let host = node2_host();
+    let began = Instant::now();
     let (asked, marked) = tokio::join!(hasty.check_host_ok_to_stop(&host, &view), hasty.set_noout(&host, OnOff::On));
     assert!(asked.last_value().is_none(), "{asked:?}");
     assert!(marked.is_err(), "{marked:?}");

@@ -49,12 +49,10 @@ async fn start_tls_server(days: i32, self_signed: bool) -> TlsTestServer {
 #[tokio::test(flavor = "multi_thread")]
 async fn an_expiring_or_replaced_pin_is_reported_by_doctor_and_the_service() {
     let mut site = TestSite::new(small_cluster(1), 1.0).await;
-    let (soon, later, own, renewed) = (
-        start_tls_server(40, false).await,
-        start_tls_server(60, false).await,
-        start_tls_server(10, true).await,
-        start_tls_server(90, false).await,
-    );
+    let soon = start_tls_server(40, false).await;
+    let later = start_tls_server(60, false).await;
+    let own = start_tls_server(10, true).await;
+    let renewed = start_tls_server(90, false).await;
     let first = NodeName::from("pve1");
     let members = [
         ("pve1", &site.api.endpoints[&first], &site.api.fingerprints[&first]),

@@ -20,7 +20,8 @@ const FAILING_MAILBOXES: [&str; 3] = ["later", "cut", "gone"];
 
 /// Writes the configuration and returns the URL of the status page.
 fn write_customer_config(site: &TestSite, relay: &LabEnvironment, channels: &str, customers: &str) -> String {
-    let (public, port) = (format!("127.0.0.1:{}", free_port()), relay.get_fact("port"));
+    let public = format!("127.0.0.1:{}", free_port());
+    let port = relay.get_fact("port");
     site.write_file("policies/manual.yaml", &MANUAL_POLICY.replace(", osds_up, pgs_clean", ""));
     site.write_config(&format!(
         "mode: approve\n{QUICK_CONFIG}ceph: {{setup: none}}\npacking: {{slots_out: 20, slots_in: 20}}
@@ -62,13 +63,16 @@ fn cluster_with_forty_customers() -> (SimCluster, String) {
         "\u{feff}ID;Name;E-Mail;Phone;Language;Time zone;Guests\r\nlive;Live;live@example.org;;;;200\r\n".to_owned();
     for n in 0..40 {
         let id = FAILING_MAILBOXES.get(n).map_or_else(|| format!("firm{n}"), |odd| (*odd).to_owned());
-        let (language, vmid) = (["en", "de", "fr"][n % 3], 100 + n as u32);
+        let language = ["en", "de", "fr"][n % 3];
+        let vmid = 100 + n as u32;
         let listed = if n % 4 == 3 { vmid.to_string() } else { String::new() };
         list += &format!(
             "{id};<b>{id}</b> & Söhne;{id}@example.org;+44 1632 9601{n:02};{language};Europe/Paris;{listed}\r\n"
         );
         world = world.with_guest(vmid, "pve1", |guest| {
-            (guest.kind, guest.cpus, guest.name) = (GuestKind::Lxc, 1, format!("shop-{id}"));
+            guest.kind = GuestKind::Lxc;
+            guest.cpus = 1;
+            guest.name = format!("shop-{id}");
             match n % 4 {
                 0 => guest.tags = vec!["web".into(), format!("customer-{id}")],
                 1 => guest.notes = Some(format!("root password: hunter2\n**Customer:** {id}\n")),
@@ -78,14 +82,15 @@ fn cluster_with_forty_customers() -> (SimCluster, String) {
         });
     }
     let mut world = world.build();
-    (world.safety.slots_out, world.safety.slots_in) = (20, 20);
+    world.safety.slots_out = 20;
+    world.safety.slots_in = 20;
     (world, list)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn forty_customers_are_asked_before_their_guests_restart() {
-    let (relay, (world, list)) =
-        (LabEnvironment::start("smtp-lab", &["--tls", "none"]), cluster_with_forty_customers());
+    let relay = LabEnvironment::start("smtp-lab", &["--tls", "none"]);
+    let (world, list) = cluster_with_forty_customers();
     let mut site = TestSite::new(world, 1.0).await;
     site.write_file("customers.csv", &list);
     let public = write_customer_config(&site, &relay, "", "file: customers.csv");
@@ -166,7 +171,8 @@ async fn forty_customers_are_asked_before_their_guests_restart() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_job_overruns_while_mail_is_down_and_the_customer_hears_of_it() {
-    let (relay, texts) = (LabEnvironment::start("smtp-lab", &["--tls", "none"]), Arc::new(Mutex::new(Vec::new())));
+    let relay = LabEnvironment::start("smtp-lab", &["--tls", "none"]);
+    let texts = Arc::new(Mutex::new(Vec::new()));
     let list = json!([{"id": "acme", "mail": ["old@example.org", "acme@example.org"], "channels": "sms:+441632960123", "guests": [101]}]);
     let received = texts.clone();
     let sms = move |axum::Json(text): axum::Json<Value>| async move { received.lock().expect("unhurt").push(text) };

@@ -48,15 +48,17 @@ async fn is_leader(site: &TestSite, prefix: &str) -> bool {
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 #[ignore = "long: tests/run long_end_to_end"]
 async fn a_database_outage_loses_nothing_and_is_reported_once() {
-    let (database, name) = (shared_database(), unique_cluster_name());
+    let database = shared_database();
+    let name = unique_cluster_name();
     let proxy = start_database_proxy(&database).await;
     let (pages, heard) = start_mock_pager().await;
     let mut both =
         [TestSite::new(small_cluster(21), 8.0).await, TestSite::new(SimCluster::builder(1).build(), 1.0).await];
     for site in &both {
         site.write_file("policies/manual.yaml", MANUAL_POLICY);
-        let (listen, reached, url) =
-            (site.listen_address(), both[0].proxmox_section(), url_via_proxy(&database, &proxy));
+        let listen = site.listen_address();
+        let reached = both[0].proxmox_section();
+        let url = url_via_proxy(&database, &proxy);
         site.write_file(
             "pitlane.yaml",
             &format!(
@@ -124,11 +126,14 @@ struct TwoClusterFleet {
 
 impl TwoClusterFleet {
     async fn new() -> Self {
-        let (database, cluster_names) = (shared_database(), [unique_cluster_name().0, unique_cluster_name().0]);
+        let database = shared_database();
+        let cluster_names = [unique_cluster_name().0, unique_cluster_name().0];
         let sites = [TestSite::new(small_cluster(31), 8.0).await, TestSite::new(small_cluster(32), 8.0).await];
         for site in &sites {
             site.write_file("policies/manual.yaml", MANUAL_POLICY);
-            let (listen, url, [berlin, paris]) = (site.listen_address(), database.url(), &cluster_names);
+            let listen = site.listen_address();
+            let url = database.url();
+            let [berlin, paris] = &cluster_names;
             site.write_file(
                 "pitlane.yaml",
                 &format!(

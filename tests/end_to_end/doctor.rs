@@ -49,7 +49,8 @@ async fn a_privilege_is_missing_where_a_configured_feature_needs_it() {
     site.write_file("customers.csv", "id,name,mail\ndora,Dora,dora@example.org\n");
     let all = "Sys.Audit VM.Audit Datastore.Audit SDN.Audit Pool.Audit VM.Migrate VM.PowerMgmt VM.Backup \
                Datastore.AllocateSpace";
-    let (backups, required) = (&["VM.Backup", "Datastore.AllocateSpace"][..], "limits: {require_backup: true}\n");
+    let backups = &["VM.Backup", "Datastore.AllocateSpace"][..];
+    let required = "limits: {require_backup: true}\n";
     for (without, config, list) in [
         (&["Pool.Audit"][..], CUSTOMERS_CONFIG, "missing"),
         (&["Pool.Audit"], "", "could_be_added"),

@@ -42,8 +42,8 @@ struct FleetFixture {
 
 impl FleetFixture {
     async fn new() -> Self {
-        let (berlin, (paris, paris_proxies)) =
-            (TestSite::new(test_cluster(1), 8.0).await, site_behind_proxies(test_cluster(2)).await);
+        let berlin = TestSite::new(test_cluster(1), 8.0).await;
+        let (paris, paris_proxies) = site_behind_proxies(test_cluster(2)).await;
         berlin.write_file("policies/manual.yaml", MANUAL_POLICY);
         let listen = berlin.listen_address();
         berlin.write_file(

@@ -33,7 +33,8 @@ impl HelperLabs {
         let up = |member: &&'static str| {
             let root = site.path(&format!("root-{member}"));
             site.api.write_member_state_files(&NodeName::from(*member), &root).expect("our own directory");
-            let (bin, root) = (bin.display().to_string(), root.display().to_string());
+            let bin = bin.display().to_string();
+            let root = root.display().to_string();
             (*member, LabEnvironment::start("sshd-lab", &["--bin", &bin, "--root", &root]))
         };
         let helpers = Self { labs: members.iter().map(up).collect() };

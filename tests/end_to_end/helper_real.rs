@@ -76,7 +76,8 @@ esac"#
     }
 
     fn start_member_sshd(&self, name: &str) -> LabEnvironment {
-        let (bin, root) = (self.bin_dir(), self.create_member_root(name));
+        let bin = self.bin_dir();
+        let root = self.create_member_root(name);
         LabEnvironment::start("sshd-lab", &["--bin", path_str(&bin), "--root", path_str(&root)])
     }
 }
@@ -126,7 +127,8 @@ fn node_set(names: &[&str]) -> BTreeSet<NodeName> {
 #[tokio::test(flavor = "multi_thread")]
 async fn the_real_helper_behind_a_real_sshd() {
     let tools = StubTools::new();
-    let (one, two) = (tools.start_member_sshd("pve1"), tools.start_member_sshd("pve2"));
+    let one = tools.start_member_sshd("pve1");
+    let two = tools.start_member_sshd("pve2");
     let hosts = tools.dir.path().join("known hosts");
     let helper = new_ssh_helper(&[("pve1", &one), ("pve2", &two)], &hosts);
 
@@ -163,7 +165,8 @@ async fn the_real_helper_behind_a_real_sshd() {
 #[tokio::test(flavor = "multi_thread")]
 async fn unreachable_or_misidentified_members_are_not_used() {
     let tools = StubTools::new();
-    let (one, two) = (tools.start_member_sshd("pve1"), tools.start_member_sshd("pve2"));
+    let one = tools.start_member_sshd("pve1");
+    let two = tools.start_member_sshd("pve2");
     let hosts = tools.dir.path().join("known_hosts");
 
     // The addresses are swapped, so each member answers under the wrong name.

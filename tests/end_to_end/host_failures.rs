@@ -105,7 +105,8 @@ pub async fn start_mock_pager() -> (String, Arc<Mutex<Vec<Value>>>) {
     let pages = Arc::clone(&heard);
     tokio::spawn(async move {
         while let Ok((mut stream, _)) = listener.accept().await {
-            let (mut request, mut part) = (Vec::new(), [0; 4096]);
+            let mut request = Vec::new();
+            let mut part = [0; 4096];
             while let Ok(read @ 1..) = stream.read(&mut part).await {
                 request.extend_from_slice(&part[..read]);
                 let text = String::from_utf8_lossy(&request);

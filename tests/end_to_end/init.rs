@@ -205,7 +205,8 @@ async fn backups_are_set_up_by_default_and_the_restore_key_only_on_request() {
         assert_eq!(code, Some(0), "{err}");
         (fs::read_to_string(site.path("new/pitlane.yaml")).expect("it was written"), err)
     };
-    let (script, keys) = (root.join("usr/local/sbin/pitlane-restore"), root.join("etc/pve/priv/authorized_keys"));
+    let script = root.join("usr/local/sbin/pitlane-restore");
+    let keys = root.join("etc/pve/priv/authorized_keys");
     let count_restore_keys =
         || fs::read_to_string(&keys).expect("there").matches("/pitlane-restore\" ssh-ed25519").count();
 
@@ -256,14 +257,17 @@ async fn the_update_key_is_authorized_only_on_request_and_can_be_added_later() {
         err
     };
     let read = |name: &str| fs::read_to_string(site.path(name)).expect(name);
-    let (script, keys) = (root.join("usr/local/sbin/pitlane-work"), "member/etc/pve/priv/authorized_keys");
+    let script = root.join("usr/local/sbin/pitlane-work");
+    let keys = "member/etc/pve/priv/authorized_keys";
     let count_update_keys = || read(keys).matches("/pitlane-work\" ssh-ed25519").count();
 
     let told = set_up(&[]).await;
     assert!(told.contains("again with --update-key") && !script.exists() && count_update_keys() == 0, "{told}");
 
     // A later run adds only the key, and leaves the token and the operator's configuration alone.
-    let (config, token, keys_before) = (read("new/pitlane.yaml"), read("new/secrets/proxmox"), read(keys));
+    let config = read("new/pitlane.yaml");
+    let token = read("new/secrets/proxmox");
+    let keys_before = read(keys);
     let told = set_up(&["--update-key"]).await;
     assert!(told.contains("write `work_key: secrets/work` under `hand:`") && count_update_keys() == 1, "{told}");
     assert_eq!((read("new/pitlane.yaml"), read("new/secrets/proxmox")), (config, token));
@@ -367,7 +371,9 @@ async fn certificates_are_pinned_with_a_warning_unless_the_system_vouches_for_al
     let mut world = small_cluster(1);
     world.nodes.values_mut().for_each(|node| node.address = "127.0.0.9".to_owned());
     let site = TestSite::new(world, 1.0).await;
-    let (mut members, mut pins, mut urls) = (String::new(), String::new(), String::new());
+    let mut members = String::new();
+    let mut pins = String::new();
+    let mut urls = String::new();
     for (node, url) in &site.api.endpoints {
         members += &format!("{node} 127.0.0.9\n");
         pins += &format!("{node} {}\n", site.api.fingerprints[node]);

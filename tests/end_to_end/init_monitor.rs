@@ -39,7 +39,8 @@ async fn occupy_proxmox_port() -> String {
 
 impl NewInstallation {
     async fn prepare() -> Self {
-        let (mut world, address) = (small_cluster(1), occupy_proxmox_port().await);
+        let mut world = small_cluster(1);
+        let address = occupy_proxmox_port().await;
         world.nodes.values_mut().for_each(|node| node.address = address.clone());
         let site = TestSite::new(world, 1.0).await;
         let lab = LabEnvironment::start("bmc-lab", &["--only", "ipmi", "--power", "on"]);
@@ -89,7 +90,8 @@ impl NewInstallation {
             .stdin(Stdio::piped())
             .stdout(Stdio::piped());
         let mut child = terminal.spawn().expect("script, of the package bsdutils");
-        let (mut keyboard, mut screen) = (child.stdin.take().expect("piped"), child.stdout.take().expect("piped"));
+        let mut keyboard = child.stdin.take().expect("piped");
+        let mut screen = child.stdout.take().expect("piped");
         let mut shown = Vec::new();
         for (question, answer) in answers {
             while !shown.ends_with(question.as_bytes()) {
@@ -112,10 +114,12 @@ impl NewInstallation {
 #[tokio::test(flavor = "multi_thread")]
 async fn options_write_the_monitor_only_if_every_login_works() {
     let new = NewInstallation::prepare().await;
-    let (password, bmc) = (new.lab.get_fact("password"), format!("pve1={}", new.bmc_address));
+    let password = new.lab.get_fact("password");
+    let bmc = format!("pve1={}", new.bmc_address);
     let redfish = RedfishServer::start(ServedVendor::Dell).await;
     redfish.lock_state().password = password.clone();
-    let (self_signed, pin) = (format!("pve2={}", redfish.url()), format!("pve2={}", redfish.fingerprint()));
+    let self_signed = format!("pve2={}", redfish.url());
+    let pin = format!("pve2={}", redfish.fingerprint());
     let (code, output) = new.run_init_with_bmcs("wrong", &["--bmc", &bmc, "--bmc", &self_signed]).await;
     let remedy = format!("--bmc-fingerprint {pin}");
     assert!(redfish.take_requests().is_empty(), "nothing is sent before the certificate is confirmed");

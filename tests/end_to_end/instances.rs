@@ -24,10 +24,12 @@ impl InstancePair {
     async fn new(database: &TestDatabase) -> Self {
         let sites =
             [TestSite::new(small_cluster(11), 8.0).await, TestSite::new(SimCluster::builder(1).build(), 1.0).await];
-        let (name, url) = (unique_cluster_name().0, database.url());
+        let name = unique_cluster_name().0;
+        let url = database.url();
         for site in &sites {
             site.write_file("policies/manual.yaml", MANUAL_POLICY);
-            let (listen, reached) = (site.listen_address(), sites[0].proxmox_section());
+            let listen = site.listen_address();
+            let reached = sites[0].proxmox_section();
             let text = format!(
                 "name: {name}\nmode: approve\nkill_file: stop\nself: {{outside: true}}\nceph: {{setup: none}}\nhttp: {{listen: \
                  \"{listen}\", tokens_file: tokens.yaml}}\n{reached}{QUICK_CONFIG}store: {{postgres: {{url: \"{url}\", lease: 6s}}}}\n"

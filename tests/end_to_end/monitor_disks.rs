@@ -83,7 +83,8 @@ async fn a_degraded_mirror_and_a_failing_disk_go_to_the_disk_policy() {
 
 #[tokio::test(flavor = "multi_thread")]
 async fn hanging_disks_delay_neither_other_nodes_nor_their_own_nodes_pools() {
-    let (mut world, node) = (cluster_with_boot_mirrors(), NodeName::from("pve1"));
+    let mut world = cluster_with_boot_mirrors();
+    let node = NodeName::from("pve1");
     // Together they hang for longer than the test waits. pve1 is also the member through which all calls go.
     for letter in 'b'..='w' {
         let serial = format!("HANGS-{letter}");

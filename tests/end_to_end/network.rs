@@ -116,7 +116,8 @@ async fn start_tls_proxy(
     let client = tokio_rustls::TlsConnector::from(Arc::new(client));
     tokio::spawn(async move {
         while let Ok((stream, _)) = listener.accept().await {
-            let (acceptor, client) = (TlsAcceptor::from(tls.borrow().clone()), client.clone());
+            let acceptor = TlsAcceptor::from(tls.borrow().clone());
+            let client = client.clone();
             tokio::spawn(async move {
                 let Ok(mut outer) = acceptor.accept(stream).await else { return };
                 let Ok(inner) = TcpStream::connect(target).await else { return };
@@ -138,7 +139,8 @@ fn parse_pem_certificates(pem: &str) -> Vec<CertificateDer<'static>> {
 async fn expired_certificates_are_reported_and_renewed_ones_accepted() {
     let mut site = TestSite::new(twelve_guest_cluster(), 8.0).await;
     let authority = TestAuthority::new();
-    let (good, expired) = (authority.server_config(30), authority.server_config(-1));
+    let good = authority.server_config(30);
+    let expired = authority.server_config(-1);
     let (certificate, presented) = tokio::sync::watch::channel(good.clone());
     let ca = site.api.ca_pem.clone();
     for url in site.api.endpoints.values_mut() {

@@ -15,13 +15,15 @@ use crate::frontends::sign_in::sign_in_with_token;
 /// Configures a fleet with the cluster `berlin`. Its notices go by mail, by plain webhook and by a template. The first
 /// relay for letters refuses its sender.
 fn write_fleet(site: &TestSite, relay: &LabEnvironment, webhooks: &str) {
-    let (url, listen, port) = (&site.url, site.listen_address(), relay.get_fact("port"));
+    let url = &site.url;
+    let listen = site.listen_address();
+    let port = relay.get_fact("port");
     let http = format!("http: {{listen: '{listen}', public_url: '{url}/', tokens_file: tokens.yaml}}");
     site.write_file("pitlane.yaml", &format!("state: state\nkill_file: stop\n{http}\nclusters: clusters\n"));
     site.write_file("policies/manual.yaml", &MANUAL_POLICY.replace(", osds_up, pgs_clean", ""));
     site.write_file("customers.csv", "id,mail,guests\nbakery,it@bäcker.example,101\n");
-    let (quick, proxmox) =
-        (QUICK_CONFIG.replace("policies: policies", "policies: ../policies"), site.proxmox_section());
+    let quick = QUICK_CONFIG.replace("policies: policies", "policies: ../policies");
+    let proxmox = site.proxmox_section();
     let public = format!("127.0.0.1:{}", free_port());
     let smtp = format!("host: 127.0.0.1, port: {port}, tls: none, to: [ops@example.org]");
     site.write_file(

@@ -16,7 +16,10 @@ async fn try_connect(settings: &PostgresOptions) -> Result<(), String> {
 async fn a_database_that_wants_certificates_gets_them() {
     let lab = tokio::task::spawn_blocking(|| LabEnvironment::start("postgres-lab", &["--fast", "--tls"])).await;
     let lab = lab.expect("PostgreSQL is up");
-    let (port, ca, cert, key) = (lab.get_fact("port"), lab.get_fact("ca"), lab.get_fact("cert"), lab.get_fact("key"));
+    let port = lab.get_fact("port");
+    let ca = lab.get_fact("ca");
+    let cert = lab.get_fact("cert");
+    let key = lab.get_fact("key");
     let settings = |host: &str, words: &str| PostgresOptions {
         url: format!("postgres://pitlane@{host}:{port}/pitlane{words}"),
         password: None,

@@ -83,7 +83,8 @@ fn reset_connection(stream: TcpStream) {
 }
 
 async fn relay_traffic(mut client: TcpStream, mut server: TcpStream, mut mode: watch::Receiver<ProxyMode>) {
-    let (mut asked, mut answered) = (vec![0; 16 << 10], vec![0; 16 << 10]);
+    let mut asked = vec![0; 16 << 10];
+    let mut answered = vec![0; 16 << 10];
     let mut bytes_forwarded = 0;
     loop {
         let now = *mode.borrow_and_update();

@@ -57,7 +57,8 @@ fn test_cluster() -> SimCluster {
 }
 
 async fn wait_for_output(site: &TestSite, command: &str, expected: &str) {
-    let (words, until): (Vec<_>, _) = (command.split(' ').collect(), tokio::time::Instant::now() + EVENT_TIMEOUT);
+    let words: Vec<_> = command.split(' ').collect();
+    let until = tokio::time::Instant::now() + EVENT_TIMEOUT;
     loop {
         let output = site.run_cli("alice", &words).await;
         if output.code == 0 && output.out.contains(expected) {

@@ -80,10 +80,7 @@ async fn a_round_refreshes_checks_and_updates_in_place() {
     site.write_file("round.yaml", &format!("round: december\n{keys}soak: 2s\nfirst: {{soak: 2s}}\n"));
     let put_check = |site: &TestSite, is_installed: bool| {
         for node in site.world.lock().expect("the simulation has not panicked").nodes.values_mut() {
-            match is_installed {
-                true => node.system.put_check("storage", "true"),
-                false => node.system.software.checks.clear(),
-            }
+            if is_installed { node.system.put_check("storage", "true") } else { node.system.software.checks.clear() }
         }
     };
     put_check(&site, true);
@@ -109,8 +106,8 @@ async fn a_round_refreshes_checks_and_updates_in_place() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs six sshds: tests/run long_end_to_end"]
 async fn a_cluster_of_a_fleet_sees_the_patch_state_of_the_one_that_it_waits_for() {
-    let (mut site, staging) =
-        (TestSite::new(six_node_cluster(), 1.0).await, TestSite::new(six_node_cluster(), 1.0).await);
+    let mut site = TestSite::new(six_node_cluster(), 1.0).await;
+    let staging = TestSite::new(six_node_cluster(), 1.0).await;
     let helpers = set_up_round(&site).await;
     let http = format!("http: {{listen: \"{}\", tokens_file: tokens.yaml}}", site.listen_address());
     site.write_file("pitlane.yaml", &format!("state: state\nkill_file: stop\n{http}\nclusters: clusters\n"));
@@ -205,14 +202,16 @@ fn six_node_cluster() -> SimCluster {
     let mut world = world.build();
     for node in world.nodes.values_mut() {
         node.system.offer_kernel(KERNEL);
-        (node.system.job_secs, node.system.boot_secs) = (3, 5);
+        node.system.job_secs = 3;
+        node.system.boot_secs = 5;
     }
     world
 }
 
 /// Starts the helpers and writes the configuration. The work key's forced command acts on the simulated node.
 async fn set_up_round(site: &TestSite) -> HelperLabs {
-    let (helpers, work) = (HelperLabs::start(site, &NODES, None), site.path("bin/pitlane-work"));
+    let helpers = HelperLabs::start(site, &NODES, None);
+    let work = site.path("bin/pitlane-work");
     symlink(sim_tool_path("sim-tool"), &work).expect("our own directory");
     run_checked(Command::new("ssh-keygen").args(["-q", "-t", "ed25519", "-N", "", "-f"]).arg(site.path("work"))).await;
     let key = fs::read_to_string(site.path("work.pub")).expect("it was just made");

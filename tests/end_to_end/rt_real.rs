@@ -294,7 +294,8 @@ async fn start_dropping_proxy(to: String, cutting: Arc<AtomicBool>) -> String {
     let url = format!("http://{}/", listener.local_addr().expect("bound"));
     tokio::spawn(async move {
         while let Ok((client, _)) = listener.accept().await {
-            let (to, cutting) = (to.clone(), cutting.clone());
+            let to = to.clone();
+            let cutting = cutting.clone();
             tokio::spawn(async move { drop(relay_connection(client, &to, &cutting).await) });
         }
     });
@@ -303,7 +304,8 @@ async fn start_dropping_proxy(to: String, cutting: Arc<AtomicBool>) -> String {
 
 async fn relay_connection(mut client: TcpStream, to: &str, cutting: &AtomicBool) -> std::io::Result<()> {
     let mut server = TcpStream::connect(to).await?;
-    let (mut asked, mut said) = (vec![0; 64 << 10], vec![0; 64 << 10]);
+    let mut asked = vec![0; 64 << 10];
+    let mut said = vec![0; 64 << 10];
     loop {
         tokio::select! {
             n = client.read(&mut asked) => {

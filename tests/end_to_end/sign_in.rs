@@ -109,7 +109,8 @@ async fn a_link_in_a_mail_leads_through_each_kind_of_sign_in_to_the_approval() {
     };
     site.api.set_account("approver@pam", Some(account));
     site.write_file("client-secret", &provider.get_fact("client_secret"));
-    let (port, oidc) = (relay.get_fact("port"), oidc_section(&provider.get_fact("issuer")));
+    let port = relay.get_fact("port");
+    let oidc = oidc_section(&provider.get_fact("issuer"));
     let smtp =
         format!("{{host: 127.0.0.1, port: {port}, tls: none, from: pitlane@example.org, to: [ops@example.org]}}");
     let notify = format!("notify: {{channels: {{relay: {{smtp: {smtp}}}}}, page: [relay], tell: [relay]}}\n");

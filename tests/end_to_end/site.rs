@@ -111,7 +111,8 @@ impl TestSite {
 
     /// Writes `pitlane.yaml` with the cluster's endpoints and the API tokens, followed by `more`.
     pub fn write_config(&self, more: &str) {
-        let (listen, reached) = (self.listen_address(), self.proxmox_section());
+        let listen = self.listen_address();
+        let reached = self.proxmox_section();
         self.write_file(
             "pitlane.yaml",
             &format!(
@@ -129,7 +130,8 @@ impl TestSite {
     pub fn proxmox_section(&self) -> String {
         let endpoint = |(node, url)| format!("    - {{node: {node}, url: \"{url}\"}}\n");
         let endpoints: String = self.api.endpoints.iter().map(endpoint).collect();
-        let (token, ca) = (self.path("pve"), self.path("ca.pem"));
+        let token = self.path("pve");
+        let ca = self.path("ca.pem");
         format!("proxmox:\n  token_file: {}\n  ca_file: {}\n  endpoints:\n{endpoints}", token.display(), ca.display())
     }
 

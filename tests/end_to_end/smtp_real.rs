@@ -251,7 +251,8 @@ fn new_mailed_tickets(lab: &LabEnvironment, state: &Path, to: &[&str]) -> (MailT
 
 #[tokio::test]
 async fn a_mailed_work_order_is_one_thread_and_is_kept_on_the_board() {
-    let (lab, dir) = (start_plain_relay(), tempfile::tempdir().expect("a directory"));
+    let lab = start_plain_relay();
+    let dir = tempfile::tempdir().expect("a directory");
     let (mailed, store) = new_mailed_tickets(&lab, dir.path(), &["hands", "gone", "cut"]);
     let order = WorkOrder {
         node: "pve2".into(),
@@ -292,7 +293,8 @@ async fn a_mailed_work_order_is_one_thread_and_is_kept_on_the_board() {
 
 #[tokio::test]
 async fn a_mail_server_that_is_down_leaves_the_work_order_on_the_board() {
-    let (lab, dir) = (start_plain_relay(), tempfile::tempdir().expect("a directory"));
+    let lab = start_plain_relay();
+    let dir = tempfile::tempdir().expect("a directory");
     let store = store::open_store(dir.path(), Arc::new(RealClock)).expect("a fresh store");
     let post = SmtpConfig { port: 1, ..mail_config(&lab, MailTls::None, &["hands"]) };
     let mailed = MailTickets::new(Arc::new(store.ticket_board()), post, "lab", Arc::new(RealClock)).expect("is made");

@@ -90,8 +90,8 @@ impl MockServices {
 #[ignore = "long: tests/run long_end_to_end"]
 async fn unreachable_services_delay_no_drain_and_the_ticket_is_created_once() {
     let mocks = MockServices::start().await;
-    let (alarms, tickets) =
-        (FaultProxy::in_front_of(mocks.address).await, FaultProxy::in_front_of(mocks.address).await);
+    let alarms = FaultProxy::in_front_of(mocks.address).await;
+    let tickets = FaultProxy::in_front_of(mocks.address).await;
     let mut site = TestSite::new(twelve_guest_cluster(), 8.0).await;
     site.write_file("robot", "1-2-3\n");
     let sources = format!(

@@ -7,9 +7,12 @@ use crate::contracts::notify_services::start_fake_service;
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_test_notice_uses_the_template_and_having_no_channel_is_valid() {
-    let (url, arrived) = start_fake_service(|one| match one.path.contains("good") {
-        true => (200, None, r#"{"ok":true}"#.to_owned()),
-        false => (200, None, r#"{"ok":false,"description":"Unauthorized"}"#.to_owned()),
+    let (url, arrived) = start_fake_service(|one| {
+        if one.path.contains("good") {
+            (200, None, r#"{"ok":true}"#.to_owned())
+        } else {
+            (200, None, r#"{"ok":false,"description":"Unauthorized"}"#.to_owned())
+        }
     })
     .await;
     let dir = tempfile::tempdir().expect("a directory");

@@ -187,7 +187,8 @@ fn render_page() -> String {
 
 #[test]
 fn the_reference_describes_every_key_as_the_program_has_it() {
-    let (path, page) = (docs_path("reference/configuration-keys.md"), render_page());
+    let path = docs_path("reference/configuration-keys.md");
+    let page = render_page();
     if std::env::var_os("PITLANE_BLESS").is_some() {
         fs::write(&path, &page).expect("writable");
     }
@@ -200,7 +201,8 @@ fn the_reference_describes_every_key_as_the_program_has_it() {
 fn every_key_of_the_example_exists_even_if_it_is_commented_out() {
     let known = collect_file_keys(&schema_of::<ConfigFile>());
     let example = fs::read_to_string(docs_path("pitlane.example.yaml")).expect("the example");
-    let (mut parents, mut checked): (Vec<(usize, String)>, usize) = (Vec::new(), 0);
+    let mut parents: Vec<(usize, String)> = Vec::new();
+    let mut checked: usize = 0;
     for line in example.lines() {
         let line = if line.trim_start().starts_with("# ") { line.replacen("# ", "", 1) } else { line.to_owned() };
         let Some((name, _)) = line.trim_start().split_once(':') else { continue };

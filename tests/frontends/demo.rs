@@ -154,8 +154,8 @@ async fn a_dead_node_is_recovered_and_customers_answer_after_a_restart() {
     let preview = demo.run_command("post --incident new 2027-01-12T21:00:00Z --dry-run");
     assert!(preview.contains("2027-01-12T21:00:00Z"), "a post is shown as it was written: {preview}");
     let outcome = demo.read_json("demo kill-node");
-    let (posts_before, preview) =
-        (demo.read_json("news")["site"]["posts"].clone(), demo.read_json("recovery begin pve3 -n"));
+    let posts_before = demo.read_json("news")["site"]["posts"].clone();
+    let preview = demo.read_json("recovery begin pve3 -n");
     assert!(preview["customers"]["initech"].is_array() && preview["post"]["say"] == "found", "{preview}");
     assert_eq!(preview["post"]["services"], serde_json::json!(["Virtual servers"]));
     assert_eq!(demo.read_json("recovery pve3")["plan"]["begun"], false);

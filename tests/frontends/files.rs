@@ -192,7 +192,8 @@ fn mismatched_node_names_and_world_readable_secrets_are_reported() {
 #[test]
 fn doctor_says_who_may_read_a_protected_configuration() {
     let dir = tempfile::tempdir().expect("a directory");
-    let (config, secrets) = (dir.path().join("pitlane.yaml"), dir.path().join("secrets"));
+    let config = dir.path().join("pitlane.yaml");
+    let secrets = dir.path().join("secrets");
     fs::write(&config, "proxmox: {token_file: secrets/proxmox}\n").expect("writable");
     fs::create_dir(&secrets).expect("writable");
     for protected in [&secrets, &config] {

@@ -66,7 +66,8 @@ impl RecordingTlsServer {
 async fn serve_smtp(stream: &mut (impl AsyncRead + AsyncWrite + Unpin), greeting: &str, hear: &mut impl FnMut(&str)) {
     let mut stream = BufReader::new(stream);
     let _ = stream.write_all(greeting.as_bytes()).await;
-    let (mut line, mut text) = (String::new(), false);
+    let mut line = String::new();
+    let mut text = false;
     while stream.read_line(&mut line).await.is_ok_and(|n| n > 0) {
         let said = line.trim_end().to_owned();
         line.clear();
@@ -89,16 +90,15 @@ async fn serve_smtp(stream: &mut (impl AsyncRead + AsyncWrite + Unpin), greeting
 
 #[tokio::test(flavor = "multi_thread")]
 async fn a_channel_is_trusted_by_its_fingerprint_until_its_certificate_changes() {
-    let (first, renewed) = (generate_certificate(&["-subj", "/CN=desk"]), generate_certificate(&["-subj", "/CN=desk"]));
+    let first = generate_certificate(&["-subj", "/CN=desk"]);
+    let renewed = generate_certificate(&["-subj", "/CN=desk"]);
     let server = RecordingTlsServer {
         acceptor: Arc::new(Mutex::new(tls_acceptor(&first, None))),
         received_lines: Arc::default(),
     };
-    let (chat, mail, relay) = (
-        server.start_listener(ServerProtocol::Http).await,
-        server.start_listener(ServerProtocol::Smtp).await,
-        server.start_listener(ServerProtocol::SmtpAndStarttls).await,
-    );
+    let chat = server.start_listener(ServerProtocol::Http).await;
+    let mail = server.start_listener(ServerProtocol::Smtp).await;
+    let relay = server.start_listener(ServerProtocol::SmtpAndStarttls).await;
     let pin = certificate_fingerprint(&first);
     let people = "user: pitlane, password_file: word, from: pitlane@example.org, to: [ann@example.org]";
     let text = format!(

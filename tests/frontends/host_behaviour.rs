@@ -143,7 +143,8 @@ fn the_demo_runs_without_authorities_and_past_a_proxy() {
         demo.env(name, "http://127.0.0.1:1");
     }
     let ended = demo.output().expect("it starts");
-    let (out, err) = (String::from_utf8_lossy(&ended.stdout), String::from_utf8_lossy(&ended.stderr));
+    let out = String::from_utf8_lossy(&ended.stdout);
+    let err = String::from_utf8_lossy(&ended.stderr);
     assert!(ended.status.success() && out.contains("Nothing is left to undo"), "{out}{err}");
 }
 

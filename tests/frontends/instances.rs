@@ -66,7 +66,8 @@ fn wait_until(what: &str, mut holds: impl FnMut() -> bool) {
 
 #[test]
 fn one_of_two_instances_leads_and_the_other_takes_over() {
-    let (database, name) = (shared_database(), unique_cluster_name().0);
+    let database = shared_database();
+    let name = unique_cluster_name().0;
     let first = start_instance(&database, &name);
     wait_until("the first one manages it", || is_leader(&first));
     let mut second = start_instance(&database, &name);
@@ -112,7 +113,8 @@ fn one_of_two_instances_leads_and_the_other_takes_over() {
         assert_eq!(code, 0, "{args:?}: {out}{err}");
     }
     let (_, journal, _) = offline(&["audit", "export"]);
-    let (paused, resumed) = (journal.find("storm"), journal.rfind("esumed"));
+    let paused = journal.find("storm");
+    let resumed = journal.rfind("esumed");
     assert!(paused.is_some() && resumed > paused, "{journal}");
     let (code, _, err) = offline(&["store", "backup", "copy.db"]);
     assert!(code == 2 && err.contains("pg_dump"), "{code}: {err}");
@@ -129,7 +131,8 @@ impl Clock for RealClock {
 
 #[test]
 fn a_state_directory_moves_into_the_database_once() {
-    let (database, name) = (shared_database(), unique_cluster_name().0);
+    let database = shared_database();
+    let name = unique_cluster_name().0;
     let dir = postgres_config_dir(&database, &name);
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("starts");
     runtime.block_on(async {
@@ -166,7 +169,9 @@ fn fleet_config_dir(database: &TestDatabase, names: [&str; 2]) -> tempfile::Temp
         let text = format!("mode: approve\n{proxmox}\nceph: {{setup: none}}\n");
         fs::write(dir.path().join(format!("clusters/{name}.yaml")), text).expect("writable");
     }
-    let (http, url, [a, b]) = (of("http")[0], database.url(), names);
+    let http = of("http")[0];
+    let url = database.url();
+    let [a, b] = names;
     let text = format!(
         "kill_file: stop\n{http}\nclusters: clusters\nshared_budgets:\n  - {{name: one, nodes_out_max: 1, clusters: [{a}, {b}]}}\n\
          store: {{postgres: {{url: '{url}', lease: {LEASE}}}}}\n"
@@ -183,7 +188,8 @@ fn fetch_cluster_list(service: &TestService) -> Vec<Value> {
 
 #[test]
 fn every_cluster_of_a_fleet_has_one_leader_and_fails_over() {
-    let (database, names) = (shared_database(), [unique_cluster_name().0, unique_cluster_name().0]);
+    let database = shared_database();
+    let names = [unique_cluster_name().0, unique_cluster_name().0];
     let dir = || fleet_config_dir(&database, [&names[0], &names[1]]);
     let program = || Command::new(assert_cmd::cargo::cargo_bin("pitlane"));
     let text = |line: &Value| line["text"].as_str().unwrap_or_default().to_owned();
@@ -216,7 +222,8 @@ fn every_cluster_of_a_fleet_has_one_leader_and_fails_over() {
 
 #[test]
 fn a_reload_takes_no_lease_and_counts_for_whoever_leads_later() {
-    let (database, name) = (shared_database(), unique_cluster_name().0);
+    let database = shared_database();
+    let name = unique_cluster_name().0;
     let first = start_instance(&database, &name);
     wait_until("the first one manages it", || is_leader(&first));
     let second = start_instance(&database, &name);

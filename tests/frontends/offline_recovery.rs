@@ -15,7 +15,8 @@ const RESTORE_SOURCE: &str = "pbs:backup/vm/20";
 
 /// Creates a configuration directory for an unreachable cluster, with the named store fixture of the released version.
 fn config_dir_with_state(name: &str) -> tempfile::TempDir {
-    let (released, dir) = (unpack_released_states(), create_config_dir(""));
+    let released = unpack_released_states();
+    let dir = create_config_dir("");
     fs::rename(released.path().join(name).join("state"), dir.path().join("state")).expect("one file system");
     dir
 }
@@ -96,7 +97,8 @@ fn a_store_that_was_closed_is_read_on_a_full_disk() {
 
 #[tokio::test]
 async fn the_plan_is_read_from_a_database_without_the_service() {
-    let (restored, dir) = (restore_dump("recovery-begun.sql").await, tempfile::tempdir().expect("a directory"));
+    let restored = restore_dump("recovery-begun.sql").await;
+    let dir = tempfile::tempdir().expect("a directory");
     let config = format!("name: lab\nstate: state\nstore: {{postgres: {{url: \"{}\"}}}}\n", restored.url);
     fs::write(dir.path().join("pitlane.yaml"), config).expect("writable");
     assert_plan_of_the_outage(dir.path());

@@ -20,7 +20,8 @@ fn find_schema_violation(line: &str, methods: &[Value]) -> Option<String> {
     let words: Vec<&str> = command.split_whitespace().skip(2).collect();
     let (path, given) = words.split_first()?;
     let fits = |template: &str| {
-        let (parts, steps): (Vec<_>, Vec<_>) = (template.split('/').collect(), path.split('/').collect());
+        let parts: Vec<_> = template.split('/').collect();
+        let steps: Vec<_> = path.split('/').collect();
         parts.len() == steps.len() && parts.iter().zip(steps).all(|(part, step)| part.starts_with('{') || *part == step)
     };
     let called = |method: &&Value| method["method"] == "POST" && method["path"].as_str().is_some_and(fits);
@@ -58,7 +59,9 @@ fn sample_guest_debt(kind: GuestKind, was: PowerState, ha: bool, at: GuestLocati
 
 #[test]
 fn the_undo_commands_fit_the_schema_for_each_kind_of_guest() {
-    let (methods, mut owed, mut id) = (schema_methods(), Owed::default(), 100);
+    let methods = schema_methods();
+    let mut owed = Owed::default();
+    let mut id = 100;
     let places = [
         GuestLocation::Away { node: "pve3".into() },
         GuestLocation::ShutDown,
@@ -87,7 +90,8 @@ fn the_undo_commands_fit_the_schema_for_each_kind_of_guest() {
 
 #[test]
 fn the_recovery_guides_commands_fit_the_schema_and_need_no_ssh() {
-    let (methods, card) = (schema_methods(), read_repo_file("docs/how-to/troubleshooting.md"));
+    let methods = schema_methods();
+    let card = read_repo_file("docs/how-to/troubleshooting.md");
     let pasted = card.split("```").skip(1).step_by(2).flat_map(str::lines);
     let commands: Vec<&str> = pasted.filter(|line| line.starts_with("pvesh create")).collect();
     assert!(commands.len() >= 3, "{commands:?}");

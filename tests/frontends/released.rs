@@ -40,7 +40,8 @@ pub struct RestoredDump {
 }
 
 pub async fn restore_dump(file: &str) -> RestoredDump {
-    let (server, name) = (shared_database(), unique_cluster_name());
+    let server = shared_database();
+    let name = unique_cluster_name();
     let mut url: reqwest::Url = server.url().parse().expect("an address");
     url.set_path(name.as_str());
     run_checked(Command::new("psql").args([server.url(), "-c", &format!("CREATE DATABASE \"{name}\"")]));

@@ -64,9 +64,11 @@ const RECOVERY: ReleasedState = ReleasedState {
 
 #[tokio::test]
 async fn the_records_of_a_state_directory_load_without_loss() {
-    let (all, mut lost) = (unpack_released_states(), Vec::new());
+    let all = unpack_released_states();
+    let mut lost = Vec::new();
     for state in [ROUND, PLANNED_WORK, RECOVERY] {
-        let (dir, cluster) = (all.path().join(state.name), state.unreachable_cluster());
+        let dir = all.path().join(state.name);
+        let cluster = state.unreachable_cluster();
         let store = store::open_store(&dir.join("state"), Arc::new(cluster.clone())).expect(state.name);
         lost.extend(state.find_lost_facts(&dir, store, &cluster).await);
     }
@@ -75,9 +77,11 @@ async fn the_records_of_a_state_directory_load_without_loss() {
 
 #[tokio::test]
 async fn the_records_of_a_database_load_without_loss() {
-    let (all, mut lost) = (unpack_released_states(), Vec::new());
+    let all = unpack_released_states();
+    let mut lost = Vec::new();
     for (state, dump) in [(PLANNED_WORK, "planned-work.sql"), (RECOVERY, "recovery-begun.sql")] {
-        let (dir, cluster) = (all.path().join(state.name), state.unreachable_cluster());
+        let dir = all.path().join(state.name);
+        let cluster = state.unreachable_cluster();
         let restored = restore_dump(dump).await;
         let (store, _lease) = open_store_as_leader(&restored.fleet, &"lab".into(), Arc::new(cluster.clone())).await;
         let lines = store.export_journal_lines(None, 0, 10_000).await.expect("the journal");
@@ -149,7 +153,8 @@ async fn read_records<R: Record>(store: &dyn RecordPort, lost: &mut Vec<String>)
     let documents = store.read_records_as_json(R::KIND, RecordFilter::All).await.expect(R::KIND);
     for document in &documents {
         let record = R::from_json(document.as_bytes()).expect(R::KIND);
-        let (then, now) = (serde_json::from_str(document), record.to_json_value());
+        let then = serde_json::from_str(document);
+        let now = record.to_json_value();
         let name = format!("{} {}", R::KIND, record.key());
         collect_losses(&to_current_layout(R::KIND, then.expect("JSON")), &now, &name, &[], lost);
     }
@@ -204,7 +209,8 @@ async fn build_router<S>(config: &ClusterConfig, store: Arc<S>, cluster: &Simula
 where
     S: StorePort + ArchivePort + RecordPort + 'static,
 {
-    let (cluster, mailing) = (Arc::new(cluster.clone()), build_mailing(config, store.clone()));
+    let cluster = Arc::new(cluster.clone());
+    let mailing = build_mailing(config, store.clone());
     let world = reconcile::Ports {
         pve: cluster.clone(),
         helper: None,
@@ -256,7 +262,8 @@ where
 }
 
 fn build_mailing(config: &ClusterConfig, records: Arc<dyn RecordPort>) -> Option<Arc<LetterPorts>> {
-    let (file, texts) = (config.customers.as_ref()?.file.as_ref()?, config.texts.clone());
+    let file = config.customers.as_ref()?.file.as_ref()?;
+    let texts = config.texts.clone();
     let table = std::fs::read(file).expect("the file of customers");
     let list = CustomerListReader::from_config(config, texts.clone())?.parse_list(&table, &mut Mistakes::default());
     Some(Arc::new(LetterPorts {

@@ -38,11 +38,13 @@ fn start_failing_server(
     tls: Option<Arc<rustls::ServerConfig>>,
 ) -> (SocketAddr, Arc<AtomicUsize>) {
     let listener = TcpListener::bind("127.0.0.1:0").expect("a port");
-    let (at, met) = (listener.local_addr().expect("bound"), Arc::new(AtomicUsize::new(0)));
+    let at = listener.local_addr().expect("bound");
+    let met = Arc::new(AtomicUsize::new(0));
     let count = met.clone();
     std::thread::spawn(move || {
         for stream in listener.incoming().map_while(Result::ok) {
-            let (tls, count) = (tls.clone(), count.clone());
+            let tls = tls.clone();
+            let count = count.clone();
             std::thread::spawn(move || {
                 let _ = stream.set_read_timeout(Some(Duration::from_secs(10)));
                 match (behaviour, tls) {
@@ -61,7 +63,8 @@ fn start_failing_server(
 }
 
 fn echo_request(mut stream: impl Read + Write, count: &AtomicUsize) {
-    let (mut asked, mut piece) = (Vec::new(), [0; 4096]);
+    let mut asked = Vec::new();
+    let mut piece = [0; 4096];
     while !asked.windows(4).any(|w| w == b"\r\n\r\n") {
         match stream.read(&mut piece) {
             Ok(n @ 1..) => asked.extend_from_slice(&piece[..n]),
@@ -364,7 +367,8 @@ fn no_secret_is_ever_written_whatever_goes_wrong() {
     let files = read_written_files(dir.path()).into_iter().map(|(path, text)| (path.display().to_string(), text));
     for (what, text) in files.chain(answers) {
         // Also search for the Base64 forms used by HTTP Basic and SMTP PLAIN.
-        let (http, smtp) = (basic_auth_base64(SECRET_MARKER), "U2VzYW1l");
+        let http = basic_auth_base64(SECRET_MARKER);
+        let smtp = "U2VzYW1l";
         for needle in secrets.iter().map(String::as_str).chain([SECRET_MARKER, &http, smtp]) {
             if let Some(at) = text.find(needle) {
                 let near: String = text[..at].chars().rev().take(300).collect::<Vec<_>>().into_iter().rev().collect();

@@ -92,7 +92,8 @@ fn a_session_behind_an_https_proxy_is_secure_survives_a_restart_and_is_revoked()
 #[test]
 fn token_commands_at_the_same_time_lose_nothing_and_never_damage_the_file() {
     let dir = create_config_dir("");
-    let (link, target) = (dir.path().join("tokens.yaml"), dir.path().join("kept-elsewhere.yaml"));
+    let link = dir.path().join("tokens.yaml");
+    let target = dir.path().join("kept-elsewhere.yaml");
     fs::rename(&link, &target).expect("movable");
     symlink(&target, &link).expect("a link");
     fs::set_permissions(&target, fs::Permissions::from_mode(0o640)).expect("ours");

@@ -31,7 +31,8 @@ fn create_dir_with_tables() -> tempfile::TempDir {
 fn config_check_and_doctor_say_what_was_read_and_fail_if_nothing_was() {
     let dir = create_dir_with_tables();
     let run = |words: &[&str]| run_pitlane(dir.path(), &[&["--config", "pitlane.yaml"], words].concat());
-    let (check, doctor) = (run(&["config", "check"]), run(&["--url", "http://127.0.0.1:1", "doctor"]));
+    let check = run(&["config", "check"]);
+    let doctor = run(&["--url", "http://127.0.0.1:1", "doctor"]);
     assert_eq!(check.0, 0, "{check:?}");
     for expected in [
         "customers.file: 2 customers, 1 with an address, no guests; columns not read: Turnover",

@@ -39,7 +39,9 @@ pub fn create_config_dir(tls: &str) -> tempfile::TempDir {
     write("operate", "operate\n");
     write("read", "read\n");
     write("wrong", "wrong\n");
-    let (operate, read, alerts) = (sha256_hex("operate"), sha256_hex("read"), sha256_hex("alerts"));
+    let operate = sha256_hex("operate");
+    let read = sha256_hex("read");
+    let alerts = sha256_hex("alerts");
     write(
         "tokens.yaml",
         &format!(

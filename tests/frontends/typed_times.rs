@@ -27,7 +27,8 @@ fn a_misleading_time_is_refused_before_anything_is_sent() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn every_command_takes_the_same_times_and_a_new_page_has_one_observed_day() {
     let world = SimCluster::builder(3).starting_at(Time::now()).with_vm(101, "pve1").build();
-    let (mut site, public) = (TestSite::new(world, 1.0).await, format!("127.0.0.1:{}", free_port()));
+    let mut site = TestSite::new(world, 1.0).await;
+    let public = format!("127.0.0.1:{}", free_port());
     site.write_file("policies/manual.yaml", MANUAL_POLICY);
     site.write_config(&format!(
         "mode: approve\n{QUICK_CONFIG}ceph: {{setup: none}}

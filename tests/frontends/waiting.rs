@@ -85,7 +85,8 @@ async fn a_drain_with_a_stuck_guest_says_which_one_why_and_what_helps() {
     let pid = child.id().to_string();
     assert!(Command::new("kill").args(["-INT", &pid]).status().expect("kill is there").success());
     let out = child.wait_with_output().expect("ours");
-    let (stdout, err) = (String::from_utf8_lossy(&out.stdout), String::from_utf8_lossy(&out.stderr));
+    let stdout = String::from_utf8_lossy(&out.stdout);
+    let err = String::from_utf8_lossy(&out.stderr);
     assert_eq!(out.status.code(), Some(130), "{err}");
     assert!(stdout.contains(MIGRATION_ERROR) && !stdout.contains('\u{1b}'), "{stdout}");
     assert!(err.contains("Case 1: pve1 is being drained") && err.contains("retry 1 101"), "{err}");

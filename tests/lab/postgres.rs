@@ -37,7 +37,8 @@ impl TestDatabase {
         }
         let labs = std::env::var_os("PITLANE_LABS")
             .map_or_else(|| PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("tests/lab"), PathBuf::from);
-        let (script, dir) = (labs.join("postgres-lab"), tempfile::tempdir().expect("a directory"));
+        let script = labs.join("postgres-lab");
+        let dir = tempfile::tempdir().expect("a directory");
         let lab = dir.path().join("db");
         let up =
             Command::new(&script).arg("up").arg("--fast").arg("--dir").arg(&lab).output().expect("python3 is there");

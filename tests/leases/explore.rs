@@ -105,10 +105,7 @@ impl StateGraph {
             }
             ticks[state as usize] = Some(cost);
             for (before, tick) in &back[state as usize] {
-                match tick {
-                    true => queue.push_back((*before, cost + 1)),
-                    false => queue.push_front((*before, cost)),
-                }
+                if tick { queue.push_back((*before, cost + 1)) } else { queue.push_front((*before, cost)) }
             }
         }
         ticks

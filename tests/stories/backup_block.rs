@@ -29,7 +29,8 @@ async fn run_backup_search(setting: &str, guest: u32, backups: &[(&str, u64, &st
         .skip_while(|line| !line.contains("pvesm list"))
         .take_while(|line| line.contains("backup") && !line.contains("restore"));
     let search: Vec<_> = search.map(String::as_str).collect();
-    let (mut rows, mut configurations) = (String::new(), String::new());
+    let mut rows = String::new();
+    let mut configurations = String::new();
     for (name, size, configuration) in backups {
         rows += &format!("pbs:backup/{name} pbs-vm  backup {size:>12} {guest}\n");
         configurations += &format!("pbs:backup/{name}) echo '{configuration}' ;;\n");

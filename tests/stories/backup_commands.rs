@@ -33,7 +33,8 @@ pub fn apply_backup_command(world: &mut SimCluster, words: &[&str]) -> Result<()
         ["replaced", guest, "by", name, how @ ..] => {
             let guest = parse_guest_id(guest)?;
             let mut row = world.parked.remove(&guest).or(world.guests.remove(&guest)).ok_or("no such guest")?;
-            (row.name, row.started) = ((*name).to_owned(), Some(world.now));
+            row.name = (*name).to_owned();
+            row.started = Some(world.now);
             world.guests.insert(guest, row);
             let origin = world.backups.origins.entry(guest).or_default();
             origin.predecessors += 1;

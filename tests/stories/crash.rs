@@ -77,7 +77,8 @@ fn play_to_end_state(
             return Err(format!("{why}\n{}", history.lines().take(60).collect::<Vec<_>>().join("\n")));
         }
         let untold = runner.flush_notices().await?;
-        let (letters, copies) = (runner.customers.titles_by_route(), runner.customers.lock_mailboxes().duplicate_count);
+        let letters = runner.customers.titles_by_route();
+let copies = runner.customers.lock_mailboxes().duplicate_count;
         if copies > runner.crashes.planned_crashes() {
             return Err(format!("{copies} second copies of letters"));
         }

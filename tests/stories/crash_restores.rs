@@ -77,7 +77,8 @@ fn play_with_random_failures(script: &StoryScript, seed: u64) -> Result<(), Stri
     let mut runner = StoryRunner::new(script, CrashInjector::crashing_at(crash_points))?;
     {
         let mut world = runner.ports.lock_cluster();
-        (world.rng, world.injected_failures.random_percent) = (rng, 10);
+        world.rng = rng;
+        world.injected_failures.random_percent = 10;
     }
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().map_err(|e| e.to_string())?;
     runtime.block_on(async {

@@ -63,7 +63,10 @@ pub fn apply_customer_setup(
     rules: &mut Rules,
 ) -> Result<SimClusterBuilder, String> {
     match words {
-        ["customer", ..] => (rules.public, rules.customers) = (true, Some(rules.customers.take().unwrap_or_default())),
+        ["customer", ..] => {
+            rules.public = true;
+            rules.customers = Some(rules.customers.take().unwrap_or_default());
+        }
         ["quiet-turns", every] => rules.limits.turn_quiet = parse_word(every)?,
         ["unowned", rule] => rules.customers.get_or_insert_default().unowned = parse_word(rule)?,
         ["letters-per-minute", n] => {
@@ -76,7 +79,8 @@ pub fn apply_customer_setup(
             rules.policies.iter_mut().for_each(|policy| policy.customers.clone_from(&own));
         }
         ["guest", id, key, value] => {
-            let (id, value) = (GuestId(parse_number(id)? as u32), (*value).to_owned());
+            let id = GuestId(parse_number(id)? as u32);
+            let value = (*value).to_owned();
             return Ok(builder.with_change(|world| {
                 let guest = world.guests.get_mut(&id).expect("a guest of the script");
                 match *key {
@@ -165,7 +169,10 @@ fn add_customer(name: &str, details: &[String], list: &mut CustomerList) -> Resu
             "notice" => customer.notice = Some(parse_word(&value()?)?),
             "all-work" => customer.all_work = true,
             "speaks" => customer.language = value()?,
-            "in" => (customer.country, customer.zone) = (Some(value()?), parse_word(&value()?)?),
+            "in" => {
+                customer.country = Some(value()?);
+                customer.zone = parse_word(&value()?)?;
+            }
             other => return Err(format!("a customer has no {other}")),
         }
     }
@@ -198,7 +205,8 @@ struct MockCustomerChannel {
 impl CustomerChannel for MockCustomerChannel {
     async fn send_to_address(&self, address: &str, message: &LetterMessage) -> RouteOutcome {
         let sending = async {
-            let (mut mailboxes, route) = (self.customers.lock_mailboxes(), format!("{} to {address}", self.name));
+            let mut mailboxes = self.customers.lock_mailboxes();
+            let route = format!("{} to {address}", self.name);
             if mailboxes.down.contains(self.name) {
                 return RouteOutcome::Failed("no connection".into());
             }
@@ -228,15 +236,16 @@ impl StoryRunner {
             _ => (self.newest_round().await?.and_then(|round| round.announcement_number()).unwrap_or(CASE), words),
         };
         let own = || RecordFilter::OfCase(number);
-        let (letters, answers): (Vec<CustomerLetter>, Vec<AnswerHistory>) =
-            (self.read_stored_records(own()).await?, self.read_stored_records(own()).await?);
+        let letters: Vec<CustomerLetter> = self.read_stored_records(own()).await?;
+        let answers: Vec<AnswerHistory> = self.read_stored_records(own()).await?;
         let correspondences = Correspondence::group_by_customer(number, &letters, &answers);
         let mut lines = Vec::new();
         match words {
             [.., name, "down"] => drop(self.customers.lock_mailboxes().down.insert((*name).to_owned())),
             [.., name, "up"] => drop(self.customers.lock_mailboxes().down.remove(*name)),
             ["list", "loses", id] => {
-                let (id, mut mailboxes): (CustomerId, _) = (id.parse()?, self.customers.lock_mailboxes());
+                let id: CustomerId = id.parse()?;
+                let mut mailboxes = self.customers.lock_mailboxes();
                 let list = Arc::make_mut(&mut mailboxes.list);
                 list.customers.remove(&id).ok_or("no such customer")?;
                 list.guests.retain(|_, owners| !owners.contains(&id));
@@ -290,7 +299,8 @@ impl StoryRunner {
                 let mut round = self.newest_round().await?.ok_or("no round")?;
                 round.announcement = None;
                 for plan in round.nodes.iter_mut().filter_map(|entry| entry.plan.as_mut()) {
-                    (plan.effect, plan.restart_pauses) = (None, BTreeMap::new());
+                    plan.effect = None;
+                    plan.restart_pauses = BTreeMap::new();
                 }
                 let hints = RoundOwnerHints { round: round.key(), guests: BTreeMap::new() };
                 let writes = vec![round.to_write(), hints.to_removal()];

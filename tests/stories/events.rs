@@ -146,6 +146,8 @@ impl StoryRunner {
 /// Sets all budgets to zero, so that no drain may start.
 pub fn exhaust_budgets(rules: &mut Rules) {
     let budgets = &mut rules.budgets;
-    (budgets.nodes_out_max, budgets.drains_per_day_max, budgets.nodes_alarming_max) = (0, 0, 0);
+    budgets.nodes_out_max = 0;
+    budgets.drains_per_day_max = 0;
+    budgets.nodes_alarming_max = 0;
     budgets.attempts_per_node = Some(AttemptLimit { max: 0, within: Period::hours(24) });
 }

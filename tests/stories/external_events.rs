@@ -23,7 +23,8 @@ pub fn apply_external_event(world: &mut SimCluster, words: &[&str]) -> Result<()
             world.technician_inserts_disk(&HostName::from(*host), osd, osd);
         }
         ["technician", "inserts", osd, "as", new, "on", host] => {
-            let (osd, new) = (OsdId(parse_number(osd)? as u32), OsdId(parse_number(new)? as u32));
+            let osd = OsdId(parse_number(osd)? as u32);
+            let new = OsdId(parse_number(new)? as u32);
             world.technician_inserts_disk(&HostName::from(*host), osd, new);
         }
         ["human", "purges", osd] => world.human_purges_osd(OsdId(parse_number(osd)? as u32)),
@@ -38,7 +39,10 @@ pub fn apply_external_event(world: &mut SimCluster, words: &[&str]) -> Result<()
             match *what {
                 "dies" => member.dead = true,
                 // A restarted Alertmanager lists nothing until Prometheus resends its alerts.
-                "restarts" => (member.dead, member.listed) = (false, Default::default()),
+                "restarts" => {
+                    member.dead = false;
+                    member.listed = Default::default();
+                }
                 _ => return Err("dies or restarts".to_owned()),
             }
         }
@@ -59,7 +63,8 @@ pub fn apply_external_event(world: &mut SimCluster, words: &[&str]) -> Result<()
         }
         // A person extends the silence, which keeps its id.
         ["human", "lengthens", "silence", node, "by", secs] => {
-            let (now, secs) = (world.now, parse_number(secs)?);
+            let now = world.now;
+            let secs = parse_number(secs)?;
             let mut set = world.silences.values_mut().filter(|set| set.silenced_node() == *node && set.ends_at > now);
             let set = set.next().ok_or("there is no such silence")?;
             set.ends_at = pitlane::model::time::time_after(set.ends_at, std::time::Duration::from_secs(secs));
@@ -194,7 +199,8 @@ pub fn apply_external_event(world: &mut SimCluster, words: &[&str]) -> Result<()
         }
         ["put-in", node, kind, slot, serial] => {
             let part = HardwarePart { serial: Some((*serial).to_owned()), good: Some(true), ..HardwarePart::default() };
-            let (key, part) = (parse_part_key(kind, slot)?, HardwarePart { text: "OK".to_owned(), ..part });
+            let key = parse_part_key(kind, slot)?;
+            let part = HardwarePart { text: "OK".to_owned(), ..part };
             // Network cards are listed by the operating system, other parts by the BMC.
             if key.kind == PartKind::Nic {
                 let machine = world.machines.get_mut(&NodeName::from(*node)).ok_or("no such machine")?;
@@ -204,7 +210,8 @@ pub fn apply_external_event(world: &mut SimCluster, words: &[&str]) -> Result<()
             }
         }
         ["human", "locate", to, node] => {
-            let (node, chassis) = ((*node).into(), LocateTarget::Chassis);
+            let node = (*node).into();
+            let chassis = LocateTarget::Chassis;
             world.set_locate_led(SimActor::Human, &node, &chassis, switch(to)).map_err(|t| t.to_string())?;
         }
         ["restarts-pvedaemon", node] => world.restart_pvedaemon(&(*node).into()),

@@ -220,7 +220,8 @@ impl StoryRunner {
         self.remark_deliveries();
         let now = self.now();
         if self.ports.lock_cluster().our_clock != 0 || !self.entry_times.is_empty() {
-            let (first, ours) = (self.entry_times.is_empty(), self.ports.now());
+            let first = self.entry_times.is_empty();
+            let ours = self.ports.now();
             for (seq, note) in self.store.read_journal(None, 0, 10_000).await.map_err(|t| t.to_string())? {
                 // Entries from before the clock was offset already carry the true time.
                 let before = first && age_at(ours, note.at).max(age_at(note.at, ours)) > Duration::from_secs(60);
@@ -345,9 +346,10 @@ impl StoryRunner {
         let has_dates = age_at(self.now(), self.began) > MAX_STORY_DURATION;
         for (at, _, line) in lines {
             let secs = age_at(at, self.began).as_secs();
-            let _ = match has_dates {
-                true => writeln!(text, "{}  {line}", at.strftime("%Y-%m-%d %H:%M:%S")),
-                false => writeln!(text, "{:02}:{:02}:{:02}  {line}", secs / 3600, secs / 60 % 60, secs % 60),
+            let _ = if has_dates {
+                writeln!(text, "{}  {line}", at.strftime("%Y-%m-%d %H:%M:%S"))
+            } else {
+                writeln!(text, "{:02}:{:02}:{:02}  {line}", secs / 3600, secs / 60 % 60, secs % 60)
             };
         }
         let _ = write!(text, "--\n{}", self.describe_final_state().await?);

@@ -76,7 +76,8 @@ pub fn apply_infrastructure_command(world: &mut SimCluster, words: &[String]) ->
     let id = |word: &str| word.parse::<u32>().map(GuestId).map_err(|_| format!("{word} is not a guest"));
     match words.as_slice() {
         ["store", name, "kind", kind, details @ ..] => {
-            let (mut store, mut rest) = (shared_backup_store(kind), details.iter());
+            let mut store = shared_backup_store(kind);
+            let mut rest = details.iter();
             while let Some(word) = rest.next() {
                 match *word {
                     "own" => store.shared = false,
@@ -178,7 +179,8 @@ pub fn apply_infrastructure_command(world: &mut SimCluster, words: &[String]) ->
         }
         ["ec-pool", name, "data", data, "size", size, "min", min, "over", domain] => {
             let kind = PoolKind::Erasure { data: parse_number(data)? as u32 };
-            let (size, min) = (parse_number(size)? as u32, parse_number(min)? as u32);
+            let size = parse_number(size)? as u32;
+            let min = parse_number(min)? as u32;
             let pool = pitlane::sim::world::build::new_pool(name, kind, size, min, domain);
             world.ceph.as_mut().ok_or("no Ceph")?.pools.push(pool);
         }

@@ -38,8 +38,8 @@ fn planned_and_actual_secs(took: &DrainTimes) -> (u64, u64) {
 fn the_second_forecast_is_nearer_to_what_happens_than_the_first() {
     let (took, measured) = play_two_drains(|_| ());
     let [first, second] = took.as_slice() else { panic!("two drains: {took:?}") };
-    let ((planned, real), (planned_again, real_again)) =
-        (planned_and_actual_secs(first), planned_and_actual_secs(second));
+    let (planned, real) = planned_and_actual_secs(first);
+    let (planned_again, real_again) = planned_and_actual_secs(second);
     println!("first {planned} s planned, {real} s real; second {planned_again} s planned, {real_again} s real");
     assert_eq!(first.planned.map(|forecast| forecast.basis), Some(ForecastBasis::Default));
     let basis = second.planned.map(|forecast| forecast.basis);

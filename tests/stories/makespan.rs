@@ -75,7 +75,8 @@ async fn run_until_handed_over(runner: &mut StoryRunner) -> (Plan, u64) {
     .into_iter()
     .min();
     let last = at(|entry| matches!(entry, JournalEvent::GuestArrived { .. })).into_iter().max();
-    let (first, last) = (first.expect("somebody left"), last.expect("somebody arrived"));
+    let first = first.expect("somebody left");
+    let last = last.expect("somebody arrived");
     (plan.expect("there was a plan"), age_at(last, first).as_secs())
 }
 

@@ -6,7 +6,8 @@ use pitlane::model::notice::Notice;
 /// # Panics
 /// The notice links to the wrong page, or does not say what it is about.
 pub fn assert_linked_and_explained(notice: &Notice) {
-    let (id, link) = (notice.id.0.as_str(), notice.link(Some("")).unwrap_or_default());
+    let id = notice.id.0.as_str();
+    let link = notice.link(Some("")).unwrap_or_default();
     let parts: Vec<&str> = id.split('/').collect();
     let node = notice.node.as_ref().map_or("", |node| node.as_str());
     let expected = match (parts[0], notice.case) {

@@ -69,7 +69,9 @@ impl StoryRunner {
     pub async fn request_for(&self, command: CliCommand) -> Result<Option<RequestKind>, String> {
         Ok(Some(match command {
             CliCommand::Drain(args) => {
-                let (node, reason, yes) = (NodeName::from(args.node.as_str()), args.reason, args.yes);
+                let node = NodeName::from(args.node.as_str());
+                let reason = args.reason;
+                let yes = args.yes;
                 if let Some(at) = args.date.at {
                     let at = at.resolve_at(self.now()).map_err(|why| why.to_string())?;
                     return Ok(Some(RequestKind::Schedule { node, reason, yes, at, lasts: args.date.lasts }));

@@ -29,7 +29,8 @@ fn two_drains_script(seed: u64) -> String {
         // Each target's own guest leaves it 24 to 29 GiB free.
         let _ = writeln!(text, "vm {} on pve{node} gib {} cpus 1", 300 + node, 31 + rng.next_below(6));
     }
-    let (first, second) = (10, 10 + rng.next_below(3) * 10);
+    let first = 10;
+    let second = 10 + rng.next_below(3) * 10;
     let _ = writeln!(text, "at {first}s ask drain pve2 yes\nat {second}s ask drain pve3 yes\nuntil 1h");
     text
 }

@@ -81,7 +81,9 @@ impl StoryRunner {
             }
             ["plan", node, "in", ahead, "for", lasts, yes @ ..] => {
                 let span = |text: &str| text.parse::<Period>().map_err(|why| why.to_string());
-                let (at, lasts, yes) = (time_after(self.now(), span(ahead)?.0), Some(span(lasts)?), !yes.is_empty());
+                let at = time_after(self.now(), span(ahead)?.0);
+                let lasts = Some(span(lasts)?);
+                let yes = !yes.is_empty();
                 RequestKind::Schedule { node: (*node).into(), reason: "new firmware".into(), yes, at, lasts }
             }
             [how @ ("proceed" | "emergency"), reason] => {

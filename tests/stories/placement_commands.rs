@@ -105,7 +105,8 @@ fn change_guest(world: &mut SimCluster, id: GuestId, words: &[&str]) -> Result<(
     match words {
         ["use", gib] => guest.memory_used = parse_number(gib)? * GIB,
         ["sockets", sockets, "cores", cores, rest @ ..] => {
-            let (sockets, cores) = (parse_number(sockets)? as u32, parse_number(cores)? as u32);
+            let sockets = parse_number(sockets)? as u32;
+            let cores = parse_number(cores)? as u32;
             guest.hardware.topology = Some((sockets, cores));
             guest.cpus = match rest {
                 [] => sockets * cores,

@@ -36,7 +36,8 @@ async fn command_blocks(story: &str) -> BTreeMap<String, String> {
 
 /// Runs the script in bash and returns its output. In the script, `paste NAME` runs the named block.
 fn run_in_bash(blocks: &BTreeMap<String, String>, script: &str) -> String {
-    let (dir, real) = (tempfile::tempdir().expect("a directory"), std::env::var("PITLANE_PMXCFS").ok());
+    let dir = tempfile::tempdir().expect("a directory");
+    let real = std::env::var("PITLANE_PMXCFS").ok();
     let files = if real.is_some() { "/etc/pve" } else { "pve" };
     for (name, block) in blocks {
         fs::write(dir.path().join(name), block.replace("/etc/pve/.members", "members").replace("/etc/pve", files))
@@ -78,11 +79,9 @@ async fn each_guest_starts_once_however_many_people_paste_its_block() {
 
 #[tokio::test]
 async fn a_block_changes_no_file_when_its_plan_no_longer_holds() {
-    let (dead, alive, unproved) = (
-        command_blocks(NODE_DEATH_EVENTS).await,
-        command_blocks(STORAGE_LOSS_EVENTS).await,
-        command_blocks("at 1m dies pve2\nuntil 3m").await,
-    );
+    let dead = command_blocks(NODE_DEATH_EVENTS).await;
+    let alive = command_blocks(STORAGE_LOSS_EVENTS).await;
+    let unproved = command_blocks("at 1m dies pve2\nuntil 3m").await;
     for (blocks, change, guest, says) in [
         (&dead, "HOST=pve1", 140, "STOPPED at: test \"$(hostname"),
         (&dead, "members 1", 140, "STOPPED at: grep -q '\"pve2"),

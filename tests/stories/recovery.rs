@@ -76,7 +76,8 @@ pub fn apply_recovery_command(world: &mut SimCluster, words: &[&str]) -> Result<
                 Some(parse_number(order)? as u32)
         }
         ["replica", guest, "on", node] => {
-            let (job, target) = (format!("{guest}-0"), Some((*node).into()));
+            let job = format!("{guest}-0");
+            let target = Some((*node).into());
             world.backups.jobs.retain(|old| old.job != job);
             world.backups.punctual.insert(job.clone());
             world.backups.jobs.push(ReplicationJob {
@@ -132,7 +133,8 @@ pub fn apply_recovery_command(world: &mut SimCluster, words: &[&str]) -> Result<
 
 impl StoryRunner {
     pub async fn play_recovery_event(&mut self, words: &[&str]) -> Result<(), String> {
-        let (reason, now) = ("tried".to_owned(), self.now());
+        let reason = "tried".to_owned();
+        let now = self.now();
         let vendor = |entry| RequestKind::Vendor { case: CaseId(1), entry: Box::new(entry) };
         let kind = match words {
             _ if super::recovery_execution::is_execution_event(words) => return self.play_execution_event(words).await,

@@ -80,7 +80,8 @@ impl StoryRunner {
     }
 
     async fn inspect_plan(&mut self, what: &str, node: &str, rest: &[&str]) -> Result<(), String> {
-        let (plan, now) = (self.recovery_plan(node).await?, self.now());
+        let plan = self.recovery_plan(node).await?;
+        let now = self.now();
         let times =
             || plan.lines.iter().filter_map(|line| Some((line.guest, line.back_at?))).collect::<BTreeMap<_, _>>();
         match (what, rest) {
@@ -101,7 +102,8 @@ impl StoryRunner {
                 let percent: u64 = parse_number(percent)?;
                 for (guest, at) in times() {
                     let foreseen = age_at(*forecast.get(&guest).ok_or(format!("{guest} had no forecast"))?, from);
-                    let (foreseen, real) = (foreseen.as_secs(), age_at(at, from).as_secs());
+                    let foreseen = foreseen.as_secs();
+                    let real = age_at(at, from).as_secs();
                     // The list of guests is read every ten seconds.
                     if foreseen.abs_diff(real) > (real * percent / 100).max(10) {
                         return Err(format!("{guest} was forecast to take {foreseen} s, and took {real} s"));
@@ -115,7 +117,8 @@ impl StoryRunner {
 }
 
 fn format_progress(mut plan: RecoveryPlan) -> String {
-    (plan.witnesses, plan.home) = (Vec::new(), Vec::new());
+    plan.witnesses = Vec::new();
+    plan.home = Vec::new();
     for line in &mut plan.lines {
         line.notes.clear();
         line.todo.iter_mut().for_each(|todo| todo.commands.truncate(1));

@@ -20,7 +20,8 @@ impl StoryRunner {
     pub(super) fn remark_node_state(&mut self, node: &str) -> Result<(), String> {
         let nodes = self.reconciler.subscribe_snapshots().borrow().node_summaries(|_| None);
         let summary = nodes.iter().find(|summary| summary.name.as_str() == node).ok_or("no such node")?;
-        let (condition, actor) = (summary.situation.condition.name(), summary.situation.actor);
+        let condition = summary.situation.condition.name();
+        let actor = summary.situation.actor;
         let text = format!("(the state of {node}: {condition}, out: {}, next to act: {actor})", summary.out);
         self.remarks.push((self.now(), text));
         Ok(())
@@ -64,7 +65,9 @@ impl StoryRunner {
         let verdict = snapshot.display.verdicts.get(&NodeName::from(node)).ok_or("no verdict is shown")?;
         let now = self.now();
         self.remarks.extend(verdict.cards.iter().map(|card| {
-            let (guest, backup, copies) = (card.guest, &card.backup, card.describe_replication());
+            let guest = card.guest;
+            let backup = &card.backup;
+            let copies = card.describe_replication();
             (now, format!("(card of {guest}: backup {backup}; replication {copies}; restore {})", card.restore))
         }));
         Ok(())

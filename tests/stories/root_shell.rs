@@ -23,8 +23,8 @@ impl StoryRunner {
     }
 
     pub async fn play_shell_event(&mut self, words: &[&str]) -> Result<(), String> {
-        let (guest, option) =
-            (parse_guest_id(words[1])?, |name: &str| words.iter().skip_while(|word| **word != name).nth(1));
+        let guest = parse_guest_id(words[1])?;
+        let option = |name: &str| words.iter().skip_while(|word| **word != name).nth(1);
         let block = match self.clipboard.remove(&guest) {
             Some(copied) => copied,
             None => self.restore_commands_of(guest).await?,
@@ -40,9 +40,11 @@ impl StoryRunner {
         }
         let mut lines = block.into_iter().filter(|line| !line.starts_with(['#', '(', ')']));
         let present = self.ports.lock_cluster().guests.get(&guest).map(|row| row.node.clone());
-        let (mut host, mut end) = (present.unwrap_or("".into()), "nothing to run".to_owned());
+        let mut host = present.unwrap_or("".into());
+        let mut end = "nothing to run".to_owned();
         while let Some(line) = lines.next().filter(|line| option("ends-at").is_none_or(|word| !line.contains(word))) {
-            let (line, restores) = (line.trim(), line.contains("restore "));
+            let restores = line.contains("restore ");
+            let line = line.trim();
             let broken = option("breaks-at").is_some_and(|word| line.contains(word));
             // A restore that fails still leaves a guest behind, so run it anyway.
             let ran =

@@ -139,7 +139,8 @@ impl StoryRunner {
             ["named", name, rest @ ..] => (self.newest_round_named(name).await?, rest),
             rest => (self.newest_round().await?, rest),
         };
-        let (round, reason) = (named.as_ref().map_or("december", Round::name).to_owned(), String::new());
+        let round = named.as_ref().map_or("december", Round::name).to_owned();
+        let reason = String::new();
         let kind = match *words {
             [how @ ("start" | "begin"), ref keys @ ..] => {
                 let (at, keys) = split_off_date(keys, self.now())?;

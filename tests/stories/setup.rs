@@ -81,7 +81,8 @@ fn apply_setup_line(
         // Shortens the waits of a story that is not about them, since each simulated minute costs six turns.
         ["short-waits"] => {
             for confirm in rules.policies.iter_mut().map(|policy| &mut policy.confirm) {
-                (confirm.steady_for, confirm.clears_after) = (confirm.steady_for.min(Period::mins(3)), Period::mins(8));
+                confirm.steady_for = confirm.steady_for.min(Period::mins(3));
+                confirm.clears_after = Period::mins(8);
             }
             rules.limits.proof_patience = Period::mins(4);
             builder
@@ -192,7 +193,8 @@ fn apply_setup_line(
         }
         // Gives one node a different memory size, bypassing the builder's checks.
         ["size", node, "gib", gib] => {
-            let (node, gib) = (pitlane::model::ids::NodeName::from(*node), parse_number(gib)?);
+            let node = pitlane::model::ids::NodeName::from(*node);
+            let gib = parse_number(gib)?;
             builder.with_change(move |world| {
                 if let Some(node) = world.nodes.get_mut(&node) {
                     node.memory = gib * GIB;
@@ -275,7 +277,8 @@ fn apply_setup_line(
             builder.with_node_affinity_rule(rule, &[id(guest)?], &nodes, false)
         }
         ["pool", name, "size", size, "min", min] => {
-            let (size, min) = (parse_number(size)? as u32, parse_number(min)? as u32);
+            let size = parse_number(size)? as u32;
+            let min = parse_number(min)? as u32;
             let kind = pitlane::model::observed::PoolKind::Replicated;
             builder.with_pools(vec![pitlane::sim::world::build::new_pool(name, kind, size, min, "host")])
         }
@@ -312,7 +315,10 @@ fn add_guest(
             "deaf" => changes.push(Box::new(|g| g.ignores_shutdown = true)),
             "gib" => {
                 let gib = parse_number(next()?)?;
-                changes.push(Box::new(move |g| (g.memory, g.memory_used) = (gib * GIB, gib * GIB / 2)));
+                changes.push(Box::new(move |g| {
+                    g.memory = gib * GIB;
+                    g.memory_used = gib * GIB / 2;
+                }));
             }
             "cpus" => {
                 let cpus = parse_number(next()?)? as u32;

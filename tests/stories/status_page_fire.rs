@@ -65,7 +65,8 @@ struct FireFixture {
 
 impl FireFixture {
     fn new() -> Self {
-        let (dir, clock) = (tempfile::tempdir().expect("a directory"), Arc::new(MinuteClock::default()));
+        let dir = tempfile::tempdir().expect("a directory");
+        let clock = Arc::new(MinuteClock::default());
         fs::create_dir(dir.path().join("web")).expect("writable");
         let store = Arc::new(MemoryStore::in_memory(clock.clone()));
         let mut fixture = Self { dir, clock, store, pitlane: None, history: Vec::new(), last_banner: String::new() };
@@ -98,7 +99,8 @@ impl FireFixture {
                 copier.try_sync_static_copy(&copy).await;
                 publisher.refresh_page_and_queue_reminders().await.expect("the store works");
             }
-            let (now, banner) = (self.clock.now(), self.copy_banner());
+            let now = self.clock.now();
+            let banner = self.copy_banner();
             if banner != self.last_banner {
                 self.history.push(format!("{} copy: {banner}", now.strftime("%H:%M")));
                 self.last_banner = banner;
@@ -227,9 +229,11 @@ async fn nothing_is_pushed_while_the_copy_cannot_be_read() {
 
 #[test]
 fn an_export_that_ends_at_any_file_leaves_the_old_site() {
-    let (mut site, dir) = (empty_site(), tempfile::tempdir().expect("a directory"));
-    let (link, spare, old) =
-        (dir.path().join("site"), dir.path().join("site.b"), render_site_files(&site, at_minute(0)));
+    let mut site = empty_site();
+    let dir = tempfile::tempdir().expect("a directory");
+    let link = dir.path().join("site");
+    let spare = dir.path().join("site.b");
+    let old = render_site_files(&site, at_minute(0));
     add_post(&mut site, json!({"say": "known"}), at_minute(1));
     let new = render_site_files(&site, at_minute(1));
     let shows = |files: &StatusPageFiles| {

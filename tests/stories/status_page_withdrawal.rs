@@ -33,7 +33,8 @@ fn withdraw(site: &mut StatusPageData, id: &str) -> Result<StatusWithdrawal, Vec
 
 #[test]
 fn a_withdrawn_incident_overwrites_every_file_that_told_of_it() {
-    let (mut site, now) = (empty_site(), at_minute(60));
+    let mut site = empty_site();
+    let now = at_minute(60);
     let first = add_post(&mut site, json!({"say": "known", "title": "Blaze", "text": "Blaze in hall 2"}), at_minute(0));
     add_post(&mut site, json!({"say": "resolved", "text": "Blaze over", "lead": "Blaze"}), at_minute(5));
     let before = render_site_files(&site, now);
@@ -64,7 +65,8 @@ fn a_withdrawn_post_takes_its_earlier_versions_and_leaves_the_incident() {
 
 #[tokio::test]
 async fn a_withdrawal_in_a_copy_reaches_store_and_journal_once_and_no_old_copy_undoes_it() {
-    let (mut laptop, dir) = (empty_site(), tempfile::tempdir().expect("a directory"));
+    let mut laptop = empty_site();
+    let dir = tempfile::tempdir().expect("a directory");
     let store = Arc::new(MemoryStore::in_memory(Arc::new(FixedClock)));
     let records: Arc<dyn RecordPort> = store.clone();
     let first = add_post(&mut laptop, json!({"say": "known"}), at_minute(0));

@@ -30,7 +30,8 @@ pub fn configure_schedule(keys: &[&str], rules: &mut RoundRules) -> Result<(), S
 
 fn build_schedule(keys: &[&str], rules: &RoundRules) -> Result<UpdateSchedule, String> {
     let calendar = rules.calendars.first().ok_or("write when and rounds first")?;
-    let (name, when) = (format!("name: {DEFAULT_NAME}"), format!("when: {}", calendar.name));
+    let name = format!("name: {DEFAULT_NAME}");
+    let when = format!("when: {}", calendar.name);
     let defaults = [name.as_str(), when.as_str(), "soak: 20s", "first: {soak: 0s}"];
     let key = |line: &str| line.split(':').next().map(str::to_owned);
     let defaults = defaults.iter().filter(|default| keys.iter().all(|line| key(line) != key(default)));

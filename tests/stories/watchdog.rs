@@ -71,8 +71,8 @@ async fn start_loop(
     let kind = RequestKind::Drain { node: "pve2".into(), reason: "new firmware".into(), yes: true };
     let request = OperatorRequest { id: RequestId("ask-1".to_owned()), by: Person::from("alice"), at: now, ask: kind };
     store.submit_request(&request).await.expect("it is in memory");
-    let (crashes, heartbeats) =
-        (CrashInjector::crashing_at(hang_points.iter().copied()), Arc::new(HeartbeatCounter::default()));
+    let crashes = CrashInjector::crashing_at(hang_points.iter().copied());
+    let heartbeats = Arc::new(HeartbeatCounter::default());
     let mut world = build_ports(&ports, &store, &crashes, &rules, &Arc::default(), &Default::default());
     world.meter = heartbeats.clone();
     let loops = Arc::new(Reconciler::new(world, rules, Arc::default()));

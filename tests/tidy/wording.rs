@@ -87,7 +87,8 @@ fn messages_use_no_private_metaphors() {
 
 #[test]
 fn policies_and_the_manual_use_no_private_metaphors() {
-    let (finder, root) = (MetaphorFinder::new(), repo_root());
+    let finder = MetaphorFinder::new();
+    let root = repo_root();
     let mut files = vec![root.join("README.md"), root.join("helm/README.md")];
     files.extend(find_files(&root.join("policies"), &[".yaml"]));
     files.extend(find_files(&root.join("docs"), &[".md", ".yaml"]));

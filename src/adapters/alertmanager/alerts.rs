@@ -115,9 +115,10 @@ impl RawAlert {
 
     /// Drops empty labels, and refuses an alert that has no labels left.
     fn nonempty_labels(&self) -> Result<Labels, String> {
-        let labels = match self.labels.values().any(str::is_empty) {
-            true => self.labels.iter().filter(|(_, value)| !value.is_empty()).collect(),
-            false => self.labels.clone(),
+        let labels = if self.labels.values().any(str::is_empty) {
+            self.labels.iter().filter(|(_, value)| !value.is_empty()).collect()
+        } else {
+            self.labels.clone()
         };
         if labels.is_empty() { Err("it has no labels".into()) } else { Ok(labels) }
     }

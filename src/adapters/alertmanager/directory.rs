@@ -62,7 +62,8 @@ impl ClusterDirectory {
         let those = |expected: Option<bool>| -> Vec<&ClusterName> {
             answers.iter().filter(|(_, has)| *has == expected).map(|(name, _)| *name).collect()
         };
-        let (has, unseen) = (those(Some(true)), those(None));
+        let has = those(Some(true));
+        let unseen = those(None);
         let label = self.labels.first().map_or("cluster", String::as_str);
         match (has.as_slice(), unseen.is_empty()) {
             ([one], true) => Ok(one),

@@ -52,7 +52,8 @@ pub struct NotADelivery {
 /// The body is not a JSON object with a list of `alerts`; none of it is used then.
 pub fn parse_delivery(body: &[u8], received_at: Time) -> Result<ParsedDelivery, NotADelivery> {
     let begun = |keep_raw_text| {
-        let (parsed, known) = (ParsedDelivery::default(), HashMap::new());
+        let parsed = ParsedDelivery::default();
+        let known = HashMap::new();
         DeliveryBuilder { received_at, keep_raw_text, parsed, known }
     };
     // Strip a byte order mark. An editor may add one to a file, which a script then posts unchanged.

@@ -248,7 +248,8 @@ fn parse_own_silences(body: &[u8]) -> Result<Vec<(RawSilence, ListedSilence)>, s
     let mut own = Vec::new();
     for item in list {
         let text = |key: &str| item[key].as_str().unwrap_or_default().to_owned();
-        let (created_by, comment) = (text("createdBy"), text("comment"));
+        let created_by = text("createdBy");
+        let comment = text("comment");
         if SilenceMark::parse_mark_and_detect_matcher_edit(&created_by, &comment, &[]).is_none() {
             continue;
         }
@@ -279,7 +280,8 @@ fn merge_silence(
         Some(known) => {
             known.known_to.push(instance_index);
             if raw.updated_at > known.raw.updated_at {
-                (known.raw, known.summary) = (raw, summary);
+                known.raw = raw;
+                known.summary = summary;
             }
         }
     }

@@ -38,7 +38,8 @@ impl AlertInbox for FleetInbox {
     /// harmless for the alerts already stored.
     async fn ingest_alerts(&self, episodes: Vec<AlertEpisode>) -> Result<IngestCounts, PortError> {
         let mut parts: BTreeMap<&ClusterName, Vec<AlertEpisode>> = BTreeMap::new();
-        let (mut refused, mut later) = (Vec::new(), None);
+        let mut refused = Vec::new();
+        let mut later = None;
         let directory = self.directory.current_directory();
         for episode in episodes {
             match directory.cluster_for_alert(&episode.labels) {
@@ -142,7 +143,8 @@ mod tests {
     fn fleet_cluster_and_refused_inboxes(
         oslo_observed: bool,
     ) -> (FleetInbox, BTreeMap<&'static str, Arc<RecordingInbox>>, Arc<RecordingInbox>) {
-        let (mut inboxes, mut has) = (BTreeMap::new(), BTreeMap::new());
+        let mut inboxes = BTreeMap::new();
+        let mut has = BTreeMap::new();
         let sites: [(&str, &[&str], bool); 3] =
             [("berlin", &["pve1", "pve7"], true), ("paris", &["pve1"], true), ("oslo", &["web1"], oslo_observed)];
         let clusters = sites.map(|(name, nodes, oslo_observed)| {

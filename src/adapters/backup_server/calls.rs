@@ -56,9 +56,10 @@ impl<'a> BackupServerCall<'a> {
     }
 
     pub(crate) fn list_possible_calls() -> Vec<ExternalCall> {
-        let (store, namespace) = ("STORE", Some("NAMESPACE"));
-        let (on_namespace, on_store) =
-            ("Datastore.Audit on /datastore/STORE/NAMESPACE", "Datastore.Audit on /datastore/STORE");
+        let store = "STORE";
+        let namespace = Some("NAMESPACE");
+        let on_namespace = "Datastore.Audit on /datastore/STORE/NAMESPACE";
+        let on_store = "Datastore.Audit on /datastore/STORE";
         let all = [
             (BackupServerCall::Permissions { path: Some("PATH") }, "anybody"),
             (BackupServerCall::Snapshots { store, namespace }, on_namespace),

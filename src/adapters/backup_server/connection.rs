@@ -57,7 +57,8 @@ impl ServerConnection {
             .await
             .map_err(|_| PortError::TooSlow(format!("the Backup Server {}", self.server)))?
             .map_err(|error| error.to_port_error_for_read(self.describe_failure(&error.to_string())))?;
-        let (status, body) = (response.status(), response.body());
+        let status = response.status();
+        let body = response.body();
         if status == StatusCode::OK {
             return wire::parse_data(body).map_err(|why| self.bad_response_error(&why.to_string()));
         }

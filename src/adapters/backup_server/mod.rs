@@ -80,7 +80,8 @@ impl BackupServers {
     ) -> Result<Vec<String>, PortError> {
         let connection = self.prepare_connection(datastore, timeout)?;
         let granted: PrivilegesByPath = connection.get_data(BackupServerCall::Permissions { path: None }).await?;
-        let (mut named, mut excess) = (BTreeSet::new(), Vec::new());
+        let mut named = BTreeSet::new();
+        let mut excess = Vec::new();
         // A path sorts before those below it, so an inherited privilege is named once, where it was granted.
         for (path, privileges) in &granted {
             let unnamed = privileges.keys().filter(|name| !name.ends_with(".Audit") && named.insert(*name));
@@ -102,7 +103,8 @@ impl BackupServerPort for BackupServers {
         datastore: &BackupDatastore,
         timeout: Duration,
     ) -> Result<BackupListing, PortError> {
-        let (connection, path) = (self.prepare_connection(datastore, timeout)?, datastore.acl_path());
+        let connection = self.prepare_connection(datastore, timeout)?;
+        let path = datastore.acl_path();
         // With Datastore.Backup in place of this privilege, the server lists only the token's own backups: none.
         let granted: PrivilegesByPath =
             connection.get_data(BackupServerCall::Permissions { path: Some(&path) }).await?;
@@ -112,7 +114,8 @@ impl BackupServerPort for BackupServers {
                 datastore.server
             )));
         }
-        let (store, namespace) = (datastore.name.as_str(), datastore.namespace.as_deref());
+        let store = datastore.name.as_str();
+        let namespace = datastore.namespace.as_deref();
         let rows: Vec<SnapshotRow> = connection.get_data(BackupServerCall::Snapshots { store, namespace }).await?;
         let backups =
             wire::backups_from_snapshots(storage, &rows).map_err(|why| connection.bad_response_error(&why))?;

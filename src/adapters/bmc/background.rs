@@ -57,7 +57,8 @@ impl<T: Clone + Send + Sync + 'static> BackgroundReader<T> {
         let due = |reading: &RunningRead<T>| reading.task.is_finished() && took(reading) >= self.interval;
         if reading.as_ref().is_none_or(due) {
             let answer = Arc::new(OnceLock::new());
-            let (slot, asking) = (Arc::clone(&answer), start_read());
+            let slot = Arc::clone(&answer);
+            let asking = start_read();
             let task = AbortOnDropHandle::new(tokio::spawn(async move {
                 let _ = slot.set(asking.await);
             }));
@@ -123,7 +124,9 @@ mod tests {
         }
 
         fn latest_result(&self) -> Seen<u64> {
-            let (permits, asked, at) = (self.permits.clone(), self.read_count.clone(), self.clock.now());
+            let permits = self.permits.clone();
+            let asked = self.read_count.clone();
+            let at = self.clock.now();
             self.background.latest_result_refreshing_if_due(|| async move {
                 let number = asked.fetch_add(1, Ordering::Relaxed) + 1;
                 permits.acquire().await.expect("never closed").forget();

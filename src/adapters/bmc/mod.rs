@@ -173,7 +173,8 @@ impl BmcPort for BmcAdapter {
             Ok(machine) => machine,
             Err(why) => return why.into(),
         };
-        let (controller, clock) = (machine.controller.clone(), self.clock.clone());
+        let controller = machine.controller.clone();
+        let clock = self.clock.clone();
         machine.view.latest_result_refreshing_if_due(|| async move {
             await_as_observation(&*clock, controller.read_status()).await
         })
@@ -184,7 +185,8 @@ impl BmcPort for BmcAdapter {
             Ok(machine) => machine,
             Err(why) => return why.into(),
         };
-        let (controller, clock) = (machine.controller.clone(), self.clock.clone());
+        let controller = machine.controller.clone();
+        let clock = self.clock.clone();
         machine.parts.latest_result_refreshing_if_due(|| async move {
             await_as_observation(&*clock, controller.read_inventory()).await
         })
@@ -207,7 +209,9 @@ impl BmcPort for BmcAdapter {
             Ok(machine) => machine,
             Err(why) => return why.into(),
         };
-        let (controller, clock, serial) = (machine.controller.clone(), self.clock.clone(), serial.to_owned());
+        let controller = machine.controller.clone();
+        let clock = self.clock.clone();
+        let serial = serial.to_owned();
         machine.power.latest_result_refreshing_if_due(|| async move {
             await_as_observation(&*clock, controller.read_power(&serial)).await
         })

@@ -46,7 +46,8 @@ impl CephError {
     /// Classifies the output of a client that exited with a code other than 0.
     pub(crate) fn from_output(command: &str, output: &CephOutput) -> Self {
         let stderr = output.stderr.as_str();
-        let (command, text) = (command.to_owned(), last_error_line(stderr));
+        let command = command.to_owned();
+        let text = last_error_line(stderr);
         let connecting = stderr.contains("error connecting to the cluster");
         // The word "keyring" in stderr does not prove a keyring error. Ceph's client also warns if the keyring in its
         // own configuration is missing, and then continues with the one that pitlane passed.

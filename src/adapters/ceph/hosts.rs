@@ -92,7 +92,8 @@ pub(crate) fn map_members_to_buckets(
         runs_on.entry(&osd.host).or_default().insert(name.into());
         stands_in.entry(name.into()).or_default().insert(&osd.host);
     }
-    let (mut members, mut split) = (BucketByMember::new(), SplitBuckets::new());
+    let mut members = BucketByMember::new();
+    let mut split = SplitBuckets::new();
     for (member, buckets) in stands_in {
         if !buckets.iter().all(|bucket| runs_on[bucket].len() == 1 && is_host_bucket(tree, bucket)) {
             continue;

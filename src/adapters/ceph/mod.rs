@@ -192,9 +192,10 @@ impl CephClient {
         let status: CephStatusResponse =
             self.query_unless_prefetched(&mut prefetched, &CephCommand::Status, deadline).await?;
         // Skip `fs dump` if the status lists no filesystem, as in most clusters.
-        let filesystems = match status.serves_no_filesystem() {
-            true => None,
-            false => Some(self.query_unless_prefetched(&mut prefetched, &CephCommand::FsDump, deadline).await?),
+        let filesystems = if status.serves_no_filesystem() {
+            None
+        } else {
+            Some(self.query_unless_prefetched(&mut prefetched, &CephCommand::FsDump, deadline).await?)
         };
         let machines =
             self.read_machine_by_daemon_name(&quorum, &mgrs, filesystems.as_ref(), &metadata, deadline).await;
@@ -226,7 +227,8 @@ impl CephClient {
         if let Some(cached) = cached.filter(|k| k.daemons == daemons && k.read_at.elapsed() < DAEMON_HOST_TTL) {
             return cached.machines;
         }
-        let (mut found, mut complete) = (BTreeMap::new(), true);
+        let mut found = BTreeMap::new();
+        let mut complete = true;
         for (kind, names) in &daemons {
             let answer: Result<Vec<RawDaemonMetadata>, _> =
                 self.query_json(&CephCommand::Metadata(kind), deadline).await;
@@ -305,7 +307,9 @@ impl CephClient {
         if body.ok_to_stop != (answer.rc == 0) {
             return garbled("its exit code and its body disagree");
         }
-        let (ok, ok_pgs, bad_pgs) = (body.ok_to_stop, body.num_ok_pgs, body.num_not_ok_pgs);
+        let ok = body.ok_to_stop;
+        let ok_pgs = body.num_ok_pgs;
+        let bad_pgs = body.num_not_ok_pgs;
         let empty = ok && ok_pgs == 0 && self.are_osds_empty(&osds, deadline).await;
         Ok(OkToStop { asked: osds, ok, ok_pgs, bad_pgs, empty })
     }

@@ -43,9 +43,10 @@ impl CephClient {
         }
         // Test access to the manager only if the key may read from the monitors. Otherwise Ceph's client cannot read
         // the manager map, and searches for a manager until it is killed.
-        let mgr = match reads {
-            true => self.is_command_allowed(&CephCommand::OsdDf).await.map_err(|error| error.to_string()),
-            false => Err("only a key that may read from the monitors finds the manager".to_owned()),
+        let mgr = if reads {
+            self.is_command_allowed(&CephCommand::OsdDf).await.map_err(|error| error.to_string())
+        } else {
+            Err("only a key that may read from the monitors finds the manager".to_owned())
         };
         found.record_capability_check(MGR_READ, mgr);
         Ok(found)

@@ -196,7 +196,8 @@ impl HelperPort for SshHelper {
                 let member = snapshot.node.unwrap_or_default().as_str().into();
                 // A member that cannot tell whether it has quorum counts as having none.
                 let quorate = snapshot.quorate == Some(true);
-                let (nodes_max, votes_expected) = (snapshot.nodes_max, snapshot.votes_expected);
+                let nodes_max = snapshot.nodes_max;
+                let votes_expected = snapshot.votes_expected;
                 let version = snapshot.hand.to_string();
                 Seen::known(HelperView { member, version, quorate, nodes_max, votes_expected }, at)
             }

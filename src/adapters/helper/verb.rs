@@ -102,9 +102,10 @@ impl<'a> HelperVerb<'a> {
         ];
         let describe = |verb: HelperVerb| {
             let command = verb.to_args().join(" ");
-            let (script, right) = match verb.needs_work_script() {
-                true => ("pitlane-work", "the forced command of a second key, hand.work_key"),
-                false => ("pitlane-hand", "the forced command in root's authorized_keys"),
+            let (script, right) = if verb.needs_work_script() {
+                ("pitlane-work", "the forced command of a second key, hand.work_key")
+            } else {
+                ("pitlane-hand", "the forced command in root's authorized_keys")
             };
             ExternalCall::new(ExternalSystem::Helper, "run", format!("{script} {command}"), verb.call_effect(), right)
         };

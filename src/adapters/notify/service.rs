@@ -194,8 +194,8 @@ impl ServiceChannel {
                     "the notification template's header {name} is not a valid HTTP header"
                 ))
             };
-            let (header, text) =
-                (name.parse::<HeaderName>().map_err(|e| wrong(e.to_string()))?, template_context.render_text(text)?);
+            let header = name.parse::<HeaderName>().map_err(|e| wrong(e.to_string()))?;
+            let text = template_context.render_text(text)?;
             if !text.is_empty() {
                 let mut value: HeaderValue = text.parse().map_err(|_| wrong(String::new()))?;
                 value.set_sensitive(true);
@@ -212,7 +212,8 @@ impl ServiceChannel {
             .send(request)
             .await
             .map_err(|failure| ServiceChannelError::Call { service: self.template.service.clone(), failure })?;
-        let (status, text) = (answer.status(), String::from_utf8_lossy(answer.body()));
+        let status = answer.status();
+        let text = String::from_utf8_lossy(answer.body());
         let response_body = serde_json::from_str(&text).unwrap_or_else(|_| Value::from(text.trim()));
         if self.is_success_response(status, &response_body) {
             return Ok(response_body);
@@ -275,7 +276,8 @@ impl Notifier for ServiceChannel {
 impl CustomerChannel for ServiceChannel {
     async fn send_to_address(&self, address: &str, message: &LetterMessage) -> RouteOutcome {
         let LetterMessage { id, at, summary: title, body, link, .. } = message.clone();
-        let (id, urgency) = (NoticeId(id), NoticeUrgency::Tell);
+        let id = NoticeId(id);
+        let urgency = NoticeUrgency::Tell;
         let notice = Notice {
             id,
             at,

@@ -71,9 +71,10 @@ impl Notifier for MailChannel {
     async fn send_test_notice(&self, notice: &Notice) -> Result<(), PortError> {
         let missed = self.send_notice_mail(notice).await?;
         let all: Vec<String> = missed.iter().map(|RefusedRecipient { who, why }| format!("{who}: {why}")).collect();
-        match all.is_empty() {
-            true => Ok(()),
-            false => Err(PortError::Refused(format!("some recipients accepted it, these did not: {}", all.join("; ")))),
+        if all.is_empty() {
+            Ok(())
+        } else {
+            Err(PortError::Refused(format!("some recipients accepted it, these did not: {}", all.join("; "))))
         }
     }
 }

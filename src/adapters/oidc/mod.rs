@@ -87,9 +87,10 @@ impl OidcSignIn {
         let metadata = CoreProviderMetadata::discover_async(self.issuer.clone(), &self.transport).await;
         let metadata = metadata.map_err(|error| unavailable("reading the provider's metadata and keys", &error))?;
         let methods = metadata.token_endpoint_auth_methods_supported();
-        let auth_type = match methods.is_none_or(|all| all.contains(&CoreClientAuthMethod::ClientSecretBasic)) {
-            true => AuthType::BasicAuth,
-            false => AuthType::RequestBody,
+        let auth_type = if methods.is_none_or(|all| all.contains(&CoreClientAuthMethod::ClientSecretBasic)) {
+            AuthType::BasicAuth
+        } else {
+            AuthType::RequestBody
         };
         let id = ClientId::new(self.config.client_id.clone());
         let secret = self.config.client_secret.clone().map(ClientSecret::new);
@@ -167,7 +168,8 @@ impl RedirectSignIn for OidcSignIn {
     async fn begin(&self) -> Result<SignInRedirect, SignInRefusal> {
         let client = self.discover_provider().await?;
         let (challenge, verifier) = PkceCodeChallenge::new_random_sha256();
-        let (state, nonce) = (|| CsrfToken::new(random_hex::<16>()), || Nonce::new(random_hex::<16>()));
+        let state = || CsrfToken::new(random_hex::<16>());
+        let nonce = || Nonce::new(random_hex::<16>());
         let (url, state, nonce) = client
             .authorize_url(CoreAuthenticationFlow::AuthorizationCode, state, nonce)
             .add_scopes(self.config.scopes.iter().filter(|scope| *scope != "openid").cloned().map(Scope::new))

@@ -75,7 +75,8 @@ pub fn example_calls(newest_version: PveMajorVersion) -> Vec<UntypedCall> {
     let qemu = GuestOnNode { node: NODE, kind: GuestKind::Qemu, vmid: VMID };
     let lxc = GuestOnNode { node: NODE, kind: GuestKind::Lxc, vmid: VMID };
     let conntrack = nine.then_some(true);
-    let (online, with_local_disks) = (true, true);
+    let online = true;
+    let with_local_disks = true;
     let live = QemuMigrationOptions { target: "pve2", online, with_local_disks, conntrack };
     let restart = LxcMigrationOptions { target: "pve2", restart: true, shutdown_secs_max: 60 };
     let filter = TaskFilter { active_only: false, vmid: Some(100), since_secs: Some(1), limit: Some(5) };

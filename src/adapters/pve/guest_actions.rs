@@ -202,7 +202,8 @@ fn port_error_for_unsent_request(error: PveError) -> PortError {
 }
 
 fn migration_call(request: &MigrationRequest, conntrack: Option<bool>) -> Result<PveCall<PerlString>, PortError> {
-    let (node, target) = (request.from.as_str(), request.to.as_str());
+    let node = request.from.as_str();
+    let target = request.to.as_str();
     let qemu = |online, with_local_disks| {
         let how = QemuMigrationOptions { target, online, with_local_disks, conntrack };
         Ok(calls::migrate_qemu(node, request.guest.0, &how))

@@ -37,10 +37,13 @@ async fn fetch_part_lists(
     avoided_nodes: &BTreeSet<NodeName>,
 ) -> Result<(PartInventory, Time), PortError> {
     pve.disk_health.check_no_slow_scan_runs(node)?;
-    let (now, scan_until) = (pve.clock.now(), Instant::now() + pve.observation_timeout / 4);
+    let now = pve.clock.now();
+    let scan_until = Instant::now() + pve.observation_timeout / 4;
     let route = MemberRoute::excluding_nodes(avoided_nodes);
     let name = node.as_str();
-    let (disks, network, status) = (calls::node_disks(name), calls::node_network(name), calls::node_status(name));
+    let disks = calls::node_disks(name);
+    let network = calls::node_network(name);
+    let status = calls::node_status(name);
     let lists = async {
         let (disks, network, status) = tokio::try_join!(
             pve.client.send_call(&disks, &route),

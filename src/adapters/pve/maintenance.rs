@@ -22,9 +22,12 @@ use super::wire::{HaStatusRow, IgnoredResponse};
 impl ProxmoxAdapter {
     pub(super) async fn request_maintenance(&self, node: &NodeName, to: OnOff) -> Result<(), MaintenanceCallError> {
         let call = calls::set_node_maintenance(node.as_str(), to == OnOff::On);
-        self.send_maintenance_call(node, &call).await.map_err(|error| match was_never_executed(&error) {
-            true => MaintenanceCallError::NotExecuted(without_unknown_outcome(error).to_string()),
-            false => MaintenanceCallError::Failed(error.into()),
+        self.send_maintenance_call(node, &call).await.map_err(|error| {
+            if was_never_executed(&error) {
+                MaintenanceCallError::NotExecuted(without_unknown_outcome(error).to_string())
+            } else {
+                MaintenanceCallError::Failed(error.into())
+            }
         })
     }
 

@@ -96,7 +96,8 @@ impl ObservationReader<'_> {
             self.read_if_wanted(include_details, self.read_votes(&through)),
             self.read_privileges(&through),
         );
-        let (first, ha) = (observation_from_reading(first), observation_from_reading(ha));
+        let first = observation_from_reading(first);
+        let ha = observation_from_reading(ha);
         let ha_rules = self.add_scheduler_counting_mode(ha_rules, &ha, &first, &through).await;
         PveView {
             first,

@@ -105,9 +105,12 @@ impl ObservationReader<'_> {
             None => self.read_guest_detail(id, guest, None, context).await,
         };
         // A migration can finish between reading the cluster's list and this request.
-        let found = found.map_err(|why| match is_guest_elsewhere(why.message()) {
-            true => PortError::NotYet(format!("guest {id} has just left {}", guest.node)),
-            false => why,
+        let found = found.map_err(|why| {
+            if is_guest_elsewhere(why.message()) {
+                PortError::NotYet(format!("guest {id} has just left {}", guest.node))
+            } else {
+                why
+            }
         });
         (id, observation_from_reading(found))
     }

@@ -34,7 +34,8 @@ pub(crate) fn parse_guest_setup(kind: GuestKind, config: &RawGuestConfig) -> Gue
     let numbered = DRIVE_KEY_PREFIXES.iter().chain(&["mp"]).flat_map(|family| config.numbered_keys_and_values(family));
     for (key, value) in config.get("rootfs").map(|value| ("rootfs", value)).into_iter().chain(numbered) {
         let drive = DriveSetting::parse(value);
-        let (key, volume) = (key.to_owned(), drive.volume.to_owned());
+        let key = key.to_owned();
+        let volume = drive.volume.to_owned();
         if bindings::is_cloudinit_drive(&volume) {
             setup.cloudinit = Some((key, volume));
         } else if drive.is_cdrom() {

@@ -67,7 +67,8 @@ impl ProxmoxSignIn {
             let limits = PveCallLimits { deadline, ..options.limits };
             PveClient::new(configured_endpoints(&options), transport.clone(), options.token.clone(), limits)
         };
-        let (reader, password_checker) = (client(READ_DEADLINE), client(PASSWORD_DEADLINE));
+        let reader = client(READ_DEADLINE);
+        let password_checker = client(PASSWORD_DEADLINE);
         Self { reader, password_checker, grants, clock, last_realms: Mutex::default() }
     }
 

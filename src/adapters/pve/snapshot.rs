@@ -28,7 +28,8 @@ pub fn build_snapshot(
     status: &wire::ClusterStatusResponse,
     resources: &[ResourceRow],
 ) -> Result<ClusterSnapshot, PortError> {
-    let (quorate, mut nodes) = (parse_has_quorum(member, status)?, parse_members(member, status)?);
+    let quorate = parse_has_quorum(member, status)?;
+    let mut nodes = parse_members(member, status)?;
     let mut guests = Vec::with_capacity(resources.len());
     for row in resources {
         match &*row.kind {

@@ -230,8 +230,9 @@ impl SurveyReader<'_> {
     async fn read_node_capabilities(&self, name: &NodeName) -> (NodeName, Seen<NodeCapabilities>) {
         let at = self.pve.clock.now();
         let node = name.as_str();
-        let (status, machines, bridges) =
-            (calls::node_status(node), calls::node_machines(node), calls::node_bridges(node));
+        let status = calls::node_status(node);
+        let machines = calls::node_machines(node);
+        let bridges = calls::node_bridges(node);
         let storages = calls::node_storages(node);
         let (status, machines, bridges, storages) = tokio::join!(
             self.call_before_deadline(&status, self.until),
@@ -295,7 +296,8 @@ fn storages_by_member_and_unlistable<'a>(
     stores: &[(&'a str, &StorageDefinition)],
     online: &'a BTreeSet<NodeName>,
 ) -> (BTreeMap<&'a NodeName, Vec<&'a str>>, Vec<&'a str>) {
-    let (mut groups, mut unlistable) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
+    let mut groups = BTreeMap::<_, Vec<_>>::new();
+    let mut unlistable = Vec::new();
     let mut rotation = 0;
     for (name, store) in stores {
         match choose_member_to_read_storage(node, store, online, rotation) {
@@ -362,7 +364,8 @@ pub(super) fn storage_definition_from_row(row: &wire::StorageConfigRow) -> Stora
     };
     let nodes = row.nodes.iter().flat_map(|all| all.0.iter().map(|name| NodeName::from(&**name)));
     let pool = row.pool.as_ref().filter(|_| kind == "zfspool").map(|pool| pool.0.clone());
-    let (content, key) = (row.content_types().collect(), row.encryption_key.as_ref().map(|key| key.0.clone()));
+    let content = row.content_types().collect();
+    let key = row.encryption_key.as_ref().map(|key| key.0.clone());
     let on_storage =
         row.base.as_deref().map(|volume| pitlane_model::observed::storage_name_of_volume(volume).to_owned());
     let ceph = super::layout::ceph_storage_from_row(row);

@@ -32,7 +32,8 @@ fn token_expiry_from_account(token_id: &str, account: &AccountResponse) -> Resul
     };
     // 0 means never, and so does a time beyond the calendar.
     let end = |secs: Option<PerlInt>| secs.filter(|secs| secs.0 > 0).and_then(|secs| Time::from_second(secs.0).ok());
-    let (own_end, user_end) = (end(token.expire), end(account.expire));
+    let own_end = end(token.expire);
+    let user_end = end(account.expire);
     Ok(own_end.into_iter().chain(user_end).min().map(|expires_at| TokenExpiry {
         token: token_id.to_owned(),
         expires_at,

@@ -181,7 +181,9 @@ impl PrometheusClient {
         let named = |promql: &&String| !fault.component.is_empty() && template::has_component_placeholder(promql);
         let by_name = query.promql.iter().any(|promql| named(&promql));
         let results = query.promql.iter().map(|promql| self.query_reading_and_sample_time(fault, promql));
-        let (mut good, mut blank, mut failed) = (None::<(SensorReading, Time)>, None, None);
+        let mut good = None::<(SensorReading, Time)>;
+        let mut blank = None;
+        let mut failed = None;
         for (promql, result) in query.promql.iter().zip(futures::future::join_all(results).await) {
             match result {
                 Ok((reading, at)) if !reading.good => return Ok((reading, at)),
@@ -278,7 +280,8 @@ fn extract_samples(response: QueryResponse) -> Result<Vec<SampleRow>, SensorErro
 
 /// Returns a reading that is good only if every sample is 1, and the time of the oldest sample.
 fn reading_and_oldest_sample_time(samples: &[SampleRow], now: Time) -> Result<(SensorReading, Time), SensorError> {
-    let (mut good, mut oldest) = (0_usize, None::<Time>);
+    let mut good = 0_usize;
+    let mut oldest = None::<Time>;
     for sample in samples {
         let Some((seconds, value)) = &sample.value else {
             return Err(bad_response_error("a sample has no value"));

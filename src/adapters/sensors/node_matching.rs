@@ -30,9 +30,10 @@ impl NodeMatchers {
         let any = |names: &mut dyn Iterator<Item = &String>| {
             names.map(|name| regex::escape(name)).collect::<Vec<_>>().join("|")
         };
-        let domain = match cluster_matcher.domains.is_empty() {
-            true => r"(\..+)?".to_owned(),
-            false => format!(r"(\.(.+\.)?(?i:{}))?", any(&mut cluster_matcher.domains.iter())),
+        let domain = if cluster_matcher.domains.is_empty() {
+            r"(\..+)?".to_owned()
+        } else {
+            format!(r"(\.(.+\.)?(?i:{}))?", any(&mut cluster_matcher.domains.iter()))
         };
         let clusters = any(&mut cluster_matcher.clusters.iter());
         let cluster_matcher = regex_matcher("cluster", &format!("(?i:|{clusters})"));

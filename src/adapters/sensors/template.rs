@@ -161,7 +161,8 @@ mod tests {
     /// Decodes the contents of a double-quoted string as Prometheus does. Returns `None` if the string would end early
     /// or is invalid.
     fn unescape_string(text: &str) -> Option<String> {
-        let (mut out, mut rest) = (String::new(), text.chars());
+        let mut out = String::new();
+        let mut rest = text.chars();
         while let Some(c) = rest.next() {
             match c {
                 '"' | '\n' => return None,

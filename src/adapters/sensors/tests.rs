@@ -202,8 +202,9 @@ async fn healthy_remaining_parts_do_not_make_a_vanished_part_good() {
         bmc: false,
     };
     let part = |component: &str| FaultKey { node: "pve2".into(), class: "nic".into(), component: component.into() };
-    let (yes, no, none) =
-        (vector_response(&sample_json(NOW, "1")), vector_response(&sample_json(NOW, "0")), vector_response(""));
+    let yes = vector_response(&sample_json(NOW, "1"));
+    let no = vector_response(&sample_json(NOW, "0"));
+    let none = vector_response("");
     for (component, named, all, good) in [
         ("eno2", &yes, &yes, Some(true)),
         ("eno2", &none, &yes, None),
@@ -212,7 +213,8 @@ async fn healthy_remaining_parts_do_not_make_a_vanished_part_good() {
         ("eno2", &yes, &no, Some(false)),
         ("", &none, &yes, Some(true)),
     ] {
-        let (by_name, whole) = (named.clone(), all.clone());
+        let by_name = named.clone();
+        let whole = all.clone();
         // Only the query that selects the part by name contains "eno2"; the other covers the whole node.
         let (url, _) =
             start_server(move |head| if head.contains("eno2") { by_name.clone() } else { whole.clone() }).await;

@@ -194,7 +194,8 @@ mod tests {
             (Some("out.example.org"), "pitlane.example.org", "192.0.2.7", "out.example.org"),
             (Some("198.51.100.1"), "pitlane", "192.0.2.7", "[198.51.100.1]"),
         ] {
-            let (machine, address) = (ClientId::Domain(machine.to_owned()), address.parse().expect("an address"));
+            let machine = ClientId::Domain(machine.to_owned());
+            let address = address.parse().expect("an address");
             assert_eq!(choose_greeting(configured, machine, address).to_string(), greeting);
         }
     }

@@ -98,7 +98,8 @@ fn a_mail_names_its_sender_and_its_mime_version() {
 
 #[test]
 fn the_same_key_gives_the_same_message_id() {
-    let (client, other) = (new_client(), "lab\ncase-7/closed");
+    let client = new_client();
+    let other = "lab\ncase-7/closed";
     let id = client.message_id("lab\ncase-7/died");
     assert_eq!(id, self::new_client().message_id("lab\ncase-7/died"));
     assert_ne!(id, client.message_id(other));

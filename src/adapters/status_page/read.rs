@@ -22,10 +22,9 @@ pub struct StatusPageCopyContents {
 
 pub fn read_status_page_copy(dir: &Path) -> StatusPageCopyContents {
     let site = read_validated_json(&dir.join(STATE_FILE), STATE_BYTES_MAX, state_file_validation_errors);
-    let (mut posts, mut skipped) = (
-        site.as_ref().map(|site| site.posts_and_tombstones().cloned().collect::<Vec<_>>()).unwrap_or_default(),
-        Vec::new(),
-    );
+    let mut posts =
+        site.as_ref().map(|site| site.posts_and_tombstones().cloned().collect::<Vec<_>>()).unwrap_or_default();
+    let mut skipped = Vec::new();
     let dir = dir.join(POSTS_DIR);
     let paths = match fs::read_dir(&dir) {
         Ok(entries) => entries.flatten().map(|entry| entry.path()).collect(),

@@ -33,7 +33,8 @@ pub(super) fn claim_slot(
     slot: &BudgetSlot,
     max_slots: u32,
 ) -> Result<SlotClaimResult, StoreError> {
-    let (budget, node) = (&slot.budget.0, slot.node.as_str());
+    let budget = &slot.budget.0;
+    let node = slot.node.as_str();
     let others = tx.query_first_row(query!(
         "SELECT count(*) FROM places WHERE budget = ?2 AND NOT (cluster = ?1 AND node = ?3)",
         budget,

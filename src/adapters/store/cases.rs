@@ -145,7 +145,8 @@ impl CaseRow {
             }
             None => drain_start.map(format_timestamp),
         };
-        let (node, phase) = (case.node.as_str().to_owned(), case.phase.name().to_string());
+        let node = case.node.as_str().to_owned();
+        let phase = case.phase.name().to_string();
         Ok(Self { id: case.id.0, node, phase, revision: stored.revision, drained_at, closed_at, doc })
     }
 
@@ -168,7 +169,8 @@ impl CaseRow {
     }
 
     fn compute_checksum(&self) -> RowChecksum {
-        let (id, revision) = (self.id.to_string(), self.revision.to_string());
+        let id = self.id.to_string();
+        let revision = self.revision.to_string();
         checksum_columns(&[
             Some(&id),
             Some(&self.node),

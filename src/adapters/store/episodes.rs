@@ -236,16 +236,21 @@ impl EpisodeBatch {
 }
 
 fn query_with_episode_parameters(sql: &'static str, episode: &AlertEpisode) -> Result<SqlQuery, StoreError> {
-    let (starts_at, ends_at) = (format_timestamp(episode.starts_at), episode.ends_at.map(format_timestamp));
-    let (received_at, labels) = (format_timestamp(episode.received_at), to_json("an alert's labels", &episode.labels)?);
+    let starts_at = format_timestamp(episode.starts_at);
+    let ends_at = episode.ends_at.map(format_timestamp);
+    let received_at = format_timestamp(episode.received_at);
+    let labels = to_json("an alert's labels", &episode.labels)?;
     let seal = episode_checksum(episode.fingerprint.as_str(), &starts_at, ends_at.as_deref(), &received_at, &labels);
     Ok(query!(sql, episode.fingerprint.as_str(), starts_at, ends_at, received_at, labels, seal))
 }
 
 /// Parses a row with the columns fingerprint, starts_at, ends_at, received_at, labels and seal.
 pub(crate) fn parse_episode(row: &SqlRow) -> Result<AlertEpisode, StoreError> {
-    let (fingerprint, starts_at, ends_at) = (row.get_text(0)?, row.get_text(1)?, row.get_optional_text(2)?);
-    let (received_at, labels) = (row.get_text(3)?, row.get_text(4)?);
+    let fingerprint = row.get_text(0)?;
+    let starts_at = row.get_text(1)?;
+    let ends_at = row.get_optional_text(2)?;
+    let received_at = row.get_text(3)?;
+    let labels = row.get_text(4)?;
     let read = || {
         let what = "an episode";
         Ok(AlertEpisode {

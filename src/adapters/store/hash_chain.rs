@@ -56,7 +56,8 @@ pub(super) fn next_row_hash_and_head(
     head: &JournalHead,
     entry: &JournalEntry,
 ) -> Result<(JournalRow, [u8; 32], JournalHead), StoreError> {
-    let (seq, case) = (head.seq + 1, entry.case.map(|id| id.0));
+    let seq = head.seq + 1;
+    let case = entry.case.map(|id| id.0);
     let row = JournalRow { seq, case, at: format_timestamp(entry.at), doc: to_json("a note", entry)? };
     let hash = row.compute_hash(&head.hash);
     Ok((row, hash, JournalHead::new(seq, to_hex(&hash))))

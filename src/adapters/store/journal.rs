@@ -122,7 +122,8 @@ pub(crate) fn verify_chain(
     mut on_entry: impl FnMut(&JournalRow) -> Result<(), StoreError>,
 ) -> Result<JournalHead, StoreError> {
     let meta = MetaTable::load(tx)?;
-    let (mut verifier, mut after) = (ChainVerifier::starting_after(recorded_head_before_first_entry(&meta)?), 0);
+    let mut verifier = ChainVerifier::starting_after(recorded_head_before_first_entry(&meta)?);
+    let mut after = 0;
     loop {
         let page = tx.query_rows(query!(
             "SELECT seq, case_id, at, doc, hash FROM journal WHERE cluster = ?1 AND seq > ?2 ORDER BY seq LIMIT ?3",
@@ -165,7 +166,8 @@ pub(crate) fn mark_expired_returning_last_seq_and_count(
         ),
     ])?;
     let open: BTreeSet<u64> = answers[0].iter().map(|row| row.get_u64(0)).collect::<Result<_, _>>()?;
-    let (mut verifier, mut expired_count) = (ChainVerifier::starting_after(begin.clone()), 0);
+    let mut verifier = ChainVerifier::starting_after(begin.clone());
+    let mut expired_count = 0;
     for row in &answers[1] {
         let (entry, hash) = parse_journal_row(row)?;
         // A gap in the numbers means that the query skipped a younger entry; keep everything from there on.
@@ -200,6 +202,7 @@ fn recorded_head_before_first_entry(meta: &MetaTable) -> Result<JournalHead, Sto
 
 /// Parses a row into the entry and its stored hash.
 fn parse_journal_row(row: &SqlRow) -> Result<(JournalRow, Vec<u8>), StoreError> {
-    let (at, doc) = (row.get_text(2)?.to_owned(), row.get_text(3)?.to_owned());
+    let at = row.get_text(2)?.to_owned();
+    let doc = row.get_text(3)?.to_owned();
     Ok((JournalRow { seq: row.get_u64(0)?, case: row.get_optional_u64(1)?, at, doc }, row.get_bytes(4)?.to_vec()))
 }

@@ -80,7 +80,8 @@ pub(crate) fn failing_deliveries_query() -> SqlQuery {
 pub(crate) fn parse_failing_deliveries(rows: &[SqlRow]) -> Result<BTreeMap<ChannelName, FailingChannel>, StoreError> {
     let mut failing_channels = BTreeMap::new();
     for row in rows {
-        let (channel, notice) = (row.get_text(0)?.to_owned(), row.get_text(1)?.to_owned());
+        let channel = row.get_text(0)?.to_owned();
+        let notice = row.get_text(1)?.to_owned();
         if let StepOutcome::Failed { trouble: error } =
             from_json(&format!("the delivery of {notice}"), row.get_text(2)?)?
         {

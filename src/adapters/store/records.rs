@@ -183,10 +183,13 @@ pub(super) fn round_announcement_pruning_queries(
 }
 
 fn document_if_checksum_matches(row: &SqlRow) -> Result<&str, StoreError> {
-    let (kind, key, doc) = (row.get_text(0)?, row.get_text(1)?, row.get_text(2)?);
-    match row.get_bytes(3)? == record_checksum(kind, key, doc) {
-        true => Ok(doc),
-        false => Err(StoreError::corrupt_row(format!("{kind} {key}"))),
+    let kind = row.get_text(0)?;
+    let key = row.get_text(1)?;
+    let doc = row.get_text(2)?;
+    if row.get_bytes(3)? == record_checksum(kind, key, doc) {
+        Ok(doc)
+    } else {
+        Err(StoreError::corrupt_row(format!("{kind} {key}")))
     }
 }
 

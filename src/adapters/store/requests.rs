@@ -32,7 +32,8 @@ pub(crate) fn save_request(tx: &mut dyn SqlTransaction, request: &OperatorReques
     if waiting.len() >= WAITING_MAX {
         return Err(StoreError::TooManyRequests(waiting.len()));
     }
-    let (at, doc) = (format_timestamp(request.at), to_json(&what, request)?);
+    let at = format_timestamp(request.at);
+    let doc = to_json(&what, request)?;
     let seal = request_checksum(&request.id.0, &at, &doc);
     tx.request_decision_loop_wake();
     tx.execute(query!(
@@ -57,7 +58,9 @@ pub(crate) fn unanswered_requests_query() -> SqlQuery {
 /// Parses rows of the `requests` table. The columns are `id`, `at`, `doc` and the checksum `seal`.
 pub(crate) fn parse_requests(rows: &[SqlRow]) -> Result<Vec<OperatorRequest>, StoreError> {
     let one = |row: &SqlRow| {
-        let (id, at, doc) = (row.get_text(0)?, row.get_text(1)?, row.get_text(2)?);
+        let id = row.get_text(0)?;
+        let at = row.get_text(1)?;
+        let doc = row.get_text(2)?;
         let what = format!("request {id}");
         if row.get_optional_bytes(3)?.is_some_and(|seal| seal != request_checksum(id, at, doc)) {
             return Err(StoreError::corrupt_row(what));

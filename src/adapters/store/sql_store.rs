@@ -213,7 +213,8 @@ impl<D: SqlDatabase> StorePort for SqlStore<D> {
     }
 
     async fn record_step_outcome(&self, step: &StepId, at: Time, outcome: &StepOutcome) -> Result<(), PortError> {
-        let (step, outcome) = (step.clone(), outcome.clone());
+        let step = step.clone();
+        let outcome = outcome.clone();
         let write = move |tx: &mut dyn SqlTransaction| steps::record_step_outcome(tx, &step, at, &outcome);
         Ok(self.run_transaction(TransactionMode::Decide, "recording a step", write).await?)
     }
@@ -247,8 +248,9 @@ impl<D: SqlDatabase> StorePort for SqlStore<D> {
     }
 
     async fn save_unreadable_alert_delivery(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError> {
-        let (stored, size, why) =
-            (unreadable::truncate_body_to_stored_length(body).to_vec(), body.len(), why.to_owned());
+        let stored = unreadable::truncate_body_to_stored_length(body).to_vec();
+        let size = body.len();
+        let why = why.to_owned();
         let write =
             move |tx: &mut dyn SqlTransaction| unreadable::save_unreadable_delivery(tx, &stored, size, &why, at);
         Ok(self.run_transaction(TransactionMode::Ingest, "storing an unreadable delivery", write).await?)
@@ -294,7 +296,9 @@ impl<D: SqlDatabase> NoticeOutbox for SqlStore<D> {
         at: Time,
         sent: &Result<(), PortError>,
     ) -> Result<(), PortError> {
-        let (id, channel, sent) = (id.clone(), channel.clone(), sent.clone());
+        let id = id.clone();
+        let channel = channel.clone();
+        let sent = sent.clone();
         let write = move |tx: &mut dyn SqlTransaction| notices::record_delivery_attempt(tx, &id, &channel, at, &sent);
         Ok(self.run_transaction(TransactionMode::Decide, "recording a delivery", write).await?)
     }

@@ -185,7 +185,8 @@ struct ArchivedOriginDoc {
 
 fn parse_archived_cases(rows: &[SqlRow]) -> Result<Vec<ArchivedCase>, StoreError> {
     let one = |row: &SqlRow| {
-        let (id, node) = (row.get_u64(0)?, row.get_text(1)?);
+        let id = row.get_u64(0)?;
+        let node = row.get_text(1)?;
         let what = format!("case {id} ({node})");
         let ArchivedCaseDoc { faults, phase, origin } = from_json(&what, row.get_text(4)?)?;
         let ending = phase.ending.and_then(|ending| ending.ending);

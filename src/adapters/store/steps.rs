@@ -46,7 +46,8 @@ fn upsert_step_query(
     at: Time,
     outcome: &StepOutcome,
 ) -> Result<SqlQuery, StoreError> {
-    let (at, outcome) = (format_timestamp(at), to_json(&format!("step {id}"), outcome)?);
+    let at = format_timestamp(at);
+    let outcome = to_json(&format!("step {id}"), outcome)?;
     let seal = step_checksum(&id.0, case_id, tries, &at, &outcome);
     Ok(query!(
         "INSERT INTO steps (cluster, id, case_id, tries, at, outcome, seal) VALUES (?1, ?2, ?3, ?4, ?5, ?6, ?7)
@@ -81,8 +82,10 @@ pub(crate) fn case_steps_query(case: CaseId) -> SqlQuery {
 pub(crate) fn parse_attempts(rows: &[SqlRow]) -> Result<AttemptLog, StoreError> {
     let mut ledger = BTreeMap::new();
     for row in rows {
-        let (id, tries, at, outcome) =
-            (row.get_text(0)?, read_attempt_count(row, 1)?, row.get_text(2)?, row.get_text(3)?);
+        let id = row.get_text(0)?;
+        let tries = read_attempt_count(row, 1)?;
+        let at = row.get_text(2)?;
+        let outcome = row.get_text(3)?;
         let what = format!("step {id}");
         let written = step_checksum(id, row.get_u64(4)?, tries, at, outcome);
         if row.get_optional_bytes(5)?.is_some_and(|seal| seal != written) {

@@ -70,7 +70,9 @@ impl<D: SqlDatabase> TicketBoard<D> {
         kind: UpdateKind,
         text: &str,
     ) -> Result<(), PortError> {
-        let (step_id, text, at) = (step_id.clone(), text.to_owned(), self.clock.now());
+        let step_id = step_id.clone();
+        let text = text.to_owned();
+        let at = self.clock.now();
         let write = move |tx: &mut dyn SqlTransaction| update_work_order_if_exists(tx, &step_id, case, kind, &text, at);
         match (self.database.run_transaction(TransactionMode::Decide, "writing on a work order", write).await?, kind) {
             // Closing succeeds even if the case has no work order. That happens if the case was aborted before its work
@@ -86,7 +88,9 @@ impl<D: SqlDatabase> TicketBoard<D> {
 #[async_trait]
 impl<D: SqlDatabase> TicketPort for TicketBoard<D> {
     async fn open_work_order(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, PortError> {
-        let (key, order, at) = (key.clone(), order.clone(), self.clock.now());
+        let key = key.clone();
+        let order = order.clone();
+        let at = self.clock.now();
         let write = move |tx: &mut dyn SqlTransaction| insert_work_order(tx, &key, case, &order, at);
         Ok(self.database.run_transaction(TransactionMode::Decide, "opening a work order", write).await?)
     }
@@ -170,7 +174,8 @@ fn update_work_order_if_exists(
         // This step was already applied; repeating it must not undo later changes.
         return Ok(true);
     }
-    let (number, last) = (order.get_i64(0)?, answers[2].first().map_or(Ok(0), |row| row.get_i64(0))?);
+    let number = order.get_i64(0)?;
+    let last = answers[2].first().map_or(Ok(0), |row| row.get_i64(0))?;
     let name = match kind {
         UpdateKind::Comment => "comment",
         UpdateKind::Reopen => "reopen",

@@ -70,7 +70,8 @@ impl TicketHttpClient {
             body => serde_json::from_slice(body).ok(),
         };
         let answer = TicketResponse { status: answer.status(), etag, json };
-        let (system, status) = (self.system.clone(), answer.status);
+        let system = self.system.clone();
+        let status = answer.status;
         match status {
             StatusCode::UNAUTHORIZED => Err(TicketError::Unauthorised { system, status }),
             StatusCode::TOO_MANY_REQUESTS => Err(TicketError::Unavailable { system, doing: operation, status }),

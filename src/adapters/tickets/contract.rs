@@ -255,7 +255,8 @@ impl TeamTickets {
             all = self.find_case_tickets(case, SearchScope::FieldAndTitle).await?;
         }
         let Some(first) = all.first().filter(|ticket| ticket.case_link == CaseLink::Id).cloned() else {
-            let (system, doing) = (self.system.clone(), "writing the correlation id on our ticket");
+            let system = self.system.clone();
+            let doing = "writing the correlation id on our ticket";
             let why = "it has none afterwards; does pitlane's account have the right to change that field?".to_owned();
             return Err(TicketError::NotApplied { system, doing, why });
         };

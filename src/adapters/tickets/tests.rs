@@ -63,9 +63,10 @@ impl TicketPort for CountingTickets {
 
     async fn observe_work_order(&self, _case: CaseId) -> Seen<WorkOrderView> {
         self.reads.fetch_add(1, SeqCst);
-        match self.down.load(SeqCst) {
-            true => PortError::Unreachable("down".into()).into(),
-            false => Seen::known(WorkOrderView::from_status(self.name.into(), WorkOrderStatus::Open), Time::UNIX_EPOCH),
+        if self.down.load(SeqCst) {
+            PortError::Unreachable("down".into()).into()
+        } else {
+            Seen::known(WorkOrderView::from_status(self.name.into(), WorkOrderStatus::Open), Time::UNIX_EPOCH)
         }
     }
 }
@@ -83,7 +84,8 @@ fn sample_work_order() -> WorkOrder {
 
 #[tokio::test]
 async fn while_the_teams_system_is_down_the_board_is_written_and_the_step_fails() {
-    let (board, team) = (CountingTickets::with_name("WO-1"), CountingTickets::with_name("RT-7"));
+    let board = CountingTickets::with_name("WO-1");
+    let team = CountingTickets::with_name("RT-7");
     let both = MirroredTickets { board: board.clone(), team: team.clone() };
     team.down.store(true, SeqCst);
     assert!(both.open_work_order(&work_order_step_id(), CASE, &sample_work_order()).await.is_err());
@@ -101,7 +103,8 @@ async fn while_the_teams_system_is_down_the_board_is_written_and_the_step_fails(
 
 #[tokio::test]
 async fn reads_do_not_fall_back_to_the_board() {
-    let (board, team) = (CountingTickets::with_name("WO-1"), CountingTickets::with_name("RT-7"));
+    let board = CountingTickets::with_name("WO-1");
+    let team = CountingTickets::with_name("RT-7");
     team.down.store(true, SeqCst);
     let both = MirroredTickets { board: board.clone(), team };
     assert!(matches!(both.observe_work_order(CASE).await, Seen::Unknown { .. }));
@@ -110,7 +113,8 @@ async fn reads_do_not_fall_back_to_the_board() {
 
 #[tokio::test]
 async fn a_board_only_work_order_is_not_expected_in_the_teams_system() {
-    let (board, team) = (CountingTickets::with_name("WO-1"), CountingTickets::with_name("RT-7"));
+    let board = CountingTickets::with_name("WO-1");
+    let team = CountingTickets::with_name("RT-7");
     let both = MirroredTickets { board, team: team.clone() };
     both.register_known_ticket(CASE, &"WO-1".into()).await;
     both.register_known_ticket(CASE, &"RT-7".into()).await;
@@ -127,7 +131,8 @@ impl Clock for SteppedClock {
 
 #[tokio::test]
 async fn a_read_is_cached_until_it_expires_or_the_system_signals_a_change() {
-    let (team, clock) = (CountingTickets::with_name("RT-7"), Arc::new(SteppedClock(Mutex::new(Time::UNIX_EPOCH))));
+    let team = CountingTickets::with_name("RT-7");
+    let clock = Arc::new(SteppedClock(Mutex::new(Time::UNIX_EPOCH)));
     let polled = CachedTickets::new(team.clone(), Duration::from_secs(60), clock.clone());
     let wait = |secs| {
         let mut now = clock.0.lock().expect("unhurt");

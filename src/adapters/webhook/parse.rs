@@ -33,7 +33,8 @@ impl ParsedReport {
     pub fn describe_warning(&self) -> Option<String> {
         let ReportedState::Bad(problem) = &self.report.state else { return None };
         (!KNOWN_KINDS.contains(&problem.kind.as_str())).then(|| {
-            let (kind, known) = (quote_value(&problem.kind), KNOWN_KINDS.join(", "));
+            let kind = quote_value(&problem.kind);
+            let known = KNOWN_KINDS.join(", ");
             format!(
                 "kind is {kind}, so the alert starts nothing unless a policy matches it; the known kinds are {known}"
             )
@@ -69,7 +70,8 @@ pub fn parse_report(body: &[u8]) -> Result<ParsedReport, Vec<String>> {
         Some("unknown") => ReportedState::Unknown,
         _ => ReportedState::Bad(reader.read_problem(state.is_some())),
     };
-    let (sequence, cluster) = (reader.read_sequence(), reader.read_name("cluster", NAME_CHARS_MAX));
+    let sequence = reader.read_sequence();
+    let cluster = reader.read_name("cluster", NAME_CHARS_MAX);
     reader.report_unknown_fields();
     match (source, key) {
         (Some(source), Some(key)) if reader.mistakes.is_empty() => {

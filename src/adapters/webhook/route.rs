@@ -161,7 +161,8 @@ async fn handle_report(State(state): State<ReportState>, request: Request) -> Re
 
 /// Keeps at most one byte more than a report may have, which shows that the body is too large.
 async fn read_body_into(kept: &mut Vec<u8>, body: Body) -> Result<(), axum::Error> {
-    let (mut chunks, mut received) = (body.into_data_stream(), 0);
+    let mut chunks = body.into_data_stream();
+    let mut received = 0;
     while received <= DISCARDED_BYTES_MAX
         && let Some(chunk) = chunks.next().await
     {
@@ -188,7 +189,8 @@ async fn deliver_report(state: &ReportState, parsed: &ParsedReport) -> ReportOut
 async fn store_in_inboxes(state: &ReportState, inboxes: &[ReportInbox], report: &WebhookReport) -> ReportOutcome {
     let now = state.clock.now();
     let results = join_all(inboxes.iter().map(|inbox| inbox.store.apply_webhook_report(report.clone(), now))).await;
-    let (mut effect, mut has_failed) = (ReportEffect::NotFiring, false);
+    let mut effect = ReportEffect::NotFiring;
+    let mut has_failed = false;
     for (inbox, result) in inboxes.iter().zip(results) {
         match result {
             Ok(ReportEffect::NotFiring) => {}

@@ -39,9 +39,10 @@ pub(crate) fn find_lacking_privileges(
     let has = |privilege: &str, path: &str| is_granted_at_or_below(privileges, privilege, path);
     if !has("Pool.Audit", "/pool") {
         let owners = rules.customers.as_ref().is_some_and(|rules| rules.owners.contains(&OwnerSource::Pool));
-        let without = match owners {
-            true => "customers who own guests by their pool are unknown, and get no email",
-            false => "a backup job for a pool counts for every guest",
+        let without = if owners {
+            "customers who own guests by their pool are unknown, and get no email"
+        } else {
+            "a backup job for a pool counts for every guest"
         };
         add(owners, &format!("Pool.Audit on /pool: {without}"), INIT_REMEDY);
     }

@@ -51,9 +51,10 @@ fn add_maintenance_call_findings(
              root@NODE --maintenance-api`, or remove that key: {SEE_PRIVILEGE}"
         ));
     }
-    let (list, consequence) = match has_helper {
-        true => (&mut findings.could_be_added, "the helper is used instead"),
-        false => (&mut findings.missing, "without the helper, no drain is possible there while HA manages guests"),
+    let (list, consequence) = if has_helper {
+        (&mut findings.could_be_added, "the helper is used instead")
+    } else {
+        (&mut findings.missing, "without the helper, no drain is possible there while HA manages guests")
     };
     let too_old = nodes_answering(MaintenanceCallSupport::Unavailable(MaintenanceCallObstacle::TooOld));
     if !too_old.is_empty() {

@@ -80,7 +80,8 @@ fn describe_unmet_needs(answers: &[UpdateScriptAnswer], noun: &str, file: &Round
         too_old.extend(nodes);
     }
     if !too_old.is_empty() {
-        let (keys, nodes) = (format_list(keys), format_list(too_old));
+        let keys = format_list(keys);
+        let nodes = format_list(too_old);
         lines.push(format!("{subject} uses {keys}, for which pitlane-work on {nodes} is too old; {UPDATE_REMEDY}"));
     }
     if let Some(name) = &file.check {
@@ -157,7 +158,8 @@ mod tests {
         ];
         let mut file = RoundFile::new("monthly", RoundWork::Upgrade);
         assert!(describe_unmet_needs(&answers, "schedule", &file).is_empty());
-        (file.refresh, file.check) = (true, Some("storage".to_owned()));
+        file.refresh = true;
+        file.check = Some("storage".to_owned());
         for (expected, node) in [
             ("the schedule monthly uses refresh and check, for which pitlane-work on pve4 is too old", "pve4"),
             ("uses the check storage, which is missing on pve3,", "pve3"),

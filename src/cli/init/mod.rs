@@ -84,7 +84,8 @@ pub(crate) async fn run_init(
         .await;
     }
     let mut monitor_options = monitor::read_monitor_options(args)?;
-    let (mut restore_key, mut update_key) = (args.restore_key, args.update_key);
+    let mut restore_key = args.restore_key;
+    let mut update_key = args.update_key;
     match (&args.member, &args.answer) {
         (Some(member), None) => {
             let more = if args.maintenance_api { MAINTENANCE_CONFIRMATION_TEXT } else { "" };
@@ -110,7 +111,8 @@ pub(crate) async fn run_init(
         }
         _ => {}
     }
-    let (config_dir, args) = (ConfigDir::open(dir)?, &InitArgs { restore_key, update_key, ..args.clone() });
+    let config_dir = ConfigDir::open(dir)?;
+    let args = &InitArgs { restore_key, update_key, ..args.clone() };
     let again = "The same command continues where it stopped; pitlane init --undo root@NODE removes what was created";
     run_until_interrupted(perform_setup(global, args, monitor_options, &config_dir, backend, printer), again).await
 }

@@ -86,9 +86,10 @@ impl OptionalScript {
         is_requested: bool,
         config_dir: &ConfigDir,
     ) -> Result<String, CliError> {
-        let key = match is_requested || config_dir.has_file(self.key_file) {
-            true => Some(read_or_generate_ssh_public_key(config_dir, self.key_file, self.name).await),
-            false => None,
+        let key = if is_requested || config_dir.has_file(self.key_file) {
+            Some(read_or_generate_ssh_public_key(config_dir, self.key_file, self.name).await)
+        } else {
+            None
         };
         let (key, commands) = match key {
             Some(Ok(key)) => (key, self.build_install_commands()),
@@ -96,7 +97,8 @@ impl OptionalScript {
             // A key that nobody asked about must not stop the setup. The next steps say that its script was not updated.
             Some(Err(_)) | None => Default::default(),
         };
-        let (variable, requested) = (self.variable, if is_requested { "1" } else { "" });
+        let variable = self.variable;
+        let requested = if is_requested { "1" } else { "" };
         Ok(format!(
             "{variable}_REQUESTED={requested}\n{variable}_KEY={}\n{variable}={}\n",
             quote_verbatim(&key),

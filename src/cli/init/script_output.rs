@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 /// Returns the sections by name, or `None` if the output has no sections or is truncated.
 pub(crate) fn parse_script_output_sections(text: &str) -> Option<BTreeMap<String, String>> {
-    let (mut parts, mut name) = (BTreeMap::new(), None::<String>);
+    let mut parts = BTreeMap::new();
+    let mut name = None::<String>;
     for line in text.lines().map(str::trim_end) {
         match (line.strip_prefix("--- "), &name) {
             (Some("end"), Some(_)) => return Some(parts),

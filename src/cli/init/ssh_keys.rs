@@ -16,12 +16,14 @@ pub(super) async fn read_or_generate_ssh_public_key(
     comment: &str,
 ) -> Result<String, CliError> {
     let public_file = format!("{file}.pub");
-    let (private, public) = (config_dir.path(file), config_dir.path(&public_file));
+    let private = config_dir.path(file);
+    let public = config_dir.path(&public_file);
     if !public.exists() {
         // A key that the operator made may be in use without its public half.
         if is_whole_private_key(&private) {
             let line = run_ssh_keygen(&["-y", "-P", ""], &private).await.map_err(|_| {
-                let (private, public) = (private.display(), public.display());
+                let private = private.display();
+                let public = public.display();
                 usage_error(format!("ssh-keygen -y cannot read {private}; put its public key into {public}"))
             })?;
             config_dir.write_file(&public_file, &line, false)?;
@@ -62,7 +64,8 @@ mod real {
     #[tokio::test]
     async fn a_whole_key_that_cannot_be_read_is_not_replaced() {
         let directory = tempfile::tempdir().expect("a directory");
-        let (path, key) = (directory.path().join("work"), "-----BEGIN KEY-----\nunreadable\n-----END KEY-----\n");
+        let path = directory.path().join("work");
+        let key = "-----BEGIN KEY-----\nunreadable\n-----END KEY-----\n";
         std::fs::write(&path, key).expect("writable");
         let config_dir = ConfigDir::for_current_user(directory.path());
         assert!(read_or_generate_ssh_public_key(&config_dir, "work", "pitlane-work").await.is_err());

@@ -96,7 +96,8 @@ fn guests_with(plan: &RecoveryPlan, is_wanted: impl Fn(&GuestExecutionView) -> b
 }
 
 fn describe_what_needs_people(plan: &RecoveryPlan) -> String {
-    let (mut text, approval) = (String::new(), plan.approval.clone().unwrap_or_default());
+    let mut text = String::new();
+    let approval = plan.approval.clone().unwrap_or_default();
     text.extend(approval.held_back.map(|why| format!("pitlane begins no guest at the moment: {why}.\n")));
     if let Some(offer) = approval.offer {
         let whose = if offer.first_approver.is_some() { "a second person's" } else { "an" };
@@ -112,7 +113,8 @@ pub(super) fn format_plan_without_needless_commands(plan: &RecoveryPlan) -> Stri
     let Some(offer) = plan.approval.as_ref().and_then(|approval| approval.offer.as_ref()) else {
         return plan.to_string();
     };
-    let (mut short, node) = (plan.clone(), &plan.node);
+    let mut short = plan.clone();
+    let node = &plan.node;
     short.lines.iter_mut().filter(|line| offer.guests.contains(&line.guest)).for_each(|line| line.todo = None);
     format!(
         "{short}\nTo approve: pitlane recovery approve {node} --plan {} --wait\n\
@@ -127,7 +129,9 @@ async fn follow_recovery(
     deadline: &WaitDeadline,
     printer: Printer,
 ) -> CliResult {
-    let (mut printed, mut hint, mut seen_at) = (BTreeMap::new(), String::new(), Instant::now());
+    let mut printed = BTreeMap::new();
+    let mut hint = String::new();
+    let mut seen_at = Instant::now();
     loop {
         match deadline.run_before_deadline(fetch_plan(client, node)).await {
             Ok(plan) => {

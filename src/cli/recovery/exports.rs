@@ -109,7 +109,8 @@ fn format_report(report: &MonthlyRecoveryReport) -> String {
             outage.lost.clone(),
         ]);
     }
-    let (month, figures_at) = (&report.period, format_timestamp(report.figures_at));
+    let month = &report.period;
+    let figures_at = format_timestamp(report.figures_at);
     let mut parts = vec![report.title(), report.summary().join("\n")];
     for (heading, table, is_empty) in [
         (format!("If a server failed today (as of {figures_at})"), guests, report.guests.is_empty()),

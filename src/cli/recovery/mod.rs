@@ -215,7 +215,8 @@ pub(crate) async fn run_recovery_command(
         RecoveryCommand::Report(report) => return exports::print_monthly_report(global, &report, printer).await,
         RecoveryCommand::Trial { guest } => return show_restore_test(source, guest, printer).await,
         RecoveryCommand::Begin { node, storage, dry_run: true } if !offline => {
-            let (client, node) = (ServiceClient::new(global)?, super::parse_node_name(&node)?);
+            let client = ServiceClient::new(global)?;
+            let node = super::parse_node_name(&node)?;
             return begin_preview::preview_begin(&client, &node, &storage, printer).await;
         }
         RecoveryCommand::Begin { node, storage, .. } => {
@@ -323,7 +324,8 @@ pub(crate) async fn describe_recovery_after(
     for node in view.outages.keys() {
         let Some(plan) = fetch_plan(node).await? else { continue };
         if let Some(line) = plan.lines.iter().find(|line| line.guest == guest) {
-            let (state, way) = (line.state.name(), join_into_one_line(&line.way));
+            let state = line.state.name();
+            let way = join_into_one_line(&line.way);
             return Ok(format!(
                 "[{state}] {guest} ({}): {way}.\n{}.\n{}",
                 line.name,

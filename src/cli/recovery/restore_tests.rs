@@ -44,7 +44,8 @@ async fn follow_test(
     since: Time,
     printer: Printer,
 ) -> Result<RecoveryView, CliError> {
-    let (mut shown, mut failed_polls) = (None, 0);
+    let mut shown = None;
+    let mut failed_polls = 0;
     loop {
         // The status is cheap, but may be a turn behind. The view reads the store, and computes every card.
         let polled = async {

@@ -34,7 +34,8 @@ impl RecoverySource<'_> {
     }
 
     async fn read_view_from_store(&self, query: &RecoveryQuery, printer: Printer) -> Result<RecoveryView, CliError> {
-        let (state, service) = (store_location(self.global)?, pitlane_config::load_service_config(&self.global.config));
+        let state = store_location(self.global)?;
+        let service = pitlane_config::load_service_config(&self.global.config);
         let config = match &service {
             Ok(service) => Some(
                 service

@@ -46,7 +46,9 @@ pub(crate) async fn run_vendor_command(client: &ServiceClient, args: &VendorArgs
         Some(typed) => typed.resolve_with_service_clock(client).await.map(Some),
         None => Ok(None),
     };
-    let (opened, by, at) = (resolve(opened).await?, resolve(by).await?, resolve(at).await?);
+    let opened = resolve(opened).await?;
+    let by = resolve(by).await?;
+    let at = resolve(at).await?;
     let entry =
         Box::new(VendorEntry { number, opened_at: opened, promised, promised_by: by, next, next_at: at, delivered });
     request::submit_request_for_open_case(client, &case, |case| RequestKind::Vendor { case, entry }, None, printer)

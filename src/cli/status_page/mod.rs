@@ -45,7 +45,8 @@ pub(crate) async fn run_news_command(
     match command {
         NewsCommand::Post(args) => match &args.copy {
             Some(dir) => {
-                let (copy, option) = (backend.open_status_page_copy(dir), format_copy_option(dir));
+                let copy = backend.open_status_page_copy(dir);
+                let option = format_copy_option(dir);
                 publish::post_into_static_copy(&*copy, &option, &args.to_draft(), args.options, printer)?
             }
             None => publish::post_via_service(global, &args.to_draft(), args.options, printer).await?,
@@ -61,7 +62,8 @@ pub(crate) async fn run_news_command(
             let draft = WithdrawalDraft { id: id.clone(), reason: reason.clone() };
             match copy.as_ref().or(outer_copy.as_ref()) {
                 Some(dir) => {
-                    let (copy, option) = (backend.open_status_page_copy(dir), format_copy_option(dir));
+                    let copy = backend.open_status_page_copy(dir);
+                    let option = format_copy_option(dir);
                     publish::withdraw_in_static_copy(&*copy, &option, &draft, *options, printer)?
                 }
                 None => publish::withdraw_via_service(global, &draft, *options, printer).await?,
@@ -111,7 +113,8 @@ fn unmerged_posts(
     printer: Printer,
 ) -> Result<Vec<StatusPost>, CliError> {
     let site = read_static_copy(static_copy, printer)?;
-    let (theirs, ours) = (&site.settings.provider.url, &served_page.settings.provider.url);
+    let theirs = &site.settings.provider.url;
+    let ours = &served_page.settings.provider.url;
     if theirs != ours {
         let text = format!("this is a copy of {theirs}, and the service has {ours}; name another directory or cluster");
         return Err(CliError::new(CliExit::Usage, text));
@@ -163,7 +166,8 @@ async fn merge_static_copy_posts(
                 if post.is_tombstone() { "(withdrawn)".to_owned() } else { words.post_paragraphs(post).join(" ") };
             format!("  {}  {text}\n", post.id)
         };
-        let (count, list) = (format_count(posts.len(), "new post"), posts.iter().map(describe).collect::<String>());
+        let count = format_count(posts.len(), "new post");
+        let list = posts.iter().map(describe).collect::<String>();
         printer.print_wrapped(&json!({"added": 0, "posts": posts}), || {
             format!("This would merge {count}.\n{list}The status page would say: {headline}\nNothing was changed.\n")
         });
@@ -182,7 +186,8 @@ async fn merge_static_copy_posts(
 }
 
 fn format_status_page_overview(StatusPageView { now, site, shifts, copy, withdrawals }: &StatusPageView) -> String {
-    let (words, now) = (site.settings.default_wording(), *now);
+    let words = site.settings.default_wording();
+    let now = *now;
     let times = OperatorTimes::for_this_host(site);
     let mut lines =
         vec![format!("{}: {}", site.settings.provider.url, words.headline(site.service_status_level(None)))];
@@ -215,7 +220,8 @@ fn format_status_page_overview(StatusPageView { now, site, shifts, copy, withdra
     }
     for withdrawal in withdrawals.iter().take(RESOLVED_SHOWN) {
         let by = withdrawal.by.as_ref().map(|by| format!(" by {by}")).unwrap_or_default();
-        let (subject, at) = (withdrawal.describe_subject(), times.format_time(withdrawal.at, now));
+        let subject = withdrawal.describe_subject();
+        let at = times.format_time(withdrawal.at, now);
         lines.push(format!("\nWithdrawn{by}, {at}: {subject}\n  Reason (not public): {}", withdrawal.reason));
     }
     for work in site.running_maintenances().chain(site.planned_maintenances()) {

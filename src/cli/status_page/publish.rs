@@ -51,7 +51,8 @@ pub(super) fn post_into_static_copy(
     options: PublishOptions,
     printer: Printer,
 ) -> Result<(), CliError> {
-    let (site, now) = (read_static_copy(static_copy, printer)?, now_in_milliseconds());
+    let site = read_static_copy(static_copy, printer)?;
+    let now = now_in_milliseconds();
     let post = draft.validate_into_post(&site, random_hex::<ID_BYTES>(), now).map_err(to_usage_error)?;
     if review_post(&site, &post, now, options, printer)? {
         static_copy.write_static_site(&with_posts(&site, vec![post.clone()]), now)?;
@@ -147,7 +148,8 @@ pub(super) fn withdraw_in_static_copy(
     options: PublishOptions,
     printer: Printer,
 ) -> Result<(), CliError> {
-    let (site, now) = (read_static_copy(static_copy, printer)?, now_in_milliseconds());
+    let site = read_static_copy(static_copy, printer)?;
+    let now = now_in_milliseconds();
     let withdrawal = draft.to_withdrawal(&site, None, now).map_err(to_usage_error)?;
     if review_withdrawal(&site, &withdrawal, options, printer)? {
         static_copy.write_static_site(&with_posts(&site, withdrawal.to_tombstones()), now)?;
@@ -249,7 +251,8 @@ fn describe_public_state(site: &StatusPageData, now: Time, verb: &str) -> String
 
 /// `site` is the page before the post.
 fn describe_published_post(site: &StatusPageData, post: &StatusPost, now: Time, copy_option: &str) -> String {
-    let (after, incident) = (with_posts(site, vec![post.clone()]), &post.incident);
+    let after = with_posts(site, vec![post.clone()]);
+    let incident = &post.incident;
     let what = if post.opens_incident() { "opens" } else { "updates" };
     let undo = match post.corrects {
         Some(_) => String::new(),

@@ -27,7 +27,8 @@ pub(super) fn check_and_load_closed_days(
         }
         match (entry.get_str("file"), dir) {
             (Some(file), Some(dir)) => {
-                let (path, why) = (dir.join(file), entry.get::<String>("why"));
+                let path = dir.join(file);
+                let why = entry.get::<String>("why");
                 for event in icalendar::load_events(&path, "file", &mut entry) {
                     events.push(AllDayEvent { title: why.clone().or(event.title), ..event });
                 }

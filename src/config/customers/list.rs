@@ -46,7 +46,8 @@ struct CustomerDraft {
 impl CustomerListReader {
     /// Returns `None` if no customers are configured.
     pub fn from_config(file: &ConfigFile, texts: Arc<Translations>) -> Option<Self> {
-        let (customers, zone) = (file.customers.as_ref()?, file.public.as_ref()?.zone.clone());
+        let customers = file.customers.as_ref()?;
+        let zone = file.public.as_ref()?.zone.clone();
         let webhooks =
             file.notify.channels.iter().filter(|(_, channel)| channel.smtp.is_none() && !channel.is_for_downtimes());
         let webhooks = webhooks.map(|(name, _)| name.clone()).collect();
@@ -74,7 +75,9 @@ impl CustomerListReader {
     pub fn parse_list(&self, bytes: &[u8], mistakes: &mut Mistakes) -> Result<(CustomerList, TableSummary), String> {
         let mut notes = GroupedNotes::default();
         let table = Table::parse(bytes, &LAYOUT, &mut notes)?;
-        let (mut list, mut rows_left_out, mut guest_count) = (CustomerList::default(), 0, 0);
+        let mut list = CustomerList::default();
+        let mut rows_left_out = 0;
+        let mut guest_count = 0;
         let mut drafts = BTreeMap::<CustomerId, CustomerDraft>::new();
         for row in &table.rows {
             let mut row = RowReader { table: &table, row, notes: &mut notes };

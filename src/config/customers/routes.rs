@@ -19,7 +19,8 @@ pub(super) struct RouteParser {
 impl RouteParser {
     /// Parses addresses as mail programs list them: `a@example.org; "Example, Bo" <bo@example.org>`.
     pub(super) fn parse_mail_cell(&self, cell: &str) -> Vec<ParsedAddress> {
-        let (mut addresses, mut rest) = (Vec::new(), cell);
+        let mut addresses = Vec::new();
+        let mut rest = cell;
         while let Some((before, after)) = rest.split_once('<') {
             // The text before a bracket is a name, apart from unquoted addresses that precede it in the list.
             let unquoted = before.split('"').step_by(2).flat_map(split_words);

@@ -77,7 +77,8 @@ impl RowReader<'_> {
     }
 
     pub(super) fn read_details(&mut self, reader: &CustomerListReader) -> CustomerDetails {
-        let (table, row) = (self.table, self.row);
+        let table = self.table;
+        let row = self.row;
         let person: Vec<&str> = ["first name", "last name"].iter().filter_map(|key| table.cell(row, key)).collect();
         let name = self.read_cell("name", |name| ensure_intact(name).map(sanitize_name));
         let name = name.unwrap_or_else(|| sanitize_name(&person.join(" ")));
@@ -111,7 +112,8 @@ impl RowReader<'_> {
         key: &'static str,
         parse: impl Fn(&str) -> Vec<Result<T, String>>,
     ) -> Vec<T> {
-        let (table, row) = (self.table, self.row);
+        let table = self.table;
+        let row = self.row;
         let items = table.cells(row, key).flat_map(parse);
         items
             .filter_map(|item| item.map_err(|why| self.add_note(key, "unreadable", format!("{key}: {why}"))).ok())

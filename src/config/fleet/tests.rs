@@ -104,7 +104,8 @@ fn all_mistakes_of_all_files_are_reported_together() {
 #[test]
 fn two_files_for_one_cluster_are_a_mistake() {
     let of = |url: &str| format!("proxmox:\n  endpoints: [{{node: pve1, url: '{url}'}}]\n  token_file: token\n");
-    let (one, other) = (of("https://192.0.2.1:8006"), of("https://192.0.2.2:8006"));
+    let one = of("https://192.0.2.1:8006");
+    let other = of("https://192.0.2.2:8006");
     let token = ("token", "pitlane@pve!ctl=00000000-0000-0000-0000-000000000000\n");
     let message = fleet_mistakes(
         FLEET,

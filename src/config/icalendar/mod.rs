@@ -81,7 +81,8 @@ fn split_events(text: &str) -> Result<Vec<RawEvent>, String> {
     } else if !is(lines.last(), "END:VCALENDAR") {
         return Err("it is cut off before END:VCALENDAR; export it again".to_owned());
     }
-    let (mut events, mut components) = (Vec::<RawEvent>::new(), Vec::<String>::new());
+    let mut events = Vec::<RawEvent>::new();
+    let mut components = Vec::<String>::new();
     for (number, line) in &lines {
         let (name, value) = split_property(line).ok_or_else(|| {
             format!("line {number}: this is not a property; write NAME:VALUE, or export the file again")

@@ -66,7 +66,8 @@ pub fn parse_machine_table(
     let mut notes = GroupedNotes::default();
     let mut table = Table::parse(bytes, &LAYOUT, &mut notes)?;
     choose_node_column(&mut table, members);
-    let (mut machines, mut unnamed) = (BTreeMap::<NodeName, MachineDetails>::new(), 0);
+    let mut machines = BTreeMap::<NodeName, MachineDetails>::new();
+    let mut unnamed = 0;
     let mut serial_owners = BTreeMap::new();
     for row in &table.rows {
         let Some(name) =

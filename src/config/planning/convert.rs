@@ -272,7 +272,8 @@ fn convert_guest(
         found.dedup();
         Some(found)
     };
-    let (allowed, prefer) = (list("allowed", &guest.allowed), list("prefer", &guest.prefer));
+    let allowed = list("allowed", &guest.allowed);
+    let prefer = list("prefer", &guest.prefer);
     PlannerGuest {
         id: guest.id.clone(),
         node,

@@ -197,7 +197,8 @@ impl<'a> RowSplitter<'a> {
             text.push('"');
             inside = more;
         }
-        let (tail, line_breaks) = (self.take_until_separator(), text.matches('\n').count());
+        let tail = self.take_until_separator();
+        let line_breaks = text.matches('\n').count();
         if !tail.trim().is_empty() {
             if line_breaks > 0 {
                 return Err(unclosed_quote_error(self.line));

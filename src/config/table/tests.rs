@@ -9,7 +9,8 @@ const LAYOUT: TableLayout = TableLayout {
 
 /// Returns each row as `id|name|mail`, followed by the notes.
 fn read_table(bytes: &[u8]) -> Result<Vec<String>, String> {
-    let (mut notes, mut mistakes) = (GroupedNotes::default(), Mistakes::for_file("t"));
+    let mut notes = GroupedNotes::default();
+    let mut mistakes = Mistakes::for_file("t");
     let table = Table::parse(bytes, &LAYOUT, &mut notes)?;
     notes.report(&mut mistakes);
     let format_row = |row: &Row| ["id", "name", "mail"].map(|key| table.cell(row, key).unwrap_or_default()).join("|");

@@ -33,7 +33,8 @@ pub(crate) fn obstacle_to_power_off(node: &NodeName, view: &DecisionView) -> Res
     if !view.has_ceph() {
         return Ok(None);
     }
-    let (left, monitors) = (view.count_monitors_without_node(node)?, view.ceph_status()?.monitors.len());
+    let left = view.count_monitors_without_node(node)?;
+    let monitors = view.ceph_status()?.monitors.len();
     Ok((left * 2 <= monitors).then_some(Wait::MonQuorumAtRisk { left, monitors }))
 }
 
@@ -106,7 +107,8 @@ fn monitor_quorum_loss(
         let member = members.find(|(name, row)| name.as_str() == machine || row.address.as_ref() == Some(machine));
         member.is_some_and(|(name, row)| name == failed_node || !row.online)
     };
-    let (left, monitors) = (ceph.quorum.iter().filter(|monitor| !is_lost(monitor)).count(), ceph.monitors.len());
+    let left = ceph.quorum.iter().filter(|monitor| !is_lost(monitor)).count();
+    let monitors = ceph.monitors.len();
     (left * 2 <= monitors).then_some(CephStoppage::Monitors { left, monitors })
 }
 
@@ -140,7 +142,8 @@ mod tests {
 
     fn max_erasure_shards_on_host(domain: &str, shards_per_host: Option<u32>, pool_size: u32, osd_count: u32) -> u32 {
         let kind = PoolKind::Erasure { data: pool_size - 2 };
-        let (name, failure_domain) = ("ec".to_owned(), domain.to_owned());
+        let name = "ec".to_owned();
+        let failure_domain = domain.to_owned();
         max_copies_on_host(
             &CephPool {
                 name,

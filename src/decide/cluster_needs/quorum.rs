@@ -48,7 +48,8 @@ impl VoteCount {
 /// # Errors
 /// The votes are not observed.
 pub(crate) fn votes_left_without_node(node: &NodeName, view: &DecisionView) -> Result<VoteCount, Wait> {
-    let (cluster, votes) = (view.cluster()?, view.fresh_value_or_wait(ReadingSource::Votes, &view.seen.pve.votes)?);
+    let cluster = view.cluster()?;
+    let votes = view.fresh_value_or_wait(ReadingSource::Votes, &view.seen.pve.votes)?;
     // Another node that is handed over still votes, but may be switched off at any moment.
     let off = view.nodes_off_for_other_cases(node);
     let count = VoteCount::from_votes(votes, |other| other != node && !off.contains(other) && cluster.is_online(other));

@@ -40,7 +40,9 @@ impl ServedStorage<'_> {
     /// # Errors
     /// No guest is known to use the storage, but at least one guest could not be read.
     pub(crate) fn obstacle_to_interruption(&self, node: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
-        let (mut disks, mut cd_images, mut unread) = (Vec::new(), Vec::new(), None);
+        let mut disks = Vec::new();
+        let mut cd_images = Vec::new();
+        let mut unread = None;
         let possible = running_guests(view.cluster()?).filter(|(id, guest)| {
             may_hold_open_files(self.store) && self.store.is_available_on(&guest.node) && Some(*id) != self.guest
         });
@@ -123,7 +125,8 @@ fn first_storage_obstacle(
     view: &DecisionView,
     is_affected: impl Fn(&ServedStorage, &ClusterSnapshot) -> bool,
 ) -> Result<Option<Wait>, Wait> {
-    let (cluster, all) = (view.cluster()?, storages_served_by_node_or_guests(node, view)?);
+    let cluster = view.cluster()?;
+    let all = storages_served_by_node_or_guests(node, view)?;
     let mut counted = all.iter().filter(|served| is_affected(served, cluster));
     counted.find_map(|served| served.obstacle_to_interruption(node, view).transpose()).transpose()
 }

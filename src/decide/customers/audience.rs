@@ -47,7 +47,8 @@ impl<'a> AffectedCustomers<'a> {
         work: &AnnouncedWork,
         view: &DecisionView<'a>,
     ) -> Result<Self, Wait> {
-        let (list, cluster) = (customer_list(view)?, view.cluster()?);
+        let list = customer_list(view)?;
+        let cluster = view.cluster()?;
         let mut all = Self { owners: BTreeMap::new(), unowned: Vec::new() };
         for (&id, effect) in guests {
             let Some(guest) = cluster.guests.get(&id) else { continue };

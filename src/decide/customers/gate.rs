@@ -33,10 +33,13 @@ pub(crate) enum CustomerHold {
 /// The work may not begin. Missing answers are reported from `call_before` on, so that the operator has time to
 /// telephone.
 pub(crate) fn check_customer_consent(context: &CaseContext, plan: &Plan) -> Result<(), Wait> {
-    let (case, view, schedule) = (&context.case, context.view, &context.case.schedule);
+    let case = &context.case;
+    let view = context.view;
+    let schedule = &context.case.schedule;
     let Some(rules) = &view.rules.customers else { return Ok(()) };
     let round = round_announcing_case(case, view);
-    let (mut guests, mut work) = (guest_effects_of_plan(plan, view), AnnouncedWork::of_case(case, view));
+    let mut guests = guest_effects_of_plan(plan, view);
+    let mut work = AnnouncedWork::of_case(case, view);
     let mut has_round_begun = false;
     if let Some((round, announcement)) = round.filter(|(round, _)| round.date.is_some()) {
         work = AnnouncedWork::of_round(round, announcement, None, view);
@@ -60,7 +63,8 @@ pub(crate) fn check_customer_consent(context: &CaseContext, plan: &Plan) -> Resu
     if is_emergency(case) || ((undated || has_round_begun) && audience.is_err() && new_harm.is_empty()) {
         return Ok(());
     }
-    let (audience, node) = (audience?, case.node.clone());
+    let audience = audience?;
+    let node = case.node.clone();
     let unowned = work.unowned_guests_holding_work(&audience.unowned, rules);
     if schedule.has_begun() {
         let protected = audience.recipients().flat_map(|owner| owner.guests.keys()).chain(&unowned);
@@ -76,8 +80,9 @@ pub(crate) fn check_customer_consent(context: &CaseContext, plan: &Plan) -> Resu
     }
     let round = round.map(|(round, _)| round.name().to_owned());
     let count = |hold: CustomerHold| awaited.values().filter(|known| **known == hold).count();
-    let (objections, calls, left) =
-        (count(CustomerHold::Objection), count(CustomerHold::Call), work.time_until_start(view.now));
+    let objections = count(CustomerHold::Objection);
+    let calls = count(CustomerHold::Call);
+    let left = work.time_until_start(view.now);
     if undated && !(awaited.is_empty() && unowned.is_empty()) {
         Err(Wait::WorkNotAnnounced { node, customers: awaited.len(), unowned, round })
     } else if objections + calls > 0 {
@@ -131,11 +136,12 @@ fn why_customer_holds_work(
     work: &AnnouncedWork,
 ) -> Option<CustomerHold> {
     let asked = correspondence.filter(|correspondence| !has_worse_harm(&owner.guests, &correspondence.newest.guests));
-    let silence = match asked.is_some_and(|correspondence| was_notified_in_time(owner, correspondence))
+    let silence = if asked.is_some_and(|correspondence| was_notified_in_time(owner, correspondence))
         || worst_harm(&owner.guests) == GuestHarm::Nothing
     {
-        true => owner.rule.silence,
-        false => owner.rule.silence.max(NoAnswerRule::Ask),
+        owner.rule.silence
+    } else {
+        owner.rule.silence.max(NoAnswerRule::Ask)
     };
     // An operator may waive the wait for customers' answers. The waiver does not cover a question or an answer that
     // came after it.

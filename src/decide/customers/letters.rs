@@ -121,7 +121,9 @@ fn next_due_letter(
         _ if update.eta != EtaStatus::OnTime && update.ends != last.update.ends => LetterOccasion::Late,
         _ => return None,
     };
-    let (number, asks_anew, harm) = (last.number + 1, graver || occasion == LetterOccasion::Moved, worst_harm(&guests));
+    let number = last.number + 1;
+    let asks_anew = graver || occasion == LetterOccasion::Moved;
+    let harm = worst_harm(&guests);
     let delivery = LetterDelivery {
         channels_on_node: work.interrupted_channels(view).unwrap_or_else(|| last.delivery.channels_on_node.clone()),
         // Carry the bounces over: mail relays block senders who keep writing to dead addresses.
@@ -171,7 +173,8 @@ fn due_reminder(
     work: &AnnouncedWork,
     view: &DecisionView,
 ) -> Option<LetterOccasion> {
-    let (last, now) = (correspondence.newest, view.now);
+    let last = correspondence.newest;
+    let now = view.now;
     let daytime =
         BusinessHours::for_customer(audience::customer_list(view).ok()?.customers.get(&last.customer)?, rules);
     if now >= work.planned_start? || !daytime.contains(now) {

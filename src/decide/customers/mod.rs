@@ -44,7 +44,8 @@ pub(super) fn inform_customers(context: &mut CaseContext, decision: &mut TurnDec
     if !context.view.rules.public || muted || (is_waiting && is_time_unknown(context.view)) {
         return;
     }
-    let (case, view) = (&context.case, context.view);
+    let case = &context.case;
+    let view = context.view;
     let (guests, hints) = match approved_plan(context) {
         Some(plan) => (Some(guest_effects_of_plan(plan, view)), None),
         None => rounds::guests_of_case_that_left_its_round(case, view)
@@ -89,7 +90,8 @@ fn approved_plan<'t>(context: &'t CaseContext) -> Option<&'t Plan> {
 }
 
 fn customer_outlook_of_case(context: &CaseContext) -> Option<CustomerOutlook> {
-    let (case, view) = (&context.case, context.view);
+    let case = &context.case;
+    let view = context.view;
     let plan =
         context.verdict_with_plan.as_ref()?.1.as_ref().filter(|_| matches!(case.phase, Phase::Preparing { .. }))?;
     let work = AnnouncedWork::of_case(case, view);
@@ -114,7 +116,8 @@ pub(crate) fn customer_outlook<'a>(
 
 /// How many customers get letters about this plan; `None` if there is no list of customers or it cannot be read.
 pub(crate) fn count_letter_recipients(plan: &Plan, context: &CaseContext) -> Option<usize> {
-    let (view, work) = (context.view, AnnouncedWork::of_case(&context.case, context.view));
+    let view = context.view;
+    let work = AnnouncedWork::of_case(&context.case, context.view);
     let audience = AffectedCustomers::from_guests(&guest_effects_of_plan(plan, view), None, &work, view)?.ok()?;
     Some(audience.recipients().count())
 }

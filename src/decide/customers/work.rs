@@ -108,7 +108,8 @@ impl<'a> AnnouncedWork<'a> {
         is_held_by_silence: bool,
         view: &DecisionView<'a>,
     ) -> Vec<(String, &'static str)> {
-        let (correspondences, mut all) = (self.current_correspondences(view), Vec::new());
+        let correspondences = self.current_correspondences(view);
+        let mut all = Vec::new();
         for (choice, title) in [
             (AnswerChoice::Later, "a customer asks for another time"),
             (AnswerChoice::Call, "a customer asks for a call"),

@@ -40,7 +40,9 @@ fn only_what_failed_since_the_drain_began_counts_as_a_failed_try() {
         migration_task(270, Some((290, "the last"))),
         migration_task(280, Some((285, "WARNINGS: 1"))),
     ];
-    let (state, rules, seen) = (StoredState::default(), test_rules(), observed_with_tasks(tasks));
+    let state = StoredState::default();
+    let rules = test_rules();
+    let seen = observed_with_tasks(tasks);
     let view = DecisionView::new(&state, &seen, &rules);
     let moving = migration_tasks(GUEST, &"pve2".into(), secs_after_noon(200), &view).expect("it is seen");
     assert_eq!((moving.failed, moving.last_failure), (2, Some((secs_after_noon(290), "the last"))));
@@ -50,7 +52,9 @@ fn only_what_failed_since_the_drain_began_counts_as_a_failed_try() {
 /// The guest's location and the number of steps, for a move requested `secs_ago` seconds ago whose task is not listed
 /// yet.
 fn location_and_step_count_after_move_request(requested_secs_ago: u64) -> (GuestLocation, usize) {
-    let (state, rules, seen) = (StoredState::default(), test_rules(), observed_with_tasks(Vec::new()));
+    let state = StoredState::default();
+    let rules = test_rules();
+    let seen = observed_with_tasks(Vec::new());
     let view = DecisionView::new(&state, &seen, &rules);
     let go = PlannedMigration {
         guest: GUEST,
@@ -97,7 +101,8 @@ fn a_move_that_was_asked_for_a_moment_ago_has_time_to_show() {
 /// Whether a drain sets HA maintenance in a cluster that uses HA. `plan_has_maintenance` says whether the drain's plan
 /// includes that step.
 fn does_drain_set_ha_maintenance(plan_has_maintenance: bool) -> bool {
-    let (state, mut seen) = (StoredState::default(), observed_cluster());
+    let state = StoredState::default();
+    let mut seen = observed_cluster();
     let rules = Rules { helper: HelperSetup::Installed, ..test_rules() };
     let service = HaService {
         node: "pve3".into(),
@@ -126,7 +131,9 @@ fn a_drain_takes_the_maintenance_that_was_approved_and_no_other() {
 
 /// The ids of the silences that no case owes, if they were read `reading_age_secs` ago.
 fn leaked_silence_ids(reading_age_secs: u64) -> Vec<String> {
-    let (state, mut rules, mut seen) = (StoredState::default(), test_rules(), observed_cluster());
+    let state = StoredState::default();
+    let mut rules = test_rules();
+    let mut seen = observed_cluster();
     rules.silences = Some(SilenceRules {
         cluster: "lab".into(),
         lease: Period::mins(30),
@@ -179,7 +186,9 @@ fn move_failures_and_journal_entry_count(
 ) -> (Option<FailedMigrations>, usize) {
     use pitlane_model::step::{StepAttempt, StepId, StepOutcome};
     use pitlane_model::step_key::StepKey;
-    let (mut state, rules, seen) = (StoredState::default(), test_rules(), observed_with_tasks(tasks));
+    let mut state = StoredState::default();
+    let rules = test_rules();
+    let seen = observed_with_tasks(tasks);
     if was_accepted {
         let last = StepAttempt { tries: 1, at: secs_after_noon(NOW - 59), outcome: StepOutcome::Done { ticket: None } };
         state.ledger.insert(StepId::new(CaseId(1), &StepKey::Evacuate(GUEST)), last);

@@ -88,14 +88,16 @@ mod tests {
     /// The simulated cluster, which shares no code with the forecast, does what was predicted, including stalls.
     #[test]
     fn ha_does_what_was_predicted() {
-        let (mut moved, mut stalled) = (0, 0);
+        let mut moved = 0;
+        let mut stalled = 0;
         for seed in 0..150 {
             let mut world = random_cluster(seed);
             // Let HA first move the guests that its rules consider misplaced.
             world.advance_secs(900);
             let leaving = numbered_node_name(1);
             let seen = world.cluster_snapshot(&numbered_node_name(2));
-            let (ha, rules) = (world.ha_view(), world.ha_rules());
+            let ha = world.ha_view();
+            let rules = world.ha_rules();
             let predicted = forecast_ha_moves(&leaving, &seen, &ha, &rules).expect("basic can be predicted");
             world.set_maintenance(SimActor::Pitlane, &numbered_node_name(2), &leaving, OnOff::On).expect("accepted");
             world.advance_secs(900);

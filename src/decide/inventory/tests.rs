@@ -144,7 +144,8 @@ fn a_later_reading_that_knows_less_changes_nothing() {
 #[test]
 fn a_disk_swapped_before_the_drain_is_a_swap_afterwards() {
     let disk = |serial| (PartKind::Disk, serial, good_part(Some(serial), None));
-    let (first, then) = (inventory_of(&[disk("S1"), disk("S2")]), inventory_of(&[disk("S1"), disk("S3")]));
+    let first = inventory_of(&[disk("S1"), disk("S2")]);
+    let then = inventory_of(&[disk("S1"), disk("S3")]);
     let record = merged_baseline(PartSource::Proxmox, &first, &then);
     assert_eq!(differences_text(PartSource::Proxmox, &record, &then), ["disk S2 was replaced by S3"]);
     let lost = inventory_of(&[disk("S1")]);
@@ -164,7 +165,8 @@ fn a_kind_that_cannot_be_read_is_unknown_and_the_rest_is_compared() {
         let mut seen = fixture::observed_cluster();
         let lists = NodeInventories { asked_at: at, proxmox: Seen::NotAsked, bmc: Seen::known(parts, at) };
         seen.inventory.insert("pve2".into(), lists);
-        let (state, rules) = (StoredState::default(), fixture::test_rules());
+        let state = StoredState::default();
+        let rules = fixture::test_rules();
         compare_parts_with_baseline(&case, &DecisionView::new(&state, &seen, &rules)).map_err(|mismatch| match mismatch
         {
             PartsMismatch::Unseen(wait) => wait.to_string(),
@@ -197,7 +199,8 @@ fn baseline_slots_and_comparison_after_renaming(
     let mut seen = fixture::observed_cluster();
     let lists = NodeInventories { asked_at: at, proxmox: Seen::NotAsked, bmc: Seen::known(after, at) };
     seen.inventory.insert("pve2".into(), lists);
-    let (state, rules) = (StoredState::default(), fixture::test_rules());
+    let state = StoredState::default();
+    let rules = fixture::test_rules();
     let view = DecisionView::new(&state, &seen, &rules);
     let mut context = CaseContext::new(&view, case);
     adopt_new_part_names(&mut context);

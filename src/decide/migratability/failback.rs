@@ -26,9 +26,10 @@ pub(crate) fn failback_method(
 ) -> Result<Result<MoveMethod, MigrationObstacle>, Wait> {
     let stopped = detail.current_power(guest.power) == PowerState::Stopped;
     let targets = MigrationTargets::for_failback(id, guest, detail, Some(case_node), view)?;
-    let tie = match stopped {
-        true => node_bindings::migration_obstacle_in_any_power_state(targets.guest_needs(), detail),
-        false => node_bindings::migration_obstacle_while_running(targets.guest_needs(), detail, case_node, view)?,
+    let tie = if stopped {
+        node_bindings::migration_obstacle_in_any_power_state(targets.guest_needs(), detail)
+    } else {
+        node_bindings::migration_obstacle_while_running(targets.guest_needs(), detail, case_node, view)?
     };
     if let Some(obstacle) = tie {
         return Ok(Err(obstacle));

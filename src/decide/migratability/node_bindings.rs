@@ -25,7 +25,8 @@ pub(crate) fn migration_obstacle_in_any_power_state(
     if let Some(unmet) = placement::find_tie_to_node(needs) {
         return Some(MigrationObstacle::new(unmet.reason, unmet.remedy));
     }
-    let (id, kind) = (needs.id, needs.kind);
+    let id = needs.id;
+    let kind = needs.kind;
     let (volume, base) = detail.local_disks.keys().find_map(|volume| Some((volume, linked_clone_base(volume)?)))?;
     let move_disk = if kind == GuestKind::Lxc { "pct move-volume" } else { "qm disk move" };
     Some(MigrationObstacle::new(
@@ -45,7 +46,8 @@ pub(crate) fn migration_obstacle_while_running(
     survey_node: &NodeName,
     view: &DecisionView,
 ) -> Result<Option<MigrationObstacle>, Wait> {
-    let (id, kind) = (needs.id, needs.kind);
+    let id = needs.id;
+    let kind = needs.kind;
     if let Some(obstacle) = migration_obstacle_in_any_power_state(needs, detail) {
         return Ok(Some(obstacle));
     }

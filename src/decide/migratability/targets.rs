@@ -81,7 +81,8 @@ impl<'a> MigrationTargets<'a> {
     /// Adapts the check to a migration by HA. HA can move a replicated guest even to a node without its replica, unless
     /// the guest has snapshots. The host processor is not compared, because the verdict checks it separately.
     pub(crate) fn with_ha_migration(mut self) -> Self {
-        (self.moved_by_ha, self.needs.compares_host_processor) = (true, false);
+        self.moved_by_ha = true;
+        self.needs.compares_host_processor = false;
         self
     }
 

@@ -68,7 +68,9 @@ fn observed_with_guest(guest: &Guest, detail: GuestDetail, storage_type: &str) -
 }
 
 fn migratability_of(guest: &Guest, detail: GuestDetail, storage_type: &str, is_reviewed: bool) -> Migratability {
-    let (seen, state, rules) = (observed_with_guest(guest, detail, storage_type), StoredState::default(), test_rules());
+    let seen = observed_with_guest(guest, detail, storage_type);
+    let state = StoredState::default();
+    let rules = test_rules();
     let view = DecisionView::new(&state, &seen, &rules);
     guest_migratability(GUEST, guest, &rules.policies[0], is_reviewed, &view).expect("all is seen")
 }
@@ -173,9 +175,12 @@ fn a_stopped_guest_stays_if_it_needs_something_on_its_node() {
 fn ha_guests_get_the_same_checks() {
     let row = Guest { ha: true, ..container_on_pve2() };
     let way_for = |detail: GuestDetail, agreed| {
-        let (mut seen, state, rules) = (observed_with_guest(&row, detail, "dir"), StoredState::default(), test_rules());
+        let mut seen = observed_with_guest(&row, detail, "dir");
+        let state = StoredState::default();
+        let rules = test_rules();
         if let Seen::Known { value, .. } = &mut seen.pve.ha {
-            let (node, state) = ("pve2".into(), "started".to_owned());
+            let node = "pve2".into();
+            let state = "started".to_owned();
             let service = HaService { node, state, target: None, command: false, maintenance_node: None };
             value.services.insert(GUEST, service);
         }
@@ -198,8 +203,9 @@ fn ha_guests_get_the_same_checks() {
 fn nodes_that_lack_what_a_guest_needs_are_refused() {
     let closed = |detail: GuestDetail| -> Vec<NodeName> {
         let row = running_vm_on("pve2");
-        let (mut seen, state, rules) =
-            (observed_with_guest(&row, detail.clone(), "zfspool"), StoredState::default(), test_rules());
+        let mut seen = observed_with_guest(&row, detail.clone(), "zfspool");
+        let state = StoredState::default();
+        let rules = test_rules();
         change_snapshots(&mut seen, |snapshot| {
             for (name, node) in &mut snapshot.nodes {
                 let lun = (name.as_str() != "pve3")
@@ -231,8 +237,9 @@ fn nodes_that_lack_what_a_guest_needs_are_refused() {
 #[test]
 fn the_failback_checks_changes_made_since_the_drain() {
     let go = |row: Guest, detail: GuestDetail, to: &str| {
-        let (seen, state, rules) =
-            (observed_with_guest(&row, detail.clone(), "zfspool"), StoredState::default(), test_rules());
+        let seen = observed_with_guest(&row, detail.clone(), "zfspool");
+        let state = StoredState::default();
+        let rules = test_rules();
         let view = DecisionView::new(&state, &seen, &rules);
         failback_method(GUEST, &row, &detail, &to.into(), &"pve2".into(), &view).expect("all is seen")
     };

@@ -24,7 +24,8 @@ impl NodeMonitor {
     pub(super) fn update_alerts(&mut self, at: Time, now: Time) {
         self.drop_parts_without_history();
         let wanted = self.severity_by_alert();
-        let (node, outbox) = (&self.record.node, &mut self.record.outbox);
+        let node = &self.record.node;
+        let outbox = &mut self.record.outbox;
         for (_, alert) in self.record.alerts.iter_mut().filter(|(id, _)| !wanted.contains_key(*id)) {
             if !alert.firing.is_empty() {
                 let end = advance_change_time(alert, at);

@@ -72,7 +72,9 @@ impl NodeMonitor {
         if let Some(log) = &mut self.record.log {
             log.condition = log.condition.max(condition);
         }
-        (self.condition, self.is_online, self.waiting_phase) = (condition, is_online, waiting_phase);
+        self.condition = condition;
+        self.is_online = is_online;
+        self.waiting_phase = waiting_phase;
         self.accepted_parts =
             case.iter().flat_map(|case| case.parts.accepted.keys()).map(|key| key.slot.clone()).collect();
         self.given_up_lists = case.iter().flat_map(|case| case.parts.given_up.keys().copied()).collect();

@@ -53,7 +53,8 @@ impl NodeMonitor {
 
         let read_until = if page.has_more { times.last().copied().unwrap_or(last_read_at) } else { start.at };
         if log.position != page.position {
-            (log.position, log.advanced_at) = (page.position, read_until);
+            log.position = page.position;
+            log.advanced_at = read_until;
         }
         self.log_read_at = Some(read_until);
         self.log_pages_in_a_row = if page.has_more { (self.log_pages_in_a_row + 1) % PAGES_IN_A_ROW_MAX } else { 0 };

@@ -14,7 +14,9 @@ pub(super) const TIMELY_WITHIN: Duration = Duration::from_secs(15 * 60);
 /// After a long gap, a clock that fits the gap is trusted. Otherwise the entries are dated as early as they can be, so
 /// that an old burst does not count as a recent one.
 pub(super) fn date_entries(created: &[Option<Time>], last_read_at: Time, now: Time, poll_every: Duration) -> Vec<Time> {
-    let (mut offsets, mut span, mut previous) = (Vec::new(), Duration::ZERO, None);
+    let mut offsets = Vec::new();
+    let mut span = Duration::ZERO;
+    let mut previous = None;
     // A longer step is the BMC's clock being set, as when a server boots and the clock leaves 1970.
     let step_max = age_at(now, last_read_at) + TIMELY_WITHIN;
     for time in created {

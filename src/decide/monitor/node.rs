@@ -106,7 +106,8 @@ impl NodeMonitor {
     /// until it has caught up.
     pub(super) fn drop_times_in_future(&mut self, now: Time) {
         for logged in self.record.parts.values_mut().filter_map(|part| part.logged.as_mut()) {
-            (logged.at, logged.read_at) = (logged.at.min(now), logged.read_at.min(now));
+            logged.at = logged.at.min(now);
+            logged.read_at = logged.read_at.min(now);
         }
         self.record
             .alerts
@@ -147,13 +148,20 @@ impl NodeMonitor {
                 part.is_assumed_empty = false;
             }
             if source == MonitorSource::BmcEventLog {
-                (part.logged, part.unlogged_firings) = (None, None);
+                part.logged = None;
+                part.unlogged_firings = None;
             }
         }
         match source {
             MonitorSource::DiskList => self.disks.clear(),
-            MonitorSource::BmcSummary => (self.record.is_bmc_silent, self.silent_since) = (false, None),
-            MonitorSource::BmcEventLog => (self.record.log, self.log_read_at) = (None, None),
+            MonitorSource::BmcSummary => {
+                self.record.is_bmc_silent = false;
+                self.silent_since = None;
+            }
+            MonitorSource::BmcEventLog => {
+                self.record.log = None;
+                self.log_read_at = None;
+            }
             _ => {}
         }
     }
@@ -192,7 +200,8 @@ impl NodeMonitor {
 
     fn track_bmc_silence(&mut self, failure: Option<&PortError>, start: ReadStart, now: Time) {
         if failure.is_none() {
-            (self.record.is_bmc_silent, self.silent_since) = (false, None);
+            self.record.is_bmc_silent = false;
+            self.silent_since = None;
         } else if start.condition.max(self.condition) == NodeCondition::HandedOver {
             // The technician may have pulled the power cords.
             self.silent_since = None;
@@ -203,7 +212,9 @@ impl NodeMonitor {
 
     pub(super) fn publish_readings(&mut self, source: MonitorSource, readings: PartReadings, read_at: Option<Time>) {
         if let Some(status) = self.hardware.sources_mut().get_mut(&source) {
-            (status.readings, status.read_at, status.failure) = (readings, read_at, None);
+            status.readings = readings;
+            status.read_at = read_at;
+            status.failure = None;
         }
     }
 

@@ -20,7 +20,8 @@ impl NodeMonitor {
     pub(super) fn remember_parts(&mut self, source: MonitorSource, readings: &mut PartReadings) {
         let mut arrivals = Vec::new();
         for reading in &mut readings.parts {
-            let (id, looks_empty) = (part_id(reading), self.looks_like_empty_ipmi_slot(reading));
+            let id = part_id(reading);
+            let looks_empty = self.looks_like_empty_ipmi_slot(reading);
             let part = self.record.parts.entry(id.clone()).or_default();
             if looks_empty && part.listed_by.is_none() && part.logged.is_none() {
                 part.is_assumed_empty = true;
@@ -173,7 +174,8 @@ impl NodeMonitor {
     }
 
     fn record_miss(&mut self, source: MonitorSource, id: &PartId, time: MonitorTime) {
-        let (may_be_missing, has_log) = (self.may_be_missing(id), self.record.log.is_some());
+        let may_be_missing = self.may_be_missing(id);
+        let has_log = self.record.log.is_some();
         let Some(part) = self.record.parts.get_mut(id).filter(|part| {
             // Another source's finding about a missing part can still end.
             part.missing_since.is_none() || part.listed_by != Some(source)

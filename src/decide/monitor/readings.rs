@@ -87,7 +87,8 @@ impl NodeMonitor {
     fn bound_readings(&self, readings: PartReadings) -> PartReadings {
         let mut unread: BTreeMap<_, _> =
             readings.unread.iter().map(|(class, why)| (*class, sanitize_name(why))).collect();
-        let (mut parts, mut index_by_id) = (Vec::<PartReading>::new(), BTreeMap::new());
+        let mut parts = Vec::<PartReading>::new();
+        let mut index_by_id = BTreeMap::new();
         let mut room = PARTS_PER_NODE_MAX.saturating_sub(self.record.parts.len());
         for reading in readings.parts.into_iter().map(sanitize_reading) {
             match index_by_id.entry(part_id(&reading)) {

@@ -70,7 +70,9 @@ impl ReadTimer {
     }
 
     pub(super) fn record_start(&mut self, elapsed: Duration) {
-        (self.started, self.is_running, self.requested) = (Some(elapsed), true, None);
+        self.started = Some(elapsed);
+        self.is_running = true;
+        self.requested = None;
     }
 
     pub(super) fn record_finish(&mut self, failure: Option<&PortError>) {
@@ -137,7 +139,8 @@ impl NodeMonitor {
     }
 
     fn read_interval(&self, source: MonitorSource, timer: &ReadTimer) -> Duration {
-        let (rules, is_awaited) = (&self.rules, self.waiting_phase.is_some());
+        let rules = &self.rules;
+        let is_awaited = self.waiting_phase.is_some();
         match source {
             MonitorSource::BmcDetails if timer.failure == Some(ReadFailure::NoSuchSource) => rules.details_every.0,
             MonitorSource::BmcDetails if is_awaited || self.has_fault_in_details || timer.has_failed() => {

@@ -46,7 +46,8 @@ impl NodeMonitor {
         if !self.may_read_source(MonitorSource::Smart) || is_running(MonitorSource::Smart) || awaits_list {
             return None;
         }
-        let (usual_interval, is_awaited) = (self.rules.smart_every.0, self.waiting_phase.is_some());
+        let usual_interval = self.rules.smart_every.0;
+        let is_awaited = self.waiting_phase.is_some();
         let is_due = |disk: &SmartDisk| {
             let is_suspect = finding_severity(disk.reading.health).is_some() || disk.timer.has_failed();
             let interval = if is_awaited || is_suspect { usual_interval / CLOSE_WATCH_FACTOR } else { usual_interval };
@@ -76,7 +77,8 @@ impl NodeMonitor {
             disk.timer.request_at(time.elapsed);
             return;
         }
-        (disk.asked_at, disk.failure) = (Some(start.at), answer.as_ref().err().cloned());
+        disk.asked_at = Some(start.at);
+        disk.failure = answer.as_ref().err().cloned();
         let answer = answer.unwrap_or_else(|why| with_unknown_health(asked, &why.to_string()));
         let PartReading { health, text, counters, .. } = answer;
         let mut reading = sanitize_reading(PartReading { health, text, counters, ..asked.clone() });

@@ -42,7 +42,8 @@ pub(super) fn apply_thresholds(
         });
     }
     if !reasons.is_empty() && matches!(reading.health, PartHealth::Good | PartHealth::Unknown) {
-        (reading.health, reading.text) = (PartHealth::Warning, reasons.join(", "));
+        reading.health = PartHealth::Warning;
+        reading.text = reasons.join(", ");
     }
 }
 

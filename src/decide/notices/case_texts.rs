@@ -63,7 +63,8 @@ pub(crate) fn short_hash(text: &str) -> String {
 
 /// The notice for a journal entry, if it has one.
 pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<NoticeText> {
-    let (id, node) = (case.id, &case.node);
+    let id = case.id;
+    let node = &case.node;
     let show = format!("pitlane show {id}");
     let text = match event {
         JournalEvent::NodeDied { aboard: on_node, .. } => notice_text(

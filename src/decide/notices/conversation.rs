@@ -10,7 +10,9 @@ use super::case_texts::{NoticeText, notice_text};
 /// The notice for an entry of the conversation, if it has one.
 pub(super) fn conversation_notice(entry: &ConversationEntry, case: &Case) -> Option<NoticeText> {
     let ConversationEntry::Message { number, text, report, photos, notifies: true } = entry else { return None };
-    let (id, node, subject) = (case.id, &case.node, format!("message-{number}"));
+    let id = case.id;
+    let node = &case.node;
+    let subject = format!("message-{number}");
     let text = if text.is_empty() { format_count(photos.len(), "photo") } else { text.clone() };
     let decide = format!("answer on the case's page, or pitlane answer {id} TEXT with --stop or --go-on");
     Some(match report {

@@ -23,7 +23,8 @@ const DOWNTIME_MIN: Duration = Duration::from_secs(3600);
 
 /// The stored ids of earlier notices say whether a downtime is set, so a repeated turn adds nothing.
 pub(crate) fn add_downtime_notice(context: &CaseContext, decision: &mut TurnDecision) {
-    let (case, view) = (&context.case, context.view);
+    let case = &context.case;
+    let view = context.view;
     if view.rules.notify.downtimes.is_empty() {
         return;
     }
@@ -105,9 +106,12 @@ mod tests {
     /// Runs one turn in each phase, and returns the id of the notice that each adds.
     fn notice_ids_in_phases(mut rules: Rules, phases: Vec<Phase>) -> Vec<String> {
         rules.notify.downtimes = ["zabbix".into()].into();
-        let (mut state, seen, mut ids) = (StoredState::default(), observed_cluster(), Vec::new());
+        let mut state = StoredState::default();
+        let seen = observed_cluster();
+        let mut ids = Vec::new();
         for phase in phases {
-            let (view, mut decision) = (DecisionView::new(&state, &seen, &rules), TurnDecision::default());
+            let view = DecisionView::new(&state, &seen, &rules);
+            let mut decision = TurnDecision::default();
             add_downtime_notice(&CaseContext::new(&view, case_in_phase(phase)), &mut decision);
             ids.push(decision.notices.iter().map(|notice| notice.id.0.replace("downtime/case-1/", "")).collect());
             state.told.extend(decision.notices.into_iter().map(|notice| notice.id));
@@ -117,7 +121,8 @@ mod tests {
 
     #[test]
     fn a_downtime_is_set_once_and_ends_when_the_case_is_aborted_or_the_node_fails() {
-        let (since, draining) = (secs_after_noon(0), || draining_phase(0, empty_test_plan()));
+        let since = secs_after_noon(0);
+        let draining = || draining_phase(0, empty_test_plan());
         let why = CaseEnding::Aborted { by: "alice".into(), reason: String::new() };
         let aborted = Phase::GivingBack { since, why, clean_since: None, handover: None, course: Vec::new() };
         let failed = || Phase::Stranded { since, cancelled: None };

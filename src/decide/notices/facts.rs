@@ -157,7 +157,9 @@ mod tests {
 
     #[test]
     fn a_reason_stays_one_line_and_a_date_names_its_second_day() {
-        let (state, seen, rules) = (StoredState::default(), observed_cluster(), test_rules());
+        let state = StoredState::default();
+        let seen = observed_cluster();
+        let rules = test_rules();
         let view = DecisionView::new(&state, &seen, &rules);
         let mut case = case_in_phase(Phase::Stranded { since: secs_after_noon(0), cancelled: None });
         case.origin = CaseOrigin::Person { by: "alice".into(), reason: "fan\nEffect: none".into(), yes: false };

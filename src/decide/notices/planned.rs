@@ -14,18 +14,18 @@ use crate::turn::CaseContext;
 const DOES_NOT_BEGIN: &str = "does not begin while this is so.";
 
 pub(super) fn planned_work_notice(event: &JournalEvent, case: &Case) -> Option<NoticeText> {
-    let (id, node) = (case.id, &case.node);
+    let id = case.id;
+    let node = &case.node;
     let title = || format!("{node}: {event}");
     Some(match event {
         JournalEvent::FaultBeforeTheDate { fault, emergency } => {
-            let (does, todo) = match emergency {
-                true => (
+            let (does, todo) = if emergency {
+                (
                     "follows the policy of the fault.",
                     "have the planned maintenance done with the repair, or plan it again afterwards".to_owned(),
-                ),
-                false => {
-                    ("waits as before.", format!("if it cannot wait: pitlane proceed {id} --emergency --reason WHY"))
-                }
+                )
+            } else {
+                ("waits as before.", format!("if it cannot wait: pitlane proceed {id} --emergency --reason WHY"))
             };
             notice_text(Page, &format!("before-the-date/{}/{}", fault.class, fault.component), title(), does, todo)
         }
@@ -64,12 +64,15 @@ pub(super) fn planned_work_notice(event: &JournalEvent, case: &Case) -> Option<N
 /// Notices about the upcoming date and the customers' answers. They are not derived from the journal: a case reports
 /// only one wait at a time, so another wait could hide these problems.
 pub(super) fn planned_date_notices(context: &CaseContext) -> Vec<NoticeText> {
-    let (case, view) = (&context.case, context.view);
+    let case = &context.case;
+    let view = context.view;
     let open = case.schedule.pending_date().is_some_and(|date| !is_date_missed(date, case, view));
     if !open || is_time_unknown(view) || !matches!(case.phase, Phase::Preparing { .. }) {
         return Vec::new();
     }
-    let (id, node, left) = (case.id, &case.node, time_until_scheduled_date(case, view.now));
+    let id = case.id;
+    let node = &case.node;
+    let left = time_until_scheduled_date(case, view.now);
     let to_call = |about: &str, title: &str| {
         let todo = format!("pitlane customers calls {id} lists them; record their answers");
         notice_text(

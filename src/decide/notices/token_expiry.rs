@@ -24,6 +24,7 @@ pub(super) fn add_token_expiry_notice(view: &DecisionView, decision: &mut TurnDe
     );
     // The id contains the expiry, so that a renewed token is reported again in its time.
     let id = NoticeId(format!("token/{}/{stage}", expiry.expires_at));
-    let (recipients, mode) = (NoticeRecipients::default(), view.rules.mode);
+    let recipients = NoticeRecipients::default();
+    let mode = view.rules.mode;
     add_notice(NoticeDraft { id, text, node: None, case: None, recipients, mode, over: false }, false, view, decision);
 }

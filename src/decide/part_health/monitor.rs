@@ -87,10 +87,13 @@ impl<'a> PartSearch<'a> {
         let episodes = view.find_fault(fault).ok().flatten().map_or(&[][..], |fault| &fault.episodes);
         let is_raised_by_monitor =
             episodes.iter().any(|episode| AlertOrigin::of_labels(&episode.labels) == AlertOrigin::Monitor);
-        let is_asked = |source: MonitorSource| match source.is_from_bmc() {
-            // A policy that keeps the BMC out was written for alerts that do not come from the BMC.
-            true => (query.bmc || is_raised_by_monitor) && !case.parts.given_up.contains_key(&PartSource::Bmc),
-            false => !case.parts.given_up.contains_key(&PartSource::Proxmox),
+        let is_asked = |source: MonitorSource| {
+            if source.is_from_bmc() {
+                // A policy that keeps the BMC out was written for alerts that do not come from the BMC.
+                (query.bmc || is_raised_by_monitor) && !case.parts.given_up.contains_key(&PartSource::Bmc)
+            } else {
+                !case.parts.given_up.contains_key(&PartSource::Proxmox)
+            }
         };
         let sources = hardware.sources.iter().map(|(source, status)| (*source, status));
         let keys = || std::iter::once(fault).chain(case.aliases_of_fault(fault));
@@ -195,7 +198,8 @@ impl<'a> PartSearch<'a> {
 
     /// Judges the new disks, if the faulty disk was one that Proxmox listed and is gone.
     fn read_replacement_disks(&self, is_part_listed: bool) -> Option<PartReadingResult> {
-        let (list, smart) = (self.find_source(MonitorSource::DiskList)?, self.find_source(MonitorSource::Smart)?);
+        let list = self.find_source(MonitorSource::DiskList)?;
+        let smart = self.find_source(MonitorSource::Smart)?;
         let before = baseline_inventory(self.case, PartSource::Proxmox)?;
         let old_disk = self.disk_serial.and_then(|serial| before.find_disk(serial)).map(|(key, _)| key);
         // A disk that vanished before its case was opened is in no list, once the monitor has seen its successor.
@@ -219,9 +223,10 @@ impl<'a> PartSearch<'a> {
             return Some(readings.and_then(|readings| combine_readings(readings.into_iter().map(Ok))));
         }
         let parts = &self.case.parts;
-        Some(Ok(match parts.accepted.contains_key(old_disk?) || parts.osds_given_up.is_some() {
-            true => good_reading("the disk was removed on purpose"),
-            false => SensorReading { good: false, text: "that the disk is gone, and no new disk is listed".to_owned() },
+        Some(Ok(if parts.accepted.contains_key(old_disk?) || parts.osds_given_up.is_some() {
+            good_reading("the disk was removed on purpose")
+        } else {
+            SensorReading { good: false, text: "that the disk is gone, and no new disk is listed".to_owned() }
         }))
     }
 

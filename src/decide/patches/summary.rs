@@ -93,7 +93,8 @@ pub(super) fn summarize_api_reading(
 pub(super) fn list_newer_candidates(listed: &ListedPackages) -> Vec<PendingPackage> {
     let to_pending = |(name, installed): (&String, &String)| {
         let candidate = listed.candidates.get(name).filter(|new| compare_debian_versions(new, installed).is_gt())?;
-        let (installed, candidate) = (Some(installed.clone()), Some(candidate.clone()));
+        let installed = Some(installed.clone());
+        let candidate = Some(candidate.clone());
         Some(PendingPackage { name: name.clone(), installed, candidate, security: None })
     };
     listed.installed.iter().filter_map(to_pending).collect()

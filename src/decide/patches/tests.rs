@@ -117,7 +117,8 @@ fn the_api_alone_shows_what_it_knows_and_never_up_to_date() {
     listed.installed.insert("pve-manager".to_owned(), "9.2.9".to_owned());
     listed.candidates = listed.installed.clone();
     let read = |listed: &ListedPackages| {
-        let (mut node, reading) = (StoredNode::new(), SoftwareReading::ProxmoxApi(listed.clone()));
+        let mut node = StoredNode::new();
+        let reading = SoftwareReading::ProxmoxApi(listed.clone());
         apply_software_reading(&mut node.summary, &mut node.packages, &reading, at_secs(0));
         let view = node.view_at(0);
         assert!(view.unknown.concat().contains("hand.work_key"));

@@ -100,7 +100,9 @@ fn has_inventory_check(context: &CaseContext) -> Result<bool, Wait> {
 
 fn unconfirmed_alarm_wait(context: &CaseContext) -> Result<Wait, Wait> {
     let policy = context.view.case_policy(&context.case)?;
-    let (mut episodes, mut is_firing, mut clears_at) = (0, false, None);
+    let mut episodes = 0;
+    let mut is_firing = false;
+    let mut clears_at = None;
     for key in &context.case.faults {
         if let Some(fault) = context.view.find_fault(key)? {
             episodes = episodes.max(count_firings_in_window(fault, policy, context.view.now));
@@ -109,6 +111,7 @@ fn unconfirmed_alarm_wait(context: &CaseContext) -> Result<Wait, Wait> {
             clears_at = clears_at.max(fault.last_alert_ended_at().map(|end| time_after(end, clears_after.0)));
         }
     }
-    let (needed, steady_for) = (policy.confirm.or_episodes, policy.confirm.steady_for);
+    let needed = policy.confirm.or_episodes;
+    let steady_for = policy.confirm.steady_for;
     Ok(Wait::Unconfirmed { episodes, needed, steady_for, clears_at: clears_at.filter(|_| !is_firing) })
 }

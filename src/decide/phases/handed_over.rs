@@ -47,23 +47,28 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
     // If the node has left the cluster, no flag can be set for it and it is unknown whether it is empty.
     let membership = presence::check_still_member(context);
     // A request to let Ceph heal takes priority over noout, also for a node that died.
-    let flags_held = match context.case.heal {
-        true => release_noout(context),
-        false if membership.is_err() => membership,
-        false if drained || in_place || halfway || on_again => keep_flags_set_after_handover(context),
-        false => Ok(()),
+    let flags_held = if context.case.heal {
+        release_noout(context)
+    } else if membership.is_err() {
+        membership
+    } else if drained || in_place || halfway || on_again {
+        keep_flags_set_after_handover(context)
+    } else {
+        Ok(())
     };
     // A work order error is reported later: `pitlane done` must work even while the ticket system is down.
-    let work_order_result = match halfway {
+    let work_order_result = if halfway {
         // The work is cancelled, so the work order is not reopened.
-        true => note_cancellation_on_work_order(context),
-        false => open_work_order(context).and_then(|()| note_cancellation_on_work_order(context)),
+        note_cancellation_on_work_order(context)
+    } else {
+        open_work_order(context).and_then(|()| note_cancellation_on_work_order(context))
     };
     let led_result = light_locate_leds(context);
     // Only a drained node is silenced. Alerts of a node that died or keeps running must reach people.
-    match drained {
-        true => hold_silence(context),
-        false => drop(release_silence(context)),
+    if drained {
+        hold_silence(context);
+    } else {
+        drop(release_silence(context));
     }
     let claim = match read_technician_done_report(context) {
         // Report dangers only until the technician says "done". After that, a second failure must not keep the repaired
@@ -106,7 +111,8 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
     let Phase::HandedOver { handover, cancelled, .. } = &context.case.phase else {
         return Err(Wait::Technician);
     };
-    let (handover, cancelled) = (handover.clone(), cancelled.clone());
+    let handover = handover.clone();
+    let cancelled = cancelled.clone();
     if !handover.is_node_in_service() {
         context.record_event(JournalEvent::NodeBack { node });
     }

@@ -184,14 +184,15 @@ fn journal_new_plan(context: &mut CaseContext, plan: &Plan) {
     if first {
         journal_recurring_faults(context);
     }
-    let (moves, ha) = (plan.moves.len(), plan.ha.len());
+    let moves = plan.moves.len();
+    let ha = plan.ha.len();
     let osds: Vec<_> = plan.in_place.iter().copied().collect();
-    context.record_event(match osds.is_empty() {
-        true => {
-            let (stays, stops) = (plan.stays.len(), Some(plan.stops.len()));
-            JournalEvent::Planned { moves, ha, stays, stops, hash }
-        }
-        false => JournalEvent::PlannedInPlace { node: plan.node.clone(), osds: osds.clone(), hash },
+    context.record_event(if osds.is_empty() {
+        let stays = plan.stays.len();
+        let stops = Some(plan.stops.len());
+        JournalEvent::Planned { moves, ha, stays, stops, hash }
+    } else {
+        JournalEvent::PlannedInPlace { node: plan.node.clone(), osds: osds.clone(), hash }
     });
     for wait in &plan.warnings {
         context.record_event(JournalEvent::Warned { wait: wait.clone() });
@@ -201,9 +202,10 @@ fn journal_new_plan(context: &mut CaseContext, plan: &Plan) {
         .case_policy(&context.case)
         .is_ok_and(|policy| context.view.rules.effective_mode(policy) == AutomationMode::Observe);
     if observe {
-        context.record_event(match osds.is_empty() {
-            true => JournalEvent::WouldDrain { moves, ha },
-            false => JournalEvent::WouldServe { osds },
+        context.record_event(if osds.is_empty() {
+            JournalEvent::WouldDrain { moves, ha }
+        } else {
+            JournalEvent::WouldServe { osds }
         });
     }
 }
@@ -282,10 +284,12 @@ fn begin_drain(
     schedule::record_drain_start(context, clearance.plan());
     journal_early_start(context, expected_duration);
     let node = context.case.node.clone();
-    context.record_event(match osds.is_empty() {
-        true => JournalEvent::DrainBegins { node },
-        false => JournalEvent::ServiceBegins { node, osds },
+    context.record_event(if osds.is_empty() {
+        JournalEvent::DrainBegins { node }
+    } else {
+        JournalEvent::ServiceBegins { node, osds }
     });
-    let (course, failed_at) = (Vec::new(), BTreeMap::new());
+    let course = Vec::new();
+    let failed_at = BTreeMap::new();
     Ok(Phase::Draining { since: context.view.now, clearance, empty: None, course, failed_at })
 }

@@ -77,8 +77,8 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
     let Phase::Proving { cancelled, good_since, .. } = &context.case.phase else {
         return Err(Wait::NodeNotBack);
     };
-    let (cancelled, good_since) =
-        (cancelled.clone(), good_since.filter(|since| context.view.is_cluster_watched_continuously_since(*since)));
+    let cancelled = cancelled.clone();
+    let good_since = good_since.filter(|since| context.view.is_cluster_watched_continuously_since(*since));
     if policy.prove.checks.contains(&ProofCheck::Inventory) {
         inventory::journal_replaced_parts(context);
     }
@@ -154,7 +154,8 @@ fn handle_withdrawn_claim(context: &mut CaseContext) -> Option<Phase> {
     if claim.source != ClaimSource::InTheTicket || !is_ticket_open_again(context, claim.at) {
         return None;
     }
-    let (handover, cancelled) = (handover.clone(), cancelled.clone());
+    let handover = handover.clone();
+    let cancelled = cancelled.clone();
     context.record_event(JournalEvent::WorkResumed);
     Some(context.handed_over_phase(handover, cancelled))
 }
@@ -277,7 +278,8 @@ impl From<Wait> for ProofFailure {
 }
 
 fn run_proof_check(check: ProofCheck, context: &CaseContext) -> Result<(), ProofFailure> {
-    let (view, case) = (context.view, &context.case);
+    let view = context.view;
+    let case = &context.case;
     match check {
         ProofCheck::AlertsClear => check_alerts_clear(context)?,
         ProofCheck::SensorsOk => case.faults.iter().try_for_each(|key| check_sensor(key, context))?,
@@ -305,7 +307,8 @@ fn run_proof_check(check: ProofCheck, context: &CaseContext) -> Result<(), Proof
                 return Err(ProofFailure::Elsewhere(text));
             }
             if ahead.abs() > CLOCK_OFF_MAX_SECS {
-                let (off, way) = (ahead.abs(), if ahead > 0 { "ahead of" } else { "behind" });
+                let off = ahead.abs();
+                let way = if ahead > 0 { "ahead of" } else { "behind" };
                 return Err(ProofFailure::NotYet(format!("the node's clock is {off} s {way} pitlane's")));
             }
         }
@@ -323,7 +326,8 @@ fn run_proof_check(check: ProofCheck, context: &CaseContext) -> Result<(), Proof
 }
 
 fn check_sensor(fault: &FaultKey, context: &CaseContext) -> Result<(), ProofFailure> {
-    let (view, case) = (context.view, &context.case);
+    let view = context.view;
+    let case = &context.case;
     let is_accepted = case.parts.accepted_without_sensor.contains_key(fault);
     let Some(query) = part_health::sensor_query_for_fault(fault, case, view)? else {
         let text = format!("policy {} names no sensor", view.fault_policy(case, fault)?.name);
@@ -450,7 +454,9 @@ mod tests {
     /// Whose clock the time check blames. `node_ahead_secs` is the node's lead over pitlane's clock. `own_jump_secs` is
     /// how far pitlane's clock was changed since it last agreed with a member.
     fn clock_blamed_by_time_check(node_ahead_secs: i64, own_jump_secs: i64) -> &'static str {
-        let (rules, state, mut observed) = (test_rules(), StoredState::default(), observed_cluster());
+        let rules = test_rules();
+        let state = StoredState::default();
+        let mut observed = observed_cluster();
         let detail = NodeDetail { clock_ahead: node_ahead_secs, ..node_detail_with_tasks(Vec::new()) };
         observed.pve.nodes.insert("pve2".into(), Seen::known(detail, secs_after_noon(NOW)));
         observed.clock_off = own_jump_secs;

@@ -25,7 +25,8 @@ fn observed_dead_node() -> Observed {
 
 /// The outcome of the confirming phase for a case that does or does not hold noout.
 fn outcome_of_confirming_phase(observed: &Observed, holds_noout: bool) -> &'static str {
-    let (state, rules) = (StoredState::default(), test_rules());
+    let state = StoredState::default();
+    let rules = test_rules();
     let view = DecisionView::new(&state, observed, &rules);
     let mut case = case_in_phase(Phase::Confirming { since: secs_after_noon(0) });
     case.faults.insert(FaultKey { node: "pve2".into(), class: "psu".into(), component: "PS1".into() });
@@ -54,7 +55,9 @@ fn a_dying_node_strands_a_confirming_case_only_if_it_holds_something() {
 /// The fault fires again while one guest is home, one is returning, one is away and one was given up.
 #[test]
 fn a_stopped_return_records_every_guests_location() {
-    let (state, rules, mut seen) = (StoredState::default(), test_rules(), observed_cluster());
+    let state = StoredState::default();
+    let rules = test_rules();
+    let mut seen = observed_cluster();
     change_snapshots(&mut seen, |snapshot| {
         let places = [(6, "pve2"), (7, "pve3"), (8, "pve3"), (9, "pve4")];
         snapshot.guests.extend(places.map(|(id, node)| (GuestId(id), running_vm_on(node))));
@@ -106,12 +109,15 @@ fn checks_of_ceph_are_not_shown_as_good_without_ceph() {
     use pitlane_model::case::DoneClaim;
     use pitlane_model::rules::{CephSetup, ProofCheck};
     let all = [ProofCheck::TimeSync, ProofCheck::OsdsUp, ProofCheck::PgsClean];
-    let (state, observed, at) = (StoredState::default(), observed_cluster(), secs_after_noon(0));
+    let state = StoredState::default();
+    let observed = observed_cluster();
+    let at = secs_after_noon(0);
     let claim = DoneClaim { by: "technician".into(), at, note: String::new(), source: Default::default() };
     let phase = Phase::Proving { since: at, handover: Handover::Died { at }, claim, good_since: None, cancelled: None };
     for (ceph, expected) in [(CephSetup::None, &all[..1]), (CephSetup::Hyperconverged, &all[..])] {
         let mut rules = test_rules();
-        (rules.ceph, rules.policies[0].prove.checks) = (ceph, all.to_vec());
+        rules.ceph = ceph;
+        rules.policies[0].prove.checks = all.to_vec();
         let view = DecisionView::new(&state, &observed, &rules);
         let shown = proof_check_results(&CaseContext::new(&view, case_in_phase(phase.clone())));
         assert_eq!(shown.iter().map(|status| status.check).collect::<Vec<_>>(), expected);

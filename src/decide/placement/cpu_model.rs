@@ -40,7 +40,8 @@ const VENDOR_MODELS: [(&str, usize); 18] = [
 ];
 
 pub(super) fn find_cpu_model_mismatch(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
-    let (offered, model) = (node.known_processor()?, guest.requirements.cpu.as_deref().unwrap_or("kvm64"));
+    let offered = node.known_processor()?;
+    let model = guest.requirements.cpu.as_deref().unwrap_or("kvm64");
     let source = guest.source_machine.filter(|source| !source.flags.is_empty());
     let generic = GENERIC_MODELS.iter().find(|(name, _)| *name == model);
     let known = generic.or_else(|| VENDOR_MODELS.iter().find(|(name, _)| model.starts_with(name)));

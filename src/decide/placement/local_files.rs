@@ -7,7 +7,8 @@ use super::{ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
 
 /// Proxmox migrates no guest with a local CD image, even to a node that has the same file, and a start without the image fails.
 pub(super) fn find_tie_to_local_cd_image(guest: &GuestNeeds) -> Option<UnmetRequirement> {
-    let (cd, id) = (guest.local_cd.filter(|_| guest.arrival != ArrivalMethod::StartByHand)?, guest.id);
+    let cd = guest.local_cd.filter(|_| guest.arrival != ArrivalMethod::StartByHand)?;
+    let id = guest.id;
     let image = cd.image;
     let node = if guest.is_recovery_after_node_failure() { guest.source.as_str() } else { "this node" };
     Some(match (cd.drive, cd.snapshots) {

@@ -6,7 +6,8 @@ use std::collections::BTreeSet;
 use super::{GuestNeeds, NodeOffer, UnmetRequirement};
 
 pub(super) fn find_unsupported_machine_revision(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
-    let (machine, offered) = (guest.requirements.machine.as_ref()?, node.machine?);
+    let machine = guest.requirements.machine.as_ref()?;
+    let offered = node.machine?;
     // Try an exact match first: parsing a hundred revisions for each pair of guest and node would dominate a verdict's
     // time.
     let is_listed = offered.revisions.contains(machine.trim_end_matches("+pve0"));

@@ -107,7 +107,8 @@ impl<'a> GuestNeeds<'a> {
         cluster: &'a ClusterSetup,
         arrival: ArrivalMethod,
     ) -> Self {
-        let (setup, source_machine) = (&recovery_info.setup, cluster.machines.get(&recovery_info.node));
+        let setup = &recovery_info.setup;
+        let source_machine = cluster.machines.get(&recovery_info.node);
         let is_local = |volume: &str| !cluster.is_storage_shared(storage_name_of_volume(volume));
         let script = setup.hookscript.as_deref().map(|script| (FileRole::HookScript, script));
         let snippets = script.into_iter().chain(files_with_role(&setup.requirements, FileRole::CloudInitSnippet));

@@ -27,8 +27,10 @@ fn cpu_mismatch_is_certain(
     let row = NodeStatus { online: true, address: None, capacity, storages: Default::default() };
     let cpu_flags = added_flags.iter().map(|flag| (*flag).to_owned()).collect();
     let requirements = GuestRequirements { cpu: Some(cpu_model.to_owned()), cpu_flags, ..GuestRequirements::default() };
-    let (listed, detail) = (running_vm_on("pve1"), GuestDetail { requirements, ..GuestDetail::default() });
-    let (from, to) = (NodeName::from("pve1"), NodeName::from("pve2"));
+    let listed = running_vm_on("pve1");
+    let detail = GuestDetail { requirements, ..GuestDetail::default() };
+    let from = NodeName::from("pve1");
+    let to = NodeName::from("pve2");
     let source = NodeOffer { name: &from, row: &row, machine: Some(source) };
     let needs = GuestNeeds::for_migration(GuestId(7), &listed, &detail, source);
     let target = NodeOffer { name: &to, row: &row, machine: Some(target) };
@@ -39,7 +41,8 @@ fn cpu_mismatch_is_certain(
 
 #[test]
 fn a_named_model_needs_its_level_and_its_added_features() {
-    let (new, old) = (machine_with_flags("new", &format!("{V3} pdpe1gb sha_ni")), machine_with_flags("old", V2));
+    let new = machine_with_flags("new", &format!("{V3} pdpe1gb sha_ni"));
+    let old = machine_with_flags("old", V2);
     let plain = machine_with_flags("plain", V3);
     for (cpu, added, target, expected) in [
         ("x86-64-v2-AES", &[][..], &old, None),

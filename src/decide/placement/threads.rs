@@ -4,7 +4,8 @@
 use super::{GuestNeeds, NodeOffer, UnmetRequirement};
 
 pub(super) fn find_cpu_thread_shortage(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
-    let (vcpus, threads) = (guest.requirements.vcpus?, node.row.capacity?.cores);
+    let vcpus = guest.requirements.vcpus?;
+    let threads = node.row.capacity?.cores;
     (threads > 0 && vcpus > threads).then(|| {
         let remedy = format!("give guest {} at most {threads} vCPUs (sockets × cores) and restart it", guest.id);
         UnmetRequirement::new_certain(format!("has {threads} threads, fewer than the guest's {vcpus} vCPUs"), remedy)

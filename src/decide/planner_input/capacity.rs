@@ -145,7 +145,8 @@ pub(crate) fn return_capacity_or_refusal(
     let guests = &view.cluster()?.guests;
     let debts = view.state.cases.iter().flat_map(|case| &case.owed.guests).filter(|(_, debt)| &debt.home == node);
     let own = debts.filter_map(|(id, _)| guests.get(id)).filter(|guest| guest.power != PowerState::Stopped);
-    let (mut memory, mut cpus) = (0_u64, 0);
+    let mut memory = 0_u64;
+    let mut cpus = 0;
     for guest in own {
         // The planner rounds each guest up to whole MiB.
         memory =
@@ -154,7 +155,8 @@ pub(crate) fn return_capacity_or_refusal(
     }
     room.memory.raise_size_limit_to(memory);
     let more_cpus = (cpus - room.cpus_max).max(0);
-    (room.cpus_max, room.cpus) = (room.cpus_max + more_cpus, room.cpus + more_cpus);
+    room.cpus_max = room.cpus_max + more_cpus;
+    room.cpus = room.cpus + more_cpus;
     Ok(Ok(room))
 }
 
@@ -163,7 +165,8 @@ fn free_capacity_or_refusal(
     residents: Option<&NodeGuests>,
     view: &DecisionView,
 ) -> Result<Result<NodeRoom, String>, Wait> {
-    let (cluster, ha) = (view.cluster()?, view.ha_status()?);
+    let cluster = view.cluster()?;
+    let ha = view.ha_status()?;
     let packing = &view.rules.packing;
     let Some(row) = cluster.nodes.get(node) else { return Ok(Err("not a cluster node".to_owned())) };
     if !row.online {
@@ -201,7 +204,8 @@ fn free_capacity_or_refusal(
 fn deduct_guest_memory(room: &mut MemoryRoom, node: &NodeName, id: GuestId, guest: &Guest, view: &DecisionView) {
     let packing = &view.rules.packing;
     let debt = view.state.cases.iter().find_map(|case| case.owed.guests.get(&id));
-    let (is_here, is_visitor) = (&guest.node == node, debt.map(|debt| &debt.home != node));
+    let is_here = &guest.node == node;
+    let is_visitor = debt.map(|debt| &debt.home != node);
     match (is_here, is_visitor) {
         (true, Some(true)) => {
             let planned = arrival_memory_demand(guest, packing);

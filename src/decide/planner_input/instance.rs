@@ -183,13 +183,10 @@ impl LivePlanInput {
             .cases
             .iter()
             .any(|case| case.owed.guests.get(&id).is_some_and(|debt| debt.home != observed_guest.node));
-        let memory = match going.is_some() || is_moving || is_owed || request.promised.contains_key(&id) {
-            true => arrival_memory_demand(observed_guest, &view.rules.packing).by_size,
-            false => memory::bytes_counted_against_memory_limit(
-                observed_guest.kind,
-                observed_guest.memory,
-                &view.rules.packing,
-            ),
+        let memory = if going.is_some() || is_moving || is_owed || request.promised.contains_key(&id) {
+            arrival_memory_demand(observed_guest, &view.rules.packing).by_size
+        } else {
+            memory::bytes_counted_against_memory_limit(observed_guest.kind, observed_guest.memory, &view.rules.packing)
         };
         let mut guest = PlannerGuest {
             // Zero-padded, so that the ids sort numerically.
@@ -284,14 +281,17 @@ impl LivePlanInput {
     /// targets, assumes that all memory is sent and no guest writes to it.
     fn build_duration_forecast_input(&mut self, view: &DecisionView) {
         self.timing = self.placing.clone();
-        let (rates, rules) = (view.migration_rates(), view.ha_rules().ok());
+        let rates = view.migration_rates();
+        let rules = view.ha_rules().ok();
         let limit = rules.and_then(|rules| rules.datacenter.bwlimit);
         let p = &mut self.timing.params;
         p.stream = rates.stream.value.min(limit.unwrap_or(u64::MAX)) as f64 * MBIT_PER_BYTE;
         p.disk_slower = (rates.stream.value as f64 / rates.disk.value.max(1) as f64).max(1.0);
         let secs = |millis: u64| millis as f64 / 1000.0 + TURN_SECS;
-        (p.setup, p.restart) = (secs(rates.setup_ms.value), secs(rates.restart_ms.value));
-        (p.offline, p.cold) = (secs(rates.offline_ms.value), secs(rates.restart_ms.value));
+        p.setup = secs(rates.setup_ms.value);
+        p.restart = secs(rates.restart_ms.value);
+        p.offline = secs(rates.offline_ms.value);
+        p.cold = secs(rates.restart_ms.value);
         for (node, name) in self.timing.nodes.iter_mut().zip(&self.nodes) {
             node.nic = rates.network_bytes_per_sec(name, view.rules.packing.configured_network_bytes_per_sec(name))
                 as f64
@@ -366,7 +366,8 @@ fn open_and_closed_nodes(request: &PlacementRequest, view: &DecisionView) -> Res
         return free_capacity_of_targets(leaving, view);
     }
     let homes: BTreeSet<&NodeName> = request.homes.values().collect();
-    let (mut open, mut closed) = (NodeRooms::new(), ClosedNodes::new());
+    let mut open = NodeRooms::new();
+    let mut closed = ClosedNodes::new();
     for name in view.cluster()?.nodes.keys() {
         match if homes.contains(name) {
             return_capacity_or_refusal(name, view)?

@@ -51,7 +51,8 @@ impl LivePlanInput {
         reason: UnplacedReason,
         free_mib_by_node: &[i64],
     ) -> MigrationObstacle {
-        let (guest, name) = (&self.placing.guests[guest_index], &self.nodes[node]);
+        let guest = &self.placing.guests[guest_index];
+        let name = &self.nodes[node];
         if let Some(closed) = self.closed.get(name) {
             return MigrationObstacle::new(closed, "");
         }

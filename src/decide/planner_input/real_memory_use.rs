@@ -18,7 +18,8 @@ pub(super) fn max_arriving_memory_bytes(
     cluster: &ClusterSnapshot,
     packing: &PackingRules,
 ) -> u64 {
-    let (mut moving, mut of_ha) = (0_u64, BTreeMap::<&NodeName, u64>::new());
+    let mut moving = 0_u64;
+    let mut of_ha = BTreeMap::<&NodeName, u64>::new();
     for (id, guest) in cluster.guests.iter().filter(|(_, guest)| guest.power != PowerState::Stopped) {
         let moves =
             request.going.contains_key(id) || request.residents.contains_key(id) || request.promised.contains_key(id);
@@ -39,7 +40,8 @@ pub(super) fn guests_worth_displacing(
     open_nodes: &NodeRooms,
     view: &DecisionView,
 ) -> Result<BTreeMap<GuestId, MoveMethod>, Wait> {
-    let (guests, packing) = (&view.cluster()?.guests, &view.rules.packing);
+    let guests = &view.cluster()?.guests;
+    let packing = &view.rules.packing;
     let mut slack: BTreeMap<&NodeName, i128> =
         open_nodes.iter().map(|(node, room)| (node, room.memory.real_minus_configured_free_bytes().max(0))).collect();
     let mut residents = request.residents.clone();

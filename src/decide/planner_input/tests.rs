@@ -33,7 +33,8 @@ fn drain_request(method: MoveMethod) -> (PlacementRequest, Observed) {
 }
 
 fn run_placement(request: &PlacementRequest, observed: &Observed) -> GuestPlacement {
-    let (state, rules) = (StoredState::default(), test_rules());
+    let state = StoredState::default();
+    let rules = test_rules();
     place_guests(request, &DecisionView::new(&state, observed, &rules)).expect("all is seen")
 }
 
@@ -68,7 +69,8 @@ fn a_guest_bound_by_a_strict_rule_starts_again_only_there() {
         let broken = broken.then(|| ("near".to_owned(), "no".to_owned())).into_iter().collect();
         let known = HaRules { nodes: vec![rule], broken, ..HaRules::default() };
         seen.pve.ha_rules = Seen::known(known, secs_after_noon(NOW));
-        let (state, rules) = (StoredState::default(), test_rules());
+        let state = StoredState::default();
+        let rules = test_rules();
         let live =
             LivePlanInput::from_request(&request, &DecisionView::new(&state, &seen, &rules)).expect("all is seen");
         live.placing.guests[0].restarts.clone()

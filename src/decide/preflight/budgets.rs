@@ -65,7 +65,9 @@ fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -
         (case_history::count_recent_alarm_drains(case, view), &budgets.attempts_per_node)
         && count >= bound.max
     {
-        let (node, max, within) = (node.clone(), bound.max, bound.within);
+        let node = node.clone();
+        let max = bound.max;
+        let within = bound.within;
         result.add_blocker(Wait::NodeDrainLimit { node, count, max, within });
     }
     if u32::try_from(alarming.len()).unwrap_or(u32::MAX) > budgets.nodes_alarming_max {
@@ -108,7 +110,8 @@ mod tests {
 
     #[test]
     fn a_day_is_over_after_24_hours() {
-        let (rules, seen) = (test_rules(), observed_cluster());
+        let rules = test_rules();
+        let seen = observed_cluster();
         let day = DAY.as_secs();
         let drained = |ago: u64| ClosedCase {
             case: CaseId(1),

@@ -27,7 +27,8 @@ pub(super) fn check_ceph_flags(context: &CheckContext) -> VerdictCheck {
 
 fn evaluate_ceph_flags(context: &CheckContext) -> Result<CheckResult, Wait> {
     let ceph = context.view.ceph_status()?;
-    let (flags, hosts) = (format_count(ceph.flags.len(), "flag"), format_count(ceph.host_flags.len(), "host"));
+    let flags = format_count(ceph.flags.len(), "flag");
+    let hosts = format_count(ceph.host_flags.len(), "host");
     let mut result = CheckResult::new(format!("{flags} of the cluster, {hosts} flagged"));
     for flag in &ceph.flags {
         if BLOCKING_FLAGS.contains(&flag.as_str()) {

@@ -38,7 +38,8 @@ pub(super) fn evaluate_ceph_health_with_all_nodes(context: &CheckContext) -> Res
         result.add_blocker(unclean);
     }
     // Include the node's own OSDs: if its host is already down, every other Ceph check would pass.
-    let (missing, dead) = (ceph.missing_osds(), ceph.harmless_down_osds());
+    let missing = ceph.missing_osds();
+    let dead = ceph.harmless_down_osds();
     if !missing.is_empty() {
         result.add_blocker(Wait::OsdsDown { osds: missing });
     }
@@ -49,7 +50,8 @@ pub(super) fn evaluate_ceph_health_with_all_nodes(context: &CheckContext) -> Res
 }
 
 fn evaluate_ceph_health(context: &CheckContext) -> Result<CheckResult, Wait> {
-    let (mut result, ceph) = (evaluate_ceph_health_with_all_nodes(context)?, context.view.ceph_status()?);
+    let mut result = evaluate_ceph_health_with_all_nodes(context)?;
+    let ceph = context.view.ceph_status()?;
     evaluate_ceph_managers(context, ceph, &mut result)?;
     match context.view.count_monitors_without_node(context.node) {
         Ok(left) if left * 2 > ceph.monitors.len() => {}

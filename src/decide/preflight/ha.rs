@@ -61,7 +61,8 @@ fn evaluate_ha(context: &CheckContext) -> Result<CheckResult, Wait> {
             if !helper.quorate {
                 result.add_blocker(Wait::NoQuorum { member: helper.member.clone() });
             }
-            let (out, max) = (other_nodes_in_maintenance(context.view, context.node)?, helper.nodes_max.max(1));
+            let out = other_nodes_in_maintenance(context.view, context.node)?;
+            let max = helper.nodes_max.max(1);
             if out.len() >= max as usize {
                 let out = out.into_iter().collect();
                 // The helper limits how many nodes may be in HA maintenance. If the budget is at least as strict as
@@ -104,7 +105,8 @@ fn evaluate_ha_candidates(context: &CheckContext) -> Result<CheckResult, Wait> {
             result.add_blocker(stuck.clone());
         }
     }
-    let (ha, rules) = (context.view.ha_status()?, context.view.ha_rules()?);
+    let ha = context.view.ha_status()?;
+    let rules = context.view.ha_rules()?;
     let here = || ha.services.iter().filter(|(_, service)| &service.node == context.node).map(|(id, _)| *id);
     for guest in here() {
         let state = &ha.services[&guest].state;

@@ -59,7 +59,9 @@ fn wait_reason_for_locked_guest(
     lock: &str,
     detail: &NodeDetail,
 ) -> Wait {
-    let (lock, kind, node) = (lock.to_owned(), guest.kind, guest.node.clone());
+    let lock = lock.to_owned();
+    let kind = guest.kind;
+    let node = guest.node.clone();
     let about = |of: Option<GuestId>| of.is_none() || of == Some(id);
     let works_on_guest = detail.tasks.iter().any(|task| task.is_running() && about(task.guest));
     let ended = detail.tasks.iter().filter(|task| task.guest == Some(id));

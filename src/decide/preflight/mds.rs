@@ -21,7 +21,9 @@ pub(super) fn check_metadata_servers(context: &CheckContext) -> VerdictCheck {
 /// A metadata server whose machine is unknown is assumed to be on this node.
 fn evaluate_metadata_servers(context: &CheckContext) -> Result<CheckResult, Wait> {
     let ceph = context.view.ceph_status()?;
-    let (mut here, mut standing_by, mut unknown) = (Vec::new(), 0, Vec::new());
+    let mut here = Vec::new();
+    let mut standing_by = 0;
+    let mut unknown = Vec::new();
     for mds in &ceph.mds {
         let leaves = context.view.would_daemon_stop_with_node(&format!("mds.{}", mds.name), context.node)?;
         if leaves.is_none() {

@@ -90,7 +90,8 @@ fn guests_unable_to_return(context: &CheckContext, plan: &Plan) -> BTreeSet<Gues
     let ours = plan.moves.iter().filter(|step| step.from.is_none() && step.how != MoveMethod::Offline);
     let ours = ours.map(|step| (step.guest, &step.to));
     let more = |(guest, node): &(GuestId, &NodeName)| {
-        let (home, there) = (node_processor(context, context.node), node_processor(context, node));
+        let home = node_processor(context, context.node);
+        let there = node_processor(context, node);
         context.view.guest_detail(*guest).is_ok_and(|detail| is_host_cpu_passed_through(&detail.requirements))
             && home.zip(there).is_some_and(|(home, there)| !missing_cpu_features(there, home).is_empty())
     };

@@ -23,7 +23,8 @@ fn evaluate_quorum(context: &CheckContext) -> Result<CheckResult, Wait> {
     }
     let second = context.view.second_member_snapshot(context.node)?;
     let votes = votes_left_without_node(context.node, context.view)?;
-    let (left, total) = (votes.left, votes.total);
+    let left = votes.left;
+    let total = votes.total;
 
     let who = second.map_or_else(|| cluster.member.to_string(), |s| format!("{} and {}", cluster.member, s.member));
     let mut result = CheckResult::new(format!("{left} of {total} votes stay, asked {who}"));

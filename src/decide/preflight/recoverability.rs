@@ -34,7 +34,8 @@ fn evaluate_recoverability(context: &CheckContext, cards: &[RecoverabilityCard])
     ));
     let mut lacking: BTreeMap<BackupProblem, Vec<GuestId>> = BTreeMap::new();
     let mut ill: BTreeMap<ReplicationProblem, Vec<GuestId>> = BTreeMap::new();
-    let (mut unseen, mut replicas_unseen) = (None, None);
+    let mut unseen = None;
+    let mut replicas_unseen = None;
     for card in cards {
         let lack = match &card.backup {
             LastBackup::Good { .. } => None,

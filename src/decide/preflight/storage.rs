@@ -21,9 +21,10 @@ pub(super) fn check_served_storage(context: &CheckContext) -> Option<VerdictChec
 
 fn evaluate_served_storage(context: &CheckContext, cluster: &ClusterSnapshot) -> Result<Option<CheckResult>, Wait> {
     let Some(layout) = storage_layout(context.node, context.view)? else { return Ok(None) };
-    let (served, rules) =
-        (storages_served_by_node_or_guests(context.node, context.view)?, &context.view.rules.recovery);
-    let (mut obstacles, mut warnings) = (Vec::new(), missing_storage_server_warnings(rules, cluster));
+    let served = storages_served_by_node_or_guests(context.node, context.view)?;
+    let rules = &context.view.rules.recovery;
+    let mut obstacles = Vec::new();
+    let mut warnings = missing_storage_server_warnings(rules, cluster);
     let stopping =
         if served.iter().any(|one| one.guest.is_some()) { stopping_guests(context)? } else { BTreeSet::new() };
     for one in served.iter().filter(|one| one.is_interrupted(&stopping, cluster)) {

@@ -124,7 +124,8 @@ pub(crate) fn step_to_attach_disks<'d>(
     recovery_info: &GuestRecoveryInfo,
     disks: impl IntoIterator<Item = &'d GuestDisk>,
 ) -> Option<RestoreStep> {
-    let (setup, is_container) = (&recovery_info.setup, recovery_info.kind == GuestKind::Lxc);
+    let setup = &recovery_info.setup;
+    let is_container = recovery_info.kind == GuestKind::Lxc;
     // A mount point needs its path, which records from earlier releases lack.
     let known = disks.into_iter().filter(|disk| !is_container || setup.drive_options.contains_key(&disk.key));
     let disks: Vec<_> =

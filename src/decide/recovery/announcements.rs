@@ -60,8 +60,8 @@ pub(crate) fn announce_outage(
     owners.retain(|_, restores| {
         !restores.iter().any(|restore| backup_reading::is_waiting_for_backups(restore, outage, facts))
     });
-    let (correspondences, mut counts) =
-        (Correspondence::group_by_customer(case, &view.state.letters, &[]), BTreeMap::new());
+    let correspondences = Correspondence::group_by_customer(case, &view.state.letters, &[]);
+    let mut counts = BTreeMap::new();
     for (customer, restores) in owners {
         if let Some(letter) = next_outage_letter(
             (customer, case),
@@ -86,10 +86,8 @@ pub(crate) fn recovery_forecast_for_customers(
     earlier_outages: &[Outage],
     facts: &RecoveryFacts,
 ) -> RecoveryForecast {
-    let (mut recovery_times, cleared) = (
-        forecast::forecast_recovery(outage, earlier_outages, facts.view.now, facts),
-        power_off_evidence::may_run_recovery_commands(outage, facts.view),
-    );
+    let mut recovery_times = forecast::forecast_recovery(outage, earlier_outages, facts.view.now, facts);
+    let cleared = power_off_evidence::may_run_recovery_commands(outage, facts.view);
     for restore in outage.lines.iter().filter(|restore| restore.progress == RestoreProgress::Waiting) {
         if !outage.affects_guest(&restore.recovery_info) || !(cleared || restore.restore_plan.way == RestoreMethod::Ha)
         {
@@ -136,7 +134,9 @@ fn post_status_update(
 ) {
     let key = outage.key();
     let id = |n: usize| hex::encode(&Sha256::digest(format!("{key}/{n}"))[..ID_BYTES]);
-    let (incident, now, over) = (id(0), view.now, outage.over_at.is_some());
+    let incident = id(0);
+    let now = view.now;
+    let over = outage.over_at.is_some();
     let last = view.seen.posts.iter().filter(|post| post.incident == incident).max_by_key(|post| post.order);
     let announcement = if over {
         Some((EtaStatus::Unknown, now))

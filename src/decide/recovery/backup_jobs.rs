@@ -44,7 +44,8 @@ pub(crate) fn backup_job_finding(
     let finding = |kind, text, remedy: &str| {
         Some(RecoveryFinding { kind, text, remedy: format!("{remedy} in Datacenter, Backup") })
     };
-    let (red, all_nodes) = (FindingKind::NoBackupJob, "let the job run on all nodes");
+    let red = FindingKind::NoBackupJob;
+    let all_nodes = "let the job run on all nodes";
     match (
         taking(&recovery_info.node),
         safe.first(),

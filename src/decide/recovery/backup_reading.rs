@@ -60,7 +60,8 @@ pub(crate) fn update_wait_for_backup_lists(outage: &mut Outage, facts: &Recovery
         }
     }
     outage.backups_requested_at = None;
-    let (since, lasts) = (outage.since, outage.is_cause_present());
+    let since = outage.since;
+    let lasts = outage.is_cause_present();
     for restore in outage.lines.iter_mut().filter(|restore| lasts && depends_on_backups(restore, since, facts)) {
         restore.reset_restore_plan();
     }
@@ -120,8 +121,10 @@ pub(crate) fn notes_on_backup_list_freshness(
     if !depends_on_backups(restore, outage.since, facts) {
         return Vec::new();
     }
-    let (stores, loss) = (facts.backup_stores(), facts.loss_in_outage(outage));
-    let (mut notes, mut is_listed) = (Vec::new(), false);
+    let stores = facts.backup_stores();
+    let loss = facts.loss_in_outage(outage);
+    let mut notes = Vec::new();
+    let mut is_listed = false;
     for (name, store) in
         stores.stores.iter().filter(|(name, _)| stores.why_storage_is_lost_with_guest(name, &loss).is_none())
     {

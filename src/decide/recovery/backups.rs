@@ -158,7 +158,8 @@ impl BackupStores<'_> {
         loss: &LostResources,
         veto_reason: Option<String>,
     ) -> Option<BackupFlaw> {
-        let (store, backup) = (self.stores.get(&copy.store), &copy.backup);
+        let store = self.stores.get(&copy.store);
+        let backup = &copy.backup;
         let key = store.and_then(|store| store.key.as_deref());
         let doubt = match owner.classify_backup(backup, store) {
             BackupOwnership::Foreign(why) => return Some(BackupFlaw::Foreign(why)),
@@ -189,7 +190,8 @@ impl BackupStores<'_> {
     }
 
     fn describe_missing_backup_privilege(&self, storage: &str, guest: GuestId) -> Option<String> {
-        let (storage, vm) = (format!("/storage/{storage}"), format!("/vms/{guest}"));
+        let storage = format!("/storage/{storage}");
+        let vm = format!("/vms/{guest}");
         let allows = |privilege, path: &str| self.privileges.has_privilege(privilege, path);
         if allows("Datastore.Allocate", &storage) {
             None
@@ -205,7 +207,8 @@ impl BackupStores<'_> {
 
     /// Why this storage's content would be lost together with the guest.
     pub(crate) fn why_storage_is_lost_with_guest(&self, storage_name: &str, loss: &LostResources) -> Option<String> {
-        let (store, LostResources { node, served, storages }) = (self.stores.get(storage_name)?, loss);
+        let store = self.stores.get(storage_name)?;
+        let LostResources { node, served, storages } = loss;
         if !store.shared {
             return store.is_available_on(node).then(|| format!("that storage is on {node} itself"));
         }

@@ -29,7 +29,8 @@ pub(crate) struct RecoveryCapacity<'a> {
 
 impl<'a> RecoveryCapacity<'a> {
     pub(crate) fn new(facts: &'a RecoveryFacts<'a>) -> Self {
-        let (view, packing) = (facts.view, &facts.view.rules.packing);
+        let view = facts.view;
+        let packing = &facts.view.rules.packing;
         let held = |node: &NodeName| {
             view.state.cases.iter().any(|case| {
                 &case.node == node

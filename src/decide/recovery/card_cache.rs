@@ -84,8 +84,10 @@ impl CardCache {
         if shared_inputs != self.shared_inputs {
             *self = Self { shared_inputs, ..Self::default() };
         }
-        let (hashes, node_groups) = (hash_guests_by_node(facts), group_identical_nodes(&capacity, facts));
-        let (mut work, mut summaries) = (CardWork::default(), Vec::new());
+        let hashes = hash_guests_by_node(facts);
+        let node_groups = group_identical_nodes(&capacity, facts);
+        let mut work = CardWork::default();
+        let mut summaries = Vec::new();
         for node in facts.nodes.keys() {
             let guests_hash = hashes.get(node).map_or(0, Hasher::finish);
             if let Some(cached) = self.nodes.get(node)
@@ -123,7 +125,8 @@ impl NodeCards {
         facts: &RecoveryFacts,
     ) -> Self {
         let outage = plan::hypothetical_outage(node, capacity, facts);
-        let (loss, at) = (facts.loss_in_outage(&outage), outage.since);
+        let loss = facts.loss_in_outage(&outage);
+        let at = outage.since;
         let to_cached = |GuestRestore { recovery_info, restore_plan, .. }: &GuestRestore| {
             let planner = RestorePlanner { recovery_info, loss: &loss, at, failed: &[], capacity, facts };
             CachedPlan {

@@ -15,7 +15,8 @@ use super::{forecast, plan};
 
 /// The cards of one node or of all nodes, the worst first.
 pub(crate) fn guest_cards(only_node: Option<&NodeName>, facts: &RecoveryFacts) -> Vec<GuestCard> {
-    let (rooms, mut cards) = (RecoveryCapacity::new(facts), Vec::new());
+    let rooms = RecoveryCapacity::new(facts);
+    let mut cards = Vec::new();
     for node in facts.nodes.keys().filter(|node| only_node.is_none_or(|only_node| only_node == *node)) {
         cards.extend(cards_of_outage(plan::hypothetical_outage(node, &rooms, facts), &rooms, facts));
     }
@@ -27,7 +28,8 @@ pub(crate) fn guest_cards(only_node: Option<&NodeName>, facts: &RecoveryFacts) -
 
 /// The cards of the guests in a hypothetical outage.
 pub(crate) fn cards_of_outage(outage: Outage, capacity: &RecoveryCapacity, facts: &RecoveryFacts) -> Vec<GuestCard> {
-    let (forecast, since) = (forecast::forecast_recovery(&outage, &[], outage.since, facts), outage.since);
+    let forecast = forecast::forecast_recovery(&outage, &[], outage.since, facts);
+    let since = outage.since;
     let to_card = |restore: GuestRestore| {
         let back_at = forecast.get(&restore.recovery_info.guest);
         // The forecast ends with the guest's start. A measured boot includes that start, so only the rest is added.

@@ -121,7 +121,8 @@ pub(crate) fn updated_catalog(
     mut readings: CatalogReadings,
     view: &DecisionView,
 ) -> Option<RecoveryCatalog> {
-    let (cluster, mut new) = (view.ensure_guests_visible().and(view.cluster()).ok()?, old_catalog.clone());
+    let cluster = view.ensure_guests_visible().and(view.cluster()).ok()?;
+    let mut new = old_catalog.clone();
     new.guests.retain(|id, _| cluster.guests.contains_key(id) || view.state.is_in_outage(*id));
     for (id, row) in cluster.guests.iter().filter(|(_, row)| is_config_readable(row, cluster)) {
         new.guests.extend(
@@ -131,7 +132,8 @@ pub(crate) fn updated_catalog(
     guest_identity::record_missing_guests(old_catalog, &mut new, cluster, view.now);
     if let Some((node, NodeSurvey { stores: Seen::Known { value: stores, .. }, machines, .. })) = readings.survey {
         let setup = &mut new.cluster;
-        (setup.read_at, setup.nodes) = (Some(view.now), cluster.nodes.clone());
+        setup.read_at = Some(view.now);
+        setup.nodes = cluster.nodes.clone();
         setup.setups_read_at = readings.all_configs.then_some(view.now).or(setup.setups_read_at);
         setup.privileges = view.seen.pve.privileges.last_value()?.clone();
         setup.jobs = readings.jobs.or(setup.jobs.take());
@@ -163,14 +165,16 @@ fn updated_guest_info(
     readings: &mut CatalogReadings,
     view: &DecisionView,
 ) -> Option<GuestRecoveryInfo> {
-    let (old, read) = (catalog.guests.get(&id), readings.configs.remove(&id));
+    let old = catalog.guests.get(&id);
+    let read = readings.configs.remove(&id);
     let is_read_alone = read.is_some() && !readings.all_configs;
     let setup =
         read.or_else(|| old.filter(|old| !differs_from_listed_guest(old, listed)).map(|old| old.setup.clone()))?;
     let mut recovery_info = GuestRecoveryInfo { setup, ..GuestRecoveryInfo::from_listed_guest(id, listed) };
     let mut known = KnownGuest::from(&recovery_info);
     let is_same_guest = guest_identity::fill_history_and_match_stored_guest(id, &mut known, catalog, view.now);
-    (recovery_info.created_at, recovery_info.history) = (known.created_at, known.history);
+    recovery_info.created_at = known.created_at;
+    recovery_info.history = known.history;
     recovery_info.history.setup_read_at = is_read_alone.then_some(view.now).or(recovery_info.history.setup_read_at);
     if let Some(old) = old.filter(|_| is_same_guest).cloned() {
         guest_identity::record_added_disks(&mut recovery_info, &old, &catalog.cluster);
@@ -254,7 +258,8 @@ fn assign_backups_to_guests(RecoveryCatalog { cluster, guests }: &mut RecoveryCa
         guests.iter().map(|(id, recovery_info)| (*id, BackupOwner::from_recovery_info(recovery_info))).collect();
     for (name, store) in &mut cluster.stores {
         let Seen::Known { value: listed, .. } = &mut store.backups else { continue };
-        let (mut listed, mut counts) = (std::mem::take(listed), HashMap::<_, usize>::new());
+        let mut listed = std::mem::take(listed);
+        let mut counts = HashMap::<_, usize>::new();
         listed.sort_by_key(|backup| Reverse(backup.at));
         for backup in listed {
             let recovery_info = guests

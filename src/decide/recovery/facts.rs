@@ -26,7 +26,8 @@ pub(crate) struct RecoveryFacts<'a> {
 
 impl<'a> RecoveryFacts<'a> {
     pub(crate) fn new(catalog: &'a RecoveryCatalog, view: &'a DecisionView<'a>) -> Self {
-        let (RecoveryCatalog { cluster, guests }, rules) = (catalog, &view.rules.recovery);
+        let RecoveryCatalog { cluster, guests } = catalog;
+        let rules = &view.rules.recovery;
         let nodes = view.seen.pve.first.last_value().map_or(&cluster.nodes, |seen| &seen.nodes);
         let losses = NodeLosses::new(catalog, nodes, view);
         let servers = losses.servers.iter().filter_map(|(name, server)| match server {

@@ -44,7 +44,8 @@ fn has_left_home_node(restore: &GuestRestore) -> bool {
 /// the drain plan and require a new approval. A case does not wait if it has a scheduled date, a firing alarm or a
 /// debt.
 pub(crate) fn is_delaying_drain(outage: &Outage, context: &CaseContext) -> bool {
-    let (view, case) = (context.view, &context.case);
+    let view = context.view;
+    let case = &context.case;
     let is_home = |restore: &GuestRestore| {
         let row = view.cluster().ok().and_then(|cluster| cluster.guests.get(&restore.recovery_info.guest));
         row.is_some_and(|row| row.node == outage.node)
@@ -138,7 +139,8 @@ pub(crate) fn failback_advice(
 }
 
 fn advice_before_node_boots(outage: &Outage, guests_on_node: &[(&GuestRestore, &Guest)]) -> Vec<RecoveryInstruction> {
-    let (node, own) = (&outage.node, guests_on_node.iter().filter(|(_, row)| !row.ha).map(|(restore, _)| *restore));
+    let node = &outage.node;
+    let own = guests_on_node.iter().filter(|(_, row)| !row.ha).map(|(restore, _)| *restore);
     let (starts, stays): (Vec<_>, Vec<_>) = own.clone().partition(|restore| restore.recovery_info.setup.onboot);
     let ids = |restores: &[&GuestRestore]| format_list(restores.iter().map(|restore| restore.recovery_info.guest));
     let mut all = vec![RecoveryInstruction::new(
@@ -167,7 +169,8 @@ fn advice_before_node_boots(outage: &Outage, guests_on_node: &[(&GuestRestore, &
 
 fn replication_advice(outage: &Outage, facts: &RecoveryFacts) -> Vec<RecoveryInstruction> {
     let node = &outage.node;
-    let (mut hold, mut release) = (Vec::new(), Vec::new());
+    let mut hold = Vec::new();
+    let mut release = Vec::new();
     for restore in &outage.lines {
         let now = facts.guests.get(&restore.recovery_info.guest).unwrap_or(&restore.recovery_info);
         if outage.is_cause_present()

@@ -92,8 +92,8 @@ impl CardInputs<'_> {
     }
 
     fn backup_finding(&self) -> Option<RecoveryFinding> {
-        let (kind, elsewhere) =
-            (FindingKind::NoGoodBackup, "back it up to a storage outside its node and its own storage");
+        let kind = FindingKind::NoGoodBackup;
+        let elsewhere = "back it up to a storage outside its node and its own storage";
         match self.backup {
             LastBackup::Good { .. }
             | LastBackup::Doubtful { .. }
@@ -164,7 +164,8 @@ impl CardInputs<'_> {
 
     fn restore_test_finding(&self) -> Option<RecoveryFinding> {
         let RestorePlanner { recovery_info, facts, .. } = self.planner;
-        let (guest, last) = (recovery_info.guest, facts.tests.newest_of(recovery_info)?);
+        let guest = recovery_info.guest;
+        let last = facts.tests.newest_of(recovery_info)?;
         let reason = last.reason().map(|reason| format!(": {}", reason.trim_end_matches('.'))).unwrap_or_default();
         match last.result() {
             RestoreTestResult::Answered => None,
@@ -247,7 +248,8 @@ impl CardInputs<'_> {
     }
 
     fn disk_newer_than_backup_finding(&self) -> Option<RecoveryFinding> {
-        let (recovery_info, data) = (self.planner.recovery_info, DataState::AsOf(self.choice.best?.backup.at));
+        let recovery_info = self.planner.recovery_info;
+        let data = DataState::AsOf(self.choice.best?.backup.at);
         let disk = recovery_info
             .setup
             .disks

@@ -135,7 +135,8 @@ fn schedule_job(
     queues: &mut RestoreQueues,
     facts: &RecoveryFacts,
 ) -> Option<Time> {
-    let (execution, now) = (&restore.execution, facts.view.now);
+    let execution = &restore.execution;
+    let now = facts.view.now;
     let is_offline = |run: &JobRun| facts.nodes.get(&run.current.node).is_none_or(|row| !row.online);
     let ready = ready.filter(|_| execution.failure.is_none() && !execution.run.as_ref().is_some_and(is_offline))?;
     if execution.has_arrived {
@@ -150,7 +151,8 @@ fn schedule_job(
 
 /// Extrapolates the progress that the guest's job reports.
 fn end_of_running_restore(restore: &GuestRestore, facts: &RecoveryFacts) -> Option<Time> {
-    let (run, now) = (restore.execution.run.as_ref()?, facts.view.now);
+    let run = restore.execution.run.as_ref()?;
+    let now = facts.view.now;
     let percent = reported_status(run, facts.view)?.percent.filter(|percent| (PERCENT_MIN..=100).contains(percent))?;
     let left = age_at(now, run.since) * u32::from(100 - percent) / u32::from(percent);
     Some(time_after(now, Duration::from_secs(left.as_secs()) + LISTING_DELAY))

@@ -24,7 +24,8 @@ pub(crate) fn fill_history_and_match_stored_guest(
     let earlier = known.as_ref().or(catalog.cluster.destroyed_guests.get(&id));
     let same = earlier.and_then(|earlier| is_same_guest(earlier, current));
     if let Some(earlier) = earlier.filter(|_| same == Some(true)) {
-        (current.created_at, current.history) = (earlier.created_at, earlier.history.clone());
+        current.created_at = earlier.created_at;
+        current.history = earlier.history.clone();
         let names = &mut current.history.former_names;
         names.insert(0, earlier.name.clone());
         names.retain(|name| *name != current.name);
@@ -134,7 +135,8 @@ mod tests {
     fn disks_added_after_reading(uuid: Option<&str>) -> Vec<String> {
         let mut previous = GuestRecoveryInfo::from_listed_guest(GuestId(101), &running_vm_on("pve1"));
         previous.setup.identity.uuid = uuid.map(str::to_owned);
-        let (mut current, volume) = (previous.clone(), "local:vm-101-disk-0".to_owned());
+        let mut current = previous.clone();
+        let volume = "local:vm-101-disk-0".to_owned();
         current.setup.disks.push(GuestDisk {
             key: "scsi0".to_owned(),
             volume,

@@ -26,7 +26,8 @@ const REMOVE_FROM_HA_TEXT: &str =
 /// Returns the recovery plan for the node's open outage or, if there is none, the plan for a hypothetical failure of
 /// the node.
 pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Option<RecoveryPlan> {
-    let (view, outages) = (facts.view, &facts.view.state.outages);
+    let view = facts.view;
+    let outages = &facts.view.state.outages;
     let offline = facts.nodes.get(node).is_some_and(|row| !row.online);
     let Some(at) = outages.iter().rposition(|outage| {
         &outage.node == node && !outage.response.is_closed() && !(offline && outage.only_failback_remains())
@@ -141,7 +142,8 @@ struct InstructionBuilder<'a> {
 
 impl InstructionBuilder<'_> {
     fn initial_instructions(&self) -> Vec<RecoveryInstruction> {
-        let (outage, node) = (self.outage, &self.outage.node);
+        let outage = self.outage;
+        let node = &self.outage.node;
         if let Some(advice) = no_quorum_advice(self.facts) {
             return vec![advice];
         } else if !outage.is_cause_present() {
@@ -208,7 +210,8 @@ impl InstructionBuilder<'_> {
         if let Some(waiting) = backup_reading::waiting_for_backups_view(restore, self.outage, self.facts) {
             return waiting;
         }
-        let (recovery_info, way) = (&restore.recovery_info, &restore.restore_plan);
+        let recovery_info = &restore.recovery_info;
+        let way = &restore.restore_plan;
         let (state, todo) = match restore.progress.result() {
             Some(RestoreResult::Skipped) => (GuestRestoreState::Skipped, None),
             Some(_) => (GuestRestoreState::Done, None),
@@ -220,9 +223,10 @@ impl InstructionBuilder<'_> {
         let is_started_anyway = self.approval.is_some()
             && !self.outage.response.was_begun()
             && has_stopped_with_fault(recovery_info, self.outage.since);
-        let if_off = match is_started_anyway {
-            true => "it stopped shortly before the failure, so the recovery starts it; skip it if that was meant",
-            false => "it was off, and stays off",
+        let if_off = if is_started_anyway {
+            "it stopped shortly before the failure, so the recovery starts it; skip it if that was meant"
+        } else {
+            "it was off, and stays off"
         };
         let mut notes = Vec::from_iter((!recovery_info.runs).then(|| if_off.to_owned()));
         let planned = state.is_open()
@@ -259,13 +263,10 @@ impl InstructionBuilder<'_> {
             way: if stays { format!("stays on {}", recovery_info.node) } else { restore.describe_method_used() },
             takes: way.takes.filter(|_| !stays),
             back_at: self.forecast.get(&recovery_info.guest).copied().filter(|_| !stays),
-            lost: match stays {
-                true => restore.describe_loss(DataState::Whole, self.outage.since, &[]),
-                false => restore.describe_loss(
-                    restore.data_state_after_recovery(),
-                    self.outage.since,
-                    &restore.lost_disk_keys(),
-                ),
+            lost: if stays {
+                restore.describe_loss(DataState::Whole, self.outage.since, &[])
+            } else {
+                restore.describe_loss(restore.data_state_after_recovery(), self.outage.since, &restore.lost_disk_keys())
             },
             notes,
             todo,
@@ -282,7 +283,9 @@ impl InstructionBuilder<'_> {
     }
 
     fn next_action(&self, restore: &GuestRestore) -> (GuestRestoreState, RecoveryInstruction) {
-        let (recovery_info, id, node) = (&restore.recovery_info, restore.recovery_info.guest, &self.outage.node);
+        let recovery_info = &restore.recovery_info;
+        let id = restore.recovery_info.guest;
+        let node = &self.outage.node;
         let cluster = self.facts.view.cluster().ok();
         let row = cluster.and_then(|cluster| cluster.guests.get(&id));
         let unlisted = cluster.is_some() && row.is_none();
@@ -338,7 +341,8 @@ impl InstructionBuilder<'_> {
     /// The next action for a guest that HA manages. It never moves the guest's configuration file, because that would
     /// stop HA for the whole cluster.
     fn next_action_for_ha(&self, restore: &GuestRestore) -> (GuestRestoreState, RecoveryInstruction) {
-        let (recovery_info, view) = (&restore.recovery_info, self.facts.view);
+        let recovery_info = &restore.recovery_info;
+        let view = self.facts.view;
         let state = guest_ha_state(recovery_info.guest, self.facts);
         let given_up = state == Some("error")
             || (!recovery_info.ha && state == Some("stopped"))
@@ -389,7 +393,8 @@ impl InstructionBuilder<'_> {
         restore: &GuestRestore,
         listed_guest: Option<&Guest>,
     ) -> (GuestRestoreState, RecoveryInstruction) {
-        let (recovery_info, node) = (&restore.recovery_info, &self.outage.node);
+        let recovery_info = &restore.recovery_info;
+        let node = &self.outage.node;
         if self.facts.view.cluster().is_err() {
             return (GuestRestoreState::Waits, RecoveryInstruction::new("The cluster cannot be read.", []));
         }
@@ -426,7 +431,9 @@ fn advice_for_recovery_in_progress(
     listed_guest: &Guest,
     remaining_commands: Option<Vec<String>>,
 ) -> RecoveryInstruction {
-    let (id, node, restored) = (restore.recovery_info.guest, &listed_guest.node, restore.is_from_backup());
+    let id = restore.recovery_info.guest;
+    let node = &listed_guest.node;
+    let restored = restore.is_from_backup();
     if restore.progress.running_since().is_some() {
         return RecoveryInstruction::new(format!("It is on {node}; pitlane checks it once more."), []);
     } else if restored && listed_guest.lock.is_some() {
@@ -436,8 +443,8 @@ fn advice_for_recovery_in_progress(
             [],
         );
     }
-    let (start, done) =
-        (commands::command_to_start_guest(&restore.recovery_info), format!("pitlane recovery done {id}"));
+    let start = commands::command_to_start_guest(&restore.recovery_info);
+    let done = format!("pitlane recovery done {id}");
     let finish = match (&remaining_commands, restore.recovery_info.runs) {
         (None, true) => format!("{start} there"),
         (None, false) => done,

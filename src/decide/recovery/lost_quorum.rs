@@ -64,7 +64,8 @@ pub(crate) fn expire_power_off_confirmations(all_outages: &mut [Outage], view: &
 
 /// Returns the next step for a cluster without quorum; `None` if it has quorum or cannot be observed.
 pub(crate) fn lost_quorum_advice(facts: &RecoveryFacts) -> Option<RecoveryInstruction> {
-    let (view, cluster) = (facts.view, snapshot_without_quorum(facts.view)?);
+    let view = facts.view;
+    let cluster = snapshot_without_quorum(facts.view)?;
     let (present, missing): (Vec<_>, Vec<_>) = cluster.nodes.keys().partition(|node| cluster.is_online(node));
     missing.first()?;
     let is_seen_off = |node: &NodeName| {

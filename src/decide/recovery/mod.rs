@@ -88,7 +88,8 @@ pub fn decide_catalog_update(
     rules: &Rules,
     cards: &mut CardCache,
 ) -> TurnDecision {
-    let (view, mut out) = (DecisionView::new(state, observed, rules), TurnDecision::default());
+    let view = DecisionView::new(state, observed, rules);
+    let mut out = TurnDecision::default();
     if readings.survey.is_some() || readings.layout.is_some() {
         // Clear the cache, because every card depends on the storages, jobs and machines that were just read.
         *cards = CardCache::default();

@@ -36,7 +36,8 @@ fn build_finding(kind: FindingKind, text: String, remedy: &str) -> Option<Recove
 fn quorum_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> Option<RecoveryFinding> {
     let losses = &facts.losses.quorum;
     if let Some(votes) = losses.get(&recovery_info.node) {
-        let (left, total) = (votes.left, votes.total);
+        let left = votes.left;
+        let total = votes.total;
         let text =
             format!("without its node {left} of {total} votes stay: the cluster has no quorum, and no guest can start");
         return build_finding(FindingKind::QuorumLost, text, ADD_VOTE_REMEDY);

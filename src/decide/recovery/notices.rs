@@ -35,7 +35,8 @@ pub(super) fn add_recovery_notice(
     decision: &mut TurnDecision,
 ) {
     let text = text.linking_to(node.cloned().map_or(ConsolePage::Recovery, ConsolePage::RestorePlan));
-    let (id, recipients) = (NoticeId(text.subject.clone()), NoticeRecipients::default());
+    let id = NoticeId(text.subject.clone());
+    let recipients = NoticeRecipients::default();
     let over = text.subject.rsplit('/').next() == Some(OVER_SUBJECT);
     add_notice(
         NoticeDraft { id, text, node: node.cloned(), case: None, recipients, mode: view.rules.mode, over },
@@ -214,7 +215,8 @@ pub(crate) fn add_vendor_notices(entry: &VendorEntry, context: &CaseContext, dec
         return;
     }
     let urgency = if context.down_guests.as_ref().is_some_and(|down| !down.is_empty()) { Page } else { Tell };
-    let (number, next) = (entry.number.as_deref().unwrap_or_default(), entry.next.as_deref().unwrap_or("the vendor"));
+    let number = entry.number.as_deref().unwrap_or_default();
+    let next = entry.next.as_deref().unwrap_or("the vendor");
     for (subject, at, title) in [
         ("late", entry.promised_by, format!("the vendor is late with case {number}")),
         ("ask", entry.next_at, format!("time to ask {next} about case {number}")),
@@ -244,9 +246,13 @@ mod tests {
 
     #[test]
     fn the_end_of_an_outage_ends_the_incident_of_its_page() {
-        let (state, seen, mut rules) = (StoredState::default(), observed_cluster(), test_rules());
-        (rules.notify.page, rules.notify.incidents) = (vec!["pager".into()], ["pager".into()].into());
-        let (view, mut decision) = (DecisionView::new(&state, &seen, &rules), TurnDecision::default());
+        let state = StoredState::default();
+        let seen = observed_cluster();
+        let mut rules = test_rules();
+        rules.notify.page = vec!["pager".into()];
+        rules.notify.incidents = ["pager".into()].into();
+        let view = DecisionView::new(&state, &seen, &rules);
+        let mut decision = TurnDecision::default();
         let [first, second] = ["pve1", "pve2"].map(|node| Outage::new(node.into(), secs_after_noon(0)));
         for outage in [&first, &second] {
             add_outage_notice(

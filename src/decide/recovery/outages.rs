@@ -216,7 +216,8 @@ fn update_outage_plan(outage: &mut Outage, capacity: &mut RecoveryCapacity, fact
 }
 
 fn journal_outage_changes(outage: &mut Outage, facts: &RecoveryFacts, decision: &mut TurnDecision) {
-    let (view, node) = (facts.view, outage.node.clone());
+    let view = facts.view;
+    let node = outage.node.clone();
     let due = outage.unpaged_since.take_if(|since| age_at(view.now, *since) >= ANNOUNCE_AFTER).is_some();
     if due && outage.is_cause_present() && outage.guests_still_down().next().is_some() {
         outage.response.mark_reported();
@@ -252,7 +253,8 @@ fn track_power_off_proof(outage: &mut Outage, view: &DecisionView, decision: &mu
 /// Writes one journal entry when the cause of the outage is gone, and another when no guest is down any more. Either
 /// can come first.
 fn track_outage_end(outage: &mut Outage, facts: &RecoveryFacts, decision: &mut TurnDecision) {
-    let (view, node) = (facts.view, outage.node.clone());
+    let view = facts.view;
+    let node = outage.node.clone();
     if outage.is_cause_present() {
         outage.returned_at = None;
     } else if outage.returned_at.is_none() {

@@ -51,7 +51,8 @@ impl BackupOwner {
         if let Some(ctime) = guest.identity.ctime.filter(|ctime| backup.at < *ctime) {
             return BackupOwnership::Foreign(format!("it is older than the guest, made {}", format_timestamp(ctime)));
         }
-        let (notes, none) = (backup.notes.as_deref().unwrap_or_default(), BTreeSet::new());
+        let notes = backup.notes.as_deref().unwrap_or_default();
+        let none = BTreeSet::new();
         let named =
             guest_named_in_notes(notes, &self.known_names(), store.map_or(&none, |store| &store.notes_templates));
         let mut doubts = Vec::new();

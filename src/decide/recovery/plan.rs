@@ -35,7 +35,9 @@ pub(crate) fn add_missing_restore_plans(
     facts: &RecoveryFacts,
     should_reorder_guests: bool,
 ) {
-    let (loss, at, offline) = (facts.loss_in_outage(outage), outage.since, outage.is_node_offline());
+    let loss = facts.loss_in_outage(outage);
+    let at = outage.since;
+    let offline = outage.is_node_offline();
     let needs_plan = |restore: &GuestRestore| restore.progress.is_open() && !restore.has_restore_method();
     if should_reorder_guests {
         // Capacity goes to the guests in order, but the order depends on the restore times. So each guest is first

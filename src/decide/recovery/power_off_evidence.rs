@@ -54,9 +54,10 @@ pub(crate) fn name_of_source_proving_power_off(outage: &Outage, view: &DecisionV
 /// Whether the recovery commands may be run. If the node is still up, an operator must have begun the recovery, and the
 /// commands stop each guest themselves.
 pub(crate) fn may_run_recovery_commands(outage: &Outage, view: &DecisionView) -> bool {
-    match outage.is_node_offline() {
-        true => name_of_source_proving_power_off(outage, view).is_some(),
-        false => outage.is_cause_present() && outage.response.was_begun() && view.cluster().is_ok(),
+    if outage.is_node_offline() {
+        name_of_source_proving_power_off(outage, view).is_some()
+    } else {
+        outage.is_cause_present() && outage.response.was_begun() && view.cluster().is_ok()
     }
 }
 
@@ -111,10 +112,12 @@ fn power_state_verified_by_parts_list(node: &NodeName, view: &DecisionView) -> R
         known.ok_or_else(|| format!("{says}, but jobs.machines has no serial number to show that it is {node}'s"))?;
     let listed = view.seen.inventory.get(node).and_then(|seen| seen.bmc.last_value());
     let serials: Vec<_> = listed.into_iter().flat_map(|listed| listed.machine_serials()).collect();
-    match serials.iter().any(|serial| serial.trim().eq_ignore_ascii_case(known.trim())) {
-        true => Ok(power),
-        false if serials.is_empty() => Err(format!("{says}, but has not reported its serial number")),
-        false => Err(format!("{says}, but its serial number {} is not {node}'s", format_list(serials))),
+    if serials.iter().any(|serial| serial.trim().eq_ignore_ascii_case(known.trim())) {
+        Ok(power)
+    } else if serials.is_empty() {
+        Err(format!("{says}, but has not reported its serial number"))
+    } else {
+        Err(format!("{says}, but its serial number {} is not {node}'s", format_list(serials)))
     }
 }
 

@@ -48,7 +48,8 @@ pub(crate) fn update_outage(
         let hit = outage.affects_guest(&outage.lines[n].recovery_info);
         let restore = &mut outage.lines[n];
         let Some(row) = update_progress_returning_recovered_guest(restore, hit, cluster, facts) else { continue };
-        let (guest, name) = (restore.recovery_info.guest, restore.recovery_info.name.clone());
+        let guest = restore.recovery_info.guest;
+        let name = restore.recovery_info.name.clone();
         let down = Period::rounded_up_to_minutes(age_at(restore.recovered_at().unwrap_or(now), outage.since));
         let what = JournalEvent::GuestRecovered { guest, name, node: row.node.clone(), down };
         decision.notes.extend(outage.response.is_reported().then_some(JournalEntry {
@@ -61,7 +62,8 @@ pub(crate) fn update_outage(
 }
 
 pub(crate) fn update_outage_cause(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) {
-    let (node, before) = (outage.node.clone(), (outage.is_node_offline(), outage.storages.clone()));
+    let node = outage.node.clone();
+    let before = (outage.is_node_offline(), outage.storages.clone());
     if cluster.is_online(&node) {
         // The node is back after being offline, so a storage that an operator declared lost may have been repaired.
         // Drop the declarations and rely on the status that Proxmox reports.
@@ -159,7 +161,8 @@ fn update_progress_returning_recovered_guest<'c>(
     cluster: &'c ClusterSnapshot,
     facts: &RecoveryFacts,
 ) -> Option<&'c Guest> {
-    let (id, now) = (restore.recovery_info.guest, facts.view.now);
+    let id = restore.recovery_info.guest;
+    let now = facts.view.now;
     let row = cluster.guests.get(&id);
     if let RestoreProgress::Ended { result, started_at, .. } = &mut restore.progress {
         let runs_at_home = !is_affected
@@ -182,14 +185,15 @@ fn update_progress_returning_recovered_guest<'c>(
         reset_plan_if_stale(restore, row.is_some_and(|row| row.ha), facts);
     }
     let at_home = row.is_some_and(|row| row.node == restore.recovery_info.node);
-    let works = |row: &&Guest| match restore.recovery_info.runs {
-        true => {
+    let works = |row: &&Guest| {
+        if restore.recovery_info.runs {
             row.power == PowerState::Running
                 && !(at_home && is_affected)
                 && (!row.ha || guest_ha_state(id, facts) == Some("started"))
+        } else {
+            // A failed restore also leaves a stopped guest, so an operator has to mark a pasted restore as done.
+            !at_home && (!restore.is_from_backup() || restore.execution.finished_at.is_some())
         }
-        // A failed restore also leaves a stopped guest, so an operator has to mark a pasted restore as done.
-        false => !at_home && (!restore.is_from_backup() || restore.execution.finished_at.is_some()),
     };
     let row = row.filter(|row| cluster.is_online(&row.node) && !restoring).filter(works);
     let running_since = row.map(|_| restore.progress.running_since().unwrap_or(now));
@@ -242,12 +246,15 @@ pub(crate) fn update_restore_estimates(outage: &mut Outage, ended_index: usize, 
             restore.recovery_info.setup.backup_bytes(),
         ))
     });
-    let (mut until, mut took, mut bytes) = (Time::MIN, Duration::ZERO, 0_u64);
+    let mut until = Time::MIN;
+    let mut took = Duration::ZERO;
+    let mut bytes = 0_u64;
     let mut spans: Vec<_> = spans.collect();
     spans.sort();
     for (began, ended_index, size) in spans {
         took += age_at(ended_index, began.max(until));
-        (until, bytes) = (until.max(ended_index), bytes.saturating_add(size));
+        until = until.max(ended_index);
+        bytes = bytes.saturating_add(size);
     }
     if took >= MIN_MEASURED_RESTORE && bytes > 0 {
         for restore in open {

@@ -74,7 +74,8 @@ pub(crate) fn estimate_guest_restore_time(
     target_storage: &str,
     facts: &RecoveryFacts,
 ) -> RestoreTime {
-    let (bytes, source) = (guest.setup.backup_bytes(), storage_name_of_volume(source_storage));
+    let bytes = guest.setup.backup_bytes();
+    let source = storage_name_of_volume(source_storage);
     let mut own = facts.tests.tests_of(guest).filter(|test| test.automatic.is_some() && test.from == source);
     own.find_map(|test| time_from_own_test(test, bytes, target_storage))
         .unwrap_or_else(|| estimate_from_rate(bytes, source, target_storage, &facts.tests, facts.view))
@@ -167,7 +168,8 @@ mod tests {
 
     /// Guest 101 restored 10 GiB from `pbs` to `scratch` in 40 s.
     fn automatic_test() -> RestoreTest {
-        let (result, boot) = (RestoreTestResult::Answered, Some(Period::secs(9)));
+        let result = RestoreTestResult::Answered;
+        let boot = Some(Period::secs(9));
         RestoreTest {
             guest: GuestId(101),
             from: "pbs".into(),
@@ -189,7 +191,8 @@ mod tests {
 
     #[test]
     fn only_an_automatic_test_gives_a_rate_for_another_target() {
-        let (observed, rules) = (observed_cluster(), test_rules());
+        let observed = observed_cluster();
+        let rules = test_rules();
         let time = |test| {
             let state = StoredState { trials: vec![test], ..StoredState::default() };
             estimate_restore_time(20 * GIB, "pbs", "tank", &DecisionView::new(&state, &observed, &rules)).at_least

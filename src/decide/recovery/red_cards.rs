@@ -38,7 +38,8 @@ pub(crate) fn alert_on_red_cards(
     if !std::mem::replace(&mut catalog.cluster.pages, pages) && pages {
         catalog.guests.values_mut().for_each(|recovery_info| recovery_info.paged.clear());
     }
-    let (disturbed, mut turned_red) = (is_cluster_disturbed(view), Vec::new());
+    let disturbed = is_cluster_disturbed(view);
+    let mut turned_red = Vec::new();
     let has_test_copy = view.state.test_ledger.active_copy().is_some();
     let down: Vec<_> = view
         .state
@@ -68,7 +69,8 @@ pub(crate) fn alert_on_red_cards(
 
 pub(super) fn count_cards(all: &[CardSummary], read_at: Option<Time>) -> CardCounts {
     let count_with = |kind: FindingKind| all.iter().filter(|card| card.kinds.contains(&kind)).count();
-    let (mut cards, mut last_tests) = (BTreeMap::new(), BTreeMap::new());
+    let mut cards = BTreeMap::new();
+    let mut last_tests = BTreeMap::new();
     all.iter().for_each(|card| *cards.entry(card.colour).or_default() += 1);
     let tests = all.iter().filter_map(|card| card.last_test);
     tests.clone().for_each(|(result, _)| *last_tests.entry(result).or_default() += 1);

@@ -124,7 +124,8 @@ fn find_newest_open_outage<'o>(outages: &'o mut [Outage], node: &NodeName) -> Re
 /// Says how to reopen the newest matching recovery that was closed with guests down; `None` if there is none.
 fn describe_closed_recovery(outages: &[Outage], is_meant: impl Fn(&Outage) -> bool) -> Option<String> {
     let outage = outages.iter().rev().find(|outage| outage.response.is_closed() && is_meant(outage))?;
-    let (node, guests) = (&outage.node, outage.guests_left_down().collect::<Vec<_>>());
+    let node = &outage.node;
+    let guests = outage.guests_left_down().collect::<Vec<_>>();
     (!guests.is_empty()).then(|| {
         format!(
             "the recovery of {node} was closed with {} down; to reopen it: pitlane recovery begin {node}",
@@ -162,7 +163,8 @@ fn open_or_strand_case<'t, 'a>(
         contexts[at].case.phase,
         Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Draining { .. }
     ) {
-        (contexts[at].case.phase, contexts[at].case.in_place) = (stranded, None);
+        contexts[at].case.phase = stranded;
+        contexts[at].case.in_place = None;
     }
     Ok(&mut contexts[at])
 }
@@ -207,7 +209,8 @@ impl RecoveryRequestHandler<'_> {
 
     /// Opens or updates the node's outage, declares `storages` lost, and returns the outage's index.
     fn declare_outage_returning_index(&mut self, node: &NodeName, lost_storages: &[String]) -> Result<usize, String> {
-        let (view, at) = (self.facts.view, self.current_outage_index(node));
+        let view = self.facts.view;
+        let at = self.current_outage_index(node);
         let cluster =
             view.cluster().map_err(|wait| format!("{wait}; pitlane recovery {node} shows the plan all the same"))?;
         let mut outage = at.map_or_else(|| Outage::new(node.clone(), view.now), |at| self.outages[at].clone());
@@ -401,8 +404,9 @@ impl RecoveryRequestHandler<'_> {
             self.facts.guests.get(&guest).ok_or_else(|| {
                 format!("guest {guest} has no recovery status; name the guest whose backup you restored")
             })?;
-        let (source_storage, target_storage, at) =
-            (source_storage.to_owned(), target_storage.to_owned(), self.facts.view.now);
+        let source_storage = source_storage.to_owned();
+        let target_storage = target_storage.to_owned();
+        let at = self.facts.view.now;
         self.ensure_storages_exist(&[source_storage.clone(), target_storage.clone()])?;
         if duration.is_some_and(|duration| duration < Period::secs(1) || duration > Period::hours(30 * 24)) {
             return Err("write how long the restore took, between 1s and 30d, such as 12m30s".to_owned());

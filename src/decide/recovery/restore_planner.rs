@@ -48,7 +48,8 @@ impl RestorePlanner<'_> {
     /// The best way to recover the guest. `is_started_by_ha` means that HA will start it on another node, whether or
     /// not its disks are there.
     pub(crate) fn best_plan(&self, is_started_by_ha: bool) -> RestorePlan {
-        let (recovery_info, lost) = (self.recovery_info, self.facts.lost_disks(self.recovery_info, self.loss));
+        let recovery_info = self.recovery_info;
+        let lost = self.facts.lost_disks(self.recovery_info, self.loss);
         let of_ha = |data| RestorePlan::new(RestoreMethod::Ha, Some(HA_RESTART_TIME), data);
         let unread = !self.facts.guests.contains_key(&recovery_info.guest);
         let unknown = unread.then(|| {
@@ -149,8 +150,8 @@ impl RestorePlanner<'_> {
     /// Guesses the storage of the guest's backups if they cannot be listed: its backup job's storage, or else any
     /// shared one.
     pub(crate) fn guess_backup_storage(&self) -> Option<&String> {
-        let (stores, jobs) =
-            (self.facts.backup_stores(), backup_jobs::jobs_selecting_guest(self.recovery_info, self.facts));
+        let stores = self.facts.backup_stores();
+        let jobs = backup_jobs::jobs_selecting_guest(self.recovery_info, self.facts);
         let job_of = |name: &String| {
             jobs.iter()
                 .filter(|job| job.storage.as_ref() == Some(name))
@@ -199,7 +200,8 @@ impl RestorePlanner<'_> {
 fn with_obstacles(mut plan: RestorePlan, obstacles: Vec<UnmetRequirement>) -> RestorePlan {
     for UnmetRequirement { reason, remedy, is_certain } in obstacles {
         if is_certain {
-            (plan.obstacle, plan.remedy) = (Some(reason), Some(remedy).filter(|remedy| !remedy.is_empty()));
+            plan.obstacle = Some(reason);
+            plan.remedy = Some(remedy).filter(|remedy| !remedy.is_empty());
         } else {
             plan.notes.push(reason.clone());
             plan.doubts.push(StartDoubt { reason, remedy });

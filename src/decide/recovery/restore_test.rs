@@ -90,7 +90,8 @@ fn plan_restore_test(
 }
 
 pub(crate) fn remind_of_restore_test(catalog: &mut RecoveryCatalog, view: &DecisionView, decision: &mut TurnDecision) {
-    let (every, reminded) = (view.rules.recovery.trial_every.0, *catalog.cluster.reminded_at.get_or_insert(view.now));
+    let every = view.rules.recovery.trial_every.0;
+    let reminded = *catalog.cluster.reminded_at.get_or_insert(view.now);
     let last = view.state.trials.iter().fold(reminded, |last, trial| last.max(trial.at));
     if every.is_zero()
         || super::automatic_tests::test_rules_if_enabled(view.rules).is_some()

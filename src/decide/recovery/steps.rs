@@ -22,7 +22,8 @@ pub(crate) fn recovery_steps(
     outage: &Outage,
     facts: &RecoveryFacts,
 ) -> Vec<RestoreStep> {
-    let (recovery_info, folder) = (&restore.recovery_info, &restore.folder);
+    let recovery_info = &restore.recovery_info;
+    let folder = &restore.folder;
     let mut all = Vec::from_iter(assert_still_offline(outage));
     if is_listed && restore.failed.is_empty() {
         all.extend(assert_lost_disks_unchanged(restore, outage, facts));

@@ -34,7 +34,9 @@ const SLOW_LIST_MAX_AGE: Duration = Duration::from_secs(20 * 60);
 /// # Errors
 /// The backups have not been read yet, or the cluster cannot be observed.
 pub(crate) fn guest_cards_for_verdict(node: &NodeName, view: &DecisionView) -> Result<Vec<RecoverabilityCard>, Wait> {
-    let (survey, cluster, limits) = (view.node_survey(node)?, view.cluster()?, &view.rules.limits.recovery);
+    let survey = view.node_survey(node)?;
+    let cluster = view.cluster()?;
+    let limits = &view.rules.limits.recovery;
     let privileges = view.fresh_value_or_wait(ReadingSource::Privileges, &view.seen.pve.privileges)?;
     let served = survey
         .stores
@@ -197,7 +199,8 @@ mod tests {
             };
             replica_status(&job, secs_after_noon(NOW), &limits).state
         };
-        let (current, late) = (ReplicaState::Current, ReplicaState::Late);
+        let current = ReplicaState::Current;
+        let late = ReplicaState::Late;
         assert_eq!([most, most + 59, most + 60].map(|secs| behind(Some(secs))), [current.clone(), current, late]);
         assert_eq!(behind(None), ReplicaState::Never);
     }

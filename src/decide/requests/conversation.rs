@@ -26,7 +26,8 @@ pub(super) fn apply_conversation_action(
     by: Person,
     action: &ConversationAction,
 ) -> Result<(), String> {
-    let (id, now) = (context.case.id, context.view.now);
+    let id = context.case.id;
+    let now = context.view.now;
     // An operator must be able to end a hold even if the work order was closed in the same moment.
     let was_held = context.case.conversation.hold().is_some();
     if context.case.owed.work_order.is_none() && !was_held {
@@ -112,7 +113,8 @@ fn accept_answer(
     decision: Option<WorkDecision>,
     seen: Option<u32>,
 ) -> Result<ConversationEntry, String> {
-    let (id, state) = (context.case.id, &mut context.case.conversation);
+    let id = context.case.id;
+    let state = &mut context.case.conversation;
     if text.is_empty() && decision.is_none() {
         return Err("the answer is empty; write something, or decide whether the work goes on".to_owned());
     }
@@ -164,11 +166,13 @@ fn describe_unseen_objection(state: &ConversationState, by: &Person, seen: Optio
 /// Adds a note to the journal. With `calls_operators`, they are paged, unless the same person has just done so.
 pub(super) fn record_note(context: &mut CaseContext, by: Person, text: &str, calls_operators: bool) {
     // Only the job sheet of earlier versions sends notes under this name. One may still be stored from before an upgrade.
-    let (text, plain) = (text.to_owned(), by.as_str() != SHEET_USER);
+    let text = text.to_owned();
+    let plain = by.as_str() != SHEET_USER;
     if !calls_operators {
         return context.record_event(JournalEvent::Remark { by, text, plain });
     }
-    let (now, last_call) = (context.view.now, &mut context.case.conversation.last_call);
+    let now = context.view.now;
+    let last_call = &mut context.case.conversation.last_call;
     let repeated = last_call
         .as_ref()
         .is_some_and(|(caller, at)| *caller == by && *at <= now && age_at(now, *at) < CALL_PAGES_AGAIN_AFTER);
@@ -197,7 +201,9 @@ mod tests {
 
     #[test]
     fn an_answer_to_a_message_that_does_not_exist_releases_nothing() {
-        let (rules, state, observed) = (test_rules(), StoredState::default(), observed_cluster());
+        let rules = test_rules();
+        let state = StoredState::default();
+        let observed = observed_cluster();
         let view = DecisionView::new(&state, &observed, &rules);
         let context = &mut CaseContext::new(&view, case_in_phase(Phase::new_preparing(secs_after_noon(0))));
 
@@ -211,7 +217,9 @@ mod tests {
 
     #[test]
     fn a_decision_never_overrides_what_its_operator_may_not_have_seen() {
-        let (rules, state, observed) = (test_rules(), StoredState::default(), observed_cluster());
+        let rules = test_rules();
+        let state = StoredState::default();
+        let observed = observed_cluster();
         let view = DecisionView::new(&state, &observed, &rules);
         let context = &mut CaseContext::new(&view, case_in_phase(Phase::new_preparing(secs_after_noon(0))));
 

@@ -35,7 +35,8 @@ pub(super) fn validate_work_date(
         .find_policy(&name)
         .ok_or_else(|| format!("there is no policy {name}; put policies/{name}.yaml back"))?;
     let before = case.and_then(|case| case.schedule.date).map(|date| Period(age_at(date.ends, date.begins)));
-    let (duration, soak) = (duration.or(before).unwrap_or(policy.respond.time_box), policy.prove.soak);
+    let duration = duration.or(before).unwrap_or(policy.respond.time_box);
+    let soak = policy.prove.soak;
     let at = format_timestamp(start_time);
     let mut wrong = Vec::new();
     if start_time <= view.now {
@@ -92,7 +93,9 @@ pub(super) fn set_work_date(context: &mut CaseContext, operator: Person, date: W
         *approval = None;
     }
     if schedule.date.replace(date) != Some(date) {
-        (schedule.known_faults, schedule.waived_at, schedule.emergency) = (known_faults, None, false);
+        schedule.known_faults = known_faults;
+        schedule.waived_at = None;
+        schedule.emergency = false;
         context.record_event(JournalEvent::Scheduled {
             by: operator,
             begins: date.begins,
@@ -119,9 +122,13 @@ pub(super) fn proceed_without_waiting(
     if reason.trim().is_empty() {
         return Err(format!("customers may ask why; pitlane proceed {id} --reason TEXT"));
     }
-    let (schedule, reason) = (&mut context.case.schedule, reason.to_owned());
+    let schedule = &mut context.case.schedule;
+    let reason = reason.to_owned();
     if is_emergency {
-        (schedule.emergency, schedule.date) = (true, schedule.date.filter(|_| schedule.has_begun()));
+        schedule.emergency = true;
+        if !schedule.has_begun() {
+            schedule.date = None;
+        }
         context.record_event(JournalEvent::Emergency { by: operator, reason });
         // A faulty node needs a technician, so it is taken out of its round.
         context.case.work.take_if(|_| !context.case.faults.is_empty());

@@ -12,13 +12,15 @@ use crate::fixture::{
 };
 
 fn may_let_ceph_heal(observed: &Observed, phase: &Phase) -> bool {
-    let (state, rules) = (Default::default(), test_rules());
+    let state = Default::default();
+    let rules = test_rules();
     is_node_out_of_service(phase, &DecisionView::new(&state, observed, &rules), &case_in_phase(phase.clone()))
 }
 
 #[test]
 fn healing_is_allowed_only_while_the_node_is_out_of_service() {
-    let (there, mut gone) = (observed_cluster(), observed_cluster());
+    let there = observed_cluster();
+    let mut gone = observed_cluster();
     set_nodes_offline(&mut gone, &["pve2"]);
     let why = CaseEnding::FalseAlarm;
     let back =
@@ -39,7 +41,9 @@ fn healing_is_allowed_only_while_the_node_is_out_of_service() {
 /// Of three unconfirmed alarms, one opened the case, one arrived in the same poll, and one joined later.
 #[test]
 fn an_abort_covers_the_faults_that_opened_the_case_but_not_later_ones() {
-    let (state, rules, seen) = (Default::default(), test_rules(), observed_cluster());
+    let state = Default::default();
+    let rules = test_rules();
+    let seen = observed_cluster();
     let mut view = DecisionView::new(&state, &seen, &rules);
     let opened_at = secs_after_noon(NOW - 100);
     let key = |part: &str| FaultKey { node: "pve2".into(), class: "psu".into(), component: part.into() };
@@ -70,7 +74,9 @@ fn an_abort_covers_the_faults_that_opened_the_case_but_not_later_ones() {
 
 #[test]
 fn a_second_drain_without_a_reason_keeps_the_first() {
-    let (state, rules, seen) = (Default::default(), test_rules(), observed_cluster());
+    let state = Default::default();
+    let rules = test_rules();
+    let seen = observed_cluster();
     let view = DecisionView::new(&state, &seen, &rules);
     for (again, reason) in [("", "fan"), (" ", "fan"), ("new fan", "new fan")] {
         let mut turns = vec![CaseContext::new(&view, case_in_phase(Phase::new_preparing(secs_after_noon(0))))];

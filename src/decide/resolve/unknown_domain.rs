@@ -62,7 +62,8 @@ fn faults_of_case<'a>(case: &'a Case, view: &'a DecisionView) -> impl Iterator<I
 
 /// Returns the first domain that follows a member's name in the labels and is not configured for this cluster.
 fn find_unknown_dns_domain(labels: &Labels, view: &DecisionView) -> Option<String> {
-    let (mapping, members) = (&view.rules.mapping, view.seen.pve.first.last_value()?);
+    let mapping = &view.rules.mapping;
+    let members = view.seen.pve.first.last_value()?;
     let names = mapping.node_labels.iter().map(String::as_str).chain(["instance"]);
     names.filter_map(|label| labels.get(label)).find_map(|value| {
         let value = value.trim_matches(|c: char| c.is_whitespace() || is_deceptive_char(c));

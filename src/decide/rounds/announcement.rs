@@ -127,11 +127,13 @@ fn is_announcing_muted(view: &DecisionView) -> bool {
 
 /// Replaces what the round expected of a node by the approved plan of its case, since guests come and go.
 fn adopt_effect_of_case(round: &mut Round, context: &CaseContext) {
-    let (case, view) = (&context.case, context.view);
+    let case = &context.case;
+    let view = context.view;
     let Some((_, Some(plan))) = context.verdict_with_plan.as_ref().filter(|_| context.approved) else { return };
     let entry = round.nodes.iter_mut().find(|entry| entry.cases.contains(&case.id));
     let Some(node_plan) = entry.and_then(|entry| entry.plan.as_mut()) else { return };
-    let (mut effect, mut pauses) = (PlanEffect::from_plan(plan, view.cluster().ok()), restart_pauses(plan, view));
+    let mut effect = PlanEffect::from_plan(plan, view.cluster().ok());
+    let mut pauses = restart_pauses(plan, view);
     // A drain that is planned again lacks the guests that have left, and counts only once it may go on.
     if case.schedule.begun_at.is_some_and(|at| at < view.now) {
         if !matches!(case.phase, Phase::Draining { .. }) {
@@ -144,7 +146,8 @@ fn adopt_effect_of_case(round: &mut Round, context: &CaseContext) {
     }
     // The memory figures change in every turn, and are no reason to store the round again.
     if node_plan.effect.as_ref().is_none_or(|known| known.guests != effect.guests) {
-        (node_plan.effect, node_plan.restart_pauses) = (Some(effect), pauses);
+        node_plan.effect = Some(effect);
+        node_plan.restart_pauses = pauses;
     }
     node_plan.idle = false;
     node_plan.needs_announcement |= matches!(case.wait, Some(Wait::WorkNotAnnounced { .. }));

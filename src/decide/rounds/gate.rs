@@ -44,7 +44,8 @@ pub(crate) fn ensure_no_other_case_has_priority(
 /// `case` is the node's open case, if any. The window does not apply if an operator gave that case a date or declared
 /// it an emergency.
 pub(crate) fn ensure_node_may_begin_now(turn: &RoundContext, node: &NodeName, case: Option<&Case>) -> Result<(), Wait> {
-    let (round, view) = (&turn.round, turn.view);
+    let round = &turn.round;
+    let view = turn.view;
     ensure_mode_allows_work(view)?;
     if let Some(until) = round.first_soak_end().filter(|until| *until > view.now) {
         return Err(Wait::FirstSoak { until });

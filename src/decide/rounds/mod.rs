@@ -139,8 +139,10 @@ fn make_first_plan(turn: &mut RoundContext) -> Result<(), Wait> {
 }
 
 fn open_round_case<'a>(turn: &mut RoundContext<'a>, node: &NodeName, work: NodeWork, id: CaseId) -> CaseContext<'a> {
-    let (view, round) = (turn.view, &mut turn.round);
-    let (by, reason) = (round.by.clone(), format!("rolling update {}, {}", round.name(), round.file.describe_work()));
+    let view = turn.view;
+    let round = &mut turn.round;
+    let by = round.by.clone();
+    let reason = format!("rolling update {}, {}", round.name(), round.file.describe_work());
     let origin = CaseOrigin::Person { by: by.clone(), reason: reason.clone(), yes: false };
     let mut case =
         CaseContext::new(view, new_case(id, node, MANUAL_POLICY.into(), origin, Phase::new_preparing(view.now), view));

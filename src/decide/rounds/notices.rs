@@ -127,7 +127,8 @@ pub(crate) fn round_case_notice(
     default_notice: Option<NoticeText>,
 ) -> Option<NoticeText> {
     let case = &context.case;
-    let (id, node) = (case.id, &case.node);
+    let id = case.id;
+    let node = &case.node;
     let wait = match event {
         // Whoever was told of trouble on this node must learn that it is over.
         JournalEvent::Closed { stay: 0, .. } if !has_sent_notice(context) => return None,

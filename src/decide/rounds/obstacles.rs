@@ -32,7 +32,8 @@ pub(crate) fn needs_announcement(plan: &Plan, view: &DecisionView) -> bool {
 /// Returns the warnings for the round's plan.
 pub(crate) fn obstacle_warnings(round: &Round, view: &DecisionView) -> Vec<String> {
     let of_case = |case: &Case| {
-        let (id, node) = (case.id, &case.node);
+        let id = case.id;
+        let node = &case.node;
         let is_in_the_way = case.schedule.pending_date().is_none() && round.earliest_start(view.now) == view.now;
         is_in_the_way.then(|| {
             format!(
@@ -53,7 +54,8 @@ pub(super) fn restart_pauses(plan: &Plan, view: &DecisionView) -> BTreeMap<Guest
 fn customer_warnings(round: &Round, view: &DecisionView) -> Vec<String> {
     let noticed =
         round.nodes_to_drain().filter(|entry| entry.plan.as_ref().is_some_and(|plan| plan.needs_announcement));
-    let (nodes, name): (Vec<_>, _) = (noticed.map(|entry| &entry.node).collect(), round.name());
+    let nodes: Vec<_> = noticed.map(|entry| &entry.node).collect();
+    let name = round.name();
     let Some(first) = nodes.first() else { return Vec::new() };
     let nodes = format_list(&nodes);
     if round.date.is_none() {
@@ -72,7 +74,8 @@ fn customer_warnings(round: &Round, view: &DecisionView) -> Vec<String> {
 /// Warns if customers who were not told yet have been promised more notice than the date leaves.
 fn short_notice_warning(round: &Round, view: &DecisionView) -> Option<String> {
     let announcement = round.announcement.clone().unwrap_or_else(|| RoundAnnouncement::new(NO_CASE));
-    let (work, mut guests) = (AnnouncedWork::of_round(round, &announcement, None, view), GuestEffects::new());
+    let work = AnnouncedWork::of_round(round, &announcement, None, view);
+    let mut guests = GuestEffects::new();
     round.nodes_to_drain().for_each(|entry| add_worse_effects(&mut guests, guest_effects_of_node(entry, view)));
     let audience = AffectedCustomers::from_guests(&guests, view.state.owner_hints_of(round), &work, view)?.ok()?;
     let told = work.current_correspondences(view);

@@ -40,7 +40,8 @@ pub(crate) fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseCont
     turn.round.known_faults.extend(alarms);
     turn.round.known_faults.retain(|key| !is_fault_cleared(key, turn.view));
 
-    let (mut down, uptimes) = (Vec::new(), uptime_secs_by_member(cluster));
+    let mut down = Vec::new();
+    let uptimes = uptime_secs_by_member(cluster);
     for entry in &mut turn.round.nodes {
         let RoundNodeState::Done { at, watched: watched @ true } = &mut entry.state else { continue };
         let restarted = has_restarted(&entry.node, &entry.uptimes_when_done, &uptimes, age_at(turn.view.now, *at));
@@ -113,7 +114,8 @@ fn record_guest_outcome(entry: &mut RoundNode, case: &CaseContext) {
     for note in &case.journal {
         match (&note.what, &case.verdict_with_plan) {
             (JournalEvent::DrainBegins { .. }, Some((_, Some(plan)))) => {
-                let (outcome, cluster) = (entry.guest_outcome.get_or_insert_default(), case.view.cluster().ok());
+                let outcome = entry.guest_outcome.get_or_insert_default();
+                let cluster = case.view.cluster().ok();
                 let moved_live = PlanEffect::from_plan(plan, cluster).count_guests(GuestFate::KeepsRunning);
                 outcome.moved_live = outcome.moved_live.max(moved_live);
                 outcome.downtime.0.extend(PlannedDowntime::from_plan(plan, cluster).0);
@@ -137,7 +139,8 @@ fn record_guest_outcome(entry: &mut RoundNode, case: &CaseContext) {
 }
 
 fn record_closed_case(turn: &mut RoundContext, case: &CaseContext, work: &NodeWork, ending: &CaseEnding) {
-    let (round, node) = (turn.round_name(), case.case.node.clone());
+    let round = turn.round_name();
+    let node = case.case.node.clone();
     let Some(entry) = turn.round.node_mut(&node) else { return };
     match ending {
         _ if entry.state != RoundNodeState::Waiting => {}

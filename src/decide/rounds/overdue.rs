@@ -22,7 +22,8 @@ pub(super) fn poll_node_software_until_overdue<'a>(
     context: &CaseContext<'a>,
     work: &mut NodeWork,
 ) -> Result<Option<&'a NodeSoftware>, Wait> {
-    let (view, node) = (context.view, &context.case.node);
+    let view = context.view;
+    let node = &context.case.node;
     let member = view.cluster()?.nodes.get(node).filter(|row| row.online);
     let over_ssh = match view.node_software(node) {
         Ok(software) if member.is_some() => {
@@ -51,7 +52,8 @@ pub(super) fn poll_node_software_until_overdue<'a>(
         None if over_ssh => "it answers over SSH, but is not in the cluster",
         None => describe_power_state(context),
     };
-    let (node, old_kernel) = (node.clone(), work.old_kernel.clone());
+    let node = node.clone();
+    let old_kernel = work.old_kernel.clone();
     let kernel = match &work.stage {
         WorkStage::Rebooting { kernel: Some(kernel), .. } => kernel.clone(),
         _ => old_kernel.clone(),
@@ -95,14 +97,16 @@ pub(super) fn escalate_if_overdue(wait: Wait, context: &CaseContext, work: &Node
             | Wait::RoundHalted { .. }
             | Wait::NodeUnfit { .. }
     );
-    match has_called || work.is_stuck() || wait.needs_detailed_read() || !is_work_overdue(context, work) {
-        true => wait,
-        false => Wait::WorkHangs { node: context.case.node.clone(), at: wait.to_string() },
+    if has_called || work.is_stuck() || wait.needs_detailed_read() || !is_work_overdue(context, work) {
+        wait
+    } else {
+        Wait::WorkHangs { node: context.case.node.clone(), at: wait.to_string() }
     }
 }
 
 pub(super) fn record_work_failure(work: &mut NodeWork, wait: Wait) -> Wait {
-    (work.reported, work.result.failure) = (true, Some(wait.to_string()));
+    work.reported = true;
+    work.result.failure = Some(wait.to_string());
     wait
 }
 

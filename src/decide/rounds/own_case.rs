@@ -54,12 +54,14 @@ pub(crate) fn continue_or_withdraw_round_case(
 /// Controls a case that has begun. It runs to its end, regardless of the window or a pause.
 fn supervise_started_round_case(turn: &mut RoundContext, case: &mut CaseContext) -> Result<(), Wait> {
     let Some(work) = &mut case.case.work else { return Ok(()) };
-    let (not_begun, installed) = (work.stage == WorkStage::NotBegun, work.stage == WorkStage::Installed);
+    let not_begun = work.stage == WorkStage::NotBegun;
+    let installed = work.stage == WorkStage::Installed;
     // A node that keeps its guests has nothing to wait for when its round is stopped.
     let has_failed_in_place = work.in_place.is_some() && matches!(work.stage, WorkStage::Failed { .. });
     let seen = turn.view.node_software(&case.case.node).ok().and_then(NodeSoftware::hypervisor_versions);
     if let Some((hypervisor, entry)) = seen.zip(turn.round.node_mut(&case.case.node)) {
-        (work.result.hypervisor, entry.result.hypervisor) = (hypervisor.clone(), hypervisor);
+        work.result.hypervisor = hypervisor.clone();
+        entry.result.hypervisor = hypervisor;
     }
     work.newer = versions::nodes_with_new_hypervisor(&turn.round);
     let has_no_technician = case.case.owed.work_order.is_none();
@@ -105,8 +107,9 @@ fn try_convert_to_alarm_case(turn: &mut RoundContext, case: &mut CaseContext) ->
     });
     let Some((fault, policy)) = drains.next() else { return false };
     let node = case.case.node.clone();
-    (case.case.origin, case.case.policy, case.case.work) =
-        (CaseOrigin::Alarm { fault: fault.clone() }, policy.name.clone(), None);
+    case.case.origin = CaseOrigin::Alarm { fault: fault.clone() };
+    case.case.policy = policy.name.clone();
+    case.case.work = None;
     case.record_event(JournalEvent::HandedOver { node: node.clone() });
     if let Some(entry) = turn.round.node_mut(&node) {
         entry.left_at = None;

@@ -40,7 +40,8 @@ pub(super) fn ensure_checks_pass_before_work(turn: &mut RoundContext, case: &Cas
     let nodes: Vec<NodeName> = previous_node_to_check(turn).into_iter().chain([case.node.clone()]).collect();
     let is_settled = nodes.iter().all(|node| has_just_passed(&check_state(&turn.round, node), turn.view.now));
     if !is_settled && case.wait.as_ref().and_then(Wait::own_check_progress).is_none() {
-        let (node, progress) = (case.node.clone(), CheckProgress::Due);
+        let node = case.node.clone();
+        let progress = CheckProgress::Due;
         return Err(turn.waiting_for(RoundWaitReason::OwnCheck { check, node, progress }));
     }
     ensure_check_has_just_passed(turn, &nodes)
@@ -82,7 +83,9 @@ pub(super) fn try_waive_check(turn: &mut RoundContext, node: &NodeName, operator
         previous_node_to_check(turn).as_ref() == Some(node) && state.polled_at.is_some() && !state.has_passed;
     let Some(check) = turn.round.file.check.clone().filter(|_| is_awaited) else { return false };
     store_check_state(turn, node, NodeCheck { run_count: state.run_count, is_waived: true, ..NodeCheck::default() });
-    let (node, by, reason) = (node.clone(), operator.clone(), reason.to_owned());
+    let node = node.clone();
+    let by = operator.clone();
+    let reason = reason.to_owned();
     turn.note_event(RoundEvent::CheckWaived { check, node, by, reason });
     true
 }
@@ -183,7 +186,9 @@ impl CheckRunner<'_, '_> {
         let now = self.turn.view.now;
         // After a closed window or an outage of pitlane, the time limit starts again.
         if self.state.polled_at.replace(now).is_some_and(|at| !is_within_last(now, at, PASS_AGE_MAX)) {
-            (self.state.awaited_since, self.state.failure, self.state.has_passed) = (None, None, false);
+            self.state.awaited_since = None;
+            self.state.failure = None;
+            self.state.has_passed = false;
         }
         // If the clock was set back, no reading would count as newer than the request.
         if let Some(CheckRun::Requested { sent_at, .. }) = &mut self.state.newest_run {
@@ -191,7 +196,8 @@ impl CheckRunner<'_, '_> {
         }
         if self.has_script_changed() {
             self.state.newest_run = None;
-            let (check, node) = (self.check, self.node);
+            let check = self.check;
+            let node = self.node;
             return self.halt_round(format!(
                 "the check {check} on {node} has changed or is gone, and is not run; put the approved one back, or \
                  stop the rolling update and start it again with the new one"
@@ -206,7 +212,9 @@ impl CheckRunner<'_, '_> {
         let halts_at = time_after(since, self.turn.round.file.check_time_limit().0);
         if now >= halts_at {
             let why = self.state.failure.as_ref().map_or_else(|| "it has no result".to_owned(), ToString::to_string);
-            let (check, node, since) = (self.check, self.node, format_timestamp(since));
+            let check = self.check;
+            let node = self.node;
+            let since = format_timestamp(since);
             return self.halt_round(format!("the check {check} has not passed on {node} since {since}: {why}"));
         }
         match self.state.newest_run {
@@ -282,18 +290,22 @@ impl CheckRunner<'_, '_> {
         if !self.state.has_passed {
             self.turn.note_event(RoundEvent::CheckPassed { check: self.check.to_owned(), node: self.node.clone() });
         }
-        (self.state.awaited_since, self.state.failure, self.state.has_passed) = (None, None, true);
+        self.state.awaited_since = None;
+        self.state.failure = None;
+        self.state.has_passed = true;
     }
 
     fn record_failure(&mut self, how: String, lines: &[String]) {
         let lines = lines[lines.len().saturating_sub(LINES_SHOWN)..].to_vec();
-        (self.state.failure, self.state.has_passed) = (Some(CheckFailure { how, lines }), false);
+        self.state.failure = Some(CheckFailure { how, lines });
+        self.state.has_passed = false;
     }
 
     /// The ID includes the round's start, because a node remembers the jobs of all rounds, and the time, because a store
     /// that was restored from a backup counts the same runs again.
     fn request_run(&mut self) {
-        let (now, started) = (self.turn.view.now, self.turn.round.started_at);
+        let now = self.turn.view.now;
+        let started = self.turn.round.started_at;
         self.state.run_count += 1;
         let job_id = format!("check-{}-{}-{}", started.as_second(), now.as_second(), self.state.run_count);
         self.send_job(&job_id);
@@ -308,7 +320,9 @@ impl CheckRunner<'_, '_> {
     /// Halts the round. After `resume` the check has its whole time limit again.
     fn halt_round(&mut self, reason: String) -> Option<CheckProgress> {
         self.turn.halt_round(reason, Some(self.node.clone()));
-        (self.state.awaited_since, self.state.failure, self.state.has_passed) = (None, None, false);
+        self.state.awaited_since = None;
+        self.state.failure = None;
+        self.state.has_passed = false;
         None
     }
 }

@@ -30,7 +30,8 @@ pub(super) fn ensure_own_maintenance_leaves_time(
     if let Some(plan) = turn.round.node_mut(node).and_then(|entry| entry.plan.as_mut()) {
         plan.idle = false;
     }
-    let (id, node) = (case.id, node.clone());
+    let id = case.id;
+    let node = node.clone();
     Err(match case.schedule.pending_date().filter(|date| date.begins > turn.view.now) {
         Some(date) => Wait::PlannedWorkFirst { round: turn.round_name(), case: id, node, begins: date.begins },
         None => Wait::OtherCaseFirst { case: id, node },
@@ -52,7 +53,8 @@ pub(super) fn find_case_in_the_way<'c>(
 /// If a newer case is working on this case's node, returns what this case waits for meanwhile. It must not be
 /// planned again then: the empty node would void its approval, and tell customers that they are not affected.
 pub(crate) fn wait_if_overtaken(context: &mut CaseContext) -> Option<Wait> {
-    let (view, case) = (context.view, &context.case);
+    let view = context.view;
+    let case = &context.case;
     let mut others = view.state.cases.iter().filter(|_| matches!(case.phase, Phase::Preparing { .. }));
     let newer = others.find(|other| other.node == case.node && other.id > case.id && other.is_working_on_node())?;
     let earlier = case.wait.clone().filter(|wait| matches!(wait, Wait::Approval { .. } | Wait::SecondPerson { .. }));
@@ -84,7 +86,9 @@ pub(super) fn add_planned_work_warnings(
         let Some(entry) = round.remaining_nodes().filter(has_work).find(|entry| entry.node == case.node) else {
             continue;
         };
-        let (id, node, planned) = (case.id, &case.node, format_timestamp(date.begins));
+        let id = case.id;
+        let node = &case.node;
+        let planned = format_timestamp(date.begins);
         let begins = timeline.iter().find(|slot| &slot.node == node).map_or(start, |slot| slot.begins);
         let comes_before = round.may_overtake_case(entry, case, begins);
         let is_passed = timeline.iter().all(|slot| &slot.node == node || slot.begins < begins);

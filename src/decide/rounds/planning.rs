@@ -123,7 +123,8 @@ pub fn continue_planning(
 /// # Errors
 /// Some of the required facts have not been observed yet.
 pub(super) fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
-    let (view, round) = (turn.view, &mut turn.round);
+    let view = turn.view;
+    let round = &mut turn.round;
     for entry in round.nodes.iter_mut().filter(|entry| entry.state == RoundNodeState::Waiting && entry.plan.is_none()) {
         entry.plan = Some(plan_node_drain(&entry.node, &round.file, view)?);
     }
@@ -132,16 +133,16 @@ pub(super) fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
     let all: Vec<(NodeName, &NodeSoftware)> = read.collect::<Result<_, Wait>>()?;
 
     let mut plan = plan_work_common_to_all_nodes(&round.file, &all, view)?;
-    let (file, mut warnings, mut refusals) = (round.file.clone(), NodesByMessage::default(), NodesByMessage::default());
+    let file = round.file.clone();
+    let mut warnings = NodesByMessage::default();
+    let mut refusals = NodesByMessage::default();
     for (node, software) in &all {
         let Some(RoundNode { plan: Some(own), result, .. }) = round.node_mut(node) else { continue };
         let upgrade = software_checks::pending_upgrade(&file, software);
         own.packages = upgrade.map_or(0, |upgrade| upgrade.installs.len() + upgrade.removals.len());
         result.hypervisor = software.hypervisor_versions().unwrap_or_default();
-        (own.reboot, own.idle) = (
-            software_checks::reboot_reason(&file, software, view),
-            !software_checks::has_work_on_node(&file, software, result, view),
-        );
+        own.reboot = software_checks::reboot_reason(&file, software, view);
+        own.idle = !software_checks::has_work_on_node(&file, software, result, view);
         in_place_update::plan_node_in_place(&file, node, software, own, view);
         plan.in_place.extend(own.in_place.then(|| node.clone()));
         refusals.add_messages(node, software_checks::reasons_to_refuse_work(&file, software));
@@ -224,7 +225,9 @@ fn plan_node_drain(node: &NodeName, file: &RoundFile, view: &DecisionView) -> Re
     view.node_detail(node)?;
     view.node_survey(node)?;
     let (verdict, planned) = verdict_and_plan(node, None, policy, view);
-    let (plan, cluster, own) = (planned?.plan, view.cluster()?, find_guest_running_pitlane(node, view)?);
+    let plan = planned?.plan;
+    let cluster = view.cluster()?;
+    let own = find_guest_running_pitlane(node, view)?;
     let counts = |reason: &Wait| match reason {
         Wait::PitlaneOnNode { .. } => !own.is_some_and(|(id, guest)| can_move_guest_running_pitlane(id, guest, &plan)),
         Wait::DailyDrainLimit { .. } | Wait::OutsideWindow { .. } | Wait::HaDisarmed => false,

@@ -51,7 +51,8 @@ fn is_pass_due(round: &Round, now: Time) -> bool {
 }
 
 pub(super) fn begin_pass(turn: &mut RoundContext) {
-    let (round, now) = (&mut turn.round, turn.view.now);
+    let round = &mut turn.round;
+    let now = turn.view.now;
     let refreshes = round.file.refresh && round.file.work == RoundWork::Upgrade;
     round.preparation.pass = Some(PlanningPass {
         since: now,
@@ -76,7 +77,8 @@ pub(super) fn plan_again_for_changed_nodes(round: &mut Round) {
     let lacks_node_plan = round.is_upcoming() && round.remaining_nodes().any(|entry| entry.plan.is_none());
     let preparation = &mut round.preparation;
     if lacks_node_plan || preparation.pass.is_some() || !preparation.refusals.is_empty() {
-        (preparation.pass, preparation.planned_at) = (None, None);
+        preparation.pass = None;
+        preparation.planned_at = None;
     }
 }
 
@@ -105,7 +107,8 @@ fn plan_nodes_of_pass(turn: &mut RoundContext) -> Result<(), Wait> {
     let mut plan = draft.round.latest_plan().cloned().unwrap_or_default();
     refusals.append(&mut plan.refusals);
     let was_planned = turn.round.latest_plan().is_some();
-    (turn.round.preparation.pass, turn.round.preparation.planned_at) = (None, Some(turn.view.now));
+    turn.round.preparation.pass = None;
+    turn.round.preparation.planned_at = Some(turn.view.now);
     if !turn.round.is_upcoming() && !refusals.is_empty() {
         turn.round.plan.offer_plan_for_approval(RoundPlan { refusals, ..plan });
         turn.end_round(RoundEnding::Refused);

@@ -55,7 +55,8 @@ impl<'r> RoundOutline<'r> {
     }
 
     fn forecast_slots(&self) -> Option<Vec<NodeSlot>> {
-        let (round, now) = (self.round, self.view.now);
+        let round = self.round;
+        let now = self.view.now;
         let calendar = self.view.rules.rounds.calendar_for(&round.file).ok()?;
         let needs_person = round.status.is_halted()
             || round.wait.as_ref().is_some_and(Wait::needs_operator_action)
@@ -83,9 +84,12 @@ impl<'r> RoundOutline<'r> {
     /// updated a node in place.
     fn has_announced_period_passed(&self) -> bool {
         let announced = self.published.filter(|last| Some(last.begins) == self.awaited_start());
-        announced.is_some_and(|last| match is_clock_trusted(self.view) {
-            true => self.view.now > last.ends,
-            false => last.stage == MaintenanceStage::Postponed,
+        announced.is_some_and(|last| {
+            if is_clock_trusted(self.view) {
+                self.view.now > last.ends
+            } else {
+                last.stage == MaintenanceStage::Postponed
+            }
         })
     }
 
@@ -140,7 +144,8 @@ impl<'r> RoundOutline<'r> {
     }
 
     fn public_stage(&self) -> MaintenanceStage {
-        let (round, last_stage) = (self.round, self.published.map(|last| last.stage));
+        let round = self.round;
+        let last_stage = self.published.map(|last| last.stage);
         let is_under_way = last_stage.is_some_and(MaintenanceStage::is_under_way);
         // A halted round may still repeat a node.
         let has_drained_all = self.nodes.is_empty() && !round.status.is_halted();
@@ -165,7 +170,8 @@ impl<'r> RoundOutline<'r> {
     /// The update that announces the round's date, or says that its first drain begins. An end that was announced is
     /// kept as long as it can be, because the forecast changes a little in every turn.
     fn first_update(&self) -> MaintenanceUpdate {
-        let (now, start) = (self.view.now, self.awaited_start());
+        let now = self.view.now;
+        let start = self.awaited_start();
         let date = self.round.date.as_ref().map(|date| date.begins);
         let announced = self.published.filter(|last| !last.stage.is_under_way() && Some(last.begins) == date);
         let may_keep = |end: &Time| start.is_some() || self.expected_end().unwrap_or(now) < *end;

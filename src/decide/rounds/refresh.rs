@@ -25,7 +25,8 @@ const LAST_CHANCE: Duration = Duration::from_secs(2 * 60);
 /// # Errors
 /// Some nodes have not finished yet.
 pub(super) fn refresh_package_lists(turn: &mut RoundContext) -> Result<(), Wait> {
-    let (view, nodes) = (turn.view, Vec::from_iter(turn.round.preparation.refreshing_nodes().cloned()));
+    let view = turn.view;
+    let nodes = Vec::from_iter(turn.round.preparation.refreshing_nodes().cloned());
     let Some(mut pass) = turn.round.preparation.pass.clone().filter(|_| !nodes.is_empty()) else { return Ok(()) };
     if let Err(wait) = gate::ensure_mode_allows_work(view) {
         preparation::abandon_pass(&mut turn.round);
@@ -45,7 +46,8 @@ pub(super) fn refresh_package_lists(turn: &mut RoundContext) -> Result<(), Wait>
         };
         pass.to_refresh.remove(&node);
         pass.refresh_failures.extend(failure.map(|why| (node, why)));
-        (pass.progress_at, pass.stalled_at) = (view.now, None);
+        pass.progress_at = view.now;
+        pass.stalled_at = None;
     }
     turn.round.preparation.pass = Some(pass);
     // Even if all nodes are done, the plan needs the readings of another turn.

@@ -31,7 +31,8 @@ pub(super) fn channel_refusals(nodes: &[(NodeName, &NodeSoftware)]) -> Vec<(Node
         let Some((reference, usual)) = find_most_common(&compared) else { continue };
         let describe = |own: Option<&BTreeSet<String>>| own.map_or_else(|| "none".to_owned(), format_list);
         refusals.extend(compared.iter().filter(|(_, own)| *own != usual).map(|(node, own)| {
-            let (own, usual) = (describe(*own), describe(usual));
+            let own = describe(*own);
+            let usual = describe(usual);
             let text = format!("its package channel is {own}, but that of {reference} is {usual}; make them the same");
             ((*node).clone(), text)
         }));
@@ -60,9 +61,10 @@ fn find_most_common<'a, T: Copy + PartialEq>(values: &[(&'a NodeName, T)]) -> Op
 }
 
 fn channels_by_product(software: &NodeSoftware, are_reported: bool) -> ChannelsByProduct {
-    let channels: Vec<String> = match are_reported {
-        true => software.channels.iter().flatten().cloned().collect(),
-        false => software.repositories.iter().filter_map(|line| channel_of_repository(line)).collect(),
+    let channels: Vec<String> = if are_reported {
+        software.channels.iter().flatten().cloned().collect()
+    } else {
+        software.repositories.iter().filter_map(|line| channel_of_repository(line)).collect()
     };
     let mut by_product = ChannelsByProduct::new();
     for channel in channels {
@@ -127,7 +129,8 @@ mod tests {
     #[test]
     fn reported_channels_count_only_if_every_script_reports_them() {
         let with = |channels: &[&str]| software_with(&[PVE], channels);
-        let (enterprise, test) = (|| with(&["pve enterprise"]), || with(&["pve test"]));
+        let enterprise = || with(&["pve enterprise"]);
+        let test = || with(&["pve test"]);
         assert_eq!(list_refused_nodes([enterprise(), test(), enterprise()]), ["pve2"]);
         assert_eq!(list_refused_nodes([enterprise(), with(&[]), enterprise()]), [""; 0]);
     }

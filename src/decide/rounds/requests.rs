@@ -157,7 +157,8 @@ fn replan_round(turn: &mut RoundContext, operator: &Person) -> Result<(), String
 }
 
 fn approve_round(turn: &mut RoundContext, operator: &Person, hash: &PlanHash) -> Result<(), String> {
-    let (round, name) = (&turn.round, turn.round_name());
+    let round = &turn.round;
+    let name = turn.round_name();
     let offer = round
         .plan
         .pending_offer()
@@ -218,20 +219,25 @@ fn retry_node(
             case.wait,
             Some(Wait::WorkFailed { .. } | Wait::UpdateInPlaceFailed { .. } | Wait::RebootIgnored { .. })
         );
-        let (id, work) = (case.id, case.work.as_mut().filter(|_| repeats));
+        let id = case.id;
+        let work = case.work.as_mut().filter(|_| repeats);
         let work = work
             .ok_or_else(|| format!("{node} has no failed work to repeat; pitlane show {id} tells what it waits for"))?;
         // A script that succeeded is not run again just because its reboot failed.
         let job_is_done = matches!(work.stage, WorkStage::Rebooting { .. } | WorkStage::Failed { at_reboot: true, .. });
         work.stage = if job_is_done { WorkStage::Installed } else { WorkStage::NotBegun };
-        (work.attempt, work.reported, case.wait) = (work.attempt + 1, false, None);
+        work.attempt = work.attempt + 1;
+        work.reported = false;
+        case.wait = None;
         work.result.lines.clear();
         work.since = turn.view.now;
     }
     if let Some(entry) = turn.round.node_mut(node) {
-        (entry.state, entry.left_at) = (RoundNodeState::Waiting, entry.left_at.filter(|_| is_out));
+        entry.state = RoundNodeState::Waiting;
+        entry.left_at = entry.left_at.filter(|_| is_out);
         if !is_out {
-            (entry.result.job_done, entry.result.rebooted_at) = (false, None);
+            entry.result.job_done = false;
+            entry.result.rebooted_at = None;
         }
     }
     turn.record_event(JournalEvent::NodeRetried { round: turn.round_name(), node: node.clone(), by: operator.clone() });

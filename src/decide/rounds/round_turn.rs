@@ -99,8 +99,11 @@ impl<'a> RoundContext<'a> {
     pub(crate) fn end_round(&mut self, ending: RoundEnding) {
         let round = &mut self.round;
         round.end_with(RoundEnd { at: self.view.now, how: ending });
-        (round.preparation.pass, round.wait) = (None, None);
-        let (name, done, nodes) = (round.name().to_owned(), round.completion_times().len(), round.nodes.len());
+        round.preparation.pass = None;
+        round.wait = None;
+        let name = round.name().to_owned();
+        let done = round.completion_times().len();
+        let nodes = round.nodes.len();
         let was_idle = round.nodes.iter().all(|entry| entry.plan.as_ref().is_some_and(|plan| plan.idle));
         let nothing_to_do = ending == RoundEnding::Finished && was_idle && !round.has_begun();
         let refusals = round.latest_plan().map(|plan| plan.refusals.join(". Also: "));
@@ -116,7 +119,8 @@ impl<'a> RoundContext<'a> {
     pub(crate) fn record_approval(&mut self, approver: Person) {
         let Some(offer) = self.round.plan.pending_offer() else { return };
         let first_approver = offer.first_approver.clone();
-        let (hash, at) = (offer.plan.approval_hash(&self.round.file), self.view.now);
+        let hash = offer.plan.approval_hash(&self.round.file);
+        let at = self.view.now;
         self.record_event(JournalEvent::RoundApproved {
             round: self.round_name(),
             by: approver.clone(),
@@ -145,7 +149,8 @@ impl<'a> RoundContext<'a> {
     /// A plan is offered and not approved yet.
     pub(crate) fn ensure_no_plan_awaits_approval(&self, differences: String) -> Result<(), Wait> {
         let Some(offer) = self.round.plan.pending_offer() else { return Ok(()) };
-        let (hash, second) = (offer.plan.approval_hash(&self.round.file), offer.first_approver.is_some());
+        let hash = offer.plan.approval_hash(&self.round.file);
+        let second = offer.first_approver.is_some();
         Err(Wait::RoundApproval { round: self.round_name(), hash, news: differences, second })
     }
 

@@ -18,7 +18,8 @@ use crate::view::DecisionView;
 /// Returns `None` as well if there is no such approval or no offer.
 pub(super) fn approve_if_covered(turn: &mut RoundContext) -> Option<String> {
     let schedule = turn.round.schedule.clone()?;
-    let (round, standing) = (&turn.round, schedule.standing_approval.as_ref()?);
+    let round = &turn.round;
+    let standing = schedule.standing_approval.as_ref()?;
     let plan = &round.plan.pending_offer()?.plan;
     // What a person has approved needs no standing approval, and neither does what has been under way.
     let settled = round.plan.approved_plan().filter(|_| !is_approved_by_schedule(round) || round.has_begun());
@@ -126,11 +127,13 @@ fn describe_uncovered(
     // Once the first node is done, later nodes would get another kernel, Proxmox or Ceph than the one that was tried.
     let is_covered =
         |kind: ChangeKind| standing.covers_change(kind) && (kind == ChangeKind::Packages || !round.has_begun());
-    let changes =
-        needed.changes.iter().filter(|kind| !is_covered(**kind)).map(|kind| match standing.covers_change(*kind) {
-            true => format!("{} changes after the first node has begun", kind.name()),
-            false => format!("{} changes", kind.name()),
-        });
+    let changes = needed.changes.iter().filter(|kind| !is_covered(**kind)).map(|kind| {
+        if standing.covers_change(*kind) {
+            format!("{} changes after the first node has begun", kind.name())
+        } else {
+            format!("{} changes", kind.name())
+        }
+    });
     let downtime = needed.downtime.difference(&standing.downtime).map(|kind| format!("downtime by {}", kind.name()));
     changes.chain(downtime).chain(plan.needs_person.difference(&settled.needs_person).cloned()).collect()
 }

@@ -35,9 +35,10 @@ const BRIDGES_WITHIN: Duration = Duration::from_secs(120);
 const REFUSED_AFTER_DOWNLOAD: i32 = 3;
 
 pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> Result<Phase, Wait> {
-    let flags_held = match context.case.heal {
-        true => release_noout(context),
-        false => presence::check_still_member(context).and_then(|()| keep_flags_set_after_handover(context)),
+    let flags_held = if context.case.heal {
+        release_noout(context)
+    } else {
+        presence::check_still_member(context).and_then(|()| keep_flags_set_after_handover(context))
     };
     let was_stuck = work.is_stuck();
     let progress = advance_work_stage(context, &mut work, flags_held);
@@ -48,11 +49,13 @@ pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> 
     }
     // A node that keeps its guests is never silenced: its alerts are about production.
     let in_place = work.in_place.is_some();
-    match work.is_stuck() || in_place {
-        true => drop(release_silence(context)),
-        false => hold_silence(context),
+    if work.is_stuck() || in_place {
+        drop(release_silence(context));
+    } else {
+        hold_silence(context);
     }
-    let (node, note) = (context.case.node.clone(), work.result.describe_result());
+    let node = context.case.node.clone();
+    let note = work.result.describe_result();
     let busy = Wait::HelperWorking { node: node.clone(), doing: work.describe_activity() };
     context.case.work = Some(Box::new(work.clone()));
     if work.stage != WorkStage::Over {
@@ -152,7 +155,8 @@ impl NodeWorker<'_, '_> {
     fn start_job(&mut self, job: &HelperJob, stage: WorkStage, reason: String) -> Result<(), Wait> {
         self.request_job(job)?;
         if let Some(update) = &mut self.work.in_place {
-            let (cluster, node) = (self.turn.view.cluster()?, &self.turn.case.node);
+            let cluster = self.turn.view.cluster()?;
+            let node = &self.turn.case.node;
             update.watched_guests = in_place_update::running_guests_with_uptimes(cluster, node);
         }
         self.enter_stage(stage)?;
@@ -167,7 +171,8 @@ impl NodeWorker<'_, '_> {
     /// Requests a job. Unless it is an installation in place, it may restart corosync, so it has the same preconditions
     /// as switching the node off.
     fn request_job(&mut self, job: &HelperJob) -> Result<(), Wait> {
-        let (id, key) = (self.job_id(job), self.job_step_key(job));
+        let id = self.job_id(job);
+        let key = self.job_step_key(job);
         let context = &mut *self.turn;
         context.ensure_not_observe_only()?;
         self.flags_held.clone()?;
@@ -205,7 +210,9 @@ impl NodeWorker<'_, '_> {
             (JobState::Ended, Some(0)) => {
                 let result = &mut self.work.result;
                 result.installed.extend(installs);
-                (result.job_done, result.rebooted_at, result.lines) = (true, None, Vec::new());
+                result.job_done = true;
+                result.rebooted_at = None;
+                result.lines = Vec::new();
                 self.turn.record_event(JournalEvent::JobEnded { job: job.name().to_owned() });
                 return self.enter_stage(WorkStage::Installed);
             }
@@ -231,7 +238,8 @@ impl NodeWorker<'_, '_> {
 
     /// Handles a job that the node does not list.
     fn retry_job_unknown_to_node(&mut self, job: &HelperJob) -> Result<(), Wait> {
-        let (key, now) = (self.job_step_key(job), self.turn.view.now);
+        let key = self.job_step_key(job);
+        let now = self.turn.view.now;
         let may_arrive =
             self.turn.last_attempt(&key).is_some_and(|attempt| is_within_last(now, attempt.at, CALL_DELAY_MAX));
         let failing = self.turn.step_failure(&key);
@@ -262,33 +270,38 @@ impl NodeWorker<'_, '_> {
     /// back, and the round halts.
     fn record_reboot(&mut self, expected_kernel: Option<String>) -> Result<(), Wait> {
         let took = age_at(self.turn.view.now, self.work.since);
-        let (node, runs, took) = (self.turn.case.node.clone(), self.software.kernel.clone(), whole_seconds(took));
+        let node = self.turn.case.node.clone();
+        let runs = self.software.kernel.clone();
+        let took = whole_seconds(took);
         self.turn.record_event(JournalEvent::Rebooted { node: node.clone(), kernel: runs.clone(), took });
         if let Some(expected_kernel) = expected_kernel.filter(|expected_kernel| *expected_kernel != runs) {
             self.turn.record_event(JournalEvent::OtherKernel { node, runs, expected: expected_kernel });
         }
-        (self.work.result.back_after, self.work.result.rebooted_at) = (Some(took), Some(self.work.since));
+        self.work.result.back_after = Some(took);
+        self.work.result.rebooted_at = Some(self.work.since);
         self.enter_stage(WorkStage::Back)
     }
 
     fn finish_once_network_bridges_return(&mut self) -> Result<(), Wait> {
         let bridges: Vec<String> = self.work.bridges.difference(&self.software.bridges).cloned().collect();
-        match bridges.is_empty() {
-            true => self.enter_stage(WorkStage::Over),
-            false if age_at(self.turn.view.now, self.work.since) < BRIDGES_WITHIN => Ok(()),
-            false if self.work.in_place.is_some() => {
-                self.fail_work(format!("it has lost its bridge {}", format_list(bridges)), false)
-            }
-            false => {
-                let (round, node) = (self.work.round.clone(), self.turn.case.node.clone());
-                Err(overdue::record_work_failure(self.work, Wait::BridgesMissing { round, node, bridges }))
-            }
+        if bridges.is_empty() {
+            self.enter_stage(WorkStage::Over)
+        } else if age_at(self.turn.view.now, self.work.since) < BRIDGES_WITHIN {
+            Ok(())
+        } else if self.work.in_place.is_some() {
+            self.fail_work(format!("it has lost its bridge {}", format_list(bridges)), false)
+        } else {
+            let round = self.work.round.clone();
+            let node = self.turn.case.node.clone();
+            Err(overdue::record_work_failure(self.work, Wait::BridgesMissing { round, node, bridges }))
         }
     }
 
     fn enter_stage(&mut self, stage: WorkStage) -> Result<(), Wait> {
         self.work.result.kernel = Some(self.software.kernel.clone());
-        (self.work.stage, self.work.since, self.work.reported) = (stage, self.turn.view.now, false);
+        self.work.stage = stage;
+        self.work.since = self.turn.view.now;
+        self.work.reported = false;
         Ok(())
     }
 
@@ -298,7 +311,8 @@ impl NodeWorker<'_, '_> {
 
     fn fail_work(&mut self, reason: String, at_reboot: bool) -> Result<(), Wait> {
         self.work.result.failure = Some(reason.clone());
-        (self.work.stage, self.work.since) = (WorkStage::Failed { why: reason.clone(), at_reboot }, self.turn.view.now);
+        self.work.stage = WorkStage::Failed { why: reason.clone(), at_reboot };
+        self.work.since = self.turn.view.now;
         self.keep_output_of_installation_in_place();
         Err(self.work_failed_wait(reason))
     }
@@ -312,7 +326,8 @@ impl NodeWorker<'_, '_> {
     }
 
     fn work_failed_wait(&self, reason: String) -> Wait {
-        let (round, node) = (self.work.round.clone(), self.turn.case.node.clone());
+        let round = self.work.round.clone();
+        let node = self.turn.case.node.clone();
         match self.work.in_place {
             Some(_) => Wait::UpdateInPlaceFailed { round, node, why: reason },
             None => Wait::WorkFailed { round, node, why: reason },

@@ -172,7 +172,8 @@ impl<'a> DecisionView<'a> {
     /// Ceph cannot be observed, or the majority depends on monitors whose machine is unknown.
     pub(crate) fn count_monitors_without_node(&self, node: &NodeName) -> Result<usize, Wait> {
         let ceph = self.ceph_status()?;
-        let (mut stay, mut unknown) = (0, Vec::new());
+        let mut stay = 0;
+        let mut unknown = Vec::new();
         for monitor in &ceph.quorum {
             match self.would_daemon_stop_with_node(&format!("mon.{monitor}"), node)? {
                 Some(true) => {}
@@ -243,11 +244,9 @@ mod tests {
     fn a_monitor_counts_where_its_machine_is() {
         let monitors = |machines: &[(&str, &str)]| {
             let machines = machines.iter().map(|(name, on)| (format!("mon.{name}"), (*on).to_owned())).collect();
-            let (state, rules, mut seen) = (
-                StoredState::default(),
-                test_rules(),
-                observed_with_ceph(CephView { machines, ..CephView::default() }),
-            );
+            let state = StoredState::default();
+            let rules = test_rules();
+            let mut seen = observed_with_ceph(CephView { machines, ..CephView::default() });
             change_snapshots(&mut seen, |snapshot| {
                 snapshot.nodes.get_mut(&NodeName::from("pve2")).expect("a member").address = Some("192.0.2.12".into());
             });

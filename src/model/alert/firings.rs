@@ -235,7 +235,8 @@ mod tests {
 
     #[test]
     fn what_is_listed_fires_whatever_began_later() {
-        let (old, new) = (with_inferred_end(&test_episode(0, None), at_second(10)), test_episode(10, Some(20)));
+        let old = with_inferred_end(&test_episode(0, None), at_second(10));
+        let new = test_episode(10, Some(20));
         let listed = ListedAlert { episode: test_episode(0, None), updated_at: at_second(30), suppressed: false };
         let merged = merge_listed_alert_into_episodes(&[&old, &new], &listed);
         assert_eq!((merged.change, merged.changed), (EpisodeChange::New, vec![test_episode(0, None)]));

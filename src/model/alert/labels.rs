@@ -88,7 +88,8 @@ fn append_length_prefixed_text(packed: &mut String, text: &str) {
 
 /// Splits off the first packed text and returns it with the remainder, or `None` at the end.
 fn split_first_packed_text_from_rest(packed: &str) -> Option<(&str, &str)> {
-    let (mut length, mut shift) = (0, 0);
+    let mut length = 0;
+    let mut shift = 0;
     for (at, byte) in packed.bytes().enumerate() {
         length |= usize::from(byte & 0x3f) << shift;
         if byte & 0x40 == 0 {

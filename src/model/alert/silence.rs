@@ -125,7 +125,10 @@ impl SilenceMark {
         }
         let (_, mark) = comment.rsplit_once(MARK_PREFIX)?;
         let mut parts = mark.strip_suffix(']')?.split('/');
-        let (cluster, case, node, sealed) = (parts.next()?, parts.next()?, parts.next()?, parts.next()?);
+        let cluster = parts.next()?;
+        let case = parts.next()?;
+        let node = parts.next()?;
+        let sealed = parts.next()?;
         if parts.next().is_some() {
             return None;
         }

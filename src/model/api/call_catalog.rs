@@ -103,7 +103,9 @@ impl ExternalCall {
         effect: CallEffect,
         privilege: impl Into<String>,
     ) -> Self {
-        let (method, path, privilege) = (method.to_string(), path.into(), privilege.into());
+        let method = method.to_string();
+        let path = path.into();
+        let privilege = privilege.into();
         Self { system, method, path, parameters: Vec::new(), effect, needs: privilege }
     }
 }

@@ -117,7 +117,8 @@ mod tests {
 
     #[test]
     fn a_code_depends_on_the_secret_the_case_and_its_link() {
-        let (ours, theirs) = (JobSheetSettings::new("a", None), JobSheetSettings::new("b", None));
+        let ours = JobSheetSettings::new("a", None);
+        let theirs = JobSheetSettings::new("b", None);
         let released = ours.access_code(CaseId(7));
         assert_eq!(released, "7-ab29d1a9d57bfe3ecee44d03411f780d", "links in open work orders must keep working");
         let link = |renewals, since: &str| Some(SheetLink { renewals, since: since.parse().expect("a time") });

@@ -36,14 +36,16 @@ impl Calendar {
     }
 
     fn place_hours(&self, day: civil::Date, hours: OpeningHours) -> Option<DayWindow> {
-        let (from, to) = (hours.from.minute_of_day(), hours.to.minute_of_day());
+        let from = hours.from.minute_of_day();
+        let to = hours.to.minute_of_day();
         let to = if to > from { to } else { to + ClockTime::MINUTES_PER_DAY };
         let instants = |minute: u32| {
             let wall = day.at(0, 0, 0, 0).checked_add(jiff::SignedDuration::from_mins(minute.into())).ok()?;
             Some(self.zone.0.to_ambiguous_timestamp(wall))
         };
         // Take the widest reading of a skipped or repeated hour. The calendar itself then says when it is open.
-        let (earliest, latest) = (instants(from)?.earlier().ok()?, instants(to)?.later().ok()?);
+        let earliest = instants(from)?.earlier().ok()?;
+        let latest = instants(to)?.later().ok()?;
         let mut spans = self.open_spans(earliest, 3);
         spans.retain(|span| span.opens < latest);
         let opens = spans.first()?.opens;

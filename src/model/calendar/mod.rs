@@ -216,7 +216,8 @@ impl OpenSpan {
 impl OpeningHours {
     /// Whether the window includes `minute`, counted from the start of the day on which the window begins.
     fn contains_minute(self, minute: u32) -> bool {
-        let (from, to) = (self.from.minute_of_day(), self.to.minute_of_day());
+        let from = self.from.minute_of_day();
+        let to = self.to.minute_of_day();
         let to = if to > from { to } else { to + ClockTime::MINUTES_PER_DAY };
         (from..to).contains(&minute)
     }
@@ -336,7 +337,8 @@ impl Calendar {
             let marks: BTreeSet<u32> =
                 weekly.iter().copied().chain(extra.flat_map(|e| e.hours.boundary_minutes())).chain([0]).collect();
             for minute in marks {
-                let (hour, minute) = ((minute / 60) as i8, (minute % 60) as i8);
+                let hour = (minute / 60) as i8;
+                let minute = (minute % 60) as i8;
                 let wall = day.at(hour, minute, 0, 0);
                 transitions.extend(self.zone.instants_of(wall).into_iter().filter(|at| *at > from && *at < until));
             }

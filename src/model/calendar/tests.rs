@@ -205,7 +205,8 @@ fn is_open_in_naive_implementation(calendar: &Calendar, local_time: civil::DateT
     let shut = |day: civil::Date| calendar.closed.iter().any(|c| c.day.0 <= day && day <= c.until.0);
     let minute = local_time.hour() as u32 * 60 + local_time.minute() as u32;
     let inside = |h: OpeningHours, day: civil::Date| {
-        let (from, to) = (h.from.minute_of_day(), h.to.minute_of_day());
+        let from = h.from.minute_of_day();
+        let to = h.to.minute_of_day();
         if to > from {
             local_time.date() == day && from <= minute && minute < to
         } else {

@@ -45,7 +45,8 @@ impl fmt::Display for TimeBox {
     /// abort 2026-01-01T15:55:00Z`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let Self { within, ends, way_back, abort_by, .. } = self;
-        let (ends, abort_by) = (format_timestamp(*ends), format_timestamp(*abort_by));
+        let ends = format_timestamp(*ends);
+        let abort_by = format_timestamp(*abort_by);
         write!(f, "{within} until {ends}; returning to service takes about {way_back}: latest safe abort {abort_by}")?;
         if let Some(at) = self.done_by {
             write!(f, ", latest \"done\" {}", format_timestamp(at))?;

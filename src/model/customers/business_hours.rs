@@ -105,7 +105,8 @@ impl Holiday {
 
 /// Easter Sunday, by Gauss's formula.
 fn easter_sunday(year: i16) -> Option<Date> {
-    let (century, cycle) = (year / 100, year % 19);
+    let century = year / 100;
+    let cycle = year % 19;
     let moon = (19 * cycle + 15 + (3 * century + 3) / 4 - (8 * century + 13) / 25) % 30;
     let full_moon = Date::new(year, 3, 21).ok()?.checked_add((moon - (moon + cycle / 11) / 29).days()).ok()?;
     full_moon.nth_weekday(1, Weekday::Sunday).ok()

@@ -90,8 +90,10 @@ impl LetterDelivery {
     pub fn record_attempt(&mut self, route: &CustomerRoute, outcome: RouteOutcome, now: Time) {
         match self.tries.iter_mut().find(|last| &last.route == route) {
             Some(last) => {
-                (last.first_at, last.last_at) = (last.first_at.min(now), now);
-                (last.count, last.outcome) = (last.count.saturating_add(1), outcome);
+                last.first_at = last.first_at.min(now);
+                last.last_at = now;
+                last.count = last.count.saturating_add(1);
+                last.outcome = outcome;
             }
             None => {
                 self.tries.push(RouteAttempt { route: route.clone(), first_at: now, last_at: now, count: 1, outcome })
@@ -102,7 +104,8 @@ impl LetterDelivery {
     /// Records that mail to `address` bounced after the relay had accepted it. The letter then takes its next route.
     pub fn record_late_bounce(&mut self, address: &str, reason: &str) {
         for last in self.tries.iter_mut().filter(|last| last.route.address == address) {
-            (last.outcome, self.ended) = (RouteOutcome::Bounced(reason.to_owned()), false);
+            last.outcome = RouteOutcome::Bounced(reason.to_owned());
+            self.ended = false;
         }
     }
 
@@ -142,7 +145,8 @@ mod tests {
 
     #[test]
     fn a_failing_route_is_retried_before_the_next_is_used() {
-        let (routes, mut delivery) = (test_routes(), LetterDelivery::default());
+        let routes = test_routes();
+        let mut delivery = LetterDelivery::default();
         delivery.record_attempt(&routes[0], RouteOutcome::Failed("451".into()), test_time_at_second(0));
         let next = [1, 5, 300].map(|secs| delivery.next_step(&routes, GIVE_WAY_AFTER, test_time_at_second(secs)));
         assert_eq!(next, [DeliveryStep::Wait, DeliveryStep::Send(&routes[0]), DeliveryStep::Send(&routes[1])]);
@@ -155,7 +159,8 @@ mod tests {
 
     #[test]
     fn a_dead_address_is_not_given_to_another_relay() {
-        let (routes, mut delivery) = (test_routes(), LetterDelivery::default());
+        let routes = test_routes();
+        let mut delivery = LetterDelivery::default();
         delivery.record_attempt(&routes[0], RouteOutcome::Bounced("550".into()), test_time_at_second(0));
         assert_eq!(delivery.next_step(&routes, GIVE_WAY_AFTER, test_time_at_second(0)), DeliveryStep::Send(&routes[2]));
         assert_eq!(delivery.next_step(&routes[..2], GIVE_WAY_AFTER, test_time_at_second(0)), DeliveryStep::Exhausted);
@@ -163,7 +168,8 @@ mod tests {
 
     #[test]
     fn a_relay_that_refuses_pitlane_gives_way_at_once_and_is_tried_again() {
-        let (routes, mut delivery) = (test_routes(), LetterDelivery::default());
+        let routes = test_routes();
+        let mut delivery = LetterDelivery::default();
         delivery.record_attempt(&routes[0], RouteOutcome::Refused("504".into()), test_time_at_second(0));
         assert_eq!(delivery.next_step(&routes, GIVE_WAY_AFTER, test_time_at_second(0)), DeliveryStep::Send(&routes[1]));
         let alone = [0, 5].map(|secs| delivery.next_step(&routes[..1], GIVE_WAY_AFTER, test_time_at_second(secs)));

@@ -103,11 +103,10 @@ impl FromStr for CustomerId {
 
     fn from_str(text: &str) -> Result<Self, String> {
         let plain = text.chars().all(|c| c.is_ascii_alphanumeric() || "-_.+".contains(c));
-        match plain && text.len() <= ID_MAX && text.starts_with(char::is_alphanumeric) {
-            true => Ok(Self(text.to_ascii_lowercase())),
-            false => {
-                Err(format!("{text:?} is not a valid customer id; write letters, digits and - _ . +, at most {ID_MAX}"))
-            }
+        if plain && text.len() <= ID_MAX && text.starts_with(char::is_alphanumeric) {
+            Ok(Self(text.to_ascii_lowercase()))
+        } else {
+            Err(format!("{text:?} is not a valid customer id; write letters, digits and - _ . +, at most {ID_MAX}"))
         }
     }
 }

@@ -89,7 +89,8 @@ impl CustomerLedger {
         customer_list: Result<&CustomerList, String>,
     ) -> Self {
         let line = |letter: &CustomerLetter, status| {
-            let (id, letters) = (letter.customer.clone(), vec![letter.clone()]);
+            let id = letter.customer.clone();
+            let letters = vec![letter.clone()];
             let known = customer_list.as_ref().ok().and_then(|customer_list| customer_list.customers.get(&id));
             let name = known.map_or_else(|| id.to_string(), |customer| customer.name.clone());
             let phone = known.and_then(|customer| customer.phone.clone());
@@ -111,8 +112,8 @@ impl CustomerLedger {
             };
             let to_call = outlook.awaited.contains(&newest.customer) && status != ContactStatus::Answered
                 || correspondence.needs_a_call();
-            let (answer, letters) =
-                (correspondence.current_answer().cloned(), correspondence.letters.into_iter().cloned().collect());
+            let answer = correspondence.current_answer().cloned();
+            let letters = correspondence.letters.into_iter().cloned().collect();
             customers.push(CustomerLedgerRow { to_call, answer, letters, ..line(newest, status) });
         }
         for draft in &outlook.drafts {

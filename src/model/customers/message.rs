@@ -85,7 +85,8 @@ impl Letterhead {
     }
 
     pub fn render_message(&self, letter: &CustomerLetter, customer: &Customer, token: &str) -> LetterMessage {
-        let (wording, link) = (self.wording_for(letter, Some(customer)), format!("{}/a/{token}", self.provider.url));
+        let wording = self.wording_for(letter, Some(customer));
+        let link = format!("{}/a/{token}", self.provider.url);
         LetterMessage {
             id: self.message_id(letter, letter.number),
             thread: self.message_id(letter, 0),
@@ -140,7 +141,8 @@ impl LetterWording<'_> {
     }
 
     pub fn describe_period(&self) -> String {
-        let (update, moment) = (&self.letter.update, |at| self.language.format_date_time(at, self.zone));
+        let update = &self.letter.update;
+        let moment = |at| self.language.format_date_time(at, self.zone);
         match update.eta {
             EtaStatus::Unknown => self
                 .language

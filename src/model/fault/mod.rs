@@ -53,9 +53,10 @@ impl Fault {
     /// The line for a firing fault in a list of alerts.
     pub fn describe_failure(&self) -> String {
         let mut firing = self.episodes.iter().filter(|episode| episode.is_firing());
-        match firing.all(|episode| is_about_silent_bmc(&episode.labels)) {
-            true => format!("The BMC of {} does not answer", self.key.node),
-            false => format!("Fails: {}", self.key),
+        if firing.all(|episode| is_about_silent_bmc(&episode.labels)) {
+            format!("The BMC of {} does not answer", self.key.node)
+        } else {
+            format!("Fails: {}", self.key)
         }
     }
 

@@ -11,7 +11,8 @@ impl JournalEvent {
     pub(super) fn write_update_or_recovery_message(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::RoundStarted { round, by, work, nodes, begins: Some(begins) } => {
-                let (begins, nodes) = (format_timestamp(*begins), format_count(*nodes, "node"));
+                let begins = format_timestamp(*begins);
+                let nodes = format_count(*nodes, "node");
                 write!(f, "{by} plans rolling update {round} for {begins}: {work} on {nodes}.")
             }
             Self::RoundStarted { round, by, work, nodes, begins: None } => {

@@ -77,7 +77,8 @@ impl NodeFailure {
             NodeAvailability::Online if outage.storages.is_empty() => (FailureCause::Gone, false),
             NodeAvailability::Online => (FailureCause::StorageLost, false),
         };
-        let (guests_down, begun) = (outage.guests_still_down().count(), outage.response.was_begun());
+        let guests_down = outage.guests_still_down().count();
+        let begun = outage.response.was_begun();
         let next_step = match cause {
             _ if guests_down == 0 => RecoveryStep::Repair,
             FailureCause::Offline if !proved_off => RecoveryStep::ProveOff,

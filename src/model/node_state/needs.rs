@@ -97,7 +97,8 @@ impl StoredState {
                 _ => return None,
             };
             let answer = correspondence.current_answer().filter(|_| correspondence.needs_a_call())?;
-            let (name, text) = (customer.to_string(), answer.text.clone());
+            let name = customer.to_string();
+            let text = answer.text.clone();
             Some(CustomerObjection { customer: customer.clone(), name, wants_call, text, at: answer.at })
         });
         open.collect()

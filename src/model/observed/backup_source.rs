@@ -95,7 +95,8 @@ mod tests {
 
     #[test]
     fn the_api_lists_all_backups_only_with_the_privileges_for_the_storage_and_every_guest() {
-        let (space, backup) = (("/storage/pbs", "Datastore.AllocateSpace"), ("/vms", "VM.Backup"));
+        let space = ("/storage/pbs", "Datastore.AllocateSpace");
+        let backup = ("/vms", "VM.Backup");
         for (granted, some, all) in [
             (vec![("/", "Datastore.Audit")], false, false),
             (vec![backup, ("/storage/other", "Datastore.AllocateSpace")], false, false),

@@ -60,7 +60,8 @@ impl MemoryUse {
         // The node's report lags, so it may still include the memory of a guest that has left. It can therefore
         // correspond to any of the recent totals of guest memory.
         let largest = earlier.iter().map(|(_, sum)| *sum).fold(guest_bytes, i64::max);
-        let (least, most) = (reported - largest, reported - guest_bytes);
+        let least = reported - largest;
+        let most = reported - guest_bytes;
         let host = previous.map_or(most, |previous| previous.host.clamp(least, most));
         let bytes = u64::try_from(host + guest_bytes).unwrap_or(0);
 

@@ -55,9 +55,10 @@ impl TokenExpiry {
 
     pub fn describe_renewal(&self) -> String {
         let (user, name) = self.token.split_once('!').unwrap_or((&self.token, ""));
-        let command = match self.ends_with_user {
-            true => format!("pveum user modify {user}"),
-            false => format!("pveum user token modify {user} {name}"),
+        let command = if self.ends_with_user {
+            format!("pveum user modify {user}")
+        } else {
+            format!("pveum user token modify {user} {name}")
         };
         format!(
             "extend it, as root on a node: {command} --expire $(date -d '+90 days' +%s); if the datacenter's token \

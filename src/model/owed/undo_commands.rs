@@ -81,7 +81,8 @@ fn known_location(debt: &GuestDebt) -> KnownLocation<'_> {
 
 /// The command that returns or restarts a guest. It is for guests outside HA, and for guests that pitlane shut down.
 pub fn command_to_return_guest(guest: GuestId, debt: &GuestDebt) -> String {
-    let (name, home) = (sanitize_name(&debt.name), quote_for_shell(debt.home.as_str()));
+    let name = sanitize_name(&debt.name);
+    let home = quote_for_shell(debt.home.as_str());
     match known_location(debt) {
         KnownLocation::Home if debt.was == PowerState::Running => {
             let start = quote_for_shell(&format!("{}/status/start", guest_api_path(&debt.home, debt.kind, guest)));
@@ -189,7 +190,8 @@ mod tests {
     #[test]
     fn untrusted_names_cannot_inject_shell_commands() {
         let mut web = guest_debt(GuestKind::Qemu, PowerState::Running, false, GuestLocation::ShutDown);
-        (web.name, web.home) = ("web\nreboot #".into(), "pve2;reboot'".into());
+        web.name = "web\nreboot #".into();
+        web.home = "pve2;reboot'".into();
         let owed = Owed { guests: [(GuestId(101), web)].into(), ..Owed::default() };
         let lines = commands_to_undo(&"pve2".into(), &owed);
         let start = r"pvesh create '/nodes/pve2;reboot'\''/qemu/101/status/start'    # web reboot #";

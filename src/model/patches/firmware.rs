@@ -119,7 +119,10 @@ mod tests {
             ("pve6", "Dell Inc.", "", "4.0", "4.0"),
         ];
         let servers = servers.map(|(node, maker, model, bios, bmc)| {
-            let (maker, model, bios, bmc) = (known(maker), known(model), known(bios), known(bmc));
+            let maker = known(maker);
+            let model = known(model);
+            let bios = known(bios);
+            let bmc = known(bmc);
             (NodeName::from(node), FirmwareVersions { maker, model, bios, bmc })
         });
         let found = FirmwareDifference::find_all(servers.iter().map(|(node, versions)| (node, versions)));

@@ -109,9 +109,10 @@ impl<T> TimedReading<T> {
         if age_at(read_at, now) > READING_AGE_MAX.0 {
             return Err("the last reading is dated ahead of pitlane's clock".to_owned());
         }
-        match age_at(now, read_at) > READING_AGE_MAX.0 {
-            true => Err(format!("the last reading is more than {READING_AGE_MAX} old")),
-            false => Ok(value),
+        if age_at(now, read_at) > READING_AGE_MAX.0 {
+            Err(format!("the last reading is more than {READING_AGE_MAX} old"))
+        } else {
+            Ok(value)
         }
     }
 }

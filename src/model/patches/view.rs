@@ -69,7 +69,8 @@ impl PatchReport {
     pub fn new(state: &ClusterPatchState, members: &[NodeName], now: Time) -> Self {
         let servers = state.nodes.iter().filter_map(|(node, own)| Some((node, own.firmware.current_value(now).ok()?)));
         let firmware_differences = FirmwareDifference::find_all(servers);
-        let (names, unread): (BTreeSet<_>, _) = (state.nodes.keys().chain(members).collect(), Default::default());
+        let names: BTreeSet<_> = state.nodes.keys().chain(members).collect();
+        let unread = Default::default();
         let view = |node: &NodeName| {
             NodePatchView::new(node, state.nodes.get(node).unwrap_or(&unread), &firmware_differences, now)
         };

@@ -61,9 +61,10 @@ impl Plan {
         let what = (&self.node, self.maintenance, &self.noout, moves, &self.ha, stops, stays, warnings);
         // An empty `in_place` is left out of the hash. This keeps the hash of a drain the same as in older versions, so
         // their stored approvals stay valid.
-        let bytes = match self.in_place.is_empty() {
-            true => serde_json::to_vec(&what),
-            false => serde_json::to_vec(&(what, &self.in_place)),
+        let bytes = if self.in_place.is_empty() {
+            serde_json::to_vec(&what)
+        } else {
+            serde_json::to_vec(&(what, &self.in_place))
         };
         let bytes = bytes.expect("names, numbers and flags always serialise");
         PlanHash(hex::encode(Sha256::digest(bytes)))

@@ -123,7 +123,9 @@ impl GuestExecution {
     }
 
     pub fn withdraw_approval(&mut self) {
-        (self.approved, self.failure, self.finished_at) = (None, None, None);
+        self.approved = None;
+        self.failure = None;
+        self.finished_at = None;
     }
 }
 

@@ -218,7 +218,8 @@ impl MonthlyRecoveryReport {
         let results: Vec<_> = results.map(|result| format!("{} {result}", count_tests(result))).collect();
         let count =
             |matches: &dyn Fn(&ReportedGuest) -> bool| self.guests.iter().filter(|guest| matches(guest)).count();
-        let (month, all) = (&self.period, format_count(self.guests.len(), "guest"));
+        let month = &self.period;
+        let all = format_count(self.guests.len(), "guest");
         let tested = count(&|guest| self.tests.iter().any(|test| test.guest == guest.guest));
         let mut sentences = vec![match tested {
             0 => format!("No restore test is recorded for {month}."),
@@ -230,17 +231,13 @@ impl MonthlyRecoveryReport {
             (outages, 0) => format!("Outages of single guests: {outages}."),
             (outages, late) => format!("Outages of single guests: {outages}. Longer than promised: {late}."),
         });
-        let (promised, kept) = (
-            count(&|guest| guest.promised_recovery_time.is_some()),
-            count(&|guest| guest.recovery_outlook == RecoveryOutlook::AsPromised),
-        );
+        let promised = count(&|guest| guest.promised_recovery_time.is_some());
+        let kept = count(&|guest| guest.recovery_outlook == RecoveryOutlook::AsPromised);
         sentences.extend((promised > 0).then(|| {
             format!("Today, {kept} of {} would be back within the promised time.", format_count(promised, "guest"))
         }));
-        let (promised, kept) = (
-            count(&|guest| guest.data_loss.promised.is_some()),
-            count(&|guest| guest.data_loss_outlook == DataLossOutlook::AsPromised),
-        );
+        let promised = count(&|guest| guest.data_loss.promised.is_some());
+        let kept = count(&|guest| guest.data_loss_outlook == DataLossOutlook::AsPromised);
         sentences.extend((promised > 0).then(|| {
             format!("Today, {kept} of {} would lose no more data than promised.", format_count(promised, "guest"))
         }));
@@ -360,7 +357,8 @@ mod tests {
 
     #[test]
     fn a_month_follows_the_local_zone_and_defaults_to_the_last_complete_one() {
-        let (now, zone) = ("2026-12-31T23:30:00Z".parse().expect("a time"), TimeZone::fixed(jiff::tz::offset(1)));
+        let now = "2026-12-31T23:30:00Z".parse().expect("a time");
+        let zone = TimeZone::fixed(jiff::tz::offset(1));
         let month = ReportMonth::parse_or_previous(None, now, &zone).expect("a month");
         assert_eq!(
             (month.to_string(), month.since.to_string()),

@@ -92,7 +92,9 @@ pub fn power_state_name(state: OnOff) -> &'static str {
 
 impl fmt::Display for PowerOrder {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (node, to, by) = (&self.node, power_state_name(self.to), &self.by);
+        let node = &self.node;
+        let to = power_state_name(self.to);
+        let by = &self.by;
         match &self.state {
             PowerOrderState::NeedsSecondPerson => write!(
                 f,

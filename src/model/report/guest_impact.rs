@@ -82,7 +82,10 @@ impl GuestHistory {
         let current = self.current.map(|(interruption, _)| interruption);
         let is_off = current == Some(Interruption::Off);
         match change {
-            ImpactChange::ShutdownRequested => (self.was_asked_to_stop, self.shutdown_requested) = (true, Some(at)),
+            ImpactChange::ShutdownRequested => {
+                self.was_asked_to_stop = true;
+                self.shutdown_requested = Some(at);
+            }
             ImpactChange::SeenShutDown if self.was_asked_to_stop => self.begin_interruption(Interruption::Off, at),
             ImpactChange::SeenShutDown => {}
             ImpactChange::StartRequested => {
@@ -116,7 +119,8 @@ impl GuestHistory {
     }
 
     fn end_interruption(&mut self, until: Time) {
-        (self.shutdown_requested, self.start_requested) = (None, None);
+        self.shutdown_requested = None;
+        self.start_requested = None;
         let Some((interruption, since)) = self.current.take() else { return };
         let sum = match interruption {
             Interruption::Locked => &mut self.impact.locked,

@@ -82,7 +82,8 @@ impl CaseSummary {
 impl fmt::Display for CaseReportList {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let sum = |of: fn(&CaseSummary) -> usize| self.cases.iter().map(of).sum::<usize>();
-        let (since, until) = (format_timestamp(self.since), format_timestamp(self.until));
+        let since = format_timestamp(self.since);
+        let until = format_timestamp(self.until);
         writeln!(f, "# Maintenance from {since} to {until}\n")?;
         writeln!(
             f,
@@ -109,7 +110,11 @@ impl fmt::Display for CaseReportList {
             // The text that describes how the case ended is escaped, because a person may have written part of it.
             let ending = escape_markdown(ending).replace('|', "\\|");
             let took = one.total_duration(self.until);
-            let (case, node, held, kept, all) = (one.case, &one.node, one.held_for, one.kept, one.promised);
+            let case = one.case;
+            let node = &one.node;
+            let held = one.held_for;
+            let kept = one.kept;
+            let all = one.promised;
             writeln!(
                 f,
                 "| {case} | {node} | {opened} | {ending} | {took} | {held} | {kept} of {all} | {} |",

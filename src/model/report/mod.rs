@@ -214,7 +214,8 @@ fn collect_promised_durations(entries: &[JournalEntry], end: Time, is_case_close
         match &entry.what {
             JournalEvent::DrainTimed { took, .. } => {
                 if let (Some(until), Some(planned)) = (took.until, took.planned) {
-                    let (promised, took) = (Period::secs(planned.secs), period_between(took.since, until));
+                    let promised = Period::secs(planned.secs);
+                    let took = period_between(took.since, until);
                     all.push(compare_promised_with_actual_duration("emptying the node", promised, took));
                 }
             }

@@ -23,7 +23,8 @@ pub(super) fn vendor_updates(entries: &[JournalEntry]) -> Vec<TimelineEntry> {
 
 pub(super) fn promised_recovery_durations(entries: &[JournalEntry], end: Time) -> Vec<PromisedDuration> {
     let of_guests = guest_outcomes(entries).into_iter().filter_map(|guest| {
-        let (what, promised) = (format!("bringing guest {} back", guest.guest), guest.promised?);
+        let what = format!("bringing guest {} back", guest.guest);
+        let promised = guest.promised?;
         Some(PromisedDuration {
             what,
             promised,

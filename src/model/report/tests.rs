@@ -95,7 +95,8 @@ fn promises_are_compared_with_actual_durations() {
 
 /// A case opened by an alarm, in which two moves fail, two guests do not return, and the first repair fails.
 fn troubled_case_journal() -> Vec<JournalEntry> {
-    let (node, name) = (|| "pve2".into(), || "c".to_owned());
+    let node = || "pve2".into();
+    let name = || "c".to_owned();
     let fault = FaultKey { node: node(), class: "fan".into(), component: "FAN3".into() };
     let broken = JournalEvent::ProofBroken { check: ProofCheck::SensorsOk, why: "it reads bad".into() };
     let fails = |guest| JournalEvent::MoveFailed { guest: GuestId(guest), error: "no".into() };
@@ -213,7 +214,8 @@ fn an_end_that_the_next_turn_sees_keeps_its_promise() {
 
 #[test]
 fn interruptions_are_summed_per_guest() {
-    let (name, node) = (|| "c".to_owned(), || "pve3".into());
+    let name = || "c".to_owned();
+    let node = || "pve3".into();
     let leaves = |guest, how| JournalEvent::GuestLeaves { guest: GuestId(guest), name: name(), to: node(), how };
     let arrived =
         |guest| JournalEvent::GuestArrived { guest: GuestId(guest), name: name(), node: node(), took: Period::secs(1) };
@@ -241,7 +243,8 @@ fn interruptions_are_summed_per_guest() {
 
 #[test]
 fn a_guest_is_off_from_when_it_is_seen_down_until_it_is_seen_running() {
-    let (guest, name) = (GuestId(3), || "c".to_owned());
+    let guest = GuestId(3);
+    let name = || "c".to_owned();
     let asked = || JournalEvent::ShutsDown { guest, name: name(), why: "no target".into() };
     let down = || JournalEvent::GuestShutDown { guest, name: name() };
     let started = || JournalEvent::StartedAgain { guest, name: name() };

@@ -142,7 +142,8 @@ impl CaseReport {
         }
         writeln!(f, "## What people wrote\n")?;
         for note in &self.written {
-            let (by, text) = (escape_markdown(&note.by), escape_markdown(&note.text));
+            let by = escape_markdown(&note.by);
+            let text = escape_markdown(&note.text);
             writeln!(f, "- {} {by}: {text}", format_timestamp(note.at))?;
         }
         writeln!(f)

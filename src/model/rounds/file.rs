@@ -188,7 +188,8 @@ impl RoundFile {
     pub fn invalid_keys_with_remedies(&self) -> Vec<(&'static str, &'static str)> {
         const NAME: &str = "write a name of up to 40 letters, digits, dots and dashes";
         const ONLY_UPGRADES: &str = "this key is about packages; write work: upgrade, or take it out";
-        let (scripted, upgrades) = (self.work == RoundWork::Script, self.work == RoundWork::Upgrade);
+        let scripted = self.work == RoundWork::Script;
+        let upgrades = self.work == RoundWork::Upgrade;
         let rules = [
             (!is_valid_name(&self.round, NAME_MAX), "round", NAME),
             (self.script.as_ref().is_some_and(|name| !is_valid_name(name, NAME_MAX)), "script", NAME),

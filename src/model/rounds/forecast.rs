@@ -76,10 +76,12 @@ impl Round {
     /// nodes have their real times; skipped nodes and those with nothing to do are left out. `cases` are the open
     /// cases. Returns `None` if the round waits for something without a known end, or if no window is long enough.
     pub fn expected_timeline(&self, calendar: Option<&Calendar>, cases: &[Case], now: Time) -> Option<Vec<NodeSlot>> {
-        let (mut slots, mut left) = (self.finished_slots(), self.nodes_with_work_left());
+        let mut slots = self.finished_slots();
+        let mut left = self.nodes_with_work_left();
         left.retain(|node| !self.status.has_ended() && (!self.status.is_stopping() || node.left_at.is_some()));
         let forecast = Forecast::new(self, calendar, cases.iter(), now);
-        let (mut free_at, mut done) = (self.earliest_next_start(now), self.completion_times().len());
+        let mut free_at = self.earliest_next_start(now);
+        let mut done = self.completion_times().len();
         while !left.is_empty() {
             let slot = forecast.slot_of_node(left.remove(forecast.position_of_next_node(&left, free_at)), free_at)?;
             done += 1;
@@ -109,7 +111,8 @@ impl Round {
         cases: impl Iterator<Item = &'c Case>,
         now: Time,
     ) {
-        let (left, forecast) = (self.nodes_with_work_left(), Forecast::new(self, calendar, cases, now));
+        let left = self.nodes_with_work_left();
+        let forecast = Forecast::new(self, calendar, cases, now);
         let next = forecast.position_of_next_node(&left, self.earliest_next_start(now));
         let index_of = |node: Option<&&RoundNode>| {
             self.nodes.iter().position(|entry| node.is_some_and(|node| node.node == entry.node))
@@ -212,7 +215,8 @@ impl<'a> Forecast<'a> {
         if awaits_other_cluster || (!has_own_time && self.round.needs_own_date(node)) {
             return None;
         }
-        let (needs, calendar) = (self.round.expected_node_duration(node), self.calendar.filter(|_| !has_own_time));
+        let needs = self.round.expected_node_duration(node);
+        let calendar = self.calendar.filter(|_| !has_own_time);
         let mut begins = match (date, node_case.and_then(|case| case.wait.as_ref())) {
             (Some(date), _) if date.begins > earliest => date.begins,
             (_, Some(wait)) => expected_end_of_wait(wait, earliest)?,
@@ -225,9 +229,10 @@ impl<'a> Forecast<'a> {
             }
             let mut free_at = begins;
             for other in &self.other_cases {
-                let is_in_the_way = match other.node == node.node {
-                    true => !self.round.may_overtake_case(node, other, begins),
-                    false => other.is_due_by(time_after(begins, needs)),
+                let is_in_the_way = if other.node == node.node {
+                    !self.round.may_overtake_case(node, other, begins)
+                } else {
+                    other.is_due_by(time_after(begins, needs))
                 };
                 if is_in_the_way {
                     free_at = free_at.max(other.planned_end(self.now)?);

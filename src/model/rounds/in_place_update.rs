@@ -116,7 +116,9 @@ impl RoundNodePlan {
             return;
         }
         let other = self.alternative.take().map(|other| *other).unwrap_or_default();
-        let (packages, idle, runs_pitlane) = (self.packages, self.idle, self.runs_pitlane);
+        let packages = self.packages;
+        let idle = self.idle;
+        let runs_pitlane = self.runs_pitlane;
         let replaced = std::mem::replace(self, Self { in_place, packages, idle, runs_pitlane, ..other });
         self.alternative = Some(Box::new(replaced));
     }
@@ -141,7 +143,8 @@ mod tests {
             in_place: nodes.iter().map(|node| NodeName::from(*node)).collect(),
             ..RoundPlan::default()
         };
-        let (both, one) = (keeping(&["pve1", "pve2"]), keeping(&["pve1"]));
+        let both = keeping(&["pve1", "pve2"]);
+        let one = keeping(&["pve1"]);
         assert_ne!(both.approval_hash(&file), one.approval_hash(&file));
         assert!(!both.covers_plan(&one, &file));
         assert!(one.covers_plan(&both, &file), "fewer drains need no new approval");

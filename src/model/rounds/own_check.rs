@@ -93,9 +93,10 @@ impl CheckProgress {
 impl fmt::Display for CheckFailure {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(&self.how)?;
-        match self.lines.is_empty() {
-            true => Ok(()),
-            false => write!(f, " and printed \"{}\"", join_into_one_line(&self.lines.join(" / "))),
+        if self.lines.is_empty() {
+            Ok(())
+        } else {
+            write!(f, " and printed \"{}\"", join_into_one_line(&self.lines.join(" / ")))
         }
     }
 }

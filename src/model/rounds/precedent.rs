@@ -145,7 +145,8 @@ impl RoundRules {
 
 impl FleetPeers {
     fn does_wait_for_own_cluster(&self, start: &ClusterName) -> bool {
-        let (mut reached, mut next) = (BTreeSet::new(), vec![start]);
+        let mut reached = BTreeSet::new();
+        let mut next = vec![start];
         while let Some(name) = next.pop() {
             if reached.insert(name) {
                 next.extend(self.clusters.get(name).into_iter().flat_map(|peer| &peer.waits_for));
@@ -177,7 +178,8 @@ impl PrecedentWait {
 
 impl fmt::Display for PrecedentWait {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let (cluster, duration) = (&self.cluster, format_in_days(self.duration));
+        let cluster = &self.cluster;
+        let duration = format_in_days(self.duration);
         match &self.obstacle {
             PrecedentObstacle::Unknown { why } => write!(f, "it is unknown what cluster {cluster} runs: {why}"),
             PrecedentObstacle::Halted { round } => write!(f, "rolling update {round} of cluster {cluster} is halted"),

@@ -30,7 +30,8 @@ pub struct RoundReport {
 impl RoundReport {
     /// Builds a round's report from the reports of its cases.
     pub fn from_round(round: &Round, view: RoundView, case_reports: &[CaseReport]) -> Self {
-        let (mut out, mut packages) = (BTreeMap::new(), BTreeMap::<String, Vec<NodeName>>::new());
+        let mut out = BTreeMap::new();
+        let mut packages = BTreeMap::<String, Vec<NodeName>>::new();
         for node in &round.nodes {
             let took = node.done_at().zip(node.left_at).map(|(done, left)| Period::secs(age_at(done, left).as_secs()));
             out.extend(took.filter(|_| !node.result.in_place).map(|took| (node.node.clone(), took)));

@@ -184,7 +184,9 @@ mod tests {
 
     #[test]
     fn the_reboot_is_for_the_kernel_that_will_really_boot() {
-        let (old, new, newest) = ("6.8.12-9-pve", "6.8.12-10-pve", "6.14.8-2-pve");
+        let old = "6.8.12-9-pve";
+        let new = "6.8.12-10-pve";
+        let newest = "6.14.8-2-pve";
         for (running, next, is_pinned, offered, boots) in [
             (old, Some(old), false, vec![new, newest], Some(newest)),
             (old, Some(newest), false, vec![new], Some(newest)),

@@ -69,7 +69,8 @@ impl Round {
         let changed = self.nodes.iter().map(|entry| &entry.result.installed).filter(|installed| !installed.is_empty());
         let packages: PackageVersions = changed.clone().flat_map(PackageVersions::clone).collect();
         let names = self.name_packages(&packages);
-        let (count, nodes) = (format_count(packages.len(), "package"), format_count(changed.count(), "node"));
+        let count = format_count(packages.len(), "package");
+        let nodes = format_count(changed.count(), "node");
         (!names.is_empty()).then(|| format!("{count} on {nodes}: {}", format_list(names)))
     }
 
@@ -112,7 +113,8 @@ impl Round {
 
     fn describe_duration(&self) -> Option<String> {
         let slots = self.finished_slots();
-        let (begins, ends) = (slots.first()?.begins, slots.iter().map(|slot| slot.ends).max()?);
+        let begins = slots.first()?.begins;
+        let ends = slots.iter().map(|slot| slot.ends).max()?;
         let took = Period::secs(age_at(ends, begins).as_secs());
         Some(format!("{took}, from {} to {}", format_timestamp(begins), format_timestamp(ends)))
     }

@@ -178,9 +178,12 @@ fn explain_unknown_end(round: &Round, own_case: Option<&Case>, open_cases: &[Cas
         _ => {}
     }
     let mut others = open_cases.iter().filter(|case| own_case.is_none_or(|own| own.id != case.id));
-    let is_undated = |case: &&Case| match case.has_missed_date() {
-        true => round.remaining_nodes().any(|node| node.node == case.node && !round.may_overtake_case(node, case, now)),
-        false => case.planned_end(now).is_none() && round.earliest_start(now) == now,
+    let is_undated = |case: &&Case| {
+        if case.has_missed_date() {
+            round.remaining_nodes().any(|node| node.node == case.node && !round.may_overtake_case(node, case, now))
+        } else {
+            case.planned_end(now).is_none() && round.earliest_start(now) == now
+        }
     };
     if let Some(case) = others.find(is_undated) {
         return Some(format!("end unknown while case {} of {} is open", case.id, case.node));
@@ -202,16 +205,22 @@ fn describe_stop(case: Option<&Case>) -> String {
         }
         _ => true,
     });
-    match has_work_begun {
-        true if case.is_updated_in_place() => format!("stops when {} is updated", case.node),
-        false if case.is_updated_in_place() => format!("stops without updating {}", case.node),
-        true => format!("stops when {} is back in service", case.node),
-        false => format!("stops without updating {}; guests that have moved go back", case.node),
+    if has_work_begun {
+        if case.is_updated_in_place() {
+            format!("stops when {} is updated", case.node)
+        } else {
+            format!("stops when {} is back in service", case.node)
+        }
+    } else if case.is_updated_in_place() {
+        format!("stops without updating {}", case.node)
+    } else {
+        format!("stops without updating {}; guests that have moved go back", case.node)
     }
 }
 
 fn summary_line(round: &Round, case: Option<&Case>, needs_a_person: bool, forecast: Option<String>) -> String {
-    let (done, all) = (round.completion_times().len(), round.nodes.len());
+    let done = round.completion_times().len();
+    let all = round.nodes.len();
     let skipped = all - done - round.remaining_nodes().count();
     let state = match (round.status.round_end().map(|end| end.how), &round.wait) {
         (Some(RoundEnding::Refused), _) => return format!("{}: refused, nothing was changed", round.name()),

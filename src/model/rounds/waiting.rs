@@ -21,9 +21,12 @@ impl RoundBlocker {
         if let Some(case) = current_case.filter(|case| is_case_stuck(case)) {
             let (what, remedy) =
                 case.wait.as_ref().map(|wait| (wait.to_string(), wait.remedy_for_case(case.id))).unzip();
-            let what = what.map(|what| match case.is_updated_in_place() && case.is_working_on_node() {
-                true => format!("{what}; {}", super::warn_of_guests_on_node(&case.node)),
-                false => what,
+            let what = what.map(|what| {
+                if case.is_updated_in_place() && case.is_working_on_node() {
+                    format!("{what}; {}", super::warn_of_guests_on_node(&case.node))
+                } else {
+                    what
+                }
             });
             return Self { what, remedy, needs_a_person: true };
         }
@@ -43,7 +46,8 @@ impl RoundBlocker {
     /// What blocks `case`; `None` if it will close by itself.
     fn for_case(case: &Case, cases: &[Case]) -> Option<Self> {
         let wait = case.wait.as_ref()?;
-        let (what, id) = (Some(wait.to_string()), case.id);
+        let what = Some(wait.to_string());
+        let id = case.id;
         match wait {
             Wait::ObserveOnly => {
                 let remedy = format!("{}; or pitlane abort {id} --reason WHY", wait.remedy());

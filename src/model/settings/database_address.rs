@@ -71,14 +71,18 @@ impl DatabaseAddress {
         let Some((before, query)) = url.split_once('?').filter(|(before, _)| before.contains("://")) else {
             return Ok(Self { url_without_tls: url.to_owned(), ..Self::default() });
         };
-        let (mut address, mut rest, mut wrong) = (Self::default(), Vec::new(), Vec::new());
-        let (mut cert, mut key) = (None, None);
+        let mut address = Self::default();
+        let mut rest = Vec::new();
+        let mut wrong = Vec::new();
+        let mut cert = None;
+        let mut key = None;
         for pair in query.split('&').filter(|pair| !pair.is_empty()) {
             let (name, value) = pair.split_once('=').unwrap_or((pair, ""));
             let value = percent_decode(value);
-            let mut file = || match value.starts_with('/') {
-                true => Some(PathBuf::from(&value)),
-                false => {
+            let mut file = || {
+                if value.starts_with('/') {
+                    Some(PathBuf::from(&value))
+                } else {
                     wrong.push(format!("{name}={value} is not an absolute path; start it with /"));
                     None
                 }

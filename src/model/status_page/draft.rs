@@ -94,7 +94,8 @@ impl PostDraft {
             by: None,
         };
         if !post.is_open() {
-            (post.ends, post.next) = (None, None);
+            post.ends = None;
+            post.next = None;
         }
         if post.say.is_none() && post.revised_end.is_none() && post.text.is_empty() {
             mistakes.push("text: it is empty; write a text, or choose a prepared sentence".to_owned());
@@ -167,7 +168,8 @@ impl ShiftDraft {
     /// # Errors
     /// Returns all mistakes in the draft.
     pub fn to_shift(&self, id: String, author: Person, at: Time) -> Result<OperatorShift, Vec<String>> {
-        let (lead, note) = (join_into_one_line(&self.lead), clean_paragraphs(&self.note));
+        let lead = join_into_one_line(&self.lead);
+        let note = clean_paragraphs(&self.note);
         let empty = lead.is_empty().then(|| "lead: it is empty; write the name that customers see".to_owned());
         let mistakes = [empty, length_error("lead", &lead, NAME_MAX), length_error("note", &note, TEXT_MAX)];
         let mistakes: Vec<String> = mistakes.into_iter().flatten().collect();

@@ -14,7 +14,8 @@ pub struct StatusIncident<'a> {
 
 impl<'a> StatusIncident<'a> {
     pub(super) fn from_posts(posts: Vec<&'a StatusPost>) -> Option<Self> {
-        let (began, latest) = (posts.first()?.at, *posts.last()?);
+        let began = posts.first()?.at;
+        let latest = *posts.last()?;
         Some(Self { posts, latest, began })
     }
 

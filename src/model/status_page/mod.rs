@@ -95,7 +95,8 @@ impl StatusPageSettings {
     ) -> Self {
         let of_the_page = |code: &String| texts.language_or_default(code).status_page_subset();
         let others = other_languages.iter().filter(|code| **code != provider.language);
-        let (language, other_languages) = (of_the_page(&provider.language), others.map(of_the_page).collect());
+        let language = of_the_page(&provider.language);
+        let other_languages = others.map(of_the_page).collect();
         let services = if services.is_empty() {
             vec![language.template_for_key("status.servers").to_owned()]
         } else {
@@ -145,9 +146,11 @@ impl StatusPageData {
         let titles: BTreeMap<_, _> =
             self.incidents().iter().map(|one| (one.id().to_owned(), one.latest.title.clone())).collect();
         for post in &mut self.posts {
-            (post.by, post.title) = (None, titles.get(&post.incident).cloned().flatten());
+            post.by = None;
+            post.title = titles.get(&post.incident).cloned().flatten();
             if corrected.contains(&post.id) {
-                (post.text, post.lead) = (String::new(), None);
+                post.text = String::new();
+                post.lead = None;
             }
         }
     }
@@ -158,7 +161,8 @@ impl StatusPageData {
 
     /// All incidents, newest first.
     pub fn incidents(&self) -> Vec<StatusIncident<'_>> {
-        let (corrected, mut posts) = (self.corrected_post_ids(), BTreeMap::<&str, Vec<&StatusPost>>::new());
+        let corrected = self.corrected_post_ids();
+        let mut posts = BTreeMap::<&str, Vec<&StatusPost>>::new();
         for post in self.posts.iter().filter(|post| !corrected.contains(&post.id)) {
             posts.entry(&post.incident).or_default().push(post);
         }

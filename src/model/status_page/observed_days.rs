@@ -36,7 +36,8 @@ impl DayObservation {
     /// What the last turn saw, and when. `None` if it did not see the cluster, or saw it without quorum.
     pub fn from_snapshot(snapshot: &TurnSnapshot) -> Option<(Time, Self)> {
         let reading = &snapshot.observed.pve.first;
-        let (at, cluster) = (reading.observed_at()?, reading.last_value()?);
+        let at = reading.observed_at()?;
+        let cluster = reading.last_value()?;
         let mut failures = snapshot.node_situations().into_iter().filter_map(|situation| situation.failure);
         if failures.any(|failure| failure.guests_down > 0) {
             return Some((at, Self::GuestsDown));

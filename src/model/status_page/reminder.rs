@@ -115,7 +115,8 @@ fn reminder_causes_for_promised_updates(status_page: &StatusPageData, now: Time)
         let near = !promise.late
             && !post.next_by_pitlane
             && age_at(promise.by, now) <= REMIND_AHEAD.min(age_at(promise.by, post.at) / 3);
-        let (title, by) = (wording.post_title(post), wording.format_time(promise.by, now));
+        let title = wording.post_title(post);
+        let by = wording.format_time(promise.by, now);
         causes.extend([("near", near, "is due by"), ("late", promise.late, "is late since")].map(
             |(key, due, words)| ReminderCause {
                 key: format!("{}/{key}", post.id),
@@ -140,7 +141,8 @@ fn reminder_cause_for_static_copy_failure(
     status_page: &StatusPageData,
     now: Time,
 ) -> Option<ReminderCause> {
-    let (since, error) = (copy_status.failing_since?, copy_status.error.as_ref()?);
+    let since = copy_status.failing_since?;
+    let error = copy_status.error.as_ref()?;
     let urgency = if status_page.open_incidents().next().is_some() { NoticeUrgency::Page } else { NoticeUrgency::Tell };
     Some(ReminderCause {
         key: format!("{COPY_KEY}/{}", urgency.name()),

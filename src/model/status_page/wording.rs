@@ -142,9 +142,10 @@ impl<'a> StatusWording<'a> {
 
     /// The label of a step in the progress bar of this maintenance.
     pub fn step_label(&self, step: MaintenanceStage, maintenance: &PublicMaintenance) -> String {
-        match maintenance.latest.rolling && step.is_under_way() {
-            true => self.translate_status_key("rolling", "step"),
-            false => self.stage_label(step),
+        if maintenance.latest.rolling && step.is_under_way() {
+            self.translate_status_key("rolling", "step")
+        } else {
+            self.stage_label(step)
         }
     }
 

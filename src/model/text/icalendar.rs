@@ -120,7 +120,8 @@ fn escape_icalendar_text(text: &str) -> String {
 
 /// Folds a long line and removes control characters, so that no value can start a line of its own.
 fn fold_line(line: &str) -> String {
-    let (mut folded, mut octets) = (String::new(), 0);
+    let mut folded = String::new();
+    let mut octets = 0;
     for c in line.chars().filter(|c| !is_deceptive_char(*c)) {
         if octets + c.len_utf8() > LINE_MAX {
             folded.push_str("\r\n ");

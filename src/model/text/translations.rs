@@ -68,7 +68,8 @@ impl LanguageTexts {
 
     /// The text for `key`, with its placeholders filled. Placeholders inside the values are not expanded.
     pub fn render_text(&self, key: &str, values: &[(&str, &str)]) -> String {
-        let (mut rendered, mut rest) = (String::new(), self.template_for_key(key));
+        let mut rendered = String::new();
+        let mut rest = self.template_for_key(key);
         while let Some((before, name, after)) = split_into_before_placeholder_after(rest) {
             rendered.push_str(before);
             match values.iter().find(|(known, _)| *known == name) {
@@ -88,12 +89,15 @@ impl LanguageTexts {
 
     /// Formats a range like `Tuesday 22 December 2026, 22:00 to 23:00 CET`.
     pub fn format_time_range(&self, start: Time, end: Time, zone: &TimeZone) -> String {
-        let (from, to) = (zone.to_datetime(start), zone.to_datetime(end));
+        let from = zone.to_datetime(start);
+        let to = zone.to_datetime(end);
         if from.date() != to.date() || zone.to_offset(start) != zone.to_offset(end) {
-            let (from, to) = (self.format_date_time(start, zone), self.format_date_time(end, zone));
+            let from = self.format_date_time(start, zone);
+            let to = self.format_date_time(end, zone);
             return self.render_text("time.over_days", &[("from", &from), ("to", &to)]);
         }
-        let (date, from) = (self.format_date(from.date()), from.strftime("%H:%M").to_string());
+        let date = self.format_date(from.date());
+        let from = from.strftime("%H:%M").to_string();
         self.render_text(
             "time.within_a_day",
             &[("date", &date), ("from", &from), ("to", &format_time_of_day(end, zone))],
@@ -119,7 +123,8 @@ impl LanguageTexts {
         let nth = |list, n: i8| self.template_for_key(list).split(',').nth(n as usize).unwrap_or_default().trim();
         let weekday = nth("time.weekdays", date.weekday().to_monday_zero_offset());
         let month = nth("time.months", date.month() - 1);
-        let (day, year) = (date.day().to_string(), date.year().to_string());
+        let day = date.day().to_string();
+        let year = date.year().to_string();
         self.render_text(key, &[("weekday", weekday), ("day", &day), ("month", month), ("year", &year)])
     }
 

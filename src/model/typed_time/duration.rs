@@ -35,7 +35,9 @@ fn sum_millis(text: &str) -> Option<u64> {
     if text == "0" {
         return Some(0);
     }
-    let (mut rest, mut total, mut previous_unit) = (text, 0_u64, u64::MAX);
+    let mut rest = text;
+    let mut total = 0_u64;
+    let mut previous_unit = u64::MAX;
     loop {
         let (whole, after_whole) = split_while(rest, |c| c.is_ascii_digit());
         let (fraction, after_number) = match after_whole.strip_prefix(['.', ',']) {
@@ -47,7 +49,8 @@ fn sum_millis(text: &str) -> Option<u64> {
         let (name, after_unit) = split_while(after_number.trim_start(), |c| c.is_ascii_alphabetic());
         let unit = unit_millis(name).filter(|unit| *unit < previous_unit)?;
         total = total.checked_add(whole.parse::<u64>().ok()?.checked_mul(unit)?)?;
-        (rest, previous_unit) = (after_unit.trim_start(), unit);
+        rest = after_unit.trim_start();
+        previous_unit = unit;
         match (rest.is_empty(), fraction.is_empty()) {
             (true, true) => return Some(total),
             (true, false) => {

@@ -95,7 +95,8 @@ pub fn read_time_without_clock(
     default_zone: &TimeZone,
     direction: TimeDirection,
 ) -> Result<Option<Time>, TypedTimeError> {
-    let (text, any_time) = (text.trim(), Time::UNIX_EPOCH);
+    let text = text.trim();
+    let any_time = Time::UNIX_EPOCH;
     if let Some(result) = read_relative_time(text, any_time, direction) {
         return result.map(|_| None);
     }
@@ -152,7 +153,8 @@ fn nearest_occurrence(
     now: Time,
     direction: TimeDirection,
 ) -> Result<Time, TypedTimeError> {
-    let (is_future, local_now) = (direction == TimeDirection::Future, zone.calendar_zone().to_datetime(now));
+    let is_future = direction == TimeDirection::Future;
+    let local_now = zone.calendar_zone().to_datetime(now);
     let today = local_now.date();
     let other_day = if is_future { today.tomorrow() } else { today.yesterday() };
     for day in [today].into_iter().chain(other_day) {
@@ -169,7 +171,8 @@ fn nearest_occurrence(
             return Ok(at);
         }
     }
-    let (text, zone) = (written.text, zone.name());
+    let text = written.text;
+    let zone = zone.name();
     Err(TypedTimeError::Invalid(match direction {
         TimeDirection::Future => format!("{text} has passed in {zone}; for the next day write \"tomorrow {text}\""),
         TimeDirection::Past => {

@@ -50,7 +50,8 @@ proptest! {
 
     #[test]
     fn a_local_time_is_read_back_unless_it_is_repeated(at in zoned_minute()) {
-        let (text, zone) = (at.strftime("%a %F %-H:%M").to_string(), at.time_zone());
+        let text = at.strftime("%a %F %-H:%M").to_string();
+        let zone = at.time_zone();
         let is_repeated = zone.to_ambiguous_timestamp(at.datetime()).is_ambiguous();
         let read = read_ahead(&text, zone, Time::UNIX_EPOCH).ok();
         prop_assert_eq!(read, (!is_repeated).then_some(at.timestamp()), "{}", text);

@@ -5,7 +5,8 @@ use super::*;
 const NOW: &str = "2027-01-05T14:00:00.5Z";
 
 fn read_in_berlin(text: &str, now: &str, direction: TimeDirection) -> Result<String, String> {
-    let (zone, now) = (TimeZone::get("Europe/Berlin").expect("a zone"), now.parse().expect("a time"));
+    let zone = TimeZone::get("Europe/Berlin").expect("a zone");
+    let now = now.parse().expect("a time");
     read_time(text, &zone, now, direction).map(|at| at.to_string()).map_err(|why| why.to_string())
 }
 

@@ -28,7 +28,8 @@ enum ZoneClaim<'a> {
 
 impl<'a> WrittenZone<'a> {
     pub(super) fn parse(written: &WrittenTime<'a>, default_zone: &TimeZone) -> Result<Self, TypedTimeError> {
-        let (suffix, bracketed) = (written.suffix, written.bracketed_zone.map(find_zone).transpose()?);
+        let suffix = written.suffix;
+        let bracketed = written.bracketed_zone.map(find_zone).transpose()?;
         let is_utc = |name: &str| ["UTC", "GMT"].iter().any(|utc| utc.eq_ignore_ascii_case(name));
         let signed = suffix.split_at_checked(3).filter(|(name, _)| is_utc(name)).map_or(suffix, |(_, rest)| rest);
         let (zone, claim) = match bracketed {
@@ -72,7 +73,8 @@ impl<'a> WrittenZone<'a> {
         };
         let all: Vec<Time> = offsets.into_iter().filter_map(|offset| offset.to_timestamp(local).ok()).collect();
         let fitting: Vec<Time> = all.iter().copied().filter(|at| self.is_claim_true(*at)).collect();
-        let (name, local) = (self.name(), local.strftime("%Y-%m-%d %H:%M"));
+        let name = self.name();
+        let local = local.strftime("%Y-%m-%d %H:%M");
         Err(TypedTimeError::Invalid(match (self.claim, all.first()) {
             _ if !fitting.is_empty() => return Ok(fitting),
             (Some(ZoneClaim::Offset(_)), Some(at)) => {
@@ -99,7 +101,8 @@ impl<'a> WrittenZone<'a> {
     }
 
     pub(super) fn skipped_error(&self, local: civil::DateTime) -> TypedTimeError {
-        let (name, local) = (self.name(), local.strftime("%Y-%m-%d %H:%M"));
+        let name = self.name();
+        let local = local.strftime("%Y-%m-%d %H:%M");
         TypedTimeError::Invalid(format!(
             "the clocks change in {name} and skip {local}; write an earlier or a later time"
         ))
@@ -141,7 +144,8 @@ pub(super) fn parse_offset(text: &str) -> Option<Offset> {
         let is_plain = digits.len() <= 2 && digits.bytes().all(|byte| byte.is_ascii_digit());
         digits.parse::<i32>().ok().filter(|value| is_plain && *value < 60)
     };
-    let (hours, minutes) = (sign * number(hours)?, sign * number(minutes).filter(|_| minutes.len() == 2)?);
+    let hours = sign * number(hours)?;
+    let minutes = sign * number(minutes).filter(|_| minutes.len() == 2)?;
     let total = hours * 60 + minutes;
     let exists = if minutes == 0 { WHOLE_HOUR_OFFSETS.contains(&hours) } else { PARTIAL_HOUR_OFFSETS.contains(&total) };
     Offset::from_seconds(total * 60).ok().filter(|_| exists)

@@ -39,9 +39,10 @@ pub(super) fn format_votes_with_is_or_are(votes: u32) -> String {
 }
 
 pub(super) fn describe_risk_of_draining_own_node(node: &NodeName, is_pitlane_a_guest: bool) -> String {
-    match is_pitlane_a_guest {
-        true => format!("pitlane itself is a guest on {node} and would be moved in the middle of its work"),
-        false => format!("pitlane itself runs on {node} and would be switched off with it"),
+    if is_pitlane_a_guest {
+        format!("pitlane itself is a guest on {node} and would be moved in the middle of its work")
+    } else {
+        format!("pitlane itself runs on {node} and would be switched off with it")
     }
 }
 

@@ -7,7 +7,9 @@ fn at_second(second: i64) -> Time {
 }
 
 fn bad(part: &str, severity: ReportedSeverity) -> ReportedState {
-    let (host, kind, part) = ("pve1".to_owned(), "fan".to_owned(), part.to_owned());
+    let host = "pve1".to_owned();
+    let kind = "fan".to_owned();
+    let part = part.to_owned();
     ReportedState::Bad(ReportedProblem { host, address: None, kind, part, severity, text: format!("{severity:?}") })
 }
 
@@ -17,7 +19,9 @@ fn warning() -> ReportedState {
 
 /// Applies reports, each with its second of arrival and its sequence number. Returns the effects and the episodes.
 fn apply_all(reports: Vec<(i64, ReportedState, Option<u64>)>) -> (String, Vec<AlertEpisode>) {
-    let (mut stored, mut effects, mut episodes) = (None, Vec::new(), BTreeMap::new());
+    let mut stored = None;
+    let mut effects = Vec::new();
+    let mut episodes = BTreeMap::new();
     for (second, state, sequence) in reports {
         let applied =
             WebhookReport { id: "zabbix:7".into(), state, sequence }.apply_to(stored.as_ref(), at_second(second));

@@ -51,12 +51,11 @@ impl TrustedCertificates {
         host_name_check: HostNameCheck,
     ) -> Result<Self, TlsSetupError> {
         // If no authority is trusted, verifying a certificate chain always fails. The client can still use plain HTTP.
-        let authorities = match authorities.is_empty() {
-            true => None,
-            false => {
-                let verifier = WebPkiServerVerifier::builder_with_provider(authorities, Arc::clone(provider));
-                Some(verifier.build().map_err(|e| TlsSetupError(format!("the authorities cannot be used: {e}")))?)
-            }
+        let authorities = if authorities.is_empty() {
+            None
+        } else {
+            let verifier = WebPkiServerVerifier::builder_with_provider(authorities, Arc::clone(provider));
+            Some(verifier.build().map_err(|e| TlsSetupError(format!("the authorities cannot be used: {e}")))?)
         };
         Ok(Self { authorities, listed: server_certificates, names: host_name_check })
     }

@@ -99,7 +99,8 @@ impl<'a> CheckCluster<'a> {
 
     /// Why the guest may not start moving to `target` in the current state.
     pub(crate) fn refusal_reason(&self, guest: GuestIndex, target: NodeIndex) -> Option<UnplacedReason> {
-        let (g, node) = (&self.inst.guests[guest], &self.inst.nodes[target]);
+        let g = &self.inst.guests[guest];
+        let node = &self.inst.nodes[target];
         if g.way == PlannerMoveMethod::No {
             return Some(UnplacedReason::Immovable);
         }

@@ -223,7 +223,8 @@ impl<'a> PlanExecution<'a> {
         dst: NodeIndex,
         incoming_count: usize,
     ) -> f64 {
-        let (src, dst) = (self.inst.nodes[src].nic, self.inst.nodes[dst].nic);
+        let src = self.inst.nodes[src].nic;
+        let dst = self.inst.nodes[dst].nic;
         (src / outgoing_count.max(1) as f64).min(dst / incoming_count.max(1) as f64).min(self.inst.params.stream)
     }
 
@@ -281,7 +282,8 @@ impl<'a> PlanExecution<'a> {
 
     /// Checks the rules that must hold once all moves have ended.
     fn record_final_state_violations(&mut self) {
-        let (inst, world) = (self.inst, &self.world);
+        let inst = self.inst;
+        let world = &self.world;
         let mut found = Vec::new();
         for (r, rule) in
             inst.rules.iter().enumerate().filter(|(_, r)| r.strict && r.kind == PlannerAffinityKind::Together)

@@ -40,7 +40,8 @@ impl MemoryBalance {
 
     /// The change in the sum of squared deviations from the mean if `mib` moved from one node to the other.
     fn variance_change(&self, from: NodeIndex, to: NodeIndex, mib: f64) -> f64 {
-        let (out, into) = (mib * self.weight[from], mib * self.weight[to]);
+        let out = mib * self.weight[from];
+        let into = mib * self.weight[to];
         let squares = out * (out - 2.0 * self.pressure[from]) + into * (into + 2.0 * self.pressure[to]);
         let mean = self.sum + into - out;
         squares - (mean * mean - self.sum * self.sum) / self.count.max(1.0)
@@ -94,7 +95,8 @@ struct BalanceSearch<'b, 'a, 'v> {
 
 impl BalanceSearch<'_, '_, '_> {
     fn try_single_move(&mut self, unit: UnitIndex) -> bool {
-        let (from, mib) = (self.board.at[unit], self.board.units[unit].memory as f64);
+        let from = self.board.at[unit];
+        let mib = self.board.units[unit].memory as f64;
         let now = self.board.arrival_lateness_ratio(unit, from);
         let mut best: Option<(f64, NodeIndex)> = None;
         for i in 0..self.board.units[unit].targets.len() {
@@ -118,7 +120,8 @@ impl BalanceSearch<'_, '_, '_> {
 
     /// Swaps the nodes of the two sets of placement units, if that fits and improves the balance.
     fn try_swap(&mut self, first_units: &[UnitIndex], second_units: &[UnitIndex]) -> bool {
-        let (a, b) = (self.board.at[first_units[0]], self.board.at[second_units[0]]);
+        let a = self.board.at[first_units[0]];
+        let b = self.board.at[second_units[0]];
         if a == b {
             return false;
         }

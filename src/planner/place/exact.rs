@@ -85,7 +85,8 @@ fn place_memoryless_units(board: &mut PlacementBoard, units: &[UnitIndex]) -> bo
 
 /// Whether the two groups of guests fit in exactly the same places.
 fn are_interchangeable(board: &PlacementBoard, a: UnitIndex, b: UnitIndex) -> bool {
-    let (a, b) = (&board.units[a], &board.units[b]);
+    let a = &board.units[a];
+    let b = &board.units[b];
     let plain = |guests: &[usize]| {
         guests.len() == 1 && board.ties.guests_kept_apart_from(board.inst, guests[0]).next().is_none() && {
             let guest = &board.inst.guests[guests[0]];

@@ -94,7 +94,8 @@ impl<'a> ScheduleSimulator<'a> {
         self.heads.fill(0);
         self.state.fill(SimulatedJobState::Waiting);
         self.queues.iter_mut().for_each(Vec::clear);
-        let (jobs, canary) = (&self.workload.jobs, self.workload.canary);
+        let jobs = &self.workload.jobs;
+        let canary = self.workload.canary;
         let theirs = (0..jobs.len()).filter(|job| jobs[*job].is_moved_by_ha);
         let ours = candidate.order.iter().copied().filter(|job| Some(*job) != canary && !jobs[*job].is_moved_by_ha);
         for job in canary.into_iter().chain(theirs).chain(ours) {

@@ -108,7 +108,8 @@ fn best_initial_candidate(
 fn longest_first_order(workload: &ScheduleWorkload) -> Vec<JobIndex> {
     let mut order: Vec<JobIndex> = (0..workload.jobs.len()).collect();
     order.sort_by(|a, b| {
-        let (x, y) = (&workload.jobs[*a], &workload.jobs[*b]);
+        let x = &workload.jobs[*a];
+        let y = &workload.jobs[*b];
         let first = |job: &super::job::MoveJob| (job.must_move, job.work.needs_network());
         first(x).cmp(&first(y)).then(y.secs.total_cmp(&x.secs)).then(a.cmp(b))
     });
@@ -126,7 +127,8 @@ fn write_heavy_first_order(workload: &ScheduleWorkload) -> Vec<JobIndex> {
 
 fn mutate_candidate(candidate: &mut ScheduleCandidate, workload: &ScheduleWorkload, rng: &mut XorShiftRng) {
     let n = candidate.order.len();
-    let (i, j) = (rng.next_random_below(n), rng.next_random_below(n));
+    let i = rng.next_random_below(n);
+    let j = rng.next_random_below(n);
     match rng.next_random_below(10) {
         0..=2 => candidate.order.swap(i, j),
         3 | 4 => {
@@ -136,7 +138,8 @@ fn mutate_candidate(candidate: &mut ScheduleCandidate, workload: &ScheduleWorklo
         5 | 6 => candidate.order.swap(i, (i + 1) % n),
         7 | 8 => nudge_parallel_limit(candidate, workload, i, rng),
         _ => {
-            let (from, to) = (i.min(j), i.max(j));
+            let from = i.min(j);
+            let to = i.max(j);
             let room = candidate.parallel_max[candidate.order[from]];
             for at in from..=to {
                 let job = candidate.order[at];

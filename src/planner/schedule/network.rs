@@ -78,7 +78,8 @@ impl<'a> NetworkSimulation<'a> {
         if job.work.needs_network() {
             self.wired[job.lane] += 1;
         }
-        let (disk, memory) = (job.work.disk, job.work.memory);
+        let disk = job.work.disk;
+        let memory = job.work.memory;
         let at_once = job.work.fixed <= SECS_DONE;
         let fixed = if at_once { 0.0 } else { job.work.fixed };
         if at_once {

@@ -149,7 +149,8 @@ fn those_that_belong_together_go_together_or_stay() {
 fn a_resident_is_not_parted_from_one_that_cannot_move() {
     let all = [("x", 0, 60_000), ("z", 1, 45_000), ("i", 1, 1000), ("w", 2, 50_000)];
     let mut inst = test_instance(3, all.map(|(id, node, memory)| live_guest(id, node, memory)).to_vec());
-    (inst.guests[2].way, inst.guests[2].may_stop) = (PlannerMoveMethod::No, true);
+    inst.guests[2].way = PlannerMoveMethod::No;
+    inst.guests[2].may_stop = true;
     inst.guests[3].way = PlannerMoveMethod::No;
     assert_eq!(target_node_of(&plan_with_quick_search(&inst), 1), Some(2), "it makes room where nothing holds it");
     inst.rules = vec![strict_rule(PlannerAffinityKind::Together, &[1, 2])];
@@ -162,7 +163,9 @@ fn a_resident_is_not_parted_from_one_that_cannot_move() {
 #[test]
 fn a_guest_follows_its_moving_partner() {
     let mut inst = test_instance(3, vec![live_guest("x", 1, 10_000), live_guest("y", 1, 10_000)]);
-    (inst.kind, inst.nodes[0].role, inst.guests[0].home) = (PlanKind::Return, PlannerNodeRole::Open, Some(0));
+    inst.kind = PlanKind::Return;
+    inst.nodes[0].role = PlannerNodeRole::Open;
+    inst.guests[0].home = Some(0);
     inst.rules = vec![strict_rule(PlannerAffinityKind::Together, &[0, 1])];
     let options = PlannerOptions { running: vec![(0, 0)], ..quick_options() };
     let after = plan_moves(&inst, &options).expect("the check agrees");
@@ -284,7 +287,10 @@ fn ha_moves_run_after_the_canary_and_in_parallel_with_the_rest() {
 fn targets_do_not_depend_on_measured_values() {
     let placing = test_instance(5, (0..12).map(|i| live_guest(&format!("g{i:02}"), 0, 3_000 + 700 * i)).collect());
     let mut timing = placing.clone();
-    timing.guests.iter_mut().enumerate().for_each(|(i, g)| (g.used, g.dirty) = (90.0 * i as f64, 50.0 * i as f64));
+    timing.guests.iter_mut().enumerate().for_each(|(i, g)| {
+        g.used = 90.0 * i as f64;
+        g.dirty = 50.0 * i as f64;
+    });
     let targets = |timing: &PlannerInstance| {
         let plan = plan_with_stable_targets(&placing, timing, &quick_options()).expect("a plan");
         plan.moves.iter().map(|m| (m.guest, m.to)).collect::<std::collections::BTreeMap<_, _>>()

@@ -40,11 +40,21 @@ fn build_instance(
         one.dirty = f64::from(flags % 16) * 60.0;
         one.ha = flags & 1 == 0;
         match kind % 12 {
-            0 => (one.way, one.running, one.dirty) = (PlannerMoveMethod::Offline, false, 0.0),
-            1 => (one.way, one.dirty) = (PlannerMoveMethod::Restart, 0.0),
+            0 => {
+                one.way = PlannerMoveMethod::Offline;
+                one.running = false;
+                one.dirty = 0.0;
+            }
+            1 => {
+                one.way = PlannerMoveMethod::Restart;
+                one.dirty = 0.0;
+            }
             2 => one.disks = vec![(1, 4000)],
             3 => one.allowed = Some((0..node_count).filter(|n| n % 2 == usize::from(flags & 2) / 2).collect()),
-            4 if flags & 4 == 0 => (one.way, one.may_stop) = (PlannerMoveMethod::No, flags & 8 == 0),
+            4 if flags & 4 == 0 => {
+                one.way = PlannerMoveMethod::No;
+                one.may_stop = flags & 8 == 0;
+            }
             _ => {}
         }
         one.restarts.clone_from(&one.allowed);
@@ -93,7 +103,8 @@ fn describe_guests(inst: &PlannerInstance) -> Vec<String> {
 
 /// The same cluster with its nodes and guests in reverse order.
 fn reversed_instance(inst: &PlannerInstance) -> PlannerInstance {
-    let (nodes, guests) = (inst.nodes.len(), inst.guests.len());
+    let nodes = inst.nodes.len();
+    let guests = inst.guests.len();
     let node = |at: usize| nodes - 1 - at;
     let mut other = inst.clone();
     other.nodes.reverse();
@@ -131,7 +142,8 @@ proptest! {
 
     #[test]
     fn who_is_written_down_first_makes_no_difference(inst in arbitrary_instance()) {
-        let (one, two) = (plan_or_panic(&inst, &quick_options()), plan_or_panic(&reversed_instance(&inst), &quick_options()));
+        let one = plan_or_panic(&inst, &quick_options());
+        let two = plan_or_panic(&reversed_instance(&inst), &quick_options());
         prop_assert_eq!(one.left.len(), two.left.len());
         prop_assert!((one.forecast.makespan - two.forecast.makespan).abs() <= 0.01 * one.forecast.makespan);
     }
@@ -143,7 +155,8 @@ proptest! {
         by_end.sort_by(|a, b| a.ends.total_cmp(&b.ends));
         let done = done.min(by_end.len());
         let now = done.checked_sub(1).map_or(0.0, |last| by_end[last].ends);
-        let (mut later, mut wishes) = (inst.clone(), quick_options());
+        let mut later = inst.clone();
+        let mut wishes = quick_options();
         for m in &first.moves {
             if m.ends <= now {
                 later.guests[m.guest].node = m.to;

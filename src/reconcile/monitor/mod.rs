@@ -68,7 +68,8 @@ impl Reconciler {
     }
 
     async fn run_monitor_reads(&self) {
-        let (mut reloads, mut turns) = (self.inputs.subscribe(), self.subscribe_snapshots());
+        let mut reloads = self.inputs.subscribe();
+        let mut turns = self.subscribe_snapshots();
         let mut running = FuturesUnordered::new();
         loop {
             let inputs = self.current_inputs();
@@ -78,7 +79,8 @@ impl Reconciler {
                     running.push(self.run_monitor_read(Arc::clone(&inputs), read));
                 }
             }
-            let (is_enabled, tick) = (inputs.rules.monitor.is_enabled(), inputs.rules.monitor.poll_every.0 / 8);
+            let is_enabled = inputs.rules.monitor.is_enabled();
+            let tick = inputs.rules.monitor.poll_every.0 / 8;
             tokio::select! {
                 Some(()) = running.next() => {}
                 () = tokio::time::sleep(tick.min(TICK_MAX)), if is_enabled => {}
@@ -120,7 +122,8 @@ impl Reconciler {
         }
         state.followed = (Arc::downgrade(inputs), Arc::downgrade(&snapshot));
         if let Some(seen) = snapshot.observed.pve.first.last_value().filter(|seen| seen.quorate) {
-            let (member, nodes) = (seen.member.clone(), seen.nodes.clone());
+            let member = seen.member.clone();
+            let nodes = seen.nodes.clone();
             state.members =
                 Some(ClusterSnapshot { member, cluster: None, quorate: true, nodes, guests: BTreeMap::new() });
         }

@@ -113,7 +113,8 @@ impl Reconciler {
             let Some(record) = state.cluster.record_of(node) else { return Ok(()) };
             (if record.is_empty() { record.to_removal() } else { record.to_write() }, record.outbox.clone())
         };
-        let (expected, doc) = (stored.by_node.get(node), write.doc.clone());
+        let expected = stored.by_node.get(node);
+        let doc = write.doc.clone();
         if expected != doc.as_ref() {
             require_lease(ports)?;
             if !ports.records.compare_and_write_record(expected.cloned(), write).await? {

@@ -78,7 +78,8 @@ impl Reconciler {
     }
 
     async fn run_patch_task(&self, task: PatchTask) {
-        let (inputs, snapshot) = (self.current_inputs(), Arc::clone(&self.snapshot.borrow()));
+        let inputs = self.current_inputs();
+        let snapshot = Arc::clone(&self.snapshot.borrow());
         let Some(cluster) = snapshot.observed.pve.first.last_value().filter(|cluster| cluster.quorate) else { return };
         if snapshot.failing.is_some() || !lease::may_start_action(&*inputs.ports.lease) {
             return;
@@ -101,7 +102,8 @@ impl Reconciler {
         snapshot: &TurnSnapshot,
         cluster: &ClusterSnapshot,
     ) -> Result<(), PortError> {
-        let (mut adopted, mut readings) = (self.patches.adopted.lock().await, Vec::new());
+        let mut adopted = self.patches.adopted.lock().await;
+        let mut readings = Vec::new();
         for (node, seen) in &snapshot.observed.software {
             if let Seen::Known { value, at } = seen
                 && adopted.insert(node.clone(), *at) != Some(*at)

@@ -39,7 +39,8 @@ impl Reconciler {
     ) -> Result<(), PortError> {
         let _alone = self.patches.writing.lock().await;
         let before: ClusterPatchState = ports.records.read_records(RecordFilter::All).await?.pop().unwrap_or_default();
-        let (mut state, mut writes) = (before.clone(), Vec::new());
+        let mut state = before.clone();
+        let mut writes = Vec::new();
         for (node, at, reading) in readings {
             let own = state.nodes.entry(node.clone()).or_default();
             match reading {

@@ -88,7 +88,8 @@ impl<'a> From<&'a CountingStore> for CachePorts<'a> {
 
 #[tokio::test]
 async fn an_unchanged_store_is_read_once_and_again_after_a_write() {
-    let (cache, store) = (StoreCache::default(), CountingStore { counts: true, ..CountingStore::default() });
+    let cache = StoreCache::default();
+    let store = CountingStore { counts: true, ..CountingStore::default() };
     for _ in 0..3 {
         assert_eq!(cache.load_state(&store).await.expect("a state").next_case, 0);
     }
@@ -103,7 +104,8 @@ async fn an_unchanged_store_is_read_once_and_again_after_a_write() {
 
 #[tokio::test]
 async fn a_store_that_does_not_count_is_read_each_time() {
-    let (cache, store) = (StoreCache::default(), CountingStore::default());
+    let cache = StoreCache::default();
+    let store = CountingStore::default();
     for _ in 0..3 {
         cache.load_state(&store).await.expect("a state");
     }

@@ -27,9 +27,11 @@ pub(super) async fn probe_backup_storages(config: &ClusterConfig, clock: Arc<dyn
     let helper = wiring::build_ssh_helper(config, &clock).map(|helper| Arc::new(helper) as Arc<dyn HelperPort>);
     let options = wiring::proxmox_settings(config.proxmox.as_ref()?).ok()?;
     let options = ProxmoxOptions { has_other_backup_sources: helper.is_some() || servers.is_some(), ..options };
-    let (pve, nobody) = (ProxmoxAdapter::with_https(options, clock.clone()).ok()?, BTreeSet::new());
+    let pve = ProxmoxAdapter::with_https(options, clock.clone()).ok()?;
+    let nobody = BTreeSet::new();
     let view = pve.observe_cluster(&nobody, &BTreeSet::new(), &nobody).await;
-    let (node, privileges) = (view.first.last_value()?.member.clone(), view.privileges.last_value()?.clone());
+    let node = view.first.last_value()?.member.clone();
+    let privileges = view.privileges.last_value()?.clone();
     let mut survey = pve.survey_node(&node, &nobody).await;
     let excess_privileges = match &servers {
         Some(servers) => read_excess_privileges_by_server(servers, &survey).await,

@@ -94,9 +94,10 @@ fn is_about_configured_member(labels: &Labels, config: &ClusterConfig) -> bool {
         !mapping.site.is_foreign_host(name) && members.iter().any(|node| node.as_str().eq_ignore_ascii_case(short))
     };
     // In a fleet `site.clusters` is empty, so compare the label `cluster` with the cluster's own name.
-    let other_cluster = match mapping.site.clusters.is_empty() {
-        true => labels.get("cluster").zip(config.cluster.as_deref()).is_some_and(|(named, own)| named != own),
-        false => mapping.site.foreign_cluster_name(labels).is_some(),
+    let other_cluster = if mapping.site.clusters.is_empty() {
+        labels.get("cluster").zip(config.cluster.as_deref()).is_some_and(|(named, own)| named != own)
+    } else {
+        mapping.site.foreign_cluster_name(labels).is_some()
     };
     !other_cluster && mapping.node_labels.iter().filter_map(|label| labels.get(label)).any(is_member)
 }

@@ -16,7 +16,8 @@ use super::inspection::connect_proxmox;
 
 /// Returns `None` if no cluster is configured.
 pub(super) async fn probe_proxmox_api(config: &ClusterConfig, clock: Arc<dyn Clock>) -> Option<ProxmoxApiChecks> {
-    let (pve, nobody) = (connect_proxmox(config, clock)?, BTreeSet::new());
+    let pve = connect_proxmox(config, clock)?;
+    let nobody = BTreeSet::new();
     let calls =
         async { if config.rules.maintenance_api { probe_maintenance_calls(&pve).await } else { BTreeMap::new() } };
     let (token_expiry, maintenance_calls) = tokio::join!(pve.read_token_expiry(&nobody), calls);
@@ -32,9 +33,10 @@ async fn probe_maintenance_calls(
     let mut probes = Vec::new();
     for (node, status) in &cluster.nodes {
         probes.push(async move {
-            let support = match status.online {
-                true => pve.read_maintenance_call_support(node).await,
-                false => Ok(MaintenanceCallSupport::Unavailable(MaintenanceCallObstacle::Offline)),
+            let support = if status.online {
+                pve.read_maintenance_call_support(node).await
+            } else {
+                Ok(MaintenanceCallSupport::Unavailable(MaintenanceCallObstacle::Offline))
             };
             (node.clone(), support)
         });

@@ -40,7 +40,8 @@ impl ClusterIdentity {
         }
         let disjoint = !new.members.is_empty() && self.members.is_disjoint(&new.members);
         (disjoint && !self.members.is_empty()).then(|| {
-            let (old, new) = (format_list(&self.members), format_list(&new.members));
+            let old = format_list(&self.members);
+            let new = format_list(&new.members);
             format!(
                 "proxmox.endpoints: the running configuration asks {old}, this one {new}, and they have no node \
                      in common"

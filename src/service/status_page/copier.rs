@@ -73,20 +73,24 @@ impl StatusPageCopier {
     pub async fn try_sync_static_copy(&mut self, settings: &CopySettings) -> bool {
         let page = self.publisher.page.clone();
         let before = page.copy.borrow().clone().unwrap_or_default();
-        let (error, now) = (self.pull_merge_and_push(settings).await.err(), self.publisher.clock.now());
+        let error = self.pull_merge_and_push(settings).await.err();
+        let now = self.publisher.clock.now();
         if let Some(why) = error.as_ref().filter(|_| error != before.error) {
             tracing::warn!("the copy of the status page is not updated: {why}");
         }
         let good = error.is_none();
-        page.copy.send_replace(Some(match good {
-            true => StaticCopyStatus { good_at: Some(now), failing_since: None, error },
-            false => StaticCopyStatus { failing_since: before.failing_since.or(Some(now)), error, ..before },
+        page.copy.send_replace(Some(if good {
+            StaticCopyStatus { good_at: Some(now), failing_since: None, error }
+        } else {
+            StaticCopyStatus { failing_since: before.failing_since.or(Some(now)), error, ..before }
         }));
         good
     }
 
     async fn pull_merge_and_push(&mut self, settings: &CopySettings) -> Result<(), String> {
-        let (site, pulled, limit) = (self.dir.join("site"), self.dir.join("pulled"), settings.timeout.0);
+        let site = self.dir.join("site");
+        let pulled = self.dir.join("pulled");
+        let limit = settings.timeout.0;
         let unwritable = |why: std::io::Error| format!("writing to {}: {why}", self.dir.display());
         tokio::fs::create_dir_all(&pulled).await.map_err(unwritable)?;
         status_page::run_shell_command(&settings.pull, &pulled, &self.dir, limit)
@@ -118,7 +122,8 @@ impl StatusPageCopier {
             return Ok(());
         }
         self.pushed = None;
-        let (link, written) = (site.clone(), edition.clone());
+        let link = site.clone();
+        let written = edition.clone();
         let write = spawn_blocking(move || {
             status_page::replace_linked_directory_atomically(
                 &link,

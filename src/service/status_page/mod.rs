@@ -101,7 +101,8 @@ pub(crate) async fn start_public_listeners(
         let listening = BoundListener::bind(settings.listen, setup.tls).await.map_err(cannot)?;
         let (replace, router) = pitlane_web::replaceable_router(setup.router);
         tracing::info!("the public pages are at {}", listening.address);
-        let (page, copy) = (cluster_service.context.status_page.clone(), watch::Sender::new(setup.copy));
+        let page = cluster_service.context.status_page.clone();
+        let copy = watch::Sender::new(setup.copy);
         page.settings.send_replace(setup.settings);
         spawn_status_page_publisher(cluster_service, config, copy.subscribe(), stop)
             .map_err(|e| command_failed_error("metrics", e))?;
@@ -118,13 +119,15 @@ fn spawn_status_page_publisher(
     copy_settings: watch::Receiver<Option<CopySettings>>,
     stop: &CancellationToken,
 ) -> prometheus::Result<()> {
-    let (context, leadership) = (&cluster_service.context, cluster_service.leadership.clone());
+    let context = &cluster_service.context;
+    let leadership = cluster_service.leadership.clone();
     let last_success = Gauge::new(
         "pitlane_status_copy_last_success_timestamp_seconds",
         "When this instance last pushed the copy of the status page or saw it up to date, seconds since 1970; 0: never.",
     )?;
     context.metrics.registry().register(Box::new(last_success.clone()))?;
-    let (page, records) = (context.status_page.clone(), context.stored.records.clone());
+    let page = context.status_page.clone();
+    let records = context.stored.records.clone();
     page.copy.send_replace(copy_settings.borrow().as_ref().map(|_| StaticCopyStatus::default()));
     let turns = leadership.subscribe_snapshot();
     let publisher =

@@ -84,7 +84,8 @@ impl StatusPagePublisher {
     pub async fn refresh_page(&self) -> Result<Option<Arc<StatusPageSnapshot>>, PortError> {
         let _alone = self.refreshing.lock().await;
         let Some(settings) = self.page.settings.borrow().clone() else { return Ok(None) };
-        let (now, old) = (self.clock.now(), self.page.rendered.borrow().clone());
+        let now = self.clock.now();
+        let old = self.page.rendered.borrow().clone();
         let (site, read) = match (self.records.load_status_page(settings, now).await, &old) {
             (Ok(site), _) => (site, Ok(())),
             (Err(why), Some(old)) if old.site.promised_updates(old.rendered_at) != old.site.promised_updates(now) => {

@@ -39,7 +39,8 @@ impl StatusPagePublisher {
         if pending.is_empty() {
             return Ok(());
         }
-        let (mut decision, now) = (TurnDecision::default(), self.clock.now());
+        let mut decision = TurnDecision::default();
+        let now = self.clock.now();
         for withdrawal in pending {
             decision.notes.push(withdrawal.to_journal_entry(now));
             decision.records.push(StatusWithdrawal { in_journal: true, ..withdrawal }.to_write());

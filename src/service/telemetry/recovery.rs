@@ -190,7 +190,8 @@ mod tests {
         outage.lines = (1..=4).map(guest_that_is_down).collect();
         let plan = outage.lines[0].restore_plan.clone();
         outage.lines[..2].iter_mut().for_each(|line| line.execution.approved = Some(plan.clone()));
-        let (node, at) = ("pve1".into(), Time::UNIX_EPOCH);
+        let node = "pve1".into();
+        let at = Time::UNIX_EPOCH;
         outage.lines[0].execution.failure =
             Some(JobFailure { node, at, step: String::new(), cause: String::new(), lines: Vec::new() });
         state.outages.push(outage);

@@ -44,7 +44,8 @@ mod tests {
 
     #[test]
     fn a_schedule_without_a_date_has_only_its_count_of_missed_dates() {
-        let (registry, idle) = (Registry::new(), ScheduleHistory::beginning_at(Time::UNIX_EPOCH, None));
+        let registry = Registry::new();
+        let idle = ScheduleHistory::beginning_at(Time::UNIX_EPOCH, None);
         let monthly = ScheduleHistory { missed: 2, next_begins: Time::from_second(60).ok(), ..idle.clone() };
         let histories = [("monthly".to_owned(), monthly), ("reboots".to_owned(), idle)].into();
         let metrics = ScheduleMetrics::new(&registry).expect("names differ");

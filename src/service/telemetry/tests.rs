@@ -42,7 +42,8 @@ fn snapshot_with_case(wait: Wait) -> TurnSnapshot {
 }
 
 fn helper_reading(observed_at: Time) -> Seen<HelperView> {
-    let (member, version) = ("pve1".into(), "1".into());
+    let member = "pve1".into();
+    let version = "1".into();
     Seen::known(HelperView { member, version, quorate: true, nodes_max: 1, votes_expected: None }, observed_at)
 }
 

@@ -143,7 +143,8 @@ impl SimApi {
         };
         let done = self.shared.change_cluster(|world| self.execute_route(world, member, token, route, &params));
         if request.method != Method::GET {
-            let (method, path) = (&request.method, request.display_path());
+            let method = &request.method;
+            let path = request.display_path();
             tracing::debug!(node.name = %member, "simulated Proxmox was told {method} {path}");
         }
         done.unwrap_or_else(|stopped| SimResponse::from_error(500, stopped.to_string()))
@@ -158,9 +159,12 @@ impl SimApi {
         params: &CallParams,
     ) -> SimResponse {
         // Both the contacted member and the executing node must know the route.
-        let require_route_on = |world: &SimCluster, node: &NodeName| match route.path == routes::MAINTENANCE_PATH {
-            true => world.require_maintenance_call_on(node, &params.get_text("node").unwrap_or_default()),
-            false => Ok(()),
+        let require_route_on = |world: &SimCluster, node: &NodeName| {
+            if route.path == routes::MAINTENANCE_PATH {
+                world.require_maintenance_call_on(node, &params.get_text("node").unwrap_or_default())
+            } else {
+                Ok(())
+            }
         };
         if let Err(refusal) = require_route_on(world, member) {
             return refusal_response(refusal);

@@ -32,7 +32,8 @@ pub(super) fn render_status(view: &CephView) -> Value {
         .collect();
     let pgs: Vec<Value> =
         view.pgs.iter().map(|(state, count)| json!({ "state_name": state, "count": count })).collect();
-    let (all, up) = (view.osds.len(), view.osds.values().filter(|osd| osd.up).count());
+    let all = view.osds.len();
+    let up = view.osds.values().filter(|osd| osd.up).count();
     let size = OSD_SIZE * all as u64;
     json!({
         "fsid": FSID,

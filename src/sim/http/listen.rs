@@ -59,7 +59,10 @@ pub(super) async fn accept_connections(
         if !api.is_powered(&member) {
             continue;
         }
-        let (api, member, tls, stop) = (Arc::clone(&api), member.clone(), tls.clone(), stop.clone());
+        let api = Arc::clone(&api);
+        let member = member.clone();
+        let tls = tls.clone();
+        let stop = stop.clone();
         tokio::spawn(async move {
             let _place = place;
             tokio::select! {

@@ -130,7 +130,8 @@ pub async fn serve_sim_api(world: Arc<Mutex<SimCluster>>, options: SimApiOptions
         fingerprints.insert(member.clone(), leaf.fingerprint.clone());
     }
 
-    let (stop, tasks) = (CancellationToken::new(), TaskTracker::new());
+    let stop = CancellationToken::new();
+    let tasks = TaskTracker::new();
     let (tick, ticks) = watch::channel(0);
     let api = Arc::new(SimApi {
         shared: Arc::clone(&shared),

@@ -35,9 +35,10 @@ pub(super) fn read_guest_detail(
         local_disks: guest.local_disks.clone(),
         local_cdrom: guest.local_cdrom.clone(),
         cdrom_drive: guest.local_cdrom.as_ref().map(|_| CD_DRIVE.to_owned()),
-        snapshots: match guest.snapshots.is_empty() {
-            true => BTreeMap::new(),
-            false => guest.local_disks.keys().map(|disk| (disk.clone(), guest.snapshots.clone())).collect(),
+        snapshots: if guest.snapshots.is_empty() {
+            BTreeMap::new()
+        } else {
+            guest.local_disks.keys().map(|disk| (disk.clone(), guest.snapshots.clone())).collect()
         },
         replicas: if guest.local_disks.is_empty() { Vec::new() } else { world.replication_jobs(id) },
         unreplicated: guest.unreplicated.clone(),

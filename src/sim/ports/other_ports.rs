@@ -47,7 +47,8 @@ impl HelperPort for SimulatedPorts {
         let shown = self.run_query(PortCall::HelperShow, |world| {
             let member = pick_helper_member(world, |n| avoid.contains(n))?;
             let quorate = world.has_quorum(&member);
-            let (version, nodes_max) = (HELPER_VERSION.into(), world.helper_max);
+            let version = HELPER_VERSION.into();
+            let nodes_max = world.helper_max;
             let votes_expected = Some(world.configured_votes().expected_votes());
             Ok((HelperView { member, version, quorate, nodes_max, votes_expected }, world.pitlane_now()))
         });
@@ -65,9 +66,10 @@ impl HelperPort for SimulatedPorts {
         }
         self.run_query(PortCall::HelperShow, |world| {
             let member = pick_helper_member(world, |node| !nodes.contains(node))?;
-            match world.backups.stores.get(storage).is_none_or(|store| store.hangs) {
-                true => Err(PortError::TooSlow("its backups were not listed in time".to_owned())),
-                false => Ok(world.all_backups_on(storage, &member)),
+            if world.backups.stores.get(storage).is_none_or(|store| store.hangs) {
+                Err(PortError::TooSlow("its backups were not listed in time".to_owned()))
+            } else {
+                Ok(world.all_backups_on(storage, &member))
             }
         })
     }

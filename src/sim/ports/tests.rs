@@ -34,7 +34,8 @@ async fn observe_node(ports: &SimulatedPorts, node: &str) -> PveView {
 
 fn build_migration(guest: u32, source: &str, target: &str, method: MoveMethod) -> MigrationRequest {
     let kind = if method == MoveMethod::Restart { GuestKind::Lxc } else { GuestKind::Qemu };
-    let (source, target) = (NodeName::from(source), NodeName::from(target));
+    let source = NodeName::from(source);
+    let target = NodeName::from(target);
     MigrationRequest { guest: GuestId(guest), kind, from: source, to: target, how: method, avoid: "pve1".into() }
 }
 
@@ -150,7 +151,8 @@ async fn a_repeated_ticket_step_takes_effect_once() {
 #[tokio::test]
 async fn a_manual_maintenance_ends_in_the_initial_state() {
     let ports = three_node_ports();
-    let (n1, host) = (NodeName::from("pve1"), "pve1".into());
+    let n1 = NodeName::from("pve1");
+    let host = "pve1".into();
     let before = CephPort::observe_ceph(&ports).await.last_value().expect("seen").clone();
     assert!(CephPort::check_host_ok_to_stop(&ports, &host, &before).await.last_value().expect("seen").ok);
     CephPort::fail_mgr(&ports, "pve1").await.expect("a standby takes over");

@@ -44,9 +44,10 @@ impl SimSilence {
     fn matches_labels(&self, labels: &Labels) -> bool {
         self.matchers.iter().all(|matcher| {
             let value = labels.get(&matcher.name).unwrap_or_default();
-            match matcher.is_regex {
-                true => regex::Regex::new(&format!("^(?:{})$", matcher.value)).is_ok_and(|r| r.is_match(value)),
-                false => value == matcher.value,
+            if matcher.is_regex {
+                regex::Regex::new(&format!("^(?:{})$", matcher.value)).is_ok_and(|r| r.is_match(value))
+            } else {
+                value == matcher.value
             }
         })
     }
@@ -83,7 +84,8 @@ impl SimCluster {
         let ours = self.silences.iter().filter_map(|(id, set)| {
             let (mark, edited) =
                 SilenceMark::parse_mark_and_detect_matcher_edit(&set.created_by, &set.comment, &set.matchers)?;
-            let (active, ends_at) = (set.ends_at > self.now, set.ends_at);
+            let active = set.ends_at > self.now;
+            let ends_at = set.ends_at;
             Some(ListedSilence { id: id.clone(), mark, edited, active, ends_at })
         });
         Ok(SilencesView { silences: ours.collect(), silent: Vec::new() })
@@ -98,7 +100,8 @@ impl SimCluster {
         self.panic_if_safety_violated(lease > LEASE_MAX.0, || {
             format!("{} is silenced for {lease:?}: no lease", silence.mark)
         });
-        let (matchers, comment) = (silence.matchers(), silence.render_comment());
+        let matchers = silence.matchers();
+        let comment = silence.render_comment();
         let mine = seen.active_silences(&silence.mark).map(|silence| silence.id.clone()).next();
         if let Some(mine) = mine.and_then(|id| self.silences.get_mut(&id)) {
             mine.ends_at = end_time;
@@ -106,7 +109,8 @@ impl SimCluster {
             return Ok(());
         }
         self.record_effect(SimActor::Pitlane, "silence_on", &silence.mark.node);
-        let (by, created_by) = (SimActor::Pitlane, CREATED_BY.to_owned());
+        let by = SimActor::Pitlane;
+        let created_by = CREATED_BY.to_owned();
         let id = format!("silence-{}", self.silences.len() + 1);
         self.silences.insert(id, SimSilence { by, created_by, comment, matchers, ends_at: end_time });
         Ok(())
@@ -120,7 +124,8 @@ impl SimCluster {
         self.assert_actor_obeys_kill_switch(actor, "ending a silence");
         self.fail_if_no_alertmanager_alive()?;
         let set = self.silences.get(id).ok_or_else(|| PortError::Refused("silence not found".to_owned()))?;
-        let (set_by_human, node) = (set.by == SimActor::Human, set.silenced_node().to_owned());
+        let set_by_human = set.by == SimActor::Human;
+        let node = set.silenced_node().to_owned();
         self.panic_if_safety_violated(actor == SimActor::Pitlane && set_by_human, || {
             format!("the silence {id} of a human is ended")
         });

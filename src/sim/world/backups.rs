@@ -125,9 +125,12 @@ impl SimCluster {
 
     pub(crate) fn survey_without_timeout(&self, node: &NodeName) -> NodeSurvey {
         let at = self.now;
-        let machine = |name: &NodeName| match self.has_privilege(&format!("/nodes/{name}"), "Sys.Audit") {
-            true => Seen::known(self.node_capabilities(name), at),
-            false => PortError::Refused("Permission check failed".to_owned()).into(),
+        let machine = |name: &NodeName| {
+            if self.has_privilege(&format!("/nodes/{name}"), "Sys.Audit") {
+                Seen::known(self.node_capabilities(name), at)
+            } else {
+                PortError::Refused("Permission check failed".to_owned()).into()
+            }
         };
         let online = self.nodes.iter().filter(|(_, n)| n.is_joined());
         NodeSurvey {
@@ -169,9 +172,10 @@ impl SimCluster {
             if !self.may_see_storage(name) {
                 continue;
             }
-            let backups = match store.hangs {
-                true => PortError::TooSlow("its backups were not listed in time".to_owned()).into(),
-                false => Seen::known(self.visible_backups_on(name, node), self.now),
+            let backups = if store.hangs {
+                PortError::TooSlow("its backups were not listed in time".to_owned()).into()
+            } else {
+                Seen::known(self.visible_backups_on(name, node), self.now)
             };
             found.insert(name.clone(), StorageDefinition { backups, ..backup_storage_definition(name, store) });
             for (other, _) in
@@ -263,11 +267,10 @@ impl SimCluster {
     fn backup_volume_id(&self, id: GuestId, kind: GuestKind, SimBackup { store, at, .. }: &SimBackup) -> String {
         let (folder, subtype, format) =
             if kind == GuestKind::Lxc { ("ct", "lxc", "tar.zst") } else { ("vm", "qemu", "vma.zst") };
-        match self.backups.stores.get(store).is_some_and(|store| store.kind == "pbs") {
-            true => format!("{store}:backup/{folder}/{id}/{}", at.strftime("%Y-%m-%dT%H:%M:%SZ")),
-            false => {
-                format!("{store}:backup/vzdump-{subtype}-{id}-{}.{format}", at.strftime("%Y_%m_%d-%H_%M_%S"))
-            }
+        if self.backups.stores.get(store).is_some_and(|store| store.kind == "pbs") {
+            format!("{store}:backup/{folder}/{id}/{}", at.strftime("%Y-%m-%dT%H:%M:%SZ"))
+        } else {
+            format!("{store}:backup/vzdump-{subtype}-{id}-{}.{format}", at.strftime("%Y_%m_%d-%H_%M_%S"))
         }
     }
 

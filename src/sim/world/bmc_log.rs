@@ -50,7 +50,8 @@ impl SimCluster {
             (PartHealth::Unknown, _) => (None, "no reading"),
         };
         let listed: &mut HardwarePart = bmc.parts.parts.entry(part.clone()).or_default();
-        (listed.good, listed.text) = (good, text.to_owned());
+        listed.good = good;
+        listed.text = text.to_owned();
         Some(())
     }
 

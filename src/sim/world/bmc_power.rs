@@ -87,7 +87,8 @@ mod tests {
     #[test]
     #[should_panic(expected = "pve2 is switched off while it is online and healthy")]
     fn switching_off_a_healthy_node_panics() {
-        let (mut world, node) = (SimCluster::builder(3).with_bmcs().build(), NodeName::from("pve2"));
+        let mut world = SimCluster::builder(3).with_bmcs().build();
+        let node = NodeName::from("pve2");
         let bmc = world.machines.get_mut(&node).and_then(|machine| machine.bmc.as_mut()).expect("a BMC");
         bmc.parts.system_serials.insert("S2".to_owned());
         drop(world.switch_power_by_bmc(&node, "S2", OnOff::Off));

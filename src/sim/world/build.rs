@@ -218,11 +218,15 @@ impl SimClusterBuilder {
     pub fn starting_at(mut self, now: Time) -> Self {
         let ahead = now.duration_since(self.world.now);
         let world = &mut self.world;
-        (world.now, world.last_change, world.ha.crm_at) = (now, now, now);
-        (world.ha.next_crm, world.ha.next_lrm) = (now + CRM_LOOP, now + LRM_LOOP);
+        world.now = now;
+        world.last_change = now;
+        world.ha.crm_at = now;
+        world.ha.next_crm = now + CRM_LOOP;
+        world.ha.next_lrm = now + LRM_LOOP;
         for node in world.nodes.values_mut() {
             node.since = node.since.saturating_add(ahead).unwrap_or(now);
-            (node.cut_since, node.answers_from) = (node.since, node.since);
+            node.cut_since = node.since;
+            node.answers_from = node.since;
         }
         for member in world.ha.nodes.values_mut() {
             member.lrm_at = now;

@@ -18,7 +18,8 @@ impl SimCluster {
     pub fn technician_pulls_disk(&mut self, osd: OsdId) {
         let Some(ceph) = &self.ceph else { return };
         let Some(known) = ceph.osds.get(&osd) else { return };
-        let (host, in_service) = (known.host.clone(), known.up && known.r#in);
+        let host = known.host.clone();
+        let in_service = known.up && known.r#in;
         let answer = self.ceph_as_known_to_pitlane(ceph).compute_ok_to_stop_answer(&[osd].into());
         let has_noout = ceph.host_noout.contains_key(&host) || ceph.flags.contains_key("noout");
         self.panic_if_safety_violated(in_service && !answer.ok, || {

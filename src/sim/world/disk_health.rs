@@ -184,7 +184,8 @@ impl SimCluster {
 
     /// Simulates `zpool replace`. The pool stays degraded while it resilvers.
     pub fn replace_zfs_member(&mut self, node: &NodeName, old: &str, new: &str, resilver_secs: u64) -> Option<()> {
-        let (new_member, end) = (self.new_zfs_member(node, new)?, self.secs_from_now(resilver_secs));
+        let new_member = self.new_zfs_member(node, new)?;
+        let end = self.secs_from_now(resilver_secs);
         let mut pools = self.machines.get_mut(node)?.disk_health.zfs_pools.values_mut();
         let pool = pools.find(|pool| pool.members.iter().any(|member| member.has_name(old)))?;
         *pool.members.iter_mut().find(|member| member.has_name(old))? = new_member;
@@ -222,7 +223,8 @@ impl SimCluster {
 
     fn new_zfs_member(&self, node: &NodeName, disk: &str) -> Option<SimZfsMember> {
         let part = self.find_disk(node, disk)?;
-        let (serial, path) = (part.serial.clone()?, part.path.clone()?);
+        let serial = part.serial.clone()?;
+        let path = part.path.clone()?;
         Some(SimZfsMember { serial, path, state: SimZfsState::Online, checksum_errors: 0 })
     }
 }

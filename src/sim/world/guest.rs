@@ -218,7 +218,8 @@ impl SimCluster {
         if run_state == SimRunState::Running {
             self.assert_guest_start_is_safe(guest);
         }
-        let (now, until) = (self.now, self.secs_from_now(LIST_LAG_SECS));
+        let now = self.now;
+        let until = self.secs_from_now(LIST_LAG_SECS);
         if let Some(g) = self.guests.get_mut(&guest)
             && g.run != run_state
         {
@@ -255,7 +256,8 @@ impl SimCluster {
     /// A person stops a guest in the web interface, which starts a task that ends within a second.
     pub fn human_stops_guest(&mut self, guest: GuestId) {
         let Some(g) = self.guests.get(&guest) else { return };
-        let (node, kind) = (g.node.clone(), if g.kind == GuestKind::Qemu { "qmstop" } else { "vzstop" });
+        let node = g.node.clone();
+        let kind = if g.kind == GuestKind::Qemu { "qmstop" } else { "vzstop" };
         self.start_timed_task(
             SimActor::Human,
             &node,

@@ -181,7 +181,8 @@ impl SimCluster {
         &mut self,
         node: &NodeName,
     ) -> Result<(PartInventory, Time), PortError> {
-        let (now, parts) = (self.now, self.require_responsive_bmc(node)?.parts.clone());
+        let now = self.now;
+        let parts = self.require_responsive_bmc(node)?.parts.clone();
         let bmc = self.machines.get_mut(node).and_then(|machine| machine.bmc.as_mut());
         let last = bmc.and_then(|bmc| bmc.list.poll_inventory_with_read_time(now, &parts));
         let (at, parts) = last.ok_or_else(|| PortError::NotYet(format!("the BMC of {node} is being read")))?;

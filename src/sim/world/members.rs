@@ -44,7 +44,8 @@ impl SimCluster {
     /// `model_node` is not a member.
     pub fn human_adds_node(&mut self, name: &NodeName, node_to_copy: &NodeName) -> Result<(), &'static str> {
         let model = self.nodes.get(node_to_copy).cloned().ok_or("there is no such member")?;
-        let (state, since) = (SimNodeState::Up, self.now);
+        let state = SimNodeState::Up;
+        let since = self.now;
         let node = SimNode { state, since, cut: None, chassis_open: false, silent_since: None, ..model };
         self.nodes.insert(name.clone(), node);
         self.ha.nodes.insert(name.clone(), SimHaNode::new_online(self.now));

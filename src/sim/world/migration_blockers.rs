@@ -19,7 +19,9 @@ impl SimCluster {
     /// options.
     pub fn migration_refusal_message(&self, id: GuestId, target: &NodeName) -> Option<String> {
         let guest = self.guests.get(&id)?;
-        let (kind, node, target) = (guest.kind, guest.node.clone(), target.clone());
+        let kind = guest.kind;
+        let node = guest.node.clone();
+        let target = target.clone();
         let call =
             SimMigrateCall { guest: id, kind, node, target, online: true, with_local_disks: true, restart: true };
         if let Some(refusal) =
@@ -41,14 +43,16 @@ impl SimCluster {
         let Some(guest) = self.guests.get(&id) else { return Vec::new() };
         let home = self.origin.get(&id).map(|(node, _)| node.clone());
         let jobs = self.backups.jobs.iter().filter(|job| job.guest == id).cloned();
-        let turned = |job: ReplicationJob| match job.target.as_ref() == Some(&guest.node) {
-            true => ReplicationJob { target: home.clone(), ..job },
-            false => job,
+        let turned = |job: ReplicationJob| {
+            if job.target.as_ref() == Some(&guest.node) { ReplicationJob { target: home.clone(), ..job } } else { job }
         };
         let quarter = Time::from_second(self.now.as_second() / 900 * 900).ok();
-        let run = |job: ReplicationJob| match !job.disabled && self.backups.punctual.contains(&job.job) {
-            true => ReplicationJob { synced: quarter, ..job },
-            false => job,
+        let run = |job: ReplicationJob| {
+            if !job.disabled && self.backups.punctual.contains(&job.job) {
+                ReplicationJob { synced: quarter, ..job }
+            } else {
+                job
+            }
         };
         let planned = |job: ReplicationJob| ReplicationJob {
             interval: job.is_enabled_and_synced().then_some(pitlane_model::time::Period::mins(15)),

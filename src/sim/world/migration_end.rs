@@ -23,7 +23,8 @@ impl SimCluster {
     }
 
     pub(super) fn commit_migration(&mut self, task_index: usize, migration: &SimMigration) {
-        let (id, call) = (migration.call.guest, &migration.call);
+        let id = migration.call.guest;
+        let call = &migration.call;
         if !self.can_exchange_data(&call.node, &call.target) {
             return;
         }
@@ -64,7 +65,8 @@ impl SimCluster {
     /// Fails a migration because `/etc/pve` is read-only. The guest's configuration cannot be moved, and its lock
     /// cannot be cleared. A VM stays frozen on the source, and a container stays stopped there.
     fn fail_migration_at_commit(&mut self, task_index: usize, migration: &SimMigration) {
-        let (id, call) = (migration.call.guest, &migration.call);
+        let id = migration.call.guest;
+        let call = &migration.call;
         if migration.was_running && call.kind == GuestKind::Qemu {
             self.set_run_state(id, SimRunState::Postmigrate);
             let until = self.secs_from_now(FROZEN_LISTED_SECS);
@@ -88,7 +90,8 @@ impl SimCluster {
     /// Fails a migration because an earlier one left its receiving QEMU process on the target. This failure removes
     /// that process.
     pub(super) fn fail_migration_on_leftover_process(&mut self, task_index: usize, migration: &SimMigration) {
-        let (id, to) = (migration.call.guest, &migration.call.target);
+        let id = migration.call.guest;
+        let to = &migration.call.target;
         for text in [
             &format!("[{to}] VM {id} already running"),
             "ERROR: online migrate failure - remote command failed with exit code 255",
@@ -133,7 +136,8 @@ impl SimCluster {
 
     /// Returns the error, if any, that Proxmox finds in the first second of the migration task.
     pub(super) fn early_migration_error_message(&self, migration: &SimMigration) -> Option<String> {
-        let (call, id) = (&migration.call, migration.call.guest);
+        let call = &migration.call;
+        let id = migration.call.guest;
         let guest = self.guests.get(&id)?;
         if guest.node != call.node {
             // While this task waited for the lock, another one moved the guest.

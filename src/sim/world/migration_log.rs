@@ -29,7 +29,8 @@ impl SimCluster {
 
     /// Writes the first lines of a migration's log, once the task holds the guest's lock.
     pub(super) fn log_lock_taken(&mut self, task_index: usize, migration: &SimMigration) {
-        let (id, since) = (migration.call.guest, migration.stepped);
+        let id = migration.call.guest;
+        let since = migration.stepped;
         if migration.call.kind == GuestKind::Lxc {
             if migration.was_running {
                 self.log_timestamped(task_index, since, &format!("shutdown CT {id}"));
@@ -53,7 +54,8 @@ impl SimCluster {
 
     pub(super) fn log_migration_start(&mut self, task_index: usize, time: Time, migration: &SimMigration) {
         let short = if migration.call.kind == GuestKind::Lxc { "CT" } else { "VM" };
-        let (id, to) = (migration.call.guest, &migration.call.target);
+        let id = migration.call.guest;
+        let to = &migration.call.target;
         let address = self.nodes.get(to).map_or_else(String::new, |node| node.address.clone());
         self.log_timestamped(
             task_index,
@@ -73,19 +75,17 @@ impl SimCluster {
         if migration.call.kind == GuestKind::Lxc {
             self.log_migration_start(task_index, now, migration);
         }
-        match migration.was_running && migration.call.kind == GuestKind::Qemu {
-            false if migration.disks > 0 => self.log_timestamped(task_index, now, "copying local disk images"),
-            false => {}
-            true => {
-                self.log_timestamped(task_index, now, "start remote tunnel");
-                self.log_timestamped(task_index, now, "ssh tunnel ver 1");
-                if migration.disks > 0 {
-                    self.log_timestamped(task_index, now, "starting storage migration");
-                    self.log_without_timestamp(task_index, "drive mirror is starting for drive-scsi0");
-                } else {
-                    self.log_memory_copy_start(task_index, migration);
-                }
+        if migration.was_running && migration.call.kind == GuestKind::Qemu {
+            self.log_timestamped(task_index, now, "start remote tunnel");
+            self.log_timestamped(task_index, now, "ssh tunnel ver 1");
+            if migration.disks > 0 {
+                self.log_timestamped(task_index, now, "starting storage migration");
+                self.log_without_timestamp(task_index, "drive mirror is starting for drive-scsi0");
+            } else {
+                self.log_memory_copy_start(task_index, migration);
             }
+        } else if migration.disks > 0 {
+            self.log_timestamped(task_index, now, "copying local disk images")
         }
     }
 
@@ -116,7 +116,8 @@ impl SimCluster {
         let now = self.now;
         let disks_left = migration.left.saturating_sub(migration.memory);
         if bytes_left_before > migration.memory {
-            let (copied, all) = (migration.disks - disks_left, migration.disks);
+            let copied = migration.disks - disks_left;
+            let all = migration.disks;
             let percent = copied as f64 * 100.0 / all as f64;
             let secs = age_at(now, migration.copy_since.unwrap_or(now)).as_secs();
             let ready = if disks_left == 0 { ", ready" } else { "" };
@@ -132,10 +133,8 @@ impl SimCluster {
                 self.log_memory_copy_start(task_index, migration);
             }
         } else if migration.left > 0 {
-            let (sent, all) = (
-                PveByteSize(migration.sent),
-                PveByteSize(self.configured_guest_memory_bytes(migration) + EXTRA_STATE_BYTES),
-            );
+            let sent = PveByteSize(migration.sent);
+            let all = PveByteSize(self.configured_guest_memory_bytes(migration) + EXTRA_STATE_BYTES);
             let mut text =
                 format!("migration active, transferred {sent} of {all} VM-state, {}/s", PveByteSize(transfer_rate));
             if dirty_rate > transfer_rate {
@@ -205,7 +204,8 @@ impl std::fmt::Display for PveByteSize {
             if value < 1024.0 {
                 break;
             }
-            (value, unit) = (value / 1024.0, larger);
+            value = value / 1024.0;
+            unit = larger;
         }
         write!(f, "{value:.1} {unit}")
     }

@@ -146,7 +146,8 @@ impl SimCluster {
             SimMigrationStage::LockWait { .. }
                 if self.other_migration_task_index(task_index, id).is_none() && !self.is_replicating(id) =>
             {
-                let (until, connect_deadline) = (self.secs_from_now(PREPARE_SECS), self.secs_from_now(12));
+                let until = self.secs_from_now(PREPARE_SECS);
+                let connect_deadline = self.secs_from_now(12);
                 self.log_lock_wait(task_index);
                 self.set_migration_stage(task_index, SimMigrationStage::Prepare { until, connect_deadline });
             }
@@ -222,7 +223,8 @@ impl SimCluster {
         stage_end: Time,
         connect_deadline: Time,
     ) {
-        let (id, call) = (migration.call.guest, &migration.call);
+        let id = migration.call.guest;
+        let call = &migration.call;
         if let Some(why) = self.early_migration_error_message(migration) {
             return self.abort_migration(task_index, &why);
         }
@@ -272,10 +274,15 @@ impl SimCluster {
         self.set_migration_stage(task_index, SimMigrationStage::Copy);
         let now = self.now;
         let mut begun = migration.clone();
-        (begun.memory, begun.disks, begun.copy_since) = (memory, disks, Some(now));
+        begun.memory = memory;
+        begun.disks = disks;
+        begun.copy_since = Some(now);
         self.log_copy_start(task_index, &begun);
         if let SimTaskWork::Migration(m) = &mut self.tasks[task_index].work {
-            (m.left, m.memory, m.disks, m.copy_since) = (memory + disks, memory, disks, Some(now));
+            m.left = memory + disks;
+            m.memory = memory;
+            m.disks = disks;
+            m.copy_since = Some(now);
         }
     }
 

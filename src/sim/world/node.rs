@@ -264,7 +264,8 @@ impl SimCluster {
         let now = self.now;
         self.freeze_cluster_files(name);
         if let Some(node) = self.nodes.get_mut(name) {
-            (node.cut, node.cut_since) = (Some(kind), now);
+            node.cut = Some(kind);
+            node.cut_since = now;
         }
         self.mark_changed();
     }

@@ -83,7 +83,8 @@ impl SimCluster {
 
     pub(super) fn end_check_if_due(&mut self, name: &NodeName) {
         let Some(node) = self.nodes.get_mut(name) else { return };
-        let (powered, system) = (node.is_powered(), &mut node.system);
+        let powered = node.is_powered();
+        let system = &mut node.system;
         let Some(check) = system.checks.running.take_if(|check| check.ends <= self.now || !powered) else { return };
         let fails = match system.checks.outcome {
             CheckOutcome::Fails => true,

@@ -17,8 +17,8 @@ impl SimCluster {
         ];
         let mappings = guest.hardware.mapped.iter().map(|(key, name)| {
             let without = self.nodes.keys().filter(|node| self.device_keys_without_mapping(guest, node).contains(key));
-            let (name, shareable) =
-                (name.clone(), key.starts_with("virtiofs") || self.is_mapping_live_migratable(name));
+            let shareable = key.starts_with("virtiofs") || self.is_mapping_live_migratable(name);
+            let name = name.clone();
             (key.clone(), ResourceMapping { name, shareable, missing_on: Some(without.cloned().collect()) })
         });
         GuestRequirements {

@@ -151,7 +151,8 @@ impl SimCluster {
         if actor != SimActor::Pitlane {
             return;
         }
-        let (id, to) = (call.guest, call.target.clone());
+        let id = call.guest;
+        let to = call.target.clone();
         self.assert_kill_switch_not_pulled("moving a guest");
         let target = self.nodes.get(&to);
         let open = target.is_some_and(|n| n.chassis_open);
@@ -190,7 +191,8 @@ impl SimCluster {
 
     /// Forbids a live migration that loses a CPU feature. Such a migration succeeds, but the guest crashes later.
     fn assert_no_cpu_feature_loss(&mut self, call: &SimMigrateCall) {
-        let (id, to) = (call.guest, &call.target);
+        let id = call.guest;
+        let to = &call.target;
         let lacking = self.cpu_feature_lost_on(id, to).filter(|_| call.online).cloned();
         let message =
             format!("guest {id} sees its node's own processor and is sent live to {to}, which lacks {lacking:?}");
@@ -228,7 +230,8 @@ impl SimCluster {
             .collect();
         let out = pitlane_moves.iter().filter(|(from, _)| from == &call.node).count();
         let r#in = pitlane_moves.iter().filter(|(_, to)| to == &call.target).count();
-        let (slots_out, slots_in) = (self.safety.slots_out, self.safety.slots_in);
+        let slots_out = self.safety.slots_out;
+        let slots_in = self.safety.slots_in;
         self.panic_if_safety_violated(out >= slots_out, || {
             format!("a migration from {}, where {out} of ours run already", call.node)
         });

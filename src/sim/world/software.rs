@@ -318,7 +318,8 @@ impl SimCluster {
 
     fn end_job_if_due(&mut self, name: &NodeName) {
         let Some(node) = self.nodes.get_mut(name) else { return };
-        let (powered, system) = (node.is_powered(), &mut node.system);
+        let powered = node.is_powered();
+        let system = &mut node.system;
         let Some((id, job, _)) = system.running.take_if(|(.., ends)| *ends <= self.now || !powered) else {
             return;
         };
@@ -360,7 +361,8 @@ impl SimCluster {
         let Some(node) = self.nodes.get_mut(name).filter(|node| node.state == SimNodeState::Up) else { return };
         node.system.reboot_due_since = None;
         let SimOperatingSystem { software, quirks, offered, .. } = &mut node.system;
-        (software.boot_id, software.new_microcode) = (self.now.to_string(), false);
+        software.boot_id = self.now.to_string();
+        software.new_microcode = false;
         if let Some(next) = software.next_kernel.clone().filter(|_| !quirks.contains(&UpdateFault::BootsOldKernel)) {
             software.kernel = next;
         }

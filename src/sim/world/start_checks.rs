@@ -16,7 +16,8 @@ const MACHINE_OF_9: &str = "pc-i440fx-10.1+pve0";
 impl SimCluster {
     /// Returns why the guest would not start on the node after being stopped, if anything prevents it.
     pub fn guest_start_refusal_message(&self, id: GuestId, node_name: &NodeName) -> Option<String> {
-        let (guest, node) = (self.guests.get(&id)?, self.nodes.get(node_name)?);
+        let guest = self.guests.get(&id)?;
+        let node = self.nodes.get(node_name)?;
         let snippet = guest.hardware.cicustom.as_ref().filter(|(_, on)| !on.contains(node_name));
         self.cold_or_live_start_refusal_message(id, guest, node_name, node)
             .or_else(|| snippet.map(|(volume, _)| format!("volume '{volume}' does not exist")))
@@ -25,7 +26,8 @@ impl SimCluster {
     /// Returns why the receiving QEMU process of a live migration would not start on the node. That process reuses the
     /// guest's cloud-init drive, so it needs no snippet.
     pub(crate) fn live_migration_target_refusal_message(&self, id: GuestId, node_name: &NodeName) -> Option<String> {
-        let (guest, node) = (self.guests.get(&id)?, self.nodes.get(node_name)?);
+        let guest = self.guests.get(&id)?;
+        let node = self.nodes.get(node_name)?;
         self.cold_or_live_start_refusal_message(id, guest, node_name, node).or_else(|| {
             let machine = match &guest.machine {
                 Some(machine) => (!node.machine.revisions.contains(machine)).then_some(machine.as_str()),
@@ -117,7 +119,8 @@ impl SimCluster {
     /// Refuses the start if the guest's CD image is on local storage and `node_name` is not the guest's initial node.
     /// Only the initial node has the image file.
     fn missing_cd_image_error_message(&self, id: GuestId, guest: &SimGuest, node_name: &NodeName) -> Option<String> {
-        let (image, (home, _)) = (guest.local_cdrom.as_ref()?, self.origin.get(&id)?);
+        let image = guest.local_cdrom.as_ref()?;
+        let (home, _) = self.origin.get(&id)?;
         (home != node_name).then(|| format!("volume '{image}' does not exist"))
     }
 

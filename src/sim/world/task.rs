@@ -229,7 +229,9 @@ impl SimCluster {
                 SimTaskWork::Migration(_) => {}
                 SimTaskWork::Waiting { until, status, then } => {
                     if *until <= self.now {
-                        let (status, then, guest) = (status.clone(), then.clone(), task.guest);
+                        let status = status.clone();
+                        let then = then.clone();
+                        let guest = task.guest;
                         let hook = guest.filter(|_| matches!(then, TaskEndAction::Start));
                         if let Some(why) = hook.and_then(|guest| self.start_error_message_on_current_node(guest)) {
                             self.end_task(at, &why);

@@ -47,7 +47,9 @@ async fn render_case_page(
 ) -> Result<Markup, HttpRefusal> {
     let mut case_view = load_case_view(web_state, id).await?;
     case_view.objections = customers::objections::load_objections(web_state, caller, id).await;
-    let (case, now, base) = (&case_view.case, web_state.clock.now(), web_state.base_path());
+    let case = &case_view.case;
+    let now = web_state.clock.now();
+    let base = web_state.base_path();
     let last = web_state.last_turn.borrow().clone();
     let approval = case.approvable_plan().is_some() && case_banner::approval_can_start_work(case);
     let plan = plan_awaiting_approval(case, &last);
@@ -91,7 +93,9 @@ async fn render_case_page(
             }
         }
     };
-    let (off, planned, dated) = (case.pending_cancellation().is_some(), plan.is_some(), case.schedule.date.is_some());
+    let off = case.pending_cancellation().is_some();
+    let planned = plan.is_some();
+    let dated = case.schedule.date.is_some();
     let shape = format!("case {} {approval} {planned} {dated} {off} {}", case.phase.name(), paused.is_some());
     let shape = format!("{shape} {} {}", describe_plan_and_cards(case), conversation.form_set_id());
     // A tab in the background shows only its title, so the title says when somebody is needed.

@@ -89,7 +89,8 @@ pub(crate) fn render_retry_card(
     case: &Case,
     cluster: Option<&ClusterSnapshot>,
 ) -> Markup {
-    let (troubled, operates) = (describe_troubled_guests(case), caller.role.has_right(AccessRight::Operate));
+    let troubled = describe_troubled_guests(case);
+    let operates = caller.role.has_right(AccessRight::Operate);
     let fields = html! {
         ul.list { @for (guest, why) in troubled.iter().take(TROUBLED_GUESTS_SHOWN) { li {
             @let name = words::guest_display_name(*guest, cluster);

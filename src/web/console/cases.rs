@@ -33,7 +33,8 @@ pub(crate) async fn show_case_list(
     ConsoleUser(caller): ConsoleUser,
     Query(query): Query<CaseListQuery>,
 ) -> Result<Markup, HttpRefusal> {
-    let (now, base_path) = (web_state.clock.now(), web_state.base_path());
+    let now = web_state.clock.now();
+    let base_path = web_state.base_path();
     let wanted = query.q.trim().to_lowercase();
     let fits = |case: &Case| {
         wanted.is_empty()

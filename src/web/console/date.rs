@@ -24,8 +24,9 @@ pub(crate) fn render_date_fields(required: bool, now: Time) -> Markup {
 /// Renders the panel with the date of planned work and the forms that change it. It is empty unless the case is still
 /// preparing a drain.
 pub(crate) fn render_date_card(web_state: &WebState, caller: &Caller, case: &Case, now: Time) -> Markup {
-    let (base, date, customers) =
-        (web_state.base_path(), case.schedule.pending_date(), web_state.rules.customers.is_some());
+    let base = web_state.base_path();
+    let date = case.schedule.pending_date();
+    let customers = web_state.rules.customers.is_some();
     let operates = caller.role.has_right(AccessRight::Operate);
     let waits = matches!(case.phase, Phase::Preparing { .. }) && case.in_place.is_none() && !case.is_updated_in_place();
     let reason = html! { label { "Reason" input name="text" required maxlength="400"; } };

@@ -59,8 +59,8 @@ pub(crate) fn render_failure_banner(
     is_page_heading: bool,
 ) -> Markup {
     let Some(failure) = &situation.failure else { return html! {} };
-    let (title, (address, link_text)) =
-        (failure.headline(&situation.node), next_step_page(base_path, situation, failure));
+    let title = failure.headline(&situation.node);
+    let (address, link_text) = next_step_page(base_path, situation, failure);
     html! {
         section.call.no data-live=(if is_page_heading { "call".to_owned() } else { format!("failed-{}", situation.node) }) {
             (StatusMark::Stop.render_icon())

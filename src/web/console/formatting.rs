@@ -28,7 +28,8 @@ pub(crate) fn render_time(now: Time, at: Time) -> Markup {
 }
 
 fn format_time(now: Time, at: Time) -> String {
-    let (here, today) = (at.to_zoned(ZONE.clone()), now.to_zoned(ZONE.clone()).date());
+    let here = at.to_zoned(ZONE.clone());
+    let today = now.to_zoned(ZONE.clone()).date();
     let pattern = if here.date() == today { "%H:%M" } else { DAY_AND_TIME };
     here.strftime(pattern).to_string()
 }
@@ -75,10 +76,12 @@ pub(crate) fn format_date_and_time(at: Time) -> String {
 
 /// Like [`format_duration`], but never rounded down to days, because it is compared with a promise.
 pub(crate) fn format_period(period: Period) -> String {
-    let (days, rest) = (period.0.as_secs() / 86_400, period.0.as_secs() % 86_400);
-    let words = match days >= 2 && rest > 0 {
-        true => format!("{days}\u{a0}days {}", format_duration(rest)),
-        false => format_duration(period.0.as_secs()),
+    let days = period.0.as_secs() / 86_400;
+    let rest = period.0.as_secs() % 86_400;
+    let words = if days >= 2 && rest > 0 {
+        format!("{days}\u{a0}days {}", format_duration(rest))
+    } else {
+        format_duration(period.0.as_secs())
     };
     words.trim_end_matches("\u{a0}0\u{a0}min").to_owned()
 }
@@ -92,9 +95,10 @@ pub(crate) fn humanize_times(now: Time, text: &str) -> String {
 /// Like [`humanize_times`], for a log entry. In an entry of another day, a bare `22:00` would be read as a time of that
 /// day, so every time has its date.
 pub(crate) fn humanize_times_in_log(now: Time, written_at: Time, text: &str) -> String {
-    match written_at.to_zoned(ZONE.clone()).date() == now.to_zoned(ZONE.clone()).date() {
-        true => humanize_times(now, text),
-        false => reformat_times(text, |at| at.to_zoned(ZONE.clone()).strftime(DAY_AND_TIME).to_string()),
+    if written_at.to_zoned(ZONE.clone()).date() == now.to_zoned(ZONE.clone()).date() {
+        humanize_times(now, text)
+    } else {
+        reformat_times(text, |at| at.to_zoned(ZONE.clone()).strftime(DAY_AND_TIME).to_string())
     }
 }
 

@@ -70,7 +70,9 @@ pub(crate) async fn submit_drain_form(
     FormSender(caller): FormSender,
     Form(fields): Form<RequestForm>,
 ) -> Result<Redirect, HttpRefusal> {
-    let (node, reason, yes) = (parse_node_name(&fields.node)?, fields.text, false);
+    let node = parse_node_name(&fields.node)?;
+    let reason = fields.text;
+    let yes = false;
     let kind = match (fields.at.as_str(), fields.lasts.trim()) {
         ("", "") => RequestKind::Drain { node, reason, yes },
         (at, lasts) => {

@@ -26,9 +26,10 @@ fn health_mark(health: PartHealth) -> StatusMark {
 }
 
 fn part_mark_and_label(part: &WatchedPart) -> (StatusMark, &'static str) {
-    match part.ignored && !part.is_bad() {
-        true => (StatusMark::Idle, "ignored"),
-        false => (health_mark(part.health), describe_part_health(part.health)),
+    if part.ignored && !part.is_bad() {
+        (StatusMark::Idle, "ignored")
+    } else {
+        (health_mark(part.health), describe_part_health(part.health))
     }
 }
 

@@ -151,10 +151,12 @@ async fn render_job_sheet(web_state: &WebState, code: &str, case_view: &CaseView
     };
     let cancelled = matches!(case.phase, Phase::HandedOver { cancelled: Some(_), claim: None, .. });
     let is_wrong_machine = work_in_progress && !cancelled && sheet.right_machine == Some(false);
-    let (is_held, quotes) = (conversation.is_work_held(), conversation.render_board_quotes());
-    let board = match is_wrong_machine {
-        true => job_board::wrong_machine_banner(&case.node),
-        false => job_board::choose_job_banner(case_view, &around),
+    let is_held = conversation.is_work_held();
+    let quotes = conversation.render_board_quotes();
+    let board = if is_wrong_machine {
+        job_board::wrong_machine_banner(&case.node)
+    } else {
+        job_board::choose_job_banner(case_view, &around)
     };
     let board =
         board.with_open_conditions(case, &sheet.machine.place, conversation.board_while_held(), sheet.lacks_serial);
@@ -184,7 +186,8 @@ async fn render_job_sheet(web_state: &WebState, code: &str, case_view: &CaseView
     let main = html! {
         (result) (content) @if !is_held { (conversation.render_card()) } (conversation.render_report_forms())
     };
-    let (phase, task) = (case.phase.name(), failed.map(|failed| failed.task));
+    let phase = case.phase.name();
+    let task = failed.map(|failed| failed.task);
     let shape = format!(
         "job {phase} {task:?} {work_in_progress} {cancelled} {:?} {}",
         sheet.right_machine,
@@ -259,7 +262,8 @@ impl JobSheet<'_> {
     }
 
     fn render_checklist_form(&self, steps: &[String]) -> Markup {
-        let (is_held, locked) = (self.seen.case.conversation.hold().is_some(), locked_step(&self.seen.case, steps));
+        let is_held = self.seen.case.conversation.hold().is_some();
+        let locked = locked_step(&self.seen.case, steps);
         let may_finish = !is_held && !self.lacks_serial;
         let fields = html! {
             fieldset { legend.hide { "Steps" } @for (n, step) in steps.iter().enumerate() {

@@ -41,7 +41,8 @@ pub(crate) struct BannerContext<'a> {
 }
 
 pub(crate) fn choose_job_banner(case_view: &CaseView, context: &BannerContext<'_>) -> JobBanner {
-    let (node, place) = (&case_view.case.node, context.place);
+    let node = &case_view.case.node;
+    let place = context.place;
     let at_the_machine = matches!(case_view.case.phase, Phase::HandedOver { claim: None, .. });
     if at_the_machine && context.led_by.is_some() {
         let text =

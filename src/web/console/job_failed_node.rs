@@ -59,7 +59,8 @@ pub(crate) struct FailedNodeSheet<'a> {
 impl<'a> FailedNodeSheet<'a> {
     /// Returns `None` unless the case's node is offline and its guests wait for their recovery plan.
     pub(crate) fn for_case(web_state: &WebState, code: &str, case_view: &'a CaseView) -> Option<Self> {
-        let (node, failure) = (&case_view.case.node, case_view.situation.as_ref()?.failure.as_ref()?);
+        let node = &case_view.case.node;
+        let failure = case_view.situation.as_ref()?.failure.as_ref()?;
         if failure.cause != FailureCause::Offline || !failure.has_plan || failure.only_repair_remains() {
             return None;
         }

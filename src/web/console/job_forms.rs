@@ -136,8 +136,11 @@ async fn process_checklist(
     is_done: bool,
     fields: &JobFormFields,
 ) -> Result<NextPage, HttpRefusal> {
-    let (case, key, text) = (&case_view.case, fields.get("key"), fields.get("text"));
-    let (steps, done) = (checklist_steps(web_state, case_view), completed_steps(&case_view.story));
+    let case = &case_view.case;
+    let key = fields.get("key");
+    let text = fields.get("text");
+    let steps = checklist_steps(web_state, case_view);
+    let done = completed_steps(&case_view.story);
     let locked = locked_step(case, &steps);
     let open = steps.iter().enumerate().filter(|(_, step)| !done.contains(step.as_str()));
     let (ticked, left): (Vec<_>, Vec<_>) =

@@ -8,7 +8,8 @@ use qrcode::{Color, QrCode};
 use crate::WebState;
 
 pub(crate) fn render_print_warning(web_state: &WebState, case: &Case) -> Markup {
-    let (link, phone) = (web_state.jobs.sheet_url(case), &web_state.jobs.phone);
+    let link = web_state.jobs.sheet_url(case);
+    let phone = &web_state.jobs.phone;
     html! {
         section.card.paper { div.where {
             @if let Some(link) = &link { (render_qr_code(link)) }

@@ -37,7 +37,8 @@ pub(crate) struct PageMeta<'a> {
 
 /// Renders a page of one cluster for a logged-in user.
 pub(crate) fn render_page(web_state: &WebState, caller: &Caller, page: &PageMeta<'_>, main: Markup) -> Markup {
-    let (base, now) = (web_state.base_path(), web_state.clock.now());
+    let base = web_state.base_path();
+    let now = web_state.clock.now();
     let snapshot = web_state.last_turn.borrow().clone();
     let tab = |tab: NavTab, to: &str, name: &str| {
         html! { a href={ (base) (to) } aria-current=[(page.tab == tab).then_some("page")] { (name) } }

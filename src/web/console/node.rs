@@ -67,8 +67,9 @@ async fn render_node_page(
     caller: &Caller,
     verdict_with_plan: &VerdictWithPlan,
 ) -> Result<Markup, HttpRefusal> {
-    let (last_turn, now, base_path) =
-        (web_state.last_turn.borrow().clone(), web_state.clock.now(), web_state.base_path());
+    let last_turn = web_state.last_turn.borrow().clone();
+    let now = web_state.clock.now();
+    let base_path = web_state.base_path();
     let Verdict { node, checks, cards, .. } = &verdict_with_plan.verdict;
     let node_summary = last_turn.node_summaries(|_| None).into_iter().find(|node_summary| &node_summary.name == node);
     let node_cases = web_state.archive.list_cases(CASES_READ).await?;

@@ -67,7 +67,8 @@ impl OverviewFacts<'_> {
     }
 
     fn paused_or_blind_banner(&self) -> Option<OverviewBanner> {
-        let (snapshot, now) = (self.snapshot, self.now);
+        let snapshot = self.snapshot;
+        let now = self.now;
         if let Some(markup) = paused::render_paused_banner(&self.web_state.base_path(), self.caller, snapshot, now) {
             return Some(OverviewBanner { title: "pitlane is paused".to_owned(), shape: "paused", markup });
         }
@@ -94,7 +95,8 @@ impl OverviewFacts<'_> {
             (*need, std::cmp::Reverse(guests_down), situation.condition != NodeCondition::Out)
         })?;
         let case = self.open_cases.iter().find(|case| Some(case.id) == situation.case);
-        let (node, now) = (&situation.node, self.now);
+        let node = &situation.node;
+        let now = self.now;
         let (title, text, link_text) = match need {
             OperatorNeed::Recovery => return self.failure_banner(situation),
             OperatorNeed::Approval => return Some(self.approval_banner(case?)),
@@ -147,9 +149,10 @@ impl OverviewFacts<'_> {
             }
             (roles::render_who_must_act(self.caller, AccessRight::Approve))
         };
-        let (whose, link_text) = match self.caller.role.has_right(AccessRight::Approve) {
-            true => ("your", "Look at the plan and approve"),
-            false => ("an", "Look at the plan"),
+        let (whose, link_text) = if self.caller.role.has_right(AccessRight::Approve) {
+            ("your", "Look at the plan and approve")
+        } else {
+            ("an", "Look at the plan")
         };
         let title = format!("{} waits for {whose} approval", case.node);
         new_banner(StatusMark::ActionNeeded, title, text, self.case_link(case, link_text))
@@ -185,7 +188,8 @@ impl OverviewFacts<'_> {
     }
 
     fn work_banner(&self) -> Option<OverviewBanner> {
-        let (case, now) = (self.open_cases.iter().find(|case| case.is_holding_node())?, self.now);
+        let case = self.open_cases.iter().find(|case| case.is_holding_node())?;
+        let now = self.now;
         let back_by = self.snapshot.display.time_boxes.get(&case.id).map(|time_box| time_box.ends);
         let text = html! { p {
             (words::to_sentence(&words::describe_case_reason(case), 200)) ". " (lane::case_phase_label(case, case.phase.name())) " since " (formatting::render_time_and_age(now, case.phase.since())) "."

@@ -137,7 +137,8 @@ pub(crate) fn render_plan_warnings<'a>(
 ) -> Markup {
     let cluster = snapshot.observed.pve.first.last_value();
     let mut restart: BTreeMap<RestartPause, Vec<String>> = BTreeMap::new();
-    let (mut off, mut others) = (Vec::new(), Vec::new());
+    let mut off = Vec::new();
+    let mut others = Vec::new();
     for wait in warnings {
         match wait {
             Wait::ContainerRestarts { guest } => {

@@ -32,7 +32,8 @@ pub(crate) fn format_day(at: Time) -> String {
 
 /// Formats the hours of the work, such as `22:00 to 04:00`. The end has its day if the work lasts a day or more.
 fn format_hours(date: WorkDate) -> String {
-    let (from, to) = (formatting::format_time_of_day(date.begins), formatting::format_time_of_day(date.ends));
+    let from = formatting::format_time_of_day(date.begins);
+    let to = formatting::format_time_of_day(date.ends);
     if date.ends.duration_since(date.begins).as_hours() < 24 {
         format!("{from} to {to}")
     } else {
@@ -105,8 +106,8 @@ fn render_case_row(
     objections: &[CustomerObjection],
     now: Time,
 ) -> Markup {
-    let (situation, address) =
-        (snapshot.node_situation(&case.node, Some(case)), format!("{base_path}/cases/{}", case.id));
+    let situation = snapshot.node_situation(&case.node, Some(case));
+    let address = format!("{base_path}/cases/{}", case.id);
     html! { tr {
         th scope="row" { (format_day(date.begins)) " " small { (format_hours(date)) } }
         td {

@@ -199,7 +199,8 @@ const SPANS: [(&str, &str); 3] = [("7d", "a week"), ("30d", "a month"), ("1y", "
 
 fn render_report_list(base_path: &str, reports: &CaseReportList, selected_period: &str, now: Time) -> Markup {
     let sum = |of: fn(&CaseSummary) -> usize| reports.cases.iter().map(of).sum::<usize>();
-    let (promised, kept) = (sum(|case| case.promised), sum(|case| case.kept));
+    let promised = sum(|case| case.promised);
+    let kept = sum(|case| case.kept);
     html! {
         div.head { h1 { "Reports" } nav.row aria-label="Time" {
             @for (value, words) in SPANS {

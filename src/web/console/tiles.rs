@@ -75,7 +75,8 @@ pub(crate) fn render_node_tiles(base_path: &str, nodes: &[NodeSummary], paused: 
 
 fn render_node_tile(base_path: &str, node_summary: &NodeSummary, paused: bool, now: Time) -> Markup {
     let (mark, word) = node_state_mark_and_label(node_summary);
-    let (situation, failure) = (&node_summary.situation, node_summary.situation.failure.as_ref());
+    let situation = &node_summary.situation;
+    let failure = node_summary.situation.failure.as_ref();
     let was = if situation.condition == NodeCondition::NotSeen { "was " } else { "" };
     html! {
         li class={ "card tile " (mark.css_class()) } {

@@ -54,7 +54,8 @@ impl CaseConversation<'_> {
     /// Changes whenever the forms do, so that an open page is renewed and no answer refers to an outdated conversation.
     pub(crate) fn form_set_id(&self) -> String {
         let renewals = self.case.conversation.link.map_or(0, |link| link.renewals);
-        let (has_sheet, has_banner) = (has_job_sheet(self.case), self.banner_title().is_some());
+        let has_sheet = has_job_sheet(self.case);
+        let has_banner = self.banner_title().is_some();
         format!("{} {has_banner} {has_sheet} {renewals}", self.view.newest)
     }
 
@@ -89,7 +90,8 @@ impl CaseConversation<'_> {
     }
 
     fn render_banner_text(&self) -> Markup {
-        let (node, mut open) = (&self.case.node, self.view.open_messages());
+        let node = &self.case.node;
+        let mut open = self.view.open_messages();
         let first = open.next();
         html! {
             p {
@@ -110,9 +112,10 @@ impl CaseConversation<'_> {
 
     fn render_answer_form(&self, css_class: &str) -> Markup {
         let action = format!("{}/cases/{}", self.base_path, self.case.id);
-        let stop = match may_stay_off(self.case) {
-            true => format!("Send, and keep {} off", self.case.node),
-            false => "Send, and stop the work".to_owned(),
+        let stop = if may_stay_off(self.case) {
+            format!("Send, and keep {} off", self.case.node)
+        } else {
+            "Send, and stop the work".to_owned()
         };
         let label = if self.view.open_messages().next().is_some() { "Your answer " } else { "Your message " };
         html! {

@@ -97,7 +97,8 @@ impl SheetConversation<'_> {
 
     /// Renders the card with the field for a message, and all messages so far.
     pub(crate) fn render_card(&self) -> Markup {
-        let (messages, photo_path) = (&self.view.messages, format!("{}/photos", self.address));
+        let messages = &self.view.messages;
+        let photo_path = format!("{}/photos", self.address);
         let fields = html! {
             label { span.hide { "Your message" } textarea name="text" rows="2" maxlength="2000" required[!self.takes_photos] {} }
         };

@@ -30,7 +30,8 @@ fn report_damage(fixture: &WebFixture, text: &str) {
     let message = ConversationEntry::Message { number: 1, text: text.into(), report, photos: vec![], notifies: true };
     record(fixture, SHEET_USER, message);
     fixture.store.change_conversation(|state| {
-        (state.newest, state.reports) = (1, vec![OpenMessage::new(1, report, text)]);
+        state.newest = 1;
+        state.reports = vec![OpenMessage::new(1, report, text)];
     });
 }
 
@@ -41,7 +42,9 @@ fn stop_work(fixture: &WebFixture, by: &str, text: &str) {
         ConversationEntry::Answer { number: 2, text: text.into(), then: Some(WorkDecision::Stop), seen: 1 },
     );
     fixture.store.change_conversation(|state| {
-        (state.newest, state.reports, state.stopped_by) = (2, vec![], Some(by.into()));
+        state.newest = 2;
+        state.reports = vec![];
+        state.stopped_by = Some(by.into());
     });
 }
 
@@ -147,7 +150,8 @@ async fn notes_that_earlier_versions_stored_keep_their_meaning() {
 
 #[tokio::test]
 async fn a_new_link_ends_the_old_one_on_every_instance() {
-    let ((fixture, released_code), (mut other_instance, _)) = (fixture_with_job_code(), fixture_with_job_code());
+    let (fixture, released_code) = fixture_with_job_code();
+    let (mut other_instance, _) = fixture_with_job_code();
     other_instance.app.archive = fixture.app.archive.clone();
     let link_for = async |role: &str| {
         let view: Value = serde_json::from_str(&fetch_as(&fixture, role, "/api/v1/cases/7").await).expect("JSON");
@@ -178,7 +182,8 @@ async fn only_an_operator_answers_or_makes_a_link() {
         (json!({"do": "answer", "text": "yes", "then": "go-on"}), false),
         (json!({"do": "new-link"}), false),
     ] {
-        (request["ask"], request["case"]) = (json!("conversation"), json!(7));
+        request["ask"] = json!("conversation");
+        request["case"] = json!(7);
         for (role, may) in [("operate", true), ("technician", technician_may), ("approve", false), ("read", false)] {
             let status = send_request(&fixture, api_post_request(role, &request)).await.status();
             assert_eq!(status, if may { StatusCode::ACCEPTED } else { StatusCode::FORBIDDEN }, "{role}: {request}");

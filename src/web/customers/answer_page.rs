@@ -25,7 +25,8 @@ impl AnswerPage<'_> {
     pub(crate) fn render_page(&self, provider: &HostingProvider) -> Markup {
         let LetterWording { letter, language, zone, .. } = self.wording;
         let frame = PublicLayout { provider, language, zone, root: "../" };
-        let (title, asks) = (self.wording.title(), letter.update.stage == MaintenanceStage::Announced);
+        let title = self.wording.title();
+        let asks = letter.update.stage == MaintenanceStage::Announced;
         let answer = self.answer.filter(|_| asks && self.refused.is_none());
         let main = html! {
             @if let Some(answer) = answer {

@@ -165,7 +165,8 @@ pub(crate) async fn send_test_letter(
     let (_, message) = build_preview_message(&web_state, CaseId(case), &id).await?;
     // Give the message a new ID, so that no mailbox drops it as a duplicate of the previous test letter.
     let id = random_hex::<16>();
-    let (subject, summary) = (format!("TEST {}", message.subject), format!("TEST {}", message.summary));
+    let subject = format!("TEST {}", message.subject);
+    let summary = format!("TEST {}", message.summary);
     let message = LetterMessage { thread: id.clone(), id, subject, summary, ..message };
     match mailing.send_letter(&to, &message).await {
         RouteOutcome::Accepted => Ok(Json(to)),
@@ -287,8 +288,8 @@ pub(crate) async fn export_customer_data(
     if customer.is_none() && letters.is_empty() {
         return Err(HttpRefusal::Missing(format!("customer {id}, neither in the list nor in the store")));
     }
-    let (answers, opened) =
-        (web_state.records.read_records(own()).await?, web_state.records.read_records(own()).await?);
+    let answers = web_state.records.read_records(own()).await?;
+    let opened = web_state.records.read_records(own()).await?;
     Ok(Json(CustomerData { customer, letters, answers, opened }))
 }
 

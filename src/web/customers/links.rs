@@ -63,7 +63,8 @@ struct CustomerVisit {
 
 impl CustomerVisit {
     async fn from_token(public: &PublicWebState, token: &str) -> Result<Self, HttpRefusal> {
-        let (mailing, records) = (public.app.require_letter_ports()?, &public.app.records);
+        let mailing = public.app.require_letter_ports()?;
+        let records = &public.app.records;
         let link: AnswerLink =
             records.find_record(AnswerLink::hash_token(token)).await?.ok_or_else(unknown_link_error)?;
         let own = RecordFilter::Prefix(link.case.map_or_else(
@@ -73,7 +74,8 @@ impl CustomerVisit {
         // If the customer list is unavailable, the page still works, in the default language.
         let customer =
             mailing.customers.load_customers().await.ok().and_then(|list| list.customers.get(&link.customer).cloned());
-        let (letters, answers) = (records.read_records(own.clone()).await?, records.read_records(own).await?);
+        let letters = records.read_records(own.clone()).await?;
+        let answers = records.read_records(own).await?;
         Ok(Self { mailing, link, customer, letters, answers, now: public.app.clock.now() })
     }
 
@@ -95,7 +97,8 @@ impl CustomerVisit {
         token: &str,
         rejection_key_and_typed_text: Option<(&str, &str)>,
     ) -> Result<Response, HttpRefusal> {
-        let (correspondence, letterhead) = (self.find_correspondence()?, &self.mailing.letterhead);
+        let correspondence = self.find_correspondence()?;
+        let letterhead = &self.mailing.letterhead;
         let feed = letterhead.calendar_token(&self.link.customer);
         // Offer the calendar link only if its token is stored, because otherwise the link would not work. The token is
         // derived from a secret. After that secret changes, the new token is not stored until the customer's next

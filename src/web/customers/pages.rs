@@ -72,8 +72,10 @@ async fn show_customer_list(
     Path(case): Path<u64>,
 ) -> Result<Markup, HttpRefusal> {
     let Json(ledger) = api::get_customer_ledger(State(web_state.clone()), Path(case)).await?;
-    let (subject, base) = (LetterSubject::find(&web_state, CaseId(case)).await?, web_state.base_path());
-    let (home, now) = (format!("{base}/cases/{}", subject.number), web_state.clock.now());
+    let subject = LetterSubject::find(&web_state, CaseId(case)).await?;
+    let base = web_state.base_path();
+    let home = format!("{base}/cases/{}", subject.number);
+    let now = web_state.clock.now();
     let work_path =
         subject.round.as_ref().map_or_else(|| home.clone(), |round| format!("{base}/rounds/{}", round.key()));
     let may_waive = caller.role.has_right(AccessRight::Operate)
@@ -176,8 +178,9 @@ async fn show_customer_page(
         .find(|line| line.id == id)
         .ok_or_else(|| HttpRefusal::Missing(format!("email to {id}")))?;
     let preview = api::get_letter_preview(State(web_state.clone()), Path((case, id.clone()))).await;
-    let (base, now, operates) =
-        (web_state.base_path(), web_state.clock.now(), caller.role.has_right(AccessRight::Operate));
+    let base = web_state.base_path();
+    let now = web_state.clock.now();
+    let operates = caller.role.has_right(AccessRight::Operate);
     let home = format!("{base}/cases/{case}/customers");
     let subject = LetterSubject::find(&web_state, CaseId(case)).await?;
     let main = html! {

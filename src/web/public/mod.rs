@@ -50,7 +50,8 @@ async fn serve_status_page(State(public): State<Arc<PublicWebState>>, request: R
 impl PublicWebState {
     /// Renders an error page for `path` that shows only the translated text of `key`.
     pub(crate) fn render_error_page(&self, path: &str, status: StatusCode, translation_key: &str) -> Response {
-        let (provider, language) = (&self.provider, self.texts.language_or_default(&self.provider.language));
+        let provider = &self.provider;
+        let language = self.texts.language_or_default(&self.provider.language);
         let root = "../".repeat(path.matches('/').count().clamp(1, 9) - 1);
         let frame = PublicLayout { provider, language, zone: provider.zone.time_zone(), root: &root };
         (

@@ -17,7 +17,8 @@ use crate::tests::fakes::{WebFixture, time_after_noon, web_fixture};
 
 /// Sets up a site with one letter at `stage`. Also returns the tokens of its page and of the customer's calendar.
 async fn site_with_letter_and_calendar_tokens(stage: &str) -> (WebFixture, Router, [String; 2]) {
-    let (mut parts, texts) = (web_fixture(), pitlane_config::texts::shipped_texts());
+    let mut parts = web_fixture();
+    let texts = pitlane_config::texts::shipped_texts();
     let provider =
         json!({"name": "A", "url": "https://a.example", "mail": "a@a.example", "zone": "UTC", "language": "en"});
     let letterhead = Letterhead { provider: from_value(provider).expect("a provider"), texts, secret: "old".into() };
@@ -29,7 +30,8 @@ async fn site_with_letter_and_calendar_tokens(stage: &str) -> (WebFixture, Route
         "customer": "acme", "case": 7, "number": 0, "question": 0, "first_at": time_after_noon(0), "occasion": "announced", "update": update,
         "guests": {"101": {"name": "shop", "harm": "off"}}, "silence": "wait", "delivery": LetterDelivery::default(),
     });
-    let (letter, records): (CustomerLetter, _) = (from_value(letter).expect("a letter"), parts.app.records.clone());
+    let letter: CustomerLetter = from_value(letter).expect("a letter");
+    let records = parts.app.records.clone();
     records
         .write_records(
             letterhead.answer_links(&letter).iter().map(Record::to_write).chain([letter.to_write()]).collect(),
@@ -39,8 +41,8 @@ async fn site_with_letter_and_calendar_tokens(stage: &str) -> (WebFixture, Route
     let tokens = [letterhead.answer_token(&letter), letterhead.calendar_token(&letter.customer)];
     // Change the secret, to prove that existing links keep working.
     let letterhead = Letterhead { secret: "new".into(), ..letterhead };
-    let (Letterhead { provider, texts, .. }, customers) =
-        (letterhead.clone(), Box::new(Arc::new(CustomerList::default())));
+    let Letterhead { provider, texts, .. } = letterhead.clone();
+    let customers = Box::new(Arc::new(CustomerList::default()));
     let mailing = LetterPorts { customers, channels: [].into(), records, letterhead, test_to: None };
     parts.app.mailing = tokio::sync::watch::channel(Some(Arc::new(mailing))).1;
     let router = public_router(PublicWebState { app: parts.app.clone(), provider, texts });

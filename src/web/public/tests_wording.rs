@@ -71,7 +71,8 @@ fn every_subject_is_short_in_every_shipped_language() {
 
 #[test]
 fn the_customers_page_has_a_short_date_in_large_type_and_the_whole_period_below() {
-    let (letterhead, letter) = (test_letterhead(), test_letter("announced", "announced"));
+    let letterhead = test_letterhead();
+    let letter = test_letter("announced", "announced");
     let wording = letterhead.wording_for(&letter, None);
     let page = AnswerPage { wording, answer: None, token: "token", feed: None, refused: None };
     let page = page.render_page(&letterhead.provider).into_string();

@@ -131,7 +131,8 @@ impl RateLimiter {
     /// # Errors
     /// The seconds to wait, if this address has asked for too many.
     pub(crate) fn count_sign_in_redirect(&self, peer: PeerAddress) -> Result<(), u64> {
-        let (mut allowances, now) = (self.sign_ins.lock_ignoring_poison(), Instant::now());
+        let mut allowances = self.sign_ins.lock_ignoring_poison();
+        let now = Instant::now();
         allowances.make_room(now)?;
         allowances.charge(&Allowance::Redirects(peer), now)
     }
@@ -157,7 +158,8 @@ mod tests {
 
     #[test]
     fn guesses_at_one_account_are_limited_across_addresses_and_spellings() {
-        let (mut allowances, now) = (SignInAllowances::default(), Instant::now());
+        let mut allowances = SignInAllowances::default();
+        let now = Instant::now();
         let spellings = [("alice", "pve"), ("Alice", ""), ("alice@pve", "pam")].into_iter().cycle();
         let passed =
             (0..50).zip(spellings).filter(|(n, name)| allowances.begin(peer_number(*n), Some(*name), now).is_ok());
@@ -168,7 +170,8 @@ mod tests {
 
     #[test]
     fn guesses_from_one_address_are_limited_across_accounts() {
-        let (mut allowances, now) = (SignInAllowances::default(), Instant::now());
+        let mut allowances = SignInAllowances::default();
+        let now = Instant::now();
         let passed =
             (0..50).filter(|n| allowances.begin(peer_number(1), Some((format!("u{n}").as_str(), "")), now).is_ok());
         assert_eq!(passed.count(), 10);
@@ -177,7 +180,8 @@ mod tests {
 
     #[test]
     fn a_flood_is_bounded_and_does_not_lock_out_the_owner_at_a_familiar_address() {
-        let (mut allowances, now) = (SignInAllowances::default(), Instant::now());
+        let mut allowances = SignInAllowances::default();
+        let now = Instant::now();
         let alice = Some(("alice", "pve"));
         let attempt = allowances.begin(peer_number(1), alice, now).expect("the first attempt");
         allowances.accept(attempt, now);

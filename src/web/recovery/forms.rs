@@ -44,7 +44,8 @@ pub(crate) async fn submit_outage_form(
     Path((node, kind)): Path<(String, String)>,
     Form(RecoveryForm { key, text, guest, even_if_online, stop_guests, .. }): Form<RecoveryForm>,
 ) -> Result<Redirect, HttpRefusal> {
-    let (node, guest) = (parse_node_name(&node)?, GuestId(guest));
+    let node = parse_node_name(&node)?;
+    let guest = GuestId(guest);
     let page = format!("/recovery/{node}");
     let kind = match kind.as_str() {
         "begin" => RecoveryRequest::Begin {

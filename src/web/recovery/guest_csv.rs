@@ -88,10 +88,10 @@ fn keep_as_text(text: &str) -> String {
     // No number begins with a lone letter, so `t1` and `e2` are safe.
     let begins_with_lone_letter =
         lowercase.split(|c: char| !c.is_alphabetic()).next().is_some_and(|word| (1..3).contains(&word.len()));
-    match is_formula || (is_number_or_date && !begins_with_lone_letter) || matches!(lowercase.trim(), "true" | "false")
-    {
-        true => format!("'{text}"),
-        false => text.to_owned(),
+    if is_formula || (is_number_or_date && !begins_with_lone_letter) || matches!(lowercase.trim(), "true" | "false") {
+        format!("'{text}")
+    } else {
+        text.to_owned()
     }
 }
 

@@ -28,7 +28,9 @@ pub(super) async fn show_guest_page(
     Path(guest): Path<u32>,
     Query(query): Query<RequestQuery>,
 ) -> Result<Markup, HttpRefusal> {
-    let (guest, base, now) = (GuestId(guest), web_state.base_path(), web_state.clock.now());
+    let guest = GuestId(guest);
+    let base = web_state.base_path();
+    let now = web_state.clock.now();
     let view = api::load_recovery_view(&web_state, &caller, &RecoveryQuery { node: None, trial: Some(guest) }).await?;
     let card = view.cards.iter().find(|card| card.guest == guest);
     let missing = || HttpRefusal::Missing(format!("guest {guest}; the page Recovery lists those that pitlane knows"));

@@ -67,7 +67,8 @@ async fn load_monthly_report(
     caller: &Caller,
     query: &MonthlyReportQuery,
 ) -> Result<MonthlyRecoveryReport, HttpRefusal> {
-    let (now, month) = (web_state.clock.now(), Some(query.month.trim()).filter(|month| !month.is_empty()));
+    let now = web_state.clock.now();
+    let month = Some(query.month.trim()).filter(|month| !month.is_empty());
     let period = ReportMonth::parse_or_previous(month, now, &TimeZone::system()).map_err(HttpRefusal::Malformed)?;
     let customer = Some(query.customer.trim()).filter(|id| !id.is_empty()).map(str::parse::<CustomerId>);
     let customer = customer.transpose().map_err(HttpRefusal::Malformed)?;
@@ -103,7 +104,8 @@ async fn load_monthly_report(
 
 /// `None` also if the customer list cannot be read; the report then shows the ID.
 async fn find_customer_name(web_state: &WebState, id: Option<&CustomerId>) -> Option<String> {
-    let (id, ports) = (id?, web_state.require_letter_ports().ok()?);
+    let id = id?;
+    let ports = web_state.require_letter_ports().ok()?;
     let list = ports.customers.load_customers().await.ok()?;
     Some(list.customers.get(id)?.name.clone()).filter(|name| !name.is_empty())
 }
@@ -113,7 +115,8 @@ async fn read_ended_outages(
     web_state: &WebState,
     period: &ReportMonth,
 ) -> Result<Vec<(Option<Time>, GuestOutcome)>, HttpRefusal> {
-    let (mut after, mut outcomes) = (find_last_sequence_before(web_state, period.since).await?, Vec::new());
+    let mut after = find_last_sequence_before(web_state, period.since).await?;
+    let mut outcomes = Vec::new();
     let until = time_after(period.until, OUTAGE_END_SEARCHED_FOR.0);
     loop {
         let page = web_state.archive.read_journal(None, after, LIST_MAX).await?;
@@ -132,7 +135,8 @@ async fn read_ended_outages(
 
 /// Searches by halving, because the journal can hold years and has no index by time.
 async fn find_last_sequence_before(web_state: &WebState, time: Time) -> Result<u64, HttpRefusal> {
-    let (mut low, mut high) = (0, web_state.archive.last_journal_sequence().await?);
+    let mut low = 0;
+    let mut high = web_state.archive.last_journal_sequence().await?;
     while low < high {
         let middle = low + (high - low) / 2;
         match web_state.archive.read_journal(None, middle, 1).await?.first() {
@@ -144,7 +148,8 @@ async fn find_last_sequence_before(web_state: &WebState, time: Time) -> Result<u
 }
 
 fn outcomes_of_lasting_outages(web_state: &WebState) -> Vec<(Option<Time>, GuestOutcome)> {
-    let (snapshot, mut outcomes) = (web_state.last_turn.borrow().clone(), Vec::new());
+    let snapshot = web_state.last_turn.borrow().clone();
+    let mut outcomes = Vec::new();
     for outage in
         snapshot.state.outages.iter().filter(|outage| outage.is_reported_or_in_recovery() && outage.over_at.is_none())
     {

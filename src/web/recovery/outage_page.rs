@@ -56,7 +56,8 @@ pub(super) async fn render_outage_page(
     approval: &RecoveryApprovalView,
     request_result: Markup,
 ) -> Markup {
-    let (base, now) = (web_state.base_path(), web_state.clock.now());
+    let base = web_state.base_path();
+    let now = web_state.clock.now();
     // The case only adds its log and the job sheet. The recovery must not depend on them.
     let case = match plan.case {
         Some(case) => crate::api::load_case_view(web_state, case).await.ok(),
@@ -64,9 +65,10 @@ pub(super) async fn render_outage_page(
     };
     let page =
         OutagePage { web_state, caller, plan, approval, case, path: format!("{base}/recovery/{}", plan.node), now };
-    let (step, side) = (page.next_step(), side_cards::render_side_cards(&page).await);
-    let (by_hand, failback) =
-        (guests::render_guests_for_a_person(&page), page.render_instructions("failback", "Failback", &plan.home));
+    let step = page.next_step();
+    let side = side_cards::render_side_cards(&page).await;
+    let by_hand = guests::render_guests_for_a_person(&page);
+    let failback = page.render_instructions("failback", "Failback", &plan.home);
     let first: Vec<_> =
         plan.first.iter().filter(|instruction| !page.is_shown_elsewhere(instruction, step)).cloned().collect();
     let since_mark = if page.has_guests_down() { StatusMark::Stop } else { StatusMark::Idle };
@@ -102,7 +104,8 @@ pub(super) async fn render_outage_page(
 
 impl<'a> OutagePage<'a> {
     fn next_step(&self) -> NextStep<'a> {
-        let (plan, approval) = (self.plan, self.approval);
+        let plan = self.plan;
+        let approval = self.approval;
         let is_ready = |line: &GuestRestoreView| line.state != GuestRestoreState::Waits;
         if self.has_action(&RecoveryAction::ConfirmPowerOff { node: plan.node.clone() }) {
             NextStep::ConfirmPowerOff
@@ -169,7 +172,8 @@ impl<'a> OutagePage<'a> {
     /// Hashes all that stands outside the live regions, so that the page is loaded again when it changes. A guest's
     /// progress is not part of it.
     fn hash_forms(&self, step: NextStep<'_>, first: &[RecoveryInstruction]) -> String {
-        let (plan, mut hasher) = (self.plan, DefaultHasher::new());
+        let plan = self.plan;
+        let mut hasher = DefaultHasher::new();
         std::mem::discriminant(&step).hash(&mut hasher);
         let offer = self.approval.offer.as_ref().map(|offer| (offer.hash.as_str(), offer.first_approver.is_some()));
         (offer, plan.begun, plan.case.is_some(), self.open_guests().any(is_queued)).hash(&mut hasher);

@@ -61,7 +61,8 @@ async fn show_recovery_overview(
     Query(query): Query<RecoveryPageQuery>,
     Query(filter): Query<GuestFilter>,
 ) -> Result<Response, HttpRefusal> {
-    let (base, now) = (web_state.base_path(), web_state.clock.now());
+    let base = web_state.base_path();
+    let now = web_state.clock.now();
     if let Some(node) = &query.plan {
         return Ok(Redirect::to(&format!("{base}/recovery/{}", parse_node_name(node)?)).into_response());
     }

@@ -55,7 +55,9 @@ pub(crate) async fn show_restore_plan(
     if let (Some(approval), None) = (&plan.approval, &query.format) {
         return Ok(render_outage_page(&web_state, &caller, plan, approval, request_result).await);
     }
-    let (base, now, in_outage) = (web_state.base_path(), web_state.clock.now(), plan.since.is_some());
+    let base = web_state.base_path();
+    let now = web_state.clock.now();
+    let in_outage = plan.since.is_some();
     let forms = (in_outage && caller.role.has_right(AccessRight::Operate)).then(|| format!("{base}/recovery/{node}"));
     let urgent = (in_outage || plan.offline) && plan.lines.iter().any(|line| line.state.is_open());
     let state = if urgent { StatusMark::ActionNeeded } else { StatusMark::Idle };

@@ -21,7 +21,8 @@ pub(super) fn may_switch_power(plan: &RecoveryPlan, to: OnOff) -> bool {
 /// the order does not stop a guest that has arrived since.
 pub(super) fn render_power_form(recovery_path: &str, plan: &RecoveryPlan, to: OnOff, button_class: &str) -> Markup {
     let Some(power) = plan.power.as_ref().filter(|_| may_switch_power(plan, to)) else { return html! {} };
-    let (node, state) = (&plan.node, power_state_name(to));
+    let node = &plan.node;
+    let state = power_state_name(to);
     let stopped: Vec<String> = power.off.guests.iter().map(ToString::to_string).collect();
     // An instruction to switch the node on names the guests itself.
     let mut actions = plan.first.iter().chain(&plan.home).filter_map(|step| step.action.as_ref());

@@ -27,7 +27,8 @@ pub(super) fn shape_while_testing(view: &RecoveryView) -> Option<String> {
 }
 
 pub(super) fn render_restore_tests_card(web_state: &WebState, view: &RecoveryView) -> Markup {
-    let (base, now) = (web_state.base_path(), web_state.clock.now());
+    let base = web_state.base_path();
+    let now = web_state.clock.now();
     html! { section.card #tests {
         @if let Some(schedule) = &view.tests {
             h2 { "Automatic restore tests" }

@@ -99,13 +99,15 @@ fn recovery_time_shares(view: &RecoveryView) -> Vec<Share> {
     let count = |outlook| with_recovery_outlook(view, outlook).count();
     let longest = format_longest(with_recovery_outlook(view, NothingPromised).filter_map(|card| card.back_in));
     let delays = with_recovery_outlook(view, Late).filter_map(|card| Some(Period(card.back_in?.0 - card.promised?.0)));
-    let mut shares = match has_promises(view) {
-        true => vec![
+    let mut shares = if has_promises(view) {
+        vec![
             share(StatusMark::Good, count(AsPromised), "as promised"),
             share(StatusMark::Idle, count(NothingPromised), format!("with no promise, back within {longest}")),
-        ],
-        false if count(NothingPromised) == 0 => vec![share(StatusMark::Good, 0, "back in a known time")],
-        false => vec![share(StatusMark::Good, count(NothingPromised), format!("back within {longest}"))],
+        ]
+    } else if count(NothingPromised) == 0 {
+        vec![share(StatusMark::Good, 0, "back in a known time")]
+    } else {
+        vec![share(StatusMark::Good, count(NothingPromised), format!("back within {longest}"))]
     };
     shares.extend([
         share(StatusMark::Stop, count(Late), format!("late, by up to {}", format_longest(delays))),
@@ -122,15 +124,16 @@ fn data_loss_shares(view: &RecoveryView) -> Vec<Share> {
     let losses = |outlook| with_loss_outlook(view, outlook).filter_map(|card| card.data_loss.at_most());
     let lossless = losses(NothingPromised).filter(|loss| loss.0.is_zero()).count();
     let unjudged = format!("would lose up to {}", format_longest(losses(NothingPromised)));
-    let mut shares = match view.cards.iter().any(|card| card.data_loss.promised.is_some()) {
-        true => vec![
+    let mut shares = if view.cards.iter().any(|card| card.data_loss.promised.is_some()) {
+        vec![
             share(StatusMark::Good, count(AsPromised), "as promised"),
             share(StatusMark::Idle, count(NothingPromised), "with no promise"),
-        ],
-        false => vec![
+        ]
+    } else {
+        vec![
             share(StatusMark::Good, lossless, "would lose no stored data"),
             share(StatusMark::Idle, count(NothingPromised) - lossless, unjudged),
-        ],
+        ]
     };
     shares.extend([
         share(
@@ -184,7 +187,8 @@ fn bar_segments(shares: &[Share], total: usize) -> Vec<(StatusMark, f64, f64)> {
     const GAP: f64 = 0.7;
     let shown: Vec<&Share> = shares.iter().filter(|share| share.count > 0).collect();
     let free = 100.0 + GAP - (1.0 + GAP) * shown.len() as f64;
-    let (mut segments, mut start) = (Vec::new(), 0.0);
+    let mut segments = Vec::new();
+    let mut start = 0.0;
     for share in shown {
         let width = 1.0 + free * share.count as f64 / total as f64;
         segments.push((share.mark, start, width));

@@ -70,7 +70,8 @@ pub(crate) async fn submit_vendor_form(
 /// Renders the hardware vendor's promises and deadlines for a case. The panel is empty until something about the vendor
 /// is recorded.
 pub(crate) fn render_vendor_deadlines(web_state: &WebState, case: CaseId) -> Markup {
-    let (snapshot, now) = (web_state.last_turn.borrow().clone(), web_state.clock.now());
+    let snapshot = web_state.last_turn.borrow().clone();
+    let now = web_state.clock.now();
     html! { section.card data-live="vendor" { @if let Some(entry) = snapshot.state.vendor_entry(case) {
         div.head { h2 { "The vendor" } @if !entry.delivered && entry.promised_by.is_some_and(|by| by < now) { (StatusMark::Warning.render_tag("late")) } }
         dl.facts { @for (what, text) in entry.details_as_heading_and_text() { dt { (capitalize_first(what)) } dd { (formatting::humanize_times(now, &text)) } } }

@@ -55,7 +55,8 @@ pub(crate) fn current_round_view(web_state: &WebState) -> Option<RoundView> {
 pub(crate) async fn list_schedule_views(web_state: &WebState) -> Result<Vec<ScheduleView>, HttpRefusal> {
     let mut ledgers: Vec<ScheduleLedger> = web_state.records.read_records(RecordFilter::All).await?;
     let rounds: Vec<Round> = web_state.records.read_records(RecordFilter::Pending).await?;
-    let (ledger, rounds) = (ledgers.pop().unwrap_or_default(), rounds.iter().collect::<Vec<_>>());
+    let ledger = ledgers.pop().unwrap_or_default();
+    let rounds = rounds.iter().collect::<Vec<_>>();
     Ok(ScheduleView::list_schedules(&web_state.rules, &ledger, &rounds, web_state.clock.now()))
 }
 

@@ -61,7 +61,8 @@ pub(crate) fn expected_return_of_node(web_state: &WebState, case: &Case) -> Opti
 
 /// Says which rolling update comes next, for the cluster or for `node`. It is empty if none is known.
 pub(super) fn render_next_update(web_state: &WebState, node: Option<&NodeName>) -> Markup {
-    let (base, snapshot) = (web_state.base_path(), web_state.last_turn.borrow().clone());
+    let base = web_state.base_path();
+    let snapshot = web_state.last_turn.borrow().clone();
     let has_node = |round: &&Round| round.remaining_nodes().any(|entry| node.is_none_or(|node| entry.node == *node));
     if let Some(round) = snapshot.state.unfinished_rounds().find(has_node) {
         return html! { p {

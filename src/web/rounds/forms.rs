@@ -32,7 +32,8 @@ pub(crate) async fn submit_round_action(
     Form(fields): Form<RoundForm>,
 ) -> Result<Redirect, HttpRefusal> {
     let page = format!("/rounds/{round}");
-    let (reason, node) = (fields.text, NodeName::from(fields.node));
+    let reason = fields.text;
+    let node = NodeName::from(fields.node);
     let kind = match kind.as_str() {
         "approve" => RoundRequest::Approve { round, hash: PlanHash(fields.plan) },
         "pause" => RoundRequest::Pause { round, reason },

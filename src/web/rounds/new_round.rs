@@ -56,9 +56,10 @@ pub(super) async fn submit_plan_only_form(
     let mut round =
         web_state.live_queries.plan_round_or_explain_mistake(&file).await?.map_err(HttpRefusal::Malformed)?;
     round.date = date;
-    let (mark, title) = match round.status.has_ended() {
-        true => (StatusMark::Stop, "This rolling update would be refused"),
-        false => (StatusMark::Idle, "What this rolling update would do"),
+    let (mark, title) = if round.status.has_ended() {
+        (StatusMark::Stop, "This rolling update would be refused")
+    } else {
+        (StatusMark::Idle, "What this rolling update would do")
     };
     let main = html! {
         p { a href={ (web_state.base_path()) "/rounds" } { "Rolling updates" } " " span.dim { "/ Plan" } }
@@ -97,7 +98,8 @@ pub(super) fn prefilled_fields(last_round: Option<&RoundFile>, now: Time) -> Typ
 }
 
 pub(super) fn render_new_round_form(web_state: &WebState, caller: &Caller, typed: &TypedFields) -> Markup {
-    let (base, operates) = (web_state.base_path(), caller.role.has_right(AccessRight::Operate));
+    let base = web_state.base_path();
+    let operates = caller.role.has_right(AccessRight::Operate);
     let is_another_running = web_state.last_turn.borrow().state.round.is_some();
     let mut fields = RoundFields::new(typed);
     if fields.was_sent() {

@@ -87,7 +87,9 @@ async fn show_round_list(
     ConsoleUser(caller): ConsoleUser,
     Query(query): Query<RequestQuery>,
 ) -> Result<Markup, HttpRefusal> {
-    let (all, base, now) = (api::list_round_views(&web_state).await?, web_state.base_path(), web_state.clock.now());
+    let all = api::list_round_views(&web_state).await?;
+    let base = web_state.base_path();
+    let now = web_state.clock.now();
     let typed =
         new_round::prefilled_fields(all.iter().find(|round| round.schedule.is_none()).map(|last| &last.file), now);
     let (mut unfinished, ended): (Vec<_>, Vec<_>) = all.iter().partition(|round| round.end.is_none());

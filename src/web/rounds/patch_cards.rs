@@ -50,7 +50,8 @@ fn summarize_patch_state(report: &PatchReport) -> String {
 
 /// The card of the list page, with a row for each node.
 pub(super) fn render_patch_table_card(web_state: &WebState) -> Markup {
-    let (base, report) = (web_state.base_path(), build_patch_report(web_state));
+    let base = web_state.base_path();
+    let report = build_patch_report(web_state);
     let mut nodes: Vec<&NodePatchView> = report.nodes.iter().collect();
     if nodes.len() > NODES_SHOWN {
         let order = [PatchStatus::RebootDue, PatchStatus::Unknown, PatchStatus::UpdatesPending, PatchStatus::UpToDate];
@@ -97,7 +98,8 @@ fn render_differences_and_doubts(report: &PatchReport) -> Markup {
 
 /// The overview's card. It is empty until a node has been read.
 pub(crate) fn render_patch_summary_card(web_state: &WebState) -> Markup {
-    let (base, report) = (web_state.base_path(), build_patch_report(web_state));
+    let base = web_state.base_path();
+    let report = build_patch_report(web_state);
     html! { section.card data-live="patches" { @if report.nodes.iter().any(|view| view.read_at.is_some()) {
         div.head { h2 { "Patch state" } a href={ (base) "/rounds#patches" } { "All nodes" } }
         p { (summarize_patch_state(&report)) }
@@ -109,7 +111,8 @@ pub(crate) fn render_patch_summary_card(web_state: &WebState) -> Markup {
 pub(crate) async fn render_node_patch_card(web_state: &WebState, node: &NodeName) -> Result<Markup, HttpRefusal> {
     let report = load_node_patch_report(web_state, node).await?;
     let Some(view) = report.nodes.first() else { return Ok(html! {}) };
-    let (software, now) = (view.current_software(), report.now);
+    let software = view.current_software();
+    let now = report.now;
     let packages = view.packages.as_deref().filter(|_| software.is_some()).unwrap_or_default();
     Ok(html! { section.card #patches {
         div.head { h2 { "Patch state" } (render_patch_status(view.status)) }

@@ -132,14 +132,15 @@ impl<'a> RoundFields<'a> {
         if self.given_text("nodes").is_some_and(|text| text != "all") {
             file.nodes = NodeSelection::Listed(nodes("nodes"));
         }
-        (file.order, file.except) = (nodes("order"), nodes("except"));
+        file.order = nodes("order");
+        file.except = nodes("except");
         file.script = self.given_text("script").filter(|_| file.work == RoundWork::Script).map(str::to_owned);
         file.when = self.given_text("when").map(Into::into);
         file.check = self.given_text("check").map(str::to_owned);
         file.check_within = self.parse_field("check_within", read_duration).filter(|_| file.check.is_some());
         if file.work == RoundWork::Upgrade {
-            (file.refresh, file.in_place) =
-                (self.given_text("refresh").is_some(), self.given_text("in_place").is_some());
+            file.refresh = self.given_text("refresh").is_some();
+            file.in_place = self.given_text("in_place").is_some();
             file.after = self.parse_fleet_precedent(earlier.and_then(|earlier| earlier.after.as_ref()));
         }
         for (condition, field, _) in GO_ON_BOXES {

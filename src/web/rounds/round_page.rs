@@ -64,7 +64,9 @@ pub(super) async fn show_round_page(
     let round = api::find_round_by_name(&web_state, &name).await?;
     let mut facts = RoundFacts::new(&web_state, &caller, &round);
     facts.add_customers(load_round_ledger(&web_state, &round).await);
-    let (base, now, runs) = (&facts.base, facts.now, facts.view.end.is_none());
+    let base = &facts.base;
+    let now = facts.now;
+    let runs = facts.view.end.is_none();
     let report =
         if !runs && round.has_begun() { Some(api::build_round_report(&web_state, &round).await?) } else { None };
     let paused = paused::render_paused_banner(base, &caller, &facts.snapshot, now).filter(|_| runs);

@@ -58,8 +58,9 @@ pub(super) async fn submit_schedule_form(
 
 /// Reads the schedule, and records its mistakes in `fields`.
 fn parse_schedule(web_state: &WebState, fields: &mut RoundFields<'_>) -> UpdateSchedule {
-    let (name, rules, snapshot) =
-        (fields.typed.get("name"), &web_state.rules.rounds, web_state.last_turn.borrow().clone());
+    let name = fields.typed.get("name");
+    let rules = &web_state.rules.rounds;
+    let snapshot = web_state.last_turn.borrow().clone();
     let earlier = snapshot.state.schedules.saved.get(name).map(|saved| &saved.schedule);
     if rules.has_configured_schedule(name) {
         fields.add_mistake(

@@ -61,8 +61,11 @@ pub(super) async fn show_schedule_page(
     views.retain(|view| view.name == name);
     // The configuration's schedule comes first. It can hide a saved one, which can then only be removed.
     let view = views.first().ok_or_else(|| HttpRefusal::Missing(format!("schedule {name:?}")))?;
-    let (is_saved, operates) = (view.source == ScheduleSource::Saved, caller.role.has_right(AccessRight::Operate));
-    let (title, base, now) = (format!("Schedule {name}"), web_state.base_path(), web_state.clock.now());
+    let is_saved = view.source == ScheduleSource::Saved;
+    let operates = caller.role.has_right(AccessRight::Operate);
+    let title = format!("Schedule {name}");
+    let base = web_state.base_path();
+    let now = web_state.clock.now();
     let main = html! {
         div { h1 { (title) } p { (capitalize_first(&view.schedule.describe_schedule())) "." } }
         section.card.narrow {
@@ -116,7 +119,8 @@ pub(super) async fn render_schedule_card(
     caller: &Caller,
     only: Option<&str>,
 ) -> Result<Markup, HttpRefusal> {
-    let (base, now) = (web_state.base_path(), web_state.clock.now());
+    let base = web_state.base_path();
+    let now = web_state.clock.now();
     let mut views = api::list_schedule_views(web_state).await?;
     views.retain(|view| only.is_none_or(|name| view.name == name));
     let may_add = only.is_none() && web_state.rules.rounds.allowed && caller.role.has_right(AccessRight::Operate);

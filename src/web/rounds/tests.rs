@@ -56,7 +56,8 @@ fn offered_round(nodes: u32, guests_per_node: u32) -> Round {
     let mut file = RoundFile { when: Some("nights".into()), ..RoundFile::new("january", RoundWork::Upgrade) };
     file.first.soak = Period::hours(1);
     let node = |n: u32| {
-        let (plan, result) = (plan_of_node(n, guests_per_node), WorkResult::default());
+        let plan = plan_of_node(n, guests_per_node);
+        let result = WorkResult::default();
         json!({"node": format!("pve{n}"), "state": {"is": "waiting"}, "plan": plan, "cases": [], "result": result})
     };
     let nodes: Vec<_> = (1..=nodes).map(node).collect();
@@ -96,10 +97,13 @@ fn approved_round(by: &str) -> Round {
 /// pve1 is done, and pve2 is with the helper in case 7.
 fn running_round() -> Round {
     let mut round = approved_round("mara");
-    (round.date, round.file.when, round.file.first.soak) = (None, None, Period::secs(0));
+    round.date = None;
+    round.file.when = None;
+    round.file.first.soak = Period::secs(0);
     round.nodes[0].left_at = Some(time_before_noon(2_820));
     round.nodes[0].state = RoundNodeState::Done { at: time_before_noon(600), watched: true };
-    (round.nodes[1].left_at, round.nodes[1].cases) = (Some(time_before_noon(540)), vec![CaseId(7)]);
+    round.nodes[1].left_at = Some(time_before_noon(540));
+    round.nodes[1].cases = vec![CaseId(7)];
     round
 }
 
@@ -108,7 +112,8 @@ fn fixture_with_calendar() -> WebFixture {
     let days = ["mon", "tue", "wed", "thu", "fri", "sat", "sun"];
     let nights = json!({"name": "nights", "zone": "UTC", "open": [{"days": days, "from": "22:00", "to": "04:00"}]});
     let rules = &mut Arc::make_mut(&mut fixture.app.rules).rounds;
-    (rules.allowed, rules.calendars) = (true, vec![serde_json::from_value(nights).expect("a calendar")]);
+    rules.allowed = true;
+    rules.calendars = vec![serde_json::from_value(nights).expect("a calendar")];
     fixture
 }
 
@@ -126,9 +131,10 @@ async fn fixture_showing(round: &Round, stage: Option<(WorkStage, Option<Wait>)>
         *fixture.store.work.lock().expect("no test panics holding it") =
             case.as_ref().and_then(|case| case.work.clone());
         state.cases = case.into_iter().collect();
-        match round.is_upcoming() {
-            true => state.upcoming_rounds.push(round.clone()),
-            false => state.round = Some(round.clone()).filter(|round| !round.status.has_ended()),
+        if round.is_upcoming() {
+            state.upcoming_rounds.push(round.clone())
+        } else {
+            state.round = Some(round.clone()).filter(|round| !round.status.has_ended());
         }
     });
     fixture

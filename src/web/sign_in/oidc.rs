@@ -119,7 +119,8 @@ async fn exchange_code(
     attempt: Option<BrowserAttempt>,
     code: &str,
 ) -> SignInOutcome<'static> {
-    let (records, now) = (&gate.sign_in.records, gate.sign_in.clock.now());
+    let records = &gate.sign_in.records;
+    let now = gate.sign_in.clock.now();
     let oidc = gate.sign_in.providers.oidc.as_ref().ok_or(SignInFailure::NotConfigured)?;
     let attempt = attempt.filter(|attempt| now < attempt.expires_at).ok_or(SignInFailure::UnknownAttempt)?;
     if code.is_empty() {

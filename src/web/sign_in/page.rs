@@ -146,7 +146,8 @@ pub(super) async fn refuse_sign_in(gate: &AccessGate, forms: &SignInForms, failu
 }
 
 async fn render_sign_in_page(gate: &AccessGate, forms: &SignInForms, notice: Markup) -> Markup {
-    let (base, providers) = (gate.base_path(), &gate.sign_in.providers);
+    let base = gate.base_path();
+    let providers = &gate.sign_in.providers;
     let proxmox_fields = match &providers.proxmox {
         Some(proxmox) => Some(render_proxmox_fields(proxmox.as_ref(), forms).await),
         None => None,

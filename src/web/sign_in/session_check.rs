@@ -141,7 +141,8 @@ impl SignInService {
         secret: &str,
         is_in_use: bool,
     ) -> Result<Option<StoredSession>, PortError> {
-        let (began, mut may_recheck) = (Instant::now(), true);
+        let began = Instant::now();
+        let mut may_recheck = true;
         loop {
             let Some((document, session)) = self.load_session(secret, is_in_use).await? else { return Ok(None) };
             let now = self.clock.now();
@@ -154,7 +155,8 @@ impl SignInService {
             let deadline = began + if is_confirmed(&account, now) { CONFIRMED_WAIT_MAX } else { UNCONFIRMED_WAIT_MAX };
             if may_recheck && !is_near(now, account.checked_at, RECHECK_INTERVAL) {
                 may_recheck = false;
-                let (service, secret) = (self.clone(), secret.to_owned());
+                let service = self.clone();
+                let secret = secret.to_owned();
                 // A task of its own, so that the provider's answer is stored even if the browser goes away.
                 let recheck = tokio::spawn(async move {
                     if let Err(error) = service.recheck_session(&secret, document, session, account).await {

@@ -132,7 +132,8 @@ pub(crate) async fn render_session_list(
     headers: &HeaderMap,
 ) -> Result<Markup, HttpRefusal> {
     let sessions = visible_sessions(gate, caller).await?;
-    let (now, own_key) = (gate.sign_in.clock.now(), session_secret(headers).map(sha256_hex));
+    let now = gate.sign_in.clock.now();
+    let own_key = session_secret(headers).map(sha256_hex);
     Ok(html! {
         h1 { @if may_manage_all_sessions(caller) { "Sessions" } @else { "Your sessions" } }
         section.card {

@@ -31,7 +31,8 @@ pub(super) enum VerifiedLogin<'a> {
 impl SignInService {
     /// Stores a new session and returns its secret.
     pub(super) async fn start_session(&self, login: VerifiedLogin<'_>, peer: PeerAddress) -> Result<String, PortError> {
-        let (secret, now) = (random_hex::<32>(), self.clock.now());
+        let secret = random_hex::<32>();
+        let now = self.clock.now();
         let login = match login {
             VerifiedLogin::Token(token) => SessionLogin::Token { token_sha256: sha256_hex(token) },
             VerifiedLogin::Account(provider, user) => SessionLogin::Account(AccountLogin {

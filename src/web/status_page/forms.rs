@@ -74,7 +74,8 @@ fn render_extended_post_form(
     draft: &PostDraft,
     extra_fields: Markup,
 ) -> Markup {
-    let (words, new) = (site.settings.default_wording(), draft.incident.as_deref() == Some("new"));
+    let words = site.settings.default_wording();
+    let new = draft.incident.as_deref() == Some("new");
     let sentences = if new { &[Sentence::Known, Sentence::Found] } else { Sentence::ALL };
     // A new incident is published only from its preview.
     html! { form method="post" action={ (base_path) (if new { "/news/preview" } else { "/news/post" }) } {

@@ -32,10 +32,12 @@ pub(crate) async fn show_status_page_editor(
     State(web_state): State<WebState>,
     ConsoleUser(caller): ConsoleUser,
 ) -> Result<Markup, HttpRefusal> {
-    let (view, now) = (api::load_status_page_view(&web_state).await?, web_state.clock.now());
+    let view = api::load_status_page_view(&web_state).await?;
+    let now = web_state.clock.now();
     // The path prefix for forms; `None` hides the forms from read-only users.
     let base = caller.role.has_right(AccessRight::Operate).then(|| web_state.base_path());
-    let (site, base) = (&view.site, base.as_deref());
+    let site = &view.site;
+    let base = base.as_deref();
     let (open, resolved): (Vec<_>, Vec<_>) = site.incidents().into_iter().partition(|one| one.latest.is_open());
     let title = |one: &StatusIncident| site.settings.default_wording().post_title(one.latest);
     let situations = web_state.last_turn.borrow().node_situations();
@@ -94,9 +96,11 @@ pub(crate) async fn show_post_preview(
         }
         validated => validated?,
     };
-    let (mut site, base) = (api::load_status_page_view(&web_state).await?.site, web_state.base_path());
+    let mut site = api::load_status_page_view(&web_state).await?.site;
+    let base = web_state.base_path();
     site.merge_posts(vec![post.clone()]);
-    let (words, title) = (site.settings.default_wording(), "Preview: nothing is published yet");
+    let words = site.settings.default_wording();
+    let title = "Preview: nothing is published yet";
     let button = if post.opens_incident() { "Publish the incident" } else { "Publish the update" };
     let render_form = if draft.allow_names { forms::render_rejected_post_form } else { forms::render_post_form };
     let main = html! {

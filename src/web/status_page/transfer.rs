@@ -82,7 +82,9 @@ async fn submit_merge_form(
         HttpRefusal::Malformed(format!("the files did not arrive whole; send {} MB at most", UPLOAD_BYTES_MAX >> 20))
     };
     let mut form = form.map_err(|_| no_file())?;
-    let (mut posts, mut mistakes, mut file_count) = (Vec::new(), Vec::new(), 0);
+    let mut posts = Vec::new();
+    let mut mistakes = Vec::new();
+    let mut file_count = 0;
     while let Some(field) = form.next_field().await.map_err(broken)? {
         let Some(name) = field.file_name().filter(|name| !name.is_empty()).map(|name| truncate_line(name, 80)) else {
             continue;

@@ -21,7 +21,8 @@ const DELIVERY_LINES_SHOWN: usize = 12;
 const DELIVERY_LINE_CHARS: usize = 120;
 
 pub(super) async fn show_alerts_page(State(web_state): State<WebState>, ConsoleUser(caller): ConsoleUser) -> Markup {
-    let (status, base) = (build_status(&web_state, &caller).await, web_state.base_path());
+    let status = build_status(&web_state, &caller).await;
+    let base = web_state.base_path();
     let unreadable = web_state.archive.list_unreadable_deliveries(DELIVERIES_SHOWN).await;
     let reported = super::webhook_alerts::render_webhook_alerts(&web_state, &caller).await;
     let firing: Vec<&Fault> = status.faults.iter().filter(|fault| fault.is_firing()).collect();

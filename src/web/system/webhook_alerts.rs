@@ -81,7 +81,8 @@ async fn resolve_alert(web_state: &WebState, caller: &Caller, id: &str) -> Resul
 
 /// The section of the alerts page. It is empty while no such alert fires.
 pub(super) async fn render_webhook_alerts(web_state: &WebState, caller: &Caller) -> Markup {
-    let (listed, now) = (list_firing_alerts(web_state).await, web_state.clock.now());
+    let listed = list_firing_alerts(web_state).await;
+    let now = web_state.clock.now();
     let title = html! { h2 { "Reported by other monitoring systems" } };
     html! { section.card data-live="webhook" { @match &listed {
         Err(why) => { (title) p { (StatusMark::Unknown.render_inline("Not known")) ": " (why.message()) "." } }

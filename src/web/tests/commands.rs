@@ -40,7 +40,8 @@ fn code_spans(cell: &str) -> Vec<&str> {
 }
 
 fn matches_route(route: &str, address: &str) -> bool {
-    let (route, address): (Vec<&str>, Vec<&str>) = (route.split('/').collect(), address.split('/').collect());
+    let route: Vec<&str> = route.split('/').collect();
+    let address: Vec<&str> = address.split('/').collect();
     route.len() == address.len()
         && route.iter().zip(address).all(|(part, given)| part.starts_with('{') || *part == given)
 }
@@ -52,7 +53,8 @@ async fn every_command_has_a_page_or_a_reason_why_it_has_none() {
     let manual = std::fs::read_to_string("../../docs/reference/web-ui.md").expect("the manual") + "\n## ";
     let rows =
         text_between(&manual, "## Commands and their pages", "\n## ").lines().filter(|line| line.starts_with("| `"));
-    let (routes, mut listed) = (crate::cluster_routes().merge(crate::demo::demo_routes()).table, Vec::new());
+    let routes = crate::cluster_routes().merge(crate::demo::demo_routes()).table;
+    let mut listed = Vec::new();
     for row in rows {
         let cells: Vec<&str> = row.split('|').map(str::trim).collect();
         listed.extend(code_spans(cells[1]).into_iter().map(str::to_owned));
@@ -103,7 +105,8 @@ struct DoctorWithFindings;
 #[async_trait]
 impl DoctorPort for DoctorWithFindings {
     async fn examine_setup(&self) -> DoctorFindings {
-        let (missing, works) = (vec!["the helper on pve3 is absent".into()], vec!["Ceph answers".into()]);
+        let missing = vec!["the helper on pve3 is absent".into()];
+        let works = vec!["Ceph answers".into()];
         DoctorFindings { missing, works, ..DoctorFindings::default() }
     }
 }
@@ -143,13 +146,15 @@ async fn upload_to_merge(fixture: &WebFixture, files: &[(&str, &str)]) -> (Statu
 
 #[tokio::test]
 async fn an_exported_status_page_can_be_merged_into_another_installation() {
-    let (source, target) = (fixture_with_status_page(), fixture_with_status_page());
+    let source = fixture_with_status_page();
+    let target = fixture_with_status_page();
     submit_as(&source, Role::Operate, "/news/post", "incident=new&say=known&text=A+switch+has+failed").await;
     let download = send_as(&source, Role::Read, Request::get("/news/export"), String::new()).await;
     let packed = download.into_body().collect().await.expect("a whole body").to_bytes();
     let mut files = std::collections::BTreeMap::new();
     for entry in tar::Archive::new(flate2::read::GzDecoder::new(&packed[..])).entries().expect("an archive") {
-        let (mut entry, mut text) = (entry.expect("an entry"), String::new());
+        let mut entry = entry.expect("an entry");
+        let mut text = String::new();
         entry.read_to_string(&mut text).expect("text");
         files.insert(entry.path().expect("a path").display().to_string(), text);
     }

@@ -259,7 +259,8 @@ impl WebFixture {
         });
         let machine = MachineDetails { place: text.to_owned(), serial: Some(text.to_owned()) };
         let mut jobs = JobSheetSettings::new("secret", Some("https://pitlane.example.org".to_owned()));
-        (jobs.machines, jobs.phone) = ([("pve2".into(), machine)].into(), Some(text.to_owned()));
+        jobs.machines = [("pve2".into(), machine)].into();
+        jobs.phone = Some(text.to_owned());
         self.app.jobs = Arc::new(jobs);
     }
 

@@ -99,8 +99,10 @@ fn offered_plan() -> RecoveryPlan {
 }
 
 fn running_plan(percent: u8) -> RecoveryPlan {
-    let (mut plan, since) = (offered_plan(), time_after_noon(0));
-    let (step, percent) = ("restoring the backup".into(), Some(percent));
+    let mut plan = offered_plan();
+    let since = time_after_noon(0);
+    let step = "restoring the backup".into();
+    let percent = Some(percent);
     plan.lines[0].execution =
         Some(GuestExecutionView::Running { node: "pve4".into(), since, step, steps_done: 2, steps: 4, percent });
     plan.lines[1].execution = Some(GuestExecutionView::Queued { waits_for: "the backup server".into() });
@@ -186,7 +188,10 @@ async fn progress_is_updated_in_place_and_a_failure_brings_its_buttons() {
 #[tokio::test]
 async fn when_all_guests_are_back_the_page_leads_to_the_failback() {
     let mut plan = running_plan(100);
-    plan.lines.iter_mut().for_each(|line| (line.state, line.todo) = (GuestRestoreState::Done, None));
+    plan.lines.iter_mut().for_each(|line| {
+        line.state = GuestRestoreState::Done;
+        line.todo = None;
+    });
     let switch_on = RecoveryInstruction::new("Once it is repaired:", ["pitlane recovery power-on pve3".to_owned()]);
     plan.home = vec![switch_on.with_action(RecoveryAction::PowerOn { node: "pve3".into() })];
     let on = PowerOffer { guests: vec![GuestId(305)], ..power_offer(None) };

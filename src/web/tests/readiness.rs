@@ -49,7 +49,8 @@ impl LiveQueries for FixedRecovery {
 /// Guests from 1000 on, twenty on each node. The red ones come first, are 22 min late, and each has a cause of its own.
 pub(super) fn view_with_guests(red: u32, green: u32) -> RecoveryView {
     let card = |index: u32| {
-        let (guest, late) = (GuestId(1000 + index), index < red);
+        let guest = GuestId(1000 + index);
+        let late = index < red;
         let text = format!("cause of {guest}");
         let finding = RecoveryFinding { kind: FindingKind::TooSlow, text, remedy: "give it a replica".into() };
         GuestCard {

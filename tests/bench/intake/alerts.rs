@@ -13,7 +13,8 @@ pub enum AlertSize {
 
 /// Appends the labels and annotations of one alert to `out`. `n` makes the alert distinct.
 fn write_labels(n: usize, size: AlertSize, out: &mut String) {
-    let (node, fan) = (n / 8, n % 8);
+    let node = n / 8;
+    let fan = n % 8;
     if size == AlertSize::Short {
         let _ = write!(
             out,

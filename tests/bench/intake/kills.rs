@@ -15,15 +15,18 @@ const SENDERS: usize = 8;
 pub fn check_kills_lose_nothing(program: &Path, root: &Path, times: usize) {
     let began = now_rfc3339();
     let mut first = 0;
-    let (mut acknowledged, mut cut_off) = (0, 0);
+    let mut acknowledged = 0;
+    let mut cut_off = 0;
     for kill_number in 0..times {
         let server = server::start_pitlane(program, root, kill_number > 0);
         let accepted = Arc::new(Mutex::new(Vec::new()));
         let over = Arc::new(AtomicBool::new(false));
         let senders: Vec<_> = (0..SENDERS)
             .map(|sender| {
-                let (target, accepted, over, began) =
-                    (server.target.clone(), accepted.clone(), over.clone(), began.clone());
+                let target = server.target.clone();
+                let accepted = accepted.clone();
+                let over = over.clone();
+                let began = began.clone();
                 std::thread::spawn(move || {
                     let Ok(mut connection) = HttpConnection::connect_to(&target) else { return 0 };
                     for n in (first + sender..).step_by(SENDERS) {

@@ -39,7 +39,8 @@ impl HttpConnection {
         let request = format!("{}{}\r\n\r\n{body}", self.head, body.len());
         self.stream.get_mut().write_all(request.as_bytes())?;
         let bad = || std::io::Error::from(std::io::ErrorKind::InvalidData);
-        let (mut status, mut length) = (0, 0);
+        let mut status = 0;
+        let mut length = 0;
         let mut line = String::new();
         loop {
             line.clear();
@@ -91,7 +92,9 @@ pub fn send_load(
     let began = Instant::now();
     let threads: Vec<_> = (0..lines)
         .map(|_| {
-            let (target, bodies, next) = (target.clone(), bodies.clone(), next.clone());
+            let target = target.clone();
+            let bodies = bodies.clone();
+            let next = next.clone();
             std::thread::spawn(move || {
                 let mut line = HttpConnection::connect_to(&target).expect("the server listens");
                 let mut latencies = Vec::new();

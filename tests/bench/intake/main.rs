@@ -150,8 +150,10 @@ fn median(figures: impl Iterator<Item = f64>) -> f64 {
 }
 
 fn compare_servers(args: &IntakeBenchArgs, what: &str, each: usize, requests: usize) {
-    let (mut ours, mut theirs) = (Vec::new(), Vec::new());
-    let (lines, size) = (args.connections.min(requests), args.size);
+    let mut ours = Vec::new();
+    let mut theirs = Vec::new();
+    let lines = args.connections.min(requests);
+    let size = args.size;
     for _ in 0..args.runs {
         let at = now_rfc3339();
         let server = server::start_pitlane(&args.pitlane, &args.dir, false);
@@ -163,7 +165,8 @@ fn compare_servers(args: &IntakeBenchArgs, what: &str, each: usize, requests: us
         let body = move |n: usize| alerts::alertmanager_api_body(size, n * each, each, &at);
         theirs.push(measure_load(&server, each * requests, |target| send_load(target, lines, requests, body)));
     }
-    let (ours, theirs) = (median_figures(&ours), median_figures(&theirs));
+    let ours = median_figures(&ours);
+    let theirs = median_figures(&theirs);
     print_row(&format!("{what}: pitlane"), &ours);
     print_row(&format!("{what}: alertmanager"), &theirs);
     println!(
@@ -193,7 +196,8 @@ fn measure_overload(args: &IntakeBenchArgs) {
     let body = Arc::new(alerts::webhook_body(alerts::AlertSize::Usual, 0, 10_000, &now_rfc3339()));
     let senders: Vec<_> = (0..SENDERS)
         .map(|_| {
-            let (target, body) = (server.target.clone(), body.clone());
+            let target = server.target.clone();
+            let body = body.clone();
             // A sender whose connection is refused gets an error instead of a status.
             std::thread::spawn(move || {
                 load::HttpConnection::connect_to(&target)?.post_body(&body).map(|(status, _)| status)
@@ -226,7 +230,8 @@ fn measure_memory(args: &IntakeBenchArgs) {
         let theirs = settled_memory(&server::start_alertmanager(&args.alertmanager, &args.dir));
         let server = server::start_pitlane(&args.pitlane, &args.dir, false);
         let idle = settled_memory(&server);
-        let (size, at) = (args.size, now_rfc3339());
+        let size = args.size;
+        let at = now_rfc3339();
         let body = move |n: usize| alerts::webhook_body(size, n * PER_REQUEST, PER_REQUEST, &at);
         send_load(&server.target, args.connections, ALERTS / PER_REQUEST, body);
         samples.push([theirs, idle, settled_memory(&server)]);
@@ -267,7 +272,8 @@ fn measure_idle(args: &IntakeBenchArgs) {
             let ready = to_millis(server.ready_after);
             // Skip the first turns, which belong to startup.
             std::thread::sleep(Duration::from_secs(5));
-            let (before, began) = (server.cpu_seconds(), std::time::Instant::now());
+            let before = server.cpu_seconds();
+            let began = std::time::Instant::now();
             std::thread::sleep(IDLE_SAMPLE_TIME);
             let idle = (server.cpu_seconds() - before) / began.elapsed().as_secs_f64() * 100.0;
             samples.push([ready, server.resident_mib(), server.anonymous_mib(), server.peak_resident_mib(), idle]);
@@ -290,13 +296,15 @@ fn measure_idle(args: &IntakeBenchArgs) {
 fn now_rfc3339() -> String {
     let secs = SystemTime::now().duration_since(UNIX_EPOCH).expect("after 1970").as_secs() as i64;
     // Howard Hinnant's civil-from-days algorithm, so that this needs only the standard library.
-    let (days, rest) = (secs.div_euclid(86_400) + 719_468, secs.rem_euclid(86_400));
+    let days = secs.div_euclid(86_400) + 719_468;
+    let rest = secs.rem_euclid(86_400);
     let era = days.div_euclid(146_097);
     let doe = days.rem_euclid(146_097);
     let yoe = (doe - doe / 1460 + doe / 36_524 - doe / 146_096) / 365;
     let doy = doe - (365 * yoe + yoe / 4 - yoe / 100);
     let mp = (5 * doy + 2) / 153;
-    let (day, month) = (doy - (153 * mp + 2) / 5 + 1, if mp < 10 { mp + 3 } else { mp - 9 });
+    let day = doy - (153 * mp + 2) / 5 + 1;
+    let month = if mp < 10 { mp + 3 } else { mp - 9 };
     let year = yoe + era * 400 + i64::from(month <= 2);
     format!("{year:04}-{month:02}-{day:02}T{:02}:{:02}:{:02}.123Z", rest / 3600, rest / 60 % 60, rest % 60)
 }

@@ -75,7 +75,8 @@ async fn measure_scenario(program: &Path, scenario: Scenario) -> String {
 /// Breaks one part in each of several nodes, and describes how long their alerts took to reach the store.
 async fn measure_alert_delays(site: &BenchSite) -> String {
     let began = Instant::now();
-    let (mut broken_at, mut delays) = (BTreeMap::new(), BTreeMap::new());
+    let mut broken_at = BTreeMap::new();
+    let mut delays = BTreeMap::new();
     while delays.len() < FAULTS && began.elapsed() < FAULT_SPACING * FAULTS as u32 + ALERT_TIMEOUT {
         let next = broken_at.len();
         if next < FAULTS && began.elapsed() >= FAULT_SPACING * next as u32 {

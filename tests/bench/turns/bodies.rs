@@ -237,7 +237,8 @@ impl GeneratedCluster {
             write!(out, "\"{}\":{{\"state\":\"active\",\"results\":{{", self.node_name(node)).expect("a String");
             for at in managed().filter(|at| at % self.nodes == node) {
                 comma(&mut out);
-                let (uid, vmid) = (self.hash_of(6, at), Self::guest_id(at));
+                let uid = self.hash_of(6, at);
+                let vmid = Self::guest_id(at);
                 write!(out, "\"{uid:022}\":{{\"sid\":\"vm:{vmid}\",\"exit_code\":0,\"state\":\"started\"}}")
                     .expect("a String");
             }
@@ -252,7 +253,9 @@ impl GeneratedCluster {
             .expect("a String");
         for at in managed() {
             comma(&mut out);
-            let (uid, vmid, node) = (self.hash_of(6, at), Self::guest_id(at), self.node_name(at % self.nodes));
+            let uid = self.hash_of(6, at);
+            let vmid = Self::guest_id(at);
+            let node = self.node_name(at % self.nodes);
             write!(
                 out,
                 "\"vm:{vmid}\":{{\"running\":1,\"uid\":\"{uid:022}\",\"node\":\"{node}\",\"state\":\"started\"}}"

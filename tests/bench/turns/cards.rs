@@ -37,15 +37,19 @@ pub async fn measure_cards(nodes: u32, guests: u32) {
     let records = catalog.guests.values().map(|guest| guest.to_write()).chain([catalog.cluster.to_write()]);
     store.write_records(records.collect()).await.expect("the catalog is stored");
 
-    let (state, mut rules) = (StoredState::default(), bench_rules());
+    let state = StoredState::default();
+    let mut rules = bench_rules();
     rules.limits.recovery.restore_rate = Some(200 << 20);
-    let (mut loads, mut all_cards, mut one_guest) = (Vec::new(), Vec::new(), Vec::new());
+    let mut loads = Vec::new();
+    let mut all_cards = Vec::new();
+    let mut one_guest = Vec::new();
     for repetition in 0..REPETITIONS {
         let began = UsageSnapshot::now();
         let catalog = load_recovery_catalog(&store).await.expect("the catalog");
         loads.push(began.cpu_since());
 
-        let (mut cache, began) = (CardCache::default(), UsageSnapshot::now());
+        let mut cache = CardCache::default();
+        let began = UsageSnapshot::now();
         let decision = decide_catalog_update(&catalog, CatalogReadings::default(), &state, &seen, &rules, &mut cache);
         all_cards.push(began.cpu_since());
         let first_work = cache.work_done_in_last_update();
@@ -67,7 +71,8 @@ pub async fn measure_cards(nodes: u32, guests: u32) {
 
 /// Returns the observation and the readings after the change.
 fn double_first_guests_memory(seen: &Observed, catalog: &RecoveryCatalog) -> (Observed, CatalogReadings) {
-    let (mut seen, mut readings) = (seen.clone(), CatalogReadings::default());
+    let mut seen = seen.clone();
+    let mut readings = CatalogReadings::default();
     let Seen::Known { value: cluster, .. } = &mut seen.pve.first else { panic!("the cluster is seen") };
     let (id, row) = cluster.guests.iter_mut().next().expect("a guest");
     row.memory *= 2;
@@ -80,14 +85,16 @@ fn generate_catalog(cluster: &ClusterSnapshot, now: Time) -> RecoveryCatalog {
     let mut catalog = RecoveryCatalog { guests, ..RecoveryCatalog::default() };
     let setup = &mut catalog.cluster;
     for (name, kind, shared) in [("local-lvm", "lvmthin", false), ("ceph-vm", "rbd", true)] {
-        let (kind, content) = (kind.to_owned(), ["images", "rootdir"].map(String::from).into());
+        let kind = kind.to_owned();
+        let content = ["images", "rootdir"].map(String::from).into();
         setup
             .stores
             .insert(name.to_owned(), StorageDefinition { kind, shared, content, ..StorageDefinition::default() });
     }
     let backups = Seen::known(Vec::new(), now);
     setup.stores.insert("backup".to_owned(), StorageDefinition { shared: true, backups, ..Default::default() });
-    let (storage, guests) = (Some("backup".to_owned()), JobGuests::AllBut(BTreeSet::new()));
+    let storage = Some("backup".to_owned());
+    let guests = JobGuests::AllBut(BTreeSet::new());
     setup.jobs = Some(vec![BackupJob { id: "nightly".to_owned(), enabled: true, storage, node: None, guests }]);
     setup.privileges.granted.insert("/".to_owned(), ["Datastore.Audit", "Datastore.Allocate"].map(String::from).into());
     setup.ha_rules = Some(HaRules::default());
@@ -99,7 +106,8 @@ fn generate_catalog(cluster: &ClusterSnapshot, now: Time) -> RecoveryCatalog {
 fn generate_guest(id: GuestId, row: &Guest, now: Time) -> GuestRecoveryInfo {
     let mut guest = GuestRecoveryInfo::from_listed_guest(id, row);
     let storage = if !row.ha && id.0.is_multiple_of(3) { "local-lvm" } else { "ceph-vm" };
-    let (volume, bytes) = (format!("{storage}:vm-{id}-disk-0"), 32 << 30);
+    let volume = format!("{storage}:vm-{id}-disk-0");
+    let bytes = 32 << 30;
     guest.setup.disks.push(GuestDisk { key: "scsi0".to_owned(), volume, bytes, backed_up: true, replicated: true });
     guest.setup.network.insert("net0".to_owned(), "virtio=BC:24:11:00:00:01,bridge=vmbr0".to_owned());
     for days in 0..3 {

@@ -38,7 +38,8 @@ fn read_clock_ns(id: libc::clockid_t) -> u64 {
 
 /// Runs `work` on this thread and excludes its cost from the measurements.
 pub fn run_unmeasured<T>(work: impl FnOnce() -> T) -> T {
-    let (ns, allocations) = (read_clock_ns(libc::CLOCK_THREAD_CPUTIME_ID), ALLOCATIONS.load(Relaxed));
+    let ns = read_clock_ns(libc::CLOCK_THREAD_CPUTIME_ID);
+    let allocations = ALLOCATIONS.load(Relaxed);
     let made = work();
     PREPARING_NS.fetch_add(read_clock_ns(libc::CLOCK_THREAD_CPUTIME_ID) - ns, Relaxed);
     PREPARING_ALLOCATIONS.fetch_add(ALLOCATIONS.load(Relaxed) - allocations, Relaxed);

@@ -141,7 +141,8 @@ async fn a_slow_server_is_waited_for_until_the_deadline() {
 #[tokio::test]
 async fn the_token_reaches_only_the_configured_server_with_the_right_certificate() {
     let server = serve_one_backup().await;
-    let (servers, wrong) = (BackupServers::new(vec![config_for_server(&server)]), "AB".repeat(32));
+    let servers = BackupServers::new(vec![config_for_server(&server)]);
+    let wrong = "AB".repeat(32);
     for elsewhere in [
         BackupDatastore { server: "pbs2".to_owned(), ..datastore_entry(None) },
         BackupDatastore { port: 8008, ..datastore_entry(None) },
@@ -216,7 +217,8 @@ async fn groups_that_the_server_leaves_out_are_counted_and_a_sound_datastore_is_
 #[tokio::test]
 async fn privileges_beyond_auditing_are_named_once() {
     let server = serve_one_backup().await;
-    let (servers, entry) = (BackupServers::new(vec![config_for_server(&server)]), datastore_entry(None));
+    let servers = BackupServers::new(vec![config_for_server(&server)]);
+    let entry = datastore_entry(None);
     assert_eq!(servers.read_excess_privileges(&entry, TIMEOUT).await, Ok(Vec::new()));
     for path in ["/datastore/other", "/datastore/other/lab"] {
         server.lock_state().granted.insert(path.to_owned(), vec!["Datastore.Audit", "Datastore.Prune"]);

@@ -72,15 +72,16 @@ impl CacheFixture {
         let trigger = "CREATE TRIGGER reject BEFORE INSERT ON episodes WHEN length(NEW.fingerprint) > 4000
                        BEGIN SELECT RAISE(ABORT, 'too long'); END";
         rusqlite::Connection::open(dir.join("pitlane.db")).expect("opens").execute_batch(trigger).expect("created");
-        let (counted, receiver) = (leader.clone(), Box::new(leader.clone()));
+        let counted = leader.clone();
+        let receiver = Box::new(leader.clone());
         let rows_read = Box::new(move || counted.episode_rows_read());
         Self { clock, leader: Box::new(leader), rows_read, receiver, uncached: Box::new(uncached) }
     }
 
     async fn on_postgres(database: &TestDatabase, cluster: &ClusterName) -> Self {
         let clock = Arc::new(ManualClock::default());
-        let (first, second) =
-            (database.connect_instance(LONG_LEASE).await, database.connect_instance(LONG_LEASE).await);
+        let first = database.connect_instance(LONG_LEASE).await;
+        let second = database.connect_instance(LONG_LEASE).await;
         let (leader, _lease) = open_store_as_leader(&first, cluster, clock.clone()).await;
         let other: PostgresStore = second.cluster_store(cluster, Arc::new(NoLease), clock.clone()).expect("has a name");
         let counted = leader.clone();

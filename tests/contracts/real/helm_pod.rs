@@ -87,7 +87,8 @@ impl ChrootPod {
         let spec = &of("StatefulSet", &Value::Null)["spec"]["template"]["spec"];
         let container = spec["containers"][0].clone();
         let id = |key: &str| spec["securityContext"][key].as_u64().expect("an id") as u32;
-        let (user, group) = (id("runAsUser"), id("fsGroup"));
+        let user = id("runAsUser");
+        let group = id("fsGroup");
 
         let root = dir.join("root");
         fs::create_dir(&root).expect("writable");

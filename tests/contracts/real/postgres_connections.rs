@@ -50,10 +50,12 @@ async fn a_lease_is_taken_through_pgbouncer() {
     let database = shared_database();
     let server: tokio_postgres::Config = database.url().parse().expect("the lab's URL");
     let [Host::Tcp(host)] = server.get_hosts() else { panic!("the lab listens on one address") };
-    let (port, user, name) =
-        (server.get_ports()[0], server.get_user().expect("a user"), server.get_dbname().expect("a name"));
+    let port = server.get_ports()[0];
+    let user = server.get_user().expect("a user");
+    let name = server.get_dbname().expect("a name");
     let dir = tempfile::tempdir().expect("a directory");
-    let (pooler_port, config) = (free_port(), dir.path().join("pgbouncer.ini"));
+    let pooler_port = free_port();
+    let config = dir.path().join("pgbouncer.ini");
     let text = format!(
         "[databases]\npooled = host={host} port={port} user={user} dbname={name}\n\
          [pgbouncer]\nuser = nobody\nauth_type = any\nunix_socket_dir =\nlisten_addr = 127.0.0.1\nlisten_port = {pooler_port}\n"

@@ -13,7 +13,8 @@ fn write_of(doc: String) -> RecordWrite {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn exactly_one_of_several_instances_creates_or_replaces_a_record() {
-    let (database, cluster) = (shared_database(), unique_cluster_name());
+    let database = shared_database();
+    let cluster = unique_cluster_name();
     let mut stores = Vec::new();
     for _ in 0..3 {
         let instance = database.connect_instance(LONG_LEASE).await;

@@ -15,7 +15,8 @@ use crate::postgres::{LONG_LEASE, open_store_as_leader, shared_database, unique_
 
 #[tokio::test]
 async fn old_entries_are_pruned_if_configured_and_the_hash_chain_stays_valid() {
-    let (database, cluster) = (shared_database(), unique_cluster_name());
+    let database = shared_database();
+    let cluster = unique_cluster_name();
     let fleet = database.connect_instance(LONG_LEASE).await;
     let (store, lease) = open_store_as_leader(&fleet, &cluster, fixed_clock()).await;
     let long_ago: Time = "2024-01-01T00:00:00Z".parse().expect("a time");

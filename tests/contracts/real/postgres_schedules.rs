@@ -55,7 +55,8 @@ async fn start_leader(database: &TestDatabase, cluster: &ClusterName, story: &St
 
 #[tokio::test]
 async fn each_date_starts_one_round_whichever_instance_leads() {
-    let (database, cluster) = (shared_database(), unique_cluster_name());
+    let database = shared_database();
+    let cluster = unique_cluster_name();
     let script = parse_story_script(CLUSTER).expect("a script");
     let story = StoryRunner::new(&script, CrashInjector::never_crashing()).expect("a cluster");
     let mut leader = start_leader(&database, &cluster, &story).await;

@@ -92,9 +92,10 @@ async fn wait_for_lease(fleet: &PostgresFleet, cluster: &ClusterName) -> (Arc<dy
 
 #[tokio::test]
 async fn writes_of_a_former_lease_holder_are_refused_and_leave_no_trace() {
-    let (database, cluster) = (shared_database(), unique_cluster_name());
-    let (first, second) =
-        (database.connect_instance(Duration::from_secs(2)).await, database.connect_instance(LONG_LEASE).await);
+    let database = shared_database();
+    let cluster = unique_cluster_name();
+    let first = database.connect_instance(Duration::from_secs(2)).await;
+    let second = database.connect_instance(LONG_LEASE).await;
     let (past, lease) = open_store_as_leader(&first, &cluster, fixed_clock()).await;
     let key = StepId::new(CaseId(1), &"comment/x".into());
     past.commit_decision(
@@ -158,9 +159,10 @@ async fn writes_of_a_former_lease_holder_are_refused_and_leave_no_trace() {
 
 #[tokio::test]
 async fn a_lease_goes_on_while_it_is_renewed_and_is_free_at_once_when_given_up() {
-    let (database, cluster) = (shared_database(), unique_cluster_name());
-    let (first, second) =
-        (database.connect_instance(Duration::from_secs(3)).await, database.connect_instance(LONG_LEASE).await);
+    let database = shared_database();
+    let cluster = unique_cluster_name();
+    let first = database.connect_instance(Duration::from_secs(3)).await;
+    let second = database.connect_instance(LONG_LEASE).await;
     let lease = first.leases().try_acquire_lease(&cluster).await.expect("answers").expect("is free");
     assert!(
         first.leases().try_acquire_lease(&cluster).await.expect("answers").is_none(),
@@ -222,11 +224,14 @@ async fn clusters_do_not_see_each_other() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn two_instances_ingest_the_same_deliveries_concurrently() {
-    let (database, cluster) = (shared_database(), unique_cluster_name());
-    let (first, second) = (database.connect_instance(LONG_LEASE).await, database.connect_instance(LONG_LEASE).await);
+    let database = shared_database();
+    let cluster = unique_cluster_name();
+    let first = database.connect_instance(LONG_LEASE).await;
+    let second = database.connect_instance(LONG_LEASE).await;
     let store =
         |fleet: &PostgresFleet| fleet.cluster_store(&cluster, Arc::new(NoLease), fixed_clock()).expect("has a name");
-    let (first, second) = (store(&first), store(&second));
+    let first = store(&first);
+    let second = store(&second);
     let episodes = |batch: usize| {
         (0..20).map(|alert| alert_episode(&format!("{}", batch / 4 * 7 + alert), None)).collect::<Vec<_>>()
     };
@@ -239,10 +244,12 @@ async fn two_instances_ingest_the_same_deliveries_concurrently() {
         }
         running.push(tokio::spawn(async move { store.ingest_alerts(episodes).await }));
     }
-    let (mut new, mut known) = (0, 0);
+    let mut new = 0;
+    let mut known = 0;
     for one in running {
         let count = one.await.expect("ends").expect("is stored");
-        (new, known) = (new + count.new, known + count.known);
+        new = new + count.new;
+        known = known + count.known;
     }
     let stored = first.load_alert_episodes(Time::MIN).await.expect("reads").len();
     assert_eq!((new, new + known), (stored, 40 * 20), "each is new once");
@@ -250,7 +257,8 @@ async fn two_instances_ingest_the_same_deliveries_concurrently() {
 
 #[tokio::test]
 async fn the_loop_is_woken_for_what_is_new_and_for_nothing_else() {
-    let (database, cluster) = (shared_database(), unique_cluster_name());
+    let database = shared_database();
+    let cluster = unique_cluster_name();
     let fleet = database.connect_instance(LONG_LEASE).await;
     let store = fleet.cluster_store(&cluster, Arc::new(NoLease), fixed_clock()).expect("has a name");
     let wakes = async || {
@@ -284,7 +292,9 @@ async fn concurrent_claims_are_granted_up_to_the_number_of_budget_slots() {
     for _ in 0..3 {
         let fleet = database.connect_instance(LONG_LEASE).await;
         for _ in 0..4 {
-            let (cluster, fleet, budget) = (unique_cluster_name(), fleet.clone(), budget.clone());
+            let cluster = unique_cluster_name();
+            let fleet = fleet.clone();
+            let budget = budget.clone();
             running.push(tokio::spawn(async move {
                 let lease = fleet.leases().try_acquire_lease(&cluster).await.expect("answers").expect("is free");
                 let place = BudgetSlot {
@@ -371,7 +381,8 @@ async fn concurrent_starts_create_the_schema_once_and_respect_a_newer_one() {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn dropped_connections_are_reopened_and_commits_stay_atomic() {
-    let (database, cluster) = (shared_database(), unique_cluster_name());
+    let database = shared_database();
+    let cluster = unique_cluster_name();
     let mut settings = database.instance_settings(LONG_LEASE);
     // Meant to set this test's connections apart from those of other tests.
     settings.url = format!("{}?options=-c%20pitlane.test%3D1", settings.url);
@@ -380,7 +391,8 @@ async fn dropped_connections_are_reopened_and_commits_stay_atomic() {
     let writing = {
         let store = store.clone();
         tokio::spawn(async move {
-            let (mut kept, mut unknown) = (0_u64, 0_u64);
+            let mut kept = 0_u64;
+            let mut unknown = 0_u64;
             for n in 0..60 {
                 match store
                     .commit_decision(
@@ -468,7 +480,8 @@ async fn a_row_that_somebody_changed_is_refused_and_named() {
 
 #[tokio::test]
 async fn an_import_does_not_overwrite_an_existing_cluster() {
-    let (database, cluster) = (shared_database(), unique_cluster_name());
+    let database = shared_database();
+    let cluster = unique_cluster_name();
     let fleet = database.connect_instance(LONG_LEASE).await;
     let (store, lease) = open_store_as_leader(&fleet, &cluster, fixed_clock()).await;
     store.commit_decision(&decision_with_remarks(&["x"]), FixedStoreClock.now()).await.expect("holds it");

@@ -41,7 +41,8 @@ fn adapter_with_real_script(dir: &Path) -> SshRestoreScript {
         fs::write(path, text).expect("ours");
     }
     write_script(&dir.join("systemd-run"), "while [ \"${1#-}\" != \"$1\" ]; do shift; done; exec \"$@\"");
-    let (root, source) = (dir.display(), env!("CARGO_MANIFEST_DIR"));
+    let root = dir.display();
+    let source = env!("CARGO_MANIFEST_DIR");
     let ssh = format!(
         "all=\"$*\"; case \"$all\" in *' -n '*) exec </dev/null;; esac\n\
          PATH={root}:$PATH PITLANE_RESTORE_ROOT={root} SSH_ORIGINAL_COMMAND=\"${{all#* -- * }}\" \
@@ -56,8 +57,10 @@ fn job_on_pve1(id: &str, copy: Option<u32>, steps: Vec<RestoreStep>) -> RestoreJ
 }
 
 fn every_recovery_step() -> Vec<RestoreStep> {
-    let (node, storage) = (|| NodeName::from("pve2"), || "local-lvm".to_owned());
-    let (volume, job) = (|| "local:101/vm-101-disk-0.qcow2".to_owned(), || "101-0".to_owned());
+    let node = || NodeName::from("pve2");
+    let storage = || "local-lvm".to_owned();
+    let volume = || "local:101/vm-101-disk-0.qcow2".to_owned();
+    let job = || "101-0".to_owned();
     let entry = |key: &str, volume: &str, options: Option<&str>| DiskEntry {
         key: key.into(),
         volume: volume.into(),
@@ -109,7 +112,8 @@ fn every_recovery_step() -> Vec<RestoreStep> {
 #[tokio::test]
 async fn the_script_accepts_every_step_and_its_report_is_understood() {
     let dir = tempfile::tempdir().expect("a directory");
-    let (script, node) = (adapter_with_real_script(dir.path()), NodeName::from("pve1"));
+    let script = adapter_with_real_script(dir.path());
+    let node = NodeName::from("pve1");
     let test_steps = vec![
         RestoreStep::RemoveCopy,
         RestoreStep::FindBackup(BackupSearch {
@@ -148,7 +152,8 @@ async fn the_script_accepts_every_step_and_its_report_is_understood() {
 #[tokio::test]
 async fn mixed_up_addresses_are_noticed() {
     let dir = tempfile::tempdir().expect("a directory");
-    let (script, node) = (adapter_with_real_script(dir.path()), NodeName::from("pve2"));
+    let script = adapter_with_real_script(dir.path());
+    let node = NodeName::from("pve2");
     let error = script.read_restore_jobs(&node).await.expect_err("pve1 answers");
     assert!(error.message().contains("it calls itself pve1"), "{error}");
     let job = RestoreJob { node, ..job_on_pve1("astray", None, vec![RestoreStep::Start]) };

@@ -42,12 +42,15 @@ fn seen_as_json<T: serde::Serialize>(seen: &Seen<T>) -> Value {
 async fn the_client_and_the_in_memory_port_see_the_same_ceph() {
     let lab = ApiLab::start_paused(recorded_cluster()).await;
     let folder = tempfile::tempdir().expect("a directory");
-    let (over_shell, direct) = (fake_ceph_client(&lab, &folder), in_memory_ports(&lab));
+    let over_shell = fake_ceph_client(&lab, &folder);
+    let direct = in_memory_ports(&lab);
     let host = HostName::from("pve1");
 
     let compare = async |what: &str| {
-        let (shell, straight) = (over_shell.observe_ceph().await, CephPort::observe_ceph(&direct).await);
-        let (mut shell, mut straight) = (seen_as_json(&shell), seen_as_json(&straight));
+        let shell = over_shell.observe_ceph().await;
+        let straight = CephPort::observe_ceph(&direct).await;
+        let mut shell = seen_as_json(&shell);
+        let mut straight = seen_as_json(&straight);
         let seen = |view: &Value| view["known"]["value"].is_object();
         assert!(seen(&shell) && seen(&straight), "{what}: {shell} {straight}");
         // The in-memory port omits the flags that every cluster has.

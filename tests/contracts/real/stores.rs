@@ -430,7 +430,8 @@ async fn one_label_set_has_one_alert_at_a_time() {
             let second = |end: Time| Time::from_second(end.as_second()).expect("in range");
             all.iter().map(|one| (one.starts_at, one.ends_at.map(second))).collect::<Vec<_>>()
         };
-        let (ghost, fired_again) = ((time_at(1), Some(time_at(5))), (time_at(5), Some(time_at(6))));
+        let ghost = (time_at(1), Some(time_at(5)));
+        let fired_again = (time_at(5), Some(time_at(6)));
         assert_eq!(tell(&[(1, 1, None)]).await, [(time_at(1), None)]);
         assert_eq!(tell(&[(1, 5, Some(6))]).await, [ghost, fired_again], "a new start ends the old one");
         assert_eq!(tell(&[(1, 1, None)]).await, [ghost, fired_again], "an echo");

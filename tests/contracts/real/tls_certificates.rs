@@ -131,8 +131,8 @@ async fn a_self_signed_certificate_is_trusted_if_configured() {
 
 #[tokio::test]
 async fn configuring_one_certificate_does_not_trust_another() {
-    let (named, other) =
-        (generate_certificate(&["-subj", "/CN=localhost"]), generate_certificate(&["-subj", "/CN=localhost"]));
+    let named = generate_certificate(&["-subj", "/CN=localhost"]);
+    let other = generate_certificate(&["-subj", "/CN=localhost"]);
     let url = start_https_server(&other, None).await;
     let result = try_get(&url, TlsTrust::Authorities(named.pem), None).await.expect_err("it is another one");
     assert!(result.starts_with("TLS fails: ") && result.contains(&certificate_fingerprint(&other)), "{result}");
@@ -140,10 +140,8 @@ async fn configuring_one_certificate_does_not_trust_another() {
 
 #[tokio::test]
 async fn errors_explain_a_missing_client_certificate_or_a_plain_http_port() {
-    let (server, ours) = (
-        generate_certificate(&["-subj", "/CN=localhost"]),
-        generate_certificate(&["-subj", "/CN=pitlane", "-addext", "basicConstraints=critical,CA:FALSE"]),
-    );
+    let server = generate_certificate(&["-subj", "/CN=localhost"]);
+    let ours = generate_certificate(&["-subj", "/CN=pitlane", "-addext", "basicConstraints=critical,CA:FALSE"]);
     let url = start_https_server(&server, Some(&ours)).await;
     let trust = TlsTrust::Authorities(server.pem.clone());
     let result = try_get(&url, trust.clone(), None).await.expect_err("it wants one");

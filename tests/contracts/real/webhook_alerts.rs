@@ -15,14 +15,18 @@ use super::postgres_store::{FixedStoreClock, fixed_clock};
 use crate::postgres::{LONG_LEASE, shared_database, unique_cluster_name};
 
 fn bad_report(id: &str, severity: ReportedSeverity) -> WebhookReport {
-    let (host, kind, part) = ("pve1".into(), "fan".into(), "FAN3".into());
+    let host = "pve1".into();
+    let kind = "fan".into();
+    let part = "FAN3".into();
     let problem = ReportedProblem { host, address: None, kind, part, severity, text: String::new() };
     WebhookReport { id: id.into(), state: ReportedState::Bad(problem), sequence: None }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn concurrent_retries_at_two_instances_are_one_firing_whose_severity_rises() {
-    let (database, cluster, mut stores) = (shared_database(), unique_cluster_name(), Vec::new());
+    let database = shared_database();
+    let cluster = unique_cluster_name();
+    let mut stores = Vec::new();
     for _ in 0..2 {
         let instance = database.connect_instance(LONG_LEASE).await;
         stores.push(instance.cluster_store(&cluster, Arc::new(NoLease), fixed_clock()).expect("has a name"));

@@ -55,7 +55,8 @@ async fn many_new_entries_are_read_across_pages_and_in_portions() {
         let mut bmc = MonitoredBmc::start(vendor).await;
         {
             let mut state = bmc.server.lock_state();
-            (state.log_page_size, state.lists_only_links) = (50, lists_only_links);
+            state.log_page_size = 50;
+            state.lists_only_links = lists_only_links;
         }
         bmc.append_harmless_entries(60);
         assert_eq!(bmc.read_ended_faults().await, NONE);
@@ -170,7 +171,8 @@ async fn a_full_or_missing_log_is_reported() {
     {
         let mut state = bmc.server.lock_state();
         let service = state.resource_mut("Systems", "/LogServices/Log1");
-        (service["OverWritePolicy"], service["MaxNumberOfRecords"]) = (json!("NeverOverWrites"), json!(2));
+        service["OverWritePolicy"] = json!("NeverOverWrites");
+        service["MaxNumberOfRecords"] = json!(2);
     }
     bmc.read_ended_faults().await;
     bmc.stop_fan_briefly(1, 1);
@@ -184,7 +186,8 @@ async fn a_full_or_missing_log_is_reported() {
 
 #[tokio::test]
 async fn the_pages_of_ilo_4_are_followed_by_their_numbers() {
-    let (mut bmc, path) = (MonitoredBmc::start(Hpe).await, Hpe.log_path());
+    let mut bmc = MonitoredBmc::start(Hpe).await;
+    let path = Hpe.log_path();
     bmc.append_harmless_entries(2);
     bmc.read_ended_faults().await;
     bmc.stop_fan_briefly(2, 1);

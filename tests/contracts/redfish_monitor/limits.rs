@@ -56,7 +56,8 @@ async fn a_malformed_fan_or_chassis_hides_no_other() {
         let mut state = bmc.server.lock_state();
         state.set_fan_running(4, false);
         let fans = &mut state.resource_mut("Chassis", "/Thermal")["Fans"];
-        (fans[0], fans[1]) = (json!(7), json!({"Name": "Fan\u{1b}[2J\nX", "Status": [], "Reading": "fast"}));
+        fans[0] = json!(7);
+        fans[1] = json!({"Name": "Fan\u{1b}[2J\nX", "Status": [], "Reading": "fast"});
         let chassis = state.tree.get_mut("/redfish/v1/Chassis").expect("listed");
         chassis["Members"].as_array_mut().expect("a list").insert(0, json!({"@odata.id": 5}));
     }
@@ -86,7 +87,8 @@ async fn a_huge_or_endless_collection_is_refused_before_its_members_are_read() {
 
 #[tokio::test]
 async fn a_bad_log_is_refused_and_its_entries_are_read_once_it_is_well() {
-    let (mut bmc, path) = (MonitoredBmc::start(Supermicro).await, Supermicro.log_path());
+    let mut bmc = MonitoredBmc::start(Supermicro).await;
+    let path = Supermicro.log_path();
     bmc.read_ended_faults().await;
     bmc.stop_fan_briefly(1, 1);
     let circle =
@@ -122,7 +124,9 @@ async fn a_malformed_entry_hides_no_other() {
 
 #[tokio::test]
 async fn a_bmc_that_hangs_delays_no_other() {
-    let (hanging, well, node) = (MonitoredBmc::start(Dell).await, MonitoredBmc::start(Dell).await, monitored_node());
+    let hanging = MonitoredBmc::start(Dell).await;
+    let well = MonitoredBmc::start(Dell).await;
+    let node = monitored_node();
     hanging.server.lock_state().hangs = true;
     tokio::select! {
         biased;
@@ -142,7 +146,8 @@ async fn a_missing_page_or_an_overlong_link_makes_no_part_vanish() {
         {
             let mut state = bmc.server.lock_state();
             let memory = state.resource_mut("Systems", "/Memory");
-            (memory["Members@odata.count"], memory["Members@odata.nextLink"]) = (json!(count), json!(next));
+            memory["Members@odata.count"] = json!(count);
+            memory["Members@odata.nextLink"] = json!(next);
         }
         let why = bmc.read_details().await.unread.remove(&PartClass::Memory);
         assert_eq!(why.is_some(), reason.is_some(), "{why:?}");

@@ -71,7 +71,8 @@ impl MonitoredBmc {
 
     /// Reads the log to its end. Returns the part of each fault that began, and checks that each of them ended.
     async fn read_ended_faults(&mut self) -> Vec<String> {
-        let (mut faults, mut open) = (Vec::new(), Vec::new());
+        let mut faults = Vec::new();
+        let mut open = Vec::new();
         loop {
             let page = self.try_read_log().await.expect("a page");
             for event in page.events {

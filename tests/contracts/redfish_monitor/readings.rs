@@ -13,7 +13,8 @@ use crate::contracts::redfish_server::ServedVendor::{self, Dell, Hpe, Lenovo, Op
 async fn a_healthy_server_has_the_parts_of_its_parts_list_and_no_fault() {
     for vendor in ServedVendor::ALL {
         let bmc = MonitoredBmc::start(vendor).await;
-        let (summary, details) = (bmc.read_summary().await, bmc.read_details().await);
+        let summary = bmc.read_summary().await;
+        let details = bmc.read_details().await;
         assert!(summary.unread.is_empty() && details.unread.is_empty(), "{vendor:?}: {summary:?} {details:?}");
         let parts: Vec<_> = summary.parts.iter().chain(&details.parts).filter(|part| part.health != Absent).collect();
         assert!(parts.iter().all(|part| part.health == Good), "{vendor:?}: {parts:?}");
@@ -100,7 +101,8 @@ async fn the_newer_schema_gets_the_health_of_a_temperature_from_its_sensor() {
     // iLO 6 names no sensor there, but still has the older resource.
     let bmc = MonitoredBmc::start(OpenBmc).await;
     {
-        let (mut state, path) = (bmc.server.lock_state(), OpenBmc.resource_path("Chassis", "/Thermal"));
+        let mut state = bmc.server.lock_state();
+        let path = OpenBmc.resource_path("Chassis", "/Thermal");
         state.resource_mut("Chassis", "/ThermalSubsystem/ThermalMetrics")["TemperatureReadingsCelsius"] =
             json!([{"DeviceName": "inlet"}]);
         state.resource_mut("Chassis", "")["Thermal"] = json!({"@odata.id": path});
@@ -148,7 +150,8 @@ async fn a_predicted_failure_wear_a_bad_cache_and_bad_memory_are_seen() {
         state.resource_mut("Systems", "/Storage/1/Drives/1")["FailurePredicted"] = json!(true);
         state.resource_mut("Systems", "/Storage/1/Drives/1")["PredictedMediaLifeLeftPercent"] = json!(4);
         let spinning = state.resource_mut("Systems", "/Storage/1/Drives/2");
-        (spinning["MediaType"], spinning["PredictedMediaLifeLeftPercent"]) = (json!("HDD"), json!(0));
+        spinning["MediaType"] = json!("HDD");
+        spinning["PredictedMediaLifeLeftPercent"] = json!(0);
         state.resource_mut("Systems", "/Storage/1")["StorageControllers"][0]["CacheSummary"]["Status"]["Health"] =
             json!("Warning");
         state.resource_mut("Systems", "/Memory/2")["Status"]["Health"] = json!("Critical");
@@ -216,7 +219,8 @@ async fn a_part_that_does_not_work_is_not_good_although_the_bmc_rates_it_ok() {
     {
         let mut state = bmc.server.lock_state();
         let fan = &mut state.resource_mut("Chassis", "/Thermal")["Fans"][0];
-        (fan["Reading"], fan["LowerThresholdCritical"]) = (json!(0), json!(null));
+        fan["Reading"] = json!(0);
+        fan["LowerThresholdCritical"] = json!(null);
         state.resource_mut("Chassis", "/Power")["PowerSupplies"][1]["Status"]["State"] = json!("UnavailableOffline");
     }
     let summary = bmc.read_summary().await;
@@ -230,7 +234,8 @@ async fn no_life_left_counts_only_for_an_ssd() {
         {
             let mut state = bmc.server.lock_state();
             let drive = state.resource_mut("Systems", "/Storage/1/Drives/1");
-            (drive["MediaType"], drive["PredictedMediaLifeLeftPercent"]) = (media.clone(), json!(0));
+            drive["MediaType"] = media.clone();
+            drive["PredictedMediaLifeLeftPercent"] = json!(0);
         }
         let details = bmc.read_details().await;
         let counters = &find_part(&details, "Solid State Disk 0:1:1").counters;

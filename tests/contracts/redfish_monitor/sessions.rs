@@ -23,7 +23,8 @@ async fn wait_for_logout(server: &RedfishServer) {
 #[tokio::test]
 async fn all_reads_share_one_session_which_outlasts_a_reload_and_ends_with_the_last_adapter() {
     for vendor in ServedVendor::ALL {
-        let (mut bmc, node) = (MonitoredBmc::start(vendor).await, monitored_node());
+        let mut bmc = MonitoredBmc::start(vendor).await;
+        let node = monitored_node();
         let (_, _, status, parts) = tokio::join!(
             bmc.read_summary(),
             bmc.read_details(),
@@ -67,7 +68,8 @@ async fn a_resource_that_answers_401_causes_no_login() {
 #[tokio::test]
 async fn a_wrong_password_is_sent_once_and_again_only_after_a_reload() {
     for vendor in [Dell, Hpe] {
-        let (mut bmc, node) = (MonitoredBmc::start(vendor).await, monitored_node());
+        let mut bmc = MonitoredBmc::start(vendor).await;
+        let node = monitored_node();
         bmc.server.lock_state().password = "changed".to_owned();
         for _ in 0..5 {
             let (summary, log) = tokio::join!(bmc.adapter.read_summary(&node), bmc.adapter.read_event_log(&node, None));
@@ -112,8 +114,10 @@ async fn without_a_session_service_or_a_free_slot_each_request_carries_the_passw
 
 #[tokio::test]
 async fn neither_token_nor_password_goes_where_a_link_leads() {
-    let (bmc, other) = (MonitoredBmc::start(Dell).await, RedfishServer::start(Dell).await);
-    let (address, thermal) = (other.address, Dell.resource_path("Chassis", "/Thermal"));
+    let bmc = MonitoredBmc::start(Dell).await;
+    let other = RedfishServer::start(Dell).await;
+    let address = other.address;
+    let thermal = Dell.resource_path("Chassis", "/Thermal");
     let reset = Dell.resource_path("Systems", "/Actions/ComputerSystem.Reset");
     bmc.server.lock_state().tree.get_mut("/redfish/v1/").expect("the root")["Links"]["Sessions"] =
         json!({"@odata.id": reset});

@@ -133,7 +133,8 @@ impl RedfishServer {
 
     /// This BMC's entry in `bmc.nodes`. The file must hold [`PASSWORD`].
     pub fn format_config(&self, password_file: &str) -> String {
-        let (url, fingerprint) = (self.url(), self.fingerprint());
+        let url = self.url();
+        let fingerprint = self.fingerprint();
         format!("{{redfish: \"{url}\", user: {USER}, password_file: {password_file}, fingerprint: \"{fingerprint}\"}}")
     }
 

@@ -80,13 +80,15 @@ fn equals_names(names: &'static [&'static str]) -> impl Fn(&BTreeSet<String>) ->
 async fn a_node_that_is_off_for_maintenance_pages_nobody_and_a_second_one_does() {
     let mut site =
         TestSite::new(SimCluster::builder(3).starting_at(Time::now()).with_vm(101, "pve1").build(), 5.0).await;
-    let (pager, down) = (MockPager::start().await, DownNodes::default());
+    let pager = MockPager::start().await;
+    let down = DownNodes::default();
     let listener = TcpListener::bind("127.0.0.1:0").await.expect("loopback has free ports");
     let exporter = listener.local_addr().expect("it is bound").to_string();
     let app = Router::new().route("/{exporter}", get(serve_metrics)).with_state(Arc::clone(&down));
     tokio::spawn(async move { axum::serve(listener, app).await });
     let token = |name: &str| site.path(name).display().to_string();
-    let (alerts, read) = (token("alertmanager"), token("bob"));
+    let alerts = token("alertmanager");
+    let read = token("bob");
     let addresses = ["--exporter", &exporter, "--pager", &pager.url, "--pitlane", site.listen_address()];
     let args = [&addresses[..], &["--alerts-token", &alerts, "--read-token", &read][..]].concat();
     let lab = tokio::task::block_in_place(|| LabEnvironment::start("monitoring-lab", &args));

@@ -67,7 +67,8 @@ async fn a_silence_is_set_once_and_ended_before_the_soak() {
     chain.site.wait_for_phase(case, "closed", EVENT_TIMEOUT * 2).await;
     let journal = chain.site.case_journal(case).await;
     assert_eq!(journal.matches("is asked to silence").count(), 1, "{journal}");
-    let (over, proved) = (journal.find("is over."), journal.find("Verified:"));
+    let over = journal.find("is over.");
+    let proved = journal.find("Verified:");
     assert!(over.is_some() && over < proved, "{journal}");
     for member in &both {
         assert_eq!(active_pitlane_silences(member).await, Vec::<Value>::new());

@@ -23,7 +23,8 @@ async fn two_broken_nodes_are_repaired_one_after_the_other() {
     let chain = AlarmChain::start(test_cluster(), &[], |_, _| "ceph: {setup: none}\n".to_owned()).await;
     chain.run_lab_command("fan", &["pve1", "3", "0"]);
     chain.run_lab_command("fan", &["pve3", "1", "0"]);
-    let (one, three) = (chain.wait_for_case("pve1").await, chain.wait_for_case("pve3").await);
+    let one = chain.wait_for_case("pve1").await;
+    let three = chain.wait_for_case("pve3").await;
     let first = chain
         .site
         .wait_until("one of them drains", EVENT_TIMEOUT, async || case_with_node_out(&chain).await, Option::is_some)

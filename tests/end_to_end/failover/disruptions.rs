@@ -62,7 +62,8 @@ impl DisruptionSchedule {
     /// Applies all disruptions; some may overlap. One that has no available victim waits for one, unless the case
     /// closes first.
     pub async fn apply_all(self, group: Arc<InstanceGroup>, mut rng: StdRng) -> DisruptionTally {
-        let (mut tally, mut running) = (DisruptionTally::default(), JoinSet::new());
+        let mut tally = DisruptionTally::default();
+        let mut running = JoinSet::new();
         for disruption in self.0 {
             while group.current_stage() < disruption.stage {
                 tokio::time::sleep(POLL_INTERVAL).await;
@@ -113,7 +114,10 @@ impl Disruption {
         let mut tally = DisruptionTally::default();
         match self.kind {
             DisruptionKind::Kill => tally.kills = 1,
-            DisruptionKind::PowerLoss => (tally.kills, tally.power_losses) = (1, 1),
+            DisruptionKind::PowerLoss => {
+                tally.kills = 1;
+                tally.power_losses = 1;
+            }
             DisruptionKind::Stop => tally.stops = 1,
             DisruptionKind::CutFrom([NetworkLink::Database]) => tally.cuts_from_database = 1,
             DisruptionKind::CutFrom([NetworkLink::Cluster]) => tally.cuts_from_cluster = 1,

@@ -56,7 +56,9 @@ pub fn describe_history(world: &SimCluster) -> String {
 fn a_repeated_action_is_detected() {
     let mut world = SimCluster::builder(1).with_vm(101, "pve1").build();
     let mut done = |kind, subject: &str| {
-        let (at, by, subject) = (world.now, SimActor::Pitlane, subject.to_owned());
+        let at = world.now;
+        let by = SimActor::Pitlane;
+        let subject = subject.to_owned();
         world.effects.push(SimEffect { at, by, kind, subject });
         find_duplicate_actions(&world).len()
     };

@@ -130,8 +130,8 @@ impl InstanceGroup {
         let helpers = with_ceph.then(|| HelperLabs::start(&sites[0], &["pve2", "pve3", "pve1"], None));
         let ceph =
             if with_ceph { set_up_simulated_ceph(&sites[0], "pve2") } else { "ceph: {setup: none}\n".to_owned() };
-        let (reached, helper) =
-            (sites[0].proxmox_section(), helpers.as_ref().map(HelperLabs::config_section).unwrap_or_default());
+        let reached = sites[0].proxmox_section();
+        let helper = helpers.as_ref().map(HelperLabs::config_section).unwrap_or_default();
         let url = database.url().replace("127.0.0.1", DATABASE_ADDRESS);
         let known = with_ceph.then(|| fs::read_to_string(sites[0].path("known_hosts")).expect("just written"));
         let furnish = |mut site: TestSite| {

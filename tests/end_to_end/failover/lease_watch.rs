@@ -24,7 +24,9 @@ const HOLDER_QUERY: &str = "SELECT holder FROM leases WHERE cluster = $1 AND unt
 pub async fn measure_leaderless_time(group: Arc<InstanceGroup>, database: Arc<TestDatabase>) -> (Duration, u32) {
     let (client, connection) = tokio_postgres::connect(database.url(), NoTls).await.expect("the lab answers");
     let connection = tokio::spawn(connection);
-    let (mut since, mut longest, mut late_polls) = (None::<Instant>, Duration::ZERO, 0);
+    let mut since = None::<Instant>;
+    let mut longest = Duration::ZERO;
+    let mut late_polls = 0;
     while !group.is_finished() {
         let began = Instant::now();
         tokio::time::sleep(POLL_INTERVAL).await;
@@ -39,7 +41,8 @@ pub async fn measure_leaderless_time(group: Arc<InstanceGroup>, database: Arc<Te
         if eligible.is_empty() || holder.is_some_and(|pid| eligible.contains(&pid)) {
             since = None;
         } else if began.elapsed() > POLL_INTERVAL + LATE_POLL_THRESHOLD {
-            (since, late_polls) = (None, late_polls + 1);
+            since = None;
+            late_polls = late_polls + 1;
         } else {
             longest = longest.max(since.get_or_insert_with(Instant::now).elapsed());
         }

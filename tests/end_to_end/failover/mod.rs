@@ -87,12 +87,15 @@ fn env_number_or(name: &str, otherwise: u64) -> u64 {
 }
 
 async fn run_all_seeds() {
-    let (seeds, first) = (env_number_or("PITLANE_SEATS", DEFAULT_SEED_COUNT), env_number_or("PITLANE_SEATS_FROM", 0));
+    let seeds = env_number_or("PITLANE_SEATS", DEFAULT_SEED_COUNT);
+    let first = env_number_or("PITLANE_SEATS_FROM", 0);
     let beside = usize::try_from(env_number_or("PITLANE_SEATS_BESIDE", DEFAULT_PARALLEL_SEEDS as u64)).expect("few");
-    let (room, database) = (Arc::new(Semaphore::new(beside)), shared_database());
+    let room = Arc::new(Semaphore::new(beside));
+    let database = shared_database();
     let mut runs = JoinSet::new();
     for seed in first..first + seeds {
-        let (room, database) = (room.clone(), database.clone());
+        let room = room.clone();
+        let database = database.clone();
         runs.spawn(async move {
             let _place = room.acquire_owned().await.expect("open");
             // Use a separate thread, so that a panic fails only this seed.
@@ -100,7 +103,8 @@ async fn run_all_seeds() {
             (seed, run.await)
         });
     }
-    let (mut sum, mut failed) = (DisruptionTally::default(), Vec::new());
+    let mut sum = DisruptionTally::default();
+    let mut failed = Vec::new();
     while let Some(run) = runs.join_next().await {
         match run.expect("it only waits") {
             (_, Ok(tally)) => sum = sum + tally,

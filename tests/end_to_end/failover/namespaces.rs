@@ -126,10 +126,12 @@ impl MachineNetwork {
         let mut stdout = holder.stdout.take().expect("piped");
         std::io::Read::read_exact(&mut stdout, &mut line).expect("the namespace is made");
         let machine = Self { holder, number };
-        let (mut here, mut there) = (String::new(), String::new());
+        let mut here = String::new();
+        let mut there = String::new();
         for link in ALL_LINKS {
-            let (end, ours, theirs) =
-                (machine.host_interface_name(link), link.host_address(), machine.machine_address(link));
+            let end = machine.host_interface_name(link);
+            let ours = link.host_address();
+            let theirs = machine.machine_address(link);
             let name = link.name();
             here += &format!(
                 "link add {end} address {} type veth peer name {name} address {} netns {}\nlink set {end} up\n\
@@ -174,9 +176,12 @@ impl MachineNetwork {
 
     /// Sets the MAC address to which each end of these links sends its packets.
     fn set_peer_macs(&self, links: &[NetworkLink], from_here: &str, from_there: &str) {
-        let (mut here, mut there) = (String::new(), String::new());
+        let mut here = String::new();
+        let mut there = String::new();
         for &link in links {
-            let (end, ours, theirs) = (self.host_interface_name(link), link.host_address(), self.machine_address(link));
+            let end = self.host_interface_name(link);
+            let ours = link.host_address();
+            let theirs = self.machine_address(link);
             here += &format!("neighbour replace {theirs} lladdr {from_here} dev {end} nud permanent\n");
             there += &format!("neighbour replace {ours} lladdr {from_there} dev {} nud permanent\n", link.name());
         }

@@ -34,7 +34,8 @@ pub(super) fn stop_fan_briefly(lab: &LabEnvironment, fan: &str) {
 
 fn describe_bmc(site: &TestSite, lab: &LabEnvironment) -> String {
     site.write_file("bmc-password", &lab.get_fact("password"));
-    let (address, user) = (lab.get_fact("ipmi"), lab.get_fact("user"));
+    let address = lab.get_fact("ipmi");
+    let user = lab.get_fact("user");
     format!("{{ipmi: \"{address}\", user: {user}, password_file: bmc-password, workarounds: [opensesspriv]}}")
 }
 
@@ -85,7 +86,8 @@ async fn stop_fans_during_kills(seed: u64, stop_count: usize) {
     let mut monitored = MonitoredSite::start(QUICK_POLL, |site| describe_bmc(site, &lab)).await;
     let mut rng = StdRng::seed_from_u64(seed);
     let stops: Vec<&str> = (0..stop_count).map(|_| FANS[rng.random_range(0..FANS.len())]).collect();
-    let (fans, mut fan_rng) = (stops.clone(), StdRng::seed_from_u64(rng.random()));
+    let fans = stops.clone();
+    let mut fan_rng = StdRng::seed_from_u64(rng.random());
     let stopping = tokio::task::spawn_blocking(move || {
         for (fan, is_running) in fans.iter().flat_map(|fan| [(fan, false), (fan, true)]) {
             set_fan_running(&lab, fan, is_running);

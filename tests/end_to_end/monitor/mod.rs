@@ -40,7 +40,8 @@ impl MonitoredSite {
         // The simulated clocks run at normal speed, because the fan policy checks the node's time.
         let mut site = TestSite::new(world, 1.0).await;
         copy_shipped_policies(&site);
-        let (bmc, seconds) = (describe_bmc(&site), poll_every.as_secs());
+        let bmc = describe_bmc(&site);
+        let seconds = poll_every.as_secs();
         site.write_config(&format!(
             "mode: approve\n{QUICK_CONFIG}ceph: {{setup: none}}\nmonitor: {{bmc: true, poll_every: {seconds}s}}\n\
              bmc:\n  nodes:\n    pve1: {bmc}\n"

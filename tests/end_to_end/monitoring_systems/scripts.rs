@@ -26,7 +26,8 @@ async fn notify_as_checkmk(
     state: &str,
     time: &str,
 ) -> String {
-    let (token_file, command) = (site.path(ALERTS_TOKEN).display().to_string(), format!("check_mk-{check}"));
+    let token_file = site.path(ALERTS_TOKEN).display().to_string();
+    let command = format!("check_mk-{check}");
     let variables = [
         ("NOTIFY_PARAMETER_1", site.url.as_str()),
         ("NOTIFY_PARAMETER_2", token_file.as_str()),

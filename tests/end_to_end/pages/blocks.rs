@@ -30,7 +30,8 @@ pub fn read_doc_blocks(place: &str) -> Vec<DocBlock> {
     let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs").join(page);
     let text = fs::read_to_string(&path).unwrap_or_else(|why| panic!("{page}: {why}"));
     let mut blocks: Vec<(Option<&str>, DocBlock)> = Vec::new();
-    let (mut open, mut heading) = (None::<usize>, None::<&str>);
+    let mut open = None::<usize>;
+    let mut heading = None::<&str>;
     for (number, line) in text.lines().enumerate() {
         let indent = line.len() - line.trim_start().len();
         match (line.trim_start().strip_prefix("```"), open) {

@@ -116,7 +116,8 @@ fn follow_page(page: &str) {
 }
 
 fn run_and_compare(shell: &mut PageShell, block: &DocBlock, expected: Option<&DocBlock>) {
-    let (at, commands) = (&block.location, block.text.trim_end());
+    let at = &block.location;
+    let commands = block.text.trim_end();
     let (before, last) = commands.rsplit_once('\n').unwrap_or(("", commands));
     let (once, repeated) = if is_read_only(last) { (before, last) } else { (commands, "") };
     let first = shell.run_script(once);

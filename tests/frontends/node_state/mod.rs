@@ -66,7 +66,8 @@ async fn every_front_end_agrees_on_the_condition_and_on_who_must_act() {
 
 /// Checks what every front end says about pve2. `headline` is given if the node has failed.
 async fn check_front_ends(turn: TurnSnapshot, condition: &str, actor: &str, headline: Option<&str>) {
-    let (needs_operator, has_case) = (actor == "operator", !turn.state.cases.is_empty());
+    let needs_operator = actor == "operator";
+    let has_case = !turn.state.cases.is_empty();
     let fleet_line = ClusterSummary::from_snapshot("lab".into(), AutomationMode::Approve, &turn, noon());
     assert_eq!(fleet_line.person_needed.len(), usize::from(needs_operator));
     let served = ServedTurn::start(turn, SERIAL).await;
@@ -83,7 +84,8 @@ async fn check_front_ends(turn: TurnSnapshot, condition: &str, actor: &str, head
 
     let mut printed = vec![served.command("status").await];
     assert_eq!(printed[0].contains("The state of pve2 is unknown"), condition == "not-seen", "{}", printed[0]);
-    let (overview, node_page) = (served.page("operate", "/").await, served.page("operate", "/nodes/pve2").await);
+    let overview = served.page("operate", "/").await;
+    let node_page = served.page("operate", "/nodes/pve2").await;
     let mut pages = vec![overview.clone()];
     if has_case {
         assert_eq!(&served.api_json("/api/v1/cases/1").await["situation"], situation);

@@ -49,7 +49,8 @@ impl LiveQueries for FixedWorld {
             replicas_unseen: None,
             restore: RestoreTime { at_least: None, basis: "no rate is known".into() },
         };
-        let (name, answer) = (CheckName::Quorum, CheckAnswer::Pass);
+        let name = CheckName::Quorum;
+        let answer = CheckAnswer::Pass;
         let quorum = VerdictCheck { name, answer, reading: "3 of 3".into(), age: None, reasons: Vec::new() };
         Ok(VerdictWithPlan::new(
             Verdict { node: node.clone(), at: noon(), checks: vec![quorum], cards: vec![card] },
@@ -162,14 +163,16 @@ impl ServedTurn {
 
     async fn read_body(request: reqwest::RequestBuilder, path: &str) -> String {
         let answer = request.send().await.expect("an answer");
-        let (status, body) = (answer.status(), answer.text().await.expect("a body"));
+        let status = answer.status();
+        let body = answer.text().await.expect("a body");
         assert!(status.is_success(), "{path}: {status} {body}");
         body
     }
 
     /// Runs the real program as an operator, and returns what it prints.
     pub async fn command(&self, line: &str) -> String {
-        let (line, url) = (line.to_owned(), self.url.to_string());
+        let line = line.to_owned();
+        let url = self.url.to_string();
         let run = move || {
             let dir = tempfile::tempdir().expect("a directory");
             let token_file = dir.path().join("token");

@@ -125,7 +125,8 @@ pub fn guests_recovered() -> TurnSnapshot {
     let state = state_of(&mut turn);
     state.outages[0].lines.iter_mut().for_each(|line| line.progress.end_with(RestoreResult::Elsewhere, noon()));
     state.outages[0].over_at = Some(noon());
-    (state.cases[0].phase, state.cases[0].wait) = (handed_over(), Some(Wait::Technician));
+    state.cases[0].phase = handed_over();
+    state.cases[0].wait = Some(Wait::Technician);
     turn
 }
 

@@ -12,7 +12,8 @@ use pitlane::model::time::Time;
 use pitlane::model::webhook::WebhookAlert;
 
 fuzz_target!(|bodies: &[u8]| {
-    let (mut alerts, mut episodes) = (BTreeMap::<String, WebhookAlert>::new(), BTreeMap::new());
+    let mut alerts = BTreeMap::<String, WebhookAlert>::new();
+    let mut episodes = BTreeMap::new();
     for body in bodies.split(|byte| *byte == b'\n') {
         let report = match parse_report(body) {
             Ok(parsed) => parsed.report,

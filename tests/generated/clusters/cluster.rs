@@ -52,7 +52,8 @@ impl GeneratedCluster {
             let guests = if is_subject { rng.pick_one(&[1, 2, 3, 4]) } else { rng.pick_one(&[0, 1, 1, 2]) };
             for id in (1..=guests).map(|nth| number * 100 + nth) {
                 let guest = GuestDraft { id, is_vm: rng.roll_percent(75), has_ha: rng.roll_percent(30) };
-                let (kind, ha) = (if guest.is_vm { "vm" } else { "ct" }, if guest.has_ha { " ha" } else { "" });
+                let kind = if guest.is_vm { "vm" } else { "ct" };
+                let ha = if guest.has_ha { " ha" } else { "" };
                 cluster.lines.push(format!("{kind} {id} on {node} gib {}{ha}", rng.pick_one(&[2, 4, 8, 14])));
                 rng.guests.extend(is_subject.then_some(guest));
             }

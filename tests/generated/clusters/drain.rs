@@ -117,7 +117,8 @@ fn check_no_harm(world: &SimCluster) -> Result<(), PropertyViolation> {
     let has_failed = |state: &SimTaskState| matches!(state, SimTaskState::Ended { status, .. } if status != "OK");
     match world.tasks.iter().find(|task| has_failed(&task.state)) {
         Some(task) => {
-            let (first, last) = (task.log.first(), task.log.last());
+            let first = task.log.first();
+            let last = task.log.last();
             let text = format!("{} of {:?} on {}: {first:?} … {last:?}", task.kind, task.guest, task.node);
             Err(PropertyViolation(TrialFailureKind::RefusedByProxmox, text))
         }

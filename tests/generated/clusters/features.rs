@@ -46,7 +46,8 @@ fn new_guest_id(node: &str, nth: u32) -> String {
 }
 
 fn shared_storage_down(rng: &mut ClusterRng) -> Option<String> {
-    let (guest, all) = (rng.pick_guest()?, rng.nodes.join(" "));
+    let guest = rng.pick_guest()?;
+    let all = rng.nodes.join(" ");
     let down =
         rng.lines_for_other_nodes(|rng, node| format!("storage nas {} on {node}", rng.pick_one(&["dies", "fails"])));
     Some(format!("shared-storage nas on {all}\ngive {guest} storage nas\n{down}"))
@@ -75,7 +76,9 @@ fn zfs_cache(rng: &mut ClusterRng) -> Option<String> {
 }
 
 fn large_guest(rng: &mut ClusterRng) -> Option<String> {
-    let (id, gib, ha) = (new_guest_id(&rng.subject, 10), rng.pick_one(&[20, 30]), rng.pick_one(&["", "", " ha"]));
+    let id = new_guest_id(&rng.subject, 10);
+    let gib = rng.pick_one(&[20, 30]);
+    let ha = rng.pick_one(&["", "", " ha"]);
     let hosts = if rng.roll_percent(50) { high_host_memory_use(rng)? } else { String::new() };
     Some(format!("vm {id} on {} gib {gib}{ha}\ngive {id} use {gib}\n{hosts}", rng.subject))
 }
@@ -87,19 +90,22 @@ fn overbooked_guests(rng: &mut ClusterRng) -> Option<String> {
 
 fn overbooked_guest_lines(rng: &mut ClusterRng, nth: u32) -> String {
     rng.lines_for_other_nodes(|rng, node| {
-        let (id, kind) = (new_guest_id(node, nth), rng.pick_one(&["vm", "ct"]));
+        let id = new_guest_id(node, nth);
+        let kind = rng.pick_one(&["vm", "ct"]);
         format!("{kind} {id} on {node} gib 60\ngive {id} use {}", rng.pick_one(&[2, 20, 50]))
     })
 }
 
 fn few_cpu_threads(rng: &mut ClusterRng) -> Option<String> {
-    let (guest, size) = (rng.pick_vm()?, rng.pick_one(&["1 cores 12", "2 cores 6", "2 cores 8 vcpus 4", "1 cores 8"]));
+    let guest = rng.pick_vm()?;
+    let size = rng.pick_one(&["1 cores 12", "2 cores 6", "2 cores 8 vcpus 4", "1 cores 8"]);
     let small = rng.lines_for_other_nodes(|_, node| format!("node {node} threads 8"));
     Some(format!("give {guest} sockets {size}\n{small}"))
 }
 
 fn processor_level(rng: &mut ClusterRng) -> Option<String> {
-    let (guest, level) = (rng.pick_vm()?, rng.pick_one(&[3, 4]));
+    let guest = rng.pick_vm()?;
+    let level = rng.pick_one(&[3, 4]);
     let others = rng.lines_for_other_nodes(|rng, node| format!("node {node} level {}", rng.pick_one(&[2, 2, 4])));
     Some(format!("node {} level {level}\ncpu x86-64-v{level} {guest}\n{others}", rng.subject))
 }
@@ -115,7 +121,8 @@ fn host_processor(rng: &mut ClusterRng) -> Option<String> {
 }
 
 fn local_disk(rng: &mut ClusterRng) -> Option<String> {
-    let (guest, replica) = (rng.pick_guest()?, rng.pick_other_nodes().pop());
+    let guest = rng.pick_guest()?;
+    let replica = rng.pick_other_nodes().pop();
     let replica = replica.map(|node| format!("replica {guest} on {node}")).unwrap_or_default();
     Some(format!("disk {guest} gib 4\n{replica}"))
 }
@@ -125,7 +132,8 @@ fn foreign_volume(rng: &mut ClusterRng) -> Option<String> {
 }
 
 fn local_image(rng: &mut ClusterRng) -> Option<String> {
-    let (id, ha) = (new_guest_id(&rng.subject, 12), rng.pick_one(&["", " ha"]));
+    let id = new_guest_id(&rng.subject, 12);
+    let ha = rng.pick_one(&["", " ha"]);
     Some(format!("vm {id} on {} gib 2 cdrom local:iso/tools.iso{ha}", rng.subject))
 }
 
@@ -138,7 +146,9 @@ fn cloud_init_snippet(rng: &mut ClusterRng) -> Option<String> {
 }
 
 fn bridge_on_some_nodes(rng: &mut ClusterRng) -> Option<String> {
-    let (id, kind, ha) = (new_guest_id(&rng.subject, 13), rng.pick_one(&["vm", "ct"]), rng.pick_one(&["", " ha"]));
+    let id = new_guest_id(&rng.subject, 13);
+    let kind = rng.pick_one(&["vm", "ct"]);
+    let ha = rng.pick_one(&["", " ha"]);
     let nodes = rng.subject_and_others();
     Some(format!("bridge vmbr7 on {nodes}\n{kind} {id} on {} gib 2 bridge vmbr7{ha}", rng.subject))
 }
@@ -155,30 +165,35 @@ fn mapped_device(rng: &mut ClusterRng) -> Option<String> {
 }
 
 fn passthrough_device(rng: &mut ClusterRng) -> Option<String> {
-    let (id, kind) = (new_guest_id(&rng.subject, 14), rng.pick_one(&["vm", "stopped"]));
+    let id = new_guest_id(&rng.subject, 14);
+    let kind = rng.pick_one(&["vm", "stopped"]);
     Some(format!("{kind} {id} on {} gib 2 device hostpci0{}", rng.subject, if kind == "vm" { "" } else { " noboot" }))
 }
 
 /// A VM with a VNC clipboard cannot migrate live if its machine version is older than 10.1.
 fn vnc_clipboard(rng: &mut ClusterRng) -> Option<String> {
-    let (id, all) = (new_guest_id(&rng.subject, 15), rng.nodes.join(" "));
+    let id = new_guest_id(&rng.subject, 15);
+    let all = rng.nodes.join(" ");
     let machine = rng.pick_one(&["pc-q35-9.2", "pc-q35-10.1"]);
     let guest = format!("vm {id} on {} gib 2 machine {machine}", rng.subject);
     Some(format!("machine {machine} on {all}\n{guest}\ngive {id} vnc-clipboard"))
 }
 
 fn stopped_guest(rng: &mut ClusterRng) -> Option<String> {
-    let (id, extra) = (new_guest_id(&rng.subject, 16), rng.pick_one(&["", " ha", " disk 4", " cpus 16"]));
+    let id = new_guest_id(&rng.subject, 16);
+    let extra = rng.pick_one(&["", " ha", " disk 4", " cpus 16"]);
     Some(format!("stopped {id} on {} gib 30 noboot{extra}", rng.subject))
 }
 
 fn node_rule(rng: &mut ClusterRng) -> Option<String> {
-    let (guest, kind) = (rng.pick_guest_where(|guest| guest.has_ha)?, rng.pick_one(&["strict", "strict", "prefers"]));
+    let guest = rng.pick_guest_where(|guest| guest.has_ha)?;
+    let kind = rng.pick_one(&["strict", "strict", "prefers"]);
     Some(format!("{kind} licence {guest} on {}", rng.subject_and_others()))
 }
 
 fn guests_apart(rng: &mut ClusterRng) -> Option<String> {
-    let (guest, node) = (rng.pick_guest_where(|guest| guest.has_ha)?, rng.pick_other_nodes().pop()?);
+    let guest = rng.pick_guest_where(|guest| guest.has_ha)?;
+    let node = rng.pick_other_nodes().pop()?;
     let twin = new_guest_id(&node, 17);
     Some(format!("vm {twin} on {node} gib 2 ha\napart twins {guest} {twin}"))
 }
@@ -208,14 +223,16 @@ fn storage_served_by_node(rng: &mut ClusterRng) -> Option<String> {
 
 /// A NAS that runs in a VM with a passed-through disk controller, in a container, or in a VM that can migrate.
 fn storage_served_by_guest(rng: &mut ClusterRng) -> Option<String> {
-    let (id, node) = (new_guest_id(&rng.subject, 18), rng.subject.clone());
+    let id = new_guest_id(&rng.subject, 18);
+    let node = rng.subject.clone();
     let (kind, extra) = rng.pick_one(&[("vm", " device hostpci0"), ("vm", ""), ("ct", "")]);
     let server = format!("{kind} {id} on {node} gib 2{extra}\naddress {id} 10.50.0.9");
     Some(format!("{server}\nshared vault kind nfs server 10.50.0.9 by guest {id}\nlies {} on vault", rng.pick_guest()?))
 }
 
 fn cloud_init_drive(rng: &mut ClusterRng) -> Option<String> {
-    let (id, disk) = (new_guest_id(&rng.subject, 19), rng.pick_one(&["", " disk 4"]));
+    let id = new_guest_id(&rng.subject, 19);
+    let disk = rng.pick_one(&["", " disk 4"]);
     let guest = format!("vm {id} on {} gib 2{disk}", rng.subject);
     Some(if rng.roll_percent(50) {
         format!("{guest} cloudinit")
@@ -226,7 +243,8 @@ fn cloud_init_drive(rng: &mut ClusterRng) -> Option<String> {
 
 /// A protected guest, possibly with a disk that its replica lacks, so that recovery must change its configuration.
 fn protected_guest(rng: &mut ClusterRng) -> Option<String> {
-    let (guest, node) = (rng.pick_guest()?, rng.pick_other_nodes().pop()?);
+    let guest = rng.pick_guest()?;
+    let node = rng.pick_other_nodes().pop()?;
     let replica = format!("disk {guest} gib 1 unreplicated\nreplica {guest} on {node}");
     let replica = if rng.roll_percent(50) { replica } else { String::new() };
     Some(format!("config {guest} protected\ndisk {guest} gib 2\n{replica}"))

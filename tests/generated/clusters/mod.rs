@@ -85,7 +85,8 @@ fn minimize_failure(mut cluster: GeneratedCluster, mut failure: TrialFailure, tr
     for line in (0..cluster.lines.len()).rev() {
         let Some(smaller) = cluster.without_line(line) else { continue };
         if let Some(again) = trial(&smaller).err().filter(|again| again.is_similar_to(&failure)) {
-            (cluster, failure) = (smaller, again);
+            cluster = smaller;
+            failure = again;
         }
     }
     failure

@@ -94,7 +94,8 @@ impl DrainOracle<'_> {
     /// node has an older release. A replicated container may go only to its replica, because elsewhere it would be down
     /// while its disks are copied.
     fn is_ruled_out(&self, id: GuestId, node: &NodeName) -> bool {
-        let (world, guest) = (self.world, &self.world.guests[&id]);
+        let world = self.world;
+        let guest = &self.world.guests[&id];
         let is_downgrade =
             world.nodes[node].runs_proxmox_version_8() && !world.nodes[&guest.node].runs_proxmox_version_8();
         let mut jobs = world.backups.jobs.iter().filter(|job| job.guest == id).peekable();

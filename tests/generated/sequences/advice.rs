@@ -90,7 +90,8 @@ fn extract_commands(run: &mut SequenceRun, text: &str) -> Vec<String> {
 /// Decides the last turn again with this request added. Nothing is stored, so every suggested command is tried on the
 /// same state.
 fn dry_run_request(run: &SequenceRun, kind: RequestKind) -> Result<(), String> {
-    let (snapshot, id) = (run.turn_snapshot(), RequestId::from("advised"));
+    let snapshot = run.turn_snapshot();
+    let id = RequestId::from("advised");
     let request = OperatorRequest { id: id.clone(), by: "colleague".into(), at: run.teller.now(), ask: kind };
     let state = StoredState { requests: vec![request], ..StoredState::clone(&snapshot.state) };
     match decide(&state, &snapshot.observed, &run.teller.rules).replies.remove(&id) {

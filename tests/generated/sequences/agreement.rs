@@ -68,11 +68,13 @@ pub async fn drain_and_compare_verdict(run: &mut SequenceRun<'_>, node: &NodeNam
 }
 
 fn compare_with_loop(run: &mut SequenceRun, case: &Case, judged: &VerdictWithPlan) {
-    let (snapshot, node) = (run.turn_snapshot(), &case.node);
+    let snapshot = run.turn_snapshot();
+    let node = &case.node;
     let Some(verdict) = snapshot.display.verdicts.get(node).filter(|verdict| !is_incomplete(verdict)) else {
         return;
     };
-    let (asked, own) = (reason_subjects(&judged.verdict), reason_subjects(verdict));
+    let asked = reason_subjects(&judged.verdict);
+    let own = reason_subjects(verdict);
     run.findings.record_check(SequenceProperty::LoopAgreesWithCheck, asked == own, || {
         format!("{node}: check says {asked:?}, the loop {own:?}")
     });
@@ -94,7 +96,8 @@ fn compare_with_loop(run: &mut SequenceRun, case: &Case, judged: &VerdictWithPla
 /// Compares the verdict with that of a process without the service's store. While no node is out, only budgets that
 /// depend on history may differ.
 async fn compare_with_standalone(run: &mut SequenceRun<'_>, judged: &VerdictWithPlan) -> Result<(), String> {
-    let (teller, node) = (&run.teller, &judged.verdict.node);
+    let teller = &run.teller;
+    let node = &judged.verdict.node;
     if run.turn_snapshot().state.cases.iter().any(|case| case.is_holding_node() || !case.owed.is_settled()) {
         return Ok(());
     }
@@ -106,7 +109,8 @@ async fn compare_with_standalone(run: &mut SequenceRun<'_>, judged: &VerdictWith
         let of_history = |wait: &Wait| matches!(wait, Wait::DailyDrainLimit { .. } | Wait::TooManyAlarms { .. });
         verdict.blocking_reasons().iter().filter(|wait| !of_history(wait)).map(Wait::deduplication_key).collect()
     };
-    let (served, alone) = (of_the_cluster(&judged.for_manual_drain().verdict), of_the_cluster(&alone.verdict));
+    let served = of_the_cluster(&judged.for_manual_drain().verdict);
+    let alone = of_the_cluster(&alone.verdict);
     run.findings.record_check(SequenceProperty::StandaloneAgreesWithCheck, served == alone, || {
         format!("{node}: the service says {served:?}, --standalone {alone:?}")
     });

@@ -66,7 +66,8 @@ pub async fn play_random_event(run: &mut SequenceRun<'_>, advised: &[String]) ->
 /// Script lines that raise or clear a fan alarm. A flapping fan is confirmed at once, a steadily failed one after ten
 /// minutes.
 fn alarm_lines(run: &mut SequenceRun, node: &NodeName) -> Vec<String> {
-    let (fires, clears) = (format!("alarm {node} FAN3"), format!("clears {node} FAN3"));
+    let fires = format!("alarm {node} FAN3");
+    let clears = format!("clears {node} FAN3");
     if run.teller.firing.keys().any(|fault| &fault.node == node) {
         return vec![clears];
     }

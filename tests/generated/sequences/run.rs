@@ -29,7 +29,8 @@ pub struct SequenceRun<'a> {
 
 /// Plays the seed's sequence, and returns its findings and its script.
 pub fn run_sequence(seed: u64) -> (SequenceFindings, String) {
-    let (mut findings, mut rng) = (SequenceFindings::default(), SeededRng::new(seed));
+    let mut findings = SequenceFindings::default();
+    let mut rng = SeededRng::new(seed);
     let mut script = events::cluster_setup_lines(seed, &mut rng);
     // The simulated cluster panics when something unsafe is done to it.
     let played = catch_unwind(AssertUnwindSafe(|| {
@@ -100,7 +101,8 @@ impl SequenceRun<'_> {
     /// The unfinished round, as `round show` and the web pages display it.
     pub fn round_view(&self) -> Option<RoundView> {
         let state = &self.turn_snapshot().state;
-        let (rules, now) = (&self.teller.rules.rounds, self.teller.now());
+        let rules = &self.teller.rules.rounds;
+        let now = self.teller.now();
         state.round.as_ref().map(|round| RoundView::from_round(round, &state.cases, rules, now))
     }
 

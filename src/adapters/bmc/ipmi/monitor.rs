@@ -65,7 +65,8 @@ impl IpmiClient {
         };
         if self.is_off_or_starting(&parts).await {
             for part in parts.iter_mut().filter(|part| is_suspect_while_off(part)) {
-                (part.health, part.text) = (PartHealth::Unknown, "the server is off or starting".to_owned());
+                part.health = PartHealth::Unknown;
+                part.text = "the server is off or starting".to_owned();
             }
         }
         Ok(PartReadings { parts, ..PartReadings::default() })

@@ -104,11 +104,12 @@ pub(super) fn parse_serials(text: &str) -> BTreeMap<PartKey, HardwarePart> {
         let model = matches!(what, "FRU Product Name" | "FRU Board Product Name");
         if serial || model {
             let part = parts.entry(PartKey::new(PartKind::Board, name)).or_default();
-            match serial {
+            if serial {
                 // The product's serial number is the one on the label. It is listed after the board's serial number,
                 // and so overwrites it.
-                true => part.serial = Some(value.to_owned()),
-                false => part.model = value.to_owned(),
+                part.serial = Some(value.to_owned());
+            } else {
+                part.model = value.to_owned();
             }
         }
     }

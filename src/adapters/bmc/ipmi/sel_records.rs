@@ -131,7 +131,8 @@ pub fn parse_overview(text: &str) -> Result<SelOverview, BmcError> {
         [0x43, code, ..] if *code != SUCCESS => Err(describe_refusal(*code)),
         _ => Err(malformed()),
     };
-    let (first, last) = (parse_entry(first)?, parse_entry(last)?);
+    let first = parse_entry(first)?;
+    let last = parse_entry(last)?;
     // Taking this for an empty log would make all its old entries look new at the next read.
     if count > 0 && (first.is_none() || last.is_none()) {
         return Err(BmcError::BadResponse(format!("its event log has {count} entries, but it does not return them")));

@@ -29,7 +29,8 @@ impl RedfishClient {
     pub async fn read_details(&self) -> Result<PartReadings, BmcError> {
         let mut batch = self.http.begin_batch(INVENTORY_TIMEOUT);
         let (layout, system) = self.read_system(&mut batch).await?;
-        let (mut parts, mut controllers) = (InventoryBuilder::default(), StorageControllers::default());
+        let mut parts = InventoryBuilder::default();
+        let mut controllers = StorageControllers::default();
         read_storage(&batch, &system, &mut parts, &mut controllers).await;
         read_smart_storage(&batch, &system, &mut parts, &mut controllers).await;
         if !system["Storage"].is_object() {
@@ -168,7 +169,8 @@ fn merge_parts_listed_twice(builder: &mut ReadingsBuilder) {
             known.name.clone_from(&first.name);
         }
         if worse_health(first.health, part.health) != first.health {
-            (first.health, first.text) = (part.health, part.text);
+            first.health = part.health;
+            first.text = part.text;
         }
         for (counter, value) in part.counters {
             first.counters.entry(counter).or_insert(value);

@@ -295,7 +295,8 @@ pub(super) fn parse_resource(path: &str, body: &[u8]) -> Result<Value, BmcError>
 }
 
 fn error_for_status(response: Response<Bytes>, path: &str) -> Result<Response<Bytes>, BmcError> {
-    let (path, status) = (path.to_owned(), response.status());
+    let path = path.to_owned();
+    let status = response.status();
     if status.is_success() {
         return Ok(response);
     }

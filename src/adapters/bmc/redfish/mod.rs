@@ -189,7 +189,8 @@ impl RedfishClient {
         let missing = |what: &str| BmcError::BadResponse(format!("it has no {what}"));
         let root = batch.get_resource(ROOT).await?.ok_or_else(|| missing("service root"))?;
         let systems = batch.collection_members(&root["Systems"]).await?;
-        let (mut chassis, mut unread) = (Vec::new(), Vec::new());
+        let mut chassis = Vec::new();
+        let mut unread = Vec::new();
         let listed = batch.read_each_member_with_id(&root["Chassis"]).await;
         for (id, answer) in listed.unwrap_or_else(|why| vec![(String::new(), Err(why))]) {
             match answer {

@@ -19,7 +19,8 @@ impl ServiceChannel {
         let (Some(downtime), Some(end)) = (&notice.downtime, end) else {
             return Err(ServiceChannelError::Setup(format!("this channel only sets downtimes in {service}")));
         };
-        let (ended, key) = (notice.ends.first(), notice.ends.first().unwrap_or(&notice.id));
+        let ended = notice.ends.first();
+        let key = notice.ends.first().unwrap_or(&notice.id);
         let context = self
             .template_values(notice)
             .with_variable("key", self.incident_key(key))

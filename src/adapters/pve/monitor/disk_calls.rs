@@ -150,7 +150,8 @@ mod tests {
     fn an_unanswered_call_is_sent_again_after_the_pause() {
         let transport = Arc::new(HttpsTransport::new([], PveConnectionLimits::default()).expect("no endpoints"));
         let client = PveClient::new(Vec::new(), transport, ApiToken::new("a@b!c", "secret"), PveCallLimits::default());
-        let (sender, at) = (DiskCallSender::new(Arc::new(client)), Instant::now());
+        let sender = DiskCallSender::new(Arc::new(client));
+        let at = Instant::now();
         let call = UnansweredCall { node: "pve1".to_owned(), description: "GET /x".to_owned(), at };
         sender.unanswered.lock_ignoring_poison().push(call);
         assert!(sender.check_workers_are_free("pve1", "GET /x", at + WORKER_BLOCKED_FOR / 2).is_err());

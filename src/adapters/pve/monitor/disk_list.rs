@@ -91,7 +91,8 @@ pub(in crate::pve) fn osds_on_disk(row: &DiskRow) -> BTreeSet<OsdId> {
 fn is_own_hardware(row: &DiskRow) -> bool {
     // udev writes `_` for a space.
     let normalize = |text: Option<&PerlString>| known_text(text).unwrap_or_default().to_lowercase().replace('_', " ");
-    let (vendor, model) = (normalize(row.vendor.as_ref()), normalize(row.model.as_ref()));
+    let vendor = normalize(row.vendor.as_ref());
+    let model = normalize(row.model.as_ref());
     let is_removable =
         row.kind.as_deref() == Some("usb") || VIRTUAL_MEDIA_MODELS.iter().any(|media| model.contains(media));
     // A disk's WWN begins with 5, and that of a logical volume with 6. Those of a RAID controller have a single path.

@@ -77,7 +77,8 @@ fn health_of_state(state: &str) -> PartHealth {
 /// Names a mirror or the pool itself only if nothing below it explains its state or its errors. The JSON parser limits
 /// the depth.
 fn collect_faulty_devices<'a>(device: &'a ZfsDeviceRow, found: &mut Vec<FaultyDevice<'a>>) {
-    let (children, found_before) = (device.children.as_deref().unwrap_or_default(), found.len());
+    let children = device.children.as_deref().unwrap_or_default();
+    let found_before = found.len();
     for child in children {
         collect_faulty_devices(child, found);
     }

@@ -27,7 +27,8 @@ fn storages_on_the_same_server_or_ceph_have_the_same_base() {
 #[test]
 fn a_shared_storage_is_asked_at_a_member_that_stays() {
     let online: BTreeSet<NodeName> = ["pve1", "pve2"].map(NodeName::from).into();
-    let (leaving, other) = (NodeName::from("pve1"), NodeName::from("pve2"));
+    let leaving = NodeName::from("pve1");
+    let other = NodeName::from("pve2");
     let mut all = stores_from_json(
         r#"[{"storage":"a","type":"pbs"},{"storage":"b","type":"dir"},{"storage":"c","type":"dir","nodes":"pve3"}]"#,
     );
@@ -62,7 +63,9 @@ fn other_nodes_local_storages_are_read_on_those_nodes() {
 #[test]
 fn shared_storages_are_spread_over_the_members() {
     let online: BTreeSet<NodeName> = ["pve1", "pve2", "pve3"].map(NodeName::from).into();
-    let (leaving, two, three) = ("pve1".into(), "pve2".into(), "pve3".into());
+    let leaving = "pve1".into();
+    let two = "pve2".into();
+    let three = "pve3".into();
     // Shared storages are assigned to the members in rotation. The local storages listed between them must not
     // affect that rotation.
     let all = stores_from_json(

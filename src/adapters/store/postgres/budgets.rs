@@ -36,12 +36,14 @@ const LOCK_BUDGET: &str =
 #[async_trait]
 impl SharedBudgetPort for PostgresBudgets {
     async fn list_slots(&self) -> Result<Vec<BudgetSlot>, PortError> {
-        let (pool, doing) = (&self.pool, "reading the shared budgets");
+        let pool = &self.pool;
+        let doing = "reading the shared budgets";
         Ok(attempt!(pool, TRANSACTION_DEADLINE, doing, conn => load_slots(conn))?)
     }
 
     async fn claim_slot(&self, slot: &BudgetSlot, max: u32) -> Result<SlotClaimResult, PortError> {
-        let (cluster, slot) = (self.cluster_database(&slot.cluster), slot.clone());
+        let cluster = self.cluster_database(&slot.cluster);
+        let slot = slot.clone();
         let claim = move |tx: &mut dyn SqlTransaction| {
             tx.execute(query!(LOCK_BUDGET, &slot.budget.0))?;
             budget_slots::claim_slot(tx, &slot, max)
@@ -50,7 +52,8 @@ impl SharedBudgetPort for PostgresBudgets {
     }
 
     async fn release_slot(&self, slot: &BudgetSlot) -> Result<(), PortError> {
-        let (cluster, slot) = (self.cluster_database(&slot.cluster), slot.clone());
+        let cluster = self.cluster_database(&slot.cluster);
+        let slot = slot.clone();
         let release = move |tx: &mut dyn SqlTransaction| budget_slots::release_slot(tx, &slot);
         Ok(cluster.run_transaction(TransactionMode::Decide, "releasing a slot in a shared budget", release).await?)
     }

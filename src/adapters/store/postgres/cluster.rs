@@ -59,10 +59,13 @@ impl SqlDatabase for ClusterDatabase {
         let cancelled = CancellationToken::new();
         let _hears = cancelled.clone().drop_guard();
         let attempts = async {
-            let (mut work, mut tries) = (work, 0);
+            let mut work = work;
+            let mut tries = 0;
             loop {
                 let lent = self.pool.acquire_connection().await?;
-                let (name, fence, cancelled) = (self.name.clone(), fence.clone(), cancelled.clone());
+                let name = self.name.clone();
+                let fence = fence.clone();
+                let cancelled = cancelled.clone();
                 let handle = Handle::current();
                 let task = tokio::task::spawn_blocking(move || {
                     let begin = Some(PendingBegin { mode, fence });
@@ -161,10 +164,13 @@ impl PostgresTransaction<'_> {
             }
         };
         match self.handle.block_on(talk) {
-            Ok(mut answers) if fence.is_some() => match answers.remove(0).is_empty() {
-                false => Ok(answers),
-                true => Err(StoreError::Fenced(self.cluster.clone())),
-            },
+            Ok(mut answers) if fence.is_some() => {
+                if answers.remove(0).is_empty() {
+                    Err(StoreError::Fenced(self.cluster.clone()))
+                } else {
+                    Ok(answers)
+                }
+            }
             Ok(answers) => Ok(answers),
             Err(failure) => {
                 self.failure = Some(failure);

@@ -84,7 +84,8 @@ impl PostgresFleet {
         cluster: &ClusterName,
         destination: &str,
     ) -> Result<ImportedCluster, StoreError> {
-        let (dir, destination) = (dir.to_owned(), destination.to_owned());
+        let dir = dir.to_owned();
+        let destination = destination.to_owned();
         let read = move || {
             StateExport::lock_store_and_run_queries(
                 &dir,
@@ -93,7 +94,8 @@ impl PostgresFleet {
         };
         let export = Arc::new(tokio::task::spawn_blocking(read).await.map_err(|_| StoreError::ThreadEnded)??);
         let here = ClusterDatabase { pool: Arc::clone(&self.pool), name: cluster.clone(), lease: Arc::new(NoLease) };
-        let (from, name) = (Arc::clone(&export), cluster.clone());
+        let from = Arc::clone(&export);
+        let name = cluster.clone();
         let work = move |tx: &mut dyn SqlTransaction| import_rows(tx, &from, &name, &destination);
         match here.run_transaction(TransactionMode::Import, "importing a cluster", work).await {
             Ok(holds) => Ok(ImportedCluster { cluster: cluster.clone(), holds }),

@@ -68,7 +68,8 @@ fn monotonic_and_wall_clock_now() -> (Instant, SystemTime) {
 #[async_trait]
 impl LeasePort for PostgresLeases {
     async fn try_acquire_lease(&self, cluster: &ClusterName) -> Result<Option<Arc<dyn Lease>>, PortError> {
-        let (pool, doing) = (&self.pool, "asking for a lease");
+        let pool = &self.pool;
+        let doing = "asking for a lease";
         let mut sent = monotonic_and_wall_clock_now();
         let term = attempt!(pool, REQUEST_TIMEOUT, doing, conn => {
             sent = monotonic_and_wall_clock_now();
@@ -86,7 +87,8 @@ impl LeasePort for PostgresLeases {
     }
 
     async fn list_holders(&self) -> Result<Vec<LeaseHolder>, PortError> {
-        let (pool, doing) = (&self.pool, "reading the leases");
+        let pool = &self.pool;
+        let doing = "reading the leases";
         Ok(attempt!(pool, REQUEST_TIMEOUT, doing, conn => load_lease_holders(conn))?)
     }
 
@@ -116,7 +118,8 @@ impl Lease for HeldLease {
             self.set_deadline(None);
             return Ok(RenewalResult::Lost);
         }
-        let (pool, doing) = (&self.pool, "renewing a lease");
+        let pool = &self.pool;
+        let doing = "renewing a lease";
         let mut sent = monotonic_and_wall_clock_now();
         let still = attempt!(pool, REQUEST_TIMEOUT, doing, conn => {
             sent = monotonic_and_wall_clock_now();
@@ -141,7 +144,8 @@ impl Lease for HeldLease {
 
     async fn release_lease(&self) -> Result<(), PortError> {
         self.set_deadline(None);
-        let (pool, doing) = (&self.pool, "releasing a lease");
+        let pool = &self.pool;
+        let doing = "releasing a lease";
         Ok(attempt!(pool, REQUEST_TIMEOUT, doing, conn => release_lease(conn, &self.cluster, &self.fence))?)
     }
 }

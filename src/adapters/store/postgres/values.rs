@@ -45,17 +45,11 @@ pub(super) fn convert_row(row: &PostgresRow) -> Result<SqlRow, tokio_postgres::E
 
 /// Escapes NUL reversibly: PostgreSQL's text cannot hold it, but an alert's fingerprint may.
 fn escape_nul(text: String) -> String {
-    match text.contains(['\0', ESCAPE]) {
-        false => text,
-        true => text.replace(ESCAPE, "\u{1}1").replace('\0', "\u{1}0"),
-    }
+    if text.contains(['\0', ESCAPE]) { text.replace(ESCAPE, "\u{1}1").replace('\0', "\u{1}0") } else { text }
 }
 
 fn unescape_nul(text: String) -> String {
-    match text.contains(ESCAPE) {
-        false => text,
-        true => text.replace("\u{1}0", "\0").replace("\u{1}1", "\u{1}"),
-    }
+    if text.contains(ESCAPE) { text.replace("\u{1}0", "\0").replace("\u{1}1", "\u{1}") } else { text }
 }
 
 const ESCAPE: char = '\u{1}';

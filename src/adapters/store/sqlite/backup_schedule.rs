@@ -57,7 +57,8 @@ pub async fn run_periodic_backups(
                 ended = &mut ends => break ended,
                 () = tokio::time::sleep(BACKUP_TIMEOUT), if !late => {
                     late = true;
-                    let (dir, mins) = (backup_dir.dir.display(), BACKUP_TIMEOUT.as_secs() / 60);
+                    let dir = backup_dir.dir.display();
+                    let mins = BACKUP_TIMEOUT.as_secs() / 60;
                     on_result(Err(format!("it has not ended within {mins} minutes; does the disk of {dir} answer?")));
                 }
             }

@@ -101,13 +101,15 @@ impl SharedBudgetPort for SqliteFleet {
     }
 
     async fn claim_slot(&self, place: &BudgetSlot, max: u32) -> Result<SlotClaimResult, PortError> {
-        let (cluster, place) = (place.cluster.clone(), place.clone());
+        let cluster = place.cluster.clone();
+        let place = place.clone();
         let claim = move |tx: &mut dyn SqlTransaction| budget_slots::claim_slot(tx, &place, max);
         self.run_transaction("taking a slot in a shared budget", cluster, claim).await
     }
 
     async fn release_slot(&self, place: &BudgetSlot) -> Result<(), PortError> {
-        let (cluster, place) = (place.cluster.clone(), place.clone());
+        let cluster = place.cluster.clone();
+        let place = place.clone();
         let release = move |tx: &mut dyn SqlTransaction| budget_slots::release_slot(tx, &place);
         self.run_transaction("releasing a slot in a shared budget", cluster, release).await
     }
@@ -132,7 +134,8 @@ mod tests {
         let fleet = SqliteFleet::open(dir.path()).expect("opens");
         let about = std::fs::metadata(dir.path().join(FILE)).expect("is there");
         assert_eq!(about.permissions().mode() & 0o777, 0o600);
-        let (berlin, paris) = (budget_slot("berlin", "pve1", Some(1)), budget_slot("paris", "pve1", Some(1)));
+        let berlin = budget_slot("berlin", "pve1", Some(1));
+        let paris = budget_slot("paris", "pve1", Some(1));
         assert_eq!(fleet.claim_slot(&berlin, 1).await, Ok(SlotClaimResult::Granted));
         assert_eq!(fleet.claim_slot(&berlin, 1).await, Ok(SlotClaimResult::Granted), "its own again");
         assert_eq!(fleet.claim_slot(&paris, 1).await, Ok(SlotClaimResult::Full));

@@ -49,7 +49,8 @@ impl ReaderPool {
         T: Send + 'static,
         F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
     {
-        let (idle, free) = (Arc::clone(&self.idle), Arc::clone(&self.free));
+        let idle = Arc::clone(&self.idle);
+        let free = Arc::clone(&self.free);
         let change_log = self.change_log.clone();
         let read = async move {
             let permit = free.acquire_owned().await.map_err(|_| StoreError::ThreadEnded)?;

@@ -28,7 +28,8 @@ const SCHEMA_WITHOUT_RECORDS: i64 = 6;
 pub(super) fn ensure_readable_schema(conn: &Connection, file: &Path) -> Result<(), StoreError> {
     reject_foreign_database(conn, file)?;
     let file = PathBuf::from(file);
-    let (found, known) = (read_schema_version(conn, &file)?, MIGRATIONS.len() as i64);
+    let found = read_schema_version(conn, &file)?;
+    let known = MIGRATIONS.len() as i64;
     if found == SCHEMA_WITHOUT_RECORDS {
         let empty = "CREATE TEMP TABLE IF NOT EXISTS records (kind, key, case_id, pending, doc, seal)";
         return conn.execute_batch(empty).map_err(|e| classify_open_error(&file, e));
@@ -60,7 +61,8 @@ pub(super) fn upgrade_to_latest_schema(conn: &mut Connection, file: &Path) -> Re
 /// Applies all missing migrations in one transaction, so that the file is never at an intermediate version and only one
 /// disk sync is needed.
 pub(super) fn apply_migrations(conn: &mut Connection, file: &Path, migrations: &[&str]) -> Result<(), StoreError> {
-    let (found, known) = (read_schema_version(conn, file)?, migrations.len() as i64);
+    let found = read_schema_version(conn, file)?;
+    let known = migrations.len() as i64;
     if found > known {
         return Err(StoreError::SchemaTooNew { file: file.into(), found, known });
     }

@@ -77,7 +77,8 @@ pub(super) fn path_exists(path: &Path) -> bool {
 /// The file belongs to root and its owner cannot be changed.
 pub(super) fn chown_to_dir_owner(dir: &Path, path: &Path) -> Result<(), StoreError> {
     let give = || -> io::Result<()> {
-        let (owner, made) = (fs::metadata(dir)?, fs::symlink_metadata(path)?);
+        let owner = fs::metadata(dir)?;
+        let made = fs::symlink_metadata(path)?;
         if made.uid() != 0 || (owner.uid(), owner.gid()) == (made.uid(), made.gid()) {
             return Ok(());
         }

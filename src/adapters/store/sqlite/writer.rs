@@ -52,8 +52,10 @@ impl WriterHandle {
         change_log: Arc<EpisodeChangeLog>,
     ) -> std::io::Result<Self> {
         let (jobs, waiting) = mpsc::channel(WAITING_MAX);
-        let (failing, commit_count) = (Arc::new(AtomicBool::new(false)), Arc::new(AtomicU64::new(0)));
-        let (fails, count) = (Arc::clone(&failing), Arc::clone(&commit_count));
+        let failing = Arc::new(AtomicBool::new(false));
+        let commit_count = Arc::new(AtomicU64::new(0));
+        let fails = Arc::clone(&failing);
+        let count = Arc::clone(&commit_count);
         let thread = std::thread::Builder::new()
             .name("store".into())
             .spawn(move || run_writer_loop(&connection, &change_log, waiting, &fails, &count))?;

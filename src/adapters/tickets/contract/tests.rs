@@ -66,7 +66,8 @@ impl TicketSystem for FakeTicketSystem {
         let taken = data.unique && data.tickets.iter().any(|t| t.case_link == CaseLink::Id);
         let case_link = if taken || data.drops_field { CaseLink::TitleOnly } else { CaseLink::Id };
         let status = WorkOrderStatus::Open;
-        let (name, title) = (format!("T{number}"), ticket.title.clone());
+        let name = format!("T{number}");
+        let title = ticket.title.clone();
         data.tickets.push(ExternalTicket { name, number, case_link, status, title, owner: None, url: None });
         if data.lost_responses > 0 {
             data.lost_responses -= 1;
@@ -125,9 +126,10 @@ impl TicketSystem for FakeTicketSystem {
     }
 
     async fn check_authentication(&self) -> Result<(), TicketError> {
-        match self.lock_state().token_expired {
-            true => Err(TicketError::Unauthorised { system: "T".into(), status: reqwest::StatusCode::UNAUTHORIZED }),
-            false => Ok(()),
+        if self.lock_state().token_expired {
+            Err(TicketError::Unauthorised { system: "T".into(), status: reqwest::StatusCode::UNAUTHORIZED })
+        } else {
+            Ok(())
         }
     }
 

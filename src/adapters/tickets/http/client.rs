@@ -163,7 +163,8 @@ impl TemplatedClient {
             MethodName::DELETE => Method::DELETE,
         };
         let answer = self.http.send_request(operation, method, url, headers, body).await?;
-        let (system, status) = (self.http.system.clone(), answer.status);
+        let system = self.http.system.clone();
+        let status = answer.status;
         let succeeded = match request.ok.as_slice() {
             [] => status.is_success(),
             some => some.contains(&status.as_u16()),
@@ -200,7 +201,8 @@ impl Drop for SessionGuard {
         if !self.open {
             return;
         }
-        let (talk, context) = (Arc::clone(&self.client), self.context.clone());
+        let talk = Arc::clone(&self.client);
+        let context = self.context.clone();
         runtime.spawn(async move {
             for _ in 0..LOGOUT_TRIES {
                 let Err(error) = talk.log_out(&context).await else { return };

@@ -132,7 +132,8 @@ impl RequestTracker {
     }
 
     async fn fail_if_queue_lacks_correlation_field(&self) -> Result<(), TicketError> {
-        let (queue, field) = (&self.config.queue, &self.config.field);
+        let queue = &self.config.queue;
+        let field = &self.config.field;
         let fields = wire::custom_field_names(&self.fetch_queue().await?);
         if fields.iter().any(|name| name == field) {
             return Ok(());

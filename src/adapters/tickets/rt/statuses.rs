@@ -40,15 +40,16 @@ impl RequestTracker {
             }
             // For a custom lifecycle, only the statuses in use are known. A configured status that is not among them
             // may still exist, so it is not reported as a problem.
-            match shipped.is_empty() {
-                false => report.problems.push(format!(
-                    "tickets.statuses.{key} names {word:?}, which the lifecycle {name} does not have; it has {}",
-                    list(&known)
-                )),
-                true => report.confirmed.push(format!(
+            if shipped.is_empty() {
+                report.confirmed.push(format!(
                     "no ticket is {word:?} (tickets.statuses.{key}) or can become so from where it is; see that the \
                      lifecycle has that word"
-                )),
+                ))
+            } else {
+                report.problems.push(format!(
+                    "tickets.statuses.{key} names {word:?}, which the lifecycle {name} does not have; it has {}",
+                    list(&known)
+                ))
             }
         }
         for word in known.iter().filter(|word| self.config.statuses.parse_status(word).is_none()) {

@@ -50,9 +50,10 @@ impl HelpLayout {
         }
         let options = visible_arguments(root).map(|arg| self.shared_option_row(arg));
         sections.push(self.render_section("Global options", options));
-        sections.push(match self.is_complete {
-            true => self.render_section("Exit codes", EXIT_CODES),
-            false => wrap_text("", EXIT_CODES_IN_SHORT, self.width),
+        sections.push(if self.is_complete {
+            self.render_section("Exit codes", EXIT_CODES)
+        } else {
+            wrap_text("", EXIT_CODES_IN_SHORT, self.width)
         });
         sections
     }
@@ -91,9 +92,12 @@ impl HelpLayout {
         let rows: Vec<(String, String)> = rows.into_iter().map(|(name, text)| (name.into(), text.into())).collect();
         let Some(name_width) = rows.iter().map(|(name, _)| name.chars().count()).max() else { return String::new() };
         let fits_beside = name_width + 4 + DESCRIPTION_WIDTH_MIN <= self.width;
-        let render_row = |(name, text): &(String, String)| match fits_beside {
-            true => wrap_text(&format!("  {name:name_width$}  "), text, self.width),
-            false => format!("  {name}\n{}", wrap_text(&" ".repeat(NEXT_LINE_INDENT), text, self.width)),
+        let render_row = |(name, text): &(String, String)| {
+            if fits_beside {
+                wrap_text(&format!("  {name:name_width$}  "), text, self.width)
+            } else {
+                format!("  {name}\n{}", wrap_text(&" ".repeat(NEXT_LINE_INDENT), text, self.width))
+            }
         };
         format!("{heading}:\n{}", rows.iter().map(render_row).collect::<String>())
     }
@@ -102,7 +106,8 @@ impl HelpLayout {
 /// Breaks `text` between words. The first line begins with `prefix`, and the others are indented as far.
 pub(super) fn wrap_text(prefix: &str, text: &str, width: usize) -> String {
     let indent = prefix.chars().count();
-    let (mut wrapped, mut column) = (prefix.to_owned(), indent);
+    let mut wrapped = prefix.to_owned();
+    let mut column = indent;
     for word in text.split_whitespace() {
         let length = word.chars().count();
         if column > indent && column + 1 + length > width {

@@ -175,9 +175,12 @@ fn help_width() -> usize {
 
 /// Makes headings bold, if standard output takes colours.
 fn emphasize_headings(text: &str) -> String {
-    let emphasize = |line: &str| match line.ends_with(':') && !line.starts_with(' ') {
-        true => format!("{}\n", console::style(line).bold()),
-        false => format!("{line}\n"),
+    let emphasize = |line: &str| {
+        if line.ends_with(':') && !line.starts_with(' ') {
+            format!("{}\n", console::style(line).bold())
+        } else {
+            format!("{line}\n")
+        }
     };
     text.lines().map(emphasize).collect()
 }

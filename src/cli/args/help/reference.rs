@@ -20,7 +20,8 @@ role a command needs, times, exit codes and JSON.
 
 fn render_reference() -> String {
     let root = build_command_tree();
-    let (mut index, mut sections) = (String::new(), String::new());
+    let mut index = String::new();
+    let mut sections = String::new();
     for group in all_groups() {
         let commands: Vec<&Command> = group.commands.iter().filter_map(|name| root.find_subcommand(name)).collect();
         let links: Vec<String> = group.commands.iter().map(|name| format!("[{name}](#pitlane-{name})")).collect();
@@ -49,7 +50,8 @@ fn render_command(command: &Command, path: &[&str]) -> String {
         page += "\n| command | what it does |\n|---|---|\n";
     }
     for subcommand in visible_subcommands(command) {
-        let (name, about) = (subcommand.get_name(), plain_text(subcommand.get_about()));
+        let name = subcommand.get_name();
+        let about = plain_text(subcommand.get_about());
         page += &format!("| [{name}](#pitlane-{}-{name}) | {about} |\n", path.join("-"));
     }
     page.extend(visible_subcommands(command).map(|inner| render_command(inner, &[path, &[inner.get_name()]].concat())));
@@ -79,7 +81,8 @@ fn link_documents(text: &str) -> String {
 #[test]
 fn the_reference_of_commands_is_current() {
     // Tests run in their crate's folder.
-    let (path, generated) = ("../../docs/reference/commands.md", render_reference());
+    let path = "../../docs/reference/commands.md";
+    let generated = render_reference();
     if std::env::var_os("PITLANE_BLESS").is_some() {
         std::fs::write(path, &generated).expect("writable");
     }

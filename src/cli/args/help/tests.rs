@@ -77,7 +77,8 @@ fn every_command_and_argument_has_a_text() {
 
 #[test]
 fn the_overview_fits_one_screen_and_names_every_command() {
-    let (short, complete) = (help_for("pitlane --help", 80), help_for("pitlane help --all", 80));
+    let short = help_for("pitlane --help", 80);
+    let complete = help_for("pitlane help --all", 80);
     assert!(short.lines().count() <= 50, "{} lines:\n{short}", short.lines().count());
     assert!(short.lines().chain(complete.lines()).all(|line| line.chars().count() <= 80), "{short}{complete}");
     assert_eq!(short.lines().find(|line| line.ends_with(':')), Some("Begin with:"));

@@ -52,7 +52,8 @@ impl BmcAddress {
             ("ipmi", Some(query)) => {
                 let flags =
                     query.strip_prefix("workarounds=").ok_or("only ?workarounds=FLAG,FLAG may follow the address")?;
-                (bmc.ipmi, bmc.workarounds) = (Some(host.to_owned()), flags.split(',').map(str::to_owned).collect());
+                bmc.ipmi = Some(host.to_owned());
+                bmc.workarounds = flags.split(',').map(str::to_owned).collect();
             }
             _ => return Err(usage),
         }

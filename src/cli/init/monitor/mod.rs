@@ -108,7 +108,8 @@ async fn test_bmcs_from_options(
         let result = test_bmc_login(tester, &node, bmc).await;
         (node, result)
     };
-    let (mut bmcs, mut failures) = (BTreeMap::new(), String::new());
+    let mut bmcs = BTreeMap::new();
+    let mut failures = String::new();
     for (node, result) in join_all(setup.bmcs.into_iter().map(test)).await {
         match result {
             Ok(bmc) => drop(bmcs.insert(node, bmc)),

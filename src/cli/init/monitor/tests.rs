@@ -51,7 +51,8 @@ impl Questions for ScriptedAnswers {
 
 /// Plays the dialogue for pve1 to pve3 with answers that are separated by `|`. Returns the logins that were tried, too.
 async fn answer_dialogue(answers: &'static str) -> (MonitorSetup, Vec<String>) {
-    let (members, bmcs) = (["pve1", "pve2", "pve3"].map(NodeName::from), FakeBmcs::default());
+    let members = ["pve1", "pve2", "pve3"].map(NodeName::from);
+    let bmcs = FakeBmcs::default();
     let mut answers = ScriptedAnswers(answers.split('|').collect());
     let setup = dialogue::ask_for_bmcs(&members.each_ref(), &bmcs, &mut answers).await;
     (setup, bmcs.logins.into_inner().expect("no panic"))

@@ -62,7 +62,8 @@ pub(crate) fn evacuate_guests(context: &mut CaseContext) -> Result<(), Wait> {
 ///
 /// This comes before HA maintenance, because in maintenance HA moves its guests without waiting for other moves.
 pub(crate) fn migrate_canary_and_make_room(context: &mut CaseContext) -> Result<(), Wait> {
-    let (node, cluster) = (context.case.node.clone(), context.view.cluster()?);
+    let node = context.case.node.clone();
+    let cluster = context.view.cluster()?;
     if !cluster.is_online(&node) {
         // If the offline node is empty, it may already have been switched off, and no room is needed. If it has guests,
         // it is dead or briefly unreachable, and HA maintenance must not begin.
@@ -109,8 +110,11 @@ pub(crate) fn check_ha_guests_still_fit(context: &mut CaseContext) -> Result<(),
         return Ok(());
     }
     let policy = context.view.case_policy(&context.case)?;
-    let (approved, lost, failed_at) = (clearance.plan(), BTreeMap::new(), BTreeMap::new());
-    let (moves, within) = (&approved.moves, TargetScope::Approved);
+    let approved = clearance.plan();
+    let lost = BTreeMap::new();
+    let failed_at = BTreeMap::new();
+    let moves = &approved.moves;
+    let within = TargetScope::Approved;
     let prior = PriorPlan { approved, moves, lost: &lost, failed_at: &failed_at, within };
     let now = replan_drain(&context.case, policy, &context.view_with_new_moves(), &prior)?;
     let refused = now.stuck.iter().chain(&now.unplaced).find_map(|wait| match wait {
@@ -269,9 +273,10 @@ fn evacuate_guest(
             if let Some(lock) = &guest.lock {
                 return Err(guest_locked_wait(id, guest, lock));
             }
-            match move_retries::may_start_move(context, id, how.is_restart())? {
-                true => start_migration(context, progress, id, guest, how)?,
-                false => drop(progress.not_ready.insert(id)),
+            if move_retries::may_start_move(context, id, how.is_restart())? {
+                start_migration(context, progress, id, guest, how)?;
+            } else {
+                drop(progress.not_ready.insert(id));
             }
             Err(on_node)
         }
@@ -297,7 +302,9 @@ fn start_migration(
         progress.seek_other_target.insert(id);
         return Ok(());
     }
-    let (detail, from, to) = (context.view.guest_detail(id)?, progress.home_node(id).clone(), planned.to);
+    let detail = context.view.guest_detail(id)?;
+    let from = progress.home_node(id).clone();
+    let to = planned.to;
     if let Some(refusal) =
         MigrationTargets::for_drain(id, guest, detail, &context.case.node, context.view)?.refusal_by_node(&to)
     {
@@ -317,16 +324,18 @@ fn start_migration(
         return Ok(());
     }
     let key = StepKey::Evacuate(id);
-    let (name, kind) = (guest.name.clone(), guest.kind);
+    let name = guest.name.clone();
+    let kind = guest.kind;
     let action =
         StepAction::Migrate { guest: id, name: name.clone(), kind, from: from.clone(), to: to.clone(), how: method };
     if !context.plan_step_if_due(&key, action, MOVE_SETTLE_TIME) {
         return context.step_failure(&key).map_or(Ok(()), Err);
     }
     progress.record_started_move(&from, &to, &need);
-    context.record_event(match from == context.case.node {
-        true => JournalEvent::GuestLeaves { guest: id, name, to: to.clone(), how: method },
-        false => JournalEvent::MakesRoom { guest: id, name, from, to: to.clone() },
+    context.record_event(if from == context.case.node {
+        JournalEvent::GuestLeaves { guest: id, name, to: to.clone(), how: method }
+    } else {
+        JournalEvent::MakesRoom { guest: id, name, from, to: to.clone() }
     });
     let since = context.view.now;
     set_guest_location(context, id, GuestLocation::Leaving { to: Some(to), since });

@@ -24,8 +24,12 @@ pub(crate) fn replan_lost_targets(
     context: &mut CaseContext,
     progress: &mut DrainProgress,
 ) -> Result<(BTreeSet<GuestId>, Vec<Wait>), Wait> {
-    let (policy, view) = (context.view.case_policy(&context.case)?, context.view_with_new_moves());
-    let (approved, moves, lost, nowhere) = (&progress.plan, &progress.moves, &progress.lost_targets, BTreeMap::new());
+    let policy = context.view.case_policy(&context.case)?;
+    let view = context.view_with_new_moves();
+    let approved = &progress.plan;
+    let moves = &progress.moves;
+    let lost = &progress.lost_targets;
+    let nowhere = BTreeMap::new();
     let prior = |within, failed_at| PriorPlan { approved, moves, lost, failed_at, within };
     let mut inside = replan_drain(&context.case, policy, &view, &prior(TargetScope::Approved, &progress.failed_at))?;
     if !progress.failed_at.is_empty() && lost.keys().any(|id| planned_target(&inside.plan.moves, *id).is_none()) {
@@ -65,7 +69,10 @@ pub(crate) fn adopt_moves_and_list_retargeted_guests(
         let failed = progress.failed_at.get(&new.guest).is_some_and(|nodes| nodes.contains(&old.to));
         let why = progress.lost_targets.get(&new.guest).or(progress.closed.get(&old.to)).cloned();
         let why = why.or(failed.then(|| MOVE_FAILED.to_owned()));
-        let (guest, name, from, to) = (new.guest, new.name.clone(), old.to.clone(), new.to.clone());
+        let guest = new.guest;
+        let name = new.name.clone();
+        let from = old.to.clone();
+        let to = new.to.clone();
         context.record_event(JournalEvent::Replanned { guest, name, from, to, why });
     }
     if !changed.is_empty() {

@@ -76,7 +76,9 @@ fn replan_without_failed_targets(
     let mut lost: BTreeMap<GuestId, String> =
         guests_to_retarget.iter().map(|id| (*id, MOVE_FAILED.to_owned())).collect();
     lost.extend(progress.lost_targets.clone());
-    let (approved, moves, failed_at) = (&progress.plan, &progress.moves, &progress.failed_at);
+    let approved = &progress.plan;
+    let moves = &progress.moves;
+    let failed_at = &progress.failed_at;
     let prior = PriorPlan { approved, moves, lost: &lost, failed_at, within: TargetScope::Approved };
     replan_drain(&context.case, policy, &context.view_with_new_moves(), &prior)
 }

@@ -175,7 +175,8 @@ mod tests {
         });
         let tasks = [vec![task_started_secs_ago("qmshutdown", Some(GUEST), 400, Some(395))], other_tasks].concat();
         seen.pve.nodes.insert("pve2".into(), Seen::known(node_detail_with_tasks(tasks), secs_after_noon(NOW)));
-        let (state, rules) = (StoredState::default(), test_rules());
+        let state = StoredState::default();
+        let rules = test_rules();
         let view = DecisionView::new(&state, &seen, &rules);
         let context = CaseContext::new(&view, case_in_phase(draining_phase(NOW - 3600, empty_test_plan())));
         was_stopped_by_person(&context, GUEST, &"pve2".into())

@@ -40,7 +40,9 @@ pub(crate) fn restart_on_target(context: &mut CaseContext, id: GuestId, guest: &
         return;
     }
     let Wait::GuestDown { why, .. } = guest_down_wait(context, id, guest) else { return };
-    let (name, from, to) = (debt.name.clone(), guest.node.clone(), debt.home.clone());
+    let name = debt.name.clone();
+    let from = guest.node.clone();
+    let to = debt.home.clone();
     let action = StepAction::Migrate {
         guest: id,
         name: name.clone(),

@@ -71,7 +71,8 @@ pub(crate) fn switch_off_locate_leds(context: &mut CaseContext) -> Result<(), Wa
     for target in targets {
         let node = context.case.node.clone();
         let Some(debt) = context.case.owed.locate.get(&target).cloned() else { continue };
-        let (on, off) = (StepKey::Locate(target.clone(), OnOff::On), StepKey::Locate(target.clone(), OnOff::Off));
+        let on = StepKey::Locate(target.clone(), OnOff::On);
+        let off = StepKey::Locate(target.clone(), OnOff::Off);
         if view.lit.get(&target) == Some(&OnOff::Off) {
             if may_step_take_effect_after(context, &debt, &on, at) {
                 left = Err(Wait::LocateStillOn { node });
@@ -96,7 +97,9 @@ pub(crate) fn switch_off_locate_leds(context: &mut CaseContext) -> Result<(), Wa
 pub(crate) fn try_abandon_locate_leds(context: &mut CaseContext, why: &str) -> bool {
     let targets = std::mem::take(&mut context.case.owed.locate);
     for target in targets.keys() {
-        let (node, target, why) = (context.case.node.clone(), target.clone(), why.to_owned());
+        let node = context.case.node.clone();
+        let target = target.clone();
+        let why = why.to_owned();
         context.record_event(JournalEvent::LocateLeftAsIs { node, target, why });
     }
     !targets.is_empty()
@@ -114,7 +117,8 @@ fn bmc_reading<'a>(context: &CaseContext<'a>) -> Result<(&'a BmcView, Time), Wai
 fn locate_leds_to_light(context: &CaseContext, view: &BmcView) -> BTreeSet<LocateTarget> {
     let mut targets: BTreeSet<_> = [LocateTarget::Chassis].into();
     let Some(seen) = context.view.seen.inventory.get(&context.case.node) else { return targets };
-    let (inside, outside) = (seen.proxmox.last_value(), seen.bmc.last_value());
+    let inside = seen.proxmox.last_value();
+    let outside = seen.bmc.last_value();
     for fault in &context.case.faults {
         let listed = inside.and_then(|parts| parts.find_disk(&fault.component));
         let disk = listed.and_then(|(_, part)| part.serial.as_deref());

@@ -23,7 +23,8 @@ pub(crate) fn warn_on_work_order(context: &mut CaseContext, danger: Option<&Wait
     if context.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() {
         return;
     }
-    let (node, id) = (context.case.node.clone(), context.case.id);
+    let node = context.case.node.clone();
+    let id = context.case.id;
     let Some(order) = &mut context.case.owed.work_order else { return };
     // A different danger gets its own comment.
     if order.warned < WARNINGS_MAX

@@ -92,7 +92,8 @@ fn record_arrival(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &
         _ => None,
     };
     if let Some(took) = arrived {
-        let (name, to) = (debt.name.clone(), guest.node.clone());
+        let name = debt.name.clone();
+        let to = guest.node.clone();
         context.record_event(match &debt.at {
             GuestLocation::OnNode if !debt.ha => JournalEvent::MovedByOthers { guest: id, name, node: to.clone() },
             _ => JournalEvent::GuestArrived { guest: id, name, node: to.clone(), took: whole_seconds(took) },

@@ -110,7 +110,8 @@ fn migration_time_limit(context: &CaseContext, id: GuestId, guest: &Guest) -> Du
     {
         return within.0;
     }
-    let (packing, rates) = (&context.view.rules.packing, context.view.migration_rates());
+    let packing = &context.view.rules.packing;
+    let rates = context.view.migration_rates();
     let share = rates.network_bytes_per_sec(&guest.node, packing.configured_network_bytes_per_sec(&guest.node))
         / u64::from(packing.slots_out.max(1));
     let rate = rates.stream.value.min(share).max(1);
@@ -122,7 +123,8 @@ fn migration_time_limit(context: &CaseContext, id: GuestId, guest: &Guest) -> Du
 
 /// The wait for a guest that is locked without a running task, which a person has to investigate.
 pub(crate) fn guest_locked_wait(id: GuestId, guest: &Guest, lock: &str) -> Wait {
-    let (kind, node) = (Some(guest.kind), Some(guest.node.clone()));
+    let kind = Some(guest.kind);
+    let node = Some(guest.node.clone());
     Wait::GuestLocked { guest: id, lock: lock.to_owned(), kind, node }
 }
 

@@ -62,7 +62,8 @@ pub(crate) fn track_missing_guest(context: &mut CaseContext, id: GuestId) -> Res
 fn check_guest_absent(context: &CaseContext, id: GuestId) -> Result<(), Wait> {
     let view = context.view;
     view.ensure_guests_visible()?;
-    let (privilege, path) = ("VM.Audit", format!("/vms/{id}"));
+    let privilege = "VM.Audit";
+    let path = format!("/vms/{id}");
     if !view.fresh_value_or_wait(ReadingSource::Privileges, &view.seen.pve.privileges)?.has_privilege(privilege, &path)
     {
         return Err(Wait::MissingPrivilege { privilege: privilege.to_owned(), path });

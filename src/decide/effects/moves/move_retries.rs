@@ -63,7 +63,8 @@ pub(crate) fn assess_move_and_record_failure(
         *tries = fresh;
     }
     let clears = why.contains(LEFTOVER_ERROR) && !tries.cleared;
-    (tries.last, tries.why) = (at, why);
+    tries.last = at;
+    tries.why = why;
     if clears {
         tries.cleared = true;
         return MoveResult::ClearedLeftover;
@@ -126,14 +127,16 @@ fn give_up_move(context: &mut CaseContext, id: GuestId, tries: &FailedMigrations
     }
     if retry_was_announced {
         let name = context.case.owed.guests.get(&id).map_or_else(String::new, |debt| debt.name.clone());
-        let (tries, error) = (tries.failed, tries.why.clone());
+        let error = tries.why.clone();
+        let tries = tries.failed;
         context.record_event(JournalEvent::MoveGivenUp { guest: id, name, tries, error });
     }
 }
 
 /// Prevents further automatic moves of a guest that could not run on its target.
 pub(crate) fn forbid_further_moves(context: &mut CaseContext, id: GuestId, why: String) {
-    let (phase, last) = (context.case.phase.since(), context.view.now);
+    let phase = context.case.phase.since();
+    let last = context.view.now;
     let tries = FailedMigrations { phase, failed: 0, last, why, cleared: false, given_up: true };
     context.case.owed.tries.insert(id, tries);
 }

@@ -70,7 +70,8 @@ fn why_live_return_is_incompatible(
     if guest.kind != GuestKind::Qemu {
         return Ok(None);
     }
-    let (view, home) = (context.view, &debt.home);
+    let view = context.view;
+    let home = &debt.home;
     if home_has_older_packages(context, guest, debt) {
         return Ok(Some(format!("{home} has older packages than {}, where it runs", guest.node)));
     }

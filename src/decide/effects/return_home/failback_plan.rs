@@ -46,7 +46,8 @@ impl FailbackProgress {
     pub(crate) fn from_turn(context: &mut CaseContext) -> Result<Self, Wait> {
         let homes: BTreeSet<NodeName> =
             context.case.owed.guests_to_return().map(|(_, debt)| debt.home.clone()).collect();
-        let (view, mut rooms) = (context.view_with_new_moves(), BTreeMap::new());
+        let view = context.view_with_new_moves();
+        let mut rooms = BTreeMap::new();
         for home in homes {
             let in_maintenance = context.view.nodes_held_by_other_cases(&context.case.node).contains(&home);
             let left = if in_maintenance {
@@ -151,7 +152,9 @@ fn plan_failback(
     let moves = placement.hops.into_iter().filter_map(|hop| {
         let guest = cluster.guests.get(&hop.guest)?;
         let Some(GuestDeparture::Ours(how)) = request.going.get(&hop.guest) else { return None };
-        let (name, kind, from) = (guest.name.clone(), guest.kind, Some(guest.node.clone()));
+        let name = guest.name.clone();
+        let kind = guest.kind;
+        let from = Some(guest.node.clone());
         Some(PlannedMigration {
             guest: hop.guest,
             name,

@@ -48,7 +48,8 @@ pub(super) fn return_ha_guest(
     guest: &Guest,
     debt: &GuestDebt,
 ) -> Result<(), Wait> {
-    let (now, ha) = (context.view.now, context.view.ha_status()?);
+    let now = context.view.now;
+    let ha = context.view.ha_status()?;
     if context.view.nodes_held_by_other_cases(&context.case.node).contains(&debt.home) {
         // Another case holds the home node, and will release it.
         return Ok(());

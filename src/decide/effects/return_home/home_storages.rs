@@ -24,9 +24,10 @@ pub(super) fn wait_for_storages(
     guest: &Guest,
     debt: &GuestDebt,
 ) -> Result<(), Wait> {
-    match age_at(context.view.now, context.case.phase.since()) < HOME_NODE_TIMEOUT {
-        true => check_home_storages_active(context, id, guest, debt),
-        false => Ok(()),
+    if age_at(context.view.now, context.case.phase.since()) < HOME_NODE_TIMEOUT {
+        check_home_storages_active(context, id, guest, debt)
+    } else {
+        Ok(())
     }
 }
 

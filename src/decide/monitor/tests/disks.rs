@@ -50,7 +50,8 @@ fn growth_is_forgotten_when_the_counter_has_been_stable() {
 #[test]
 fn a_threshold_of_zero_is_off() {
     let mut server = TestServer::unread();
-    (server.rules.disks.pending_sectors, server.rules.disks.life_left_percent) = (0, 0);
+    server.rules.disks.pending_sectors = 0;
+    server.rules.disks.life_left_percent = 0;
     server.part_mut("S2").counters.extend([(PendingSectors, 8), (LifeLeftPercent, 0)]);
     server.run_for(5);
     assert_eq!(server.shown_health(Smart, "S2"), Some(Good));

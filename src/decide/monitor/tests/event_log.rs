@@ -183,9 +183,10 @@ fn faults_are_noticed_after_pitlanes_clock_was_set_back() {
         // The test's two clocks are one, so only a restart can set it back.
         server.restart_after(0);
         server.secs -= 5 * HOUR;
-        match is_logged {
-            true => server.stop_fan_briefly(),
-            false => server.part_mut("FAN1").health = Critical,
+        if is_logged {
+            server.stop_fan_briefly();
+        } else {
+            server.part_mut("FAN1").health = Critical;
         }
         server.run_for(180);
         assert_eq!(server.alerts().len(), 2, "is logged: {is_logged}");

@@ -166,7 +166,8 @@ impl TestServer {
             }
             ReadTarget::Node(_, read) => {
                 for disk in readings.parts.iter_mut().filter(|_| *read == NodeRead::DiskList) {
-                    (disk.health, disk.counters) = (PartHealth::Unknown, BTreeMap::new());
+                    disk.health = PartHealth::Unknown;
+                    disk.counters = BTreeMap::new();
                 }
                 ReadAnswer::Parts(readings)
             }

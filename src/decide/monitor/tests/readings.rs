@@ -122,7 +122,8 @@ fn the_alert_of_a_missing_part_ends_when_somebody_has_dealt_with_it() {
         },
         |server| {
             let faults = [FaultKey { node: NODE.into(), class: "psu".into(), component: "PS2".into() }].into();
-            let (node, closed_at) = (NODE.into(), server.time().now);
+            let node = NODE.into();
+            let closed_at = server.time().now;
             server.state.past =
                 vec![ClosedCase { case: CaseId(1), node, faults, closed_at, drained_at: None, called_off: true }];
         },
@@ -279,7 +280,8 @@ fn a_removal_that_was_accepted_during_the_work_never_fires() {
 fn a_pool_that_resilvers_after_the_work_is_no_new_fault() {
     let mut server = TestServer::watched();
     server.hand_over(Handover::Halfway);
-    (server.part_mut("rpool").health, server.part_mut("rpool").is_rebuilding) = (Warning, true);
+    server.part_mut("rpool").health = Warning;
+    server.part_mut("rpool").is_rebuilding = true;
     server.report_work_done();
     server.run_for(120);
     server.assert_no_alert();
@@ -297,7 +299,8 @@ fn a_late_answer_of_the_bmc_from_before_a_reload_is_dropped() {
     server.run_for(1);
     let parts = vec![PartReading::new(PartClass::Fan, "of another server", Critical, "0 rpm")];
     let answer = ReadAnswer::Parts(PartReadings { parts, unread: BTreeMap::new() });
-    let (read, time) = (server.unanswered.remove(0), server.time());
+    let read = server.unanswered.remove(0);
+    let time = server.time();
     server.monitor.finish_read(read, Ok(answer), time);
     server.run_for(1);
     server.assert_no_alert();

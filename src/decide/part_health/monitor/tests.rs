@@ -34,7 +34,8 @@ fn judge_part(origin: &str, class: &str, component: &str, reads: Vec<SourceRead>
     });
     let inventory = PartInventory { parts: disks.into(), ..PartInventory::default() };
     case.parts.baseline.insert(PartSource::Proxmox, InventoryBaseline { at: secs_after_noon(0), inventory });
-    let (state, rules) = (StoredState::default(), fixture::rules_for_fans_and_disks());
+    let state = StoredState::default();
+    let rules = fixture::rules_for_fans_and_disks();
     let query = SensorQuery { promql: Vec::new(), bmc: true };
     match monitor_reading(&fault, &query, &case, &DecisionView::new(&state, &seen, &rules)).expect("it is monitored") {
         Ok(reading) if reading.good => "good",

@@ -50,9 +50,10 @@ pub(super) fn earliest_start(
     let calendar: &Calendar = (rules.rounds.calendars.iter().find(|calendar| calendar.name == *name))
         .ok_or_else(|| never(format!("there is no calendar {name}")))?;
     let span = calendar.find_open_span(affordable, |span| span.duration() >= expected).ok_or_else(|| {
-        never(match expected.is_zero() {
-            true => format!("the calendar {name} does not open"),
-            false => format!("its test takes about {about}, and the calendar {name} is never open for so long"),
+        never(if expected.is_zero() {
+            format!("the calendar {name} does not open")
+        } else {
+            format!("its test takes about {about}, and the calendar {name} is never open for so long")
         })
     })?;
     match wait_for_budget(span.opens) {
@@ -74,7 +75,8 @@ fn budget_shortage(
 ) -> Option<String> {
     let counted = || ledger.recent.iter().filter(|spent| counts_at(spent, at));
     let durations = || counted().filter_map(|spent| spent.took).map(|took| took.0);
-    let (ran, spent) = (durations().count(), durations().sum::<Duration>());
+    let ran = durations().count();
+    let spent = durations().sum::<Duration>();
     if counted().count() - ran >= REFUSALS_PER_DAY_MAX {
         Some(format!("{REFUSALS_PER_DAY_MAX} tests were refused in 24 hours"))
     } else if ran >= tests.per_day as usize {

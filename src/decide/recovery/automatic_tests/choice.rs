@@ -114,8 +114,10 @@ impl<'a> TestPlanner<'a> {
     }
 
     fn build_copy(&self, guest: &GuestRecoveryInfo, placement: &TestPlacement) -> Result<TestCopy, String> {
-        let (TestPlacement { node, from, volume, to, .. }, now) = (placement, self.facts.view.now);
-        let (id, bytes) = (next_copy_id(self.ledger, self.tests, self.facts.view)?, guest.setup.backup_bytes());
+        let TestPlacement { node, from, volume, to, .. } = placement;
+        let now = self.facts.view.now;
+        let id = next_copy_id(self.ledger, self.tests, self.facts.view)?;
+        let bytes = guest.setup.backup_bytes();
         let steps = restore_test_steps(guest, from, volume.as_ref(), to, self.tests.agent_wait.0.as_secs().max(1));
         Ok(TestCopy {
             id,
@@ -157,8 +159,10 @@ pub(super) fn next_copy_id(
     tests: &RestoreTestRules,
     view: &DecisionView,
 ) -> Result<GuestId, String> {
-    let (first, last) = (tests.first_id, tests.last_id);
-    let (cluster, catalog) = (view.seen.pve.first.last_value(), view.seen.recovery_catalog.last_value());
+    let first = tests.first_id;
+    let last = tests.last_id;
+    let cluster = view.seen.pve.first.last_value();
+    let catalog = view.seen.recovery_catalog.last_value();
     let in_outages = view.state.outages.iter().flat_map(|outage| &outage.lines).map(|line| line.recovery_info.guest);
     let reserved: BTreeSet<GuestId> = in_outages.chain(ledger.copies.iter().map(|copy| copy.id)).collect();
     let is_taken = |id: &GuestId| {

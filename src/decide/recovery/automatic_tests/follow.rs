@@ -48,7 +48,8 @@ impl TestTurn<'_> {
     pub(super) fn add_planned_copy(&mut self, copy: TestCopy) {
         self.ledger.postponed_guests.remove(&copy.job.guest);
         self.ledger.postponed_nodes.remove(&copy.job.node);
-        (self.ledger.last_copy, self.ledger.searched_at) = (Some(copy.id), None);
+        self.ledger.last_copy = Some(copy.id);
+        self.ledger.searched_at = None;
         self.ledger.copies.push(copy);
     }
 
@@ -88,7 +89,9 @@ impl TestTurn<'_> {
             return false;
         }
         copy.phase = TestCopyPhase::Sent;
-        let (from, to, by) = (copy.from.clone(), copy.to.clone(), copy.requested_by.clone());
+        let from = copy.from.clone();
+        let to = copy.to.clone();
+        let by = copy.requested_by.clone();
         self.record_change(copy, RestoreTestChange::Started { from, to, by });
         self.call_script(RestoreCallAction::Begin(copy.job.clone()));
         true
@@ -123,7 +126,8 @@ impl TestTurn<'_> {
     }
 
     fn reason_to_cancel(&self, copy: &TestCopy) -> Option<String> {
-        let (view, node) = (self.view, &copy.job.node);
+        let view = self.view;
+        let node = &copy.job.node;
         if test_rules_if_enabled(view.rules).is_none() {
             Some("automatic restore tests were switched off".to_owned())
         } else if view.cluster().is_ok_and(|cluster| !cluster.is_online(node)) {
@@ -181,7 +185,8 @@ impl TestTurn<'_> {
 
     fn copy_with_another_id(&self, copy: &TestCopy) -> Option<TestCopy> {
         let tests = test_rules_if_enabled(self.view.rules).filter(|_| copy.refused_ids + 1 < IDS_PER_TEST_MAX)?;
-        let (id, now) = (next_copy_id(&self.ledger, tests, self.view).ok()?, self.view.now);
+        let id = next_copy_id(&self.ledger, tests, self.view).ok()?;
+        let now = self.view.now;
         Some(TestCopy {
             id,
             job: RestoreJob { id: test_job_id(id, now), copy: Some(id), ..copy.job.clone() },

@@ -70,7 +70,8 @@ fn is_search_due(ledger: &RestoreTestLedger, activity: &ClusterActivity) -> bool
 /// # Errors
 /// Why the guest cannot be tested at present.
 pub(super) fn check_test_request(guest: GuestId, facts: &RecoveryFacts, decision: &TurnDecision) -> Result<(), String> {
-    let (view, ledger) = (facts.view, &facts.view.state.test_ledger);
+    let view = facts.view;
+    let ledger = &facts.view.state.test_ledger;
     let running = ledger.active_copy().map(|copy| copy.job.guest);
     if let Some(other) = running.or(accepted_test_request(view.state, decision).map(|(guest, _)| guest)) {
         return Err(format!(
@@ -113,7 +114,8 @@ fn accepted_test_request<'s>(state: &'s StoredState, decision: &TurnDecision) ->
 /// Follows the running test, and starts the next one. Call it after the cases are in the decision, so that a drain that
 /// begins in this turn counts. Returns the longest time until the next turn, if a test needs one soon.
 pub(crate) fn advance_restore_tests(view: &DecisionView, decision: &mut TurnDecision) -> Option<Period> {
-    let (stored, tests) = (&view.state.test_ledger, test_rules_if_enabled(view.rules));
+    let stored = &view.state.test_ledger;
+    let tests = test_rules_if_enabled(view.rules);
     if tests.is_none() && stored.enabled_since.is_none() && stored.copies.is_empty() {
         return None;
     }

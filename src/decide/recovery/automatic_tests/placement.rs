@@ -38,7 +38,8 @@ pub(super) fn place_test(
     planner: &TestPlanner,
 ) -> Result<TestPlacement, String> {
     let TestPlanner { tests, ledger, facts, capacity } = planner;
-    let (loss, now) = (facts.loss_of_node(&guest.node, Default::default()), facts.view.now);
+    let loss = facts.loss_of_node(&guest.node, Default::default());
+    let now = facts.view.now;
     let recovery = RestorePlanner { recovery_info: guest, loss: &loss, at: now, failed: &[], capacity, facts };
     let (store, volume) = match recovery.choose_backup().best {
         Some(copy) => (copy.store.clone(), Some(copy.backup.volume.clone())),
@@ -81,7 +82,8 @@ fn storage_obstacle(
     if !planner.facts.cluster.stores.get(storage).is_some_and(|store| store.content.contains(content)) {
         return Some(format!("the storage {storage} does not allow the content type {content}"));
     }
-    let (needed, kept) = (guest.restore_bytes(), planner.tests.keep_free_space);
+    let needed = guest.restore_bytes();
+    let kept = planner.tests.keep_free_space;
     (free < needed.saturating_add(kept)).then(|| {
         let [free, needed, kept] = [free, needed, kept].map(format_size);
         format!("{storage} on {node} has {free} free, the copy needs {needed}, and {kept} must stay free")

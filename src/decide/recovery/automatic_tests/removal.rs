@@ -70,7 +70,8 @@ impl TestTurn<'_> {
             return;
         }
         if status.is_some() || removal.attempts == 0 {
-            (removal.attempts, removal.attempted_at) = (removal.attempts + 1, Some(now));
+            removal.attempts = removal.attempts + 1;
+            removal.attempted_at = Some(now);
         }
         self.call_script(RestoreCallAction::Begin(removal_job(copy, removal.attempts)));
     }

@@ -13,19 +13,22 @@ use crate::recovery::facts::RecoveryFacts;
 
 /// Returns `None` if automatic tests are off and no copy is left.
 pub(crate) fn describe_schedule(facts: &RecoveryFacts) -> Option<RestoreTestSchedule> {
-    let (view, ledger) = (facts.view, &facts.view.state.test_ledger);
+    let view = facts.view;
+    let ledger = &facts.view.state.test_ledger;
     let mut schedule = RestoreTestSchedule { running: ledger.describe_copies(view.seen), ..Default::default() };
     let Some(tests) = test_rules_if_enabled(view.rules) else {
         return (!schedule.running.is_empty()).then_some(schedule);
     };
     schedule.enabled = true;
-    let (planner, now) = (TestPlanner::new(tests, ledger, facts), view.now);
+    let planner = TestPlanner::new(tests, ledger, facts);
+    let now = view.now;
     let postponed = || ledger.postponed_guests.iter().filter(|(_, postponement)| now < postponement.until);
     schedule.untestable.extend(postponed().filter_map(|(guest, postponement)| {
         let reason = format!("its last test ended without a result: {}", postponement.reason);
         Some(UntestableGuest { guest: *guest, name: facts.guests.get(guest)?.name.clone(), reason })
     }));
-    let (mut expected, mut delay) = (Duration::ZERO, None);
+    let mut expected = Duration::ZERO;
+    let mut delay = None;
     for (due, guest) in planner.guests_by_due_time() {
         if due > now && schedule.next.is_some() {
             break;
@@ -48,7 +51,8 @@ pub(crate) fn describe_schedule(facts: &RecoveryFacts) -> Option<RestoreTestSche
             Ok((duration, start_delay)) if schedule.next.is_none() => {
                 let not_before = start_delay.as_ref().map_or(Some(at), |delay| delay.until);
                 schedule.next = Some(NextRestoreTest { guest: guest.guest, name: guest.name.clone(), not_before });
-                (expected, delay) = (duration, start_delay.filter(|_| due <= now));
+                expected = duration;
+                delay = start_delay.filter(|_| due <= now);
             }
             _ => {}
         }

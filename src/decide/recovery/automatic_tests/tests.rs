@@ -32,7 +32,8 @@ fn sent_copy(maker: CopyMaker) -> TestCopy {
         RestoreStep::AskAgent { seconds: 60 },
         RestoreStep::RemoveCopy,
     ];
-    let (id, node) = (JOB.to_owned(), "pve2".into());
+    let id = JOB.to_owned();
+    let node = "pve2".into();
     TestCopy {
         id: COPY,
         job: RestoreJob { id, node, guest: GuestId(101), kind: GuestKind::Qemu, copy: Some(COPY), steps },
@@ -150,7 +151,9 @@ fn the_copy_is_hidden_whichever_reading_is_newer_and_a_stranger_is_not() {
 #[test]
 fn a_node_with_a_stopped_copy_is_not_empty() {
     let stuck = TestCopy { is_reported_stuck: true, ..sent_copy(CopyMaker::Script) };
-    let (state, rules, mut observed) = (state_with(stuck), test_rules(), observed_cluster());
+    let state = state_with(stuck);
+    let rules = test_rules();
+    let mut observed = observed_cluster();
     let emptiness =
         |observed: &Observed| confirm_node_is_empty(&"pve2".into(), &DecisionView::new(&state, observed, &rules));
     assert!(emptiness(&observed).is_ok());
@@ -160,7 +163,9 @@ fn a_node_with_a_stopped_copy_is_not_empty() {
 
 #[test]
 fn ids_rotate_and_leave_out_those_that_are_taken_or_retired() {
-    let (state, rules, mut observed) = (StoredState::default(), test_rules(), observed_cluster());
+    let state = StoredState::default();
+    let rules = test_rules();
+    let mut observed = observed_cluster();
     change_snapshots(&mut observed, |cluster| drop(cluster.guests.insert(GuestId(503), running_vm_on("pve1"))));
     let tests = RestoreTestRules { first_id: 500, last_id: 503, ..Default::default() };
     let next = |last: u32, retired: &[u32]| {

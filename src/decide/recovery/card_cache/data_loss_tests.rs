@@ -21,7 +21,8 @@ fn guest_with_backups(ages: &[u64]) -> GuestRecoveryInfo {
     let template = guest.backups.remove(0);
     for age in ages {
         let mut copy = template.clone();
-        (copy.backup.at, copy.backup.volume) = (secs_after_noon(NOW - age), format!("pbs:backup/vm/1/{age}"));
+        copy.backup.at = secs_after_noon(NOW - age);
+        copy.backup.volume = format!("pbs:backup/vm/1/{age}");
         guest.backups.push(copy);
     }
     guest

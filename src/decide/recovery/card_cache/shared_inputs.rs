@@ -32,7 +32,8 @@ pub(super) struct SharedInputs {
 
 impl SharedInputs {
     pub(super) fn new(capacity: &RecoveryCapacity, facts: &RecoveryFacts) -> Self {
-        let (view, mut hasher) = (facts.view, DefaultHasher::new());
+        let view = facts.view;
+        let mut hasher = DefaultHasher::new();
         for node in facts.nodes.keys() {
             (node, NodeTraits::new(node, capacity, facts)).hash(&mut hasher);
         }

@@ -44,7 +44,8 @@ fn disk_on(storage: &str, key: &str, gib: u64) -> GuestDisk {
 pub(super) fn backed_up_guest(id: u32, node: &NodeName, storage: &str) -> GuestRecoveryInfo {
     let mut guest = GuestRecoveryInfo::from_listed_guest(GuestId(id), &running_vm_on(node.as_str()));
     guest.setup.disks.push(disk_on(storage, "scsi0", 10));
-    let (at, volume) = (secs_after_noon(NOW - 3600), format!("pbs:backup/vm/{id}/last"));
+    let at = secs_after_noon(NOW - 3600);
+    let volume = format!("pbs:backup/vm/{id}/last");
     let backup = GuestBackup { guest: guest.guest, at, bytes: GIB, verified: None, volume, key: None, notes: None };
     guest.backups.push(BackupCopy { store: "pbs".to_owned(), backup });
     guest
@@ -53,7 +54,8 @@ pub(super) fn backed_up_guest(id: u32, node: &NodeName, storage: &str) -> GuestR
 impl TestCluster {
     /// Identical nodes without guests, and a backup job for all guests.
     pub(super) fn new(node_count: u32, memory_gib: u64, storage_gib: u64) -> Self {
-        let (mut catalog, now) = (RecoveryCatalog::default(), secs_after_noon(NOW));
+        let mut catalog = RecoveryCatalog::default();
+        let now = secs_after_noon(NOW);
         let capacity = NodeCapacity { cores: 32, memory: memory_gib * GIB, memory_used: 0, uptime: NOW };
         let mut row = NodeStatus { online: true, address: None, capacity: Some(capacity), storages: BTreeMap::new() };
         let setup = &mut catalog.cluster;
@@ -65,7 +67,8 @@ impl TestCluster {
             let status = StorageStatus { shared, free: Some(storage_gib * GIB), inactive: false };
             row.storages.insert(name.to_owned(), status);
         }
-        let (storage, guests) = (Some("pbs".to_owned()), JobGuests::AllBut(BTreeSet::new()));
+        let storage = Some("pbs".to_owned());
+        let guests = JobGuests::AllBut(BTreeSet::new());
         setup.jobs = Some(vec![BackupJob { id: "all".to_owned(), enabled: true, storage, node: None, guests }]);
         setup
             .privileges
@@ -76,7 +79,9 @@ impl TestCluster {
         rules.recovery.served_outside.insert("ceph".to_owned());
         let rate_to = |to: &str, rate| DeclaredRate { from: "pbs".to_owned(), to: Some(to.to_owned()), rate };
         rules.recovery.rates = vec![rate_to("tank", 200 << 20), rate_to("slow", 20 << 20)];
-        let (seen, state, cache) = (observed_cluster(), StoredState::default(), CardCache::default());
+        let seen = observed_cluster();
+        let state = StoredState::default();
+        let cache = CardCache::default();
         let mut cluster = Self { catalog, seen, state, rules, cache };
         cluster.snapshot_mut().nodes = (1..=node_count).map(|number| (node_name(number), row.clone())).collect();
         cluster
@@ -193,7 +198,8 @@ fn random_guest(id: u32, node_count: u32, rng: &mut StdRng) -> GuestRecoveryInfo
 /// Makes one random change to the cluster. Most affect only guests and usage, so that cached cards live through many
 /// changes.
 fn change_at_random(cluster: &mut TestCluster, node_count: u32, rng: &mut StdRng) {
-    let (node, guest) = (node_name(rng.random_range(1..=node_count)), GuestId(rng.random_range(0..node_count * 4)));
+    let node = node_name(rng.random_range(1..=node_count));
+    let guest = GuestId(rng.random_range(0..node_count * 4));
     let storage = DISK_STORAGES[rng.random_range(0..DISK_STORAGES.len())].0;
     match rng.random_range(0..40) {
         0 => cluster.node_mut(&node).online = rng.random_bool(0.5),
@@ -244,7 +250,10 @@ fn change_at_random(cluster: &mut TestCluster, node_count: u32, rng: &mut StdRng
 
 #[test]
 fn cached_cards_equal_fresh_ones_after_any_changes() {
-    let (mut cards, mut made, mut colours, mut kinds) = (0, 0, BTreeSet::new(), BTreeSet::new());
+    let mut cards = 0;
+    let mut made = 0;
+    let mut colours = BTreeSet::new();
+    let mut kinds = BTreeSet::new();
     for seed in 0..50 {
         let mut rng = StdRng::seed_from_u64(seed);
         let node_count = rng.random_range(2..=6);

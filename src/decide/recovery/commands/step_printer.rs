@@ -102,7 +102,8 @@ impl<'a> StepPrinter<'a> {
 
     /// The drive is freed only if no guest has the ID, because it could be in use.
     fn free_cloudinit_drive(&self, storage: &str) -> Vec<String> {
-        let (id, storage) = (self.id, quote_for_shell(storage));
+        let id = self.id;
+        let storage = quote_for_shell(storage);
         let listed = format!("pvesm list {storage} --vmid {id} | grep -oE '^\\S+vm-{id}-cloudinit\\S*'");
         vec![
             format!("test -z \"$(find /etc/pve/nodes -name {id}.conf)\""),
@@ -113,7 +114,8 @@ impl<'a> StepPrinter<'a> {
     /// This never overwrites an existing guest, because Proxmox would delete that guest's disks and replicas before
     /// copying any data.
     fn restore_backup(&self, storage: &str) -> String {
-        let (id, storage) = (self.id, quote_for_shell(storage));
+        let id = self.id;
+        let storage = quote_for_shell(storage);
         match self.recovery_info.kind {
             GuestKind::Qemu => format!("qmrestore \"$backup\" {id} --storage {storage}"),
             GuestKind::Lxc => format!("pct restore {id} \"$backup\" --storage {storage}"),

@@ -92,8 +92,10 @@ fn split_between_nodes(mut all: Vec<RestoreStep>, giver: &NodeName, target: &Nod
 
 /// Stores the jobs, and with them the duty to put back the file that a recovery parks. They are sent afterwards.
 pub(super) fn store_run(outage: &mut Outage, index: usize, purpose: JobPurpose, stages: Vec<JobStage>, now: Time) {
-    let (restore, issued) = (&mut outage.lines[index], &mut outage.execution.jobs_issued);
-    let (guest, kind) = (restore.recovery_info.guest, restore.recovery_info.kind);
+    let restore = &mut outage.lines[index];
+    let issued = &mut outage.execution.jobs_issued;
+    let guest = restore.recovery_info.guest;
+    let kind = restore.recovery_info.kind;
     let parks_own_file = purpose == JobPurpose::Recover && !is_file_of_failed_attempt(restore);
     let parked = stages.iter().flat_map(|(_, steps)| steps).find_map(|step| match step {
         RestoreStep::ParkConfig { node, suffix } if parks_own_file => Some(ParkedConfig {

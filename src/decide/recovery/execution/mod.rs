@@ -108,7 +108,8 @@ fn begin_recovery_of_guest(outage: &mut Outage, index: usize, facts: &RecoveryFa
     let stages = jobs::stages_of_recovery(&outage.lines[index], outage, facts);
     jobs::store_run(outage, index, JobPurpose::Recover, stages, facts.view.now);
     let restore = &outage.lines[index];
-    let (guest, name) = (restore.recovery_info.guest, restore.recovery_info.name.clone());
+    let guest = restore.recovery_info.guest;
+    let name = restore.recovery_info.name.clone();
     let event = ExecutionEvent::Begun { guest, name, way: restore.restore_plan.to_string() };
     notices::record_execution_event(outage, event, facts, decision);
 }

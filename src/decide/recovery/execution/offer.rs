@@ -21,7 +21,9 @@ pub(super) enum RecoveredBy {
 }
 
 pub(super) fn who_recovers(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> RecoveredBy {
-    let (recovery_info, plan, execution) = (&restore.recovery_info, &restore.restore_plan, &restore.execution);
+    let recovery_info = &restore.recovery_info;
+    let plan = &restore.restore_plan;
+    let execution = &restore.execution;
     let cluster = facts.view.seen.pve.first.last_value();
     let listed = cluster.and_then(|cluster| cluster.guests.get(&recovery_info.guest));
     let is_ours = execution.has_arrived || execution.parked.is_some();
@@ -85,7 +87,8 @@ pub(super) fn guests_awaiting_approval<'o>(outage: &'o Outage, facts: &RecoveryF
 
 /// Checks that a plan of this outage can be approved now.
 pub(super) fn ensure_approvable(outage: &Outage, facts: &RecoveryFacts) -> Result<(), String> {
-    let (view, node) = (facts.view, &outage.node);
+    let view = facts.view;
+    let node = &outage.node;
     if let Some(why) = scripts::why_script_is_not_used(view) {
         return Err(why.to_owned());
     }
@@ -142,7 +145,8 @@ pub(super) fn withdraw_outdated_approval(
         RecoveredBy::Script if approved.has_same_effect_as(&restore.restore_plan) => return,
         RecoveredBy::Script | RecoveredBy::Others => {}
         RecoveredBy::Person(why) => {
-            let (guest, name) = (restore.recovery_info.guest, restore.recovery_info.name.clone());
+            let guest = restore.recovery_info.guest;
+            let name = restore.recovery_info.name.clone();
             notices::record_execution_event(outage, ExecutionEvent::LeftToPerson { guest, name, why }, facts, decision);
         }
     }
@@ -158,7 +162,8 @@ pub(super) fn announce_further_offer(outage: &mut Outage, facts: &RecoveryFacts,
     if waiting.iter().all(|restore| restore.execution.is_offer_announced) {
         return;
     }
-    let (hash, guests) = (outage.approval_hash(&waiting), guest_ids(&waiting));
+    let hash = outage.approval_hash(&waiting);
+    let guests = guest_ids(&waiting);
     for restore in outage.lines.iter_mut().filter(|restore| guests.contains(&restore.recovery_info.guest)) {
         restore.execution.is_offer_announced = true;
     }

@@ -65,7 +65,8 @@ pub(crate) fn can_put_back(restore: &GuestRestore, outage: &Outage, view: &Decis
 /// Forgets the parked file once the guest is recovered or has the file again. A guest that an operator marked as done
 /// may run under another ID, so it must not get its file back.
 pub(super) fn forget_settled_file(restore: &mut GuestRestore, cluster: &ClusterSnapshot, view: &DecisionView) {
-    let (execution, listed) = (&mut restore.execution, cluster.guests.get(&restore.recovery_info.guest));
+    let execution = &mut restore.execution;
+    let listed = cluster.guests.get(&restore.recovery_info.guest);
     let is_idle = execution.run.is_none();
     let Some(parked) = execution.parked.as_mut().filter(|parked| is_idle && view.now >= parked.not_before) else {
         return;
@@ -96,15 +97,14 @@ pub(super) fn begin_put_back_if_due(outage: &mut Outage, index: usize, cluster: 
         // The name differs from that of the guest's own parked files, among which the oldest is searched.
         let suffix = format!("failed-{}-{}", parked_outage_name(outage), outage.execution.jobs_issued);
         let park = RestoreStep::ParkConfig { node: row.node.clone(), suffix };
-        stages.push(match cluster.is_online(&row.node) {
-            true if is_ours && row.power != PowerState::Running => {
-                (row.node.clone(), vec![RestoreStep::AssertStopped { node: row.node.clone() }, park])
-            }
-            false if is_ours && is_half_restored(row) => {
-                (node.clone(), vec![RestoreStep::AssertNodeOffline { node: row.node.clone() }, park])
-            }
-            _ => return,
-        });
+        let is_online = cluster.is_online(&row.node);
+        if is_ours && is_online && row.power != PowerState::Running {
+            stages.push((row.node.clone(), vec![RestoreStep::AssertStopped { node: row.node.clone() }, park]));
+        } else if is_ours && !is_online && is_half_restored(row) {
+            stages.push((node.clone(), vec![RestoreStep::AssertNodeOffline { node: row.node.clone() }, park]));
+        } else {
+            return;
+        }
     }
     let mut steps = vec![RestoreStep::UnparkConfig { node: parked.node.clone(), suffix: parked.suffix.clone() }];
     // The node has booted without the file, so nothing else starts the guest.
@@ -132,13 +132,15 @@ pub(super) fn end_put_back(
     status: &RestoreJobStatus,
     now: Time,
 ) -> Option<ExecutionEvent> {
-    let (guest, name) = (restore.recovery_info.guest, restore.recovery_info.name.clone());
+    let guest = restore.recovery_info.guest;
+    let name = restore.recovery_info.name.clone();
     let execution = &mut restore.execution;
     if !run.remaining_steps().any(|step| matches!(step, RestoreStep::UnparkConfig { .. })) {
         let started = status.state == RestoreJobState::Succeeded && run.current.steps.contains(&RestoreStep::Start);
         let parked = execution.parked.as_mut()?;
         // The debt ends when the list of guests shows the file, so that no job is planned from an older list.
-        (parked.replacement_on, parked.not_before) = (None, time_after(now, Duration::from_secs(1)));
+        parked.replacement_on = None;
+        parked.not_before = time_after(now, Duration::from_secs(1));
         execution.has_arrived = false;
         return Some(ExecutionEvent::FilePutBack { guest, name, to: parked.node.clone(), started });
     }

@@ -20,7 +20,8 @@ pub(super) type LinePosition = (usize, usize);
 
 /// For each queued guest, what it waits for, or `None` if it may begin. Pauses and evidence are not considered.
 pub(super) fn find_waits(outages: &[Outage], facts: &RecoveryFacts) -> BTreeMap<LinePosition, Option<String>> {
-    let (mut queue, mut waits) = (RecoveryQueue { facts, lanes: BTreeMap::new(), jobs: Vec::new() }, BTreeMap::new());
+    let mut queue = RecoveryQueue { facts, lanes: BTreeMap::new(), jobs: Vec::new() };
+    let mut waits = BTreeMap::new();
     for restore in outages.iter().flat_map(|outage| &outage.lines) {
         if is_restoring(restore, facts) {
             queue.occupy_lanes(restore);
@@ -78,7 +79,8 @@ impl RecoveryQueue<'_> {
 
     /// A wait that may never end. Other guests go ahead meanwhile.
     fn find_lasting_wait(&self, restore: &GuestRestore, outage: &Outage) -> Option<String> {
-        let (facts, view) = (self.facts, self.facts.view);
+        let facts = self.facts;
+        let view = self.facts.view;
         let mut nodes = jobs::nodes_for_recovery(restore, outage);
         let mut servers = guests_ahead(restore, outage).filter(|other| forecast::serves_guest(other, restore, facts));
         if put_back::needs_put_back(restore, outage) {
@@ -93,7 +95,8 @@ impl RecoveryQueue<'_> {
     }
 
     fn find_brief_wait(&self, restore: &GuestRestore, outage: &Outage) -> Option<String> {
-        let (facts, target) = (self.facts, restore.restore_plan.target.as_ref()?);
+        let facts = self.facts;
+        let target = restore.restore_plan.target.as_ref()?;
         let needed = guests_ahead(restore, outage).find(|other| {
             forecast::must_wait_for_other_restore(restore, other, facts) && is_on_its_way(other, outage, facts)
         });
@@ -121,7 +124,8 @@ fn guests_ahead<'o>(restore: &GuestRestore, outage: &'o Outage) -> impl Iterator
 
 /// Whether the guest will run without anybody's help. A guest that has failed or needs a person stops no other.
 fn is_on_its_way(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> bool {
-    let (execution, now) = (&restore.execution, facts.view.now);
+    let execution = &restore.execution;
+    let now = facts.view.now;
     if restore.restore_plan.way == RestoreMethod::Ha {
         let is_in_time = outage.availability.offline_since().is_some_and(|at| age_at(now, at) < HA_RESTART_TIMEOUT);
         return is_in_time && restore.progress.running_since().is_none();

@@ -76,7 +76,8 @@ pub(crate) fn record_approval(
     for restore in &mut outage.lines {
         if let Some((_, plan)) = plans.iter().find(|(guest, _)| *guest == restore.recovery_info.guest) {
             restore.execution.withdraw_approval();
-            (restore.execution.approved, restore.execution.is_offer_announced) = (Some(plan.clone()), false);
+            restore.execution.approved = Some(plan.clone());
+            restore.execution.is_offer_announced = false;
         }
     }
     outage.execution.first_approval = None;
@@ -176,7 +177,8 @@ pub(crate) fn ensure_no_job_runs(
 /// Ends the approval of a guest whose backup or replica an operator has marked as failed.
 pub(crate) fn give_up_copy(execution: &mut GuestExecution, is_cleared_away: bool) {
     execution.withdraw_approval();
-    (execution.has_arrived, execution.is_offer_announced) = (false, true);
+    execution.has_arrived = false;
+    execution.is_offer_announced = true;
     // Otherwise the next attempt parks the leftover, and its own restore must not be mistaken for it.
     if let Some(parked) = execution.parked.as_mut().filter(|_| !is_cleared_away && execution.run.is_none()) {
         parked.replacement_on = None;

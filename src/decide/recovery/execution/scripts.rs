@@ -84,7 +84,8 @@ pub(super) fn report_silent_scripts(
     facts: &RecoveryFacts,
     decision: &mut TurnDecision,
 ) {
-    let (view, mut needed) = (facts.view, BTreeSet::new());
+    let view = facts.view;
+    let mut needed = BTreeSet::new();
     for restore in &outage.lines {
         needed.extend(restore.execution.run.iter().map(|run| run.current.node.clone()));
         if restore.execution.is_queued() {

@@ -50,7 +50,8 @@ fn report_guest_left_off(
     restore: &GuestRestore,
     outage: &Outage,
 ) -> Option<ExecutionEvent> {
-    let (recovery_info, execution) = (&restore.recovery_info, &restore.execution);
+    let recovery_info = &restore.recovery_info;
+    let execution = &restore.execution;
     let is_down = recovery_info.runs && restore.progress.is_open() && restore.progress.running_since().is_none();
     if !is_down || outage.affects_guest(recovery_info) {
         return None;
@@ -77,7 +78,8 @@ fn status_of(
     cluster: &ClusterSnapshot,
     view: &DecisionView,
 ) -> Option<RestoreJobStatus> {
-    let (job, node) = (&run.current, &run.current.node);
+    let job = &run.current;
+    let node = &run.current.node;
     let on_node = cluster.guests.get(&job.guest).filter(|row| &row.node == node);
     let restore_step = job.steps.iter().position(|step| matches!(step, RestoreStep::Restore { .. }));
     let interrupted_restore = restore_step.filter(|_| on_node.is_some_and(put_back::is_half_restored));
@@ -118,7 +120,8 @@ fn apply_status(restore: &mut GuestRestore, status: &RestoreJobStatus, now: Time
     }
     if status.state == RestoreJobState::Succeeded && !run.later.is_empty() {
         run.earlier_steps += run.current.steps.len();
-        (run.current, run.steps_done) = (run.later.remove(0), None);
+        run.current = run.later.remove(0);
+        run.steps_done = None;
     } else if status.state != RestoreJobState::Running {
         return match run.purpose {
             JobPurpose::Recover => end_recovery(restore, &run, status, now),
@@ -157,11 +160,13 @@ fn end_recovery(
     status: &RestoreJobStatus,
     now: Time,
 ) -> Option<ExecutionEvent> {
-    let (guest, name) = (restore.recovery_info.guest, restore.recovery_info.name.clone());
+    let guest = restore.recovery_info.guest;
+    let name = restore.recovery_info.name.clone();
     let is_recovered = restore.recovered_at().is_some();
     let execution = &mut restore.execution;
     if status.state == RestoreJobState::Succeeded {
-        (execution.finished_at, execution.parked) = (Some(now), None);
+        execution.finished_at = Some(now);
+        execution.parked = None;
         return None;
     }
     let is_certainly_unparked = status.state != RestoreJobState::Lost
@@ -210,7 +215,8 @@ fn record_failure(restore: &mut GuestRestore, failure: JobFailure) -> ExecutionE
         step: failure.step.clone(),
         cause: failure.cause.clone(),
     };
-    (restore.execution.failure, restore.execution.finished_at) = (Some(failure), None);
+    restore.execution.failure = Some(failure);
+    restore.execution.finished_at = None;
     event
 }
 

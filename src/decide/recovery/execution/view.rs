@@ -35,8 +35,8 @@ pub(crate) fn build_approval_view(
     let may_follow = !guests.is_empty() || outage.lines.iter().any(|one| is_waiting_for_backups(one, outage, facts));
     let why_no_offer = offer::ensure_approvable(outage, facts).err().filter(|_| may_follow);
     let offer = (!guests.is_empty() && why_no_offer.is_none()).then(|| {
-        let (hash, times) =
-            (outage.approval_hash(&guests), forecast_recovery(outage, earlier_outages, facts.view.now, facts));
+        let hash = outage.approval_hash(&guests);
+        let times = forecast_recovery(outage, earlier_outages, facts.view.now, facts);
         let mut running = guests.iter().filter(|restore| restore.recovery_info.runs);
         RecoveryOffer {
             first_approver: requests::first_approver_of(&hash, outage).cloned(),
@@ -85,9 +85,12 @@ fn describe_data_loss(guests: &[&GuestRestore], outage: &Outage) -> String {
         return "No data on their disks is lost.".to_owned();
     }
     let sentences = losses.into_iter().rev().map(|((age, disks), names)| {
-        let recent = age.map(|age| match age == Duration::MAX {
-            true => "everything since a backup of unknown age".to_owned(),
-            false => format!("up to {} of data", Period(age)),
+        let recent = age.map(|age| {
+            if age == Duration::MAX {
+                "everything since a backup of unknown age".to_owned()
+            } else {
+                format!("up to {} of data", Period(age))
+            }
         });
         let disks = (!disks.is_empty()).then(|| format!("all of {}", format_list(disks)));
         let verb = if names.len() == 1 { "loses" } else { "lose" };
@@ -106,7 +109,8 @@ pub(crate) fn approval_instructions(
     outage: &Outage,
     view: &DecisionView,
 ) -> Vec<RecoveryInstruction> {
-    let (node, mut all) = (&outage.node, Vec::new());
+    let node = &outage.node;
+    let mut all = Vec::new();
     if let Some(why) = &approval.held_back {
         all.push(RecoveryInstruction::new(format!("pitlane begins no approved guest at the moment: {why}."), []));
     } else if outage.lines.iter().any(|restore| restore.execution.is_queued()) {
@@ -138,7 +142,8 @@ pub(crate) fn approval_instructions(
 /// Completes the lines of the stored outage with this index.
 pub(crate) fn add_execution_to_lines(lines: &mut [GuestRestoreView], outage_index: usize, facts: &RecoveryFacts) {
     let outages = &facts.view.state.outages;
-    let (outage, mut waits) = (&outages[outage_index], queue::find_waits(outages, facts));
+    let outage = &outages[outage_index];
+    let mut waits = queue::find_waits(outages, facts);
     let is_held = why_held_back(outage, facts).is_some();
     let is_approvable = offer::ensure_approvable(outage, facts).is_ok();
     let times = forecast_recovery(outage, &outages[..outage_index], facts.view.now, facts);
@@ -148,14 +153,15 @@ pub(crate) fn add_execution_to_lines(lines: &mut [GuestRestoreView], outage_inde
         let is_silent = |node: &NodeName| scripts::has_been_silent_for_long(node, outage, facts.view.now);
         match &line.execution {
             Some(GuestExecutionView::Running { node, .. }) if !is_silent(node) => {
-                (line.state, line.todo) =
-                    (if line.state.is_open() { GuestRestoreState::UnderWay } else { line.state }, None);
+                line.state = if line.state.is_open() { GuestRestoreState::UnderWay } else { line.state };
+                line.todo = None;
             }
             Some(GuestExecutionView::Finished { .. }) => line.todo = None,
             Some(GuestExecutionView::Queued { .. })
                 if !is_held && !jobs::nodes_for_recovery(restore, outage).any(is_silent) =>
             {
-                (line.state, line.todo) = (GuestRestoreState::Waits, None);
+                line.state = GuestRestoreState::Waits;
+                line.todo = None;
             }
             Some(GuestExecutionView::Failed { .. }) => {
                 line.state = GuestRestoreState::NoWay;
@@ -231,7 +237,8 @@ pub(super) fn has_next_copy(restore: &GuestRestore, outage: &Outage, facts: &Rec
     let Some(present) = restore.restore_plan.backup_or_replica_id() else { return false };
     let mut without = restore.clone();
     without.failed.push(present.clone());
-    let (loss, capacity) = (facts.loss_in_outage(outage), RecoveryCapacity::new(facts));
+    let loss = facts.loss_in_outage(outage);
+    let capacity = RecoveryCapacity::new(facts);
     let next = find_restore_plan(&without, &loss, outage.since, outage.is_node_offline(), &capacity, facts);
     next.backup_or_replica_id().is_some_and(|next| !without.failed.contains(next))
 }

@@ -38,7 +38,8 @@ pub(crate) fn order_failback(
     facts: &RecoveryFacts,
     decision: &mut TurnDecision,
 ) -> Result<(), String> {
-    let (cluster, node) = (facts.view.cluster().map_err(|wait| wait.to_string())?, &outage.node);
+    let cluster = facts.view.cluster().map_err(|wait| wait.to_string())?;
+    let node = &outage.node;
     if let Some(why) = why_no_guest_may_move(outage, cluster, facts) {
         return Err(why);
     } else if outage.failback.is_running() {
@@ -113,9 +114,10 @@ pub(crate) fn advance_failback(
     if let Some(FailbackMigration { job, is_called_off, .. }) = outage.failback.current.as_ref().filter(|_| !is_paused)
         && is_unknown_to_its_node(job, facts.view)
     {
-        let action = match is_called_off {
-            true => RestoreCallAction::Cancel { node: job.node.clone(), id: job.id.clone() },
-            false => RestoreCallAction::Begin(job.clone()),
+        let action = if is_called_off {
+            RestoreCallAction::Cancel { node: job.node.clone(), id: job.id.clone() }
+        } else {
+            RestoreCallAction::Begin(job.clone())
         };
         add_script_call(action, view, decision);
     }
@@ -127,7 +129,8 @@ pub(super) fn automatic_failback_advice(
     cluster: &ClusterSnapshot,
     facts: &RecoveryFacts,
 ) -> (Vec<RecoveryInstruction>, Vec<GuestId>) {
-    let (node, failback) = (&outage.node, &outage.failback);
+    let node = &outage.node;
+    let failback = &outage.failback;
     let is_away = |guest: &GuestId| cluster.guests.get(guest).is_some_and(|row| &row.node != node);
     let failures = failback.failures.iter().filter(|(guest, _)| is_away(guest));
     let mut advice: Vec<_> = failures
@@ -169,7 +172,8 @@ fn describe_offer(
 }
 
 fn why_no_guest_may_move(outage: &Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) -> Option<String> {
-    let (state, node) = (facts.view.state, &outage.node);
+    let state = facts.view.state;
+    let node = &outage.node;
     if let Some(why) = why_script_is_not_used(facts.view) {
         Some(why.to_owned())
     } else if outage.response.is_closed() {
@@ -273,7 +277,8 @@ fn track_migration(
     decision: &mut TurnDecision,
 ) {
     let (view, Some(migration)) = (facts.view, &mut outage.failback.current) else { return };
-    let (guest, node) = (migration.job.guest, migration.job.node.clone());
+    let guest = migration.job.guest;
+    let node = migration.job.node.clone();
     let status = match read_jobs_of(&node, view).map(|reading| reading.jobs.get(&migration.job.id)) {
         Ok(None) if !is_paused => Err(JOB_NOT_ACCEPTED.to_owned()),
         status => status.map_err(|why| why.to_string()),

@@ -24,9 +24,11 @@ pub(crate) fn migration_advice(
     cluster: &ClusterSnapshot,
     facts: &RecoveryFacts,
 ) -> Vec<RecoveryInstruction> {
-    let (home, (automatic, moved_by_pitlane)) = (&outage.node, automatic_failback_advice(outage, cluster, facts));
+    let home = &outage.node;
+    let (automatic, moved_by_pitlane) = automatic_failback_advice(outage, cluster, facts);
     let recovered = guests_away.iter().filter(|(restore, _)| restore.recovered_at().is_some());
-    let (mut migrations, mut others) = (BTreeMap::<_, Vec<_>>::new(), Vec::new());
+    let mut migrations = BTreeMap::<_, Vec<_>>::new();
+    let mut others = Vec::new();
     for (restore, listed) in
         recovered.clone().filter(|(restore, _)| !moved_by_pitlane.contains(&restore.recovery_info.guest))
     {
@@ -162,12 +164,15 @@ impl<'a> ReturningGuest<'a> {
     /// Advice for a guest that Proxmox will not migrate. With shared disks it can be shut down and its configuration
     /// file moved, unless HA manages it: moving the file of such a guest would stop HA.
     fn offline_move_advice(&self, obstacle: &str) -> RecoveryInstruction {
-        let (recovery_info, node, home) = (&self.restore.recovery_info, &self.listed.node, self.home);
+        let recovery_info = &self.restore.recovery_info;
+        let node = &self.listed.node;
+        let home = self.home;
         let refusal = format!("Proxmox does not migrate {}: {obstacle}.", recovery_info.id_and_name());
         if self.listed.ha || self.has_local_disks() || !self.storages_missing_at_home().is_empty() {
             return RecoveryInstruction::new(format!("{refusal} It stays on {node} until you change that."), []);
         }
-        let (here, runs) = (commands::config_path(recovery_info, node), self.listed.power == PowerState::Running);
+        let here = commands::config_path(recovery_info, node);
+        let runs = self.listed.power == PowerState::Running;
         let mut block = vec![format!("test -e {here}")];
         block.extend(
             runs.then(|| format!("{} shutdown {} || true", recovery_info.kind.cli_command(), recovery_info.guest)),
@@ -197,7 +202,8 @@ impl<'a> ReturningGuest<'a> {
             }
             (false, false) => " That runs their replication, even a disabled job.",
         };
-        let (home, node) = (self.home, &self.listed.node);
+        let home = self.home;
+        let node = &self.listed.node;
         if self.awaits_health_checks() {
             format!("Once {home} has passed its health checks, these guests can move back.{warning} As root on {node}:")
         } else {

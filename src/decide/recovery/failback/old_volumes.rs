@@ -60,7 +60,8 @@ pub(crate) fn cloudinit_volume_left_at_home(
 /// Warnings for a drain plan that may send a guest to a node on which a recovery left the guest's old cloud-init drive.
 pub(crate) fn old_cloudinit_warnings(plan: &Plan, view: &DecisionView) -> Vec<Wait> {
     let warning = |outage: &Outage, restore: &GuestRestore| {
-        let (guest, node) = (restore.recovery_info.guest, &outage.node);
+        let guest = restore.recovery_info.guest;
+        let node = &outage.node;
         let storages = &view.cluster().ok()?.nodes.get(node)?.storages;
         let volume =
             cloudinit_volume_left_at_home(restore, |storage| storages.get(storage).is_none_or(|row| row.shared))?;
@@ -109,7 +110,8 @@ impl RecoveredGuest<'_> {
     }
 
     fn advice_to_keep_disk(&self, disk: &GuestDisk) -> Option<RecoveryInstruction> {
-        let (old, GuestDisk { key, volume, .. }) = (self.old, disk);
+        let old = self.old;
+        let GuestDisk { key, volume, .. } = disk;
         if self.is_visible_to_guest(volume) && self.is_volume_name_used(volume) {
             return None;
         }
@@ -127,9 +129,10 @@ impl RecoveredGuest<'_> {
         let Some(attach) = adjustments::step_to_attach_disks(old, [disk]) else {
             return Some(RecoveryInstruction::new(text, []));
         };
-        let (node, when) = match self.is_on_shared_storage(volume) {
-            true => (&self.current.node, "that storage works"),
-            false => (&old.node, "the guest is back on its original node"),
+        let (node, when) = if self.is_on_shared_storage(volume) {
+            (&self.current.node, "that storage works")
+        } else {
+            (&old.node, "the guest is back on its original node")
         };
         text.push_str(&format!(" When {when}, shut down {} and attach the disk, as root on {node}:", old.guest));
         let attached = format!(
@@ -173,7 +176,8 @@ impl RecoveredGuest<'_> {
     /// Lists what can be deleted. After a start from a replica the old disks become the new replica; after a restore
     /// they belong to no guest.
     fn deletable_leftovers_advice(&self, disks: &[&GuestDisk]) -> Option<RecoveryInstruction> {
-        let (old, now) = (self.old, self.current);
+        let old = self.old;
+        let now = self.current;
         let mut all: Vec<_> = disks.iter().filter_map(|disk| self.describe_outdated_disk(disk)).collect();
         let drive =
             cloudinit_volume_left_at_home(self.restore, |storage| self.facts.cluster.is_storage_shared(storage));
@@ -184,7 +188,9 @@ impl RecoveredGuest<'_> {
     }
 
     fn describe_outdated_disk(&self, disk: &GuestDisk) -> Option<String> {
-        let (old, now, in_use) = (self.old, self.current, self.is_volume_name_used(&disk.volume));
+        let old = self.old;
+        let now = self.current;
+        let in_use = self.is_volume_name_used(&disk.volume);
         let volume = format!("{} ({})", disk.volume, format_size(disk.bytes));
         if self.is_on_shared_storage(&disk.volume) {
             return (!in_use).then(|| format!("{volume}, with data that is newer than the backup"));

@@ -56,9 +56,10 @@ impl<'a> PowerConditions<'a> {
     }
 
     pub(super) fn ensure_no_order_is_running(&self) -> Result<(), String> {
-        match self.outage.is_some_and(Outage::has_running_power_order) {
-            true => Err(format!("{0} is being switched already; pitlane recovery {0} shows the result", self.node)),
-            false => Ok(()),
+        if self.outage.is_some_and(Outage::has_running_power_order) {
+            Err(format!("{0} is being switched already; pitlane recovery {0} shows the result", self.node))
+        } else {
+            Ok(())
         }
     }
 
@@ -97,9 +98,10 @@ impl<'a> PowerConditions<'a> {
         if may_stop.is_some_and(|allowed| healthy.is_subset(allowed)) {
             return Ok(Some(healthy));
         }
-        let stops = match healthy.is_empty() {
-            true => "no healthy guest".to_owned(),
-            false => format!("the healthy {}", format_guest_ids(&Vec::from_iter(healthy.iter().copied()))),
+        let stops = if healthy.is_empty() {
+            "no healthy guest".to_owned()
+        } else {
+            format!("the healthy {}", format_guest_ids(&Vec::from_iter(healthy.iter().copied())))
         };
         let command = format_power_command(node, OnOff::Off, Some(&healthy));
         Err(format!("{node} is online, and cutting its power stops {stops}; if you want that: {command}"))
@@ -122,9 +124,12 @@ impl<'a> PowerConditions<'a> {
         let served = self.facts.losses.servers.iter().filter(|(_, server)| is_here(server));
         let served: BTreeSet<String> = served.map(|(name, _)| (*name).to_owned()).collect();
         let running = cluster.guests.iter().filter(|(_, row)| row.power != PowerState::Stopped && !row.template);
-        let stopping = running.filter(|(id, row)| match &row.node == self.node {
-            true => !outage.find_restore(**id).is_some_and(|restore| outage.affects_guest(&restore.recovery_info)),
-            false => self.facts.guests.get(*id).is_some_and(|guest| guest.has_disk_on(&served)),
+        let stopping = running.filter(|(id, row)| {
+            if &row.node == self.node {
+                !outage.find_restore(**id).is_some_and(|restore| outage.affects_guest(&restore.recovery_info))
+            } else {
+                self.facts.guests.get(*id).is_some_and(|guest| guest.has_disk_on(&served))
+            }
         });
         stopping.map(|(id, _)| *id).collect()
     }
@@ -141,7 +146,8 @@ impl<'a> PowerConditions<'a> {
     }
 
     fn ensure_pitlane_may_switch(&self) -> Result<(), String> {
-        let (node, view) = (self.node, self.facts.view);
+        let node = self.node;
+        let view = self.facts.view;
         if !self.facts.rules.power_nodes.contains(node) {
             Err(format!("the BMC of {node} has no account for switching power; set bmc.nodes.{node}.power"))
         } else if configured_serial(node, view.rules).is_none() {
@@ -160,7 +166,8 @@ impl<'a> PowerConditions<'a> {
     }
 
     fn ensure_cluster_can_lose_node(&self) -> Result<(), String> {
-        let (node, view) = (self.node, self.facts.view);
+        let node = self.node;
+        let view = self.facts.view;
         let refusal = |wait: Wait| format!("{node} is online and must stay on: {wait}");
         view.ensure_guests_visible().map_err(refusal)?;
         let votes = votes_left_without_node(node, view).map_err(refusal)?;

@@ -69,7 +69,8 @@ pub(super) fn accept_power_request(
     facts: &RecoveryFacts,
     decision: &mut TurnDecision,
 ) -> Result<Option<CaseId>, String> {
-    let (view, node) = (facts.view, request.node);
+    let view = facts.view;
+    let node = request.node;
     let outage = outages.iter_mut().rfind(|outage| &outage.node == node);
     let conditions = PowerConditions::new(node, outage.as_deref(), facts).with_pause_of_this_turn(decision);
     conditions.ensure_no_order_is_running()?;

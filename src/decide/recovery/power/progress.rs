@@ -72,7 +72,8 @@ fn state_after_acceptance(
     view: &DecisionView,
     decision: &TurnDecision,
 ) -> Result<Option<PowerOrderState>, String> {
-    let (cluster, reading) = (view.cluster(), fresh_power_reading(&order.node, view));
+    let cluster = view.cluster();
+    let reading = fresh_power_reading(&order.node, view);
     if is_overdue(order, view) {
         return Err(match (cluster, reading) {
             (Err(wait), _) => wait.to_string(),

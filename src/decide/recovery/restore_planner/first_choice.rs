@@ -14,7 +14,8 @@ use crate::recovery::adjustments::node_can_use_storage;
 impl RestorePlanner<'_> {
     /// Whether the plan has neither obstacle nor doubt, and would be the same on each of `nodes` that has room.
     pub(crate) fn is_plan_node_independent(&self, plan: &RestorePlan, nodes: &[&NodeName]) -> bool {
-        let (guest, capacity) = (self.recovery_info, self.capacity);
+        let guest = self.recovery_info;
+        let capacity = self.capacity;
         // A plan for a guest with a device mapping always depends on the node. A mapping exists only on certain nodes,
         // and guests compete for its devices.
         if plan.obstacle.is_some() || !plan.doubts.is_empty() || !guest.setup.requirements.mappings.is_empty() {

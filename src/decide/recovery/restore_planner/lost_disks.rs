@@ -74,8 +74,9 @@ impl RestorePlanner<'_> {
     /// also wins if the replica is late and the backup is newer.
     pub(super) fn choose_replica_or_restore(&self, replica: RestorePlan, lost_disks: &[&GuestDisk]) -> RestorePlan {
         let DataState::AsOf(synced) = replica.data else { return replica };
-        let (mut restore, limits, behind) =
-            (self.plan_restore(), &self.facts.view.rules.limits.recovery, age_at(self.at, synced));
+        let mut restore = self.plan_restore();
+        let limits = &self.facts.view.rules.limits.recovery;
+        let behind = age_at(self.at, synced);
         let outdated = match restore.data {
             DataState::AsOf(backup) => backup > synced && behind > limits.replication_max_lag.0,
             _ => behind > limits.backup_max_age.0,

@@ -41,7 +41,8 @@ impl RestorePlanner<'_> {
     /// The node's storage to restore to. It must have room for all of the guest's disks; one that the guest used before
     /// is preferred.
     pub(super) fn best_restore_storage(&self, node: &NodeName) -> Option<&String> {
-        let (stores, bytes) = (&self.facts.cluster.stores, self.recovery_info.restore_bytes());
+        let stores = &self.facts.cluster.stores;
+        let bytes = self.recovery_info.restore_bytes();
         let content = if self.recovery_info.kind == GuestKind::Lxc { "rootdir" } else { "images" };
         let takes_disks = |name: &&String| {
             stores.get(*name).is_some_and(|one| one.content.contains(content)) && !self.loss.storages.contains(*name)
@@ -59,7 +60,8 @@ impl RestorePlanner<'_> {
 
     /// Adds to the plan what the guest loses by a restore to `target_storage`.
     pub(super) fn add_restore_losses(&self, plan: &mut RestorePlan, node: &NodeName, target_storage: &str) {
-        let (setup, mut lost) = (&self.recovery_info.setup, self.facts.lost_disks(self.recovery_info, self.loss));
+        let setup = &self.recovery_info.setup;
+        let mut lost = self.facts.lost_disks(self.recovery_info, self.loss);
         let data = plan.data;
         let is_out_of_reach = |disk: &&GuestDisk| {
             !self.recovery_info.is_disk_in_backup(disk, data)
@@ -88,11 +90,10 @@ impl RestorePlanner<'_> {
         if let Some((_, volume)) = setup.cloudinit.as_ref().filter(|(_, volume)| in_the_way(volume)) {
             plan.notes.push(format!("its block frees {volume}, which the restore generates again"));
         }
-        let note = match self.facts.rules.has_restore_key {
-            true => "its settings, tags and notes go back to those of the backup; the job's log shows what differs",
-            false => {
-                "its settings, tags, notes and firewall rules go back to those of the backup; its block shows what differs in its configuration"
-            }
+        let note = if self.facts.rules.has_restore_key {
+            "its settings, tags and notes go back to those of the backup; the job's log shows what differs"
+        } else {
+            "its settings, tags, notes and firewall rules go back to those of the backup; its block shows what differs in its configuration"
         };
         plan.notes.push(note.to_owned());
     }

@@ -20,7 +20,9 @@ pub(crate) fn notice_for_round_case(
     work: &NodeWork,
     default_notice: Option<NoticeText>,
 ) -> Option<NoticeText> {
-    let (case, node, round) = (&context.case, &context.case.node, &work.round);
+    let case = &context.case;
+    let node = &context.case.node;
+    let round = &work.round;
     let title = |what: String| format!("rolling update {round}: {}", what.trim_end_matches('.'));
     let text = match event {
         _ if work.in_place.is_none() => return round_case_notice(event, context, work, default_notice),

@@ -113,7 +113,8 @@ fn are_health_checks_overdue(context: &CaseContext) -> bool {
 
 /// Whether the nodes that were asked agree that the case's node is offline.
 fn is_node_down(context: &CaseContext) -> bool {
-    let (view, node) = (context.view, &context.case.node);
+    let view = context.view;
+    let node = &context.case.node;
     view.cluster().is_ok_and(|cluster| !cluster.is_online(node))
         && view.second_member_snapshot(node).is_ok_and(|second| second.is_none_or(|second| !second.is_online(node)))
 }

@@ -85,7 +85,8 @@ pub(crate) fn add_needed_drains_to_offer(
     };
     let packages = software.upgrade.as_ref().and_then(|upgrade| upgrade.needs_drain.as_ref());
     let concerns_all = packages.is_some_and(|packages| !packages.is_empty());
-    let (mut drained, mut warnings) = (Vec::new(), Vec::new());
+    let mut drained = Vec::new();
+    let mut warnings = Vec::new();
     for entry in round.remaining_nodes().filter(|entry| concerns_all || &entry.node == node) {
         let (true, Some(own)) = (plan.in_place.remove(&entry.node), &entry.plan) else { continue };
         let drain = own.plan_with_drain();
@@ -115,7 +116,8 @@ pub(crate) fn align_node_plans(round: &mut Round, node: &NodeName, software: &No
         own.switch_to_in_place(is_listed);
         own.reboot = reboot.clone().filter(|_| !is_listed);
         if &entry.node == node {
-            (own.packages, own.idle) = (packages, packages == 0 && reboot.is_none());
+            own.packages = packages;
+            own.idle = packages == 0 && reboot.is_none();
         }
     }
 }
@@ -128,7 +130,8 @@ pub(crate) fn drain_if_approved_plan_does(round: &mut Round, context: &mut CaseC
     if !is_waiting || work.stage != WorkStage::NotBegun || is_approved_in_place(round, &node) {
         return;
     }
-    (work.in_place, work.result.in_place) = (None, false);
+    work.in_place = None;
+    work.result.in_place = false;
     if let Some(entry) = round.node_mut(&node) {
         entry.left_at = None;
     }

@@ -25,7 +25,8 @@ pub(crate) fn running_guests_with_uptimes(cluster: &ClusterSnapshot, node: &Node
 /// Journals each watched guest that is off, or that has run for less time than before. A guest that somebody has
 /// migrated or deleted does not count.
 pub(super) fn record_stopped_guests(context: &mut CaseContext) {
-    let (view, node) = (context.view, context.case.node.clone());
+    let view = context.view;
+    let node = context.case.node.clone();
     let is_verifying = matches!(context.case.phase, Phase::Proving { .. });
     let (Ok(cluster), Some(work)) = (view.cluster(), context.case.work.as_deref_mut()) else { return };
     let is_installation_over = is_verifying || matches!(work.stage, WorkStage::Failed { .. });

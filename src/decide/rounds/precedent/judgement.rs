@@ -57,7 +57,8 @@ pub(super) fn judge_precedent(
         Ok(nodes) => nodes,
         Err(why) => return without_end(PrecedentObstacle::Unknown { why }, Vec::new()),
     };
-    let (mut tally, mut lacking) = (Tally::default(), Vec::new());
+    let mut tally = Tally::default();
+    let mut lacking = Vec::new();
     for release in &demands.kernels {
         for node in &nodes {
             let standing = judge_version(release, node.kernel.as_ref(), &node.replaced_kernels, duration);
@@ -68,7 +69,8 @@ pub(super) fn judge_precedent(
         if kernel_release(name).is_some_and(|release| demands.kernels.contains(release)) {
             continue;
         }
-        let (label, mut is_anywhere) = (format!("{name} {version}"), false);
+        let label = format!("{name} {version}");
+        let mut is_anywhere = false;
         for node in nodes.iter().filter(|node| has_or_will_get_package(node, name)) {
             let replaced = node.replaced.get(name).map(Vec::as_slice).unwrap_or_default();
             tally.add_standing(

@@ -27,7 +27,8 @@ use crate::view::{DecisionView, unread_source_wait};
 /// # Errors
 /// The other cluster has not run them for long enough, or that is unknown.
 pub(super) fn ensure_other_cluster_went_first(turn: &RoundContext, node: &NodeName) -> Result<(), Wait> {
-    let (round, view) = (&turn.round, turn.view);
+    let round = &turn.round;
+    let view = turn.view;
     let Some((after, plan)) = round.file.after.as_ref().zip(round.latest_plan()) else { return Ok(()) };
     let mut demands = collect_demands(round, after, plan, view);
     let software = view.node_software(node)?;
@@ -67,7 +68,8 @@ pub(super) fn add_precedent_warnings(plan: &mut RoundPlan, round: &mut Round, vi
 
 /// Keeps the time from which the forecast lets nodes begin.
 pub(super) fn update_precedent_outlook(turn: &mut RoundContext) {
-    let (round, view) = (&turn.round, turn.view);
+    let round = &turn.round;
+    let view = turn.view;
     let Some((after, plan)) = round.file.after.as_ref().zip(round.latest_plan()) else { return };
     let Ok(judgement) = judge_by_observation(after, &collect_demands(round, after, plan, view), view) else { return };
     // A reading that fails for some minutes must not withdraw a forecast that customers have been told.
@@ -106,15 +108,17 @@ fn collect_demands(round: &Round, after: &FleetPrecedent, plan: &RoundPlan, view
     let kernel_of = |node: &NodeName| match view.state.patches.current_software(node, view.now) {
         None => newest.map(str::to_owned),
         Some(known) => {
-            let (kernel, next_kernel) = (known.kernel.clone(), known.next_kernel.clone());
+            let kernel = known.kernel.clone();
+            let next_kernel = known.next_kernel.clone();
             let pinned_kernel = known.pinned_kernel.clone();
             let software = NodeSoftware { kernel, next_kernel, pinned_kernel, ..NodeSoftware::default() };
             find_new_kernel(round, &software, &plan.packages)
         }
     };
-    let kernels: BTreeSet<String> = match after.applies_to(ChangeKind::Kernel) {
-        true => round.remaining_nodes().filter_map(|entry| kernel_of(&entry.node)).collect(),
-        false => BTreeSet::new(),
+    let kernels: BTreeSet<String> = if after.applies_to(ChangeKind::Kernel) {
+        round.remaining_nodes().filter_map(|entry| kernel_of(&entry.node)).collect()
+    } else {
+        BTreeSet::new()
     };
     Demands { packages, kernels }
 }

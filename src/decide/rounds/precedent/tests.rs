@@ -72,7 +72,8 @@ fn a_kernel_must_have_booted_on_every_node() {
     let package = format!("proxmox-kernel-{NEW_KERNEL}-signed");
     let installed = [(package.as_str(), "6.17.10-1")];
     let demands = Demands { packages: versions(&installed), kernels: [NEW_KERNEL.to_owned()].into() };
-    let (booted, only_installed) = (running(NEW_KERNEL, &installed), running(OLD_KERNEL, &installed));
+    let booted = running(NEW_KERNEL, &installed);
+    let only_installed = running(OLD_KERNEL, &installed);
     for (second, expected) in [(&booted, "met"), (&only_installed, "on pve2"), (&with_openssl("3.9"), "on pve2")] {
         let readings = [0, 7].map(|at| [("pve1", at, booted.clone()), ("pve2", at, second.clone())]);
         let found = describe_obstacle(&demands, &evidence_from(readings.concat()), 7);

@@ -24,7 +24,8 @@ pub(super) struct ScheduleTurn<'t> {
 impl ScheduleTurn<'_> {
     /// Starts the count of dates afresh if the days have changed, or if the clock was ahead when it was last moved on.
     pub(super) fn follow_changed_days_and_clock(&mut self) {
-        let (history, now) = (&mut *self.history, self.now);
+        let history = &mut *self.history;
+        let now = self.now;
         if history.every != self.schedule.every {
             history.every.clone_from(&self.schedule.every);
             history.dates.retain(|record| !matches!(record.outcome, DateOutcome::Delayed | DateOutcome::Blocked));
@@ -37,7 +38,8 @@ impl ScheduleTurn<'_> {
 
     /// Reports the dates of `every` that have passed, and returns those whose round is due.
     pub(super) fn settle_past_and_list_due_dates(&mut self) -> Vec<ScheduleDate> {
-        let (schedule, now) = (self.schedule, self.now);
+        let schedule = self.schedule;
+        let now = self.now;
         let dates = schedule.dates_from(self.calendar, self.history.settled_until).take(DATES_PER_TURN_MAX);
         let dates: Vec<ScheduleDate> = dates.take_while(|date| schedule.planning_time(date) <= now).collect();
         self.history.dates.retain(|record| {
@@ -46,7 +48,8 @@ impl ScheduleTurn<'_> {
                 || is_past_result
                 || dates.iter().any(|date| date.day == record.date.day)
         });
-        let (mut due, mut missed) = (Vec::new(), Vec::new());
+        let mut due = Vec::new();
+        let mut missed = Vec::new();
         for date in dates {
             if date.begin_by <= now {
                 self.history.settled_until = date.begin_by;
@@ -100,7 +103,8 @@ impl ScheduleTurn<'_> {
     }
 
     pub(super) fn record_started_round(&mut self, date: ScheduleDate, round_key: String) {
-        let (outcome, round) = (DateOutcome::Started, Some(round_key));
+        let outcome = DateOutcome::Started;
+        let round = Some(round_key);
         self.history.put_record(DateRecord { date, outcome, round, detail: String::new(), since: self.now });
     }
 

@@ -85,7 +85,8 @@ impl ScheduleTracker {
         paused_by: Option<&str>,
         view: &'a DecisionView<'a>,
     ) {
-        let (name, now) = (schedule.name(), view.now);
+        let name = schedule.name();
+        let now = view.now;
         let history = self.ledger.histories.entry(name.to_owned());
         let history = history.or_insert_with(|| ScheduleHistory::beginning_at(now, schedule.every.clone()));
         let Ok(Some(calendar)) = view.rules.rounds.calendar_for(&schedule.file) else {
@@ -93,7 +94,8 @@ impl ScheduleTracker {
                 let why = "its calendar is not in the configuration".to_owned();
                 self.events.push((name.to_owned(), ScheduleEvent::Unusable { why }));
             }
-            (history.is_reported_unusable, history.next_begins) = (true, None);
+            history.is_reported_unusable = true;
+            history.next_begins = None;
             return;
         };
         // The dates that passed without a calendar have been reported as a whole.

@@ -18,7 +18,8 @@ pub(super) fn report_event(schedule: &str, change: ScheduleEvent, view: &Decisio
     decision.notes.push(JournalEntry { at: view.now, case: None, what });
     let Some((subject, does, todo)) = advice else { return };
     let text = notice_text(Tell, &subject, title, does, todo.to_owned()).linking_to(ConsolePage::Schedules);
-    let (id, recipients) = (NoticeId(format!("schedule/{schedule}/{subject}")), NoticeRecipients::default());
+    let id = NoticeId(format!("schedule/{schedule}/{subject}"));
+    let recipients = NoticeRecipients::default();
     let draft = NoticeDraft { id, text, node: None, case: None, recipients, mode: view.rules.mode, over: false };
     // The ledger keeps an event from being repeated, so one that does come again is news.
     add_notice(draft, true, view, decision);

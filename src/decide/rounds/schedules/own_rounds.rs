@@ -19,7 +19,8 @@ impl ScheduleTracker {
     pub(super) fn align_round_with_schedule(&mut self, turn: &mut RoundContext, schedules: &[UpdateSchedule]) {
         let round_name = turn.round_name();
         let Some(origin) = &mut turn.round.schedule else { return };
-        let (name, by) = (origin.name.clone(), origin.acting_person());
+        let name = origin.name.clone();
+        let by = origin.acting_person();
         let schedule = schedules.iter().find(|schedule| schedule.name() == name);
         let approval = schedule.and_then(|schedule| schedule.standing_approval.as_ref());
         let mut earlier_approval = None;
@@ -48,9 +49,10 @@ impl ScheduleTracker {
         let Some(history) = self.ledger.histories.get_mut(&name) else { return };
         let key = Some(turn.round.key());
         let Some(record) = history.dates.iter_mut().find(|record| record.round == key) else { return };
-        let aligned = match schedule.every.is_some() == history.every.is_some() {
-            true => follow_date(turn, schedule, record, &by),
-            false => Err("the schedule has another rule".to_owned()),
+        let aligned = if schedule.every.is_some() == history.every.is_some() {
+            follow_date(turn, schedule, record, &by)
+        } else {
+            Err("the schedule has another rule".to_owned())
         };
         let file = schedule.round_file_for_day(record.date.day);
         match aligned.and_then(|()| follow_changed_keys(turn, file)) {
@@ -75,7 +77,8 @@ fn follow_date(
     record: &mut DateRecord,
     by: &Person,
 ) -> Result<(), String> {
-    let (day, now) = (record.date.day, turn.view.now);
+    let day = record.date.day;
+    let now = turn.view.now;
     if schedule.every.as_ref().is_some_and(|rule| !rule.includes_day(day.0)) {
         return Err(format!("{day} is not one of the schedule's days"));
     }
@@ -89,7 +92,8 @@ fn follow_date(
     // A window that has been extended into the past does not start the round before its announced time.
     let begins = if date.begins <= now { date.begins.max(own.begins.min(date.begin_by)) } else { date.begins };
     let is_moved = own.begins != begins;
-    (own.begins, own.begin_by) = (begins, date.begin_by);
+    own.begins = begins;
+    own.begin_by = date.begin_by;
     record.date = ScheduleDate { begins, ..date };
     if is_moved {
         turn.note_event(RoundEvent::Rescheduled { by: by.clone(), begins });
@@ -103,7 +107,8 @@ fn follow_date(
 /// # Errors
 /// No round can be drafted with these keys.
 fn follow_changed_keys(turn: &mut RoundContext, file: RoundFile) -> Result<bool, String> {
-    let (view, round) = (turn.view, &mut turn.round);
+    let view = turn.view;
+    let round = &mut turn.round;
     if round.file == file || view.cluster().is_err() {
         return Ok(false);
     }
@@ -115,11 +120,14 @@ fn follow_changed_keys(turn: &mut RoundContext, file: RoundFile) -> Result<bool,
     for entry in &mut nodes {
         // What an operator skipped stays skipped.
         if let Some(earlier) = round.node_mut(&entry.node) {
-            (entry.state, entry.cases) = (earlier.state.clone(), earlier.cases.clone());
+            entry.state = earlier.state.clone();
+            entry.cases = earlier.cases.clone();
         }
     }
-    (round.file, round.nodes) = (file, nodes);
-    (round.plan, round.preparation) = (RoundPlanState::Planning, RoundPreparation::default());
+    round.file = file;
+    round.nodes = nodes;
+    round.plan = RoundPlanState::Planning;
+    round.preparation = RoundPreparation::default();
     if let Some(date) = &mut round.date {
         date.is_reached = false;
     }

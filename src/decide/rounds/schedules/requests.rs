@@ -21,7 +21,8 @@ impl ScheduleTracker {
         operator: &Person,
         view: &DecisionView,
     ) -> Result<(), String> {
-        let (name, saved) = (schedule.name(), &mut self.ledger.saved);
+        let name = schedule.name();
+        let saved = &mut self.ledger.saved;
         ensure_not_configured(name, view)?;
         let with_key = |(key, remedy): (&str, String)| if key.is_empty() { remedy } else { format!("{key}: {remedy}") };
         let mut wrong: Vec<String> = schedule.mistakes_for_saving(view.rules).into_iter().map(with_key).collect();
@@ -85,7 +86,8 @@ impl ScheduleTracker {
         let name = round.schedule.as_ref()?.name.as_str();
         let schedule = self.ledger.schedules_in_use(&view.rules.rounds).find(|schedule| schedule.name() == name)?;
         let calendar = view.rules.rounds.calendar_for(&schedule.file).ok().flatten()?;
-        let (history, key) = (self.ledger.histories.get(name)?, round.key());
+        let history = self.ledger.histories.get(name)?;
+        let key = round.key();
         let own_day = history.dates.iter().find(|record| record.round.as_ref() == Some(&key))?.date.day;
         let next = schedule.coming_dates(calendar, Some(history), view.now).find(|date| date.day > own_day)?;
         Some(next.begins)
@@ -93,8 +95,9 @@ impl ScheduleTracker {
 }
 
 fn ensure_not_configured(name: &str, view: &DecisionView) -> Result<(), String> {
-    match view.rules.rounds.has_configured_schedule(name) {
-        true => Err(format!("schedule {name} is in the configuration; change updates.schedules there, and reload")),
-        false => Ok(()),
+    if view.rules.rounds.has_configured_schedule(name) {
+        Err(format!("schedule {name} is in the configuration; change updates.schedules there, and reload"))
+    } else {
+        Ok(())
     }
 }

@@ -72,7 +72,8 @@ pub(super) fn find_watch_gaps(
 fn find_unconfigured_sources(node: &NodeName, rules: &MonitorRules) -> Vec<WatchGap> {
     let mut gaps = Vec::new();
     if !rules.proxmox {
-        let (what, why) = ("disks, ZFS pools and Ceph's device warnings", "monitoring through Proxmox is off");
+        let what = "disks, ZFS pools and Ceph's device warnings";
+        let why = "monitoring through Proxmox is off";
         gaps.push(WatchGap::new(WatchGapKind::MonitorOff, what, why, "set monitor.proxmox: true"));
     }
     let (kind, why, remedy) = match (rules.bmc, rules.bmc_endpoints.contains_key(node)) {

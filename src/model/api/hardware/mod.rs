@@ -73,9 +73,10 @@ impl TurnSnapshot {
         let last_seen = self.last_seen.iter().flat_map(|last| last.cluster.nodes.keys());
         let mut names: BTreeSet<NodeName> = self.observed.hardware.keys().chain(last_seen).cloned().collect();
         names.extend(self.member_names());
-        let ignore_warnings = match rules.is_enabled() && self.led_by.is_none() {
-            true => ignore_entries::describe_ineffective_entries(rules, &names, &self.observed.hardware, only_node),
-            false => Vec::new(),
+        let ignore_warnings = if rules.is_enabled() && self.led_by.is_none() {
+            ignore_entries::describe_ineffective_entries(rules, &names, &self.observed.hardware, only_node)
+        } else {
+            Vec::new()
         };
         names.retain(|node| self.led_by.is_none() && only_node.is_none_or(|only| only == node));
         HardwareReport {
@@ -124,10 +125,7 @@ impl HardwareReport {
 
     /// Names some of the report's nodes: `every node`, or a list.
     pub fn describe_nodes(&self, nodes: &[&NodeName]) -> String {
-        match nodes.len() == self.nodes.len() && nodes.len() > 1 {
-            true => "every node".to_owned(),
-            false => format_list(nodes),
-        }
+        if nodes.len() == self.nodes.len() && nodes.len() > 1 { "every node".to_owned() } else { format_list(nodes) }
     }
 }
 

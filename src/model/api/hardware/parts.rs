@@ -298,7 +298,8 @@ fn add_fault(parts: &mut PartsByClass, fault: &Fault, now: Time) {
         (Some(_), component) => component.to_owned(),
         (None, component) => format!("{} {component}", fault.key.class),
     };
-    let (name, parts) = (join_into_one_line(&name), parts.entry(class).or_default());
+    let name = join_into_one_line(&name);
+    let parts = parts.entry(class).or_default();
     let known = parts.iter().position(|part| part.has_name(&name));
     let part = find_or_add_part(parts, known, name);
     part.alert_since = fault.firing_since(now);
@@ -317,7 +318,8 @@ fn add_fault(parts: &mut PartsByClass, fault: &Fault, now: Time) {
         };
         if !part.findings.iter().any(says_the_same) {
             let alert = episode.labels.get("alertname").map_or_else(|| "without a name".to_owned(), sanitize_name);
-            let (text, at) = (format!("alert {alert} fires"), Some(episode.effective_start(now)));
+            let text = format!("alert {alert} fires");
+            let at = Some(episode.effective_start(now));
             part.findings.push(PartFinding { source, health, text, at, counts: true });
         }
     }

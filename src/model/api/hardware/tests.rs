@@ -100,8 +100,9 @@ fn an_old_reading_or_no_answer_is_never_good() {
     ] {
         let mut node = TestNode::healthy();
         let summary = node.source_mut(BmcSummary);
-        (summary.read_at, summary.failure, summary.readings.parts[0].health) =
-            (Some(seconds(read_at)), failure, health);
+        summary.read_at = Some(seconds(read_at));
+        summary.failure = failure;
+        summary.readings.parts[0].health = health;
         assert_eq!(
             (node.find_part("FAN1").health, node.build_view().health),
             (expected, expected),
@@ -220,7 +221,8 @@ fn an_ignore_entry_is_shown_as_effective_only_if_it_matches() {
         node.hardware.ignored.insert(DiskList, [left_out].into());
         node.monitor.ignore =
             vec![IgnoredParts { node: node_name.map(Into::into), class: None, part: Some(part.into()) }];
-        let (report, mut findings) = (node.build_report(), DoctorFindings::default());
+        let report = node.build_report();
+        let mut findings = DoctorFindings::default();
         findings.add_hardware_coverage(&report);
         let is_listed = report.nodes[0].not_watched.iter().any(|gap| gap.kind == WatchGapKind::Ignored);
         assert_eq!((is_listed, findings.could_be_added.is_empty()), (warning.is_none(), warning.is_none()), "{part}");

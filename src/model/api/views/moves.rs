@@ -53,7 +53,8 @@ pub struct GuestMove {
 
 impl GuestMove {
     fn new(guest: GuestId, name: &str, target: Option<&NodeName>) -> Self {
-        let (name, target) = (name.to_owned(), target.cloned());
+        let name = name.to_owned();
+        let target = target.cloned();
         Self { guest, name, to: target, expected: None, began: None, ended: None, failed: false }
     }
 }
@@ -98,7 +99,9 @@ pub fn collect_guest_moves<'a>(
     for line in journal {
         let mut begins = |guest: GuestId, name: &str, to: Option<&NodeName>| {
             let known = all.entry(guest).or_insert_with(|| GuestMove::new(guest, name, to));
-            (known.began, known.ended, known.failed) = (Some(line.at), None, false);
+            known.began = Some(line.at);
+            known.ended = None;
+            known.failed = false;
             known.to = to.cloned();
         };
         match &line.note.what {
@@ -113,7 +116,9 @@ pub fn collect_guest_moves<'a>(
             JournalEvent::GuestArrived { guest, name, node, .. }
             | JournalEvent::MovedByOthers { guest, name, node } => {
                 let known = all.entry(*guest).or_insert_with(|| GuestMove::new(*guest, name, None));
-                (known.to, known.ended, known.failed) = (Some(node.clone()), Some(line.at), false);
+                known.to = Some(node.clone());
+                known.ended = Some(line.at);
+                known.failed = false;
             }
             JournalEvent::GuestHome { guest, name, .. }
                 if all.contains_key(guest) || case.owed.guests.get(guest).is_some_and(|debt| debt.ha) =>
@@ -122,7 +127,8 @@ pub fn collect_guest_moves<'a>(
             }
             JournalEvent::MoveFailed { guest, .. } | JournalEvent::MoveCancelled { guest, .. } => {
                 if let Some(known) = all.get_mut(guest) {
-                    (known.ended, known.failed) = (Some(line.at), true);
+                    known.ended = Some(line.at);
+                    known.failed = true;
                 }
             }
             _ => {}

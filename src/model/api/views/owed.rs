@@ -46,8 +46,10 @@ impl OwedView {
     }
 
     fn from_parked_file(outage: &Outage, restore: &GuestRestore) -> Option<Self> {
-        let (parked, info) = (restore.execution.parked.as_ref()?, &restore.recovery_info);
-        let (id, file) = (info.guest, quote_for_shell(&info.config_path_on(&parked.node)));
+        let parked = restore.execution.parked.as_ref()?;
+        let info = &restore.recovery_info;
+        let id = info.guest;
+        let file = quote_for_shell(&info.config_path_on(&parked.node));
         let parked_file = format!("{file}.parked-{}", parked.suffix);
         // A restore may be running or may have succeeded since, and then the file must stay parked. So these are comments.
         let mut shell = vec![format!(
@@ -75,9 +77,11 @@ impl OwedView {
     }
 
     fn from_test_copy(copy: &TestCopy) -> Self {
-        let (id, job) = (copy.id, &copy.job);
+        let id = copy.id;
+        let job = &copy.job;
         let kind = if job.kind == GuestKind::Lxc { "lxc" } else { "qemu" };
-        let (node, tool) = (quote_for_shell(job.node.as_str()), job.kind.cli_command());
+        let node = quote_for_shell(job.node.as_str());
+        let tool = job.kind.cli_command();
         let guest = format!("/nodes/{node}/{kind}/{id}");
         let of_guest = format!("guest {} ({})", job.guest, sanitize_name(&copy.name));
         // The commands destroy a guest, and this list may be older than the guest that has the ID. So they are comments.

@@ -82,7 +82,8 @@ fn every_state_of_an_outage_is_read_and_written_unchanged() {
 
 #[test]
 fn every_state_of_a_restore_is_read_and_written_unchanged() {
-    let (started_at, since) = (parse_time(EARLIER), parse_time(LATER));
+    let started_at = parse_time(EARLIER);
+    let since = parse_time(LATER);
     let open_states = [
         (json!({}), RestoreProgress::Waiting),
         (json!({"started_at": EARLIER}), RestoreProgress::Started { at: started_at }),
@@ -101,7 +102,8 @@ fn every_state_of_a_restore_is_read_and_written_unchanged() {
     for (fields, open) in open_states {
         assert_eq!(restore_progress_after_json_round_trip(&[&fields]), open);
         for (word, result) in results {
-            let (started_at, running_since) = (open.started_at(), open.running_since());
+            let started_at = open.started_at();
+            let running_since = open.running_since();
             let ended = RestoreProgress::Ended { result, at: parse_time(LAST), started_at, running_since };
             let mut progress = restore_progress_after_json_round_trip(&[&fields, &json!({"end": [word, LAST]})]);
             assert_eq!(progress, ended);

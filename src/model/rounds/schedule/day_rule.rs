@@ -79,9 +79,10 @@ impl DayRule {
 
     /// The rule's days in order, beginning with `first_day` if that is one.
     pub fn days_from(&self, first_day: Date) -> impl Iterator<Item = Date> + use<'_> {
-        let first = match first_day.weekday() == self.weekday {
-            true => Some(first_day),
-            false => first_day.nth_weekday(1, self.weekday).ok(),
+        let first = if first_day.weekday() == self.weekday {
+            Some(first_day)
+        } else {
+            first_day.nth_weekday(1, self.weekday).ok()
         };
         std::iter::successors(first, |day| day.nth_weekday(1, self.weekday).ok()).filter(|day| self.includes_day(*day))
     }

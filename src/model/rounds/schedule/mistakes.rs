@@ -24,9 +24,10 @@ const REBOOT_DUE_MAX: Period = Period::hours(365 * 24);
 /// The name cannot be the beginning of a round's name.
 pub fn validate_schedule_name(name: &str) -> Result<(), String> {
     let mistakes = RoundFile::new(name, RoundWork::Upgrade).invalid_keys_with_remedies();
-    match mistakes.is_empty() && name.len() <= NAME_MAX {
-        true => Ok(()),
-        false => Err(format!("write a name of up to {NAME_MAX} letters, digits, dots and dashes, such as monthly")),
+    if mistakes.is_empty() && name.len() <= NAME_MAX {
+        Ok(())
+    } else {
+        Err(format!("write a name of up to {NAME_MAX} letters, digits, dots and dashes, such as monthly"))
     }
 }
 

@@ -67,9 +67,10 @@ impl UpdateSchedule {
         let Some(StandingApproval { changes, downtime }) = &self.standing_approval else {
             return "a person approves each plan".to_owned();
         };
-        let downtime = match downtime.is_empty() {
-            true => "without downtime".to_owned(),
-            false => format!("with downtime by {}", format_list(downtime.iter().map(|kind| kind.name()))),
+        let downtime = if downtime.is_empty() {
+            "without downtime".to_owned()
+        } else {
+            format!("with downtime by {}", format_list(downtime.iter().map(|kind| kind.name())))
         };
         format!("the standing approval covers {}, {downtime}", format_list(changes.iter().map(|kind| kind.name())))
     }

@@ -44,7 +44,8 @@ fn new_round() -> Round {
 }
 
 fn plan_states_with_json() -> [(Value, RoundPlanState); 7] {
-    let (approved, offer) = (approved_plan(), plan_removing("new"));
+    let approved = approved_plan();
+    let offer = plan_removing("new");
     let change = |first| RoundPlanState::ChangeOffered { approved: approved_plan(), offer: offer_approved_by(first) };
     [
         (json!({}), RoundPlanState::Planning),
@@ -61,7 +62,8 @@ fn plan_states_with_json() -> [(Value, RoundPlanState); 7] {
 }
 
 fn statuses_with_json() -> [(Value, RoundStatus); 7] {
-    let (halt, stop) = (RoundHalt { why: "an alarm".to_owned(), node: None, holds_jobs: true }, stop_request());
+    let halt = RoundHalt { why: "an alarm".to_owned(), node: None, holds_jobs: true };
+    let stop = stop_request();
     let ended = |how, stop_request| RoundStatus::Ended { end: RoundEnd { at: test_time(), how }, stop_request };
     [
         (json!({}), RoundStatus::Running),

@@ -154,7 +154,8 @@ impl SimApiCall<'_> {
             "migration_network",
         ])?;
         self.guest_named_in_path(kind)?;
-        let (actor, id) = (self.calling_actor(), self.guest_id());
+        let actor = self.calling_actor();
+        let id = self.guest_id();
         upid_response(self.world.start_guest(actor, self.via, self.executing_node, id)?)
     }
 
@@ -162,7 +163,8 @@ impl SimApiCall<'_> {
     pub(crate) fn resume_guest(&mut self, kind: GuestKind) -> CallResult {
         self.refuse_root_only_options(&["skiplock"])?;
         let run = self.guest_named_in_path(kind)?.run;
-        let (actor, id) = (self.calling_actor(), self.guest_id());
+        let actor = self.calling_actor();
+        let id = self.guest_id();
         if matches!(run, SimRunState::Postmigrate | SimRunState::Paused) {
             return upid_response(self.world.start_guest(actor, self.via, self.executing_node, id)?);
         }
@@ -178,7 +180,8 @@ impl SimApiCall<'_> {
     pub(crate) fn shut_down_guest(&mut self, kind: GuestKind) -> CallResult {
         self.refuse_root_only_options(&["skiplock"])?;
         self.guest_named_in_path(kind)?;
-        let (actor, id) = (self.calling_actor(), self.guest_id());
+        let actor = self.calling_actor();
+        let id = self.guest_id();
         upid_response(self.world.shut_down_guest(actor, self.via, self.executing_node, id)?)
     }
 

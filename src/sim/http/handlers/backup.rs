@@ -19,9 +19,10 @@ impl SimApiCall<'_> {
         let storage = self.params.get_text("storage").unwrap_or_default();
         let Some(store) = self.world.backups.stores.get(&storage) else {
             let known = super::storage::node_storages(self.world, self.executing_node).contains_key(&storage);
-            return match known {
-                true => Ok(SimResponse::from_data(json!([]))),
-                false => Err(SimRefusal::server_error(format!("storage '{storage}' does not exist"))),
+            return if known {
+                Ok(SimResponse::from_data(json!([])))
+            } else {
+                Err(SimRefusal::server_error(format!("storage '{storage}' does not exist")))
             };
         };
         if store.hangs {

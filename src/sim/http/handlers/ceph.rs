@@ -91,8 +91,10 @@ impl SimApiCall<'_> {
         if let Err(answer) = self.ceph_state_if_reachable() {
             return Ok(answer);
         }
-        let (flag, on) = (self.params.get_text("flag").unwrap_or_default(), self.params.is_true("value"));
-        let (by, now) = (self.calling_actor(), self.world.now);
+        let flag = self.params.get_text("flag").unwrap_or_default();
+        let on = self.params.is_true("value");
+        let by = self.calling_actor();
+        let now = self.world.now;
         let Some(ceph) = &mut self.world.ceph else { return Ok(SimResponse::from_data(Value::Null)) };
         let owner = ceph.flags.get(&flag).map(|(who, _)| *who);
         if on {
@@ -111,7 +113,9 @@ impl SimApiCall<'_> {
     /// daemon as safe.
     pub(crate) fn get_ceph_command_safety(&self) -> CallResult {
         let text = |name: &str| self.params.get_text(name).unwrap_or_default();
-        let (service, id, action) = (text("service"), text("id"), text("action"));
+        let service = text("service");
+        let id = text("id");
+        let action = text("action");
         let (ceph, view) = match self.ceph_state_if_reachable() {
             Ok(found) => found,
             Err(answer) => return Ok(answer),

@@ -112,10 +112,9 @@ impl SimApiCall<'_> {
             config["net0"] = json!(card.replace(&guest_mac(id, kind).to_uppercase(), &address.to_uppercase()));
         }
         if let Some(settings) = config.as_object_mut() {
-            settings.retain(|key, _| match guest.is_empty_shell {
-                true => key == "memory",
-                false => key != "net0" || guest.has_network(),
-            });
+            settings.retain(
+                |key, _| if guest.is_empty_shell { key == "memory" } else { key != "net0" || guest.has_network() },
+            );
         }
         if !guest.tags.is_empty() {
             config["tags"] = json!(guest.tags.join(";"));
@@ -167,12 +166,14 @@ impl SimApiCall<'_> {
         }
         if let Some(image) = &guest.local_cdrom {
             let mut disc = row(image, CD_DRIVE);
-            (disc["cdrom"], disc["size"]) = (json!(1), json!(0));
+            disc["cdrom"] = json!(1);
+            disc["size"] = json!(0);
             rows.push(disc);
         }
         if let Some(volume) = &guest.cloudinit {
             let mut disc = row(volume, CLOUDINIT_DRIVE);
-            (disc["cdrom"], disc["is_cloudinit"]) = (json!(1), json!(1));
+            disc["cdrom"] = json!(1);
+            disc["is_cloudinit"] = json!(1);
             rows.push(disc);
         }
         rows
@@ -228,7 +229,8 @@ fn qemu_config(id: GuestId, guest: &SimGuest, volumes: Vec<String>) -> Value {
 fn add_hardware_settings_to_config(config: &mut Value, guest: &SimGuest, world: &SimCluster) {
     let hardware = &guest.hardware;
     if let Some((sockets, cores)) = hardware.topology {
-        (config["sockets"], config["cores"]) = (json!(sockets), json!(cores));
+        config["sockets"] = json!(sockets);
+        config["cores"] = json!(cores);
     }
     if guest.cpus < guest.max_cpus() {
         config["vcpus"] = json!(guest.cpus);

@@ -123,7 +123,8 @@ impl SimApiCall<'_> {
         }));
         rows.extend(ha.services.iter().map(|(id, service)| {
             let sid = world.ha_service_id(*id);
-            let (node, state) = (&service.node, service.state.crm_name());
+            let node = &service.node;
+            let state = service.state.crm_name();
             let resource = ha.resources.get(id);
             json!({
                 "id": format!("service:{sid}"), "type": "service", "sid": sid, "node": node,

@@ -110,7 +110,8 @@ impl SimCluster {
         if let Some(ceph) = &mut self.ceph
             && let Some(osd) = ceph.osds.get_mut(&osd)
         {
-            (osd.r#in, osd.auto_out) = (false, false);
+            osd.r#in = false;
+            osd.auto_out = false;
             ceph.remap_pgs(now);
             ceph.changed = now;
         }
@@ -145,10 +146,7 @@ impl SimCluster {
     /// Stops or restarts a monitor daemon while its host keeps running.
     pub fn set_mon_stopped(&mut self, mon: &str, stopped: bool) {
         if let Some(ceph) = &mut self.ceph {
-            match stopped {
-                true => drop(ceph.stopped_mons.insert(mon.to_owned())),
-                false => drop(ceph.stopped_mons.remove(mon)),
-            }
+            if stopped { drop(ceph.stopped_mons.insert(mon.to_owned())) } else { drop(ceph.stopped_mons.remove(mon)) }
         }
         self.mark_changed();
     }

@@ -202,7 +202,8 @@ impl SimCluster {
             ceph.view_before_quorum_loss = Some(self.build_ceph_view(ceph));
         }
         ceph.quorum_lost = if majority { None } else { ceph.quorum_lost.or(Some(self.now)) };
-        (ceph.quorum_was, ceph.mons_since) = (alive, self.now);
+        ceph.quorum_was = alive;
+        ceph.mons_since = self.now;
         true
     }
 
@@ -226,9 +227,12 @@ impl SimCluster {
                 (true, _) => DOWN_AFTER_POWER_LOSS_SECS,
             };
             if waited >= delay_secs {
-                (osd.up, osd.since, osd.differs) = (lives, now, None);
+                osd.up = lives;
+                osd.since = now;
+                osd.differs = None;
                 if lives && osd.auto_out {
-                    (osd.r#in, osd.auto_out) = (true, false);
+                    osd.r#in = true;
+                    osd.auto_out = false;
                     moved = true;
                 }
             }
@@ -241,7 +245,8 @@ impl SimCluster {
             .collect();
         for id in &out {
             if let Some(osd) = ceph.osds.get_mut(id) {
-                (osd.r#in, osd.auto_out) = (false, true);
+                osd.r#in = false;
+                osd.auto_out = true;
             }
         }
         if moved || !out.is_empty() {

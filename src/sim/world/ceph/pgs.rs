@@ -21,7 +21,8 @@ impl SimCeph {
     pub(crate) fn place_pgs(&mut self, pgs_per_pool: usize) {
         for at in 0..self.pools.len() {
             let pool = &self.pools[at].pool;
-            let (size, by_host) = (pool.size as usize, pool.failure_domain != "osd");
+            let size = pool.size as usize;
+            let by_host = pool.failure_domain != "osd";
             let all: BTreeSet<OsdId> = self.osds.keys().copied().collect();
             let pgs = (0..pgs_per_pool)
                 .map(|pg| {
@@ -70,7 +71,8 @@ impl SimCeph {
         let usable: BTreeSet<OsdId> = self.osds.iter().filter(|(_, o)| o.r#in).map(|(id, _)| *id).collect();
         for at in 0..self.pools.len() {
             let pool = &self.pools[at].pool;
-            let (size, by_host) = (pool.size as usize, pool.failure_domain != "osd");
+            let size = pool.size as usize;
+            let by_host = pool.failure_domain != "osd";
             for pg in 0..self.pools[at].pgs.len() {
                 let picked = self.pick_osds(at, pg, size, by_host, &usable);
                 let place = &mut self.pools[at].pgs[pg];
@@ -136,7 +138,8 @@ impl SimCeph {
     /// that do not exist or are already down.
     pub fn compute_ok_to_stop_answer(&self, osds: &BTreeSet<OsdId>) -> OkToStop {
         let works = |id: &OsdId| self.osds.get(id).is_some_and(|o| o.up);
-        let (mut ok_pgs, mut bad_pgs) = (0, 0);
+        let mut ok_pgs = 0;
+        let mut bad_pgs = 0;
         for placed in &self.pools {
             for pg in &placed.pgs {
                 if !pg.acting.iter().any(|id| osds.contains(id) && works(id)) {

@@ -27,7 +27,8 @@ impl SimCluster {
             if !node.is_service_running("pve-ha-lrm") {
                 continue;
             }
-            let (now, carries) = (self.now, self.has_running_ha_guests(&name));
+            let now = self.now;
+            let carries = self.has_running_ha_guests(&name);
             if let Some(member) = self.ha.nodes.get_mut(&name) {
                 member.lrm_at = now;
                 member.watchdog = carries && !member.requested;

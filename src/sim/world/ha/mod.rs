@@ -120,7 +120,8 @@ pub struct SimHaNode {
 
 impl SimHaNode {
     pub(super) fn new_online(now: Time) -> Self {
-        let (state, mode) = (HaNodeState::Online, LrmMode::Active);
+        let state = HaNodeState::Online;
+        let mode = LrmMode::Active;
         Self { state, requested: false, mode, lrm_at: now, watchdog: false, lost: None }
     }
 }

@@ -63,7 +63,8 @@ impl SimCluster {
     }
 
     fn restore_copy(&mut self, job: &mut RunningJob, copy: GuestId, storage: &str) -> StepResult {
-        let (original, node) = (job.request.guest, job.request.node.clone());
+        let original = job.request.guest;
+        let node = job.request.node.clone();
         if job.transfer.is_none() {
             self.require_free_id(copy)?;
             let has_remains =
@@ -125,7 +126,10 @@ impl SimCluster {
         if let Some(SimTestCopy { settings, .. }) = &mut guest.test_copy {
             settings.retain(|setting| matches!(setting, SimBackupSetting::RawMount | SimBackupSetting::Template));
         }
-        (guest.hookscript, guest.bridge, guest.notes, guest.onboot) = (None, None, None, false);
+        guest.hookscript = None;
+        guest.bridge = None;
+        guest.notes = None;
+        guest.onboot = false;
         guest.devices.clear();
         guest.hardware.mapped.clear();
         guest.hardware.cicustom = None;
@@ -151,7 +155,8 @@ impl SimCluster {
             return StepProgress::Done;
         }
         let faults = self.restore_script.faults.faults_of_guest(job.request.guest);
-        let (waited, boot_secs) = (job.secs_in_step(self.now), faults.boot_secs.unwrap_or(DEFAULT_BOOT_SECS));
+        let waited = job.secs_in_step(self.now);
+        let boot_secs = faults.boot_secs.unwrap_or(DEFAULT_BOOT_SECS);
         let silence = match faults.agent {
             SimGuestAgent::NotConfigured if job.request.kind == GuestKind::Qemu => {
                 "the guest has no agent configured".to_owned()

@@ -88,7 +88,8 @@ impl SimCluster {
     }
 
     fn restore_under_own_id(&mut self, job: &mut RunningJob, storage: &str) -> StepResult {
-        let (id, node) = (job.request.guest, job.request.node.clone());
+        let id = job.request.guest;
+        let node = job.request.node.clone();
         if job.transfer.is_none() {
             self.require_free_id(id)?;
             let mut mark = self.require_mark(id, VALID_FOR_RECOVERY)?;
@@ -171,7 +172,8 @@ impl SimCluster {
         let mut mark = self.require_marked_guest(job, VALID_FOR_RECOVERY)?;
         self.require_released(job, &mark)?;
         self.start_for_job(job, job.request.guest)?;
-        (mark.was_started, mark.has_returned) = (true, mark.was_unparked && mark.original_node == job.request.node);
+        mark.was_started = true;
+        mark.has_returned = mark.was_unparked && mark.original_node == job.request.node;
         self.save_mark(job.request.guest, mark);
         job.log_change("started".to_owned());
         Ok(())
@@ -225,7 +227,8 @@ impl SimCluster {
     }
 
     fn begin_migration_back(&mut self, job: &mut RunningJob, to: &NodeName, how: MigrationMode) -> StepResult<()> {
-        let (id, node) = (job.request.guest, job.request.node.clone());
+        let id = job.request.guest;
+        let node = job.request.node.clone();
         let mark = self.require_marked_guest(job, VALID_FOR_FAILBACK)?;
         self.refuse_if(&mark.original_node != to, RestoreRefusal::NotOurs, || {
             format!("guest {id} was not taken from {to}")

@@ -251,7 +251,8 @@ impl SimCluster {
             if matches!(progress?, StepProgress::Running) {
                 return Ok(StepProgress::Running);
             }
-            (job.status.steps_done, job.step_began) = (job.status.steps_done + 1, self.now);
+            job.status.steps_done = job.status.steps_done + 1;
+            job.step_began = self.now;
         }
         Ok(StepProgress::Done)
     }
@@ -286,7 +287,8 @@ impl SimCluster {
     }
 
     fn fail_job(&mut self, mut job: RunningJob, failure: StepFailure) {
-        (job.status.refusal, job.status.reason) = (failure.refusal, Some(failure.reason));
+        job.status.refusal = failure.refusal;
+        job.status.reason = Some(failure.reason);
         self.end_job(job, RestoreJobState::Failed);
     }
 

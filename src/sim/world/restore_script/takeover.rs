@@ -106,9 +106,12 @@ impl SimCluster {
         let id = job.request.guest;
         self.require_not_ha_guest(id)?;
         let guest = self.config_in_directory(id, node)?;
-        let is_left_by_earlier_attempt = |mark: &TakeoverMark| match guest.is_empty_shell {
-            true => mark.was_parked,
-            false => (node != &mark.original_node || mark.was_restored) && self.is_marked_guest(id, guest, mark),
+        let is_left_by_earlier_attempt = |mark: &TakeoverMark| {
+            if guest.is_empty_shell {
+                mark.was_parked
+            } else {
+                (node != &mark.original_node || mark.was_restored) && self.is_marked_guest(id, guest, mark)
+            }
         };
         let earlier = self.find_mark(id, VALID_FOR_RECOVERY).filter(is_left_by_earlier_attempt);
         if let Some(mark) = earlier.clone().filter(|mark| !mark.was_started && self.is_released(job, mark)) {
@@ -223,7 +226,9 @@ impl SimCluster {
             format!("guest {id} does not wait for its recovery")
         })?;
         if node == &mark.original_node {
-            (mark.was_parked, mark.was_given_up, mark.was_restored) = (false, false, false);
+            mark.was_parked = false;
+            mark.was_given_up = false;
+            mark.was_restored = false;
         }
         self.save_mark(id, TakeoverMark { was_unparked: true, taken_at: self.now, ..mark });
         if let Some(index) = index {

@@ -118,7 +118,8 @@ fn a_cancelled_id_is_never_begun() {
 
 #[test]
 fn a_reboot_loses_the_job_and_leaves_the_copy_for_a_cleanup() {
-    let (mut world, node) = (cluster_with_script(), NodeName::from("pve1"));
+    let mut world = cluster_with_script();
+    let node = NodeName::from("pve1");
     world.begin_restore_job(&restore_test_job()).unwrap();
     world.advance_secs(20);
     world.node_dies(&node);
@@ -176,7 +177,8 @@ fn a_restored_guest_is_not_started_if_its_node_has_returned() {
 
 #[test]
 fn a_node_gives_up_a_guest_only_in_its_own_job_and_only_with_an_unreadable_disk() {
-    let (mut world, node) = (cluster_with_script(), NodeName::from("pve2"));
+    let mut world = cluster_with_script();
+    let node = NodeName::from("pve2");
     world.nodes.get_mut(&node).unwrap().storages.get_mut("local-lvm").unwrap().inactive = true;
     let steps = vec![
         RestoreStep::Stop { node: node.clone() },
@@ -252,7 +254,8 @@ fn taking_a_guest_from_a_node_that_is_only_cut_off_panics() {
 #[test]
 #[should_panic(expected = "the test copy 9000 starts with [NetworkCard, HookScript, Device, SharedFolder]")]
 fn starting_a_copy_that_is_not_isolated_panics() {
-    let (mut world, mut job) = (cluster_whose_script_refuses_nothing(), restore_test_job());
+    let mut world = cluster_whose_script_refuses_nothing();
+    let mut job = restore_test_job();
     world.restore_script.faults.guests.entry(VM).or_default().in_backup =
         [SimBackupSetting::HookScript, SimBackupSetting::Device, SimBackupSetting::SharedFolder].into();
     job.steps.retain(|step| *step != RestoreStep::IsolateCopy);

@@ -50,7 +50,8 @@ impl SimCluster {
     }
 
     pub(super) fn find_backup(&self, job: &mut RunningJob, search: &BackupSearch) -> StepResult<()> {
-        let (id, storage) = (job.request.guest, &search.storage);
+        let id = job.request.guest;
+        let storage = &search.storage;
         if self.backups.stores.get(storage).is_none_or(|store| store.hangs) {
             return fail_command(format!("could not activate storage '{storage}'"));
         }
@@ -92,7 +93,8 @@ impl SimCluster {
 
     /// Begins a restore. As in Proxmox, an empty and locked guest holds the ID from the start.
     pub(super) fn begin_transfer(&mut self, job: &mut RunningJob, id: GuestId, storage: &str) -> StepResult<()> {
-        let (node, kind) = (&job.request.node, job.request.kind);
+        let node = &job.request.node;
+        let kind = job.request.kind;
         let Some(mut backup) = job.backup.clone() else { return fail_command("no backup was chosen") };
         if self.guests.contains_key(&id) {
             return fail_command(format!("unable to restore {id}: it already exists"));

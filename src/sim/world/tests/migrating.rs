@@ -29,13 +29,17 @@ fn copies_share_the_network_fairly() {
             (101..=101 + others).map(|id| migrate_as_pitlane(&mut world, id, "pve2").expect("accepted")).collect();
         advance_and_count_secs_until(&mut world, 2000, |w| upids.iter().all(|u| task_status(w, u) == "OK"))
     };
-    let (alone, three) = (one(0), one(2));
+    let alone = one(0);
+    let three = one(2);
     assert!(three > alone * 3 / 2, "{alone} s alone, {three} s together");
 }
 
 #[test]
 fn a_guest_that_writes_faster_than_the_network_takes_five_times_as_long_and_can_be_cancelled() {
-    let busy = |g: &mut crate::world::SimGuest| (g.dirty_rate, g.memory_used) = (2_000_000_000, 700 << 30);
+    let busy = |g: &mut crate::world::SimGuest| {
+        g.dirty_rate = 2_000_000_000;
+        g.memory_used = 700 << 30;
+    };
     let mut world = SimCluster::builder(3).with_guest(101, "pve1", busy).with_node_memory_gib(1024).build();
     let upid = migrate_as_pitlane(&mut world, 101, "pve2").expect("accepted");
     world.advance_secs(3600);
@@ -86,7 +90,10 @@ fn an_immovable_guest_is_refused_at_once_or_in_the_task() {
         .with_guest(103, "pve1", |g| {
             g.local_disks.insert("local-lvm:vm-103-disk-0".into(), GIB);
         })
-        .with_change(|w| (w.safety.slots_out, w.safety.slots_in) = (9, 9))
+        .with_change(|w| {
+            w.safety.slots_out = 9;
+            w.safety.slots_in = 9;
+        })
         .with_guest(104, "pve1", |g| g.lock = Some("backup".into()))
         .build();
     for id in [101, 102, 103] {

@@ -18,7 +18,8 @@ const NAMES_SHOWN: usize = 3;
 
 pub(super) fn render_banner(page: &OutagePage<'_>, step: NextStep<'_>) -> Markup {
     let link = |to: &str, label: &str| html! { div.row { a.btn.main href=(to) { (label) } } };
-    let (node, back) = (&page.plan.node, count_guests_back(page));
+    let node = &page.plan.node;
+    let back = count_guests_back(page);
     let so_far = match back {
         0 => String::new(),
         1 => "1 guest is back. ".to_owned(),
@@ -106,7 +107,8 @@ fn render_power_off_forms(page: &OutagePage<'_>) -> Markup {
     if !page.may_operate() {
         return html! {};
     }
-    let (web_state, plan) = (page.web_state, page.plan);
+    let web_state = page.web_state;
+    let plan = page.plan;
     let place = web_state.rules.recovery.machines.get(&plan.node).map(|machine| machine.place.as_str());
     let sheet = page.case.as_ref().filter(|_| web_state.jobs.may_confirm_power_off);
     let sheet = sheet.and_then(|view| sheet_link_for_caller(web_state, page.caller, &view.case));
@@ -177,7 +179,8 @@ fn render_work_in_progress(page: &OutagePage<'_>) -> Markup {
 
 /// A step that this outage does not need is left out, so that none is shown as done although nobody did it.
 pub(super) fn render_step_strip(page: &OutagePage<'_>, step: NextStep<'_>) -> Markup {
-    let (plan, now) = (page.plan, page.now);
+    let plan = page.plan;
+    let now = page.now;
     let proof = plan.witnesses.iter().find(|source| source.proves);
     let given = page.approval.given.last();
     let has_offered = plan.lines.iter().any(|line| matches!(line.execution, Some(GuestExecutionView::Offered)));

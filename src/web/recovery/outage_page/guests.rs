@@ -35,7 +35,8 @@ fn is_stuck_with_commands(line: &GuestRestoreView) -> bool {
 
 pub(super) fn render_guest_table(page: &OutagePage<'_>) -> Markup {
     let lines: Vec<_> = page.plan.lines.iter().filter(|line| !needs_person(line, page.plan)).collect();
-    let (is_approved, all) = (!page.approval.given.is_empty(), format_count(lines.len(), "guest"));
+    let is_approved = !page.approval.given.is_empty();
+    let all = format_count(lines.len(), "guest");
     let has_begun = is_approved || !page.has_guests_down();
     html! { section.card data-live="guests" { @if !lines.is_empty() {
         div.head {

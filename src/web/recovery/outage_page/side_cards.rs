@@ -17,7 +17,8 @@ use crate::recovery::{forms, vendor};
 const LOG_LINES_SHOWN: usize = 30;
 
 pub(super) async fn render_side_cards(page: &OutagePage<'_>) -> Markup {
-    let (web_state, plan) = (page.web_state, page.plan);
+    let web_state = page.web_state;
+    let plan = page.plan;
     let customers = match plan.case.filter(|_| plan.begun) {
         Some(case) => render_customers_card(web_state, page.caller, case).await,
         None => render_customers_not_told(page),
@@ -69,7 +70,8 @@ fn render_case_log(page: &OutagePage<'_>) -> Markup {
 }
 
 fn render_rare_actions(page: &OutagePage<'_>) -> Markup {
-    let (path, plan) = (&page.path, page.plan);
+    let path = &page.path;
+    let plan = page.plan;
     let stop = html! {
         p { "pitlane begins no further guest. It finishes those that are under way. A new approval continues the recovery." }
         button.btn.danger { "Stop now" }

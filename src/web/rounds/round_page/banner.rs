@@ -104,7 +104,8 @@ impl RoundFacts<'_> {
     }
 
     fn approval_banner(&self, hash: &PlanHash) -> RoundBanner {
-        let (letters, nodes) = (self.count_unsent_letters(), format_count(self.count_nodes_with_work(), "node"));
+        let letters = self.count_unsent_letters();
+        let nodes = format_count(self.count_nodes_with_work(), "node");
         let title = match self.round.file.work {
             _ if self.is_plan_changed() => "May pitlane go on with a changed plan?".to_owned(),
             RoundWork::Upgrade => format!("May pitlane update {nodes}{}?", self.describe_date()),
@@ -144,7 +145,8 @@ impl RoundFacts<'_> {
     }
 
     fn halted_banner(&self) -> RoundBanner {
-        let (node, is_halted) = (self.failed_node(), self.view.halted);
+        let node = self.failed_node();
+        let is_halted = self.view.halted;
         let case = self.round.current_case(&self.snapshot.state.cases).filter(|case| Some(&case.node) == node);
         // These are the states in which `again` and `skip` are accepted.
         let may_repeat = case.is_none_or(|case| {
@@ -246,7 +248,8 @@ impl RoundFacts<'_> {
     }
 
     fn ended_banner(&self, end: &RoundEnd) -> RoundBanner {
-        let (done, all) = (self.round.completion_times().len(), self.round.nodes.len());
+        let done = self.round.completion_times().len();
+        let all = self.round.nodes.len();
         let updated = format!("{done} of {} updated", format_count(all, "node"));
         let with_work = self.round.nodes.iter().filter(|node| node.plan.as_ref().is_none_or(|plan| !plan.idle));
         let left_out: Vec<&NodeName> = with_work

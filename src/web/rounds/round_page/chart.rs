@@ -65,8 +65,10 @@ impl TimeSpan {
 
     /// Draws `span` on this axis, wide enough to be seen.
     fn render_bar(self, class: &str, span: Self, height: i32) -> Markup {
-        let (from, to) = (self.position_of(span.begins), self.position_of(span.ends));
-        let (x, width) = (format!("{from:.1}%"), format!("{:.1}%", (to - from).max(0.6)));
+        let from = self.position_of(span.begins);
+        let to = self.position_of(span.ends);
+        let x = format!("{from:.1}%");
+        let width = format!("{:.1}%", (to - from).max(0.6));
         html! { rect class=(class) x=(x) width=(width) y=(12 - height / 2) height=(height) rx=(if class == "window" { 0 } else { height / 4 }) {} }
     }
 }
@@ -170,7 +172,8 @@ impl RoundFacts<'_> {
     }
 
     fn describe_precautions(&self) -> String {
-        let (file, mut sentences) = (&self.round.file, Vec::new());
+        let file = &self.round.file;
+        let mut sentences = Vec::new();
         if file.first.nodes > 0 && file.first.nodes < self.count_nodes_with_work() && !file.first.soak.0.is_zero() {
             let first = match file.first.nodes {
                 1 => "The first node runs its guests".to_owned(),
@@ -198,11 +201,12 @@ impl RoundFacts<'_> {
         let Some(axis) = chart.axis() else { return html! { h2 { "Nodes, in their order" } } };
         let is_planned = chart.rows.iter().any(|row| row.span.is_some_and(|span| span.ends > self.now));
         let window = chart.window.map(|window| {
-            let (opens, closes) =
-                (formatting::format_time_of_day(window.begins), formatting::format_time_of_day(window.ends));
-            match window.secs() < 24 * HOUR {
-                true => format!("grey: the window, {opens} to {closes}"),
-                false => "grey: the window".to_owned(),
+            let opens = formatting::format_time_of_day(window.begins);
+            let closes = formatting::format_time_of_day(window.ends);
+            if window.secs() < 24 * HOUR {
+                format!("grey: the window, {opens} to {closes}")
+            } else {
+                "grey: the window".to_owned()
             }
         });
         let keys =

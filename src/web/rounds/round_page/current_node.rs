@@ -60,7 +60,8 @@ impl RoundFacts<'_> {
 
     pub(super) fn render_current_node_card(&self) -> Markup {
         let Some((case, node, progress)) = self.node_under_way() else { return html! {} };
-        let (current, is_stuck) = (current_step(case), progress.state == NodeProgressState::Stuck);
+        let current = current_step(case);
+        let is_stuck = progress.state == NodeProgressState::Stuck;
         let steps = self.list_steps(case, node);
         html! { section.card {
             div.head { h2 { (node.node) ", now" } a href={ (self.base) "/cases/" (case.id) } { "Case " (case.id) } }
@@ -76,7 +77,9 @@ impl RoundFacts<'_> {
 
     /// The steps that this node takes, each with its title and a detail.
     fn list_steps(&self, case: &Case, node: &RoundNode) -> Vec<(NodeStep, &'static str, String)> {
-        let (current, plan, work) = (current_step(case), node.plan.as_ref(), case.work.as_ref());
+        let current = current_step(case);
+        let plan = node.plan.as_ref();
+        let work = case.work.as_ref();
         let is_drained = !super::is_updated_in_place(node);
         let has_rebooted = work.is_some_and(|work| work.result.rebooted_at.is_some());
         let will_reboot = current < Some(NodeStep::Reboot) && plan.is_some_and(|plan| plan.reboot.is_some());

@@ -110,7 +110,8 @@ impl RoundFacts<'_> {
 
     /// The worst effects in one sentence, such as `1 guest is off for about 30 min, 6 restart.`
     pub(super) fn summarize_downtime(&self) -> String {
-        let (off, copied) = (self.count_guests(&[GuestEffect::Off]), self.count_guests(&[GuestEffect::Copy]));
+        let off = self.count_guests(&[GuestEffect::Off]);
+        let copied = self.count_guests(&[GuestEffect::Copy]);
         let restarts = self.count_guests(&[GuestEffect::Restart, GuestEffect::RestartWithHook]);
         let parts = [
             (off, self.describe_shutdown(off)),
@@ -139,10 +140,11 @@ impl RoundFacts<'_> {
 
     /// The card for a plan whose work has not begun.
     pub(super) fn render_expected_effects(&self) -> Markup {
-        let (off, copied) = (self.count_guests(&[GuestEffect::Off]), self.count_guests(&[GuestEffect::Copy]));
+        let off = self.count_guests(&[GuestEffect::Off]);
+        let copied = self.count_guests(&[GuestEffect::Copy]);
         let restarts = self.count_guests(&[GuestEffect::Restart, GuestEffect::RestartWithHook]);
-        let (running, was_off) =
-            (self.count_guests(&[GuestEffect::KeepsRunning]), self.count_guests(&[GuestEffect::WasOff]));
+        let running = self.count_guests(&[GuestEffect::KeepsRunning]);
+        let was_off = self.count_guests(&[GuestEffect::WasOff]);
         let numbers = [
             (off, self.describe_shutdown(off), true),
             (copied, GuestEffect::Copy.verb_phrase(copied).to_owned(), true),
@@ -243,7 +245,8 @@ impl RoundFacts<'_> {
 
     fn render_undisturbed_guests(&self) -> Markup {
         let with = |effect| self.guests.iter().filter(|guest| guest.effect == effect).collect::<Vec<_>>();
-        let (running, off) = (with(GuestEffect::KeepsRunning), with(GuestEffect::WasOff));
+        let running = with(GuestEffect::KeepsRunning);
+        let off = with(GuestEffect::WasOff);
         let counts = [(&running, GuestEffect::KeepsRunning), (&off, GuestEffect::WasOff)];
         let summary: Vec<String> = counts
             .iter()

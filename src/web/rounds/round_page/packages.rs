@@ -27,15 +27,18 @@ impl RoundFacts<'_> {
         let kernels = plan.packages.keys().filter_map(|name| Some((name, kernel_release(name)?)));
         let kernel =
             kernels.max_by(|(_, left), (_, right)| compare_debian_versions(left, right)).map(|(name, release)| {
-                let (old, new) = (self.running_old_kernel(release), release.trim_end_matches("-pve"));
+                let old = self.running_old_kernel(release);
+                let new = release.trim_end_matches("-pve");
                 MainPackage { label: "Kernel", name, old: old.map(|old| old.trim_end_matches("-pve")), new }
             });
         let products = [("Proxmox VE", PROXMOX_PACKAGE), ("Ceph", CEPH_PACKAGE)].map(|(label, name)| {
-            let (old, new) = (plan.installed.get(name).map(String::as_str), plan.packages.get(name)?.as_str());
+            let old = plan.installed.get(name).map(String::as_str);
+            let new = plan.packages.get(name)?.as_str();
             // The distribution's suffix is shown only if nothing else changes.
-            Some(match old.map(upstream_version) == Some(upstream_version(new)) {
-                true => MainPackage { label, name, old, new },
-                false => MainPackage { label, name, old: old.map(upstream_version), new: upstream_version(new) },
+            Some(if old.map(upstream_version) == Some(upstream_version(new)) {
+                MainPackage { label, name, old, new }
+            } else {
+                MainPackage { label, name, old: old.map(upstream_version), new: upstream_version(new) }
             })
         });
         [kernel].into_iter().chain(products).flatten().collect()
@@ -53,7 +56,8 @@ impl RoundFacts<'_> {
 
     pub(super) fn render_packages_card(&self) -> Markup {
         let Some(plan) = &self.view.plan else { return html! {} };
-        let (file, main) = (&self.round.file, self.find_main_packages(plan));
+        let file = &self.round.file;
+        let main = self.find_main_packages(plan);
         let others: Vec<_> =
             plan.packages.iter().filter(|(name, _)| main.iter().all(|own| own.name != *name)).collect();
         let others_label = format_count(others.len(), if main.is_empty() { "package" } else { "other package" });
@@ -93,7 +97,8 @@ impl RoundFacts<'_> {
         let reboots = match reasons.len() {
             0 => "No node is rebooted.".to_owned(),
             count => {
-                let (verb, reasons) = (if count == 1 { "is" } else { "are" }, BTreeSet::from_iter(reasons));
+                let verb = if count == 1 { "is" } else { "are" };
+                let reasons = BTreeSet::from_iter(reasons);
                 format!("{} {verb} rebooted ({}).", format_count(count, "node"), format_list(reasons))
             }
         };
@@ -104,7 +109,8 @@ impl RoundFacts<'_> {
     /// Lists only what differs between the approved plan and the one that asks for approval.
     pub(super) fn render_plan_differences(&self) -> Markup {
         let RoundPlanState::ChangeOffered { approved, offer } = &self.round.plan else { return html! {} };
-        let (old, new) = (&approved.plan, &offer.plan);
+        let old = &approved.plan;
+        let new = &offer.plan;
         let changed: Vec<_> =
             new.packages.iter().filter(|(name, version)| old.packages.get(*name) != Some(version)).collect();
         let dropped: Vec<&str> =
@@ -112,7 +118,8 @@ impl RoundFacts<'_> {
         let removed: Vec<&str> = new.removals.difference(&old.removals).map(String::as_str).collect();
         let worse = new.downtime.0.iter().filter(|(id, kind)| old.downtime.0.get(id) != Some(kind));
         let worse = worse.map(|(id, kind)| (GuestEffect::from_downtime(*kind), *id)).collect::<BTreeSet<_>>();
-        let (worse, drained) = (Vec::from_iter(worse), new.nodes_newly_drained(old));
+        let worse = Vec::from_iter(worse);
+        let drained = new.nodes_newly_drained(old);
         html! { section.card {
             div.head { h2 { "What has changed" } small { "approved → now" } }
             ul.list {

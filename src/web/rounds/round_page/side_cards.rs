@@ -36,13 +36,15 @@ impl RoundFacts<'_> {
 
     /// Identifies the forms of [`Self::render_actions_card`].
     pub(super) fn describe_offered_actions(&self) -> String {
-        let (is_idle, date) = (self.node_under_way().is_none(), self.round.date.map(|date| date.begins));
+        let is_idle = self.node_under_way().is_none();
+        let date = self.round.date.map(|date| date.begins);
         let states = [self.round.is_upcoming(), self.round.has_begun(), self.view.halted, is_idle];
         format!("{states:?} {date:?}")
     }
 
     pub(super) fn render_actions_card(&self) -> Markup {
-        let (report, story) = (self.form_action("report"), &self.view.story);
+        let report = self.form_action("report");
+        let story = &self.view.story;
         html! { section.card {
             @if self.view.end.is_none() && self.has_right(AccessRight::Operate) { (self.render_controls()) }
             details.fold { summary { "What happened" } ol.list data-live="story" { @for line in story.iter().rev().take(JOURNAL_ENTRIES_SHOWN) {
@@ -56,7 +58,8 @@ impl RoundFacts<'_> {
     }
 
     fn render_controls(&self) -> Markup {
-        let (round, is_idle) = (self.round, self.node_under_way().is_none());
+        let round = self.round;
+        let is_idle = self.node_under_way().is_none();
         let reason = html! { label { "Reason" input name="text" required maxlength="400"; } };
         let node = html! { label { "Node" select name="node" required {
             option value="" { "Choose one" } @for entry in &round.nodes { option { (entry.node) } }

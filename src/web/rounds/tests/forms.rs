@@ -26,8 +26,8 @@ fn monthly_schedule() -> UpdateSchedule {
 }
 
 async fn save_schedule(fixture: &WebFixture, schedule: UpdateSchedule) {
-    let (name, saved) =
-        (schedule.name().to_owned(), SavedSchedule { schedule, by: "mara".into(), at: time_after_noon(0) });
+    let name = schedule.name().to_owned();
+    let saved = SavedSchedule { schedule, by: "mara".into(), at: time_after_noon(0) };
     fixture.change_snapshot(|snapshot| drop(Arc::make_mut(&mut snapshot.state).schedules.saved.insert(name, saved)));
     let write = fixture.app.last_turn.borrow().state.schedules.to_write();
     fixture.app.records.write_records(vec![write]).await.expect("the store works");

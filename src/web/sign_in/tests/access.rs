@@ -93,7 +93,8 @@ async fn a_token_in_the_cookie_reaches_no_route() {
 #[tokio::test]
 async fn a_revoked_or_signed_out_session_reaches_no_route_on_any_instance() {
     let mut fixture = SignInFixture::new();
-    let (revoked, signed_out) = (fixture.proxmox_session("alice").await, fixture.token_session("operate").await);
+    let revoked = fixture.proxmox_session("alice").await;
+    let signed_out = fixture.token_session("operate").await;
     assert_eq!(fixture.get("/cases", &revoked).await.status(), StatusCode::OK);
     let first_instance = fixture.web.app.sign_in.clone();
     fixture.switch_instance();

@@ -47,7 +47,8 @@ impl FakeProvider {
         state.refusal.clone().map_or(verified, Err)?;
         let renewal = format!("refresh-{}", random_hex::<8>());
         state.renewals.insert(renewal.clone());
-        let (role, clusters) = (state.role.unwrap_or(Role::Operate), state.clusters.clone());
+        let role = state.role.unwrap_or(Role::Operate);
+        let clusters = state.clusters.clone();
         Ok(SignedInUser { login: login.to_owned(), role, clusters, renewal: SignInSecret(renewal) })
     }
 

@@ -48,8 +48,10 @@ async fn cookies_are_random_and_the_store_holds_no_secret() {
 #[tokio::test]
 async fn people_manage_their_own_sessions_and_operators_all() {
     let fixture = SignInFixture::new();
-    let (reader, alice) = (fixture.token_session("read").await, fixture.proxmox_session("alice").await);
-    let (own, all) = (listed_sessions(&fixture, "read").await, listed_sessions(&fixture, "operate").await);
+    let reader = fixture.token_session("read").await;
+    let alice = fixture.proxmox_session("alice").await;
+    let own = listed_sessions(&fixture, "read").await;
+    let all = listed_sessions(&fixture, "operate").await;
     assert_eq!((own.len(), own[0].person.as_str(), all.len()), (1, "read", 2));
     let of_alice = all.iter().find(|session| session.login == "proxmox:alice@pve").expect("listed");
     assert_eq!((of_alice.person.as_str(), of_alice.role), ("alice", Role::Operate));
@@ -122,9 +124,10 @@ struct BreakableStore {
 
 impl BreakableStore {
     fn working_store(&self) -> Result<&dyn RecordPort, PortError> {
-        match self.is_down.load(Ordering::SeqCst) {
-            true => Err(PortError::Unreachable("the database is down".to_owned())),
-            false => Ok(self.records.as_ref()),
+        if self.is_down.load(Ordering::SeqCst) {
+            Err(PortError::Unreachable("the database is down".to_owned()))
+        } else {
+            Ok(self.records.as_ref())
         }
     }
 }
@@ -149,7 +152,8 @@ async fn while_the_store_is_down_only_pages_in_use_stay_readable() {
     let mut fixture = SignInFixture::new();
     let store = Arc::new(BreakableStore { records: fixture.web.app.sign_in.records.clone(), is_down: false.into() });
     fixture.use_store(store.clone());
-    let (in_use, idle) = (fixture.token_session("operate").await, fixture.token_session("operate").await);
+    let in_use = fixture.token_session("operate").await;
+    let idle = fixture.token_session("operate").await;
     fixture.get("/", &in_use).await;
     store.is_down.store(true, Ordering::SeqCst);
     assert_eq!(fixture.get("/", &in_use).await.status(), StatusCode::OK);

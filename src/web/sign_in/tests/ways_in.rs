@@ -36,7 +36,8 @@ async fn the_page_shows_the_configured_ways_and_the_first_has_the_dark_button() 
 #[tokio::test]
 async fn a_link_survives_every_way_to_sign_in() {
     let fixture = SignInFixture::new();
-    let (asked, next) = ("/cases/7?a=1&b=%20", "next=%2Fcases%2F7%3Fa%3D1%26b%3D%2520");
+    let asked = "/cases/7?a=1&b=%20";
+    let next = "next=%2Fcases%2F7%3Fa%3D1%26b%3D%2520";
     let redirect = fixture.get(asked, "").await;
     assert_eq!(location(&redirect), format!("/login?{next}"));
     let page = fixture.follow_to_sign_in(&redirect).await;
@@ -118,7 +119,8 @@ async fn one_session_serves_the_clusters_of_a_fleet_for_which_it_has_a_role() {
     let app = fixture.web.app.clone();
     let members = ["berlin", "paris"].map(|name| {
         let router = crate::cluster_router(WebContext { cluster: Some(name.into()), ..app.clone() }, Router::new());
-        let (last_turn, registry) = (app.last_turn.clone(), app.registry.clone());
+        let last_turn = app.last_turn.clone();
+        let registry = app.registry.clone();
         (ClusterName::from(name), FleetMember { mode: app.rules.mode, router, last_turn, registry })
     });
     let WebContext { archive, clock, access, sign_in, rate_limiter, registry, .. } = app;

@@ -21,7 +21,8 @@ enum DayMark {
 
 /// Renders the bars, oldest first. Their heights differ as well as their colours.
 pub(super) fn render_day_bars(renderer: &SiteRenderer, service: &str) -> Markup {
-    let (language, days) = (renderer.words.language, mark_days(renderer, service));
+    let language = renderer.words.language;
+    let days = mark_days(renderer, service);
     let title = |key, day: Date| language.render_text(key, &[("days", &language.format_date(day))]);
     html! { svg.days role="img" aria-label=(describe_days(renderer, &days)) {
         @for (n, (day, mark)) in days.iter().rev().enumerate() {

@@ -8,7 +8,8 @@ use pitlane_model::time::{Time, age_at};
 use super::{SiteFile, SiteRenderer, incident_path, maintenance_path};
 
 pub(crate) fn render_maintenance_page(renderer: &SiteRenderer, maintenance: &PublicMaintenance) -> SiteFile {
-    let (words, latest) = (renderer.words, &maintenance.latest);
+    let words = renderer.words;
+    let latest = &maintenance.latest;
     let main = html! {
         div.head { h1 { (words.maintenance_title(maintenance)) } (renderer.render_maintenance_tag(maintenance)) }
         section.card {

@@ -48,7 +48,8 @@ pub(crate) fn render_atom_feed(renderer: &SiteRenderer) -> String {
 
 /// Collects a feed entry for each maintenance update and each incident post, newest first.
 fn collect_feed_entries(renderer: &SiteRenderer) -> Vec<FeedEntry> {
-    let (words, mut all) = (renderer.words, Vec::new());
+    let words = renderer.words;
+    let mut all = Vec::new();
     for work in &renderer.site.maintenances {
         all.extend(work.updates().enumerate().map(|(n, update)| FeedEntry {
             id: format!("maintenance/{}/{n}", work.case),

@@ -14,7 +14,8 @@ const PAST_SHOWN: usize = 5;
 
 pub(crate) fn render_front_page(renderer: &SiteRenderer) -> SiteFile {
     let SiteRenderer { site, words, now, .. } = *renderer;
-    let (level, past) = (site.service_status_level(None), history::collect_past_events(renderer));
+    let level = site.service_status_level(None);
+    let past = history::collect_past_events(renderer);
     let next_update = site.next_promised_update(now);
     let main = html! {
         section class={ "call " (status_mark_for_service_level(level).css_class()) } { (status_mark_for_service_level(level).render_icon()) div {

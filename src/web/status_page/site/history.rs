@@ -20,7 +20,8 @@ pub(crate) struct PastEvent {
 
 /// Collects the maintenances and incidents that are over, newest first.
 pub(crate) fn collect_past_events(renderer: &SiteRenderer) -> Vec<PastEvent> {
-    let (words, language) = (renderer.words, renderer.words.language);
+    let words = renderer.words;
+    let language = renderer.words.language;
     let event = |at, path, title, how: String| {
         let date = words.time_zone().to_datetime(at).date();
         PastEvent {
@@ -60,7 +61,8 @@ pub(crate) fn render_event_list(events: &[PastEvent], root_path: &str) -> Markup
 
 /// Renders one page per month, and an index that shows the newest month and links to the others.
 pub(crate) fn render_history_pages(renderer: &SiteRenderer) -> Vec<SiteFile> {
-    let (past, title) = (collect_past_events(renderer), renderer.translate_key("status.history"));
+    let past = collect_past_events(renderer);
+    let title = renderer.translate_key("status.history");
     let months: Vec<&[PastEvent]> = past.chunk_by(|a, b| a.month == b.month).collect();
     let name = |events: &[PastEvent]| renderer.words.language.format_month(events[0].month);
     let file = |events: &[PastEvent]| events[0].month.strftime("%Y-%m.html").to_string();

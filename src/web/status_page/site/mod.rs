@@ -102,7 +102,8 @@ impl<'a> SiteRenderer<'a> {
 
     fn render_page_file(&self, path: &str, title: &str, main: Markup) -> SiteFile {
         let up = |path: &str| "../".repeat(path.matches('/').count());
-        let (root, top) = (up(path), up(&(self.language_prefix(self.words.language) + path)));
+        let root = up(path);
+        let top = up(&(self.language_prefix(self.words.language) + path));
         let footer = html! {
             a href={ (root) "feed.atom" } { (self.translate_key("status.feed")) }
             a href={ (root) "maintenance.ics" } { (self.translate_key("status.calendar")) }

@@ -14,7 +14,8 @@ use super::{SiteFile, SiteRenderer, incident_path, maintenance_path};
 const LISTED_MAX: usize = 50;
 
 pub(crate) fn render_statuspage_files(renderer: &SiteRenderer) -> Vec<SiteFile> {
-    let (site, provider) = (renderer.site, &renderer.site.settings.provider);
+    let site = renderer.site;
+    let provider = &renderer.site.settings.provider;
     let components = components_json(renderer);
     let of_incident = |one: &StatusIncident| incident_json(renderer, one, &components);
     let of_work = |one: &PublicMaintenance| maintenance_json(renderer, one, &components);
@@ -100,7 +101,8 @@ fn incident_update_json(id: &str, incident_id: &str, status: &str, body: &str, a
 }
 
 fn incident_json(renderer: &SiteRenderer, incident: &StatusIncident, components: &[Value]) -> Value {
-    let (latest, words) = (incident.latest, renderer.words);
+    let latest = incident.latest;
+    let words = renderer.words;
     let impact = match incident.worst_impact() {
         Impact::Slow => "minor",
         Impact::Partial => "major",
@@ -124,11 +126,9 @@ fn incident_json(renderer: &SiteRenderer, incident: &StatusIncident, components:
 }
 
 fn maintenance_json(renderer: &SiteRenderer, maintenance: &PublicMaintenance, components: &[Value]) -> Value {
-    let (latest, words, own) = (
-        &maintenance.latest,
-        renderer.words,
-        statuspage_object_id(renderer, &format!("maintenance {}", maintenance.case)),
-    );
+    let latest = &maintenance.latest;
+    let words = renderer.words;
+    let own = statuspage_object_id(renderer, &format!("maintenance {}", maintenance.case));
     let impact = match latest.harm {
         GuestHarm::Nothing => "none",
         GuestHarm::Restart => "minor",

@@ -54,7 +54,8 @@ impl FakeWebStore {
     /// Returns case 7 with the overrides applied.
     pub(super) fn current_case(&self) -> Case {
         let phase = self.phase.lock().expect("no test panics holding it").clone();
-        let (case, untrusted) = (handed_over_case(), self.untrusted_text());
+        let case = handed_over_case();
+        let untrusted = self.untrusted_text();
         let mut case = Case { phase: phase.unwrap_or(case.phase.clone()), ..case };
         let wait = match &case.phase {
             Phase::Preparing { shown: Some(hash), .. } => Some(Wait::Approval { hash: hash.clone() }),
@@ -72,7 +73,8 @@ impl FakeWebStore {
         }
         case.wait = wait.or(case.wait);
         if let Some(guest) = *self.failed_guest.lock().expect("no test panics holding it") {
-            let (phase, why) = (case.phase.since(), "no route".to_owned());
+            let phase = case.phase.since();
+            let why = "no route".to_owned();
             let failure = FailedMigrations { phase, failed: 3, last: phase, why, cleared: false, given_up: true };
             case.owed.tries.insert(guest, failure);
         }
@@ -240,7 +242,8 @@ impl ArchivePort for FakeWebStore {
         let mut all = vec![what];
         let untrusted = self.untrusted_text();
         if !untrusted.is_empty() {
-            let (by, text) = (pitlane_model::ids::Person::from(untrusted.as_str()), untrusted);
+            let by = pitlane_model::ids::Person::from(untrusted.as_str());
+            let text = untrusted;
             let technician = || pitlane_model::ids::Person::from("technician at the machine");
             all.extend([
                 JournalEvent::PersonOpened { node: "pve2".into(), by: by.clone(), reason: text.clone() },

@@ -106,10 +106,12 @@ impl SelCursor {
         changes: &mut HealthChanges,
     ) {
         let Some(event) = record.to_sensor_event() else { return };
-        let (kind, key) = (event.kind, hex::encode(record.sensor_key()));
+        let kind = event.kind;
+        let key = hex::encode(record.sensor_key());
         let bits = self.faults.get(&key).copied().unwrap_or(kind.healthy_bits());
         let change = kind.apply_event(bits, event.offset, event.is_asserted);
-        let (mut before, (health, text)) = (kind.judge_bits(bits).0, kind.judge_bits(change.bits));
+        let mut before = kind.judge_bits(bits).0;
+        let (health, text) = kind.judge_bits(change.bits);
         let is_near = |time: &Time| are_close(Some(*time), record.created(), POWER_CHANGE_SECONDS);
         if kind.class == PartClass::Fan
             && rank_health(health) > rank_health(before)
@@ -171,7 +173,8 @@ impl HealthChanges {
         {
             let earlier = &mut self.events[index];
             if !is_worse || rank_health(event.health) >= rank_health(earlier.health) {
-                (earlier.health, earlier.text) = (event.health, event.text);
+                earlier.health = event.health;
+                earlier.text = event.text;
             }
             return;
         }

@@ -173,7 +173,8 @@ impl RedfishClient {
                 && readings::is_fault(meaning.health)
                 && readings::worse_health(part.health, meaning.health) != part.health
             {
-                (part.health, part.text) = (meaning.health, meaning.message);
+                part.health = meaning.health;
+                part.text = meaning.message;
             }
         }
     }

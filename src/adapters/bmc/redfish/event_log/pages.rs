@@ -124,7 +124,8 @@ pub(super) async fn read_page(batch: &RequestBatch<'_>, path: &str) -> Result<Op
     if page.members.is_none() && page.total != 0 {
         return Err(BmcError::BadResponse(format!("{path} is no list of log entries: it has no members")));
     }
-    let (total, next_link) = (page.hpe_total.as_u64().or(page.total.as_u64()), page.link_to_next_page(path));
+    let total = page.hpe_total.as_u64().or(page.total.as_u64());
+    let next_link = page.link_to_next_page(path);
     let members = page.members.unwrap_or_default();
     if members.len() > ENTRIES_MAX {
         return Err(too_many_entries_error());
@@ -149,7 +150,8 @@ pub(super) async fn read_listing(
 ) -> Result<Option<LogListing>, BmcError> {
     let Some(mut page) = read_page(batch, path).await? else { return Ok(None) };
     let total = page.total;
-    let (mut entries, mut seen) = (Vec::<ListedEntry>::new(), BTreeSet::new());
+    let mut entries = Vec::<ListedEntry>::new();
+    let mut seen = BTreeSet::new();
     let mut last_link = None;
     for pages_read in 1.. {
         let before = entries.len();

@@ -145,7 +145,8 @@ pub(super) async fn take_new_entries(
     };
     let entries = &mut listing.entries;
     let mut events = events_of_changed_entries(batch, &mut entries[..first_new], &mark).await?;
-    let (mut end, mut requested) = (first_new, 0);
+    let mut end = first_new;
+    let mut requested = 0;
     for listed in entries[first_new..].iter_mut().take(NEW_ENTRIES_MAX) {
         requested += usize::from(listed.entry.is_none());
         if requested > REQUESTED_ENTRIES_MAX {
@@ -162,7 +163,8 @@ pub(super) async fn take_new_entries(
             events.extend(events_of_entry(&id, entry, (0, true)));
         }
         mark.record_entry(&id, entry);
-        (position.last_id, position.last_created) = (Some(id), entry.created);
+        position.last_id = Some(id);
+        position.last_created = entry.created;
         end += 1;
     }
     if listing.is_complete

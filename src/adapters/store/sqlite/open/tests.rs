@@ -129,7 +129,8 @@ fn an_unwritable_database_is_read_with_or_without_its_log() {
 #[test]
 fn a_commit_mark_next_to_a_schema_without_commit_count_is_overwritten() {
     let dir = tempfile::tempdir().expect("a directory");
-    let (file, mark_file) = (dir.path().join(DATABASE_FILE), dir.path().join(commit_mark::MARK_FILE));
+    let file = dir.path().join(DATABASE_FILE);
+    let mark_file = dir.path().join(commit_mark::MARK_FILE);
     let open = open_database_for_writing(dir.path()).expect("opens");
     open.mark.write_commit_count(7);
     drop(open);

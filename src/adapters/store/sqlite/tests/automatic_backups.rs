@@ -22,7 +22,8 @@ fn temp_backup_directory(backups_to_keep: usize) -> (TempDir, BackupDirectory) {
 
 #[tokio::test]
 async fn the_configured_number_is_kept_and_other_files_are_untouched() {
-    let (fixture, (_dir, backups)) = (StoreFixture::new(), temp_backup_directory(2));
+    let fixture = StoreFixture::new();
+    let (_dir, backups) = temp_backup_directory(2);
     assert_eq!(backups.newest_backup_time(test_time_after_secs(0)).expect("nothing is there yet"), None);
     for days in 0..4 {
         let now = test_time_after_secs(days * DAY);
@@ -50,7 +51,8 @@ async fn the_configured_number_is_kept_and_other_files_are_untouched() {
 
 #[tokio::test]
 async fn a_backup_dated_in_the_future_does_not_prevent_new_ones() {
-    let (fixture, (_dir, backups)) = (StoreFixture::new(), temp_backup_directory(1));
+    let fixture = StoreFixture::new();
+    let (_dir, backups) = temp_backup_directory(1);
     let ahead = test_time_after_secs(365 * DAY);
     backups.back_up_and_rotate(fixture.dir.path(), ahead).expect("the clock was wrong");
     assert_eq!(backups.newest_backup_time(test_time_after_secs(0)).expect("it can be read"), None);
@@ -60,7 +62,8 @@ async fn a_backup_dated_in_the_future_does_not_prevent_new_ones() {
 
 #[tokio::test]
 async fn without_free_space_no_backup_is_made_or_removed() {
-    let (fixture, (_dir, backups)) = (StoreFixture::new(), temp_backup_directory(1));
+    let fixture = StoreFixture::new();
+    let (_dir, backups) = temp_backup_directory(1);
     backups.back_up_and_rotate(fixture.dir.path(), test_time_after_secs(0)).expect("a copy");
     // Make the log a 4 TiB sparse file, so that no disk has room for twice the store's size.
     let log = std::fs::OpenOptions::new()
@@ -80,7 +83,8 @@ async fn without_free_space_no_backup_is_made_or_removed() {
 
 #[tokio::test]
 async fn a_directory_that_cannot_be_created_is_an_error() {
-    let (fixture, (dir, _)) = (StoreFixture::new(), temp_backup_directory(1));
+    let fixture = StoreFixture::new();
+    let (dir, _) = temp_backup_directory(1);
     let backups = BackupDirectory { dir: dir.path().join("nowhere/copies"), keep: 1 };
     let error = backups
         .back_up_and_rotate(fixture.dir.path(), test_time_after_secs(0))
@@ -98,7 +102,9 @@ async fn first_backup_result(
     fixture.set_clock(now);
     let (sender, mut receiver) = tokio::sync::mpsc::unbounded_channel();
     let on_result = move |result| drop(sender.send(result));
-    let (state, every, stop) = (fixture.dir.path().into(), Duration::from_secs(DAY), CancellationToken::new());
+    let state = fixture.dir.path().into();
+    let every = Duration::from_secs(DAY);
+    let stop = CancellationToken::new();
     let loops = tokio::spawn(run_periodic_backups(
         backups.clone(),
         every,
@@ -115,7 +121,8 @@ async fn first_backup_result(
 
 #[tokio::test]
 async fn a_backup_is_made_when_due_and_not_before() {
-    let (fixture, (_dir, backups)) = (StoreFixture::new(), temp_backup_directory(5));
+    let fixture = StoreFixture::new();
+    let (_dir, backups) = temp_backup_directory(5);
     let made = first_backup_result(&fixture, &backups, test_time_after_secs(0)).await.expect("a copy");
     assert_eq!((made.newest, made.file.is_some()), (test_time_after_secs(0), true));
     let early = first_backup_result(&fixture, &backups, test_time_after_secs(DAY - 1)).await.expect("nothing to do");

@@ -45,7 +45,8 @@ async fn a_backup_of_a_running_service_is_one_intact_private_file() {
 async fn backups_during_writes_are_consistent_snapshots() {
     let fixture = store_with_one_case().await;
     let backup_dir = tempfile::tempdir().expect("a directory");
-    let (dir, to) = (fixture.dir.path().to_owned(), backup_dir.path().to_owned());
+    let dir = fixture.dir.path().to_owned();
+    let to = backup_dir.path().to_owned();
     let copies = tokio::task::spawn_blocking(move || {
         (0..10)
             .map(|n| create_backup(&dir, &to.join(format!("{n}.db"))).map(|found| found.episodes))
@@ -234,7 +235,8 @@ async fn a_backup_that_is_restored_twice_begins_with_other_numbers() {
 #[test]
 fn a_backup_of_an_older_version_is_upgraded_when_it_is_restored() {
     let backup_dir = tempfile::tempdir().expect("a directory");
-    let (file, nothing) = (backup_dir.path().join("old.db"), backup_dir.path().join("nothing.db"));
+    let file = backup_dir.path().join("old.db");
+    let nothing = backup_dir.path().join("nothing.db");
     let mut conn = Connection::open(&file).expect("opens");
     schema::apply_migrations(&mut conn, &file, &schema::MIGRATIONS[..3]).expect("schema 3");
     drop(conn);

@@ -86,7 +86,8 @@ async fn count_refused_and_harmless_corruptions(
     let expected = load_state_from_store_files(files).await.expect("unspoilt, it opens");
     let number = files.iter().position(|(name, _)| name.as_os_str() == file_name).expect("the file is there");
     let mut rng = StdRng::seed_from_u64(seed);
-    let (mut refused, mut harmless) = (0, 0);
+    let mut refused = 0;
+    let mut harmless = 0;
     for turn in 0..trials {
         let mut corrupt = files.to_vec();
         let bytes = &mut corrupt[number].1;
