@@ -21,6 +21,7 @@ mod played_demo;
 mod printed_commands;
 mod released;
 mod released_records;
+mod released_service;
 mod reload;
 mod same_answer;
 mod secrets;

@@ -18,7 +18,7 @@ pub fn released_data_path(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/released").join(name)
 }
 
-fn run_checked(command: &mut Command) {
+pub fn run_checked(command: &mut Command) {
     let output = command.output().expect("it starts");
     assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
 }
@@ -26,7 +26,7 @@ fn run_checked(command: &mut Command) {
 /// Unpacks all state fixtures into a temporary directory, each into a folder of its name.
 pub fn unpack_released_states() -> tempfile::TempDir {
     let all = tempfile::tempdir().expect("a directory");
-    for archive in ["states.tar.xz", "states-with-records.tar.xz"] {
+    for archive in ["states.tar.xz", "states-with-records.tar.xz", "states-with-mocks.tar.xz"] {
         run_checked(Command::new("tar").arg("-xf").arg(released_data_path(archive)).current_dir(&all));
     }
     all
@@ -85,6 +85,9 @@ async fn released_state_directories_read_the_same_after_the_migration() {
         "round-halfway",
         "planned-work-with-answers",
         "recovery-begun",
+        "monitor-and-schedule",
+        "restore-tests-and-recovery",
+        "sessions-and-conversation",
     ] {
         let dir = all.path().join(name);
         fs::write(dir.join("pitlane.yaml"), "state: state\n").expect("written");
@@ -113,11 +116,15 @@ fn a_drain_that_the_released_demo_began_goes_on_to_its_end() {
     assert!(out.contains("No changes are left to undo."), "{out}");
 }
 
-#[tokio::test]
-async fn a_released_database_is_migrated() {
-    let restored = restore_dump("handed-over.sql").await;
-    let (store, _lease) = open_store_as_leader(&restored.fleet, &"lab".into(), Arc::new(RealClock)).await;
-    check_records_table(&store).await;
-    let found = store.inspect_contents().await.expect("is whole");
-    assert_eq!((found.owing, found.notices, found.journal.entry_count()), (1, 2, 27));
+mod real {
+    use super::*;
+
+    #[tokio::test]
+    async fn a_released_database_is_migrated() {
+        let restored = restore_dump("handed-over.sql").await;
+        let (store, _lease) = open_store_as_leader(&restored.fleet, &"lab".into(), Arc::new(RealClock)).await;
+        check_records_table(&store).await;
+        let found = store.inspect_contents().await.expect("is whole");
+        assert_eq!((found.owing, found.notices, found.journal.entry_count()), (1, 2, 27));
+    }
 }

@@ -14,13 +14,19 @@ use pitlane::config::customers::CustomerListReader;
 use pitlane::config::{self, ClusterConfig, Mistakes};
 use pitlane::model::api::access::{KnownToken, Role};
 use pitlane::model::api::views::TurnSnapshot;
-use pitlane::model::customers::{AnswerHistory, AnswerLink, CustomerLetter, Letterhead, LinkOpened};
+use pitlane::model::customers::{AnswerHistory, AnswerLink, CustomerLetter, Letterhead, LinkOpened, RoundOwnerHints};
+use pitlane::model::monitor::record::{LogReadTimes, MonitorRecord};
+use pitlane::model::patches::{ClusterPatchState, NodePackages};
 use pitlane::model::record::{Record, RecordFilter};
-use pitlane::model::recovery::{CardCounts, ClusterSetup, GuestRecoveryInfo, Outage, RestoreTest, VendorCase};
+use pitlane::model::recovery::{
+    CardCounts, ClusterSetup, GuestRecoveryInfo, Outage, PastRestoreTest, RestoreTest, RestoreTestLedger, VendorCase,
+};
 use pitlane::model::rounds::Round;
+use pitlane::model::rounds::schedule::ScheduleLedger;
 use pitlane::model::status_page::maintenance::PublicMaintenance;
-use pitlane::model::status_page::{OperatorShift, StatusPost};
+use pitlane::model::status_page::{ObservedDays, OperatorShift, StatusPost, StatusWithdrawal};
 use pitlane::model::time::Time;
+use pitlane::model::webhook::WebhookAlert;
 use pitlane::ports::{ArchivePort, FileLock, LetterPorts, RecordPort, StorePort};
 use pitlane::reconcile::{self, Reconciler};
 use pitlane::service::telemetry::ServiceMetrics;
@@ -33,6 +39,7 @@ use tokio::sync::watch;
 use tower::ServiceExt as _;
 
 use super::released::{released_data_path, restore_dump, unpack_released_states};
+use crate::end_to_end::lab::RealClock;
 use crate::postgres::open_store_as_leader;
 
 const TOKEN: &str = "operator";
@@ -62,6 +69,10 @@ const RECOVERY: ReleasedState = ReleasedState {
               vendor-case 1, will 12",
 };
 
+/// These list their records in `records.txt`. Their answers need a cluster, so `released_service.rs` compares them.
+const STATES_WITH_MOCKS: [&str; 3] =
+    ["monitor-and-schedule", "restore-tests-and-recovery", "sessions-and-conversation"];
+
 #[tokio::test]
 async fn the_records_of_a_state_directory_load_without_loss() {
     let all = unpack_released_states();
@@ -76,20 +87,21 @@ async fn the_records_of_a_state_directory_load_without_loss() {
 }
 
 #[tokio::test]
-async fn the_records_of_a_database_load_without_loss() {
+async fn the_listed_records_of_a_state_directory_load_without_loss() {
     let all = unpack_released_states();
-    let mut lost = Vec::new();
-    for (state, dump) in [(PLANNED_WORK, "planned-work.sql"), (RECOVERY, "recovery-begun.sql")] {
-        let dir = all.path().join(state.name);
-        let cluster = state.unreachable_cluster();
-        let restored = restore_dump(dump).await;
-        let (store, _lease) = open_store_as_leader(&restored.fleet, &"lab".into(), Arc::new(cluster.clone())).await;
-        let lines = store.export_journal_lines(None, 0, 10_000).await.expect("the journal");
-        let journal: String = lines.into_iter().map(|(_, line)| line + "\n").collect();
-        assert_eq!(journal, fs::read_to_string(dir.join("journal")).expect("unpacked"), "{dump}");
-        lost.extend(state.find_lost_facts(&dir, store, &cluster).await);
+    for name in STATES_WITH_MOCKS {
+        let dir = all.path().join(name);
+        let store = store::open_store(&dir.join("state"), Arc::new(RealClock)).expect(name);
+        assert_listed_records_load(&store, &dir).await;
     }
-    assert!(lost.is_empty(), "{}", lost.join("\n"));
+}
+
+async fn assert_listed_records_load(store: &dyn RecordPort, dir: &Path) {
+    let listed = fs::read_to_string(dir.join("records.txt")).expect("unpacked");
+    let counts: Vec<&str> = listed.lines().filter(|line| !line.starts_with('#')).collect();
+    let mut lost = Vec::new();
+    assert_eq!(read_all_records(store, &mut lost).await, counts.join(", "), "{}", dir.display());
+    assert!(lost.is_empty(), "{}: {}", dir.display(), lost.join("\n"));
 }
 
 impl ReleasedState {
@@ -133,15 +145,28 @@ async fn read_all_records(store: &dyn RecordPort, lost: &mut Vec<String>) -> Str
         read_records::<AnswerHistory>(store, lost).await,
         read_records::<CardCounts>(store, lost).await,
         read_records::<ClusterSetup>(store, lost).await,
+        count_records(store, "finished-sign-in").await,
         read_records::<CustomerLetter>(store, lost).await,
         read_records::<LinkOpened>(store, lost).await,
         read_records::<PublicMaintenance>(store, lost).await,
+        read_records::<LogReadTimes>(store, lost).await,
+        read_records::<MonitorRecord>(store, lost).await,
+        read_records::<NodePackages>(store, lost).await,
         read_records::<Outage>(store, lost).await,
+        read_records::<ClusterPatchState>(store, lost).await,
+        read_records::<PastRestoreTest>(store, lost).await,
+        read_records::<RestoreTestLedger>(store, lost).await,
         read_records::<RestoreTest>(store, lost).await,
         read_records::<Round>(store, lost).await,
+        read_records::<RoundOwnerHints>(store, lost).await,
+        read_records::<ScheduleLedger>(store, lost).await,
+        count_records(store, "session").await,
+        read_records::<ObservedDays>(store, lost).await,
         read_records::<StatusPost>(store, lost).await,
         read_records::<OperatorShift>(store, lost).await,
+        read_records::<StatusWithdrawal>(store, lost).await,
         read_records::<VendorCase>(store, lost).await,
+        read_records::<WebhookAlert>(store, lost).await,
         read_records::<GuestRecoveryInfo>(store, lost).await,
     ];
     counts.into_iter().flatten().collect::<Vec<_>>().join(", ")
@@ -159,6 +184,12 @@ async fn read_records<R: Record>(store: &dyn RecordPort, lost: &mut Vec<String>)
         collect_losses(&to_current_layout(R::KIND, then.expect("JSON")), &now, &name, &[], lost);
     }
     (!documents.is_empty()).then(|| format!("{} {}", R::KIND, documents.len()))
+}
+
+/// Only counts a kind whose type is private to its crate.
+async fn count_records(store: &dyn RecordPort, kind: &'static str) -> Option<String> {
+    let documents = store.read_records_as_json(kind, RecordFilter::All).await.expect(kind);
+    (!documents.is_empty()).then(|| format!("{kind} {}", documents.len()))
 }
 
 /// Moves fields of a released record to where the current format keeps them.
@@ -282,4 +313,43 @@ async fn get_json(router: &axum::Router, route: &str) -> Value {
     let body = body.collect().await.expect("a whole body").to_bytes();
     assert_eq!(head.status, StatusCode::OK, "{route}: {}", String::from_utf8_lossy(&body));
     serde_json::from_slice(&body).expect("JSON")
+}
+
+mod real {
+    use super::*;
+
+    #[tokio::test]
+    async fn the_records_of_a_database_load_without_loss() {
+        let all = unpack_released_states();
+        let mut lost = Vec::new();
+        for (state, dump) in [(PLANNED_WORK, "planned-work.sql"), (RECOVERY, "recovery-begun.sql")] {
+            let dir = all.path().join(state.name);
+            let cluster = state.unreachable_cluster();
+            let restored = restore_dump(dump).await;
+            let (store, _lease) = open_store_as_leader(&restored.fleet, &"lab".into(), Arc::new(cluster.clone())).await;
+            assert_same_journal(&store, &dir).await;
+            lost.extend(state.find_lost_facts(&dir, store, &cluster).await);
+        }
+        assert!(lost.is_empty(), "{}", lost.join("\n"));
+    }
+
+    #[tokio::test]
+    async fn the_listed_records_of_a_database_load_without_loss() {
+        let all = unpack_released_states();
+        // Keeps the server running from one dump to the next.
+        let _server = crate::postgres::shared_database();
+        for name in STATES_WITH_MOCKS {
+            let dir = all.path().join(name);
+            let restored = restore_dump(&format!("{name}.sql")).await;
+            let (store, _lease) = open_store_as_leader(&restored.fleet, &"lab".into(), Arc::new(RealClock)).await;
+            assert_same_journal(&store, &dir).await;
+            assert_listed_records_load(&store, &dir).await;
+        }
+    }
+
+    async fn assert_same_journal(store: &store::PostgresStore, dir: &Path) {
+        let lines = store.export_journal_lines(None, 0, 10_000).await.expect("the journal");
+        let journal: String = lines.into_iter().map(|(_, line)| line + "\n").collect();
+        assert_eq!(journal, fs::read_to_string(dir.join("journal")).expect("unpacked"), "{}", dir.display());
+    }
 }

@@ -1,0 +1,30 @@
+//! The real service on released states, at the time at which they were written: it gives the release's answers, honours
+//! its cookies and keeps its records. `tests/lab/released-service` has the checks.
+
+mod real {
+    use std::process::Command;
+
+    use crate::frontends::released::run_checked;
+
+    fn check_service_on(state: &str) {
+        for store in ["sqlite", "postgres"] {
+            let mut check = Command::new(concat!(env!("CARGO_MANIFEST_DIR"), "/tests/lab/released-service"));
+            run_checked(check.arg(assert_cmd::cargo::cargo_bin("pitlane")).args([state, store]));
+        }
+    }
+
+    #[test]
+    fn the_monitor_and_a_scheduled_update_go_on() {
+        check_service_on("monitor-and-schedule");
+    }
+
+    #[test]
+    fn restore_tests_and_an_approved_recovery_go_on() {
+        check_service_on("restore-tests-and-recovery");
+    }
+
+    #[test]
+    fn sessions_and_a_conversation_go_on() {
+        check_service_on("sessions-and-conversation");
+    }
+}
