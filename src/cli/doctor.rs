@@ -208,7 +208,7 @@ async fn add_external_system_findings(
     if !unrouted.is_empty() {
         missing.push(format!(
             "alertmanager: alerts about the nodes fire ({}), and none is routed to the receiver in alertmanager.receiver; \
-             correct that name, or add the route of docs/prometheus/alertmanager.yaml",
+             correct that name, or add the route of prometheus/alertmanager.yaml from `pitlane files`",
             format_list(unrouted.iter().take(5))
         ));
     }

@@ -302,7 +302,7 @@ mod tests {
 
     #[test]
     fn every_api_request_kind_has_a_command() {
-        let description = include_str!("../../docs/openapi.yaml");
+        let description = include_str!("../assets/openapi.yaml");
         let line = description.lines().find_map(|line| line.trim().strip_prefix("ask: {enum: ["));
         let names = line.expect("the list").trim_end_matches("]}").split(", ");
         // There is no `schedule` command; `drain --at` makes that request.

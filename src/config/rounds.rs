@@ -40,7 +40,7 @@ mod tests {
 
     #[test]
     fn the_example_shows_the_defaults() {
-        let example = parse_round_file("example", include_str!("../../docs/round.example.yaml")).expect("it is right");
+        let example = parse_round_file("example", include_str!("../assets/round.example.yaml")).expect("it is right");
         assert_eq!(example, RoundFile::new("monthly", RoundWork::Upgrade));
     }
 

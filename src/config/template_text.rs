@@ -8,10 +8,10 @@ use minijinja::{AutoEscape, Environment, UndefinedBehavior, Value};
 use super::mistakes::closest_match;
 use super::section::SectionChecker;
 
-/// Embeds the named templates from a directory under `docs`, as `(name, text)` pairs.
+/// Embeds the named templates from a directory under `src/assets`, as `(name, text)` pairs.
 macro_rules! shipped {
     ($directory:literal: $($name:literal),+ $(,)?) => {
-        [$(($name, include_str!(concat!("../../docs/", $directory, "/", $name, ".yaml")))),+]
+        [$(($name, include_str!(concat!("../assets/", $directory, "/", $name, ".yaml")))),+]
     };
 }
 pub(super) use shipped;

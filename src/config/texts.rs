@@ -16,7 +16,7 @@ use super::section::SectionChecker;
 use super::yaml_tree::{YamlEntry, YamlValue, parse_yaml};
 
 macro_rules! files {
-    ($($name:literal),+ $(,)?) => { &[$(($name, include_str!(concat!("../../docs/texts/", $name, ".yaml")))),+] };
+    ($($name:literal),+ $(,)?) => { &[$(($name, include_str!(concat!("../assets/texts/", $name, ".yaml")))),+] };
 }
 
 /// The shipped translation files. Each entry is the file's name without `.yaml`, followed by its contents.

@@ -317,7 +317,7 @@ fn power_off_clearance_time_or_refusal(snapshot: &TurnSnapshot, case: &Case, now
 
 /// Serves the OpenAPI description.
 pub(crate) async fn get_openapi_spec() -> impl IntoResponse {
-    ([(header::CONTENT_TYPE, "application/yaml")], include_str!("../../docs/openapi.yaml"))
+    ([(header::CONTENT_TYPE, "application/yaml")], include_str!("../assets/openapi.yaml"))
 }
 
 pub(crate) async fn get_journal(

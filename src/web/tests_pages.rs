@@ -150,7 +150,7 @@ async fn every_request_kind_has_a_form_and_is_in_the_openapi_file() {
         RequestKind::Resume,
     ];
     let fixture = web_fixture();
-    let description = include_str!("../../docs/openapi.yaml");
+    let description = include_str!("../assets/openapi.yaml");
     let described = description.lines().find(|line| line.contains("ask: {enum:")).expect("the list");
     for (n, kind) in all.into_iter().enumerate() {
         let (name, form) = api_name_and_form_path(&kind);
@@ -169,7 +169,7 @@ async fn every_request_kind_has_a_form_and_is_in_the_openapi_file() {
 
 #[test]
 fn every_api_route_is_in_the_openapi_file() {
-    let description = include_str!("../../docs/openapi.yaml");
+    let description = include_str!("../assets/openapi.yaml");
     let described: Vec<&str> =
         description.lines().filter_map(|line| line.strip_prefix("  /")?.strip_suffix(':')).collect();
     let hook = |path: &str| path.starts_with("/tickets/");

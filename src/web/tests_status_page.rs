@@ -19,7 +19,7 @@ pub(super) fn fixture_with_status_page() -> WebFixture {
     let fixture = web_fixture();
     let provider =
         json!({"name": "A", "url": "https://a.example", "mail": "a@a.example", "zone": "UTC", "language": "en"});
-    let shipped = include_str!("../../docs/texts/status.en.yaml").lines().filter_map(|line| line.split_once(": "));
+    let shipped = include_str!("../assets/texts/status.en.yaml").lines().filter_map(|line| line.split_once(": "));
     let texts = shipped.map(|(key, text)| (key.to_owned(), text.trim_matches('"').to_owned())).collect();
     let texts = Translations::new(LanguageTexts { code: "en".to_owned(), texts }, Vec::new());
     let provider = serde_json::from_value(provider).expect("a provider");

@@ -67,13 +67,13 @@ fn write_calls(system: ExternalSystem) -> BTreeSet<String> {
 /// The list that auditors read must match the program's own. `PITLANE_BLESS=1` rewrites it.
 #[test]
 fn the_published_list_is_the_programs_own() {
-    let path = repo_root().join("docs/calls.json");
+    let path = repo_root().join("src/assets/calls.json");
     let now = serde_json::to_string_pretty(&list_possible_external_calls()).expect("JSON") + "\n";
     if std::env::var_os("PITLANE_BLESS").is_some() {
         fs::write(&path, &now).expect("writable");
     }
-    let published = fs::read_to_string(&path).expect("docs/calls.json");
-    assert!(published == now, "docs/calls.json is stale; PITLANE_BLESS=1 writes it, then read what changed");
+    let published = fs::read_to_string(&path).expect("src/assets/calls.json");
+    assert!(published == now, "src/assets/calls.json is stale; PITLANE_BLESS=1 writes it, then read what changed");
     let read: Vec<ExternalCall> = serde_json::from_str(&published).expect("machines can read it");
     assert_eq!(read, list_possible_external_calls());
 }

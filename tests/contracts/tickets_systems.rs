@@ -228,7 +228,7 @@ impl TicketFixture {
 }
 
 fn template_path(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("docs/tickets/{name}.yaml"))
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(format!("src/assets/tickets/{name}.yaml"))
 }
 
 #[tokio::test]

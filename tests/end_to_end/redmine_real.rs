@@ -20,7 +20,7 @@ const CASE: CaseId = CaseId(1);
 /// The configuration that the template's header and `docs/integrations/ticket-systems.md` describe.
 fn redmine_config(lab: &LabEnvironment) -> HttpTicketConfig {
     let dir = tempfile::tempdir().expect("a directory");
-    let template = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/tickets/redmine.yaml");
+    let template = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/assets/tickets/redmine.yaml");
     let text = format!(
         "name: lab\ntickets:\n  kind: http\n  url: {}\n  template: {}\n  values: {{project: {}, tracker: {}, open_status: New, \
          done_status: Closed, cancelled_status: Rejected}}\n  secret_files: {{key: key}}\n",

@@ -17,7 +17,7 @@ const INTRODUCTION: &str = "\
 
 Every key of `pitlane.yaml`, and of the files for [tokens](#tokens-file), [policies](#policy-file), [calendars](#calendar-file) and
 [rolling updates](#rolling-update-file). [Configuration](configuration.md) explains how the files are found, checked and reloaded, and
-[pitlane.example.yaml](../pitlane.example.yaml) is a file to start from. `pitlane config schema` prints the same as JSON Schema, for editors.
+[pitlane.example.yaml](../../src/assets/pitlane.example.yaml) is a file to start from. `pitlane config schema` prints the same as JSON Schema, for editors.
 
 - `a.b` is the key `b` inside `a`. `a[].b` is the key `b` of each entry of the list `a`. `NAME` stands for a name that you choose.
 - **required** means that the key must be set if the section or entry around it is present.
@@ -34,8 +34,8 @@ struct DocumentedKey {
     description: String,
 }
 
-fn docs_path(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("docs").join(name)
+fn repo_path(name: &str) -> PathBuf {
+    Path::new(env!("CARGO_MANIFEST_DIR")).join(name)
 }
 
 /// Follows a `$ref`, and drops the `null` alternative of an optional key. What the key says overrides what its type says.
@@ -187,7 +187,7 @@ fn render_page() -> String {
 
 #[test]
 fn the_reference_describes_every_key_as_the_program_has_it() {
-    let path = docs_path("reference/configuration-keys.md");
+    let path = repo_path("docs/reference/configuration-keys.md");
     let page = render_page();
     if std::env::var_os("PITLANE_BLESS").is_some() {
         fs::write(&path, &page).expect("writable");
@@ -200,7 +200,7 @@ fn the_reference_describes_every_key_as_the_program_has_it() {
 #[test]
 fn every_key_of_the_example_exists_even_if_it_is_commented_out() {
     let known = collect_file_keys(&schema_of::<ConfigFile>());
-    let example = fs::read_to_string(docs_path("pitlane.example.yaml")).expect("the example");
+    let example = fs::read_to_string(repo_path("src/assets/pitlane.example.yaml")).expect("the example");
     let mut parents: Vec<(usize, String)> = Vec::new();
     let mut checked: usize = 0;
     for line in example.lines() {

@@ -29,7 +29,7 @@ fn the_configuration_of_the_manual_is_good_and_leaves_nothing_out() {
     let put = |name: &str, text: &str| write_private_file(dir.path(), name, text);
     // The systemd unit creates `/run/pitlane`, which does not exist here, so move the kill file.
     let switch = ("# kill_file: /run/pitlane/stop", "kill_file: stop              ");
-    let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/pitlane.example.yaml");
+    let example = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/assets/pitlane.example.yaml");
     let config = fs::read_to_string(example).expect("the example");
     assert!(config.contains(switch.0), "the manual names the kill file");
     put("pitlane.yaml", &config.replace(switch.0, switch.1));

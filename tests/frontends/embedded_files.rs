@@ -81,9 +81,9 @@ fn what_cannot_be_written_is_named_with_a_remedy_and_the_rest_is_written() {
 fn a_name_from_the_list_prints_that_file_and_writes_nothing() {
     let dir = tempfile::tempdir().expect("a directory");
     for (name, contents) in [
-        ("round.example.yaml", include_str!("../../docs/round.example.yaml")),
-        ("prometheus/alertmanager.yaml", include_str!("../../docs/prometheus/alertmanager.yaml")),
-        ("hardware.rules.yaml", include_str!("../../docs/prometheus/hardware.rules.yaml")),
+        ("round.example.yaml", include_str!("../../src/assets/round.example.yaml")),
+        ("prometheus/alertmanager.yaml", include_str!("../../src/assets/prometheus/alertmanager.yaml")),
+        ("hardware.rules.yaml", include_str!("../../src/assets/prometheus/hardware.rules.yaml")),
     ] {
         let (code, out, err) = run_pitlane(dir.path(), &["files", name]);
         assert_eq!((code, out.as_str()), (0, contents), "{err}");

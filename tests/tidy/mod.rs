@@ -1,6 +1,7 @@
 //! Enforces the project's conventions: layering, purity, file sizes, and that documents refer only to things that
 //! exist.
 
+mod manual;
 mod statements;
 mod wording;
 

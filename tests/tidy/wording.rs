@@ -91,10 +91,11 @@ fn policies_and_the_manual_use_no_private_metaphors() {
     let root = repo_root();
     let mut files = vec![root.join("README.md"), root.join("helm/README.md")];
     files.extend(find_files(&root.join("policies"), &[".yaml"]));
-    files.extend(find_files(&root.join("docs"), &[".md", ".yaml"]));
+    files.extend(find_files(&root.join("docs"), &[".md"]));
+    files.extend(find_files(&root.join("src/assets"), &[".yaml"]));
     let mut findings = Vec::new();
     // The API description consists of published keys, such as `witness`.
-    let exempt = [root.join("docs/development"), root.join("docs/openapi.yaml")];
+    let exempt = [root.join("docs/development"), root.join("src/assets/openapi.yaml")];
     for file in files.iter().filter(|file| !exempt.iter().any(|path| file.starts_with(path))) {
         let path = relative_path(file);
         findings.extend(finder.describe_findings(&read_file(file)).iter().map(|found| format!("{path}: {found}")));

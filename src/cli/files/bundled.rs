@@ -28,12 +28,12 @@ pub(crate) struct BundledFile {
 
 impl_to_json!(BundledFile);
 
-/// Embeds these files from `docs`, as pairs of path and contents.
-macro_rules! docs {
-    ($($path:literal),+ $(,)?) => { [$(($path, include_str!(concat!("../../../docs/", $path)))),+] };
+/// Embeds these files from `src/assets`, as pairs of path and contents.
+macro_rules! assets {
+    ($($path:literal),+ $(,)?) => { [$(($path, include_str!(concat!("../../assets/", $path)))),+] };
 }
 
-const PROMETHEUS: [(&str, &str); 7] = docs!(
+const PROMETHEUS: [(&str, &str); 7] = assets!(
     "prometheus/alertmanager.yaml",
     "prometheus/hardware.rules.yaml",
     "prometheus/hardware.test.yaml",
@@ -44,14 +44,14 @@ const PROMETHEUS: [(&str, &str); 7] = docs!(
 );
 
 const MONITORING_OBJECTS: [(&str, &str); 2] =
-    docs!("monitoring/icinga2-pitlane.conf", "monitoring/zabbix-media-type.yaml");
-const CHECKMK_SCRIPT: &str = include_str!("../../../docs/monitoring/checkmk-notify-pitlane");
-const ICINGA_SCRIPT: &str = include_str!("../../../docs/monitoring/icinga2-notify-pitlane");
+    assets!("monitoring/icinga2-pitlane.conf", "monitoring/zabbix-media-type.yaml");
+const CHECKMK_SCRIPT: &str = include_str!("../../assets/monitoring/checkmk-notify-pitlane");
+const ICINGA_SCRIPT: &str = include_str!("../../assets/monitoring/icinga2-notify-pitlane");
 
-const DASHBOARD: &str = include_str!("../../../docs/grafana/pitlane.json");
-const EXAMPLE: &str = include_str!("../../../docs/pitlane.example.yaml");
-const SYSTEMD_UNIT: &str = include_str!("../../../docs/pitlane.service");
-const ROUND_EXAMPLE: &str = include_str!("../../../docs/round.example.yaml");
+const DASHBOARD: &str = include_str!("../../assets/grafana/pitlane.json");
+const EXAMPLE: &str = include_str!("../../assets/pitlane.example.yaml");
+const SYSTEMD_UNIT: &str = include_str!("../../assets/pitlane.service");
+const ROUND_EXAMPLE: &str = include_str!("../../assets/round.example.yaml");
 const RESTORE_SCRIPT: &str = include_str!("../../adapters/helper/pitlane-restore");
 pub(crate) const HELPER_SCRIPT: &str = include_str!("../../adapters/helper/pitlane-hand");
 
@@ -65,7 +65,7 @@ macro_rules! work_script_with_modules {
     };
 }
 
-const SCHEDULE_EXAMPLE: &str = include_str!("../../../docs/schedule.example.yaml");
+const SCHEDULE_EXAMPLE: &str = include_str!("../../assets/schedule.example.yaml");
 const WORK_SCRIPT: &str = work_script_with_modules!(
     "Boot",
     "DiskSpace",
@@ -209,16 +209,16 @@ mod tests {
         let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
         for directory in [
             "policies",
-            "docs/prometheus",
-            "docs/grafana",
-            "docs/monitoring",
-            "docs/notices",
-            "docs/tickets",
-            "docs/texts",
+            "src/assets/prometheus",
+            "src/assets/grafana",
+            "src/assets/monitoring",
+            "src/assets/notices",
+            "src/assets/tickets",
+            "src/assets/texts",
         ] {
             for entry in std::fs::read_dir(root.join(directory)).expect("it is there") {
                 let name = entry.expect("readable").file_name().into_string().expect("text");
-                let path = format!("{}/{name}", directory.trim_start_matches("docs/"));
+                let path = format!("{}/{name}", directory.trim_start_matches("src/assets/"));
                 assert!(carried.contains(&path), "{directory}/{name} is not in src/cli/files/bundled.rs");
             }
         }

@@ -193,7 +193,7 @@ fn a_secret_or_an_authority_that_looks_wrong_keeps_nothing_else_from_starting() 
         ("quoted", "\"abc\"\n"),
         ("word", "a\u{200b}b\n"),
         ("der.pem", "0\u{1}\u{2}"),
-        ("gitlab.yaml", include_str!("../../../docs/tickets/gitlab.yaml")),
+        ("gitlab.yaml", include_str!("../../assets/tickets/gitlab.yaml")),
     ];
     let good = "name: lab\n\
         bmc: {nodes: {pve1: {redfish: 'https://192.0.2.21', user: a, password_file: gitlab, ca_file: ca.pem}}}\n\

@@ -108,7 +108,7 @@ fn every_shipped_template_is_valid_and_documented() {
     let manual = include_str!("../../../docs/integrations/notifications.md");
     for (name, _) in SHIPPED_NOTICE_TEMPLATES {
         assert!(
-            manual.contains(&format!("(../notices/{name}.yaml)")),
+            manual.contains(&format!("(../../src/assets/notices/{name}.yaml)")),
             "docs/integrations/notifications.md lacks {name}"
         );
         let text = format!("notify: {{channels: {{it: {{webhook: 'https://a.example', template: {name}}}}}}}");

@@ -160,7 +160,7 @@ fn every_metric_that_operators_are_shown_exists() {
     let label = pattern(r"(\w+)\s*(?:=~|!~|!=|=|,|$)");
     let mut found = 0;
     for file in ["prometheus/pitlane.rules.yaml", "grafana/pitlane.json"] {
-        let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("docs").join(file);
+        let path = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("src/assets").join(file);
         let text = std::fs::read_to_string(path).expect("it is there");
         let selected = selected.captures_iter(&text).map(|all| (all.get(1), all.get(2)));
         let grouped = grouped.captures_iter(&text).map(|all| (all.get(2), all.get(1)));

@@ -5,7 +5,7 @@ use std::process::Command;
 
 /// Runs amtool and returns its standard output.
 fn run_amtool(args: &[&str]) -> String {
-    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/prometheus");
+    let directory = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/assets/prometheus");
     let out = Command::new("amtool").args(args).current_dir(directory).output();
     let out = out.unwrap_or_else(|why| panic!("amtool (Debian's prometheus-alertmanager; tests/lab/install): {why}"));
     let stdout = String::from_utf8_lossy(&out.stdout).into_owned();

@@ -7,7 +7,7 @@ use pitlane::config::{Mistakes, policy, shipped};
 use serde_json::Value;
 
 pub(super) fn prometheus_docs_dir() -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/prometheus")
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("src/assets/prometheus")
 }
 
 /// Runs promtool, and panics with its whole output if it fails.

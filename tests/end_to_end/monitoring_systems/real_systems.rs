@@ -142,7 +142,7 @@ async fn icinga_raises_and_ends_an_alert_and_gets_its_downtime() {
 #[test]
 #[ignore = "needs Zabbix; the stage monitoring_systems runs it"]
 fn zabbixs_media_type_finds_kind_and_part_in_the_problems_of_the_stock_templates() {
-    let media_type = include_str!("../../../docs/monitoring/zabbix-media-type.yaml");
+    let media_type = include_str!("../../../src/assets/monitoring/zabbix-media-type.yaml");
     let script = media_type.split_once("script: |").expect("a script").1;
     let functions = script.split_once("var event = ").expect("the main part").0;
     let dir = tempfile::tempdir().expect("a directory");

@@ -10,7 +10,7 @@ use crate::end_to_end::site::TestSite;
 
 /// Returns the script's exit code and output, as one line.
 async fn run_script(name: &str, variables: &[(&str, &str)]) -> String {
-    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("docs/monitoring").join(name);
+    let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/assets/monitoring").join(name);
     let mut command = Command::new(script);
     let output = command.env_clear().env("PATH", "/usr/bin:/bin").envs(variables.iter().copied()).output().await;
     let output = output.expect("python3 is installed");
