@@ -18,7 +18,7 @@ pub fn check_kills_lose_nothing(program: &Path, root: &Path, times: usize) {
     let mut acknowledged = 0;
     let mut cut_off = 0;
     for kill_number in 0..times {
-        let server = server::start_pitlane(program, root, kill_number > 0);
+        let server = server::start_pitlane(program, root, None, kill_number > 0);
         let accepted = Arc::new(Mutex::new(Vec::new()));
         let over = Arc::new(AtomicBool::new(false));
         let senders: Vec<_> = (0..SENDERS)
@@ -54,7 +54,7 @@ pub fn check_kills_lose_nothing(program: &Path, root: &Path, times: usize) {
         over.store(true, Ordering::Relaxed);
         cut_off += senders.into_iter().map(|sender| sender.join().expect("a sender")).sum::<usize>();
         let accepted = std::mem::take(&mut *accepted.lock().expect("all have ended"));
-        let server = server::start_pitlane(program, root, true);
+        let server = server::start_pitlane(program, root, None, true);
         let mut connection = HttpConnection::connect_to(&server.target).expect("it listens");
         for n in &accepted {
             let (status, text) = connection

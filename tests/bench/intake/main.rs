@@ -1,20 +1,25 @@
 //! Compares the cost of alert intake in pitlane's webhook and in Alertmanager, with the same label sets, alternating on
 //! the same machine. It prints a table; docs/development/benchmarks.md explains how to reproduce it.
 //!
-//! `cargo bench --bench intake -- [--pitlane PROGRAM] [--alertmanager PROGRAM] [--runs 5] [--connections 16] [--short]
-//! [WHAT ...]`
+//! Meanwhile pitlane polls a simulated cluster over TLS. A measurement fails if pitlane did not read it.
 //!
-//! WHAT is `batches` (64 alerts per request), `singles` (one per request), `body` (10,000 in one request), `memory`
-//! (when idle, and after 100,000 alerts) or `rest` (startup, memory and idle CPU after a restart). Two more run only on
-//! request: `overload` (100 senders at once, 10,000 alerts each) and `kills` (200 kills under load; no acknowledged
-//! alert may be lost).
+//! `cargo bench --bench intake -- [--pitlane PROGRAM] [--alertmanager PROGRAM] [--runs 5] [--connections 16] [--nodes 5]
+//! [--short] [WHAT ...]`
+//!
+//! WHAT is `batches` (64 alerts per request), `singles` (one per request), `serial` (the same on one connection), `body`
+//! (10,000 in one request), `memory` (when idle, and after 100,000 alerts) or `rest` (startup, memory and idle CPU after
+//! a restart). These run only on request: `idle` (only the memory when idle), `summary` (`serial`, `singles`, `batches`
+//! and `idle`), `overload` (100 senders at once, 10,000 alerts each) and `kills` (200 kills under load, without a
+//! cluster; no acknowledged alert may be lost).
 //!
 //! No test may run it, because its results also depend on the machine.
 
 mod alerts;
 mod cases;
+mod cluster;
 mod kills;
 mod load;
+mod memory;
 #[path = "../minimal_ports.rs"]
 mod minimal_ports;
 #[path = "../process_usage.rs"]
@@ -28,10 +33,12 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
+use cluster::{GUESTS_PER_NODE, ServedCluster};
 use load::{LoadTarget, LoadTimings, send_load};
 use server::ServerProcess;
 
 const DEFAULT_CONNECTIONS: usize = 16;
+const DEFAULT_NODES: u32 = 5;
 /// How long CPU time is still counted after the last response, so that the last turn is included.
 const SETTLE_TIME: Duration = Duration::from_secs(3);
 
@@ -40,6 +47,7 @@ struct IntakeBenchArgs {
     alertmanager: PathBuf,
     runs: usize,
     connections: usize,
+    nodes: u32,
     size: alerts::AlertSize,
     what: Vec<String>,
     dir: PathBuf,
@@ -51,6 +59,7 @@ fn parse_args() -> IntakeBenchArgs {
         alertmanager: "/usr/bin/prometheus-alertmanager".into(),
         runs: 5,
         connections: DEFAULT_CONNECTIONS,
+        nodes: DEFAULT_NODES,
         size: alerts::AlertSize::Usual,
         what: Vec::new(),
         dir: std::env::temp_dir().join(format!("pitlane-bench-{}", std::process::id())),
@@ -63,14 +72,16 @@ fn parse_args() -> IntakeBenchArgs {
             "--alertmanager" => args.alertmanager = value().into(),
             "--runs" => args.runs = value().parse().expect("a number"),
             "--connections" => args.connections = value().parse().expect("a number"),
+            "--nodes" => args.nodes = value().parse().expect("a number"),
             "--short" => args.size = alerts::AlertSize::Short,
             // Cargo adds this argument itself.
             "--bench" => {}
+            "summary" => args.what.extend(["serial", "singles", "batches", "idle"].map(String::from)),
             _ => args.what.push(word),
         }
     }
     if args.what.is_empty() {
-        args.what = ["batches", "singles", "body", "memory", "rest"].map(String::from).into();
+        args.what = ["batches", "singles", "serial", "body", "memory", "rest"].map(String::from).into();
     }
     args
 }
@@ -78,18 +89,22 @@ fn parse_args() -> IntakeBenchArgs {
 fn main() {
     let args = parse_args();
     std::fs::create_dir_all(&args.dir).expect("a directory");
+    let cluster = ServedCluster::start(args.nodes);
+    println!("pitlane polls {} nodes with {} guests over TLS", args.nodes, args.nodes * GUESTS_PER_NODE);
     println!(
         "{:<26} {:>10} {:>10} {:>9} {:>9} {:>9} {:>9} {:>9}",
         "", "alerts/s", "per CPU s", "CPU s", "p50 ms", "p99 ms", "RSS MiB", "peak MiB"
     );
     for what in &args.what {
         match what.as_str() {
-            "batches" => compare_servers(&args, what, 64, 800),
-            "singles" => compare_servers(&args, what, 1, 20_000),
-            "body" => compare_servers(&args, what, 10_000, 1),
-            "memory" => measure_memory(&args),
-            "rest" => measure_idle(&args),
-            "overload" => measure_overload(&args),
+            "batches" => compare_servers(&args, &cluster, what, args.connections, 64, 800),
+            "singles" => compare_servers(&args, &cluster, what, args.connections, 1, 20_000),
+            "serial" => compare_servers(&args, &cluster, what, 1, 1, 5_000),
+            "body" => compare_servers(&args, &cluster, what, args.connections, 10_000, 1),
+            "idle" => memory::compare_idle_memory(&args, &cluster),
+            "memory" => memory::measure_memory(&args, &cluster),
+            "rest" => memory::measure_idle(&args, &cluster),
+            "overload" => measure_overload(&args, &cluster),
             "kills" => kills::check_kills_lose_nothing(&args.pitlane, &args.dir, 200),
             other => panic!("{other} is not measured here"),
         }
@@ -149,16 +164,28 @@ fn median(figures: impl Iterator<Item = f64>) -> f64 {
     all[all.len() / 2]
 }
 
-fn compare_servers(args: &IntakeBenchArgs, what: &str, each: usize, requests: usize) {
+fn compare_servers(
+    args: &IntakeBenchArgs,
+    cluster: &ServedCluster,
+    what: &str,
+    connections: usize,
+    each: usize,
+    requests: usize,
+) {
     let mut ours = Vec::new();
     let mut theirs = Vec::new();
-    let lines = args.connections.min(requests);
+    let lines = connections.min(requests);
     let size = args.size;
+    let mut polls = Vec::new();
     for _ in 0..args.runs {
         let at = now_rfc3339();
-        let server = server::start_pitlane(&args.pitlane, &args.dir, false);
+        let server = server::start_pitlane(&args.pitlane, &args.dir, Some(cluster), false);
         let body = move |n: usize| alerts::webhook_body(size, n * each, each, &at);
+        let reads_before = server.check_cluster_reads();
         ours.push(measure_load(&server, each * requests, |target| send_load(target, lines, requests, body)));
+        let reads = server.check_cluster_reads() - reads_before;
+        assert!(reads > 0, "pitlane did not read the cluster while the alerts came in");
+        polls.push(reads as f64);
         drop(server);
         let at = now_rfc3339();
         let server = server::start_alertmanager(&args.alertmanager, &args.dir);
@@ -180,6 +207,7 @@ fn compare_servers(args: &IntakeBenchArgs, what: &str, each: usize, requests: us
         ours.resident / theirs.resident,
         ours.peak / theirs.peak
     );
+    println!("{:<26} {:>10.0}", format!("{what}: cluster reads"), median(polls.into_iter()));
 }
 
 fn print_row(name: &str, result: &IntakeFigures) {
@@ -190,9 +218,9 @@ fn print_row(name: &str, result: &IntakeFigures) {
 }
 
 /// Sends more than pitlane accepts at once, and prints how it responds and its peak memory.
-fn measure_overload(args: &IntakeBenchArgs) {
+fn measure_overload(args: &IntakeBenchArgs, cluster: &ServedCluster) {
     const SENDERS: usize = 100;
-    let server = server::start_pitlane(&args.pitlane, &args.dir, false);
+    let server = server::start_pitlane(&args.pitlane, &args.dir, Some(cluster), false);
     let body = Arc::new(alerts::webhook_body(alerts::AlertSize::Usual, 0, 10_000, &now_rfc3339()));
     let senders: Vec<_> = (0..SENDERS)
         .map(|_| {
@@ -215,81 +243,6 @@ fn measure_overload(args: &IntakeBenchArgs) {
         body.len() as f64 / f64::from(1 << 20),
         server.peak_resident_mib()
     );
-}
-
-/// Measures resident memory when idle, and in the same process after 100,000 alerts have come in by webhook.
-fn measure_memory(args: &IntakeBenchArgs) {
-    const ALERTS: usize = 100_000;
-    const PER_REQUEST: usize = 50;
-    let settled_memory = |server: &ServerProcess| {
-        std::thread::sleep(SETTLE_TIME);
-        [server.resident_mib(), server.anonymous_mib(), server.peak_resident_mib()]
-    };
-    let mut samples = Vec::new();
-    for _ in 0..args.runs {
-        let theirs = settled_memory(&server::start_alertmanager(&args.alertmanager, &args.dir));
-        let server = server::start_pitlane(&args.pitlane, &args.dir, false);
-        let idle = settled_memory(&server);
-        let size = args.size;
-        let at = now_rfc3339();
-        let body = move |n: usize| alerts::webhook_body(size, n * PER_REQUEST, PER_REQUEST, &at);
-        send_load(&server.target, args.connections, ALERTS / PER_REQUEST, body);
-        samples.push([theirs, idle, settled_memory(&server)]);
-    }
-    for (row, name) in
-        ["memory: idle alertmanager", "memory: idle pitlane", "memory: 100,000 alerts"].iter().enumerate()
-    {
-        let of = |figure: usize| median(samples.iter().map(|sample| sample[row][figure]));
-        println!("{name:<26} RSS {:.1} MiB (its own {:.1}), peak {:.1} MiB", of(0), of(1), of(2));
-    }
-}
-
-/// Measures startup time, memory and idle CPU while the cluster is unreachable: with an empty store, with 100,000
-/// alerts, and with 1,000 open cases as well.
-fn measure_idle(args: &IntakeBenchArgs) {
-    const ALERTS: usize = 100_000;
-    const CASES: usize = 1_000;
-    const IDLE_SAMPLE_TIME: Duration = Duration::from_secs(20);
-    let kinds =
-        [("rest: empty", 0, 0), ("rest: 100,000 alerts", ALERTS, 0), ("rest: 1,000 cases as well", ALERTS, CASES)];
-    let mut samples = [const { Vec::new() }; 3];
-    for _ in 0..args.runs {
-        for ((_, alerts, cases), samples) in kinds.iter().zip(&mut samples) {
-            if *alerts > 0 {
-                if *cases > 0 {
-                    let dir = server::create_empty_dir(&args.dir, "pitlane");
-                    cases::create_store_with_cases(&dir.join("state"), *cases);
-                }
-                let server = server::start_pitlane(&args.pitlane, &args.dir, *cases > 0);
-                let at = now_rfc3339();
-                // Number these alerts after those that the cases are about.
-                let first = CASES * 8 + 8;
-                send_load(&server.target, 1, alerts / 500, move |n| {
-                    alerts::webhook_body(alerts::AlertSize::Usual, first + n * 500, 500, &at)
-                });
-            }
-            let server = server::start_pitlane(&args.pitlane, &args.dir, *alerts > 0);
-            let ready = to_millis(server.ready_after);
-            // Skip the first turns, which belong to startup.
-            std::thread::sleep(Duration::from_secs(5));
-            let before = server.cpu_seconds();
-            let began = std::time::Instant::now();
-            std::thread::sleep(IDLE_SAMPLE_TIME);
-            let idle = (server.cpu_seconds() - before) / began.elapsed().as_secs_f64() * 100.0;
-            samples.push([ready, server.resident_mib(), server.anonymous_mib(), server.peak_resident_mib(), idle]);
-        }
-    }
-    for ((name, ..), samples) in kinds.iter().zip(&samples) {
-        let of = |n: usize| median(samples.iter().map(|figures: &[f64; 5]| figures[n]));
-        println!(
-            "{name:<26} ready {:.0} ms, RSS {:.1} MiB (its own {:.1}), peak {:.1} MiB, idle CPU {:.2} % of a core",
-            of(0),
-            of(1),
-            of(2),
-            of(3),
-            of(4)
-        );
-    }
 }
 
 /// Returns the current time, formatted as Prometheus writes it.
