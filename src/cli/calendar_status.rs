@@ -5,8 +5,8 @@ use std::fmt;
 
 use pitlane_model::calendar::{Calendar, FAR_DAYS, LocalMoment};
 use pitlane_model::ids::CalendarName;
-use pitlane_model::rounds::schedule::UpdateSchedule;
 use pitlane_model::rules::Policy;
+use pitlane_model::rules::rounds::schedule::UpdateSchedule;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Period, Time, age_at};
 use serde::Serialize;

@@ -5,10 +5,9 @@ use std::time::Duration;
 
 use clap::Subcommand;
 use clap_complete::ArgValueCandidates;
+use pitlane_model::api::conversation::{ConversationMessage, ConversationView, StoredPhoto};
 use pitlane_model::api::views::CaseView;
-use pitlane_model::conversation::{
-    ConversationAction, ConversationMessage, ConversationSide, ConversationView, ProblemKind, StoredPhoto, WorkDecision,
-};
+use pitlane_model::conversation::{ConversationAction, ConversationSide, ProblemKind, WorkDecision};
 use pitlane_model::ids::CaseId;
 use pitlane_model::request::RequestKind;
 use pitlane_model::text::sanitize::join_into_one_line;

@@ -3,10 +3,11 @@
 
 use clap::Subcommand;
 use clap::builder::{PossibleValuesParser, TypedValueParser as _};
-use pitlane_model::customers::{
-    ContactStatus, CustomerData, CustomerId, CustomerLedger, CustomerLedgerRow, CustomerRoute, LetterPreview,
-    RecordedAnswer, ReportedAnswer,
+use pitlane_model::api::customers::{
+    CustomerData, CustomerLedger, CustomerLedgerRow, LetterPreview, RecordedAnswer, ReportedAnswer,
 };
+use pitlane_model::customers::{ContactStatus, CustomerRoute};
+use pitlane_model::ids::CustomerId;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_ports::random_hex;

@@ -8,14 +8,14 @@ use pitlane_decide::{decide, verdict_and_plan_for_node};
 use pitlane_model::api::views::{RecordedTurn, VerdictWithPlan};
 use pitlane_model::ids::NodeName;
 use pitlane_model::json::ToJson;
+use pitlane_model::on_off::OnOff;
 use pitlane_model::plan::Plan;
 use pitlane_model::state::TurnDecision;
-use pitlane_model::step::{OnOff, Step, StepAction};
+use pitlane_model::step::{Step, StepAction};
 use serde_json::json;
 
-use super::Printer;
 use super::exit::{CliError, CliExit, CliResult};
-use super::{input, text, verdict};
+use super::{Printer, input, text, verdict};
 
 pub(crate) fn run_explain_command(recorded_turn_file: &Path, node: Option<&str>, printer: Printer) -> CliResult {
     let want = "it must be {\"state\": …, \"observed\": …, \"rules\": …}, as GET /api/v1/observed gives it";

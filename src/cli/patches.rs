@@ -1,6 +1,7 @@
 //! `pitlane patches`: pending packages, reboots that are due, and firmware versions that differ.
 
-use pitlane_model::patches::{NodePatchView, PatchReport, PatchStatus, PendingPackage, SoftwareSummary};
+use pitlane_model::api::patches::{NodePatchView, PatchReport, PatchStatus};
+use pitlane_model::patches::{PendingPackage, SoftwareSummary};
 use pitlane_model::text::sanitize::sanitize_for_terminal;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::Time;

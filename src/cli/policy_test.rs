@@ -6,18 +6,18 @@ use std::path::{Path, PathBuf};
 
 use pitlane_config::calendars::CALENDAR_TESTS_SUFFIX;
 use pitlane_config::mistakes::{Mistake, Mistakes, SourcePosition};
-use pitlane_config::policy;
 use pitlane_config::policy_test::{
     ExpectedDecision, ExpectedWindow, PolicyTestCase, PolicyTestFile, parse_policy_tests,
 };
-use pitlane_config::shipped;
 use pitlane_config::wall_time::WallTime;
+use pitlane_config::{policy, shipped};
 use pitlane_decide::{ResolverCluster, decide, ensure_calendar_allows_work, fault_confirmation, map_alert_to_fault};
 use pitlane_model::alert::AlertEpisode;
 use pitlane_model::calendar::{Calendar, NamedTimeZone};
 use pitlane_model::ids::Fingerprint;
 use pitlane_model::journal::JournalEvent;
-use pitlane_model::observed::{ClusterSnapshot, NodeStatus, Observed, PveView};
+use pitlane_model::observation::Observed;
+use pitlane_model::observed::{ClusterSnapshot, NodeStatus, PveView};
 use pitlane_model::rules::{FaultResponse, Rules};
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;

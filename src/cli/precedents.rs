@@ -1,6 +1,6 @@
 //! Asks the service about the cluster that a file's `after` names, so that a mistake is shown with its line.
 
-use pitlane_model::rounds::RoundFile;
+use pitlane_model::rules::rounds::RoundFile;
 use serde_json::Value;
 
 use super::client::ServiceClient;

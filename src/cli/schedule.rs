@@ -2,14 +2,14 @@
 
 use clap::Args;
 use jiff::tz::TimeZone;
+use pitlane_model::api::customers::CustomerLedger;
+use pitlane_model::api::status_page::StatusPageView;
 use pitlane_model::api::views::{CaseView, ServiceStatus};
 use pitlane_model::case::Phase;
-use pitlane_model::customers::CustomerLedger;
 use pitlane_model::local_time::format_local_time;
 use pitlane_model::node_state::OperatorNeed;
 use pitlane_model::request::RequestKind;
 use pitlane_model::rules::AutomationMode;
-use pitlane_model::status_page::StatusPageView;
 use pitlane_model::time::{Period, Time, format_timestamp};
 use pitlane_model::typed_time::{TimeDirection, TypedTimeError, read_duration};
 

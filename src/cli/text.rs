@@ -2,6 +2,7 @@
 //! a remedy.
 
 use jiff::tz::TimeZone;
+use pitlane_model::api::recovery::explain_red_count;
 use pitlane_model::api::rights::TokenRights;
 use pitlane_model::api::views::{
     ActiveConfig, CaseListEntry, ClusterSummary, OwedView, ServiceStatus, UnreadableDeliveries, VerdictWithPlan,
@@ -10,7 +11,6 @@ use pitlane_model::case::PhaseName;
 use pitlane_model::ids::GuestId;
 use pitlane_model::local_time::format_local_time;
 use pitlane_model::plan::Plan;
-use pitlane_model::recovery::explain_red_count;
 use pitlane_model::rounds::warn_of_guests_on_node;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::capitalize_first;

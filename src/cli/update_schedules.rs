@@ -3,10 +3,12 @@
 use std::path::PathBuf;
 
 use clap::Subcommand;
+use pitlane_model::api::rounds::ScheduleView;
 use pitlane_model::request::RequestKind;
 use pitlane_model::rounds::RoundRequest;
-use pitlane_model::rounds::schedule::{ScheduleLedger, ScheduleView, validate_schedule_name};
+use pitlane_model::rounds::schedule::ScheduleLedger;
 use pitlane_model::rules::Rules;
+use pitlane_model::rules::rounds::schedule::validate_schedule_name;
 use pitlane_model::time::Time;
 
 use super::client::ServiceClient;

@@ -2,9 +2,10 @@
 
 use std::str::FromStr;
 
-use pitlane_model::customers::CustomerLedger;
+use pitlane_model::api::customers::CustomerLedger;
+use pitlane_model::api::rounds::RoundView;
 use pitlane_model::ids::CaseId;
-use pitlane_model::rounds::{RoundView, validate_round_name};
+use pitlane_model::rules::rounds::validate_round_name;
 
 use super::case_ref::CaseRef;
 use super::client::ServiceClient;

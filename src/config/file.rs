@@ -5,7 +5,7 @@ use std::path::PathBuf;
 
 use pitlane_model::ids::{BudgetName, ClusterName, NodeName};
 use pitlane_model::monitor::rules::MonitorRules;
-use pitlane_model::recovery::RecoveryRules;
+use pitlane_model::rules::recovery::RecoveryRules;
 use pitlane_model::rules::{AutomationMode, Budgets, LoopLimits, PackingRules};
 use pitlane_model::settings::tickets::is_valid_in_correlation_id;
 use schemars::JsonSchema;

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 
 use pitlane_model::alert::site::AlertSite;
 use pitlane_model::ids::ClusterName;
-use pitlane_model::rounds::FleetPeers;
+use pitlane_model::rules::rounds::FleetPeers;
 use pitlane_model::rules::shared_budget::{CountedNodes, SharedBudget, SharedBudgetRules};
 
 use super::file::{ConfigFile, SharedBudgetSettings};

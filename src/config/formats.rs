@@ -4,7 +4,7 @@ use std::net::{IpAddr, SocketAddr};
 
 use pitlane_model::alert::matcher::LabelMatcher;
 use pitlane_model::calendar::{CalendarDate, ClockTime, NamedTimeZone};
-use pitlane_model::rounds::schedule::DayRule;
+use pitlane_model::rules::rounds::schedule::DayRule;
 use pitlane_model::text_format;
 use pitlane_model::time::Period;
 use serde_json::Value;

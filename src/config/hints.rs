@@ -6,9 +6,9 @@ use std::collections::BTreeSet;
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 
-use pitlane_model::api::access::AccessRight;
 use pitlane_model::ceph_codes;
 use pitlane_model::ids::NodeName;
+use pitlane_model::roles::AccessRight;
 use pitlane_model::rules::CephSetup;
 
 use super::files;

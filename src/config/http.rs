@@ -4,8 +4,9 @@ use std::collections::BTreeSet;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
 
-use pitlane_model::api::access::{KnownClient, Role};
+use pitlane_model::api::access::KnownClient;
 use pitlane_model::people::ListedPerson;
+use pitlane_model::roles::Role;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -3,8 +3,9 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use pitlane_model::api::job_sheet::{JobSheetSettings, MachineDetails};
+use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::ids::NodeName;
+use pitlane_model::machines::MachineDetails;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -7,8 +7,8 @@ use std::sync::Arc;
 use pitlane_model::api::access::KnownToken;
 use pitlane_model::calendar::Calendar;
 use pitlane_model::people::People;
-use pitlane_model::recovery::RecoveryRules;
-use pitlane_model::rounds::{FleetPeers, RoundRules};
+use pitlane_model::rules::recovery::RecoveryRules;
+use pitlane_model::rules::rounds::{FleetPeers, RoundRules};
 use pitlane_model::rules::{AlarmsSetup, BackupRequired, HelperSetup, Policy, RecoveryLimits, Rules};
 use pitlane_model::text::translations::Translations;
 

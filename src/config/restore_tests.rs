@@ -1,7 +1,7 @@
 //! Checks the section `recovery.tests`.
 
 use pitlane_model::calendar::Calendar;
-use pitlane_model::recovery::RestoreTestRules;
+use pitlane_model::rules::recovery::RestoreTestRules;
 
 use super::calendars::CALENDAR_SUFFIX;
 use super::mistakes::closest_match;

@@ -1,6 +1,6 @@
 //! Parses the file that describes a round.
 
-use pitlane_model::rounds::RoundFile;
+use pitlane_model::rules::rounds::RoundFile;
 
 use super::mistakes::Mistakes;
 use super::reader::parse_document;
@@ -34,7 +34,7 @@ pub fn place_mistake_at_key(file_name: &str, text: &str, key: &str, mistake: &st
 
 #[cfg(test)]
 mod tests {
-    use pitlane_model::rounds::RoundWork;
+    use pitlane_model::rules::rounds::RoundWork;
 
     use super::*;
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::api::access::Role;
 use pitlane_model::ids::ClusterName;
+use pitlane_model::roles::Role;
 use pitlane_model::settings::role_grants::{Grantee, RoleGrant};
 use schemars::JsonSchema;
 use serde::Deserialize;

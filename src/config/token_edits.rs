@@ -151,7 +151,7 @@ fn is_blank(line: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use pitlane_model::api::access::Role;
+    use pitlane_model::roles::Role;
 
     use super::*;
 

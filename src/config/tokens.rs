@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::api::access::{KnownToken, Role};
+use pitlane_model::api::access::KnownToken;
 use pitlane_model::ids::ClusterName;
+use pitlane_model::roles::Role;
 use schemars::JsonSchema;
 use serde::Deserialize;
 use sha2::{Digest, Sha256};

@@ -1,8 +1,8 @@
 //! The section `updates`, and the file that describes one schedule.
 
 use pitlane_model::calendar::Calendar;
-use pitlane_model::rounds::schedule::{SCHEDULES_MAX, UpdateSchedule};
-use pitlane_model::rounds::{FleetPeers, RoundRules};
+use pitlane_model::rules::rounds::schedule::{SCHEDULES_MAX, UpdateSchedule};
+use pitlane_model::rules::rounds::{FleetPeers, RoundRules};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::Value;

@@ -11,7 +11,7 @@ use pitlane_model::fault::{Fault, FaultKey, UnmappedAlert, UnmappedReason};
 use pitlane_model::ids::{NodeName, PolicyName};
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::monitor::labels::AlertOrigin;
-use pitlane_model::observed::Observed;
+use pitlane_model::observation::Observed;
 use pitlane_model::rules::{Policy, Rules};
 use pitlane_model::seen::{Seen, UnseenReason};
 use pitlane_model::state::{ClosedCase, StoredState};
@@ -226,7 +226,7 @@ pub(crate) fn whole_seconds(span: std::time::Duration) -> Period {
 mod tests {
     use pitlane_model::alert::AlertEpisode;
     use pitlane_model::alert::labels::Labels;
-    use pitlane_model::observed::Observed;
+    use pitlane_model::observation::Observed;
     use pitlane_model::rules::{CephSetup, Rules};
     use pitlane_model::seen::{PortError, Seen};
 

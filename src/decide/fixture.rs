@@ -8,9 +8,10 @@ use pitlane_model::ids::CaseId;
 use pitlane_model::monitor::labels::ORIGIN_LABEL;
 use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading, PartReadings};
 use pitlane_model::monitor::status::SourceStatus;
+use pitlane_model::observation::Observed;
 use pitlane_model::observed::{
-    ClusterSnapshot, Guest, GuestKind, HaRules, HaView, NodeCapacity, NodeDetail, NodeStatus, Observed, PowerState,
-    PveTask, ShutdownState, TaskEnd, TokenPrivileges,
+    ClusterSnapshot, Guest, GuestKind, HaRules, HaView, NodeCapacity, NodeDetail, NodeStatus, PowerState, PveTask,
+    ShutdownState, TaskEnd, TokenPrivileges,
 };
 use pitlane_model::plan::Plan;
 use pitlane_model::proof::DrainClearance;

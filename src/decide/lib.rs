@@ -57,13 +57,14 @@ use cluster_turn::ClusterTurn;
 pub use faults::{fault_confirmation, map_alert_to_fault};
 pub use on_request::{guests_that_might_make_room, verdict_and_plan_for_node};
 use pitlane_model::case::Case;
-use pitlane_model::observed::{Observed, ReadPlan};
+use pitlane_model::observation::{Observed, ReadPlan};
 use pitlane_model::rules::Rules;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::wait::Wait;
 pub use preflight::REQUIRED_PRIVILEGES;
 pub use resolve::{ResolveStep, ResolverCluster, resolve_node_with_explanation};
 pub use rounds::{continue_planning, draft_round};
+pub use status_page::reminders::decide_reminders;
 use view::DecisionView;
 
 /// What the next turn has to read.

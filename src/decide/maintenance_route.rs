@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::maintenance_api::{MaintenanceCallObstacle, MaintenanceCallSupport};
+use pitlane_model::on_off::OnOff;
 use pitlane_model::rules::HelperSetup;
 use pitlane_model::seen::{Seen, UnseenReason};
-use pitlane_model::step::{OnOff, StepAction};
+use pitlane_model::step::StepAction;
 use pitlane_model::wait::{ReadingSource, Wait};
 
 use crate::view::DecisionView;

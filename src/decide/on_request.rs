@@ -9,7 +9,7 @@ use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::fault::Fault;
 use pitlane_model::ids::{GuestId, NodeName, PolicyName};
-use pitlane_model::observed::Observed;
+use pitlane_model::observation::Observed;
 use pitlane_model::rules::{Policy, Rules};
 use pitlane_model::state::StoredState;
 use pitlane_model::wait::Wait;

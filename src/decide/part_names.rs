@@ -7,7 +7,8 @@ use pitlane_model::case::Case;
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{NodeName, OsdId};
 use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading};
-use pitlane_model::observed::{Observed, PartInventory, PartKind, PartSource};
+use pitlane_model::observation::Observed;
+use pitlane_model::observed::{PartInventory, PartKind, PartSource};
 
 /// Makes spellings such as `PS1 Status` and `ps1_status` compare equal. `Fan 1-1` and `Fan 11` stay different.
 pub(crate) fn normalize_part_name(name: &str) -> String {

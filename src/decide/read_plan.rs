@@ -1,13 +1,13 @@
 //! Decides what the next observation must read: cheap facts always, detailed ones only for nodes with a case.
 
 use pitlane_model::case::Phase;
-use pitlane_model::observed::{GuestKind, ReadPlan};
+use pitlane_model::observation::ReadPlan;
+use pitlane_model::observed::GuestKind;
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::state::StoredState;
 
 use super::effects::newest_owed_silence_step_time;
-use super::in_place;
-use super::queue;
+use super::{in_place, queue};
 
 /// Decides what the next observation must read. It uses only the stored state, because it runs before the observation.
 pub(crate) fn plan_reads(state: &StoredState) -> ReadPlan {

@@ -6,28 +6,27 @@ mod expiry;
 mod retry;
 
 use pitlane_model::case::parts::AcceptedDifference;
+use pitlane_model::case::rounds::NodeWork;
 use pitlane_model::case::{
-    Case, CaseCancellation, CaseEnding, CaseOrigin, ClaimSource, DoneClaim, Handover, Phase, PlanApproval, Worker,
+    Case, CaseCancellation, CaseEnding, CaseOrigin, ClaimSource, DoneClaim, Handover, Phase, Worker,
 };
 use pitlane_model::ids::{CaseId, NodeName, PolicyName};
 use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::owed::Owed;
+use pitlane_model::plan::PlanApproval;
 use pitlane_model::request::{OperatorRequest, RequestKind, RequestReply};
-use pitlane_model::rounds::NodeWork;
 use pitlane_model::state::{OperatorPause, TurnDecision};
 use pitlane_model::wait::Wait;
 
 pub(crate) use self::dates::MAX_LEAD_TIME;
 use super::effects::try_abandon_locate_leds;
 use super::faults::fault_confirmation;
-use super::in_place;
 use super::on_request::policy_of_manual_drain;
-use super::phases;
 use super::recovery::{self, OutageTracker};
 use super::rounds::{self, RoundSet};
-use super::second_person;
 use super::turn::CaseContext;
 use super::view::DecisionView;
+use super::{in_place, phases, second_person};
 
 /// The name of the policy for drains that an operator requests.
 pub(super) const MANUAL_POLICY: &str = "manual";

@@ -5,13 +5,13 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use pitlane_model::case::schedule::ApprovedEffect;
-use pitlane_model::case::{Case, CaseOrigin, Phase, PlanApproval};
+use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::fault::Fault;
+use pitlane_model::harm::GuestHarm;
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::JournalEvent;
-use pitlane_model::plan::{GuestFate, Plan, PlanEffect};
+use pitlane_model::plan::{GuestFate, Plan, PlanApproval, PlanEffect};
 use pitlane_model::rules::{AutomationMode, FaultResponse, Policy};
-use pitlane_model::status_page::maintenance::GuestHarm;
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::wait::Wait;
 

@@ -3,11 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::case::{Case, CaseOrigin, Phase, PlanApproval};
+use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::ids::Person;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::people::{People, PersonMatch};
-use pitlane_model::plan::Plan;
+use pitlane_model::plan::{Plan, PlanApproval};
 use pitlane_model::rules::Policy;
 use pitlane_model::wait::Wait;
 

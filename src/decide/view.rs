@@ -16,11 +16,10 @@ use pitlane_model::case::Case;
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::monitor::labels::AlertOrigin;
-use pitlane_model::observed::{
-    AlarmsView, ClusterSnapshot, GuestDetail, HaRules, HaView, NodeDetail, NodeSurvey, Observed,
-};
+use pitlane_model::observation::Observed;
+use pitlane_model::observed::software::NodeSoftware;
+use pitlane_model::observed::{AlarmsView, ClusterSnapshot, GuestDetail, HaRules, HaView, NodeDetail, NodeSurvey};
 use pitlane_model::rates::MigrationRates;
-use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::rules::{AlarmsSetup, Policy, Rules};
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
 use pitlane_model::state::StoredState;

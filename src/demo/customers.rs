@@ -7,10 +7,8 @@ use anyhow::Context;
 use async_trait::async_trait;
 use pitlane_model::api::demo::{DemoMail, DemoMails};
 use pitlane_model::calendar::NamedTimeZone;
-use pitlane_model::customers::{
-    Customer, CustomerId, CustomerList, CustomerRoute, LetterMessage, Letterhead, RouteOutcome,
-};
-use pitlane_model::ids::GuestId;
+use pitlane_model::customers::{Customer, CustomerList, CustomerRoute, LetterMessage, Letterhead, RouteOutcome};
+use pitlane_model::ids::{CustomerId, GuestId};
 use pitlane_model::json::{FromJson, ToJson};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::settings::provider::HostingProvider;

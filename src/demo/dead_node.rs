@@ -2,15 +2,15 @@
 //! its guests return to it.
 
 use pitlane_model::api::demo::DemoOutcome;
-use pitlane_model::api::views::TurnSnapshot;
+use pitlane_model::api::recovery::{
+    GuestExecutionView, GuestRestoreState, GuestRestoreView, RecoveryAction, RecoveryPlan, RecoveryQuery,
+};
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName, Person};
-use pitlane_model::recovery::{
-    GuestExecutionView, GuestRestoreState, GuestRestoreView, RecoveryAction, RecoveryPlan, RecoveryQuery,
-    RecoveryRequest,
-};
+use pitlane_model::recovery::RecoveryRequest;
 use pitlane_model::request::RequestKind;
 use pitlane_model::text::words::format_guest_ids;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_ports::LiveQueries;
 use pitlane_sim::world::root_shell::run_shell_command;
 

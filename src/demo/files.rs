@@ -7,7 +7,8 @@ use std::path::Path;
 
 use anyhow::Context;
 use pitlane_config::{format_token_entry, shipped};
-use pitlane_model::api::access::{KnownToken, Role};
+use pitlane_model::api::access::KnownToken;
+use pitlane_model::roles::Role;
 use pitlane_sim::http::{SimApiServer, SimApiToken};
 use sha2::{Digest, Sha256};
 

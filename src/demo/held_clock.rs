@@ -5,10 +5,11 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
-use pitlane_model::rounds::{Round, RoundFile};
+use pitlane_model::rounds::Round;
+use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::seen::PortError;
 use pitlane_ports::LiveQueries;
 use pitlane_reconcile::Reconciler;

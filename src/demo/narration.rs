@@ -5,12 +5,13 @@ use std::io::Write as _;
 use std::net::SocketAddr;
 use std::path::Path;
 
-use pitlane_model::api::views::{MoveProgress, TurnSnapshot};
+use pitlane_model::api::views::MoveProgress;
 use pitlane_model::case::{Case, PhaseName};
 use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::json::ToJson;
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::time::{Time, age_at};
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::verdict::Verdict;
 use pitlane_sim::SimCluster;
 use pitlane_sim::world::SimActor;

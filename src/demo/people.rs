@@ -6,7 +6,6 @@
 use anyhow::{Context, ensure};
 use http::Method;
 use pitlane_model::alert::AlertEpisode;
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::NodeName;
@@ -14,6 +13,7 @@ use pitlane_model::monitor::labels::AlertOrigin;
 use pitlane_model::monitor::reading::PartHealth;
 use pitlane_model::observed::{PartKey, PartKind};
 use pitlane_model::time::{Time, age_at};
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_net::http::{HttpClient, HttpClientSettings};
 use pitlane_net::tls::TlsTrust;
 use pitlane_sim::world::SimSensorState;

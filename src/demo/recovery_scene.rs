@@ -2,8 +2,9 @@
 
 use jiff::SignedDuration;
 use pitlane_model::ids::GuestId;
-use pitlane_model::recovery::{AutomaticTestDetails, RestoreTest, RestoreTestResult, RestoreTestRules};
+use pitlane_model::recovery::{AutomaticTestDetails, RestoreTest, RestoreTestResult};
 use pitlane_model::rules::Rules;
+use pitlane_model::rules::recovery::RestoreTestRules;
 use pitlane_model::time::Period;
 use pitlane_sim::SimCluster;
 use pitlane_sim::world::SimGuest;

@@ -5,13 +5,13 @@ use std::fmt;
 
 use pitlane_config::rounds::parse_round_file;
 use pitlane_model::api::demo::{DemoOutcome, DemoScenario, MAINTENANCE_NODE};
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{CaseId, NodeName, Person, RequestId};
 use pitlane_model::request::{OperatorRequest, RequestKind, RequestReply};
 use pitlane_model::rounds::RoundRequest;
 use pitlane_model::time::{Period, Time, age_at, format_in_days, time_after};
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::typed_time::read_duration;
 use pitlane_model::wait::Wait;
 use pitlane_ports::{StorePort, random_hex};

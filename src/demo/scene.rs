@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use pitlane_model::api::job_sheet::{JobSheetSettings, MachineDetails};
-use pitlane_model::customers::{CustomerRules, NoAnswerRule};
+use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::machines::MachineDetails;
 use pitlane_model::observed::{GuestKind, JobGuests};
+use pitlane_model::rules::customers::{CustomerRules, NoAnswerRule};
 use pitlane_model::rules::{AutomationMode, CephSetup, ContainerPolicy, HelperSetup, ImmovablePolicy, Rules};
 use pitlane_model::time::{Period, Time};
 use pitlane_sim::SimCluster;

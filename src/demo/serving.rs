@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use pitlane_model::api::views::TurnSnapshot;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use tokio::sync::mpsc;
 
 use super::environment::DemoEnvironment;

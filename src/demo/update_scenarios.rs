@@ -7,7 +7,7 @@ use pitlane_model::api::demo::DemoOutcome;
 use pitlane_model::record::Record as _;
 use pitlane_model::request::RequestKind;
 use pitlane_model::rounds::RoundRequest;
-use pitlane_model::rounds::schedule::UpdateSchedule;
+use pitlane_model::rules::rounds::schedule::UpdateSchedule;
 use pitlane_model::time::{Period, Time};
 use pitlane_sim::world::software::UpdateFault;
 use serde_json::json;
@@ -142,7 +142,7 @@ impl DemoEnvironment {
 
 #[cfg(test)]
 mod tests {
-    use pitlane_model::rounds::schedule::DayRule;
+    use pitlane_model::rules::rounds::schedule::DayRule;
 
     use super::*;
 

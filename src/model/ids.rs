@@ -2,6 +2,7 @@
 
 use std::borrow::Borrow;
 use std::fmt;
+use std::str::FromStr;
 
 use serde::{Deserialize, Deserializer, Serialize, de};
 use smol_str::SmolStr;
@@ -234,6 +235,53 @@ impl PlanHash {
     /// The first twelve characters: enough to tell plans apart by eye and on the command line.
     pub fn short_form(&self) -> &str {
         self.0.get(..12).unwrap_or(&self.0)
+    }
+}
+
+pub(crate) const CUSTOMER_ID_MAX: usize = 64;
+
+/// A customer's ID, in lower case like Proxmox tags. It appears in store keys and URLs.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+#[serde(try_from = "String")]
+pub struct CustomerId(String);
+
+impl CustomerId {
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+
+    /// The prefix of the store keys of this customer's records.
+    pub fn store_key_prefix(&self) -> String {
+        format!("{self}/")
+    }
+}
+
+impl FromStr for CustomerId {
+    type Err = String;
+
+    fn from_str(text: &str) -> Result<Self, String> {
+        let plain = text.chars().all(|c| c.is_ascii_alphanumeric() || "-_.+".contains(c));
+        if plain && text.len() <= CUSTOMER_ID_MAX && text.starts_with(char::is_alphanumeric) {
+            Ok(Self(text.to_ascii_lowercase()))
+        } else {
+            Err(format!(
+                "{text:?} is not a valid customer id; write letters, digits and - _ . +, at most {CUSTOMER_ID_MAX}"
+            ))
+        }
+    }
+}
+
+impl TryFrom<String> for CustomerId {
+    type Error = String;
+
+    fn try_from(text: String) -> Result<Self, String> {
+        text.parse()
+    }
+}
+
+impl fmt::Display for CustomerId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(&self.0)
     }
 }
 

@@ -1,17 +1,23 @@
 //! The data types that pitlane observes, stores and reports. This module uses no clock, randomness, network or
 //! database.
+//!
+//! The modules stand on four floors, without circles: docs/development/architecture.md#floors-of-the-model.
 
 pub mod alert;
 pub mod api;
 pub mod calendar;
 pub mod case;
 pub mod ceph_codes;
+pub mod certificate_pin;
 pub mod clock;
 pub mod console_page;
 pub mod conversation;
 pub mod customers;
 pub mod debian_version;
+mod documents;
 pub mod fault;
+pub mod harm;
+pub mod helper_job;
 pub mod ids;
 pub mod job_note;
 pub mod journal;
@@ -22,11 +28,12 @@ pub mod machines;
 pub mod monitor;
 pub mod node_state;
 pub mod notice;
+pub mod observation;
 pub mod observed;
+pub mod on_off;
 pub mod owed;
 pub mod patches;
 pub mod people;
-mod person_needed;
 pub mod plan;
 pub mod proof;
 pub mod rates;
@@ -34,6 +41,7 @@ pub mod record;
 pub mod recovery;
 pub mod report;
 pub mod request;
+pub mod roles;
 pub mod rounds;
 pub mod rules;
 pub mod seen;
@@ -44,6 +52,8 @@ pub mod step;
 pub mod step_key;
 pub mod text;
 pub mod time;
+pub mod timeline;
+pub mod turn_snapshot;
 pub mod typed_time;
 pub mod verdict;
 pub mod wait;

@@ -6,10 +6,9 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::case::PlanApproval;
 use super::ids::NodeName;
 use super::owed::Owed;
-use super::plan::Plan;
+use super::plan::{Plan, PlanApproval};
 use super::time::{Time, age_at};
 use super::verdict::Verdict;
 

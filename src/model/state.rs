@@ -8,6 +8,7 @@ use super::case::Case;
 use super::case::time_box::TimeBox;
 use super::customers::{AnswerHistory, CustomerLetter, CustomerOutlook, RoundOwnerHints};
 use super::fault::{Fault, FaultKey, UnmappedAlert};
+use super::helper_job::WorkCall;
 use super::ids::{CaseId, GuestId, NodeName, Person, RequestId};
 use super::journal::JournalEntry;
 use super::notice::{ChannelName, FailingChannel, Notice, NoticeId};
@@ -20,8 +21,8 @@ use super::recovery::{
     VendorEntry,
 };
 use super::request::{OperatorRequest, RequestReply};
+use super::rounds::Round;
 use super::rounds::schedule::ScheduleLedger;
-use super::rounds::{Round, WorkCall};
 use super::rules::ProofCheck;
 use super::rules::shared_budget::BudgetSlot;
 use super::status_page::maintenance::PublicMaintenance;

@@ -14,10 +14,11 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::alert::silence::DesiredSilence;
+use super::helper_job::HelperJob;
 use super::ids::{CaseId, GuestId, HostName, NodeName, TicketRef, Upid};
 use super::observed::{GuestKind, LocateTarget};
+use super::on_off::OnOff;
 use super::plan::MoveMethod;
-use super::rounds::HelperJob;
 use super::seen::PortError;
 use super::step_key::StepKey;
 use super::time::Time;
@@ -59,13 +60,6 @@ pub struct Step {
     pub action: StepAction,
     /// The step is not started after this time.
     pub not_after: Time,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum OnOff {
-    On,
-    Off,
 }
 
 /// Every action that pitlane can take on other systems. None of them destroys anything.

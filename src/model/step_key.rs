@@ -7,10 +7,10 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
+use super::helper_job::HelperJobKind;
 use super::ids::{GuestId, NodeName};
 use super::observed::{LocateTarget, PartKey, PartKind};
-use super::rounds::HelperJobKind;
-use super::step::OnOff;
+use super::on_off::OnOff;
 
 /// Identifies a step within its case. `Display` and serde give the stored text.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

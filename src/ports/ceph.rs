@@ -5,8 +5,8 @@ use std::collections::BTreeSet;
 use async_trait::async_trait;
 use pitlane_model::ids::{HostName, OsdId};
 use pitlane_model::observed::{CephView, OkToStop};
+use pitlane_model::on_off::OnOff;
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::step::OnOff;
 
 /// Ceph, accessed through its own client with a restricted key.
 #[async_trait]

@@ -4,10 +4,10 @@ use async_trait::async_trait;
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{BmcView, LocateTarget, PartInventory, SensorReading};
+use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{PowerCallOutcome, PowerReading};
 use pitlane_model::rules::SensorQuery;
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::step::OnOff;
 
 /// Reads the actual state of a part, independently of alerts.
 #[async_trait]

@@ -4,12 +4,12 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use async_trait::async_trait;
+use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::{HostName, NodeName};
+use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::{GuestBackup, HelperView};
-use pitlane_model::rounds::HelperJob;
-use pitlane_model::rounds::software::NodeSoftware;
+use pitlane_model::on_off::OnOff;
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::step::OnOff;
 
 /// The root helper on the members, which does what Proxmox's API cannot.
 #[async_trait]

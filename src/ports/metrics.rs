@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::seen::PortError;
 use pitlane_model::step::{StepAction, StepOutcome};
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::ReadingSource;
 
 /// Receives the loop's metrics. Explanations for people belong in the journal.

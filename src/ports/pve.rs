@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use pitlane_model::api::certificate_pin::PinState;
+use pitlane_model::certificate_pin::PinState;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
@@ -13,10 +13,10 @@ use pitlane_model::observed::{
     BackupJob, Guest, GuestKind, GuestSetup, HaRules, NodeSurvey, PartInventory, PveTask, PveView, ReplicationJob,
     TaskLog,
 };
+use pitlane_model::on_off::OnOff;
 use pitlane_model::patches::ListedPackages;
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::step::OnOff;
 
 /// Proxmox VE, through its HTTP API.
 #[async_trait]

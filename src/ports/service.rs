@@ -3,10 +3,11 @@
 
 use async_trait::async_trait;
 use pitlane_model::api::doctor::DoctorFindings;
+use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::{ActiveConfig, VerdictWithPlan};
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
-use pitlane_model::rounds::{Round, RoundFile};
+use pitlane_model::rounds::Round;
+use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::seen::PortError;
 
 /// The configuration of a running service. Front ends can request a reload but never read the files themselves.

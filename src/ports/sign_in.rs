@@ -6,8 +6,8 @@ use std::fmt;
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use pitlane_model::api::access::Role;
 use pitlane_model::ids::ClusterName;
+use pitlane_model::roles::Role;
 use serde::{Deserialize, Serialize};
 
 /// The configured providers. Both are off by default.

@@ -5,7 +5,7 @@
 //! to record a slot is logged and never delays restoring the cluster.
 
 use pitlane_model::case::Case;
-use pitlane_model::observed::Observed;
+use pitlane_model::observation::Observed;
 use pitlane_model::rules::Rules;
 use pitlane_model::rules::shared_budget::BudgetSlot;
 use pitlane_model::seen::Seen;

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
-use pitlane_model::customers::{Customer, CustomerLetter, CustomerRoute, CustomerRules, DeliveryStep, RouteOutcome};
+use pitlane_model::customers::{Customer, CustomerLetter, CustomerRoute, DeliveryStep, RouteOutcome};
 use pitlane_model::notice::ChannelName;
 use pitlane_model::record::{Record, RecordFilter};
+use pitlane_model::rules::customers::CustomerRules;
 use pitlane_model::rules::{AutomationMode, Rules};
 use pitlane_model::seen::PortError;
 use pitlane_model::status_page::maintenance::MaintenanceStage;

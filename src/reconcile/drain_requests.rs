@@ -2,7 +2,7 @@
 //! otherwise. The first reply to the operator would then only say that nothing is known about the node.
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::ReadPlan;
+use pitlane_model::observation::ReadPlan;
 use pitlane_model::request::{OperatorRequest, RequestKind};
 
 /// Adds the reads that the first verdict on each requested node needs.

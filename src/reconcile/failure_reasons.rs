@@ -9,7 +9,8 @@ use std::time::Duration;
 
 use pitlane_decide::learning;
 use pitlane_model::ids::Upid;
-use pitlane_model::observed::{NodeDetail, Observed, TaskEnd};
+use pitlane_model::observation::Observed;
+use pitlane_model::observed::{NodeDetail, TaskEnd};
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
 use tracing::debug;

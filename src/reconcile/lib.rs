@@ -50,15 +50,17 @@ use backoff::backoff::Backoff;
 pub use backup_lists::{BackupListLimit, BackupLister};
 use heartbeat::Heartbeat;
 use migration_watch::MigrationWatch;
-use pitlane_model::api::views::{TurnSnapshot, VerdictWithPlan};
+use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
+use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
-use pitlane_model::observed::StoreBackupFailure;
-use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
-use pitlane_model::rounds::{Round, RoundFile};
+use pitlane_model::observation::StoreBackupFailure;
+use pitlane_model::rounds::Round;
 use pitlane_model::rules::Rules;
+use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::seen::PortError;
 use pitlane_model::time::Time;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_ports::{
     AlarmPort, BackupServerPort, BmcMonitorPort, BmcPort, CephPort, Clock, DiskMonitorPort, HelperPort, LeaseCheck,
     LetterPorts, LiveQueries, LoopMetrics, PvePort, RecordPort, RestorePort, SensorPort, SharedBudgetPort, StorePort,

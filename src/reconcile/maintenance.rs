@@ -4,11 +4,12 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use pitlane_model::ids::NodeName;
+use pitlane_model::observation::ReadPlan;
+use pitlane_model::observed::PveView;
 use pitlane_model::observed::maintenance_api::{MaintenanceApiView, MaintenanceCallSupport};
-use pitlane_model::observed::{PveView, ReadPlan};
+use pitlane_model::on_off::OnOff;
 use pitlane_model::rules::Rules;
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::step::OnOff;
 use pitlane_model::time::is_within_last;
 use pitlane_ports::MaintenanceCallError;
 use tokio::time::timeout;

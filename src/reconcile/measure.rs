@@ -6,11 +6,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_decide::learning;
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::ids::Upid;
 use pitlane_model::observed::PveTask;
 use pitlane_model::rates::{MEASURED_MAX, MeasuredMigration};
 use pitlane_model::seen::PortError;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use tracing::debug;
 
 use super::Ports;

@@ -11,10 +11,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use futures::future::join_all;
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_ports::PvePort;
 
 /// How often running migrations are polled. A migration takes many times as long as this.

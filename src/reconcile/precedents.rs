@@ -6,10 +6,11 @@ use std::sync::{Arc, Mutex};
 
 use pitlane_model::ids::ClusterName;
 use pitlane_model::locks::MutexExt;
-use pitlane_model::observed::Observed;
+use pitlane_model::observation::Observed;
 use pitlane_model::patches::{ClusterPatchState, NodePackages};
 use pitlane_model::record::RecordFilter;
-use pitlane_model::rounds::{PrecedentEvidence, Round, RoundFile};
+use pitlane_model::rounds::{PrecedentEvidence, Round};
+use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::Time;
 use pitlane_ports::RecordPort;

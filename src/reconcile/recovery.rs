@@ -6,9 +6,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use pitlane_decide::recovery::{self, CardCache, CatalogReadPlan, CatalogReadings};
-use pitlane_model::observed::{ClusterSnapshot, Observed, PowerState, ReadPlan, TokenPrivileges};
+use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
+use pitlane_model::observation::{Observed, ReadPlan};
+use pitlane_model::observed::{ClusterSnapshot, PowerState, TokenPrivileges};
 use pitlane_model::record::RecordFilter;
-use pitlane_model::recovery::{GuestRecoveryInfo, RecoveryCatalog, RecoveryQuery, RecoveryView};
+use pitlane_model::recovery::{GuestRecoveryInfo, RecoveryCatalog};
 use pitlane_model::rules::Rules;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;

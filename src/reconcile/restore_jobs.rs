@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use futures::future::join_all;
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::ReadPlan;
+use pitlane_model::observation::ReadPlan;
 use pitlane_model::recovery::{NodeRestoreJobs, RestoreCall, RestoreCallAction};
 use pitlane_model::seen::{PortError, Seen};
 use tracing::warn;

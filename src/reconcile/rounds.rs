@@ -3,11 +3,14 @@
 use std::collections::BTreeMap;
 
 use futures::future::join_all;
+use pitlane_model::helper_job::WorkCall;
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{Observed, PveTask, ReadPlan};
-use pitlane_model::rounds::software::NodeSoftware;
-use pitlane_model::rounds::{Round, RoundFile, WorkCall};
+use pitlane_model::observation::{Observed, ReadPlan};
+use pitlane_model::observed::PveTask;
+use pitlane_model::observed::software::NodeSoftware;
+use pitlane_model::rounds::Round;
 use pitlane_model::rules::Rules;
+use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
 use pitlane_model::time::{Time, age_at};

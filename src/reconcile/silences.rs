@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use pitlane_model::alert::silence::SilencesView;
-use pitlane_model::observed::{Observed, ReadPlan};
+use pitlane_model::observation::{Observed, ReadPlan};
 use pitlane_model::rules::Rules;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::age_at;

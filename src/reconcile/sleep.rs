@@ -2,9 +2,9 @@
 
 use std::time::{Duration, Instant};
 
-use pitlane_model::api::views::{SAFE_FOR, TurnSnapshot};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::time::{Period, Time, age_at};
+use pitlane_model::turn_snapshot::{SAFE_FOR, TurnSnapshot};
 use tokio::sync::Notify;
 use tokio_util::sync::CancellationToken;
 use tracing::warn;

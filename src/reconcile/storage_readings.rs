@@ -4,11 +4,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use futures::{StreamExt, future::join_all, stream};
+use futures::future::join_all;
+use futures::{StreamExt, stream};
 use pitlane_decide::cluster_needs::{READING_AGE_MAX, has_storage_server, running_guests, serves_storage_to_guests};
 use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observation::ReadPlan;
 use pitlane_model::observed::{
-    AddressSet, ClusterLayout, ClusterSnapshot, Guest, GuestStorages, PveView, ReadPlan, StorageReadings,
+    AddressSet, ClusterLayout, ClusterSnapshot, Guest, GuestStorages, PveView, StorageReadings,
 };
 use pitlane_model::rules::Rules;
 use pitlane_model::seen::{PortError, Seen};

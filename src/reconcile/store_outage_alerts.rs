@@ -9,10 +9,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::ids::ClusterName;
 use pitlane_model::notice::{ChannelName, Notice, NoticeId, NoticeUrgency};
 use pitlane_model::time::Time;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_ports::Clock;
 use tokio::sync::watch;
 use tokio::time::Instant;

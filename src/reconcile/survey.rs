@@ -10,7 +10,8 @@ use std::time::Duration;
 use futures::future::join_all;
 use futures::{StreamExt, stream};
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{BackupSource, NodeSurvey, Observed, ReadPlan, StorageDefinition, TokenPrivileges};
+use pitlane_model::observation::{Observed, ReadPlan};
+use pitlane_model::observed::{BackupSource, NodeSurvey, StorageDefinition, TokenPrivileges};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::age_at;
 

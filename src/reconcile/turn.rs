@@ -4,14 +4,14 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Instant;
 
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::fault::UnmappedAlert;
 use pitlane_model::ids::Fingerprint;
 use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::locks::MutexExt;
-use pitlane_model::observed::Observed;
+use pitlane_model::observation::Observed;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::time::{Period, Time};
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_ports::CommitError;
 use tracing::{error, info, warn};
 

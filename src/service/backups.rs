@@ -5,7 +5,7 @@ use std::sync::Arc;
 use pitlane_adapters::store::{BackupDirectory, BackupStatus, run_periodic_backups};
 use pitlane_cli::CliError;
 use pitlane_config::ClusterConfig;
-use pitlane_model::observed::StoreBackupFailure;
+use pitlane_model::observation::StoreBackupFailure;
 use pitlane_reconcile::Reconciler;
 use tokio_util::sync::CancellationToken;
 

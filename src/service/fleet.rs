@@ -11,9 +11,9 @@ use pitlane_adapters::alertmanager::{
 use pitlane_cli::CliError;
 use pitlane_config::{ClusterConfig, ServiceConfig};
 use pitlane_model::alert::matcher::Labels;
-use pitlane_model::api::access::Role;
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::ids::ClusterName;
+use pitlane_model::roles::Role;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_web::{AcceptedTokens, FleetMember, FleetWebContext};
 use tokio::sync::Notify;
 

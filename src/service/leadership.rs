@@ -6,14 +6,16 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use async_trait::async_trait;
-use pitlane_model::api::views::{TurnSnapshot, VerdictWithPlan};
+use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
+use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::notice::ChannelName;
-use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
-use pitlane_model::rounds::{Round, RoundFile};
+use pitlane_model::rounds::Round;
+use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::rules::{AutomationMode, Rules};
 use pitlane_model::seen::PortError;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_ports::{LetterPorts, LiveQueries};
 use pitlane_reconcile::delivery::{NoticeChannels, NoticeDelivery};
 use pitlane_reconcile::{Reconciler, TurnOffset};

@@ -5,10 +5,10 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::case::Case;
 use pitlane_model::seen::PortError;
 use pitlane_model::time::Period;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_ports::{Lease, LeaseCheck, LeasePort as _, LoopMetrics as _, RenewalResult};
 use tokio::task::JoinSet;
 use tokio::time::sleep;

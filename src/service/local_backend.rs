@@ -12,10 +12,10 @@ use pitlane_cli::{
 };
 use pitlane_config::{BmcNode, ClusterConfig, StoreLocation};
 use pitlane_model::api::call_catalog::ExternalCall;
-use pitlane_model::api::certificate_pin::PinState;
+use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::VerdictWithPlan;
+use pitlane_model::certificate_pin::PinState;
 use pitlane_model::ids::{CaseId, NodeName};
-use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::seen::PortError;
 use pitlane_ports::ArchivePort;
 

@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use pitlane_decide::REQUIRED_PRIVILEGES;
 use pitlane_model::api::rights::TokenRights;
-use pitlane_model::api::views::TurnSnapshot;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use tokio::sync::watch;
 use tokio_util::sync::CancellationToken;
 

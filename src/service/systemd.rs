@@ -6,9 +6,9 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::seen::PortError;
 use pitlane_model::step::{StepAction, StepOutcome};
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::ReadingSource;
 use pitlane_ports::LoopMetrics;
 use sd_notify::NotifyState;

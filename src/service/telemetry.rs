@@ -19,10 +19,11 @@ use std::time::Duration;
 
 pub(crate) use backups::BackupMetrics;
 pub(crate) use logging::{LogLineFormat, init_logging};
-use pitlane_model::api::views::{ActiveConfig, TurnSnapshot};
+use pitlane_model::api::views::ActiveConfig;
 use pitlane_model::case::PhaseName;
 use pitlane_model::seen::PortError;
 use pitlane_model::step::{StepAction, StepOutcome};
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::ReadingSource;
 use pitlane_ports::{IngestCounts, LoopMetrics};
 use prometheus::{

@@ -10,8 +10,9 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, Method};
 use axum::middleware::Next;
 use axum::response::{IntoResponse, Response};
-use pitlane_model::api::access::{AccessRight, KnownClient};
+use pitlane_model::api::access::KnownClient;
 use pitlane_model::ids::ClusterName;
+use pitlane_model::roles::AccessRight;
 
 use super::auth::{AcceptedTokens, Caller, bearer_token};
 use super::error::HttpRefusal;

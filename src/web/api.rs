@@ -8,7 +8,7 @@ use axum::response::IntoResponse;
 use pitlane_model::alert::labels::Labels;
 use pitlane_model::api::views::{
     ActiveConfig, CaseListEntry, CaseView, ChecklistStep, JournalLine, MoveProgress, NodeSummary, OwedView,
-    PartHistory, RecordedTurn, RefusedConfig, ServiceStatus, TurnSnapshot, UnreadableDeliveries, VerdictWithPlan,
+    PartHistory, RecordedTurn, RefusedConfig, ServiceStatus, UnreadableDeliveries, VerdictWithPlan,
     collect_guest_moves,
 };
 use pitlane_model::case::{Case, Phase};
@@ -20,6 +20,7 @@ use pitlane_model::recovery::CardColour;
 use pitlane_model::seen::PortError;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::Time;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::Wait;
 use serde::Deserialize;
 

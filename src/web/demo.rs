@@ -7,11 +7,11 @@ use axum::body::Bytes;
 use axum::extract::State;
 use axum::extract::rejection::BytesRejection;
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight::{Operate, View};
 use pitlane_model::api::demo::{
     BROKEN_DISK_NODE, BROKEN_FAN_NODE, DemoMails, DemoOutcome, DemoScenario, KILLED_NODE, MAINTENANCE_NODE,
 };
 use pitlane_model::json::FromJson;
+use pitlane_model::roles::AccessRight::{Operate, View};
 use pitlane_ports::DemoPort;
 use serde::Deserialize;
 

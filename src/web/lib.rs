@@ -49,11 +49,11 @@ use axum::middleware::{from_fn_with_state, map_response};
 use axum::response::Response;
 pub use client_certificates::CertificateClients;
 pub use fleet::{FleetMember, FleetWebContext, fleet_router};
-use pitlane_model::api::access::AccessRight::{Approve, DeliverAlerts, Operate, View};
 use pitlane_model::api::job_sheet::JobSheetSettings;
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::ids::ClusterName;
+use pitlane_model::roles::AccessRight::{Approve, DeliverAlerts, Operate, View};
 use pitlane_model::rules::Rules;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_ports::{
     ArchivePort, Clock, ConfigPort, DemoPort, DoctorPort, LetterPorts, LiveQueries, RecordPort, StorePort,
 };

@@ -1,8 +1,9 @@
 //! The API of the patch state, and the reports that the pages show of it.
 
 use axum::extract::State;
+use pitlane_model::api::patches::PatchReport;
 use pitlane_model::ids::NodeName;
-use pitlane_model::patches::{NodePackages, PatchReport};
+use pitlane_model::patches::NodePackages;
 use pitlane_model::text::words::format_list;
 
 use crate::WebState;

@@ -21,8 +21,8 @@ use std::time::{Duration, Instant};
 
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
-use pitlane_model::api::access::Role;
 use pitlane_model::locks::MutexExt;
+use pitlane_model::roles::Role;
 use tokio::sync::{Semaphore, SemaphorePermit};
 
 use super::auth::{AcceptedTokens, Caller};

@@ -18,7 +18,8 @@ use axum::http::{Request, Response, StatusCode, header};
 use axum::routing::post;
 use fakes::{NOON, WebFixture, time_after_noon, web_fixture};
 use http_body_util::BodyExt;
-use pitlane_model::api::access::{KnownToken, Role};
+use pitlane_model::api::access::KnownToken;
+use pitlane_model::roles::Role;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
 use tower::ServiceExt;
@@ -421,7 +422,7 @@ async fn a_certificate_that_may_deliver_alerts_does_nothing_else() {
         let (mut head, body) = request.into_parts();
         let name = "am1.example.org".to_owned();
         head.extensions
-            .insert(pitlane_model::api::access::KnownClient { name, role: pitlane_model::api::access::Role::Alerts });
+            .insert(pitlane_model::api::access::KnownClient { name, role: pitlane_model::roles::Role::Alerts });
         Request::from_parts(head, body)
     };
     let deliver = || Request::post("/alerts/alertmanager").body(Body::empty()).expect("a valid request");

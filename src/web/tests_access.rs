@@ -2,8 +2,9 @@
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
-use pitlane_model::api::access::{AccessRight, KnownClient, Role};
+use pitlane_model::api::access::KnownClient;
 use pitlane_model::request::RequestKind;
+use pitlane_model::roles::{AccessRight, Role};
 use serde_json::json;
 use tower::ServiceExt;
 

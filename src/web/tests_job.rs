@@ -4,11 +4,12 @@ use std::sync::Arc;
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
-use pitlane_model::api::job_sheet::{JobSheetSettings, MachineDetails};
+use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::case::{CaseEnding, Phase};
 use pitlane_model::conversation::{ConversationAction, ConversationEntry, ProblemKind, SHEET_USER};
 use pitlane_model::ids::CaseId;
 use pitlane_model::journal::JournalEvent;
+use pitlane_model::machines::MachineDetails;
 use pitlane_model::proof::SettledProof;
 use pitlane_model::request::RequestKind;
 

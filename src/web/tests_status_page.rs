@@ -2,10 +2,10 @@
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
-use pitlane_model::api::access::Role;
 use pitlane_model::case::Phase;
 use pitlane_model::ids::GuestId;
 use pitlane_model::record::RecordFilter;
+use pitlane_model::roles::Role;
 use pitlane_model::status_page::{StatusPageSettings, StatusPost};
 use pitlane_model::text::translations::{LanguageTexts, Translations};
 use pitlane_model::wait::Wait;

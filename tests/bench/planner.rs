@@ -8,7 +8,7 @@ use std::hint::black_box;
 use criterion::{Criterion, criterion_group, criterion_main};
 use pitlane::config::planning::parse_planner_instance;
 use pitlane::decide;
-use pitlane::model::observed::Observed;
+use pitlane::model::observation::Observed;
 use pitlane::model::state::StoredState;
 use pitlane::planner::{PlannerOptions, SearchEffort, plan_moves};
 use pitlane::ports::PvePort;

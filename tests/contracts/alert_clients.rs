@@ -6,7 +6,8 @@ use std::sync::Arc;
 
 use pitlane::adapters::alertmanager::{IntakeLimits, WebhookIntake, WebhookState, WebhookTokens, webhook_router};
 use pitlane::adapters::store;
-use pitlane::model::api::access::{KnownClient, Role};
+use pitlane::model::api::access::KnownClient;
+use pitlane::model::roles::Role;
 use pitlane::net::http::{HttpClient, HttpClientSettings};
 use pitlane::net::tls::{ClientCertificate, TlsTrust};
 use pitlane::web::{BoundListener, CertificateClients, load_tls_config, serve_http};

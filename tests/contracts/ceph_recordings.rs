@@ -10,8 +10,8 @@ use std::sync::Arc;
 
 use pitlane::model::ids::{HostName, OsdId};
 use pitlane::model::observed::{CephView, OkToStop, Osd, PoolKind};
+use pitlane::model::on_off::OnOff;
 use pitlane::model::seen::Seen;
-use pitlane::model::step::OnOff;
 use pitlane::ports::CephPort;
 use serde_json::{Value, json};
 

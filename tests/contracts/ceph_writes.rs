@@ -7,8 +7,8 @@ use std::sync::Arc;
 use pitlane::adapters::ceph::CephOutput;
 use pitlane::model::ids::{HostName, OsdId};
 use pitlane::model::observed::{CephView, OkToStop};
+use pitlane::model::on_off::OnOff;
 use pitlane::model::seen::{PortError, Seen};
-use pitlane::model::step::OnOff;
 use pitlane::ports::CephPort;
 use serde_json::{Value, json};
 

@@ -8,7 +8,6 @@ use pitlane::adapters::pve::{ApiToken, ProxmoxAdapter, ProxmoxMember, ProxmoxOpt
 use pitlane::adapters::store::MemoryStore;
 use pitlane::config::policy::{load_policies, minimal_rules};
 use pitlane::decide::learning;
-use pitlane::model::api::views::TurnSnapshot;
 use pitlane::model::ids::{GuestId, RequestId};
 use pitlane::model::journal::JournalEvent;
 use pitlane::model::observed::TaskLog;
@@ -17,6 +16,7 @@ use pitlane::model::rules::{AutomationMode, HelperSetup, Rules};
 use pitlane::model::seen::PortError;
 use pitlane::model::step::{StepAction, StepOutcome};
 use pitlane::model::time::Time;
+use pitlane::model::turn_snapshot::TurnSnapshot;
 use pitlane::model::wait::{ReadingSource, Wait};
 use pitlane::ports::{ArchivePort, Clock, LoopMetrics, StorePort};
 use pitlane::reconcile::{Ports, Reconciler};

@@ -1,12 +1,13 @@
 //! Compares the simulated HA manager with recordings of HA on a real cluster.
 
 use std::collections::BTreeMap;
-use std::{fs, path::PathBuf};
+use std::fs;
+use std::path::PathBuf;
 
 use pitlane::adapters::pve::manager;
 use pitlane::model::ids::{GuestId, NodeName};
 use pitlane::model::observed::HaView;
-use pitlane::model::step::OnOff;
+use pitlane::model::on_off::OnOff;
 use pitlane::sim::SimCluster;
 use pitlane::sim::world::SimRunState;
 use serde_json::Value;

@@ -9,12 +9,12 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use pitlane::adapters::helper::{HelperConfig, HelperMember, SshHelper};
+use pitlane::model::helper_job::HelperJob;
 use pitlane::model::ids::NodeName;
 use pitlane::model::observed::HelperView;
-use pitlane::model::rounds::HelperJob;
-use pitlane::model::rounds::software::{JobState, NodeSoftware};
+use pitlane::model::observed::software::{JobState, NodeSoftware};
+use pitlane::model::on_off::OnOff;
 use pitlane::model::seen::{PortError, Seen};
-use pitlane::model::step::OnOff;
 use pitlane::ports::HelperPort;
 
 use crate::contracts::ceph_program::write_script;

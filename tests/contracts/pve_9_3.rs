@@ -7,15 +7,16 @@ use pitlane::adapters::pve::wire::{ClusterStatusResponse, ResourceRow};
 use pitlane::model::ids::{GuestId, NodeName};
 use pitlane::model::observed::maintenance_api::MaintenanceCallObstacle::{NotPermitted, TooOld};
 use pitlane::model::observed::maintenance_api::MaintenanceCallSupport::{Offered, Unavailable};
+use pitlane::model::on_off::OnOff;
 use pitlane::model::seen::PortError;
-use pitlane::model::step::OnOff;
 use pitlane::ports::{MaintenanceCallError, PvePort as _};
 use pitlane::sim::SimCluster;
 use serde_json::json;
 
 use crate::contracts::sim_views::tls_client;
 use crate::contracts::sim_world::ApiLab;
-use crate::stories::{script::parse_story_script, setup::build_cluster_and_rules};
+use crate::stories::script::parse_story_script;
+use crate::stories::setup::build_cluster_and_rules;
 
 type ClusterChange = fn(&mut SimCluster);
 

@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use pitlane::adapters::bmc::{BmcAdapter, BmcConfig, BmcError, PowerLogin, RedfishConfig};
 use pitlane::model::ids::NodeName;
+use pitlane::model::on_off::OnOff;
 use pitlane::model::recovery::{PowerCallOutcome, PowerReading};
 use pitlane::model::seen::{PortError, Seen};
-use pitlane::model::step::OnOff;
 use pitlane::net::tls::TlsTrust;
 use pitlane::ports::BmcPort;
 use serde_json::json;

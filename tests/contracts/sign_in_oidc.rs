@@ -2,7 +2,7 @@
 
 use pitlane::adapters::oidc::{OidcConfig, OidcSignIn};
 use pitlane::adapters::pve::TlsTrust;
-use pitlane::model::api::access::Role;
+use pitlane::model::roles::Role;
 use pitlane::model::settings::role_grants::{Grantee, RoleGrant};
 use pitlane::ports::{RedirectSignIn, SignInRefusal, SignInSecret, SignedInUser};
 use serde_json::json;

@@ -9,7 +9,7 @@ use bytes::Bytes;
 use pitlane::adapters::pve::{
     ApiToken, HttpTransport, ProxmoxMember, ProxmoxOptions, ProxmoxSignIn, PveEndpoint, TlsTrust, TransportError,
 };
-use pitlane::model::api::access::Role;
+use pitlane::model::roles::Role;
 use pitlane::model::settings::role_grants::{Grantee, RoleGrant};
 use pitlane::ports::{PasswordLogin, PasswordSignIn, SignInRefusal, SignInSecret, SignedInUser};
 use pitlane::sim::http::{SimAccount, SimApiToken, SimSecondFactor};

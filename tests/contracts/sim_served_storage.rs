@@ -5,14 +5,15 @@ use std::collections::BTreeSet;
 
 use pitlane::model::ids::{GuestId, NodeName};
 use pitlane::model::observed::GuestStorages;
-use pitlane::model::step::OnOff;
+use pitlane::model::on_off::OnOff;
 use pitlane::ports::PvePort as _;
 use pitlane::sim::SimCluster;
 use pitlane::sim::world::SimActor;
 
 use crate::contracts::sim_views::tls_client;
 use crate::contracts::sim_world::ApiLab;
-use crate::stories::{script, setup::build_cluster_and_rules};
+use crate::stories::script;
+use crate::stories::setup::build_cluster_and_rules;
 
 /// pve1 serves `san` and the LVM on it, and the container 100 on pve2 serves `files`.
 fn cluster_with_served_storages() -> SimCluster {

@@ -8,8 +8,8 @@ use std::time::{Duration, Instant};
 use pitlane::adapters::pve::{ApiToken, ProxmoxAdapter, ProxmoxMember, ProxmoxOptions, TlsTrust};
 use pitlane::model::ids::{GuestId, NodeName};
 use pitlane::model::observed::{GuestKind, NodeSurvey, PveView};
+use pitlane::model::on_off::OnOff;
 use pitlane::model::plan::MoveMethod;
-use pitlane::model::step::OnOff;
 use pitlane::ports::{MigrationRequest, PvePort};
 use pitlane::sim::http::SimApiOptions;
 use pitlane::sim::world::SimActor;
@@ -17,7 +17,8 @@ use pitlane::sim::{SimCluster, SimulatedPorts};
 use serde_json::{Value, json};
 
 use crate::contracts::sim_world::{ApiLab, SECRET, recorded_cluster};
-use crate::stories::{script, setup::build_cluster_and_rules};
+use crate::stories::script;
+use crate::stories::setup::build_cluster_and_rules;
 
 /// pitlane's client with the members' certificates pinned. It tries `pve2` first, because `pve1` is the node under
 /// maintenance.

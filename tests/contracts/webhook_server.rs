@@ -14,7 +14,8 @@ use pitlane::adapters::alertmanager::{
     IntakeLimits, IntakeOutcome, WebhookIntake, WebhookState, WebhookTokens, webhook_router,
 };
 use pitlane::adapters::store::{self, SqliteStore};
-use pitlane::model::api::access::{KnownToken, Role};
+use pitlane::model::api::access::KnownToken;
+use pitlane::model::roles::Role;
 use pitlane::model::time::Time;
 use pitlane::ports::Clock;
 use sha2::{Digest, Sha256};

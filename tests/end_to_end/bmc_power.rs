@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use pitlane::adapters::bmc::{BmcAdapter, BmcConfig, IpmiConfig, PowerLogin};
 use pitlane::model::ids::NodeName;
+use pitlane::model::on_off::OnOff;
 use pitlane::model::recovery::{PowerCallOutcome, PowerReading};
 use pitlane::model::seen::Seen;
-use pitlane::model::step::OnOff;
 use pitlane::ports::BmcPort;
 
 use crate::end_to_end::lab::{LabEnvironment, RealClock, poll_until};

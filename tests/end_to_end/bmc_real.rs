@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use pitlane::adapters::bmc::{BmcAdapter, BmcConfig, IpmiConfig, RedfishConfig};
 use pitlane::model::observed::{LocateTarget, PartInventory, PartKey, PartKind};
+use pitlane::model::on_off::OnOff;
 use pitlane::model::seen::{PortError, Seen};
-use pitlane::model::step::OnOff;
 use pitlane::net::tls::TlsTrust;
 use pitlane::ports::BmcPort;
 

@@ -9,8 +9,8 @@ use std::time::{Duration, Instant};
 use pitlane::adapters::ceph::{CephClient, CephProgram, CephTimeouts};
 use pitlane::model::ids::{HostName, OsdId};
 use pitlane::model::observed::{CephView, PoolKind};
+use pitlane::model::on_off::OnOff;
 use pitlane::model::seen::{PortError, Seen};
-use pitlane::model::step::OnOff;
 use pitlane::ports::CephPort;
 use serde_json::Value;
 

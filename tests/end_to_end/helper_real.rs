@@ -8,8 +8,8 @@ use std::time::Duration;
 
 use pitlane::adapters::helper::{HelperConfig, HelperMember, SshHelper};
 use pitlane::model::ids::NodeName;
+use pitlane::model::on_off::OnOff;
 use pitlane::model::seen::Seen;
-use pitlane::model::step::OnOff;
 use pitlane::ports::HelperPort;
 use serde_json::json;
 

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use pitlane::adapters::oidc::{OidcConfig, OidcSignIn};
 use pitlane::adapters::pve::TlsTrust;
-use pitlane::model::api::access::Role;
+use pitlane::model::roles::Role;
 use pitlane::model::settings::role_grants::{Grantee, RoleGrant};
 use pitlane::ports::{OIDC_CALLBACK_PATH, RedirectSignIn, SignInRefusal, SignInSecret};
 use pitlane::sim::http::{SimAccount, SimSecondFactor};

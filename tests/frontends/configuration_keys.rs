@@ -6,8 +6,8 @@ use std::path::{Path, PathBuf};
 
 use pitlane_config::{ConfigFile, TokensFile, schema_of};
 use pitlane_model::calendar::Calendar;
-use pitlane_model::rounds::RoundFile;
 use pitlane_model::rules::Policy;
+use pitlane_model::rules::rounds::RoundFile;
 use serde_json::Value;
 
 const INTRODUCTION: &str = "\

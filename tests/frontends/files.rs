@@ -114,7 +114,7 @@ fn a_recorded_turn_is_decided_again() {
     let mistakes = &mut pitlane::config::Mistakes::default();
     let rules = policy::minimal_rules(policy::load_policies(None, mistakes));
     let at = "2026-01-01T12:00:00Z".parse().expect("a valid instant");
-    let observed = pitlane::model::observed::Observed::empty_at(at);
+    let observed = pitlane::model::observation::Observed::empty_at(at);
     let recorded = pitlane::model::api::views::RecordedTurn { state: Default::default(), observed, rules };
     fs::write(dir.path().join("turn.json"), serde_json::to_vec(&recorded).expect("JSON")).expect("writable");
     let (code, out, err) = run_pitlane(dir.path(), &["explain", "--observed", "turn.json", "--node", "pve1"]);

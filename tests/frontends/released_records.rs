@@ -12,8 +12,7 @@ use http_body_util::BodyExt as _;
 use pitlane::adapters::store;
 use pitlane::config::customers::CustomerListReader;
 use pitlane::config::{self, ClusterConfig, Mistakes};
-use pitlane::model::api::access::{KnownToken, Role};
-use pitlane::model::api::views::TurnSnapshot;
+use pitlane::model::api::access::KnownToken;
 use pitlane::model::customers::{AnswerHistory, AnswerLink, CustomerLetter, Letterhead, LinkOpened, RoundOwnerHints};
 use pitlane::model::monitor::record::{LogReadTimes, MonitorRecord};
 use pitlane::model::patches::{ClusterPatchState, NodePackages};
@@ -21,11 +20,13 @@ use pitlane::model::record::{Record, RecordFilter};
 use pitlane::model::recovery::{
     CardCounts, ClusterSetup, GuestRecoveryInfo, Outage, PastRestoreTest, RestoreTest, RestoreTestLedger, VendorCase,
 };
+use pitlane::model::roles::Role;
 use pitlane::model::rounds::Round;
 use pitlane::model::rounds::schedule::ScheduleLedger;
 use pitlane::model::status_page::maintenance::PublicMaintenance;
 use pitlane::model::status_page::{ObservedDays, OperatorShift, StatusPost, StatusWithdrawal};
 use pitlane::model::time::Time;
+use pitlane::model::turn_snapshot::TurnSnapshot;
 use pitlane::model::webhook::WebhookAlert;
 use pitlane::ports::{ArchivePort, FileLock, LetterPorts, RecordPort, StorePort};
 use pitlane::reconcile::{self, Reconciler};

@@ -12,27 +12,28 @@ use async_trait::async_trait;
 use pitlane::model::alert::silence::{DesiredSilence, SilencesView};
 use pitlane::model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert};
 use pitlane::model::fault::FaultKey;
+use pitlane::model::helper_job::HelperJob;
 use pitlane::model::ids::{CaseId, GuestId, HostName, NodeName, RequestId, TicketRef, Upid};
 use pitlane::model::monitor::record::MonitorRecord;
 use pitlane::model::notice::Notice;
 use pitlane::model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane::model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
+use pitlane::model::observed::software::NodeSoftware;
 use pitlane::model::observed::token_expiry::TokenExpiry;
 use pitlane::model::observed::{
     AlarmsView, BackupJob, BmcView, CephView, Guest, GuestKind, GuestSetup, HelperView, LocateTarget, NodeSurvey,
     OkToStop, PartInventory, PveTask, PveView, ReplicationJob, SensorReading, TaskLog, WorkOrderView,
 };
+use pitlane::model::on_off::OnOff;
 use pitlane::model::patches::ListedPackages;
 use pitlane::model::rates::MeasuredMigration;
 use pitlane::model::record::{Record, RecordFilter, RecordWrite};
 use pitlane::model::recovery::{PowerCallOutcome, PowerReading};
 use pitlane::model::request::{OperatorRequest, RequestReply};
-use pitlane::model::rounds::HelperJob;
-use pitlane::model::rounds::software::NodeSoftware;
 use pitlane::model::rules::SensorQuery;
 use pitlane::model::seen::{PortError, Seen};
 use pitlane::model::state::{StoredState, TurnDecision};
-use pitlane::model::step::{OnOff, StepId, StepOutcome, WorkOrder};
+use pitlane::model::step::{StepId, StepOutcome, WorkOrder};
 use pitlane::model::time::Time;
 use pitlane::ports::{
     AlarmPort, BmcPort, CephPort, CommitError, HelperPort, IngestCounts, MaintenanceCallError, MigrationRequest,

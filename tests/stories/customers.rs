@@ -13,14 +13,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use async_trait::async_trait;
+use pitlane::model::api::customers::CustomerLedger;
 use pitlane::model::calendar::NamedTimeZone;
 use pitlane::model::customers::{
-    AnswerHistory, Correspondence, Customer, CustomerAnswer, CustomerId, CustomerLedger, CustomerLetter, CustomerList,
-    CustomerRoute, EffectRule, EffectRules, LetterMessage, Letterhead, RoundOwnerHints, RouteOutcome,
+    AnswerHistory, Correspondence, Customer, CustomerAnswer, CustomerLetter, CustomerList, CustomerRoute,
+    LetterMessage, Letterhead, RoundOwnerHints, RouteOutcome,
 };
-use pitlane::model::ids::{CaseId, GuestId};
+use pitlane::model::ids::{CaseId, CustomerId, GuestId};
 use pitlane::model::record::{Record, RecordFilter};
 use pitlane::model::rules::Rules;
+use pitlane::model::rules::customers::{EffectRule, EffectRules};
 use pitlane::model::seen::PortError;
 use pitlane::model::settings::provider::HostingProvider;
 use pitlane::model::status_page::maintenance::{MaintenanceUpdate, PublicMaintenance};

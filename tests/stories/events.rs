@@ -100,7 +100,7 @@ impl StoryRunner {
             // Report the result of backing up pitlane's own store, as the backup task would.
             ["store-backup", how @ ("fails" | "works")] => {
                 let why = "backups: 3 MiB are free and a copy wants 65 MiB, so none was begun".to_owned();
-                let fails = pitlane::model::observed::StoreBackupFailure { since: self.now(), why };
+                let fails = pitlane::model::observation::StoreBackupFailure { since: self.now(), why };
                 self.reconciler.set_backup_failure((*how == "fails").then_some(fails));
                 Ok(())
             }

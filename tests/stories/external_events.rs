@@ -2,7 +2,7 @@
 
 use pitlane::model::ids::{GuestId, HostName, NodeName, OsdId, Upid};
 use pitlane::model::observed::{CephHealthCheck, HardwarePart, LocateTarget, PartKey, PartKind};
-use pitlane::model::step::OnOff;
+use pitlane::model::on_off::OnOff;
 use pitlane::sim::SimCluster;
 use pitlane::sim::world::{InjectedFailure, MigrationFault, PartitionKind, PortCall, SimActor, SimBmc};
 

@@ -9,7 +9,6 @@ use std::sync::Arc;
 use std::sync::atomic::AtomicBool;
 use std::time::Duration;
 
-use pitlane::model::api::views::TurnSnapshot;
 use pitlane::model::customers::CustomerLetter;
 use pitlane::model::fault::FaultKey;
 use pitlane::model::ids::{CaseId, GuestId};
@@ -18,6 +17,7 @@ use pitlane::model::rules::{AlarmsSetup, CephSetup, HelperSetup, Rules};
 use pitlane::model::seen::PortError;
 use pitlane::model::step::{StepAction, StepOutcome};
 use pitlane::model::time::{Time, age_at, time_after};
+use pitlane::model::turn_snapshot::TurnSnapshot;
 use pitlane::model::wait::ReadingSource;
 use pitlane::ports::{Clock as _, LoopMetrics};
 use pitlane::reconcile::delivery::NoticeDelivery;

@@ -13,15 +13,15 @@
 //! - `at 1m recovery go-home 101`: runs the failback commands that name this guest.
 //! - `at 1m storage local-lvm dies on pve2`; also `works`.
 
+use pitlane::model::api::recovery::{RecoveryPlan, RecoveryQuery, RecoveryView};
 use pitlane::model::api::views::OwedView;
 use pitlane::model::ids::{CaseId, GuestId, NodeName, RequestId};
 use pitlane::model::observed::{HardwarePart, PartKey, PartKind, ReplicationJob};
 use pitlane::model::record::RecordFilter;
-use pitlane::model::recovery::{
-    DeclaredRate, RecoveryPlan, RecoveryQuery, RecoveryRequest, RecoveryRules, RecoveryView, VendorEntry,
-};
+use pitlane::model::recovery::{RecoveryRequest, VendorEntry};
 use pitlane::model::report::CaseReport;
 use pitlane::model::request::{OperatorRequest, RequestKind};
+use pitlane::model::rules::recovery::{DeclaredRate, RecoveryRules};
 use pitlane::model::status_page::{DayObservation, StatusPost};
 use pitlane::model::text::words::format_list;
 use pitlane::model::time::{Period, time_after};

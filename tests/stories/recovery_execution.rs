@@ -10,8 +10,9 @@
 
 use std::collections::BTreeMap;
 
+use pitlane::model::api::recovery::{GuestRestoreState, GuestRestoreView, RecoveryPlan};
 use pitlane::model::ids::{GuestId, PlanHash, RequestId};
-use pitlane::model::recovery::{GuestRestoreState, GuestRestoreView, RecoveryPlan, RecoveryRequest};
+use pitlane::model::recovery::RecoveryRequest;
 use pitlane::model::request::{OperatorRequest, RequestKind};
 use pitlane::model::time::{Time, age_at};
 

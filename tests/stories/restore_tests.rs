@@ -9,8 +9,8 @@
 //! - `at 1m recovery test 101`
 
 use pitlane::model::api::views::OwedView;
-use pitlane::model::recovery::RestoreTestRules;
 use pitlane::model::rules::Rules;
+use pitlane::model::rules::recovery::RestoreTestRules;
 use pitlane::model::text::words::format_list;
 use pitlane::model::time::{Period, format_timestamp};
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use pitlane::model::rounds::RoundView;
+use pitlane::model::api::rounds::RoundView;
 use pitlane::model::time::{Time, age_at};
 
 use super::check_in_parallel;

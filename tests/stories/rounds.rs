@@ -16,13 +16,15 @@
 //! - `at 90d round expect finished 3 asked 1`: fails unless there were so many rounds, all finished without leaving out
 //!   a node that had work, and they needed a person so many times.
 
+use pitlane::model::api::rounds::RoundView;
 use pitlane::model::ids::{NodeName, RequestId};
 use pitlane::model::journal::JournalEvent;
 use pitlane::model::record::RecordFilter;
-use pitlane::model::report::CaseReport;
+use pitlane::model::report::{CaseReport, RoundReport};
 use pitlane::model::request::{OperatorRequest, RequestKind};
-use pitlane::model::rounds::{Round, RoundEnding, RoundFile, RoundNode, RoundReport, RoundRequest, RoundView};
+use pitlane::model::rounds::{Round, RoundEnding, RoundNode, RoundRequest};
 use pitlane::model::rules::Rules;
+use pitlane::model::rules::rounds::RoundFile;
 use pitlane::model::time::{Period, Time, time_after};
 use pitlane::ports::{LiveQueries as _, RecordPort};
 use pitlane::sim::SimCluster;

@@ -8,10 +8,12 @@
 //! - `at 1h schedule show`
 
 use pitlane::config::update_schedules::parse_schedule_file;
+use pitlane::model::api::rounds::ScheduleView;
 use pitlane::model::ids::RequestId;
 use pitlane::model::request::{OperatorRequest, RequestKind};
-use pitlane::model::rounds::schedule::{ScheduleView, UpdateSchedule};
-use pitlane::model::rounds::{RoundRequest, RoundRules};
+use pitlane::model::rounds::RoundRequest;
+use pitlane::model::rules::rounds::RoundRules;
+use pitlane::model::rules::rounds::schedule::UpdateSchedule;
 
 use crate::stories::calendar_commands::apply_calendar_command;
 use crate::stories::harness::StoryRunner;

@@ -5,11 +5,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
-use pitlane::model::api::views::TurnSnapshot;
 use pitlane::model::ids::{Person, RequestId};
 use pitlane::model::request::{OperatorRequest, RequestKind};
 use pitlane::model::seen::PortError;
 use pitlane::model::step::{StepAction, StepOutcome};
+use pitlane::model::turn_snapshot::TurnSnapshot;
 use pitlane::model::wait::ReadingSource;
 use pitlane::ports::{LiveQueries, LoopMetrics};
 use pitlane::reconcile::Reconciler;

@@ -2,6 +2,7 @@
 //! exist.
 
 mod manual;
+mod model_floors;
 mod statements;
 mod wording;
 

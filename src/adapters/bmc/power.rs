@@ -4,9 +4,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
+use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{PowerCallOutcome, PowerReading};
 use pitlane_model::seen::PortError;
-use pitlane_model::step::OnOff;
 
 use super::error::BmcError;
 use super::ipmi::{IpmiClient, IpmiConfig};

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use pitlane_model::ids::{HostName, OsdId};
-use pitlane_model::step::OnOff;
+use pitlane_model::on_off::OnOff;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum CephCommand {

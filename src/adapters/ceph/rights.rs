@@ -5,8 +5,8 @@
 //! only traces are an entry in Ceph's audit log and, for `mgr fail`, a new epoch of the unchanged manager map.
 
 use pitlane_model::api::rights::CephRights;
+use pitlane_model::on_off::OnOff;
 use pitlane_model::seen::PortError;
-use pitlane_model::step::OnOff;
 use tokio::time::Instant;
 
 use super::{CephClient, CephCommand, CephError};

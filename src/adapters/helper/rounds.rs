@@ -1,9 +1,9 @@
 //! Calls `pitlane-work`, the script that updates a node, with its own SSH key. The script runs on the affected node
 //! itself, so no other member can stand in.
 
+use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::NodeName;
-use pitlane_model::rounds::HelperJob;
-use pitlane_model::rounds::software::NodeSoftware;
+use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::seen::PortError;
 
 use super::verb::HelperVerb;

@@ -1,7 +1,7 @@
 //! The complete list of requests that pitlane sends to the helper. The helper enforces its own list as well.
 
 use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
-use pitlane_model::step::OnOff;
+use pitlane_model::on_off::OnOff;
 
 /// One request to the helper. The caller must validate the names in it.
 #[derive(Clone, Copy, Debug)]

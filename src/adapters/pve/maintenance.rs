@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::maintenance_api::{MaintenanceCallObstacle, MaintenanceCallSupport, MaintenanceRequests};
+use pitlane_model::on_off::OnOff;
 use pitlane_model::seen::PortError;
-use pitlane_model::step::OnOff;
 use pitlane_ports::MaintenanceCallError;
 
 use super::calls::{self, MAINTENANCE_MODE};

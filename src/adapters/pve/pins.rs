@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
 use futures::future::join_all;
-use pitlane_model::api::certificate_pin::PinState;
+use pitlane_model::certificate_pin::PinState;
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
 use pitlane_net::tls::{TlsTrust, fetch_pin_state};

@@ -1,13 +1,11 @@
 //! The implementation of the Proxmox port, which observes one cluster and acts on it.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    sync::{Arc, Mutex},
-    time::Duration,
-};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
 
 use async_trait::async_trait;
-use pitlane_model::api::certificate_pin::PinState;
+use pitlane_model::certificate_pin::PinState;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::monitor::reading::PartReading;
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
@@ -16,27 +14,25 @@ use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::observed::{
     BackupJob, Guest, GuestKind, GuestSetup, NodeSurvey, PartInventory, PveTask, PveView, ReplicationJob, TaskLog,
 };
+use pitlane_model::on_off::OnOff;
 use pitlane_model::patches::ListedPackages;
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::step::OnOff;
 use pitlane_net::tls::TlsTrust;
 use pitlane_ports::{Clock, MaintenanceCallError, MigrationRequest, PvePort};
 
-use super::{
-    calls::{self, TaskFilter},
-    client::{MemberRoute, PveCallLimits, PveClient},
-    discovery::{DiscoveryTrust, MemberDiscovery},
-    disk_health::DiskHealthScanner,
-    endpoint::PveEndpoint,
-    error::PveError,
-    https::{HttpsTransport, PveConnectionLimits},
-    monitor::disk_calls::DiskCallSender,
-    pins::PinMonitor,
-    request::ApiToken,
-    transport::HttpTransport,
-    views,
-    wire::ClusterStatusResponse,
-};
+use super::calls::{self, TaskFilter};
+use super::client::{MemberRoute, PveCallLimits, PveClient};
+use super::discovery::{DiscoveryTrust, MemberDiscovery};
+use super::disk_health::DiskHealthScanner;
+use super::endpoint::PveEndpoint;
+use super::error::PveError;
+use super::https::{HttpsTransport, PveConnectionLimits};
+use super::monitor::disk_calls::DiskCallSender;
+use super::pins::PinMonitor;
+use super::request::ApiToken;
+use super::transport::HttpTransport;
+use super::views;
+use super::wire::ClusterStatusResponse;
 
 /// A configured member of the cluster.
 #[derive(Debug, Clone)]

@@ -3,8 +3,8 @@
 
 use pitlane_config::ClusterConfig;
 use pitlane_model::api::rights::missing_optional_privileges_with_path_and_effect;
-use pitlane_model::customers::OwnerSource;
 use pitlane_model::observed::TokenPrivileges;
+use pitlane_model::rules::customers::OwnerSource;
 use pitlane_model::rules::{BackupRequired, ImmovablePolicy};
 
 const INIT_REMEDY: &str = "grant it with `pitlane init root@NODE`";

@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 
 use pitlane_config::ClusterConfig;
 use pitlane_model::api::doctor::DoctorFindings;
+use pitlane_model::api::rounds::{RoundView, ScheduleSource, ScheduleView};
 use pitlane_model::ids::NodeName;
-use pitlane_model::rounds::schedule::{ScheduleSource, ScheduleView};
-use pitlane_model::rounds::software::NodeSoftware;
-use pitlane_model::rounds::{RoundFile, RoundView};
+use pitlane_model::observed::software::NodeSoftware;
+use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::text::words::format_list;
 
 use crate::client::ServiceClient;
@@ -135,7 +135,7 @@ fn find_nodes(answers: &[UpdateScriptAnswer], condition: impl Fn(&NodeName, &Nod
 
 #[cfg(test)]
 mod tests {
-    use pitlane_model::rounds::RoundWork;
+    use pitlane_model::rules::rounds::RoundWork;
 
     use super::*;
 

@@ -10,8 +10,8 @@ use pitlane_config::shipped::{
 use pitlane_config::{ConfigFile, TokensFile, schema_of, texts};
 use pitlane_model::calendar::Calendar;
 use pitlane_model::impl_to_json;
-use pitlane_model::rounds::RoundFile;
 use pitlane_model::rules::Policy;
+use pitlane_model::rules::rounds::RoundFile;
 use schemars::JsonSchema;
 use serde::Serialize;
 

@@ -4,7 +4,8 @@
 use std::path::{Path, PathBuf};
 
 use pitlane_config::{TokensText, read_secret};
-use pitlane_model::api::access::{KnownToken, Role};
+use pitlane_model::api::access::KnownToken;
+use pitlane_model::roles::Role;
 use pitlane_ports::random_hex;
 use sha2::{Digest as _, Sha256};
 

@@ -16,17 +16,17 @@ mod ssh_keys;
 mod terminal;
 mod undo;
 
-pub(crate) use config_dir::service_uid_gid;
-pub(crate) use monitor::MonitorSetup;
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, IsTerminal as _, Write as _};
 use std::path::Path;
 use std::process::Stdio;
 
 use config_dir::ConfigDir;
+pub(crate) use config_dir::service_uid_gid;
+pub(crate) use monitor::MonitorSetup;
 use optional_scripts::{RESTORE_SCRIPT, UPDATE_SCRIPT};
 use pitlane_config::shipped;
-use pitlane_model::api::certificate_pin::PinState;
+use pitlane_model::certificate_pin::PinState;
 use pitlane_model::text::hex;
 use sha2::{Digest as _, Sha256};
 use ssh_keys::read_or_generate_ssh_public_key;

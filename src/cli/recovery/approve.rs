@@ -5,8 +5,9 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use clap_complete::ArgValueCandidates;
+use pitlane_model::api::recovery::{GuestExecutionView, GuestRestoreView, RecoveryPlan, RecoveryView};
 use pitlane_model::ids::{GuestId, NodeName, PlanHash};
-use pitlane_model::recovery::{GuestExecutionView, GuestRestoreView, RecoveryPlan, RecoveryRequest, RecoveryView};
+use pitlane_model::recovery::RecoveryRequest;
 use pitlane_model::request::RequestKind;
 use pitlane_model::text::words::format_guest_ids;
 use pitlane_model::time::Period;

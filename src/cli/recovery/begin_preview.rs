@@ -2,12 +2,12 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::api::recovery::{RecoveryInstruction, RecoveryPlan, RecoveryView};
+use pitlane_model::api::status_page::StatusPageView;
 use pitlane_model::api::views::ServiceStatus;
-use pitlane_model::customers::CustomerId;
-use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::recovery::{RecoveryInstruction, RecoveryPlan, RecoveryView};
+use pitlane_model::ids::{CustomerId, GuestId, NodeName};
 use pitlane_model::rules::AutomationMode;
-use pitlane_model::status_page::{ID_BYTES, PostDraft, Sentence, StatusPageView, StatusPost};
+use pitlane_model::status_page::{ID_BYTES, PostDraft, Sentence, StatusPost};
 use pitlane_model::text::words::format_guest_ids;
 use pitlane_ports::random_hex;
 use serde_json::json;

@@ -1,6 +1,7 @@
 //! The table that `pitlane recovery` prints: each guest's recovery time, data loss and last restore test.
 
-use pitlane_model::recovery::{CardColour, FindingKind, GuestCard, RecoveryView, RestoreTestResult};
+use pitlane_model::api::recovery::{GuestCard, RecoveryView};
+use pitlane_model::recovery::{CardColour, FindingKind, RestoreTestResult};
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::{capitalize_first, format_count, format_guest_ids};
 use pitlane_model::time::{Period, Time, age_at, format_timestamp};

@@ -3,8 +3,8 @@
 use std::io::Write as _;
 
 use clap::Args;
-use pitlane_model::customers::CustomerId;
-use pitlane_model::recovery::{MonthlyRecoveryReport, ReportMonth, ReportedTest};
+use pitlane_model::api::recovery::{MonthlyRecoveryReport, ReportMonth, ReportedTest};
+use pitlane_model::ids::CustomerId;
 use pitlane_model::time::{Period, Time, format_timestamp};
 
 use crate::client::ServiceClient;

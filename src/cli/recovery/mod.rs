@@ -11,23 +11,24 @@ pub(crate) mod vendor;
 
 use std::collections::BTreeSet;
 
+use cards::format_cards;
 use clap::{Args, Subcommand};
 use clap_complete::ArgValueCandidates;
+use pitlane_model::api::recovery::{RecoveryInstruction, RecoveryQuery, RecoveryView};
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::recovery::{RecoveryInstruction, RecoveryQuery, RecoveryRequest, RecoveryView};
+use pitlane_model::recovery::RecoveryRequest;
 use pitlane_model::request::RequestKind;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_guest_ids;
 use pitlane_model::time::Period;
 use pitlane_model::typed_time::read_duration;
+use source::RecoverySource;
 
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
 use super::request::request_and_await_reply;
 use super::screen::fit_to_terminal;
 use super::{GlobalArgs, LocalBackend, Printer, complete};
-use cards::format_cards;
-use source::RecoverySource;
 
 #[derive(Clone, Debug, Args)]
 pub struct RecoveryArgs {

@@ -4,10 +4,11 @@ use std::time::Duration;
 
 use clap::Args;
 use clap_complete::ArgValueCandidates;
+use pitlane_model::api::recovery::{PowerControl, RecoveryView};
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::recovery::{PowerControl, PowerOrder, PowerOrderState, RecoveryRequest, RecoveryView};
+use pitlane_model::on_off::OnOff;
+use pitlane_model::recovery::{PowerOrder, PowerOrderState, RecoveryRequest};
 use pitlane_model::request::RequestKind;
-use pitlane_model::step::OnOff;
 use pitlane_model::text::words::format_guest_ids;
 use pitlane_model::time::Period;
 use pitlane_model::typed_time::read_duration;

@@ -3,9 +3,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use pitlane_model::api::recovery::{RecoveryView, RestoreTestSchedule};
 use pitlane_model::api::views::ServiceStatus;
 use pitlane_model::ids::GuestId;
-use pitlane_model::recovery::{RecoveryRequest, RecoveryView, RestoreTestResult, RestoreTestSchedule};
+use pitlane_model::recovery::{RecoveryRequest, RestoreTestResult};
 use pitlane_model::request::RequestKind;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_guest_ids;

@@ -1,6 +1,6 @@
 //! Reads recovery cards and plans from the service or, with `--offline`, from its store.
 
-use pitlane_model::recovery::{RecoveryInstruction, RecoveryQuery, RecoveryView};
+use pitlane_model::api::recovery::{RecoveryInstruction, RecoveryQuery, RecoveryView};
 
 use crate::client::ServiceClient;
 use crate::exit::{CliError, CliExit};

@@ -8,8 +8,9 @@ use std::path::Path;
 
 pub(crate) use args::NewsCommand;
 use args::NewsSubcommand;
+use pitlane_model::api::status_page::StatusPageView;
 use pitlane_model::json::ToJson;
-use pitlane_model::status_page::{STATE_FILE, ShiftDraft, StatusPageData, StatusPageView, StatusPost, WithdrawalDraft};
+use pitlane_model::status_page::{STATE_FILE, ShiftDraft, StatusPageData, StatusPost, WithdrawalDraft};
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;

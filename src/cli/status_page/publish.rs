@@ -3,10 +3,10 @@
 
 use std::io::{BufRead as _, IsTerminal as _, Write as _};
 
+use pitlane_model::api::status_page::StatusPageView;
 use pitlane_model::ids::Person;
 use pitlane_model::status_page::{
-    ID_BYTES, OperatorShift, PostDraft, ShiftDraft, StatusPageData, StatusPageView, StatusPost, StatusWithdrawal,
-    WithdrawalDraft,
+    ID_BYTES, OperatorShift, PostDraft, ShiftDraft, StatusPageData, StatusPost, StatusWithdrawal, WithdrawalDraft,
 };
 use pitlane_model::text::sanitize::sanitize_for_terminal;
 use pitlane_model::time::Time;

@@ -2,7 +2,8 @@
 
 use std::ops::RangeInclusive;
 
-use pitlane_model::customers::{CustomerRules, has_holidays};
+use pitlane_model::customers::has_holidays;
+use pitlane_model::rules::customers::CustomerRules;
 use pitlane_model::text::translations::Translations;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::Period;

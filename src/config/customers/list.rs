@@ -8,8 +8,9 @@ use std::path::Path;
 use std::sync::Arc;
 
 use pitlane_model::calendar::NamedTimeZone;
-use pitlane_model::customers::{Customer, CustomerId, CustomerList, CustomerRoute, CustomerRules};
-use pitlane_model::ids::GuestId;
+use pitlane_model::customers::{Customer, CustomerList, CustomerRoute};
+use pitlane_model::ids::{CustomerId, GuestId};
+use pitlane_model::rules::customers::CustomerRules;
 use pitlane_model::text::translations::Translations;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::Period;

@@ -12,8 +12,9 @@ use std::path::{Path, PathBuf};
 
 pub use list::CustomerListReader;
 use pitlane_model::calendar::AllDayEvent;
-use pitlane_model::customers::{CustomerRules, Holiday};
+use pitlane_model::customers::Holiday;
 use pitlane_model::notice::ChannelName;
+use pitlane_model::rules::customers::CustomerRules;
 use schemars::JsonSchema;
 use serde::Deserialize;
 

@@ -1,7 +1,7 @@
 //! The columns of the customer list, what one row says about its customer, and how several rows combine.
 
 use pitlane_model::calendar::NamedTimeZone;
-use pitlane_model::customers::CustomerId;
+use pitlane_model::ids::CustomerId;
 use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::time::Period;
 

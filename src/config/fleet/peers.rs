@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 
 use pitlane_model::ids::ClusterName;
-use pitlane_model::rounds::FleetPeer;
+use pitlane_model::rules::rounds::FleetPeer;
 
 use crate::load::read_config_document;
 use crate::mistakes::{Mistakes, SourcePosition};

@@ -7,8 +7,8 @@ mod tests;
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use pitlane_model::api::job_sheet::MachineDetails;
 use pitlane_model::ids::NodeName;
+use pitlane_model::machines::MachineDetails;
 use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::text::words::format_count;
 

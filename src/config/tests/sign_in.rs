@@ -1,6 +1,6 @@
 //! Tests the section `sign_in`.
 
-use pitlane_model::api::access::Role;
+use pitlane_model::roles::Role;
 use pitlane_model::settings::role_grants::Grantee;
 
 use super::{assert_each_edit_causes_one_mistake, load_config_and_format_mistakes, load_config_with_files};

@@ -1,7 +1,7 @@
 //! Tests the section `updates`, and the file of one schedule.
 
-use pitlane_model::customers::{CustomerRules, EffectRule, NoAnswerRule};
-use pitlane_model::rounds::{RebootMode, RoundWork};
+use pitlane_model::rules::customers::{CustomerRules, EffectRule, NoAnswerRule};
+use pitlane_model::rules::rounds::{RebootMode, RoundWork};
 use pitlane_model::rules::{AutomationMode, Rules};
 
 use super::{assert_each_edit_causes_one_mistake, load_config_and_format_mistakes, load_config_with_files};

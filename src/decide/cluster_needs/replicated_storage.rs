@@ -2,7 +2,7 @@
 //! copies are complete, so pitlane can only say that it does not know.
 
 use pitlane_model::observed::StorageDefinition;
-use pitlane_model::recovery::RecoveryRules;
+use pitlane_model::rules::recovery::RecoveryRules;
 
 use super::storage_servers::ServerHost;
 

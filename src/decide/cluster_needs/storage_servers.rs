@@ -5,7 +5,7 @@ use std::net::IpAddr;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{NodeStatus, StorageDefinition};
-use pitlane_model::recovery::RecoveryRules;
+use pitlane_model::rules::recovery::RecoveryRules;
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum StorageServer {

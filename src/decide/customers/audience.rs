@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 
 use pitlane_model::customers::{
-    Customer, CustomerId, CustomerList, CustomerRules, EffectRule, GuestEffect, GuestEffects, OwnerHint,
-    RoundOwnerHints, worst_harm,
+    Customer, CustomerList, GuestEffect, GuestEffects, OwnerHint, RoundOwnerHints, worst_harm,
 };
-use pitlane_model::ids::GuestId;
+use pitlane_model::harm::GuestHarm;
+use pitlane_model::ids::{CustomerId, GuestId};
 use pitlane_model::plan::{Plan, PlanEffect, RestartPause};
-use pitlane_model::status_page::maintenance::GuestHarm;
+use pitlane_model::rules::customers::{CustomerRules, EffectRule};
 use pitlane_model::time::Period;
 use pitlane_model::wait::{ReadingSource, Wait};
 

@@ -3,9 +3,12 @@
 
 use std::collections::BTreeMap;
 
-use pitlane_model::customers::{ContactStatus, Correspondence, CustomerId, NoAnswerRule, has_worse_harm, worst_harm};
+use pitlane_model::customers::{ContactStatus, Correspondence, has_worse_harm, worst_harm};
+use pitlane_model::harm::GuestHarm;
+use pitlane_model::ids::CustomerId;
 use pitlane_model::plan::Plan;
-use pitlane_model::status_page::maintenance::{GuestHarm, MaintenanceStage};
+use pitlane_model::rules::customers::NoAnswerRule;
+use pitlane_model::status_page::maintenance::MaintenanceStage;
 use pitlane_model::time::{Period, time_after};
 use pitlane_model::wait::Wait;
 

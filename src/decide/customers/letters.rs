@@ -4,13 +4,15 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use pitlane_model::customers::{
-    BusinessHours, ContactStatus, Correspondence, CustomerLetter, CustomerRules, GuestEffect, GuestEffects,
-    LetterDelivery, LetterOccasion, has_worse_harm, worst_harm,
+    BusinessHours, ContactStatus, Correspondence, CustomerLetter, GuestEffect, GuestEffects, LetterDelivery,
+    LetterOccasion, has_worse_harm, worst_harm,
 };
+use pitlane_model::harm::GuestHarm;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::record::Record as _;
+use pitlane_model::rules::customers::CustomerRules;
 use pitlane_model::state::TurnDecision;
-use pitlane_model::status_page::maintenance::{EtaStatus, GuestHarm, MaintenanceStage, MaintenanceUpdate};
+use pitlane_model::status_page::maintenance::{EtaStatus, MaintenanceStage, MaintenanceUpdate};
 use pitlane_model::time::{Period, time_after};
 
 use super::audience::{self, AffectedCustomers};

@@ -2,10 +2,10 @@
 
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::customers::{GuestEffects, RoundOwnerHints};
+use pitlane_model::harm::{DowntimeKind, GuestHarm};
 use pitlane_model::ids::GuestId;
 use pitlane_model::plan::RestartPause;
-use pitlane_model::rounds::{DowntimeKind, Round, RoundAnnouncement, RoundNode};
-use pitlane_model::status_page::maintenance::GuestHarm;
+use pitlane_model::rounds::{Round, RoundAnnouncement, RoundNode};
 
 use super::audience::new_guest_effect;
 use super::work::{AnnouncedWork, WorkScope};

@@ -6,13 +6,11 @@ use std::time::Duration;
 
 use pitlane_model::case::Case;
 use pitlane_model::case::schedule::WorkDate;
-use pitlane_model::customers::{
-    AnswerChoice, Correspondence, CustomerId, CustomerLetter, CustomerRules, EffectRule, EffectRules, GuestEffects,
-    NoAnswerRule, worst_harm,
-};
-use pitlane_model::ids::{CaseId, GuestId, NodeName};
+use pitlane_model::customers::{AnswerChoice, Correspondence, CustomerLetter, GuestEffects, worst_harm};
+use pitlane_model::harm::GuestHarm;
+use pitlane_model::ids::{CaseId, CustomerId, GuestId, NodeName};
 use pitlane_model::notice::ChannelName;
-use pitlane_model::status_page::maintenance::GuestHarm;
+use pitlane_model::rules::customers::{CustomerRules, EffectRule, EffectRules, NoAnswerRule};
 use pitlane_model::time::{Time, age_at};
 
 use crate::preflight::channels_hosted_on_node;

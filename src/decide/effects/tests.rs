@@ -1,6 +1,7 @@
 use pitlane_model::alert::silence::{ListedSilence, SilenceMark, SilenceRules, SilencesView};
 use pitlane_model::ids::{CaseId, GuestId};
-use pitlane_model::observed::{GuestDetail, GuestKind, HaService, HaView, Observed, PowerState, PveTask};
+use pitlane_model::observation::Observed;
+use pitlane_model::observed::{GuestDetail, GuestKind, HaService, HaView, PowerState, PveTask};
 use pitlane_model::owed::{FailedMigrations, GuestDebt, GuestLocation};
 use pitlane_model::plan::{MoveMethod, PlannedMigration};
 use pitlane_model::rules::{HelperSetup, Rules};

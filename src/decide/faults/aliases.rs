@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use pitlane_model::case::Case;
 use pitlane_model::fault::{Fault, FaultKey};
-use pitlane_model::observed::Observed;
+use pitlane_model::observation::Observed;
 
 use super::has_own_alert;
 use crate::part_names::{find_disk_serial, normalize_part_name};

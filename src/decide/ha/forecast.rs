@@ -38,7 +38,7 @@ mod tests {
     use std::collections::BTreeSet;
 
     use pitlane_model::observed::{AffinityKind, HaScheduler, NodeAffinity, ResourceAffinity};
-    use pitlane_model::step::OnOff;
+    use pitlane_model::on_off::OnOff;
     use pitlane_sim::SimCluster;
     use pitlane_sim::world::SimActor;
     use rand::rngs::StdRng;

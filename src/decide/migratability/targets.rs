@@ -4,9 +4,9 @@
 use std::collections::BTreeMap;
 
 use pitlane_model::case::Worker;
+use pitlane_model::case::rounds::NodeWork;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{ClusterSnapshot, Guest, GuestDetail, NodeStatus, NodeSurvey, PowerState};
-use pitlane_model::rounds::NodeWork;
 use pitlane_model::wait::Wait;
 
 use super::{MigrationObstacle, replicas};

@@ -1,6 +1,7 @@
 use pitlane_model::ids::NodeName;
+use pitlane_model::observation::Observed;
 use pitlane_model::observed::{
-    HaResource, HaService, NodeCapabilities, NodeSurvey, Observed, ReplicationJob, StorageDefinition, StorageStatus,
+    HaResource, HaService, NodeCapabilities, NodeSurvey, ReplicationJob, StorageDefinition, StorageStatus,
 };
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;

@@ -1,7 +1,7 @@
 //! Tracks since when a node has run each version, for the clusters that wait for this one.
 
+use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::patches::{NodePackages, PastVersionRun, VersionRun};
-use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::time::{Period, Time, age_at};
 
 /// How long a replaced version is remembered. A cluster whose mirror lags may still be about to install it.

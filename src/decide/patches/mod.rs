@@ -5,12 +5,12 @@ mod summary;
 #[cfg(test)]
 mod tests;
 
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::ids::NodeName;
+use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::patches::{ListedPackages, NodePackages, SoftwareSummary, TimedReading};
 use pitlane_model::rounds::RoundNodeState;
-use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::time::Time;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 
 pub enum SoftwareReading {
     Helper(Box<NodeSoftware>),

@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use pitlane_model::debian_version::compare_debian_versions;
-use pitlane_model::patches::{ListedPackages, PatchSource, PendingPackage, RebootDue, SoftwareSummary};
-use pitlane_model::rounds::software::{
+use pitlane_model::observed::software::{
     CEPH_PACKAGE, NodeSoftware, PROXMOX_PACKAGE, PackageVersions, PendingUpgrade, kernel_release, upstream_version,
 };
+use pitlane_model::patches::{ListedPackages, PatchSource, PendingPackage, RebootDue, SoftwareSummary};
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Time, age_at};

@@ -1,5 +1,6 @@
-use pitlane_model::patches::{ClusterPatchState, NodePatchView, PatchReport, PatchStatus};
-use pitlane_model::rounds::software::PendingUpgrade;
+use pitlane_model::api::patches::{NodePatchView, PatchReport, PatchStatus};
+use pitlane_model::observed::software::PendingUpgrade;
+use pitlane_model::patches::ClusterPatchState;
 use pitlane_model::time::{Period, time_after};
 
 use super::*;

@@ -3,10 +3,10 @@
 
 use pitlane_model::case::{CaseEnding, Handover, Phase};
 use pitlane_model::journal::JournalEvent;
+use pitlane_model::on_off::OnOff;
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::proof::SettledProof;
 use pitlane_model::rules::FaultResponse;
-use pitlane_model::step::OnOff;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;

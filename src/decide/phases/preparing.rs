@@ -4,11 +4,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use pitlane_model::case::{Case, CaseOrigin, Phase, PlanApproval};
+use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::fault::Fault;
 use pitlane_model::fault::recurring::RecurringFault;
 use pitlane_model::journal::JournalEvent;
-use pitlane_model::plan::Plan;
+use pitlane_model::plan::{Plan, PlanApproval};
 use pitlane_model::proof::DrainClearance;
 use pitlane_model::rules::{AutomationMode, Policy};
 use pitlane_model::seen::UnseenReason;
@@ -18,21 +18,15 @@ use pitlane_model::wait::{ReadingSource, Wait};
 use super::confirming::dismiss_false_alarm;
 use super::presence::detect_node_death;
 use crate::case_history::recurring_faults;
-use crate::customers;
 use crate::effects::restart_guests_on_home_node;
-use crate::inventory;
 use crate::plan::PlanWithProblems;
 use crate::preflight::{
     WindowOpen, find_open_window, is_only_window_closed, verdict_and_plan, verdict_for_disk_service,
 };
-use crate::queue;
 use crate::resolve::unknown_domain;
-use crate::rounds;
-use crate::schedule;
-use crate::second_person;
-use crate::time_box;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
+use crate::{customers, inventory, queue, rounds, schedule, second_person, time_box};
 
 pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
     if matches!(context.case.origin, CaseOrigin::Alarm { .. })

@@ -4,11 +4,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use pitlane_model::case::rounds::WorkStage;
 use pitlane_model::case::{Case, CaseEnding, ClaimSource, Handover, Phase};
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::OsdId;
 use pitlane_model::journal::JournalEvent;
-use pitlane_model::rounds::WorkStage;
 use pitlane_model::rules::{AlarmsSetup, ProofCheck};
 use pitlane_model::state::ProofCheckStatus;
 use pitlane_model::text::words::{format_list, format_osds_with_is_or_are};
@@ -17,12 +17,11 @@ use pitlane_model::wait::Wait;
 
 use super::presence::{self, detect_node_death};
 use crate::effects::{is_ticket_open_again, keep_flags_set_after_handover, release_noout, release_silence};
-use crate::in_place;
 use crate::inventory::{self, PartsMismatch};
-use crate::part_health;
 use crate::part_health::monitor::is_part_rebuilding;
 use crate::time_box::MAX_SOAK_AFTER_ABORT;
 use crate::turn::CaseContext;
+use crate::{in_place, part_health};
 
 /// The largest clock offset that the proof accepts. A larger one disturbs corosync and Ceph's monitors.
 const CLOCK_OFF_MAX_SECS: i64 = 5;

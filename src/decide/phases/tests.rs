@@ -3,7 +3,8 @@ use pitlane_model::alert::labels::Labels;
 use pitlane_model::case::{CaseEnding, Handover};
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::GuestId;
-use pitlane_model::observed::{GuestKind, Observed, PowerState};
+use pitlane_model::observation::Observed;
+use pitlane_model::observed::{GuestKind, PowerState};
 use pitlane_model::owed::{Debt, GuestDebt, GuestLocation};
 use pitlane_model::state::StoredState;
 

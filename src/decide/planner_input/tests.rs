@@ -1,4 +1,5 @@
-use pitlane_model::observed::{Guest, GuestDetail, HaRules, NodeAffinity, Observed, StorageStatus};
+use pitlane_model::observation::Observed;
+use pitlane_model::observed::{Guest, GuestDetail, HaRules, NodeAffinity, StorageStatus};
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
 

@@ -3,8 +3,8 @@
 
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{HaNodeState, PowerState, ReplicationJob};
+use pitlane_model::on_off::OnOff;
 use pitlane_model::rules::HelperSetup;
-use pitlane_model::step::OnOff;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::age_at;
 use pitlane_model::verdict::{CheckName, VerdictCheck};

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::ClusterSnapshot;
-use pitlane_model::recovery::RecoveryRules;
+use pitlane_model::rules::recovery::RecoveryRules;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::Wait;
 

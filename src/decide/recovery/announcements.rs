@@ -5,17 +5,17 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use pitlane_model::customers::{
-    Correspondence, CustomerId, CustomerLetter, GuestEffect, GuestEffects, LetterDelivery, LetterOccasion, NoAnswerRule,
+    Correspondence, CustomerLetter, GuestEffect, GuestEffects, LetterDelivery, LetterOccasion,
 };
-use pitlane_model::ids::CaseId;
+use pitlane_model::harm::GuestHarm;
+use pitlane_model::ids::{CaseId, CustomerId};
 use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{GuestRestore, Outage, RestoreMethod, RestoreProgress};
 use pitlane_model::rules::AutomationMode;
+use pitlane_model::rules::customers::NoAnswerRule;
 use pitlane_model::state::TurnDecision;
-use pitlane_model::status_page::maintenance::{
-    EtaStatus, GuestHarm, MaintenanceChange, MaintenanceStage, MaintenanceUpdate,
-};
+use pitlane_model::status_page::maintenance::{EtaStatus, MaintenanceChange, MaintenanceStage, MaintenanceUpdate};
 use pitlane_model::status_page::{ID_BYTES, Impact, Progress, Sentence, StatusPost};
 use pitlane_model::text::hex;
 use pitlane_model::time::{Time, time_after};

@@ -3,10 +3,9 @@
 
 use std::time::Duration;
 
+use pitlane_model::api::recovery::{GuestRestoreState, GuestRestoreView, RecoveryInstruction};
 use pitlane_model::observed::storage_name_of_volume;
-use pitlane_model::recovery::{
-    DataState, GuestRestore, GuestRestoreState, GuestRestoreView, Outage, RecoveryInstruction, RestoreMethod,
-};
+use pitlane_model::recovery::{DataState, GuestRestore, Outage, RestoreMethod};
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
 use pitlane_model::time::{Period, Time, age_at, format_timestamp, is_within_last};

@@ -14,9 +14,10 @@ mod tests;
 use std::collections::BTreeMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
+use pitlane_model::api::recovery::GuestCard;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::recovery::{
-    CardColour, FindingKind, GuestCard, GuestRestore, RecoveryFinding, RestoreMethod, RestorePlan, RestoreTestResult,
+    CardColour, FindingKind, GuestRestore, RecoveryFinding, RestoreMethod, RestorePlan, RestoreTestResult,
 };
 use pitlane_model::time::Time;
 use shared_inputs::{SharedInputs, group_identical_nodes};

@@ -2,8 +2,9 @@
 
 use std::cmp::Reverse;
 
+use pitlane_model::api::recovery::GuestCard;
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{CardColour, GuestCard, GuestRestore, Outage};
+use pitlane_model::recovery::{CardColour, GuestRestore, Outage};
 use pitlane_model::time::{Period, Time, age_at};
 
 use super::capacity::RecoveryCapacity;

@@ -2,9 +2,9 @@
 
 use std::cmp::Reverse;
 
+use pitlane_model::api::recovery::DataLoss;
 use pitlane_model::recovery::{
-    BackupCopy, DataLoss, DataState, FindingKind, GuestRecoveryInfo, LastBackup, RecoveryFinding, RestoreMethod,
-    RestorePlan,
+    BackupCopy, DataState, FindingKind, GuestRecoveryInfo, LastBackup, RecoveryFinding, RestoreMethod, RestorePlan,
 };
 use pitlane_model::time::{Period, Time, age_at};
 

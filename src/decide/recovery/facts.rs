@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{GuestDisk, NodeStatus};
-use pitlane_model::recovery::{ClusterSetup, GuestRecoveryInfo, Outage, RecoveryCatalog, RecoveryRules};
+use pitlane_model::recovery::{ClusterSetup, GuestRecoveryInfo, Outage, RecoveryCatalog};
+use pitlane_model::rules::recovery::RecoveryRules;
 
 use super::backups::{BackupStores, LostResources};
 use super::node_loss::{NodeLosses, add_storages_lost_with_their_server};

@@ -7,13 +7,12 @@ mod old_volumes;
 
 use old_volumes::cloudinit_volume_left_at_home;
 pub(crate) use old_volumes::old_cloudinit_warnings;
+use pitlane_model::api::recovery::{RecoveryAction, RecoveryInstruction};
 use pitlane_model::case::Phase;
 use pitlane_model::fault::Fault;
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{ClusterSnapshot, Guest};
-use pitlane_model::recovery::{
-    DataState, GuestRestore, Outage, RecoveryAction, RecoveryInstruction, RestoreMethod, RestoreResult,
-};
+use pitlane_model::recovery::{DataState, GuestRestore, Outage, RestoreMethod, RestoreResult};
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::format_list;
 

@@ -1,9 +1,9 @@
 //! The findings on a guest's recovery card, each with its remedy. The texts contain no ages, so that guests with the
 //! same finding can be listed together.
 
+use pitlane_model::api::recovery::DataLoss;
 use pitlane_model::recovery::{
-    DataLoss, DataState, FindingKind, LastBackup, RecoveryFinding, ReplicaState, RestoreMethod, RestorePlan,
-    RestoreTestResult,
+    DataState, FindingKind, LastBackup, RecoveryFinding, ReplicaState, RestoreMethod, RestorePlan, RestoreTestResult,
 };
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::Period;

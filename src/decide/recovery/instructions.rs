@@ -1,11 +1,11 @@
 //! Turns an outage into instructions for an operator: what to do first, and the single next action for each guest.
 
+use pitlane_model::api::recovery::{
+    GuestRestoreState, GuestRestoreView, RecoveryAction, RecoveryApprovalView, RecoveryInstruction, RecoveryPlan,
+};
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::Guest;
-use pitlane_model::recovery::{
-    DataState, GuestRestore, GuestRestoreState, GuestRestoreView, Outage, RecoveryAction, RecoveryApprovalView,
-    RecoveryInstruction, RecoveryPlan, RestoreMethod, RestoreResult,
-};
+use pitlane_model::recovery::{DataState, GuestRestore, Outage, RestoreMethod, RestoreResult};
 use pitlane_model::text::words::{capitalize_first, format_count, format_list};
 use pitlane_model::time::{Period, age_at, format_timestamp};
 

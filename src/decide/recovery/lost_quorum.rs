@@ -4,10 +4,11 @@
 //! Without quorum, only that confirmation proves that a member is off. A member that is merely cut off from the network
 //! may still have quorum with other members, or may be given quorum with the same command.
 
+use pitlane_model::api::recovery::{RecoveryAction, RecoveryInstruction};
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::ClusterSnapshot;
-use pitlane_model::recovery::{Outage, RecoveryAction, RecoveryInstruction};
-use pitlane_model::step::OnOff;
+use pitlane_model::on_off::OnOff;
+use pitlane_model::recovery::Outage;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::ReadingSource;

@@ -3,8 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::api::recovery::RecoveryInstruction;
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{FindingKind, GuestRecoveryInfo, RecoveryFinding, RecoveryInstruction};
+use pitlane_model::recovery::{FindingKind, GuestRecoveryInfo, RecoveryFinding};
 use pitlane_model::text::words::{format_guest_ids, format_list};
 
 use super::backups::LostResources;

@@ -1,14 +1,13 @@
 //! Notices about red cards, outages and the hardware vendor's support ticket.
 
+use pitlane_model::api::recovery::{RestoreTestPlan, group_guests_by_finding};
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::notice::{NoticeId, NoticeRecipients};
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{
-    GuestRestore, Outage, PowerOrderState, RestoreMethod, RestoreTestPlan, VendorEntry, group_guests_by_finding,
-};
+use pitlane_model::recovery::{GuestRestore, Outage, PowerOrderState, RestoreMethod, VendorEntry};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::{self, capitalize_first, format_count, format_list};

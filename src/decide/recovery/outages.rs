@@ -7,19 +7,18 @@ use pitlane_model::case::Phase;
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::observed::ClusterSnapshot;
+use pitlane_model::on_off::OnOff;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{NodeAvailability, Outage, RestoreResult};
 use pitlane_model::request::RequestKind;
 use pitlane_model::state::{StoredState, TurnDecision};
-use pitlane_model::step::OnOff;
 use pitlane_model::time::{Period, age_at};
 use pitlane_model::wait::Wait;
 
 use super::capacity::RecoveryCapacity;
 use super::catalog::inactive_storages;
 use super::facts::RecoveryFacts;
-use super::notices;
-use super::{announcements, backup_reading, execution, failback, owners, plan, power_off_evidence, progress};
+use super::{announcements, backup_reading, execution, failback, notices, owners, plan, power_off_evidence, progress};
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 

@@ -1,9 +1,9 @@
 //! Finds the owners that were unknown when the guests' recovery info was saved, and names the guests that still have
 //! none. Nobody is told about the outage of such a guest.
 
-use pitlane_model::customers::{CustomerRules, OwnerSource};
 use pitlane_model::ids::GuestId;
 use pitlane_model::recovery::{GuestRecoveryInfo, Outage};
+use pitlane_model::rules::customers::{CustomerRules, OwnerSource};
 
 use super::facts::RecoveryFacts;
 use crate::view::DecisionView;

@@ -2,11 +2,12 @@
 
 use std::time::Duration;
 
+use pitlane_model::api::recovery::NodeOffEvidence;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::LrmMode;
-use pitlane_model::recovery::{NodeOffEvidence, Outage, PowerReading};
+use pitlane_model::on_off::OnOff;
+use pitlane_model::recovery::{Outage, PowerReading};
 use pitlane_model::seen::UnseenReason;
-use pitlane_model::step::OnOff;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::age_at;
 

@@ -4,11 +4,11 @@ use pitlane_model::case::{CaseOrigin, Phase};
 use pitlane_model::ids::{CaseId, GuestId, NodeName, Person};
 use pitlane_model::journal::{JournalEntry, JournalEvent};
 use pitlane_model::observed::PowerState;
+use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{
     GuestRecoveryInfo, Outage, OutageResponse, RecoveryRequest, RestoreProgress, RestoreResult, RestoreTest,
 };
 use pitlane_model::state::TurnDecision;
-use pitlane_model::step::OnOff;
 use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::text::words::{format_guest_ids, format_list};
 use pitlane_model::time::{Period, Time, age_at};

@@ -9,9 +9,8 @@ use std::time::Duration;
 pub(crate) use lost_disks::firmware_state_finding;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::storage_name_of_volume;
-use pitlane_model::recovery::{
-    DataState, GuestRecoveryInfo, RecoveryRules, RestoreMethod, RestorePlan, RestoreTime, StartDoubt,
-};
+use pitlane_model::recovery::{DataState, GuestRecoveryInfo, RestoreMethod, RestorePlan, RestoreTime, StartDoubt};
+use pitlane_model::rules::recovery::RecoveryRules;
 use pitlane_model::text::words::{format_list, format_size};
 use pitlane_model::time::{Period, Time};
 

@@ -1,11 +1,9 @@
 //! Plans a restore test: a copy under a new ID and without network, which shows whether a backup boots and how fast it
 //! restores.
 
+use pitlane_model::api::recovery::{RecoveryAction, RecoveryInstruction, RestoreTestPlan};
 use pitlane_model::ids::GuestId;
-use pitlane_model::recovery::{
-    GuestRecoveryInfo, RecoveryAction, RecoveryCatalog, RecoveryInstruction, RestoreMethod, RestoreStep,
-    RestoreTestPlan,
-};
+use pitlane_model::recovery::{GuestRecoveryInfo, RecoveryCatalog, RestoreMethod, RestoreStep};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::time::age_at;
@@ -13,9 +11,8 @@ use pitlane_model::time::age_at;
 use super::capacity::RecoveryCapacity;
 use super::commands::{self, StepPrinter};
 use super::facts::RecoveryFacts;
-use super::notices;
 use super::restore_planner::RestorePlanner;
-use super::steps;
+use super::{notices, steps};
 use crate::view::DecisionView;
 
 /// Added to the guest's ID to get the ID of its restored test copy. The IDs that Proxmox assigns automatically are

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
+use pitlane_model::case::{ConversationState, OpenMessage, SheetLink};
 use pitlane_model::conversation::{
-    ConversationAction, ConversationEntry, ConversationSide, ConversationState, OpenMessage, ProblemKind, SHEET_USER,
-    SheetLink, WorkDecision,
+    ConversationAction, ConversationEntry, ConversationSide, ProblemKind, SHEET_USER, WorkDecision,
 };
 use pitlane_model::ids::Person;
 use pitlane_model::journal::JournalEvent;

@@ -2,7 +2,7 @@ use pitlane_model::alert::AlertEpisode;
 use pitlane_model::alert::labels::Labels;
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::RequestId;
-use pitlane_model::observed::Observed;
+use pitlane_model::observation::Observed;
 
 use super::*;
 use crate::faults::DerivedFaults;

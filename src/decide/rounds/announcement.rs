@@ -4,7 +4,7 @@ use pitlane_model::case::{Case, Phase};
 use pitlane_model::customers::{GuestEffects, OwnerHint, RoundOwnerHints, worst_harm};
 use pitlane_model::ids::{CaseId, Person};
 use pitlane_model::journal::JournalEvent;
-use pitlane_model::observed::ReadPlan;
+use pitlane_model::observation::ReadPlan;
 use pitlane_model::plan::PlanEffect;
 use pitlane_model::record::Record as _;
 use pitlane_model::rounds::{Round, RoundAnnouncement, RoundNode, RoundPlanState};

@@ -3,8 +3,9 @@
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::CephView;
-use pitlane_model::rounds::software::{CEPH_PACKAGE, NodeSoftware};
-use pitlane_model::rounds::{CephRank, MultiMdsFilesystems, Round, RoundFile, RoundNode, RoundNodeState, RoundPlan};
+use pitlane_model::observed::software::{CEPH_PACKAGE, NodeSoftware};
+use pitlane_model::rounds::{CephRank, MultiMdsFilesystems, Round, RoundNode, RoundNodeState, RoundPlan};
+use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::text::words::format_list;
 use pitlane_model::wait::Wait;
 

@@ -2,9 +2,10 @@
 
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::Person;
-use pitlane_model::rounds::{Round, RoundDate, RoundEnding, RoundEvent, RoundFile, RoundWaitReason};
+use pitlane_model::rounds::{Round, RoundDate, RoundEnding, RoundEvent};
+use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::time::{Time, age_at, format_in_days, format_timestamp};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{RoundWaitReason, Wait};
 
 use super::round_turn::RoundContext;
 use super::{gate, preparation, standing_approval};

@@ -1,13 +1,14 @@
 //! Decides whether the next node of a round may begin. The checks run before the node's case is opened, then in every
 //! turn until the node's guests leave, and once more before the work on the node starts.
 
-use pitlane_model::case::{Case, PlanApproval};
+use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::JournalEvent;
-use pitlane_model::plan::Plan;
-use pitlane_model::rounds::software::NodeSoftware;
-use pitlane_model::rounds::{PlannedDowntime, Round, StopOn};
+use pitlane_model::observed::software::NodeSoftware;
+use pitlane_model::plan::{Plan, PlanApproval};
+use pitlane_model::rounds::{PlannedDowntime, Round};
 use pitlane_model::rules::AutomationMode;
+use pitlane_model::rules::rounds::StopOn;
 use pitlane_model::time::time_after;
 use pitlane_model::wait::{ReadingSource, Wait};
 

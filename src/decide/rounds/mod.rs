@@ -39,11 +39,12 @@ pub(super) use announcement::{
 };
 pub(super) use gate::{approval_from_round, wait_if_proxmox_services_restart};
 pub(super) use outcome::update_round_from_case;
+use pitlane_model::case::rounds::{NodeWork, WorkResult, WorkStage};
 use pitlane_model::case::{CaseOrigin, Phase};
 use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::journal::JournalEvent;
-use pitlane_model::rounds::software::NodeSoftware;
-use pitlane_model::rounds::{NodeWork, Round, RoundEnding, RoundNode, WorkResult, WorkStage};
+use pitlane_model::observed::software::NodeSoftware;
+use pitlane_model::rounds::{Round, RoundEnding, RoundNode};
 use pitlane_model::time::Time;
 use pitlane_model::wait::{ReadingSource, Wait};
 pub(super) use planned_work::wait_if_overtaken;

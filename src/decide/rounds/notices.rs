@@ -1,14 +1,15 @@
 //! Notices about rounds. Rounds run at night, so they page a person only if a node goes down, or if the work is stuck
 //! while a node is out of service.
 
+use pitlane_model::case::rounds::NodeWork;
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::notice::NoticeId;
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
-use pitlane_model::rounds::{NodeWork, PrecedentObstacle, Round, RoundEvent, RoundWaitReason};
+use pitlane_model::rounds::{Round, RoundEvent};
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_count;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{PrecedentObstacle, RoundWaitReason, Wait};
 
 use crate::notices::case_texts::{NoticeText, notice_text, short_hash};
 use crate::turn::CaseContext;
@@ -179,8 +180,8 @@ fn has_sent_notice(context: &CaseContext) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use pitlane_model::rounds::PrecedentWait;
     use pitlane_model::time::{Period, Time};
+    use pitlane_model::wait::PrecedentWait;
 
     use super::*;
 

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::customers::{GuestEffects, worst_harm};
+use pitlane_model::harm::GuestHarm;
 use pitlane_model::ids::{CaseId, GuestId};
 use pitlane_model::plan::Plan;
 use pitlane_model::rounds::{Round, RoundAnnouncement};
-use pitlane_model::status_page::maintenance::GuestHarm;
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::{Period, format_in_days};
 

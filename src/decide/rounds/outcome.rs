@@ -2,13 +2,13 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::case::rounds::{NodeWork, WorkStage};
 use pitlane_model::case::{CaseEnding, Phase};
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::plan::{GuestFate, PlanEffect};
-use pitlane_model::rounds::{
-    InPlaceUpdateEvent, NodeWork, PlannedDowntime, RoundNode, RoundNodeState, StopOn, WorkStage,
-};
+use pitlane_model::rounds::{InPlaceUpdateEvent, PlannedDowntime, RoundNode, RoundNodeState};
+use pitlane_model::rules::rounds::StopOn;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;

@@ -1,10 +1,10 @@
 //! Detects a round's work that takes too long: a node that stays down, does not reboot, or makes no progress. A person
 //! is then called; a round never switches power and never ends a job.
 
-use pitlane_model::rounds::software::NodeSoftware;
-use pitlane_model::rounds::{NodeWork, WorkStage};
+use pitlane_model::case::rounds::{NodeWork, WorkStage};
+use pitlane_model::observed::software::NodeSoftware;
+use pitlane_model::on_off::OnOff;
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::step::OnOff;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
 

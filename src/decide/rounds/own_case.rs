@@ -1,10 +1,10 @@
 //! Controls the case that a round has opened, before the turn decides that case. The round may hold the case back,
 //! abort it, or turn it into a repair if an alarm fires.
 
+use pitlane_model::case::rounds::WorkStage;
 use pitlane_model::case::{CaseEnding, CaseOrigin, Phase};
 use pitlane_model::journal::JournalEvent;
-use pitlane_model::rounds::WorkStage;
-use pitlane_model::rounds::software::NodeSoftware;
+use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::rules::{AutomationMode, FaultResponse};
 use pitlane_model::wait::Wait;
 

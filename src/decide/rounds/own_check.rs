@@ -7,15 +7,17 @@
 use std::time::Duration;
 
 use pitlane_model::case::Case;
+use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::{NodeName, Person};
-use pitlane_model::observed::ReadPlan;
-use pitlane_model::rounds::own_check::{CheckFailure, CheckProgress, CheckRun, NodeCheck};
-use pitlane_model::rounds::software::{JobState, NodeSoftware};
-use pitlane_model::rounds::{HelperJob, Round, RoundEvent, RoundFile, RoundNodeState, RoundPlan, RoundWaitReason};
+use pitlane_model::observation::ReadPlan;
+use pitlane_model::observed::software::{JobState, NodeSoftware};
+use pitlane_model::rounds::own_check::{CheckRun, NodeCheck};
+use pitlane_model::rounds::{Round, RoundEvent, RoundNodeState, RoundPlan};
+use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
 use pitlane_model::time::{Period, Time, age_at, format_timestamp, is_within_last, time_after};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{CheckFailure, CheckProgress, RoundWaitReason, Wait};
 
 use super::gate::{ensure_mode_allows_work, ensure_not_halted};
 use super::round_turn::RoundContext;

@@ -119,8 +119,8 @@ pub(super) fn add_planned_work_warnings(
 
 #[cfg(test)]
 mod tests {
-    use pitlane_model::api::views::TurnSnapshot;
     use pitlane_model::ids::CaseId;
+    use pitlane_model::turn_snapshot::TurnSnapshot;
 
     use super::*;
     use crate::fixture::{case_in_phase, secs_after_noon};

@@ -3,14 +3,16 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::case::rounds::WorkResult;
 use pitlane_model::ids::{GuestId, NodeName, Person};
-use pitlane_model::observed::Observed;
+use pitlane_model::observation::Observed;
+use pitlane_model::observed::software::{NodeSoftware, PROXMOX_PACKAGE};
 use pitlane_model::plan::PlanEffect;
-use pitlane_model::rounds::software::{NodeSoftware, PROXMOX_PACKAGE};
 use pitlane_model::rounds::{
-    PlannedDowntime, Round, RoundEnding, RoundFile, RoundNode, RoundNodePlan, RoundNodeState, RoundPlan,
-    RoundPlanState, RoundStatus, RoundWork, WorkResult,
+    PlannedDowntime, Round, RoundEnding, RoundNode, RoundNodePlan, RoundNodeState, RoundPlan, RoundPlanState,
+    RoundStatus,
 };
+use pitlane_model::rules::rounds::{RoundFile, RoundWork};
 use pitlane_model::rules::{DeclaredLocation, Rules};
 use pitlane_model::state::StoredState;
 use pitlane_model::text::words::{format_guest_ids, format_list};

@@ -4,11 +4,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use pitlane_model::rounds::{
-    PlanningPass, Round, RoundEnding, RoundEvent, RoundNode, RoundPlan, RoundPlanState, RoundWaitReason, RoundWork,
-};
+use pitlane_model::rounds::{PlanningPass, Round, RoundEnding, RoundEvent, RoundNode, RoundPlan, RoundPlanState};
+use pitlane_model::rules::rounds::RoundWork;
 use pitlane_model::time::{Time, age_at, time_after};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{RoundWaitReason, Wait};
 
 use super::round_turn::RoundContext;
 use super::{planning, refresh};

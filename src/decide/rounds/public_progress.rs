@@ -5,10 +5,9 @@ use std::time::Duration;
 use pitlane_model::case::schedule::WorkDate;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::customers::GuestEffects;
+use pitlane_model::harm::GuestHarm;
 use pitlane_model::rounds::{NodeSlot, Round, RoundNode};
-use pitlane_model::status_page::maintenance::{
-    EtaStatus, GuestHarm, MaintenanceChange, MaintenanceStage, MaintenanceUpdate,
-};
+use pitlane_model::status_page::maintenance::{EtaStatus, MaintenanceChange, MaintenanceStage, MaintenanceUpdate};
 use pitlane_model::time::{Time, time_after};
 use pitlane_model::wait::Wait;
 

@@ -2,8 +2,9 @@
 //! reused where possible.
 
 use pitlane_model::case::Phase;
-use pitlane_model::observed::ReadPlan;
-use pitlane_model::rounds::{Round, WorkStage};
+use pitlane_model::case::rounds::WorkStage;
+use pitlane_model::observation::ReadPlan;
+use pitlane_model::rounds::Round;
 use pitlane_model::state::StoredState;
 use pitlane_model::time::Period;
 use pitlane_model::wait::Wait;
@@ -61,10 +62,11 @@ fn plan_reads_for_work(round: &Round, state: &StoredState, read_plan: &mut ReadP
 
 #[cfg(test)]
 mod tests {
-    use pitlane_model::rounds::own_check::{CheckProgress, CheckRun};
-    use pitlane_model::rounds::{RoundNodeState, RoundWaitReason, WorkResult};
+    use pitlane_model::case::rounds::WorkResult;
+    use pitlane_model::rounds::RoundNodeState;
+    use pitlane_model::rounds::own_check::CheckRun;
     use pitlane_model::seen::UnseenReason;
-    use pitlane_model::wait::ReadingSource;
+    use pitlane_model::wait::{CheckProgress, ReadingSource, RoundWaitReason};
     use serde_json::json;
 
     use super::*;

@@ -3,13 +3,13 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::NodeName;
-use pitlane_model::rounds::software::{JobReport, JobState};
-use pitlane_model::rounds::{HelperJob, RoundWaitReason};
+use pitlane_model::observed::software::{JobReport, JobState};
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::{format_list, format_reason_as_suffix};
 use pitlane_model::time::age_at;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{RoundWaitReason, Wait};
 
 use super::round_turn::RoundContext;
 use super::{gate, preparation};

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::rounds::software::NodeSoftware;
+use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::text::words::format_list;
 
 /// The product that every node needs a channel of.

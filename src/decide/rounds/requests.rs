@@ -1,12 +1,12 @@
 //! Applies operators' requests about a round.
 
+use pitlane_model::case::rounds::WorkStage;
 use pitlane_model::case::{CaseCancellation, Phase};
 use pitlane_model::ids::{NodeName, Person, PlanHash};
 use pitlane_model::journal::JournalEvent;
-use pitlane_model::rounds::{
-    Round, RoundDate, RoundEvent, RoundFile, RoundNodeState, RoundRequest, ScheduleOrigin, WorkStage,
-};
+use pitlane_model::rounds::{Round, RoundDate, RoundEvent, RoundNodeState, RoundRequest, ScheduleOrigin};
 use pitlane_model::rules::AutomationMode;
+use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::text::words::{format_list, format_reason_as_suffix};
 use pitlane_model::wait::Wait;
 

@@ -1,18 +1,17 @@
 //! The working state of a round during one turn: its changes and its journal events.
 
-use pitlane_model::case::PlanApproval;
 use pitlane_model::fault::Fault;
+use pitlane_model::helper_job::{HelperJob, WorkCall};
 use pitlane_model::ids::{NodeName, Person};
 use pitlane_model::journal::{JournalEntry, JournalEvent};
+use pitlane_model::plan::PlanApproval;
 use pitlane_model::record::Record as _;
-use pitlane_model::report::{LINES_MAX, TimelineEntry};
-use pitlane_model::rounds::own_check::CheckProgress;
-use pitlane_model::rounds::{
-    HelperJob, Round, RoundEnd, RoundEnding, RoundEvent, RoundNodeState, RoundWaitReason, WorkCall,
-};
+use pitlane_model::report::LINES_MAX;
+use pitlane_model::rounds::{Round, RoundEnd, RoundEnding, RoundEvent, RoundNodeState};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::time_after;
-use pitlane_model::wait::Wait;
+use pitlane_model::timeline::TimelineEntry;
+use pitlane_model::wait::{CheckProgress, RoundWaitReason, Wait};
 
 use crate::notices;
 use crate::requests::MANUAL_POLICY;

@@ -1,9 +1,11 @@
 //! Checks a node's software for a round: what there is to do, and what forbids the work or deserves a warning.
 
-use pitlane_model::rounds::software::{
+use pitlane_model::case::rounds::WorkResult;
+use pitlane_model::observed::software::{
     CEPH_PACKAGE, NodeSoftware, PROXMOX_PACKAGE, PackageVersions, PendingUpgrade, upstream_version,
 };
-use pitlane_model::rounds::{RebootMode, RoundFile, RoundPlan, RoundWork, WorkResult};
+use pitlane_model::rounds::RoundPlan;
+use pitlane_model::rules::rounds::{RebootMode, RoundFile, RoundWork};
 use pitlane_model::text::words::format_list;
 
 use crate::view::DecisionView;

@@ -2,12 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::case::PlanApproval;
-use pitlane_model::rounds::software::NodeSoftware;
-use pitlane_model::rounds::{
-    ApprovedDowntime, ChangeKind, DowntimeKind, PlanOffer, Round, RoundEvent, RoundPlan, RoundPlanState,
-    StandingApproval,
-};
+use pitlane_model::harm::DowntimeKind;
+use pitlane_model::observed::software::NodeSoftware;
+use pitlane_model::plan::PlanApproval;
+use pitlane_model::rounds::{PlanOffer, Round, RoundEvent, RoundPlan, RoundPlanState};
+use pitlane_model::rules::rounds::{ApprovedDowntime, ChangeKind, StandingApproval};
 use pitlane_model::text::words::format_list;
 
 use super::round_turn::RoundContext;

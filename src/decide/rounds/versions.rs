@@ -5,8 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::debian_version::compare_debian_versions;
 use pitlane_model::ids::NodeName;
-use pitlane_model::rounds::software::{CEPH_PACKAGE, NodeSoftware, PROXMOX_PACKAGE, upstream_version};
-use pitlane_model::rounds::{Round, RoundFile, RoundNode, RoundPlan, RoundWork};
+use pitlane_model::observed::software::{CEPH_PACKAGE, NodeSoftware, PROXMOX_PACKAGE, upstream_version};
+use pitlane_model::rounds::{Round, RoundNode, RoundPlan};
+use pitlane_model::rules::rounds::{RoundFile, RoundWork};
 use pitlane_model::text::words::format_list;
 use pitlane_model::wait::Wait;
 

@@ -5,10 +5,13 @@
 
 use std::time::Duration;
 
+use pitlane_model::case::rounds::{NodeWork, WorkStage};
 use pitlane_model::case::{ClaimSource, DoneClaim, Phase};
+use pitlane_model::helper_job::HelperJob;
 use pitlane_model::journal::JournalEvent;
-use pitlane_model::rounds::software::{JobReport, JobState, NodeSoftware, PackageVersions, ceph_restart_reason};
-use pitlane_model::rounds::{HelperJob, InPlaceUpdateEvent, NodeWork, RebootMode, RoundWork, WorkStage};
+use pitlane_model::observed::software::{JobReport, JobState, NodeSoftware, PackageVersions, ceph_restart_reason};
+use pitlane_model::rounds::InPlaceUpdateEvent;
+use pitlane_model::rules::rounds::{RebootMode, RoundWork};
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::text::words::format_list;

@@ -225,7 +225,8 @@ fn is_stuck_undersized(state: &str) -> bool {
 #[cfg(test)]
 mod tests {
     use pitlane_model::case::Phase;
-    use pitlane_model::observed::{Observed, Osd};
+    use pitlane_model::observation::Observed;
+    use pitlane_model::observed::Osd;
     use pitlane_model::seen::Seen;
     use pitlane_model::state::StoredState;
 

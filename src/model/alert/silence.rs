@@ -9,7 +9,6 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
 use crate::ids::{CaseId, NodeName};
-use crate::owed::Debt;
 use crate::text::hex;
 use crate::time::{Period, Time};
 
@@ -173,25 +172,6 @@ impl SilencesView {
     pub fn find_by_id(&self, id: &str) -> Option<&ListedSilence> {
         self.silences.iter().find(|silence| silence.id == id)
     }
-}
-
-/// A silence that pitlane has requested and has to end.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct SilenceDebt {
-    pub debt: Debt,
-    /// The silence as it was requested, regardless of later configuration changes.
-    pub silence: DesiredSilence,
-    /// The latest end time that pitlane has ever requested for the silence. After that time the silence is known to
-    /// have expired, even if Alertmanager cannot be read.
-    pub until: Time,
-    /// Alertmanager's ID for the silence, once it has been observed.
-    pub id: Option<String>,
-    /// The end that Alertmanager last reported.
-    pub shown_until: Option<Time>,
-    /// The journal already records that the silence cannot be set.
-    pub told: bool,
-    /// A person ended or edited the silence, so pitlane neither sets it again nor ends it.
-    pub left: bool,
 }
 
 #[cfg(test)]

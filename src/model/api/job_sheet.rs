@@ -2,36 +2,15 @@
 
 use std::path::PathBuf;
 
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use crate::case::Case;
-use crate::conversation::SheetLink;
+use crate::case::{Case, SheetLink};
 use crate::ids::CaseId;
 use crate::machines::MachineDirectory;
 use crate::text::hex;
 
 /// The length of a link's secret part in hexadecimal digits (128 bits).
 const CODE_LEN: usize = 32;
-/// How many trailing characters of the serial number the technician must type.
-const SERIAL_TYPED: usize = 4;
-
-/// A server's location and serial number.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-#[schemars(rename = "Machine")]
-pub struct MachineDetails {
-    /// Where the server is, such as `hall B, rack 14, unit 22`.
-    #[serde(default)]
-    #[schemars(length(max = 200))]
-    pub place: String,
-    /// The serial number printed on the server. The technician types its last characters, so that the wrong server is
-    /// not opened.
-    #[serde(default)]
-    #[schemars(length(max = 100))]
-    pub serial: Option<String>,
-}
 
 /// Everything that job sheets need in addition to the case.
 #[derive(Clone, Default)]
@@ -92,28 +71,10 @@ impl JobSheetSettings {
     }
 }
 
-impl MachineDetails {
-    /// Splits the serial number in two. The job sheet shows the first part; the technician must read the last
-    /// characters from the machine.
-    pub fn split_serial_into_shown_and_hidden(&self) -> Option<(&str, &str)> {
-        let serial = self.serial.as_deref()?.trim();
-        let (at, _) = serial.char_indices().rev().nth(SERIAL_TYPED - 1)?;
-        Some(serial.split_at(at))
-    }
-
-    /// Whether the typed text matches the end of the serial number; `None` if no usable serial number is configured.
-    pub fn matches_serial(&self, typed_serial: &str) -> Option<bool> {
-        let plain = |text: &str| -> String {
-            text.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_uppercase()).collect()
-        };
-        let (_, end) = self.split_serial_into_shown_and_hidden()?;
-        Some(plain(typed_serial).ends_with(&plain(end)))
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::machines::MachineDetails;
 
     #[test]
     fn a_code_depends_on_the_secret_the_case_and_its_link() {

@@ -2,12 +2,17 @@
 
 pub mod access;
 pub mod call_catalog;
-pub mod certificate_pin;
+pub mod conversation;
 pub mod coverage;
+pub mod customers;
 pub mod demo;
 pub mod doctor;
 pub mod hardware;
 pub mod job_sheet;
+pub mod patches;
+pub mod recovery;
 pub mod rights;
+pub mod rounds;
 pub mod sessions;
+pub mod status_page;
 pub mod views;

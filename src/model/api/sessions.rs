@@ -2,8 +2,8 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::access::Role;
 use crate::ids::Person;
+use crate::roles::Role;
 use crate::time::Time;
 
 /// A running session. Nothing in it lets anybody use the session.

@@ -1,27 +1,32 @@
 //! A case is one maintenance of one node. It is in a phase, and a phase is a desired state of the cluster.
 
+mod conversation;
 pub mod parts;
+mod person_needed;
+pub mod rounds;
 pub mod schedule;
 pub mod time_box;
+mod work_order_text;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+pub use conversation::{ConversationState, OpenMessage, SheetLink};
+use parts::CaseHardware;
+use rounds::{NodeWork, WorkStage};
+use schedule::WorkSchedule;
 use serde::{Deserialize, Serialize};
+pub use work_order_text::fill_work_order_text;
 
-use super::conversation::ConversationState;
 use super::fault::FaultKey;
 use super::ids::{CaseId, GuestId, NodeName, OsdId, Person, PlanHash, PolicyName};
 use super::owed::Owed;
-use super::plan::PlannedMigration;
+use super::plan::{PlanApproval, PlannedMigration};
 use super::proof::{DrainClearance, DrainedProof, EmptyObservation, SettledProof};
 use super::rates::DrainTimes;
-use super::rounds::{NodeWork, WorkStage};
 use super::rules::Policy;
 use super::time::{Period, Time};
 use super::wait::Wait;
-use parts::CaseHardware;
-use schedule::WorkSchedule;
 
 /// One maintenance of one node, from the first alarm until nothing is owed.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -199,17 +204,6 @@ impl Handover {
     pub fn is_node_in_service(&self) -> bool {
         matches!(self, Self::InPlace { .. } | Self::Halfway | Self::UpdatingInPlace)
     }
-}
-
-/// A person's approval of one plan.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PlanApproval {
-    pub by: Person,
-    pub at: Time,
-    pub hash: PlanHash,
-    /// The second approver, if the policy requires two.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub second: Option<Person>,
 }
 
 /// A technician's report that the work is done.

@@ -8,7 +8,8 @@ use serde::{Deserialize, Serialize};
 use super::Case;
 use crate::fault::FaultKey;
 use crate::ids::{OsdId, Person};
-use crate::observed::{HardwarePart, PartInventory, PartKey, PartKind, PartSource, pairs};
+use crate::json::pairs;
+use crate::observed::{HardwarePart, PartInventory, PartKey, PartKind, PartSource};
 use crate::time::Time;
 
 /// What a case stores about its machine's hardware.

@@ -5,11 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::{Case, PlanApproval};
+use super::{Case, Phase};
 use crate::fault::FaultKey;
+use crate::harm::GuestHarm;
 use crate::ids::{CaseId, GuestId, NodeName};
-use crate::status_page::maintenance::GuestHarm;
+use crate::plan::PlanApproval;
 use crate::time::{Time, age_at, time_after};
+use crate::wait::Wait;
 
 /// The scheduling state of a case. It is empty if the case begins as soon as possible and the cluster has no customers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -83,4 +85,23 @@ pub fn put_overtaken_cases_last(cases: &mut [Case]) {
     let acting: BTreeSet<CaseId> =
         cases.iter().filter_map(|case| find_acting_case(cases, &case.node)).map(|case| case.id).collect();
     cases.sort_by_key(|case| !acting.contains(&case.id));
+}
+
+impl Case {
+    /// Whether the case's date has passed without the work. The case then does nothing until it gets a new date.
+    pub fn has_missed_date(&self) -> bool {
+        let date = self.schedule.pending_date().map(|date| date.begins);
+        matches!(self.wait, Some(Wait::DateMissed { begins, .. }) if Some(begins) == date)
+    }
+
+    /// Whether the case may need its node at `time` or earlier. A case without a date may need it at any moment.
+    pub fn is_due_by(&self, time: Time) -> bool {
+        let date = self.schedule.pending_date().filter(|_| matches!(self.phase, Phase::Preparing { .. }));
+        !self.has_missed_date() && date.is_none_or(|date| date.begins <= time)
+    }
+
+    /// When the case's maintenance is planned to end; `None` if it has no date, or has missed or overrun it.
+    pub fn planned_end(&self, now: Time) -> Option<Time> {
+        self.schedule.date.map(|date| date.ends).filter(|ends| *ends > now && !self.has_missed_date())
+    }
 }

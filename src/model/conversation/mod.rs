@@ -2,19 +2,17 @@
 //!
 //! People send a [`ConversationAction`]. The turn that accepts it writes a [`ConversationEntry`] into the journal, and
 //! keeps what decisions need in the case's [`ConversationState`]. [`ConversationView`] reads both for the front ends.
+//!
+//! [`ConversationState`]: crate::case::ConversationState
+//! [`ConversationView`]: crate::api::conversation::ConversationView
 
 mod entry;
-mod state;
-mod view;
 
 use std::fmt;
 use std::str::FromStr;
 
+pub use entry::ConversationEntry;
 use serde::{Deserialize, Serialize};
-
-pub use self::entry::ConversationEntry;
-pub use self::state::{ConversationState, OpenMessage, SheetLink};
-pub use self::view::{ConversationMessage, ConversationView, StoredPhoto};
 
 /// The name under which the journal records whoever uses a job sheet.
 pub const SHEET_USER: &str = "technician at the machine";

@@ -3,9 +3,8 @@
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::directory::CustomerId;
 use super::letter::CustomerLetter;
-use crate::ids::{CaseId, Person};
+use crate::ids::{CaseId, CustomerId, Person};
 use crate::record::Record;
 use crate::text::hex;
 use crate::text::sanitize::join_into_one_line;

@@ -8,8 +8,8 @@ use jiff::civil::{Date, Weekday};
 use jiff::tz::TimeZone;
 
 use super::directory::Customer;
-use super::rules::CustomerRules;
 use crate::calendar::AllDayEvent;
+use crate::rules::customers::CustomerRules;
 use crate::time::Time;
 
 const BUSINESS_HOURS: Range<i8> = 8..18;

@@ -6,12 +6,12 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::answer::{AnswerChoice, AnswerHistory, CustomerAnswer};
-use super::directory::CustomerId;
 use super::letter::CustomerLetter;
-use super::rules::NoAnswerRule;
 use crate::case::schedule::WorkDate;
-use crate::ids::CaseId;
-use crate::status_page::maintenance::{GuestHarm, MaintenanceStage};
+use crate::harm::GuestHarm;
+use crate::ids::{CaseId, CustomerId};
+use crate::rules::customers::NoAnswerRule;
+use crate::status_page::maintenance::MaintenanceStage;
 use crate::time::Time;
 
 #[derive(Clone, Debug)]

@@ -2,22 +2,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-use super::rules::{CustomerRules, OwnerSource};
 use crate::calendar::NamedTimeZone;
-use crate::ids::GuestId;
+use crate::ids::{CUSTOMER_ID_MAX, CustomerId, GuestId};
 use crate::notice::ChannelName;
+use crate::rules::customers::{CustomerRules, OwnerSource};
 use crate::time::Period;
-
-const ID_MAX: usize = 64;
-
-/// A customer's ID, in lower case like Proxmox tags. It appears in store keys and URLs.
-#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
-#[serde(try_from = "String")]
-pub struct CustomerId(String);
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Customer {
@@ -84,45 +76,7 @@ pub fn parse_customer_id_from_notes(notes: &str) -> Option<String> {
     let bare = |text: &str| text.trim_matches(|c: char| c.is_whitespace() || "*`#->".contains(c)).to_lowercase();
     let (_, name) =
         notes.lines().filter_map(|line| line.split_once([':', '='])).find(|(key, _)| bare(key) == "customer")?;
-    Some(bare(name).chars().take(ID_MAX + 1).collect())
-}
-
-impl CustomerId {
-    pub fn as_str(&self) -> &str {
-        &self.0
-    }
-
-    /// The prefix of the store keys of this customer's records.
-    pub fn store_key_prefix(&self) -> String {
-        format!("{self}/")
-    }
-}
-
-impl FromStr for CustomerId {
-    type Err = String;
-
-    fn from_str(text: &str) -> Result<Self, String> {
-        let plain = text.chars().all(|c| c.is_ascii_alphanumeric() || "-_.+".contains(c));
-        if plain && text.len() <= ID_MAX && text.starts_with(char::is_alphanumeric) {
-            Ok(Self(text.to_ascii_lowercase()))
-        } else {
-            Err(format!("{text:?} is not a valid customer id; write letters, digits and - _ . +, at most {ID_MAX}"))
-        }
-    }
-}
-
-impl TryFrom<String> for CustomerId {
-    type Error = String;
-
-    fn try_from(text: String) -> Result<Self, String> {
-        text.parse()
-    }
-}
-
-impl fmt::Display for CustomerId {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(&self.0)
-    }
+    Some(bare(name).chars().take(CUSTOMER_ID_MAX + 1).collect())
 }
 
 impl fmt::Display for CustomerRoute {

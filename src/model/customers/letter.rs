@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 
 use super::delivery::LetterDelivery;
-use super::directory::CustomerId;
-use super::rules::NoAnswerRule;
 use crate::case::schedule::WorkDate;
-use crate::ids::{CaseId, GuestId};
+use crate::harm::GuestHarm;
+use crate::ids::{CaseId, CustomerId, GuestId};
 use crate::record::Record;
 use crate::recovery::{DataState, RecoveryLosses};
-use crate::status_page::maintenance::{GuestHarm, MaintenanceUpdate};
+use crate::rules::customers::NoAnswerRule;
+use crate::status_page::maintenance::MaintenanceUpdate;
 use crate::time::{Period, Time};
 
 /// A letter to a customer. `decide` creates it; afterwards only its `delivery` changes.

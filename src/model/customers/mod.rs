@@ -8,21 +8,17 @@ mod business_hours;
 mod correspondence;
 mod delivery;
 mod directory;
-mod ledger;
 mod letter;
 mod message;
 mod owner_hints;
-mod rules;
 
 pub use answer::{AnswerChoice, AnswerHistory, AnswerLink, CustomerAnswer, LinkOpened};
 pub use business_hours::{BusinessHours, Holiday, has_holidays};
 pub use correspondence::{ContactStatus, Correspondence};
 pub use delivery::{DeliveryStep, LetterDelivery, RouteAttempt, RouteOutcome};
-pub use directory::{Customer, CustomerId, CustomerList, CustomerRoute, parse_customer_id_from_notes};
-pub use ledger::{CustomerData, CustomerLedger, CustomerLedgerRow, LetterPreview, RecordedAnswer, ReportedAnswer};
+pub use directory::{Customer, CustomerList, CustomerRoute, parse_customer_id_from_notes};
 pub use letter::{
     CustomerLetter, CustomerOutlook, GuestEffect, GuestEffects, LetterOccasion, has_worse_harm, worst_harm,
 };
 pub use message::{LetterMessage, LetterWording, Letterhead};
 pub use owner_hints::{OwnerHint, RoundOwnerHints};
-pub use rules::{CustomerRules, EffectRule, EffectRules, NoAnswerRule, OwnerSource};

@@ -4,10 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::rules::CustomerRules;
 use crate::ids::GuestId;
 use crate::observed::GuestDetail;
 use crate::record::Record;
+use crate::rules::customers::CustomerRules;
 
 /// The owners that the tags and notes of a round's guests name. They are stored because reading every guest of the
 /// cluster in every turn would take too long, and apart from the round because they name customers. `decide` writes the

@@ -3,15 +3,16 @@
 //!
 //! To add an event, add a variant in `event.rs`. The compiler then asks for its sentence in `message.rs`.
 
+mod conversions;
 mod event;
 mod message;
 mod message_parts;
 mod update_and_recovery_messages;
 
+pub use event::JournalEvent;
+pub use message_parts::describe_clock_offset;
 use serde::{Deserialize, Serialize};
 
-pub use self::event::JournalEvent;
-pub use self::message_parts::describe_clock_offset;
 use crate::ids::CaseId;
 use crate::time::Time;
 

@@ -2,10 +2,10 @@
 //!
 //! serde compiles a type's reader and writer again for every format variant (`from_str`, `from_slice`, `to_value`,
 //! pretty printing) and in every crate that calls one. The methods of [`FromJson`] and [`ToJson`] are not generic, so
-//! each is compiled once, in the crate of its type. `documents.rs` lists the types of this crate that have them.
+//! each is compiled once, in the crate of its type. `../documents.rs` lists the types of this crate that have them.
 
-mod documents;
 mod indent;
+pub mod pairs;
 
 pub use indent::indent_json;
 pub use serde_json::Error as JsonError;

@@ -9,7 +9,7 @@ use super::reading::{MonitorSource, PartClass, PartCounter, PartHealth};
 use super::rules::BmcEndpoint;
 use crate::alert::AlertEpisode;
 use crate::ids::{NodeName, OsdId};
-use crate::observed::pairs;
+use crate::json::pairs;
 use crate::record::Record;
 use crate::time::Time;
 

@@ -2,12 +2,12 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::api::views::TurnSnapshot;
 use crate::case::{Case, Handover, Phase};
 use crate::ids::{GuestId, NodeName};
 use crate::recovery::{AutomaticRecoveryStage, NodeAvailability, Outage};
 use crate::text::words::{format_count, format_guest_ids};
 use crate::time::Time;
+use crate::turn_snapshot::TurnSnapshot;
 use crate::wait::Wait;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -11,10 +11,10 @@ pub use failure::{FailureCause, NodeFailure, RecoveryStep};
 pub use needs::{CustomerObjection, OperatorNeed};
 use serde::{Deserialize, Serialize};
 
-use crate::api::views::TurnSnapshot;
 use crate::case::schedule::find_acting_case;
 use crate::case::{Case, Phase};
 use crate::ids::{CaseId, NodeName};
+use crate::turn_snapshot::TurnSnapshot;
 
 /// The state of one node, and who has to act on it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

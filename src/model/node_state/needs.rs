@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use super::NodeFailure;
 use crate::case::{Case, Phase};
-use crate::customers::{ContactStatus, Correspondence, CustomerId};
-use crate::ids::CaseId;
+use crate::customers::{ContactStatus, Correspondence};
+use crate::ids::{CaseId, CustomerId};
 use crate::state::StoredState;
 use crate::text::words::{format_count, format_list};
 use crate::time::Time;

@@ -10,8 +10,8 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::pairs;
 use crate::alert::{EpisodeKey, ListedAlert};
+use crate::json::pairs;
 use crate::time::{Time, age_at};
 
 /// How many consecutive complete polls must miss an alert before it counts as ended. A restart of Alertmanager can

@@ -8,10 +8,10 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::pairs;
 use crate::ids::OsdId;
+use crate::json::pairs;
+use crate::on_off::OnOff;
 use crate::seen::Seen;
-use crate::step::OnOff;
 use crate::time::Time;
 
 /// A node's parts, with one list per source. They are read rarely, because a BMC is slow.

@@ -1,5 +1,5 @@
-//! Everything that one observation reads. Saved to a file it serves as a bug report: `pitlane explain --observed FILE`
-//! repeats the decision.
+//! What pitlane reads from Proxmox, Ceph, Alertmanager, BMCs, the helper and the ticket system.
+//! [`Observed`](crate::observation::Observed) holds all readings of one turn.
 
 pub mod alarms;
 pub mod backup_source;
@@ -13,12 +13,10 @@ pub mod memory_use;
 pub mod pve;
 pub mod requirements;
 pub mod setup;
+pub mod software;
 pub mod survey;
 pub mod token_expiry;
 pub mod votes;
-
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 pub use alarms::{AlarmsView, MissedPolls};
 pub use backup_source::{BackupDatastore, BackupListOrigin, BackupListing, BackupSource};
@@ -46,224 +44,7 @@ pub use setup::{BackupJob, GuestDisk, GuestSetup, JobGuests, storage_name_of_vol
 pub use survey::{GuestBackup, NodeCapabilities, NodeSurvey, ReplicationJob, StorageDefinition};
 pub use votes::CorosyncVotes;
 
-use super::alert::AlertEpisodes;
-use super::alert::silence::SilencesView;
-use super::clock::ClockStatus;
-use super::customers::CustomerList;
-use super::fault::FaultKey;
-use super::ids::{CaseId, GuestId, HostName, NodeName, OsdId, TicketRef};
-use super::monitor::status::SharedNodeHardware;
-use super::recovery::RecoveryCatalog;
-use super::rules::shared_budget::BudgetSlot;
-use super::seen::{PortError, Seen};
-use super::status_page::StatusPost;
-use super::time::{Period, Time};
-
-/// One observation of the cluster and all other outside systems.
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct Observed {
-    /// When the observation ended. `decide` uses this as the current time.
-    pub at: Time,
-    /// The delivered alerts that are recent enough to matter. They come from pitlane's own store, so they are always
-    /// known.
-    pub episodes: AlertEpisodes,
-    /// The alerts that Alertmanager lists, polled at most every 30 s.
-    #[serde(default)]
-    pub alarms: Seen<AlarmsView>,
-    /// pitlane's own silences. They are read only if silences may be set or one is owed.
-    #[serde(default)]
-    pub silences: Seen<SilencesView>,
-    pub pve: PveView,
-    /// The memory use of the nodes that report it.
-    #[serde(default)]
-    pub memory_use: BTreeMap<NodeName, MemoryUse>,
-    pub ceph: Seen<CephView>,
-    /// For each relevant host, the answer of `osd ok-to-stop` for all of its OSDs together.
-    pub ok_to_stop: BTreeMap<HostName, Seen<OkToStop>>,
-    /// The answer of `osd ok-to-stop` for the affected OSDs of each node whose disks are replaced in place.
-    #[serde(default)]
-    pub may_stop: BTreeMap<NodeName, Seen<OkToStop>>,
-    #[serde(rename = "hand")]
-    pub helper: Seen<HelperView>,
-    #[serde(with = "pairs")]
-    pub sensors: BTreeMap<FaultKey, Seen<SensorReading>>,
-    pub work_orders: BTreeMap<CaseId, Seen<WorkOrderView>>,
-    /// The parts of the machines in the read plan, by source.
-    #[serde(default)]
-    pub inventory: BTreeMap<NodeName, NodeInventories>,
-    /// The current BMC readings of the machines in the read plan.
-    #[serde(default)]
-    pub bmc: BTreeMap<NodeName, Seen<BmcView>>,
-    /// The power state of the failed nodes that have a power account.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub power: BTreeMap<NodeName, Seen<crate::recovery::PowerReading>>,
-    /// How the last power command that this process made for each node ended.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub power_calls: BTreeMap<NodeName, crate::recovery::PowerCallReport>,
-    /// What the built-in monitor last read of each node. Empty if it is switched off.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub hardware: BTreeMap<NodeName, SharedNodeHardware>,
-    /// The jobs of `pitlane-restore` on the nodes in the read plan.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub restore_jobs: BTreeMap<NodeName, Seen<crate::recovery::NodeRestoreJobs>>,
-    /// The copies of restore tests that the cluster lists. They are left out of `pve`.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub hidden_copies: BTreeSet<GuestId>,
-    /// Backups, replication and processors for the nodes in the read plan.
-    #[serde(default)]
-    pub surveys: BTreeMap<NodeName, NodeSurvey>,
-    /// Which nodes provide the storages, and which guests use them.
-    #[serde(default)]
-    pub storage: StorageReadings,
-    /// The slots that clusters hold in shared budgets. Not read if no such budget is configured.
-    #[serde(default)]
-    pub places: Seen<Vec<BudgetSlot>>,
-    /// The customer list, read while a case is open. It is left out of bug reports.
-    #[serde(skip)]
-    pub customers: Seen<Arc<CustomerList>>,
-    /// The installed software of the nodes that a round asks about. The round also sets how old each reading may be.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub software: BTreeMap<NodeName, Seen<crate::rounds::software::NodeSoftware>>,
-    /// What the clusters for which a round waits have stored. It is too large for bug reports.
-    #[serde(skip)]
-    pub precedents: BTreeMap<crate::ids::ClusterName, Seen<crate::rounds::PrecedentEvidence>>,
-    /// The running tasks of all members, read while a round has a case.
-    #[serde(default)]
-    pub running_tasks: Seen<Vec<PveTask>>,
-    /// The guests' recovery info, read while a node or a storage is down.
-    #[serde(skip)]
-    pub recovery_catalog: Seen<Arc<RecoveryCatalog>>,
-    /// The messages published on the status page, read while it reports an outage.
-    #[serde(skip)]
-    pub posts: Vec<StatusPost>,
-    /// The kill switch file exists.
-    pub kill_file: bool,
-    /// Why the backup of pitlane's store is failing, if it is.
-    #[serde(default)]
-    pub backup_fails: Option<StoreBackupFailure>,
-    /// Since when this process has observed the cluster without a gap. A good reading from before this time is not
-    /// trusted.
-    pub watching_since: Time,
-    /// Since when this process has been unable to observe the cluster.
-    #[serde(default)]
-    pub blind_since: Option<Time>,
-    /// The uptime of the process at `at`, by the monotonic clock.
-    #[serde(default)]
-    pub ran: Period,
-    /// Seconds by which pitlane's clock jumped since the previous observation; negative if it went back.
-    #[serde(default)]
-    pub jumped: Option<i64>,
-    /// The total seconds by which pitlane's clock has jumped since it last matched the clock of a member.
-    #[serde(default)]
-    pub clock_off: i64,
-    /// How `at` relates to the machine's clock.
-    #[serde(default, skip_serializing_if = "ClockStatus::is_default")]
-    pub clock: ClockStatus,
-    /// Since the previous observation, the machine's clock has become wrong or correct again.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub machine_clock_changed: bool,
-}
-
-impl Observed {
-    /// Why the observation of the cluster is unusable: no member answers, or the one that answers has no quorum.
-    pub fn cluster_read_error(&self) -> Option<PortError> {
-        match &self.pve.first {
-            Seen::Unknown { why } => Some(why.clone()),
-            Seen::Known { value, .. } if !value.quorate => {
-                Some(PortError::Refused(format!("{} answers, and has no quorum", value.member)))
-            }
-            Seen::Known { .. } | Seen::NotAsked => None,
-        }
-    }
-
-    /// An empty observation, in which no source was queried.
-    pub fn empty_at(at: Time) -> Self {
-        Self {
-            at,
-            episodes: AlertEpisodes::default(),
-            alarms: Seen::NotAsked,
-            silences: Seen::NotAsked,
-            pve: PveView::default(),
-            memory_use: BTreeMap::new(),
-            ceph: Seen::NotAsked,
-            ok_to_stop: BTreeMap::new(),
-            may_stop: BTreeMap::new(),
-            helper: Seen::NotAsked,
-            sensors: BTreeMap::new(),
-            work_orders: BTreeMap::new(),
-            inventory: BTreeMap::new(),
-            bmc: BTreeMap::new(),
-            hardware: BTreeMap::new(),
-            restore_jobs: BTreeMap::new(),
-            hidden_copies: BTreeSet::new(),
-            power: BTreeMap::new(),
-            power_calls: BTreeMap::new(),
-            surveys: BTreeMap::new(),
-            storage: StorageReadings::default(),
-            places: Seen::NotAsked,
-            customers: Seen::NotAsked,
-            software: BTreeMap::new(),
-            precedents: BTreeMap::new(),
-            running_tasks: Seen::NotAsked,
-            recovery_catalog: Seen::NotAsked,
-            posts: Vec::new(),
-            kill_file: false,
-            backup_fails: None,
-            watching_since: at,
-            blind_since: None,
-            ran: Period::secs(0),
-            jumped: None,
-            clock_off: 0,
-            clock: ClockStatus::default(),
-            machine_clock_changed: false,
-        }
-    }
-}
-
-/// The backup of pitlane's own store is failing.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct StoreBackupFailure {
-    /// The first failure that this process saw. It identifies the period of failure.
-    pub since: Time,
-    pub why: String,
-}
-
-/// What the next observation must read in addition to the cheap readings.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct ReadPlan {
-    /// Nodes to be read in detail: guests, tasks and services.
-    pub nodes: BTreeSet<NodeName>,
-    /// Nodes that are under maintenance or being assessed. API calls are never sent through them.
-    pub avoid: BTreeSet<NodeName>,
-    /// Guests to be read in detail, on whichever node they are.
-    pub guests: BTreeSet<GuestId>,
-    /// Faults whose sensor is to be read.
-    pub faults: BTreeSet<FaultKey>,
-    /// OSDs that are repaired in place. Ceph is asked whether each node's set may stop together.
-    #[serde(default)]
-    pub osds: BTreeMap<NodeName, BTreeSet<OsdId>>,
-    /// Cases whose work order is to be read.
-    pub work_orders: BTreeSet<CaseId>,
-    /// Nodes whose parts are to be listed.
-    pub inventory: BTreeSet<NodeName>,
-    /// Nodes whose locate LED and power matter.
-    pub bmc: BTreeSet<NodeName>,
-    /// Nodes whose backups, replication and processors are to be read.
-    #[serde(default)]
-    pub surveys: BTreeSet<NodeName>,
-    /// The silences must be read at or after this time. It is the time of the last change to a silence that a case
-    /// owes.
-    #[serde(default)]
-    pub silences: Option<Time>,
-    /// Nodes whose software is to be read, and how old a reading may be.
-    #[serde(default)]
-    pub software: BTreeMap<NodeName, Period>,
-    #[serde(default)]
-    pub running_tasks: bool,
-    /// Nodes whose jobs of `pitlane-restore` are to be read.
-    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
-    pub restore_jobs: BTreeSet<NodeName>,
-}
+use super::ids::{NodeName, TicketRef};
 
 /// The state of the root helper, as reported by one quorate member.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -330,27 +111,4 @@ pub enum WorkOrderStatus {
     Done,
     /// Rejected or cancelled in the ticket system. Somebody may still be working on the machine.
     Cancelled,
-}
-
-/// Serializes a map with non-string keys as a list of pairs.
-pub mod pairs {
-    use std::collections::BTreeMap;
-
-    use serde::{Deserialize, Deserializer, Serialize, Serializer};
-
-    pub fn serialize<K: Serialize, V: Serialize, S: Serializer>(
-        map: &BTreeMap<K, V>,
-        serializer: S,
-    ) -> Result<S::Ok, S::Error> {
-        serializer.collect_seq(map)
-    }
-
-    pub fn deserialize<'de, K, V, D>(deserializer: D) -> Result<BTreeMap<K, V>, D::Error>
-    where
-        K: Deserialize<'de> + Ord,
-        V: Deserialize<'de>,
-        D: Deserializer<'de>,
-    {
-        Ok(Vec::deserialize(deserializer)?.into_iter().collect())
-    }
 }

@@ -13,10 +13,11 @@ use std::collections::{BTreeMap, BTreeSet};
 pub use guest_failures::{FailedMigrations, GuestProblem, UnhealthyGuest};
 use serde::{Deserialize, Serialize};
 
-use super::alert::silence::SilenceDebt;
+use super::alert::silence::DesiredSilence;
 use super::fault::FaultKey;
 use super::ids::{GuestId, HostName, NodeName, TicketRef};
-use super::observed::{GuestKind, LocateTarget, PowerState, pairs};
+use super::json::pairs;
+use super::observed::{GuestKind, LocateTarget, PowerState};
 use super::step::StepId;
 use super::time::Time;
 
@@ -183,4 +184,23 @@ impl Owed {
     pub fn guests_to_return(&self) -> impl Iterator<Item = (GuestId, &GuestDebt)> {
         self.guests.iter().filter(|(_, debt)| !debt.is_settled()).map(|(id, debt)| (*id, debt))
     }
+}
+
+/// A silence that pitlane has requested and has to end.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct SilenceDebt {
+    pub debt: Debt,
+    /// The silence as it was requested, regardless of later configuration changes.
+    pub silence: DesiredSilence,
+    /// The latest end time that pitlane has ever requested for the silence. After that time the silence is known to
+    /// have expired, even if Alertmanager cannot be read.
+    pub until: Time,
+    /// Alertmanager's ID for the silence, once it has been observed.
+    pub id: Option<String>,
+    /// The end that Alertmanager last reported.
+    pub shown_until: Option<Time>,
+    /// The journal already records that the silence cannot be set.
+    pub told: bool,
+    /// A person ended or edited the silence, so pitlane neither sets it again nor ends it.
+    pub left: bool,
 }

@@ -3,9 +3,7 @@
 mod firmware;
 mod packages;
 mod state;
-mod view;
 
 pub use firmware::{FirmwareDifference, FirmwareKind, FirmwareVersions};
 pub use packages::{ListedPackages, NodePackages, PastVersionRun, PendingPackage, VersionRun};
 pub use state::{ClusterPatchState, NodePatchState, PatchSource, RebootDue, SoftwareSummary, TimedReading};
-pub use view::{NodePatchView, PatchReport, PatchStatus};

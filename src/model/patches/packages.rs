@@ -5,8 +5,8 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use crate::ids::NodeName;
+use crate::observed::software::PackageVersions;
 use crate::record::Record;
-use crate::rounds::software::PackageVersions;
 use crate::time::Time;
 
 /// Only the leader's background task writes this record, and only when a package or the running kernel changes.

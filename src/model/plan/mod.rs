@@ -11,11 +11,12 @@ pub use pause::RestartPause;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::ids::{GuestId, HostName, NodeName, OsdId, PlanHash};
+use super::ids::{GuestId, HostName, NodeName, OsdId, Person, PlanHash};
 use super::observed::GuestKind;
 use super::rates::DrainForecast;
+use super::text::hex;
+use super::time::Time;
 use super::wait::Wait;
-use crate::text::hex;
 
 /// The drain of one node, or the in-place repair of some of its disks.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -160,4 +161,15 @@ impl fmt::Display for MoveMethod {
             Self::RestartWithDisks => "with a restart, down while its disks are copied",
         })
     }
+}
+
+/// A person's approval of one plan.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct PlanApproval {
+    pub by: Person,
+    pub at: Time,
+    pub hash: PlanHash,
+    /// The second approver, if the policy requires two.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub second: Option<Person>,
 }

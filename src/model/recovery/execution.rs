@@ -6,9 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::{
-    GuestRecoveryInfo, GuestRestore, Outage, RecoveryApproval, RestoreJob, RestoreMethod, RestorePlan, RestoreStep,
-};
+use super::{GuestRecoveryInfo, GuestRestore, Outage, RestoreJob, RestoreMethod, RestorePlan, RestoreStep};
 use crate::ids::{NodeName, Person, PlanHash};
 use crate::observed::GuestKind;
 use crate::text::hex;
@@ -190,4 +188,26 @@ impl RestoreStep {
             _ => "adjusting the configuration",
         }
     }
+}
+
+/// An approval that is complete.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RecoveryApproval {
+    pub by: Person,
+    /// The second approver, if the policy requires two.
+    pub second: Option<Person>,
+    pub at: Time,
+    pub hash: PlanHash,
+}
+
+/// How far pitlane has come with the guests of an outage that it can bring back itself.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum AutomaticRecoveryStage {
+    AwaitsApproval,
+    AtWork,
+    /// Guests are approved, but pitlane is paused or may not act.
+    HeldBack,
+    /// A guest's job has failed, or only guests remain that pitlane cannot bring back.
+    NeedsOperator,
 }

@@ -4,10 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::ReadinessCounts;
-use crate::node_state::{NodeCondition, NodeSituation};
+use super::RestoreTestResult;
 use crate::record::Record;
-use crate::text::words::format_list;
 use crate::time::Time;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -111,25 +109,24 @@ impl CardCounts {
     }
 }
 
-/// Why more guests than usual may have a red recovery status; `None` if all nodes are in service.
-pub fn explain_red_count(nodes: &[NodeSituation]) -> Option<String> {
-    let is_out = |one: &&NodeSituation| {
-        matches!(one.condition, NodeCondition::Out | NodeCondition::Failed | NodeCondition::NotSeen)
-    };
-    let out: Vec<_> = nodes.iter().filter(is_out).map(|one| &one.node).collect();
-    // If no node is known to be in service, the cluster cannot be read, and that is no explanation.
-    (!out.is_empty() && out.len() < nodes.len()).then(|| {
-        format!(
-            "With {} out of service, this counts the guests that are at risk if another node fails too.",
-            format_list(&out)
-        )
-    })
-}
-
 impl Record for CardCounts {
     const KIND: &'static str = "card-counts";
 
     fn key(&self) -> String {
         Self::KIND.to_owned()
     }
+}
+
+/// The totals of all cards that the metrics report besides their colours.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct ReadinessCounts {
+    pub over_promised_time: usize,
+    pub over_promised_loss: usize,
+    /// The guests by the result of their last restore test.
+    pub last_tests: BTreeMap<RestoreTestResult, usize>,
+    pub never_tested: usize,
+    pub tests_overdue: usize,
+    /// The oldest of the guests' last tests.
+    pub oldest_test_at: Option<Time>,
 }

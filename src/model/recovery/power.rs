@@ -7,7 +7,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use crate::ids::{GuestId, NodeName, Person};
-use crate::step::OnOff;
+use crate::on_off::OnOff;
 use crate::text::sanitize::join_into_one_line;
 use crate::text::words::format_guest_ids;
 use crate::time::{Time, format_timestamp};
@@ -158,25 +158,4 @@ pub enum PowerReading {
     Undetermined,
     /// No system of this BMC has the serial number.
     OtherMachine,
-}
-
-/// What an operator can do about the power of a node that has a power account.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PowerControl {
-    /// The power state, if the BMC has just reported it together with the right serial number.
-    pub state: Option<OnOff>,
-    pub off: PowerOffer,
-    pub on: PowerOffer,
-    /// The latest order of this outage.
-    pub order: Option<PowerOrder>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct PowerOffer {
-    /// Why the order would be refused; `None` if it is possible.
-    pub refusal: Option<String>,
-    /// The healthy guests that switching off stops, or the guests that the node starts after it is switched on.
-    pub guests: Vec<GuestId>,
-    /// The node is online, so the request needs `even_if_online`, and `guests` as its `stop_guests`.
-    pub even_if_online: bool,
 }

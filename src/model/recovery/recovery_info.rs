@@ -6,8 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Deserializer, Serialize};
 
 use super::{FindingKind, GuestHistory, KnownGuest};
-use crate::customers::CustomerId;
-use crate::ids::{GuestId, NodeName};
+use crate::ids::{CustomerId, GuestId, NodeName};
 use crate::observed::{
     AddressSet, BackupJob, CephView, CorosyncVotes, Guest, GuestBackup, GuestKind, GuestSetup, HaRules,
     NodeCapabilities, NodeStatus, PowerState, ReplicationJob, StorageDefinition, TokenPrivileges,

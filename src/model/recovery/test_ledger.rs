@@ -5,11 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::{NodeRestoreJobs, RestoreJob, RestoreStep, RestoreTestStage, RunningRestoreTest};
+use super::{NodeRestoreJobs, RestoreJob, RestoreStep};
 use crate::ids::{GuestId, NodeName, Person};
-use crate::observed::Observed;
 use crate::record::Record;
-use crate::seen::Seen;
 use crate::time::{Period, Time};
 
 /// Only the turn writes this record.
@@ -112,10 +110,6 @@ impl RestoreTestLedger {
         *self == Self::default()
     }
 
-    pub fn describe_copies(&self, observed: &Observed) -> Vec<RunningRestoreTest> {
-        self.copies.iter().map(|copy| copy.describe_progress(observed)).collect()
-    }
-
     /// The test that is under way. A copy that cannot be removed does not count, or it would hold up all other tests.
     pub fn active_copy(&self) -> Option<&TestCopy> {
         self.copies.iter().find(|copy| !copy.is_reported_stuck)
@@ -130,42 +124,6 @@ impl TestCopy {
     /// Whether the job has come as far as the first step that `is_step` accepts, after `steps_done` steps.
     pub fn has_reached(&self, steps_done: usize, is_step: impl Fn(&RestoreStep) -> bool) -> bool {
         self.job.steps.iter().take(steps_done.saturating_add(1)).any(is_step)
-    }
-
-    /// Why the test is being cancelled, or why its copy is not removed yet.
-    pub fn describe_problem(&self, observed: &Observed) -> Option<String> {
-        let node = &self.job.node;
-        let is_offline = observed.pve.first.last_value().is_some_and(|cluster| !cluster.is_online(node));
-        match (observed.restore_jobs.get(node), &self.phase) {
-            _ if is_offline => Some(format!("{node} is offline")),
-            (Some(Seen::Unknown { why }), _) => Some(format!("pitlane-restore on {node} does not answer: {why}")),
-            (_, TestCopyPhase::Cancelling { reason, .. }) => Some(format!("it is being cancelled, because {reason}")),
-            (_, TestCopyPhase::Ended(removal)) => removal.failure.clone(),
-            _ => None,
-        }
-    }
-
-    fn describe_progress(&self, observed: &Observed) -> RunningRestoreTest {
-        let report = observed.restore_jobs.get(&self.job.node).and_then(|seen| seen.last_value());
-        let status = report.and_then(|report| report.jobs.get(&self.job.id));
-        let stage = match (&self.phase, status.map(|status| self.job.steps.get(status.steps_done))) {
-            (TestCopyPhase::Cancelling { .. } | TestCopyPhase::Ended(_), _)
-            | (_, Some(None | Some(RestoreStep::RemoveCopy))) => RestoreTestStage::RemovingCopy,
-            (_, None | Some(Some(RestoreStep::FindBackup(_)))) => RestoreTestStage::Starting,
-            (_, Some(Some(RestoreStep::RestoreCopy { .. }))) => RestoreTestStage::Restoring,
-            _ => RestoreTestStage::Booting,
-        };
-        RunningRestoreTest {
-            guest: self.job.guest,
-            name: self.name.clone(),
-            node: self.job.node.clone(),
-            copy: self.id,
-            storage: self.to.clone(),
-            started_at: self.started_at,
-            stage,
-            percent: status.and_then(|status| status.percent).filter(|_| stage == RestoreTestStage::Restoring),
-            problem: self.describe_problem(observed),
-        }
     }
 }
 

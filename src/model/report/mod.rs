@@ -7,6 +7,7 @@ mod list;
 mod people;
 mod post_mortem;
 mod recovery;
+mod rounds;
 #[cfg(test)]
 mod tests;
 mod text;
@@ -17,6 +18,7 @@ pub use guest_impact::GuestImpact;
 pub use list::{CaseReportList, CaseSummary};
 pub use people::WrittenNote;
 pub use post_mortem::PostMortem;
+pub use rounds::RoundReport;
 use serde::{Deserialize, Serialize};
 
 use super::case::PhaseName;
@@ -25,6 +27,7 @@ use super::journal::{JournalEntry, JournalEvent};
 use super::recovery::GuestOutcome;
 use super::rounds::InPlaceUpdateEvent;
 use super::time::{Period, Time, age_at, time_after};
+use super::timeline::TimelineEntry;
 use super::wait::Wait;
 
 /// The maximum number of lines in a section of a report. Longer sections are truncated.
@@ -129,12 +132,6 @@ pub struct PhaseSpan {
     pub took: Period,
 }
 
-#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub struct TimelineEntry {
-    pub at: Time,
-    pub text: String,
-}
-
 impl CaseReport {
     /// Builds the report from one case's journal entries, oldest first. Unfinished activities are measured until `now`.
     pub fn from_journal(case: CaseId, node: NodeName, entries: &[JournalEntry], now: Time) -> Self {
@@ -168,12 +165,6 @@ impl CaseReport {
             timeline: entries.iter().take(LINES_MAX).map(TimelineEntry::from).collect(),
             cut: entries.len().saturating_sub(LINES_MAX),
         }
-    }
-}
-
-impl From<&JournalEntry> for TimelineEntry {
-    fn from(entry: &JournalEntry) -> Self {
-        Self { at: entry.at, text: entry.what.to_string() }
     }
 }
 

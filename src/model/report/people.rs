@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::LINES_MAX;
-use crate::conversation::ConversationMessage;
+use crate::api::conversation::ConversationMessage;
 use crate::job_note::JobNote;
 use crate::journal::{JournalEntry, JournalEvent};
 use crate::text::sanitize::join_into_one_line;

@@ -1,9 +1,10 @@
 //! The parts of a report that cover an outage and the vendor: the promised and the actual durations.
 
-use super::{PromisedDuration, TimelineEntry, period_between};
+use super::{PromisedDuration, period_between};
 use crate::journal::{JournalEntry, JournalEvent};
 use crate::recovery::GuestOutcome;
 use crate::time::Time;
+use crate::timeline::TimelineEntry;
 
 pub(super) fn guest_outcomes(entries: &[JournalEntry]) -> Vec<GuestOutcome> {
     let all = entries.iter().filter_map(|entry| match &entry.what {

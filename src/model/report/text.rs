@@ -2,9 +2,10 @@
 
 use std::fmt;
 
-use super::{CaseReport, PromisedDuration, TimelineEntry};
+use super::{CaseReport, PromisedDuration};
 use crate::text::sanitize::escape_markdown;
 use crate::time::format_timestamp;
+use crate::timeline::TimelineEntry;
 
 impl fmt::Display for CaseReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

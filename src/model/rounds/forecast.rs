@@ -5,18 +5,14 @@ use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
-use super::{PrecedentOutlook, Round, RoundNode, RoundWork};
+use super::{PrecedentOutlook, Round, RoundNode};
 use crate::calendar::Calendar;
 use crate::case::{Case, Phase};
 use crate::ids::NodeName;
+use crate::rules::rounds::assumed_duration::ASSUMED_FLAG_TIME;
 use crate::time::{Time, age_at, time_after};
 use crate::wait::Wait;
 
-/// The assumed duration of the helper's job on a node, used until a node of this round has been measured.
-const ASSUMED_JOB_TIME: Duration = Duration::from_secs(300);
-const ASSUMED_REBOOT_TIME: Duration = Duration::from_secs(300);
-/// The time to set and release HA maintenance and noout.
-const ASSUMED_FLAG_TIME: Duration = Duration::from_secs(120);
 /// A node that is this late has met something unforeseen. Any end named for it would move with the clock.
 const LATENESS_MAX: Duration = Duration::from_secs(1800);
 
@@ -26,16 +22,6 @@ pub struct NodeSlot {
     pub node: NodeName,
     pub begins: Time,
     pub ends: Time,
-}
-
-impl super::RoundFile {
-    /// How long a node takes without its migrations, until one has been measured.
-    pub(super) fn assumed_node_duration(&self, reboots: bool) -> Duration {
-        (ASSUMED_FLAG_TIME
-            + ASSUMED_JOB_TIME * u32::from(self.work != RoundWork::Reboot)
-            + ASSUMED_REBOOT_TIME * u32::from(reboots))
-        .saturating_add(self.soak.0)
-    }
 }
 
 impl Round {
@@ -68,7 +54,7 @@ impl Round {
         Some(self.end_of_timeline(&self.expected_timeline(calendar, cases, now)?, now))
     }
 
-    pub(super) fn end_of_timeline(&self, slots: &[NodeSlot], now: Time) -> Time {
+    pub(crate) fn end_of_timeline(&self, slots: &[NodeSlot], now: Time) -> Time {
         slots.iter().map(|slot| slot.ends).fold(self.earliest_start(now), Time::max)
     }
 
@@ -123,7 +109,7 @@ impl Round {
     }
 
     /// The node that is out, if it takes so much longer than expected that its end is unknown.
-    pub(super) fn find_overdue_node(&self, now: Time) -> Option<&RoundNode> {
+    pub(crate) fn find_overdue_node(&self, now: Time) -> Option<&RoundNode> {
         self.remaining_nodes().find(|node| {
             node.left_at.is_some_and(|left| age_at(now, left) > self.expected_node_duration(node) + LATENESS_MAX)
         })

@@ -1,5 +1,4 @@
-//! An update in place: a node installs harmless packages while its guests keep running, so it is not drained. It is not
-//! to be confused with [`crate::case::InPlaceRepair`], in which a technician replaces a disk.
+//! The journal entries and the plan of an [update in place](crate::case::rounds::InPlaceUpdate).
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -7,16 +6,8 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::{RoundNodePlan, RoundPlan};
-use crate::case::{Case, Phase, PhaseName};
+use crate::case::PhaseName;
 use crate::ids::{GuestId, NodeName};
-
-/// The part of a node's work that exists only if the node is updated in place.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
-pub struct InPlaceUpdate {
-    /// The guests that ran on the node when the installation was requested, with their uptimes in seconds. A guest is
-    /// removed once it has been reported as stopped.
-    pub watched_guests: Vec<(GuestId, u64)>,
-}
 
 /// What the journal records about an update in place.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -62,39 +53,9 @@ impl InPlaceUpdateEvent {
     }
 }
 
-impl PhaseName {
-    /// The name for people. "Handed over" means that the node is empty, which is untrue of an update in place.
-    pub fn label_for_work(self, is_updated_in_place: bool) -> String {
-        if self == Self::HandedOver && is_updated_in_place { "updating".to_owned() } else { self.label() }
-    }
-}
-
 /// The warning that goes with an update in place once it has begun.
 pub fn warn_of_guests_on_node(node: &NodeName) -> String {
     format!("{node} was not drained: its guests are still on it, so do not switch it off")
-}
-
-impl Case {
-    /// The name of the case's phase for people.
-    pub fn phase_label(&self) -> String {
-        self.phase.name().label_for_work(self.is_updated_in_place())
-    }
-
-    /// Whether the case updates its node without a drain. Such a node never leaves service.
-    pub fn is_updated_in_place(&self) -> bool {
-        self.work.as_ref().is_some_and(|work| work.in_place.is_some())
-    }
-
-    /// Whether the case has its node out of service, or has begun to update it in place.
-    pub fn is_working_on_node(&self) -> bool {
-        let has_begun = matches!(self.phase, Phase::HandedOver { .. } | Phase::Proving { .. });
-        self.is_holding_node() || (has_begun && self.is_updated_in_place())
-    }
-
-    /// Takes the case out of its round if it would update the node in place, because something else needs the node.
-    pub fn give_up_update_in_place(&mut self) {
-        self.work.take_if(|work| work.in_place.is_some());
-    }
 }
 
 impl RoundPlan {
@@ -127,14 +88,7 @@ impl RoundNodePlan {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::rounds::{RoundFile, RoundWork};
-
-    #[test]
-    fn a_node_that_keeps_its_guests_is_not_called_handed_over() {
-        assert_eq!(PhaseName::HandedOver.label_for_work(true), "updating");
-        assert_eq!(PhaseName::HandedOver.label_for_work(false), "handed over");
-        assert_eq!(PhaseName::Proving.label_for_work(true), "verifying");
-    }
+    use crate::rules::rounds::{RoundFile, RoundWork};
 
     #[test]
     fn an_approval_in_place_does_not_cover_a_drain() {

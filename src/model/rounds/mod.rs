@@ -5,7 +5,6 @@ mod announcement;
 mod cephfs;
 mod date;
 mod event;
-mod file;
 mod forecast;
 mod in_place_update;
 mod order;
@@ -13,17 +12,10 @@ pub mod own_check;
 mod plan;
 mod plan_state;
 mod precedent;
-mod report;
 pub mod schedule;
-pub mod software;
-mod standing_approval;
 mod status;
 mod stored;
 mod summary;
-mod view;
-mod wait_reason;
-mod waiting;
-mod work;
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -31,32 +23,26 @@ pub use announcement::RoundAnnouncement;
 pub use cephfs::MultiMdsFilesystems;
 pub use date::{PlanningPass, RoundDate, RoundPreparation};
 pub use event::RoundEvent;
-pub use file::{AllNodes, FirstNodes, NodeSelection, RebootMode, RoundFile, RoundWork, StopOn, validate_round_name};
 pub use forecast::NodeSlot;
-pub use in_place_update::{InPlaceUpdate, InPlaceUpdateEvent, warn_of_guests_on_node};
+pub use in_place_update::{InPlaceUpdateEvent, warn_of_guests_on_node};
 pub use order::CephRank;
-pub use plan::{DowntimeKind, PlannedDowntime, RoundNodePlan, RoundPlan};
+pub use plan::{PlannedDowntime, RoundNodePlan, RoundPlan};
 pub use plan_state::{ApprovedRoundPlan, PlanOffer, RoundPlanState};
-pub use precedent::{
-    FleetPeer, FleetPeers, FleetPrecedent, PrecedentEvidence, PrecedentObstacle, PrecedentOutlook, PrecedentWait,
-};
-pub use report::RoundReport;
+pub use precedent::{PrecedentEvidence, PrecedentOutlook};
 use serde::{Deserialize, Serialize};
-pub use standing_approval::{ApprovedDowntime, ChangeKind, ScheduleOrigin, StandingApproval};
 pub use status::{RoundEnd, RoundEnding, RoundHalt, RoundStatus};
 use stored::StoredRound;
 pub use summary::{GuestOutcome, RoundSummaryLine};
-pub use view::{NodeProgress, NodeProgressState, RoundView};
-pub use wait_reason::RoundWaitReason;
-pub use work::{HelperJob, HelperJobKind, NodeWork, WorkCall, WorkResult, WorkStage};
 
-use super::calendar::Calendar;
 use super::case::Case;
+use super::case::rounds::WorkResult;
 use super::fault::FaultKey;
-use super::ids::{CalendarName, CaseId, NodeName, Person, PlanHash};
+use super::ids::{CaseId, NodeName, Person, PlanHash};
 use super::record::Record;
-use super::report::TimelineEntry;
+use super::rules::rounds::schedule::UpdateSchedule;
+use super::rules::rounds::{RoundFile, StandingApproval};
 use super::time::Time;
+use super::timeline::TimelineEntry;
 use super::wait::Wait;
 
 /// A rolling update. This record is written only during a turn. Of a cluster's unfinished rounds, all but one at most are
@@ -171,39 +157,11 @@ pub enum RoundRequest {
     },
     /// Saves a schedule, in place of a saved one with the same name.
     SaveSchedule {
-        schedule: Box<schedule::UpdateSchedule>,
+        schedule: Box<UpdateSchedule>,
     },
     RemoveSchedule {
         name: String,
     },
-}
-
-/// The configuration that applies to rounds.
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub struct RoundRules {
-    /// True if the SSH key for `pitlane-work` (`work_key`) is configured. Rounds cannot run without it.
-    pub allowed: bool,
-    pub calendars: Vec<Calendar>,
-    /// The schedules of the configuration.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub schedules: Vec<schedule::UpdateSchedule>,
-    /// `None` outside a fleet.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub fleet: Option<FleetPeers>,
-}
-
-impl RoundRules {
-    /// The calendar that the round file names, if it names one.
-    ///
-    /// # Errors
-    /// Fails if that calendar does not exist.
-    pub fn calendar_for(&self, file: &RoundFile) -> Result<Option<&Calendar>, String> {
-        let named = |name: &CalendarName| {
-            let found = self.calendars.iter().find(|calendar| calendar.name == *name);
-            found.ok_or_else(|| format!("there is no calendar {name}; put {name}.calendar.yaml beside the policies"))
-        };
-        file.when.as_ref().map(named).transpose()
-    }
 }
 
 impl Round {
@@ -273,5 +231,20 @@ impl Record for Round {
 
     fn is_unfinished_work(&self) -> bool {
         !self.status.has_ended()
+    }
+}
+
+/// The schedule that started a round.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ScheduleOrigin {
+    pub name: String,
+    /// A copy of the schedule's standing approval. It follows changes of the schedule.
+    pub standing_approval: Option<StandingApproval>,
+}
+
+impl ScheduleOrigin {
+    /// The name under which the schedule starts and approves rounds.
+    pub fn acting_person(&self) -> Person {
+        format!("schedule {}", self.name).as_str().into()
     }
 }

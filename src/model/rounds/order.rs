@@ -7,7 +7,6 @@ use serde::{Deserialize, Serialize};
 use super::{Round, RoundNode};
 use crate::case::{Case, CaseOrigin, Phase};
 use crate::time::{Time, time_after};
-use crate::wait::Wait;
 
 /// How long before its planned maintenance a node must be back from its update. If the update fails at night, this
 /// leaves a person the time to fix it before the technician comes.
@@ -57,24 +56,5 @@ impl Round {
     /// Whether `later` may go before `waiting`. The file's order and Ceph's order are kept.
     pub(super) fn may_pass_node(&self, later: &RoundNode, waiting: &RoundNode) -> bool {
         !self.file.order.contains(&waiting.node) && later.ceph_rank() <= waiting.ceph_rank()
-    }
-}
-
-impl Case {
-    /// Whether the case's date has passed without the work. The case then does nothing until it gets a new date.
-    pub fn has_missed_date(&self) -> bool {
-        let date = self.schedule.pending_date().map(|date| date.begins);
-        matches!(self.wait, Some(Wait::DateMissed { begins, .. }) if Some(begins) == date)
-    }
-
-    /// Whether the case may need its node at `time` or earlier. A case without a date may need it at any moment.
-    pub fn is_due_by(&self, time: Time) -> bool {
-        let date = self.schedule.pending_date().filter(|_| matches!(self.phase, Phase::Preparing { .. }));
-        !self.has_missed_date() && date.is_none_or(|date| date.begins <= time)
-    }
-
-    /// When the case's maintenance is planned to end; `None` if it has no date, or has missed or overrun it.
-    pub fn planned_end(&self, now: Time) -> Option<Time> {
-        self.schedule.date.map(|date| date.ends).filter(|ends| *ends > now && !self.has_missed_date())
     }
 }

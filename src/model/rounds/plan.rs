@@ -6,12 +6,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 
-use super::file::RoundFile;
-use super::software::PackageVersions;
 use super::{CephRank, MultiMdsFilesystems};
+use crate::harm::DowntimeKind;
 use crate::ids::{GuestId, NodeName, PlanHash};
 use crate::observed::ClusterSnapshot;
+use crate::observed::software::PackageVersions;
 use crate::plan::{GuestFate, MoveMethod, Plan, PlanEffect};
+use crate::rules::rounds::RoundFile;
 use crate::text::hex;
 use crate::text::words::{format_count, format_guest_ids, format_list};
 use crate::time::Period;
@@ -53,17 +54,6 @@ pub struct RoundPlan {
 /// The guests that are interrupted, and how.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct PlannedDowntime(pub BTreeMap<GuestId, DowntimeKind>);
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum DowntimeKind {
-    Restart,
-    /// A container with a hook script restarts. It will not start on a node that lacks the script.
-    RestartWithHook,
-    /// A container that is down while its disks are copied.
-    Copy,
-    Off,
-}
 
 /// The plan for one node, as of the time when the round was planned.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -207,8 +197,8 @@ impl RoundNodePlan {
 
 #[cfg(test)]
 mod tests {
-    use super::DowntimeKind::{Copy, Off, Restart};
     use super::*;
+    use crate::harm::DowntimeKind::{Copy, Off, Restart};
 
     #[test]
     fn only_a_plain_restart_is_approved_for_other_guests_too() {

@@ -3,8 +3,8 @@
 use serde::{Deserialize, Serialize};
 
 use super::RoundPlan;
-use crate::case::PlanApproval;
 use crate::ids::Person;
+use crate::plan::PlanApproval;
 
 /// The approval state of a round's plan. If a node would get other packages than the approved ones, the plan changes
 /// and needs a new approval.

@@ -6,14 +6,15 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    ApprovedRoundPlan, PlanOffer, Round, RoundAnnouncement, RoundDate, RoundEnd, RoundFile, RoundHalt, RoundNode,
-    RoundPlan, RoundPlanState, RoundPreparation, RoundStatus, ScheduleOrigin,
+    ApprovedRoundPlan, PlanOffer, Round, RoundAnnouncement, RoundDate, RoundEnd, RoundHalt, RoundNode, RoundPlan,
+    RoundPlanState, RoundPreparation, RoundStatus, ScheduleOrigin,
 };
 use crate::case::CaseCancellation;
 use crate::fault::FaultKey;
 use crate::ids::Person;
-use crate::report::TimelineEntry;
+use crate::rules::rounds::RoundFile;
 use crate::time::Time;
+use crate::timeline::TimelineEntry;
 use crate::wait::Wait;
 
 /// A round as it is stored. `halt` and `end` are never both set. `first_approver` is set only if there is a plan.

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::software::{CEPH_PACKAGE, PROXMOX_PACKAGE, PackageVersions, upstream_version};
 use super::{PlannedDowntime, Round, RoundNode, RoundNodeState};
 use crate::ids::{GuestId, NodeName};
+use crate::observed::software::{CEPH_PACKAGE, PROXMOX_PACKAGE, PackageVersions, upstream_version};
 use crate::text::words::{format_count, format_guest_ids, format_list};
 use crate::time::{Period, age_at, format_timestamp};
 

@@ -1,31 +1,34 @@
 //! The operator's configuration: policies, budgets and limits. It is everything that `decide` needs apart from
 //! observations and stored state.
 
+pub mod customers;
 mod policy;
+pub mod recovery;
+pub mod rounds;
 pub mod shared_budget;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
+use customers::CustomerRules;
 pub use policy::{
     ConfirmRule, ContainerPolicy, CorrelationRule, CorrelationScope, FaultResponse, ImmovablePolicy, OnOverrun, Policy,
     ProofCheck, ProofRule, RecurrenceRule, ResponseRule, SensorQuery, WorkOrderText, is_datasource_error,
 };
+use recovery::RecoveryRules;
+use rounds::RoundRules;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
+use shared_budget::SharedBudgetRules;
 
 use super::alert::silence::SilenceRules;
 use super::alert::site::AlertSite;
-use super::customers::CustomerRules;
 use super::ids::{GuestId, NodeName, PolicyName};
 use super::monitor::rules::MonitorRules;
 use super::notice::NotifyRules;
 use super::observed::GuestKind;
 use super::people::People;
-use super::recovery::RecoveryRules;
-use super::rounds::RoundRules;
 use super::time::Period;
-use shared_budget::SharedBudgetRules;
 
 /// The rules of one cluster.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

@@ -7,10 +7,10 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::AutomationMode;
+use super::customers::EffectRules;
 use crate::alert::labels::LabelName;
 use crate::alert::matcher::{LabelMatcher, Labels};
 use crate::calendar::Calendar;
-use crate::customers::EffectRules;
 use crate::ids::{CalendarName, PolicyName};
 use crate::notice::NoticeRecipients;
 use crate::time::Period;

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use crate::api::access::Role;
 use crate::ids::ClusterName;
+use crate::roles::Role;
 
 /// One entry of a provider's list of roles.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -2,6 +2,7 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::harm::GuestHarm;
 use crate::ids::CaseId;
 use crate::record::Record;
 use crate::time::Time;
@@ -75,18 +76,6 @@ pub enum EtaStatus {
     /// The original end was missed, and there is a new estimate.
     Late,
     Unknown,
-}
-
-/// What the owner of a guest notices, ordered from mildest to worst.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-#[serde(rename_all = "kebab-case")]
-pub enum GuestHarm {
-    #[default]
-    Nothing,
-    /// The guest restarts twice: when it leaves the node and when it returns.
-    Restart,
-    /// The guest is off for the duration of the work.
-    Off,
 }
 
 impl PublicMaintenance {

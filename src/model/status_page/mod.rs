@@ -1,12 +1,13 @@
 //! The data of the status page: maintenances, which pitlane writes, and incidents, which people write.
 
 mod draft;
+pub mod icalendar;
 mod incident;
 pub mod maintenance;
 mod names;
 mod observed_days;
 mod post;
-mod reminder;
+mod reminders;
 mod withdrawal;
 mod wording;
 
@@ -15,10 +16,11 @@ use std::time::Duration;
 
 pub use draft::{PostDraft, ShiftDraft};
 pub use incident::StatusIncident;
+use maintenance::PublicMaintenance;
 pub use names::find_names_in_text;
 pub use observed_days::{DayObservation, HISTORY_DAYS, ObservedDays};
 pub use post::{ID_BYTES, Impact, Level, NAME_MAX, OperatorShift, Progress, Sentence, StatusPost, TEXT_MAX};
-pub use reminder::{SentReminder, StaticCopyStatus, decide_reminders};
+pub use reminders::{SentReminder, StaticCopyStatus};
 use serde::{Deserialize, Serialize};
 pub use withdrawal::{StatusWithdrawal, WithdrawalDraft};
 pub use wording::StatusWording;
@@ -26,7 +28,6 @@ pub use wording::StatusWording;
 use super::settings::provider::HostingProvider;
 use super::text::translations::{LanguageTexts, Translations};
 use super::time::{Time, age_at, time_after};
-use maintenance::PublicMaintenance;
 
 /// How long a resolved incident stays on the page. Maintenances stay for the same time.
 const SHOWN_FOR: Duration = Duration::from_secs(400 * 24 * 3600);
@@ -69,21 +70,6 @@ pub struct StatusPageSettings {
     pub services: Vec<String>,
     /// The URL of the status page's static copy.
     pub copy_url: Option<String>,
-}
-
-/// The status page as operators see it.
-#[derive(Clone, Debug, Serialize, Deserialize)]
-pub struct StatusPageView {
-    /// The current time by the service's clock.
-    pub now: Time,
-    pub site: StatusPageData,
-    /// The operators' shifts, newest first.
-    pub shifts: Vec<OperatorShift>,
-    /// The state of the status page's static copy, or `None` if none is configured.
-    pub copy: Option<StaticCopyStatus>,
-    /// The latest withdrawals, newest first.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub withdrawals: Vec<StatusWithdrawal>,
 }
 
 impl StatusPageSettings {

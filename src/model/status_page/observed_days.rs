@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use jiff::civil::Date;
 use serde::{Deserialize, Serialize};
 
-use crate::api::views::TurnSnapshot;
 use crate::record::Record;
 use crate::time::Time;
 
@@ -30,20 +29,6 @@ pub enum DayObservation {
     NoFailure,
     /// Guests were down because a node or its storage had failed.
     GuestsDown,
-}
-
-impl DayObservation {
-    /// What the last turn saw, and when. `None` if it did not see the cluster, or saw it without quorum.
-    pub fn from_snapshot(snapshot: &TurnSnapshot) -> Option<(Time, Self)> {
-        let reading = &snapshot.observed.pve.first;
-        let at = reading.observed_at()?;
-        let cluster = reading.last_value()?;
-        let mut failures = snapshot.node_situations().into_iter().filter_map(|situation| situation.failure);
-        if failures.any(|failure| failure.guests_down > 0) {
-            return Some((at, Self::GuestsDown));
-        }
-        cluster.quorate.then_some((at, Self::NoFailure))
-    }
 }
 
 impl ObservedDays {

@@ -10,7 +10,6 @@ use serde::{Deserialize, Serialize};
 use super::post::length_error;
 use super::{Impact, Progress, StatusPageData, StatusPost, TEXT_MAX};
 use crate::ids::Person;
-use crate::journal::{JournalEntry, JournalEvent};
 use crate::record::Record;
 use crate::text::sanitize::join_into_one_line;
 use crate::time::Time;
@@ -123,11 +122,6 @@ impl StatusWithdrawal {
         } else {
             format!("post {} of incident {}", self.id, self.incident)
         }
-    }
-
-    pub fn to_journal_entry(&self, now: Time) -> JournalEntry {
-        let Self { id, incident, by, reason, .. } = self.clone();
-        JournalEntry { at: now, case: None, what: JournalEvent::StatusWithdrawn { id, incident, by, reason } }
     }
 }
 

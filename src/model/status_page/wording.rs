@@ -2,10 +2,9 @@
 
 use jiff::tz::TimeZone;
 
-use super::maintenance::{
-    EtaStatus, GuestHarm, MaintenanceChange, MaintenanceStage, MaintenanceUpdate, PublicMaintenance,
-};
+use super::maintenance::{EtaStatus, MaintenanceChange, MaintenanceStage, MaintenanceUpdate, PublicMaintenance};
 use super::{Level, Progress, PromisedUpdate, Sentence, StatusPageSettings, StatusPost};
+use crate::harm::GuestHarm;
 use crate::text::translations::{LanguageTexts, SERVICE_NAME_PREFIX, format_time_of_day};
 use crate::time::Time;
 

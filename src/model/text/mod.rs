@@ -4,7 +4,6 @@ pub mod address;
 pub(crate) mod borrowed_text;
 pub mod encoding;
 pub mod hex;
-pub mod icalendar;
 pub mod sanitize;
 pub mod translations;
 pub mod words;

@@ -9,11 +9,14 @@ mod down_cause;
 mod message;
 mod message_parts;
 mod name;
+mod own_check;
+mod precedent;
 mod prevented_harm;
 mod reasons;
 mod remedy;
 mod remedy_parts;
 mod resolved_by;
+mod round_reason;
 mod source;
 mod subject;
 #[cfg(test)]
@@ -21,17 +24,18 @@ mod tests;
 
 use std::collections::BTreeSet;
 
+pub use backups::{BackupProblem, ReplicationProblem};
+pub use down_cause::GuestDownCause;
+pub use own_check::{CheckFailure, CheckProgress};
+pub use precedent::{PrecedentObstacle, PrecedentWait};
+pub use reasons::Wait;
+pub use remedy_parts::retry_command_with_case_placeholder;
+pub(crate) use resolved_by::ResolvedBy;
+pub use round_reason::RoundWaitReason;
 use serde::{Deserialize, Serialize};
+pub use source::ReadingSource;
 
-pub use self::backups::{BackupProblem, ReplicationProblem};
-pub use self::down_cause::GuestDownCause;
-pub use self::reasons::Wait;
-pub use self::remedy_parts::retry_command_with_case_placeholder;
-pub(crate) use self::resolved_by::ResolvedBy;
-pub use self::source::ReadingSource;
 use crate::ids::NodeName;
-use crate::rounds::RoundWaitReason;
-use crate::rounds::own_check::CheckProgress;
 use crate::seen::{PortError, UnseenReason};
 
 impl Wait {

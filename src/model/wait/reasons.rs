@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
-use super::{BackupProblem, FailedNodes, GuestDownCause, ReadingSource, ReplicationProblem};
+use super::{BackupProblem, FailedNodes, GuestDownCause, ReadingSource, ReplicationProblem, RoundWaitReason};
 use crate::calendar::CalendarClosure;
 use crate::conversation::ProblemKind;
 use crate::fault::FaultKey;
@@ -14,10 +14,9 @@ use crate::ids::{
 use crate::notice::ChannelName;
 use crate::observed::GuestKind;
 use crate::observed::maintenance_api::MaintenanceCallObstacle;
-use crate::rounds::RoundWaitReason;
+use crate::on_off::OnOff;
 use crate::rules::ProofCheck;
 use crate::seen::UnseenReason;
-use crate::step::OnOff;
 use crate::step_key::StepKey;
 use crate::time::{Period, Time};
 

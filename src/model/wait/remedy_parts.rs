@@ -6,8 +6,8 @@ use crate::calendar::CalendarClosure;
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::observed::GuestKind;
 use crate::observed::maintenance_api::MaintenanceCallObstacle;
+use crate::on_off::OnOff;
 use crate::rules::ProofCheck;
-use crate::step::OnOff;
 use crate::step_key::StepKey;
 
 pub(super) const NOTHING_TO_DO: &str = "nothing; pitlane continues automatically";

@@ -11,12 +11,13 @@ use std::time::Duration;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use pitlane_decide::monitor::{ClusterMonitor, MonitorRead, MonitorTime};
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::monitor::rules::MonitorRules;
 use pitlane_model::monitor::status::SharedNodeHardware;
-use pitlane_model::observed::{ClusterSnapshot, Observed};
+use pitlane_model::observation::Observed;
+use pitlane_model::observed::ClusterSnapshot;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use tokio::sync::Notify;
 
 use crate::{Ports, Reconciler, TurnInputs, lease};

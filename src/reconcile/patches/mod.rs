@@ -10,12 +10,12 @@ use std::time::Duration;
 
 use futures::StreamExt as _;
 use pitlane_decide::patches::SoftwareReading;
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::patches::{FirmwareVersions, PatchSource};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::Time;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use schedule::ReadSchedule;
 use storage::NodeReading;
 use tokio::sync::Mutex;

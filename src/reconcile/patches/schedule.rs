@@ -5,11 +5,11 @@ use std::sync::{Arc, Weak};
 use std::time::Duration;
 
 use pitlane_decide::patches::last_work_or_boot;
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::patches::NodePatchState;
 use pitlane_model::time::{Time, is_within_last};
+use pitlane_model::turn_snapshot::TurnSnapshot;
 
 use crate::TurnInputs;
 

@@ -7,7 +7,7 @@ use futures::future::join_all;
 use pitlane_adapters::pve::ProxmoxAdapter;
 use pitlane_config::ClusterConfig;
 use pitlane_model::alert::matcher::Labels;
-use pitlane_model::api::certificate_pin::PinState;
+use pitlane_model::certificate_pin::PinState;
 use pitlane_model::observed::TokenPrivileges;
 use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_net::tls::{TlsTrust, fetch_pin_state};

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use jiff::civil::Date;
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::record::{Record as _, RecordFilter};
 use pitlane_model::seen::PortError;
 use pitlane_model::status_page::{DayObservation, ObservedDays};
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use tokio::sync::watch;
 
 use super::StatusPagePublisher;

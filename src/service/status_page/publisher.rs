@@ -4,10 +4,11 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use pitlane_decide::decide_reminders;
 use pitlane_model::notice::NotifyRules;
 use pitlane_model::record::RecordFilter;
 use pitlane_model::seen::PortError;
-use pitlane_model::status_page::{SentReminder, StaticCopyStatus, decide_reminders};
+use pitlane_model::status_page::{SentReminder, StaticCopyStatus};
 use pitlane_ports::{Clock, RecordPort, StorePort};
 use pitlane_web::status_page::{StatusPageSnapshot, StatusPageState};
 use tokio::sync::{Mutex, Notify};

@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use pitlane_model::api::hardware::{SourceState, collect_part_groups};
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::ids::NodeName;
 use pitlane_model::monitor::reading::{MonitorSource, PartHealth};
 use pitlane_model::monitor::status::{NodeHardware, SharedNodeHardware};
 use pitlane_model::time::Time;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use prometheus::core::{Collector, Desc};
 use prometheus::proto::MetricFamily;
 use prometheus::{IntGaugeVec, Opts, Registry};

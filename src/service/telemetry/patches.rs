@@ -3,12 +3,13 @@
 
 use std::sync::{Arc, Mutex};
 
-use pitlane_model::api::views::TurnSnapshot;
+use pitlane_model::api::patches::{NodePatchView, PatchReport};
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
-use pitlane_model::patches::{FirmwareKind, NodePatchView, PatchReport, SoftwareSummary};
+use pitlane_model::patches::{FirmwareKind, SoftwareSummary};
 use pitlane_model::state::StoredState;
 use pitlane_model::time::Time;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use prometheus::core::{Collector, Desc};
 use prometheus::proto::MetricFamily;
 use prometheus::{IntGaugeVec, Opts, Registry};

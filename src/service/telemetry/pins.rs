@@ -1,7 +1,7 @@
 //! Metrics of when pitlane's access ends: the expiry of the members' pinned certificates, and of the API token.
 
-use pitlane_model::api::certificate_pin::PinState;
-use pitlane_model::api::views::TurnSnapshot;
+use pitlane_model::certificate_pin::PinState;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use prometheus::{IntGaugeVec, Opts, Registry};
 
 use super::{MetricResult, replace_series};

@@ -134,9 +134,7 @@ fn every_metric_that_operators_are_shown_exists() {
     snapshot.observed.helper = helper_reading(snapshot.turn_at);
     std::sync::Arc::make_mut(&mut snapshot.state).card_counts.read_at = Some(snapshot.turn_at);
     std::sync::Arc::make_mut(&mut snapshot.state).card_counts.readiness = Some(Default::default());
-    snapshot
-        .pins
-        .insert("pve1".into(), pitlane_model::api::certificate_pin::PinState::Replaced { sha256: String::new() });
+    snapshot.pins.insert("pve1".into(), pitlane_model::certificate_pin::PinState::Replaced { sha256: String::new() });
     snapshot.observed.pve.token.expiry =
         Some(TokenExpiry { token: "pitlane@pve!ctl".to_owned(), expires_at: snapshot.turn_at, ends_with_user: false });
     let smart = SourceStatus { readings: Default::default(), read_at: None, max_age: Period::mins(1), failure: None };

@@ -5,11 +5,11 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::{HostName, NodeName, OsdId};
 use pitlane_model::observed::CephView;
-use pitlane_model::rounds::HelperJob;
+use pitlane_model::on_off::OnOff;
 use pitlane_model::seen::PortError;
-use pitlane_model::step::OnOff;
 use serde_json::json;
 
 use super::{ceph_json, handlers};

@@ -4,8 +4,8 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::observed::maintenance_api::{
     MAINTENANCE_PRIVILEGE, MaintenanceCallObstacle, MaintenanceCallSupport,
 };
+use pitlane_model::on_off::OnOff;
 use pitlane_model::seen::PortError;
-use pitlane_model::step::OnOff;
 use pitlane_ports::MaintenanceCallError;
 
 use super::SimulatedPorts;

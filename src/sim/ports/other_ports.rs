@@ -5,18 +5,19 @@ use std::collections::BTreeSet;
 use async_trait::async_trait;
 use pitlane_model::alert::silence::{DesiredSilence, SilencesView};
 use pitlane_model::fault::FaultKey;
+use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::{CaseId, HostName, NodeName, OsdId, TicketRef};
 use pitlane_model::notice::Notice;
+use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::{
     AlarmsView, BmcView, CephView, GuestBackup, HelperView, LocateTarget, OkToStop, PartInventory, SensorReading,
     WorkOrderView,
 };
+use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{PowerCallOutcome, PowerReading};
-use pitlane_model::rounds::HelperJob;
-use pitlane_model::rounds::software::NodeSoftware;
 use pitlane_model::rules::SensorQuery;
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::step::{OnOff, StepId, WorkOrder};
+use pitlane_model::step::{StepId, WorkOrder};
 use pitlane_model::time::Time;
 use pitlane_ports::{AlarmPort, BmcPort, CephPort, HelperPort, Notifier, SensorPort, SilenceSelector, TicketPort};
 

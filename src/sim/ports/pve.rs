@@ -13,10 +13,10 @@ use pitlane_model::observed::{
     self, BackupJob, ClusterSnapshot, Guest, GuestDetail, GuestKind, GuestSetup, NodeDetail, NodeSurvey, PartInventory,
     PveView, ReplicationJob, ShutdownState, TaskEnd, TaskLog, TokenPrivileges,
 };
+use pitlane_model::on_off::OnOff;
 use pitlane_model::patches::ListedPackages;
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::seen::{PortError, Seen};
-use pitlane_model::step::OnOff;
 use pitlane_ports::{MaintenanceCallError, MigrationRequest, PvePort};
 
 use super::guest_detail::read_guest_detail;

@@ -4,9 +4,10 @@ use std::collections::BTreeSet;
 
 use pitlane_model::ids::{CaseId, GuestId};
 use pitlane_model::observed::{GuestKind, PveView, WorkOrderStatus};
+use pitlane_model::on_off::OnOff;
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::seen::Seen;
-use pitlane_model::step::{OnOff, StepId, WorkOrder};
+use pitlane_model::step::{StepId, WorkOrder};
 use pitlane_ports::{CephPort, HelperPort, MigrationRequest, PvePort, TicketPort};
 
 use super::*;

@@ -21,7 +21,7 @@ pub struct SimAlertmanager {
     /// The instance does not respond.
     pub dead: bool,
     /// The alerts that this instance lists, each with whether it is suppressed.
-    #[serde(with = "pitlane_model::observed::pairs")]
+    #[serde(with = "pitlane_model::json::pairs")]
     pub listed: BTreeMap<EpisodeKey, (AlertEpisode, bool)>,
 }
 

@@ -1,9 +1,9 @@
 //! Power switching by a simulated BMC, and the rule that pitlane never cuts the power of a working node.
 
 use pitlane_model::ids::NodeName;
+use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{PowerCallOutcome, PowerReading};
 use pitlane_model::seen::PortError;
-use pitlane_model::step::OnOff;
 use serde::{Deserialize, Serialize};
 
 use super::node::SimNodeState;

@@ -5,8 +5,8 @@
 //! may fail.
 
 use pitlane_model::ids::{HostName, NodeName};
+use pitlane_model::on_off::OnOff;
 use pitlane_model::seen::PortError;
-use pitlane_model::step::OnOff;
 
 use super::{SimActor, SimCluster};
 

@@ -8,9 +8,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use pitlane_model::ids::NodeName;
 use pitlane_model::monitor::rules::BmcEndpoint;
 use pitlane_model::observed::{BmcView, HardwarePart, LocateTarget, PartInventory, PartKey, PartKind};
+use pitlane_model::on_off::OnOff;
 use pitlane_model::patches::FirmwareVersions;
 use pitlane_model::seen::PortError;
-use pitlane_model::step::OnOff;
 use pitlane_model::time::{Time, age_at};
 use serde::{Deserialize, Serialize};
 
@@ -35,7 +35,7 @@ pub struct SimBmc {
     pub hangs: bool,
     pub parts: PartInventory,
     /// The locate LEDs that are on, with who switched each on. The chassis and every disk have one.
-    #[serde(with = "pitlane_model::observed::pairs")]
+    #[serde(with = "pitlane_model::json::pairs")]
     pub lit: BTreeMap<LocateTarget, SimActor>,
     #[serde(default)]
     pub list: SlowBmcInventory,

@@ -120,7 +120,7 @@ pub struct SimCluster {
     pub tasks: Vec<SimTask>,
     pub ha: SimHaManager,
     pub ceph: Option<SimCeph>,
-    #[serde(with = "pitlane_model::observed::pairs")]
+    #[serde(with = "pitlane_model::json::pairs")]
     pub sensors: BTreeMap<FaultKey, SimSensorState>,
     /// One Alertmanager or an HA pair. Empty if pitlane does not poll Alertmanager.
     #[serde(default)]

@@ -1,7 +1,7 @@
 //! The operator's own checks on simulated members. As on a real node, a check runs beside any other job.
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::rounds::software::JobState;
+use pitlane_model::observed::software::JobState;
 use pitlane_model::seen::PortError;
 use pitlane_model::text::hex;
 use pitlane_model::time::Time;

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pitlane_model::rounds::software::{PackageVersions, PendingUpgrade};
+use pitlane_model::observed::software::{PackageVersions, PendingUpgrade};
 use serde::{Deserialize, Serialize};
 
 /// The last lines of a refresh whose repository does not answer.

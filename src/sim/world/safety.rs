@@ -31,7 +31,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::ids::{GuestId, HostName, NodeName};
 use pitlane_model::observed::PowerState;
-use pitlane_model::step::OnOff;
+use pitlane_model::on_off::OnOff;
 use pitlane_model::time::{Time, age_at};
 use serde::{Deserialize, Serialize};
 

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::debian_version::compare_debian_versions;
+use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::NodeName;
-use pitlane_model::rounds::HelperJob;
-use pitlane_model::rounds::software::{
+use pitlane_model::observed::software::{
     CEPH_PACKAGE, JobReport, JobState, NodeSoftware, PROXMOX_PACKAGE, PackageVersions, PendingUpgrade, kernel_release,
     upstream_version,
 };

@@ -4,11 +4,11 @@
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::ids::CaseId;
 use pitlane_model::plan::Plan;
 use pitlane_model::time::Time;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 
 use super::case_timeline::render_case_timeline;
 use super::layout::{NavTab, PageMeta, render_page};
@@ -18,14 +18,13 @@ use super::request_result::{RequestQuery, render_request_result};
 use super::{
     case_actions, case_banner, case_work, date, error_page, fault_evidence, formatting, node, paused, plan, words,
 };
-use crate::WebState;
 use crate::api::load_case_view;
 use crate::auth::Caller;
 use crate::conversation::build_conversation;
 use crate::conversation::case_page::CaseConversation;
-use crate::customers;
 use crate::error::HttpRefusal;
 use crate::extract::{Path, Query};
+use crate::{WebState, customers};
 
 pub(crate) async fn show_case_page(
     State(web_state): State<WebState>,

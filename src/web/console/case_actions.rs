@@ -3,11 +3,11 @@
 use std::collections::BTreeMap;
 
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{CaseId, GuestId};
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::owed::GuestLocation;
+use pitlane_model::roles::AccessRight;
 use pitlane_model::text::words::format_count;
 use pitlane_ports::random_hex;
 

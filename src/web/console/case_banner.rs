@@ -2,11 +2,11 @@
 //! forms.
 
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
 use pitlane_model::api::views::CaseView;
 use pitlane_model::case::{Case, CaseEnding, Phase, Worker};
 use pitlane_model::node_state::{NodeSituation, OperatorNeed};
 use pitlane_model::plan::Plan;
+use pitlane_model::roles::AccessRight;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
 use pitlane_model::wait::Wait;

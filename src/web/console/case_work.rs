@@ -2,10 +2,10 @@
 //! the time left.
 
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
 use pitlane_model::api::views::CaseView;
 use pitlane_model::case::time_box::TimeBox;
 use pitlane_model::case::{Case, DoneClaim, Phase, Worker};
+use pitlane_model::roles::AccessRight;
 use pitlane_model::time::{Time, age_at};
 
 use super::case_actions::render_case_form;

@@ -2,10 +2,10 @@
 
 use axum::extract::State;
 use maud::{Markup, html};
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::case::{Case, CaseEnding, Phase};
 use pitlane_model::node_state::{NodeSituation, OperatorNeed};
 use pitlane_model::time::{Time, age_at};
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use serde::Deserialize;
 
 use super::lane::{case_phase_label, is_at_a_station, situation_mark};

@@ -1,8 +1,8 @@
 //! The card that shows the active configuration, with the reload button.
 
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
 use pitlane_model::api::views::ActiveConfig;
+use pitlane_model::roles::AccessRight;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::Time;
 

@@ -2,8 +2,8 @@
 
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
 use pitlane_model::case::{Case, Phase};
+use pitlane_model::roles::AccessRight;
 use pitlane_model::time::Time;
 use pitlane_ports::random_hex;
 

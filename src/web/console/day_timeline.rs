@@ -1,11 +1,12 @@
 //! The chart of the last 24 hours: when each node had a fault, and when it was out of service.
 
 use maud::{Markup, html};
-use pitlane_model::api::views::{NodeSummary, TurnSnapshot};
+use pitlane_model::api::views::NodeSummary;
 use pitlane_model::case::{Case, CaseEnding, Phase};
 use pitlane_model::ids::NodeName;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::{Time, age_at};
+use pitlane_model::turn_snapshot::TurnSnapshot;
 
 use super::formatting;
 

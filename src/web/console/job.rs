@@ -6,9 +6,10 @@ use std::collections::BTreeSet;
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
-use pitlane_model::api::job_sheet::{JobSheetSettings, MachineDetails};
+use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::api::views::CaseView;
 use pitlane_model::case::{CaseOrigin, Phase};
+use pitlane_model::machines::MachineDetails;
 use serde::Deserialize;
 
 use super::job_failed_node::FailedNodeSheet;

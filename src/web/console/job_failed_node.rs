@@ -6,14 +6,14 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
-use pitlane_model::api::access::Role;
-use pitlane_model::api::job_sheet::MachineDetails;
 use pitlane_model::api::views::CaseView;
 use pitlane_model::conversation::SHEET_USER;
 use pitlane_model::ids::{NodeName, Person};
+use pitlane_model::machines::MachineDetails;
 use pitlane_model::node_state::{FailureCause, NodeFailure};
 use pitlane_model::recovery::RecoveryRequest;
 use pitlane_model::request::{RequestKind, RequestReply};
+use pitlane_model::roles::Role;
 use pitlane_model::text::words::format_count;
 use serde::Deserialize;
 

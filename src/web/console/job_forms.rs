@@ -6,12 +6,12 @@ use axum::extract::State;
 use axum::http::HeaderMap;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
-use pitlane_model::api::access::Role;
 use pitlane_model::api::views::{CaseView, RequestReceipt};
 use pitlane_model::case::Phase;
 use pitlane_model::conversation::{ConversationAction, ConversationSide, SHEET_USER};
 use pitlane_model::ids::{CaseId, Person, RequestId};
 use pitlane_model::request::{RequestKind, RequestReply};
+use pitlane_model::roles::Role;
 
 use super::job::{find_case_by_code, render_job_problem, render_job_unavailable};
 use super::job_journal::{checklist_steps, completed_steps, locked_step, needs_serial_check};

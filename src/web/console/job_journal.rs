@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::api::views::{CaseView, JournalLine};
-use pitlane_model::case::{Case, Handover, Phase};
+use pitlane_model::case::{Case, Handover, Phase, fill_work_order_text};
 use pitlane_model::conversation::{ConversationEntry, ProblemKind, WorkDecision};
-use pitlane_model::fault::recurring::{RecurringFault, fill_work_order_text};
+use pitlane_model::fault::recurring::RecurringFault;
 use pitlane_model::job_note::JobNote;
 use pitlane_model::journal::JournalEvent;
 

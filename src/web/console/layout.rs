@@ -1,11 +1,11 @@
 //! The layout around every page: navigation, pitlane's own status, and the pause button.
 
 use maud::{DOCTYPE, Markup, PreEscaped, html};
-use pitlane_model::api::access::AccessRight;
-use pitlane_model::api::views::TurnSnapshot;
+use pitlane_model::roles::AccessRight;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::text::sanitize::is_deceptive_char;
 use pitlane_model::time::Time;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_ports::random_hex;
 
 use super::formatting;

@@ -48,10 +48,9 @@ use axum::http::header;
 use axum::response::IntoResponse;
 pub(super) use error_page::refusals_to_html;
 pub(super) use layout::render_fleet_layout;
-pub(super) use login::ConsoleUser;
-pub(super) use login::require_same_site;
+pub(super) use login::{ConsoleUser, require_same_site};
 pub(super) use marks::StatusMark;
-use pitlane_model::api::access::AccessRight::{Operate, Report, View};
+use pitlane_model::roles::AccessRight::{Operate, Report, View};
 
 use super::{WebState, photos};
 use crate::access_table::RouteAccess::{Open, Page};

@@ -4,13 +4,14 @@
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
-use pitlane_model::api::job_sheet::MachineDetails;
-use pitlane_model::api::views::{LastVerdict, NodeSummary, TurnSnapshot, VerdictOutcome, VerdictWithPlan};
+use pitlane_model::api::views::{LastVerdict, NodeSummary, VerdictOutcome, VerdictWithPlan};
 use pitlane_model::case::{Case, Phase, Worker};
+use pitlane_model::machines::MachineDetails;
 use pitlane_model::recovery::{LastBackup, RecoverabilityCard};
+use pitlane_model::roles::AccessRight;
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::Time;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::verdict::{CheckAnswer, Verdict, VerdictCheck};
 use pitlane_model::wait::Wait;
 use pitlane_ports::random_hex;

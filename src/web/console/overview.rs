@@ -2,9 +2,9 @@
 
 use axum::extract::State;
 use maud::{Markup, html};
+use pitlane_model::api::recovery::explain_red_count;
 use pitlane_model::api::views::ServiceStatus;
 use pitlane_model::case::{Case, Phase};
-use pitlane_model::recovery::explain_red_count;
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::Time;
 
@@ -17,13 +17,12 @@ use super::planned_work::{ObjectionsByCase, render_planned_work};
 use super::request_result::{RequestQuery, render_request_result};
 use super::tiles::render_node_tiles;
 use super::{day_timeline, formatting, lane, paused, words};
-use crate::WebState;
 use crate::api::build_status;
 use crate::customers::objections::load_objections;
 use crate::error::HttpRefusal;
 use crate::extract::Query;
 use crate::recent_verdicts::refresh_old_verdicts;
-use crate::rounds;
+use crate::{WebState, rounds};
 
 /// How many of the newest cases are read for the 24-hour chart and the list of closed cases.
 const CASES_READ: usize = 60;

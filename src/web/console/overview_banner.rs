@@ -1,13 +1,14 @@
 //! The banner at the top of the overview, which shows the one most important message.
 
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
-use pitlane_model::api::views::TurnSnapshot;
+use pitlane_model::api::rounds::RoundView;
 use pitlane_model::case::Case;
 use pitlane_model::node_state::{NodeCondition, NodeSituation, OperatorNeed};
-use pitlane_model::rounds::{Round, RoundView};
+use pitlane_model::roles::AccessRight;
+use pitlane_model::rounds::Round;
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::Time;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 
 use super::marks::StatusMark;
 use super::planned_work::{self, ObjectionsByCase};

@@ -1,9 +1,9 @@
 //! The banner that says pitlane is paused, with the resume button. It takes priority over other banners.
 
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
-use pitlane_model::api::views::TurnSnapshot;
+use pitlane_model::roles::AccessRight;
 use pitlane_model::time::Time;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_ports::random_hex;
 
 use super::marks::StatusMark;

@@ -4,7 +4,6 @@
 use std::collections::BTreeMap;
 
 use maud::{Markup, html};
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::plan::{
@@ -12,6 +11,7 @@ use pitlane_model::plan::{
 };
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::Time;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::Wait;
 
 use super::marks::{StatusMark, render_arrow};

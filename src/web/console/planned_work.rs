@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
-use pitlane_model::api::views::TurnSnapshot;
 use pitlane_model::case::Case;
 use pitlane_model::case::schedule::WorkDate;
 use pitlane_model::customers::{ContactStatus, Correspondence};
@@ -14,6 +13,7 @@ use pitlane_model::node_state::{CustomerObjection, OperatorNeed};
 use pitlane_model::rounds::Round;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::Wait;
 
 use super::marks::StatusMark;

@@ -1,7 +1,7 @@
 //! Names who must act, for users whose own role does not allow it.
 
 use maud::{Markup, html};
-use pitlane_model::api::access::{AccessRight, Role};
+use pitlane_model::roles::{AccessRight, Role};
 
 use crate::auth::Caller;
 

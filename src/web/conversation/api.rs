@@ -4,10 +4,11 @@ use axum::body::Bytes;
 use axum::extract::State;
 use axum::extract::rejection::BytesRejection;
 use axum::http::StatusCode;
-use pitlane_model::api::access::AccessRight::{Report, View};
+use pitlane_model::api::conversation::{ConversationView, StoredPhoto};
 use pitlane_model::case::Case;
-use pitlane_model::conversation::{ConversationAction, ConversationView, StoredPhoto};
+use pitlane_model::conversation::ConversationAction;
 use pitlane_model::ids::CaseId;
+use pitlane_model::roles::AccessRight::{Report, View};
 
 use super::{build_conversation, has_job_sheet};
 use crate::access_table::RouteAccess::Api;

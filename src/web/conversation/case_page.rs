@@ -1,10 +1,11 @@
 //! The conversation on a case's page: the banner with the field for the answer, and the card with all messages.
 
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
+use pitlane_model::api::conversation::{ConversationMessage, ConversationView};
 use pitlane_model::case::{Case, Phase};
-use pitlane_model::conversation::{ConversationMessage, ConversationSide, ConversationView};
+use pitlane_model::conversation::ConversationSide;
 use pitlane_model::node_state::{NodeSituation, OperatorNeed};
+use pitlane_model::roles::AccessRight;
 use pitlane_model::time::Time;
 use pitlane_ports::random_hex;
 

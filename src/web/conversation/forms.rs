@@ -3,10 +3,10 @@
 use axum::Form;
 use axum::extract::State;
 use axum::response::Redirect;
-use pitlane_model::api::access::AccessRight::Operate;
 use pitlane_model::conversation::{ConversationAction, ConversationSide, WorkDecision};
 use pitlane_model::ids::CaseId;
 use pitlane_model::request::RequestKind;
+use pitlane_model::roles::AccessRight::Operate;
 use serde::Deserialize;
 
 use crate::WebState;

@@ -1,7 +1,8 @@
 //! Renders the list of messages, which the case page and the job sheet share.
 
 use maud::{Markup, html};
-use pitlane_model::conversation::{ConversationMessage, ConversationSide, SHEET_USER, WorkDecision};
+use pitlane_model::api::conversation::ConversationMessage;
+use pitlane_model::conversation::{ConversationSide, SHEET_USER, WorkDecision};
 use pitlane_model::time::Time;
 
 use crate::console::{formatting, words};

@@ -8,9 +8,9 @@ pub(crate) mod sheet;
 #[cfg(test)]
 mod tests;
 
+use pitlane_model::api::conversation::ConversationView;
 use pitlane_model::api::views::CaseView;
 use pitlane_model::case::{Case, Phase};
-use pitlane_model::conversation::ConversationView;
 
 use crate::{WebState, photos};
 

@@ -1,8 +1,9 @@
 //! The conversation on the job sheet: the operator's answer inside the board, and the forms for writing back.
 
 use maud::{Markup, html};
+use pitlane_model::api::conversation::{ConversationMessage, ConversationView};
 use pitlane_model::case::Case;
-use pitlane_model::conversation::{ConversationMessage, ConversationSide, ConversationView, ProblemKind, WorkDecision};
+use pitlane_model::conversation::{ConversationSide, ProblemKind, WorkDecision};
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
 

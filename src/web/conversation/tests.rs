@@ -5,9 +5,9 @@ use std::sync::Arc;
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
+use pitlane_model::case::{OpenMessage, SheetLink};
 use pitlane_model::conversation::{
-    ConversationAction, ConversationEntry, ConversationSide, OpenMessage, ProblemKind, SHEET_USER, SheetLink,
-    WorkDecision,
+    ConversationAction, ConversationEntry, ConversationSide, ProblemKind, SHEET_USER, WorkDecision,
 };
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::request::RequestKind;

@@ -2,8 +2,9 @@
 
 use maud::{Markup, html};
 use pitlane_model::customers::{AnswerChoice, CustomerAnswer, LetterWording};
+use pitlane_model::harm::GuestHarm;
 use pitlane_model::settings::provider::HostingProvider;
-use pitlane_model::status_page::maintenance::{GuestHarm, MaintenanceStage};
+use pitlane_model::status_page::maintenance::MaintenanceStage;
 use pitlane_model::time::format_timestamp;
 
 use crate::console::StatusMark;

@@ -8,15 +8,15 @@ use std::sync::Arc;
 
 use axum::body::Bytes;
 use axum::extract::State;
-use pitlane_model::api::access::AccessRight::{Approve, Operate};
+use pitlane_model::api::customers::{CustomerData, CustomerLedger, LetterPreview, RecordedAnswer};
 use pitlane_model::customers::{
-    AnswerHistory, AnswerLink, Correspondence, CustomerAnswer, CustomerData, CustomerId, CustomerLedger,
-    CustomerLetter, CustomerRoute, LetterMessage, LetterOccasion, LetterPreview, LinkOpened, RecordedAnswer,
-    RouteOutcome, has_worse_harm,
+    AnswerHistory, AnswerLink, Correspondence, CustomerAnswer, CustomerLetter, CustomerRoute, LetterMessage,
+    LetterOccasion, LinkOpened, RouteOutcome, has_worse_harm,
 };
-use pitlane_model::ids::CaseId;
+use pitlane_model::ids::{CaseId, CustomerId};
 use pitlane_model::json::FromJson;
 use pitlane_model::record::{Record, RecordFilter};
+use pitlane_model::roles::AccessRight::{Approve, Operate};
 use pitlane_model::rounds::Round;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::seen::PortError;

@@ -17,8 +17,8 @@ use pitlane_model::customers::{
     AnswerChoice, AnswerHistory, AnswerLink, Correspondence, Customer, CustomerAnswer, CustomerLetter, LinkOpened,
 };
 use pitlane_model::record::{Record as _, RecordFilter};
+use pitlane_model::status_page::icalendar::render_icalendar;
 use pitlane_model::status_page::maintenance::MaintenanceStage;
-use pitlane_model::text::icalendar::render_icalendar;
 use pitlane_model::time::{Time, age_at};
 use pitlane_ports::LetterPorts;
 use serde::Deserialize;

@@ -1,8 +1,8 @@
 //! Customers' open objections with their names, for the pages and the API.
 
-use pitlane_model::api::access::AccessRight;
 use pitlane_model::ids::CaseId;
 use pitlane_model::node_state::CustomerObjection;
+use pitlane_model::roles::AccessRight;
 
 use crate::WebState;
 use crate::auth::Caller;

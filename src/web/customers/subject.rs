@@ -2,8 +2,7 @@
 
 use std::fmt;
 
-use pitlane_model::customers::CustomerId;
-use pitlane_model::ids::CaseId;
+use pitlane_model::ids::{CaseId, CustomerId};
 use pitlane_model::record::RecordFilter;
 use pitlane_model::rounds::Round;
 use pitlane_model::status_page::maintenance::PublicMaintenance;

@@ -2,8 +2,8 @@
 
 use axum::extract::State;
 use axum::response::Response;
-use pitlane_model::api::access::AccessRight;
-use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
+use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
+use pitlane_model::roles::AccessRight;
 
 use crate::WebState;
 use crate::auth::Caller;

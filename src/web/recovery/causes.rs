@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
+use pitlane_model::api::recovery::RecoveryView;
 use pitlane_model::ids::GuestId;
-use pitlane_model::recovery::{FindingKind, RecoveryFinding, RecoveryView};
+use pitlane_model::recovery::{FindingKind, RecoveryFinding};
+use pitlane_model::roles::AccessRight;
 use pitlane_model::text::words::{format_count, format_list};
 
 use super::forms::render_start_test_form;

@@ -4,13 +4,13 @@ use axum::Form;
 use axum::extract::State;
 use axum::response::Redirect;
 use maud::{Markup, html};
-use pitlane_model::ids::{GuestId, PlanHash};
-use pitlane_model::recovery::{
-    GuestRestoreView, RecoveryAction, RecoveryInstruction, RecoveryPlan, RecoveryRequest, RestoreTestPlan,
-    power_state_name,
+use pitlane_model::api::recovery::{
+    GuestRestoreView, RecoveryAction, RecoveryInstruction, RecoveryPlan, RestoreTestPlan,
 };
+use pitlane_model::ids::{GuestId, PlanHash};
+use pitlane_model::on_off::OnOff;
+use pitlane_model::recovery::{RecoveryRequest, power_state_name};
 use pitlane_model::request::RequestKind;
-use pitlane_model::step::OnOff;
 use pitlane_model::typed_time::read_duration;
 use serde::Deserialize;
 

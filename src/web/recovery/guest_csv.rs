@@ -1,7 +1,8 @@
 //! The list of guests as CSV, for spreadsheets and scripts. New columns go at the end, because scripts count them.
 
 use axum::response::Response;
-use pitlane_model::recovery::{FindingKind, GuestCard, RecoveryView, RestoreTest, RestoreTestResult};
+use pitlane_model::api::recovery::{GuestCard, RecoveryView};
+use pitlane_model::recovery::{FindingKind, RestoreTest, RestoreTestResult};
 use pitlane_model::seen::PortError;
 use pitlane_model::time::{Period, format_timestamp};
 

@@ -2,9 +2,10 @@
 
 use axum::extract::State;
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
+use pitlane_model::api::recovery::{RecoveryAction, RecoveryQuery, RecoveryView, RestoreTestPlan};
 use pitlane_model::ids::GuestId;
-use pitlane_model::recovery::{CardColour, RecoveryAction, RecoveryQuery, RecoveryView, RestoreTestPlan};
+use pitlane_model::recovery::CardColour;
+use pitlane_model::roles::AccessRight;
 use pitlane_model::text::words::{capitalize_first, format_size};
 use pitlane_model::time::Time;
 

@@ -1,10 +1,8 @@
 //! The table of guests on the recovery pages: red and yellow first, green folded, with a filter and pages.
 
 use maud::{Markup, html};
-use pitlane_model::recovery::{
-    CardColour, DataLossOutlook, FindingKind, GuestCard, RecoveryOutlook, RecoveryView, RestoreTest, RestoreTestResult,
-    describe_test_result,
-};
+use pitlane_model::api::recovery::{DataLossOutlook, GuestCard, RecoveryOutlook, RecoveryView, describe_test_result};
+use pitlane_model::recovery::{CardColour, FindingKind, RestoreTest, RestoreTestResult};
 use pitlane_model::text::words::capitalize_first;
 use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};

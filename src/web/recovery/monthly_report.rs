@@ -4,13 +4,11 @@
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use jiff::tz::TimeZone;
-use pitlane_model::customers::CustomerId;
+use pitlane_model::api::recovery::{MonthlyRecoveryReport, MonthlyReportInputs, RecoveryQuery, ReportMonth};
+use pitlane_model::ids::CustomerId;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::record::RecordFilter;
-use pitlane_model::recovery::{
-    GuestOutcome, GuestRecoveryInfo, MonthlyRecoveryReport, MonthlyReportInputs, PastRestoreTest, RecoveryQuery,
-    ReportMonth,
-};
+use pitlane_model::recovery::{GuestOutcome, GuestRecoveryInfo, PastRestoreTest};
 use pitlane_model::time::{Period, Time, time_after};
 use serde::Deserialize;
 

@@ -8,12 +8,12 @@ mod side_cards;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
-use pitlane_model::api::views::CaseView;
-use pitlane_model::recovery::{
+use pitlane_model::api::recovery::{
     GuestExecutionView, GuestRestoreState, GuestRestoreView, RecoveryAction, RecoveryApprovalView, RecoveryInstruction,
     RecoveryOffer, RecoveryPlan,
 };
+use pitlane_model::api::views::CaseView;
+use pitlane_model::roles::AccessRight;
 use pitlane_model::time::Time;
 
 use super::forms::render_instruction;

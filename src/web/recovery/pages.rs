@@ -6,9 +6,9 @@ use axum::extract::State;
 use axum::response::{IntoResponse, Redirect, Response};
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight::{Approve, Operate, View};
+use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView, ReportMonth};
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{RecoveryQuery, RecoveryView, ReportMonth};
+use pitlane_model::roles::AccessRight::{Approve, Operate, View};
 use pitlane_model::time::Time;
 use serde::Deserialize;
 

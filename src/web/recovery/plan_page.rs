@@ -4,11 +4,11 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use axum::extract::State;
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
-use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{
+use pitlane_model::api::recovery::{
     GuestRestoreState, GuestRestoreView, RecoveryAction, RecoveryInstruction, RecoveryPlan, RecoveryQuery,
 };
+use pitlane_model::ids::NodeName;
+use pitlane_model::roles::AccessRight;
 use pitlane_model::text::words::capitalize_first;
 use pitlane_model::time::Time;
 use serde::Deserialize;

@@ -1,8 +1,9 @@
 //! The buttons that switch a failed node's power through its BMC, and the state of the last order.
 
 use maud::{Markup, html};
-use pitlane_model::recovery::{PowerOrderState, RecoveryAction, RecoveryPlan, power_state_name};
-use pitlane_model::step::OnOff;
+use pitlane_model::api::recovery::{RecoveryAction, RecoveryPlan};
+use pitlane_model::on_off::OnOff;
+use pitlane_model::recovery::{PowerOrderState, power_state_name};
 use pitlane_model::text::words::format_guest_ids;
 use pitlane_model::time::Time;
 

@@ -5,7 +5,7 @@ use axum::http::header;
 use axum::response::{IntoResponse, Response};
 use base64::Engine as _;
 use maud::{DOCTYPE, Markup, PreEscaped, html};
-use pitlane_model::recovery::{
+use pitlane_model::api::recovery::{
     DataLossOutlook, MonthlyRecoveryReport, RecoveryOutlook, ReportedGuest, ReportedOutage, ReportedTest,
 };
 use pitlane_model::text::sanitize::is_deceptive_char;

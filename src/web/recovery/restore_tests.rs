@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 
 use maud::{Markup, html};
+use pitlane_model::api::recovery::{RecoveryView, RestoreTestSchedule, RunningRestoreTest};
 use pitlane_model::ids::GuestId;
-use pitlane_model::recovery::{RecoveryView, RestoreTestRules, RestoreTestSchedule, RunningRestoreTest};
+use pitlane_model::rules::recovery::RestoreTestRules;
 use pitlane_model::text::words::{capitalize_first, format_count, format_list};
 use pitlane_model::time::Time;
 

@@ -2,9 +2,8 @@
 //! tests.
 
 use maud::{Markup, html};
-use pitlane_model::recovery::{
-    CardColour, DataLossOutlook, FindingKind, GuestCard, RecoveryOutlook, RecoveryView, RestoreTest, RestoreTestResult,
-};
+use pitlane_model::api::recovery::{DataLossOutlook, GuestCard, RecoveryOutlook, RecoveryView};
+use pitlane_model::recovery::{CardColour, FindingKind, RestoreTest, RestoreTestResult};
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::{Period, Time};
 

@@ -5,11 +5,13 @@ use std::time::Duration;
 use axum::body::Bytes;
 use axum::extract::State;
 use axum::extract::rejection::BytesRejection;
-use pitlane_model::api::access::AccessRight::View;
+use pitlane_model::api::rounds::{RoundView, ScheduleView};
 use pitlane_model::record::RecordFilter;
-use pitlane_model::report::CaseReport;
-use pitlane_model::rounds::schedule::{ScheduleLedger, ScheduleView};
-use pitlane_model::rounds::{Round, RoundFile, RoundReport, RoundView};
+use pitlane_model::report::{CaseReport, RoundReport};
+use pitlane_model::roles::AccessRight::View;
+use pitlane_model::rounds::Round;
+use pitlane_model::rounds::schedule::ScheduleLedger;
+use pitlane_model::rules::rounds::RoundFile;
 
 use crate::access_table::RouteAccess::Api;
 use crate::api::load_case_journal;

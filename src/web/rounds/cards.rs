@@ -1,10 +1,11 @@
 //! The short forms in which other pages show a rolling update.
 
 use maud::{Markup, html};
+use pitlane_model::api::rounds::{NodeProgress, NodeProgressState, RoundView};
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
 use pitlane_model::record::Record as _;
-use pitlane_model::rounds::{NodeProgress, NodeProgressState, Round, RoundView};
+use pitlane_model::rounds::Round;
 use pitlane_model::time::Time;
 
 use super::api;

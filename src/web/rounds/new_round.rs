@@ -5,9 +5,10 @@ use axum::extract::State;
 use axum::response::Redirect;
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
 use pitlane_model::request::{RequestKind, RequestReply};
-use pitlane_model::rounds::{RoundDate, RoundFile, RoundRequest, RoundWork};
+use pitlane_model::roles::AccessRight;
+use pitlane_model::rounds::{RoundDate, RoundRequest};
+use pitlane_model::rules::rounds::{RoundFile, RoundWork};
 use pitlane_model::time::Time;
 use pitlane_model::typed_time::{TimeDirection, read_time};
 

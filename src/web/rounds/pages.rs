@@ -3,7 +3,7 @@
 use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight::{Operate, View};
+use pitlane_model::roles::AccessRight::{Operate, View};
 use serde::Deserialize;
 
 use super::cards::{render_round_card, render_round_link};

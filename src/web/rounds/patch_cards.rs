@@ -1,8 +1,9 @@
 //! The nodes' patch state: a table of all nodes, a summary for the overview, and a card for one node.
 
 use maud::{Markup, html};
+use pitlane_model::api::patches::{NodePatchView, PatchReport, PatchStatus};
 use pitlane_model::ids::NodeName;
-use pitlane_model::patches::{FirmwareKind, NodePatchView, PatchReport, PatchStatus, PendingPackage};
+use pitlane_model::patches::{FirmwareKind, PendingPackage};
 use pitlane_model::text::words::{capitalize_first, format_count, format_list};
 use pitlane_model::time::Time;
 

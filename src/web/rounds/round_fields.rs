@@ -3,7 +3,7 @@
 
 use maud::{Markup, html};
 use pitlane_model::ids::NodeName;
-use pitlane_model::rounds::{FleetPrecedent, NodeSelection, RebootMode, RoundFile, RoundWork, StopOn};
+use pitlane_model::rules::rounds::{FleetPrecedent, NodeSelection, RebootMode, RoundFile, RoundWork, StopOn};
 use pitlane_model::time::{Period, Time, format_in_days};
 use pitlane_model::typed_time::read_duration;
 

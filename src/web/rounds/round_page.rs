@@ -12,16 +12,18 @@ use std::sync::Arc;
 
 use axum::extract::State;
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
-use pitlane_model::api::views::TurnSnapshot;
+use pitlane_model::api::customers::CustomerLedger;
+use pitlane_model::api::rounds::RoundView;
 use pitlane_model::calendar::Calendar;
-use pitlane_model::customers::CustomerLedger;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::owed::GuestLocation;
-use pitlane_model::rounds::{NodeSlot, Round, RoundNode, RoundPlanState, RoundReport, RoundView};
+use pitlane_model::report::RoundReport;
+use pitlane_model::roles::AccessRight;
+use pitlane_model::rounds::{NodeSlot, Round, RoundNode, RoundPlanState};
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::{Period, Time};
+use pitlane_model::turn_snapshot::TurnSnapshot;
 
 use self::guests::{RoundGuest, collect_round_guests};
 use super::cards::{node_progress_mark, render_job_output};

@@ -7,10 +7,9 @@ use axum::extract::State;
 use axum::response::Redirect;
 use maud::{Markup, html};
 use pitlane_model::request::RequestKind;
-use pitlane_model::rounds::schedule::UpdateSchedule;
-use pitlane_model::rounds::{
-    ApprovedDowntime, ChangeKind, RebootMode, RoundFile, RoundRequest, RoundWork, StandingApproval,
-};
+use pitlane_model::rounds::RoundRequest;
+use pitlane_model::rules::rounds::schedule::UpdateSchedule;
+use pitlane_model::rules::rounds::{ApprovedDowntime, ChangeKind, RebootMode, RoundFile, RoundWork, StandingApproval};
 use pitlane_model::typed_time::read_duration;
 
 use super::round_fields::{RoundFields, fill_round_fields, format_optional_period};

@@ -4,10 +4,11 @@ use axum::Form;
 use axum::extract::State;
 use axum::response::Redirect;
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
+use pitlane_model::api::rounds::{ComingDate, LastDate, ScheduleSource, ScheduleView};
 use pitlane_model::request::RequestKind;
+use pitlane_model::roles::AccessRight;
 use pitlane_model::rounds::RoundRequest;
-use pitlane_model::rounds::schedule::{ComingDate, DateOutcome, LastDate, ScheduleSource, ScheduleView};
+use pitlane_model::rounds::schedule::DateOutcome;
 use pitlane_model::text::words::capitalize_first;
 use pitlane_model::time::Time;
 

@@ -4,17 +4,19 @@ mod forms;
 
 use std::sync::Arc;
 
-use pitlane_model::api::access::Role;
-use pitlane_model::case::{Case, PlanApproval};
+use pitlane_model::case::Case;
+use pitlane_model::case::rounds::{NodeWork, WorkResult, WorkStage};
+use pitlane_model::harm::DowntimeKind;
 use pitlane_model::ids::{CaseId, GuestId};
-use pitlane_model::plan::{AffectedGuest, GuestFate, PlanEffect};
+use pitlane_model::plan::{AffectedGuest, GuestFate, PlanApproval, PlanEffect};
 use pitlane_model::record::Record as _;
-use pitlane_model::report::TimelineEntry;
+use pitlane_model::roles::Role;
 use pitlane_model::rounds::{
-    DowntimeKind, NodeWork, PlannedDowntime, RebootMode, Round, RoundDate, RoundEnd, RoundEnding, RoundFile,
-    RoundNodePlan, RoundNodeState, RoundPlan, RoundWork, ScheduleOrigin, WorkResult, WorkStage,
+    PlannedDowntime, Round, RoundDate, RoundEnd, RoundEnding, RoundNodePlan, RoundNodeState, RoundPlan, ScheduleOrigin,
 };
+use pitlane_model::rules::rounds::{RebootMode, RoundFile, RoundWork};
 use pitlane_model::time::{Period, Time};
+use pitlane_model::timeline::TimelineEntry;
 use pitlane_model::wait::Wait;
 use serde_json::json;
 

@@ -4,12 +4,12 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use pitlane_model::api::access::AccessRight;
 use pitlane_model::ids::Person;
 use pitlane_model::json::FromJson;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::people::AccountProvider;
 use pitlane_model::record::{Record, RecordFilter};
+use pitlane_model::roles::AccessRight;
 use pitlane_model::seen::PortError;
 use pitlane_model::time::{Time, age_at};
 use pitlane_ports::{SignInRefusal, SignedInUser};

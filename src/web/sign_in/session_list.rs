@@ -8,10 +8,10 @@ use axum::extract::{FromRef, State};
 use axum::http::HeaderMap;
 use axum::response::Redirect;
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight::{Operate, View};
 use pitlane_model::api::sessions::{SessionSelector, SessionSummary};
 use pitlane_model::json::FromJson;
 use pitlane_model::people::PersonMatch;
+use pitlane_model::roles::AccessRight::{Operate, View};
 use serde::Deserialize;
 
 use super::cookies::session_secret;

@@ -5,11 +5,12 @@ use axum::body::Bytes;
 use axum::extract::State;
 use axum::extract::rejection::BytesRejection;
 use axum::http::HeaderMap;
+use pitlane_model::api::status_page::StatusPageView;
 use pitlane_model::json::FromJson;
 use pitlane_model::record::{Record, RecordFilter};
 use pitlane_model::status_page::{
-    ID_BYTES, OperatorShift, PostDraft, ShiftDraft, StatusPageSettings, StatusPageView, StatusPost, StatusWithdrawal,
-    WithdrawalDraft, find_names_in_text,
+    ID_BYTES, OperatorShift, PostDraft, ShiftDraft, StatusPageSettings, StatusPost, StatusWithdrawal, WithdrawalDraft,
+    find_names_in_text,
 };
 use pitlane_model::text::hex;
 use pitlane_model::text::words::format_list;

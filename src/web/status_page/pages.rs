@@ -6,10 +6,9 @@ use axum::extract::State;
 use axum::http::StatusCode;
 use axum::response::{IntoResponse, Redirect, Response};
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
-use pitlane_model::status_page::{
-    ID_BYTES, PostDraft, ShiftDraft, StatusIncident, StatusPageData, StatusPageView, WithdrawalDraft,
-};
+use pitlane_model::api::status_page::StatusPageView;
+use pitlane_model::roles::AccessRight;
+use pitlane_model::status_page::{ID_BYTES, PostDraft, ShiftDraft, StatusIncident, StatusPageData, WithdrawalDraft};
 use pitlane_model::text::words::capitalize_first;
 use pitlane_model::time::Time;
 use pitlane_ports::random_hex;

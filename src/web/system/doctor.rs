@@ -2,9 +2,9 @@
 
 use axum::extract::State;
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
 use pitlane_model::api::doctor::{DoctorFindings, describe_service_problems};
 use pitlane_model::api::views::ServiceStatus;
+use pitlane_model::roles::AccessRight;
 
 use super::{DOCTOR_PAGE, render_system_page};
 use crate::WebState;

@@ -8,7 +8,7 @@ pub(crate) mod webhook_alerts;
 use std::time::Duration;
 
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight::{Operate, View};
+use pitlane_model::roles::AccessRight::{Operate, View};
 
 use crate::access_table::RouteAccess::Page;
 use crate::auth::Caller;

@@ -3,7 +3,8 @@
 use axum::body::Body;
 use axum::http::request::Builder;
 use axum::http::{Request, Response, StatusCode, header};
-use pitlane_model::api::access::{KnownClient, Role};
+use pitlane_model::api::access::KnownClient;
+use pitlane_model::roles::Role;
 
 use super::fakes::WebFixture;
 use super::{body_text, send_request};

@@ -1,9 +1,9 @@
 //! Tests what the case page folds away, and what it gives live.js to notice a change.
 
 use axum::http::StatusCode;
-use pitlane_model::api::access::Role;
 use pitlane_model::ids::{CaseId, GuestId};
 use pitlane_model::request::RequestKind;
+use pitlane_model::roles::Role;
 use pitlane_model::wait::Wait;
 
 use super::browser::{assert_says, open_page, submit_as, text_between};

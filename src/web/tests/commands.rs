@@ -7,13 +7,14 @@ use async_trait::async_trait;
 use axum::http::{Request, StatusCode, header};
 use clap::CommandFactory as _;
 use http_body_util::BodyExt as _;
-use pitlane_model::api::access::Role;
 use pitlane_model::api::doctor::DoctorFindings;
+use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::NodeName;
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
-use pitlane_model::rounds::{Round, RoundFile, RoundWork};
+use pitlane_model::roles::Role;
+use pitlane_model::rounds::Round;
+use pitlane_model::rules::rounds::{RoundFile, RoundWork};
 use pitlane_model::seen::PortError;
 use pitlane_ports::{DoctorPort, LiveQueries};
 use serde_json::json;
@@ -213,7 +214,7 @@ async fn a_rolling_update_prefills_the_next_form_and_has_its_report_as_a_file() 
     let mut fixture = web_fixture();
     Arc::make_mut(&mut fixture.app.rules).rounds.allowed = true;
     let mut file = RoundFile::new("december", RoundWork::Upgrade);
-    file.stop_on.remove(&pitlane_model::rounds::StopOn::OtherPackages);
+    file.stop_on.remove(&pitlane_model::rules::rounds::StopOn::OtherPackages);
     fixture.app.records.write_records(vec![round_of_file(&file).to_write()]).await.expect("the store works");
     let page = open_page(&fixture, "/rounds").await;
     assert_says(

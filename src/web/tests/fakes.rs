@@ -6,22 +6,26 @@ use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
 use pitlane_config::policy::minimal_rules;
-use pitlane_model::api::access::{KnownToken, Role};
-use pitlane_model::api::job_sheet::{JobSheetSettings, MachineDetails};
-use pitlane_model::api::views::{ActiveConfig, RefusedConfig, TurnSnapshot, VerdictWithPlan};
+use pitlane_model::api::access::KnownToken;
+use pitlane_model::api::job_sheet::JobSheetSettings;
+use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
+use pitlane_model::api::views::{ActiveConfig, RefusedConfig, VerdictWithPlan};
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{CaseId, GuestId, NodeName};
+use pitlane_model::machines::MachineDetails;
 use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, NodeStatus, PowerState};
 use pitlane_model::plan::{MoveMethod, Plan, PlannedMigration};
 use pitlane_model::rates::{DrainForecast, ForecastBasis};
-use pitlane_model::recovery::{RecoveryQuery, RecoveryView};
-use pitlane_model::rounds::{Round, RoundFile};
+use pitlane_model::roles::Role;
+use pitlane_model::rounds::Round;
+use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::rules::{
     AutomationMode, ConfirmRule, ContainerPolicy, FaultResponse, ImmovablePolicy, Policy, ProofCheck, ProofRule,
     ResponseRule, Rules, WorkOrderText,
 };
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::{Period, Time, time_after};
+use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::verdict::{CheckAnswer, CheckName, Verdict, VerdictCheck};
 use pitlane_model::wait::Wait;
 use pitlane_ports::{Clock, ConfigPort, LiveQueries};

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 
 use axum::http::StatusCode;
-use pitlane_model::api::access::Role;
 use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading, PartReadings};
 use pitlane_model::monitor::rules::{BmcEndpoint, MonitorRules};
 use pitlane_model::monitor::status::{NodeHardware, SourceStatus};
+use pitlane_model::roles::Role;
 use pitlane_model::time::Period;
 use serde_json::{Value, json};
 

@@ -2,14 +2,13 @@
 
 use axum::http::{Request, StatusCode, header};
 use base64::Engine as _;
-use pitlane_model::api::access::Role;
+use pitlane_model::api::recovery::MonthlyRecoveryReport;
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::json::FromJson as _;
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{
-    GuestOutcome, LostDisk, MonthlyRecoveryReport, PastRestoreTest, RestoreTest, RestoreTestResult,
-};
+use pitlane_model::recovery::{GuestOutcome, LostDisk, PastRestoreTest, RestoreTest, RestoreTestResult};
+use pitlane_model::roles::Role;
 use pitlane_model::time::{Period, Time};
 use sha2::{Digest, Sha256};
 

@@ -1,15 +1,15 @@
 //! Tests the page of a failed node in each of its states, and the requests that its forms store.
 
 use axum::http::StatusCode;
-use pitlane_model::api::access::Role;
-use pitlane_model::ids::{GuestId, PlanHash};
-use pitlane_model::recovery::{
-    DataState, GuestExecutionView, GuestRestoreState, GuestRestoreView, NodeOffEvidence, PowerControl, PowerOffer,
-    RecoveryAction, RecoveryApproval, RecoveryApprovalView, RecoveryInstruction, RecoveryOffer, RecoveryPlan,
-    RecoveryRequest, RecoveryView, RestoreMethod, RestorePlan,
+use pitlane_model::api::recovery::{
+    GuestExecutionView, GuestRestoreState, GuestRestoreView, NodeOffEvidence, PowerControl, PowerOffer, RecoveryAction,
+    RecoveryApprovalView, RecoveryInstruction, RecoveryOffer, RecoveryPlan, RecoveryView,
 };
+use pitlane_model::ids::{GuestId, PlanHash};
+use pitlane_model::on_off::OnOff;
+use pitlane_model::recovery::{DataState, RecoveryApproval, RecoveryRequest, RestoreMethod, RestorePlan};
 use pitlane_model::request::RequestKind;
-use pitlane_model::step::OnOff;
+use pitlane_model::roles::Role;
 use pitlane_model::time::Period;
 
 use super::browser::{assert_says, open_as, submit_as, text_between};

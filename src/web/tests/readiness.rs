@@ -4,16 +4,19 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use axum::http::StatusCode;
-use pitlane_model::api::access::Role;
+use pitlane_model::api::recovery::{
+    DataLoss, GuestCard, NextRestoreTest, RecoveryAction, RecoveryInstruction, RecoveryPlan, RecoveryQuery,
+    RecoveryView, RestoreTestPlan, RestoreTestSchedule, RestoreTestStage, RunningRestoreTest,
+};
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::recovery::{
-    AutomaticTestDetails, CardColour, DataLoss, DataState, FindingKind, GuestCard, LastBackup, NextRestoreTest,
-    RecoveryAction, RecoveryFinding, RecoveryInstruction, RecoveryPlan, RecoveryQuery, RecoveryView, RestoreMethod,
-    RestorePlan, RestoreTest, RestoreTestPlan, RestoreTestResult, RestoreTestSchedule, RestoreTestStage,
-    RunningRestoreTest,
+    AutomaticTestDetails, CardColour, DataState, FindingKind, LastBackup, RecoveryFinding, RestoreMethod, RestorePlan,
+    RestoreTest, RestoreTestResult,
 };
-use pitlane_model::rounds::{Round, RoundFile};
+use pitlane_model::roles::Role;
+use pitlane_model::rounds::Round;
+use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::seen::PortError;
 use pitlane_model::time::Period;
 use pitlane_ports::LiveQueries;

@@ -1,7 +1,7 @@
 //! Tests that an error says its cause, keeps what was typed, and names who must act.
 
 use axum::http::{Request, StatusCode, header};
-use pitlane_model::api::access::Role;
+use pitlane_model::roles::Role;
 
 use super::browser::{assert_says, open_as, open_page, submit_as};
 use super::fakes::web_fixture;

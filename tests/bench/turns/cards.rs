@@ -6,9 +6,9 @@ use std::sync::Arc;
 use pitlane::adapters::store::MemoryStore;
 use pitlane::decide::recovery::{CardCache, CatalogReadings, decide_catalog_update};
 use pitlane::model::ids::GuestId;
+use pitlane::model::observation::Observed;
 use pitlane::model::observed::{
-    BackupJob, ClusterSnapshot, Guest, GuestBackup, GuestDisk, GuestKind, HaRules, JobGuests, Observed,
-    StorageDefinition,
+    BackupJob, ClusterSnapshot, Guest, GuestBackup, GuestDisk, GuestKind, HaRules, JobGuests, StorageDefinition,
 };
 use pitlane::model::record::Record as _;
 use pitlane::model::recovery::{BackupCopy, CardCounts, GuestRecoveryInfo, RecoveryCatalog};

@@ -8,8 +8,8 @@ use std::sync::Arc;
 
 use pitlane::adapters::ceph::{CephClient, CephProgram, CephTimeouts};
 use pitlane::model::ids::{HostName, NodeName};
+use pitlane::model::on_off::OnOff;
 use pitlane::model::seen::Seen;
-use pitlane::model::step::OnOff;
 use pitlane::ports::CephPort;
 use pitlane::sim::SimulatedPorts;
 use pitlane::sim::world::SimActor;

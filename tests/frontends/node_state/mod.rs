@@ -3,13 +3,14 @@
 mod served_turn;
 mod situations;
 
-use pitlane::model::api::views::{ClusterSummary, TurnSnapshot};
+use pitlane::model::api::views::ClusterSummary;
 use pitlane::model::conversation::ProblemKind;
 use pitlane::model::customers::AnswerChoice::{Call, Later, Read};
 use pitlane::model::recovery::{CardColour, RecoveryRequest};
 use pitlane::model::request::RequestKind;
 use pitlane::model::rules::AutomationMode;
 use pitlane::model::seen::PortError;
+use pitlane::model::turn_snapshot::TurnSnapshot;
 use pitlane::ports::StorePort as _;
 use served_turn::ServedTurn;
 use situations::*;

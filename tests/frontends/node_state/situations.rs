@@ -3,19 +3,21 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use pitlane::model::api::views::TurnSnapshot;
 use pitlane::model::case::schedule::WorkDate;
-use pitlane::model::case::{Case, Handover, Phase};
-use pitlane::model::conversation::{OpenMessage, ProblemKind};
-use pitlane::model::customers::{AnswerChoice, AnswerHistory, CustomerAnswer, CustomerLetter, CustomerOutlook};
-use pitlane::model::customers::{LetterDelivery, NoAnswerRule};
+use pitlane::model::case::{Case, Handover, OpenMessage, Phase};
+use pitlane::model::conversation::ProblemKind;
+use pitlane::model::customers::{
+    AnswerChoice, AnswerHistory, CustomerAnswer, CustomerLetter, CustomerOutlook, LetterDelivery,
+};
 use pitlane::model::ids::{CaseId, GuestId, PlanHash};
 use pitlane::model::observed::{ClusterSnapshot, GuestKind, GuestSetup, NodeStatus};
 use pitlane::model::owed::{Owed, WorkOrderDebt};
 use pitlane::model::recovery::{GuestRestore, NodeAvailability, Outage, OutageResponse, RestoreResult};
+use pitlane::model::rules::customers::NoAnswerRule;
 use pitlane::model::seen::Seen;
 use pitlane::model::state::StoredState;
 use pitlane::model::time::{Period, Time, time_after};
+use pitlane::model::turn_snapshot::TurnSnapshot;
 use pitlane::model::wait::Wait;
 use serde_json::json;
 

@@ -4,7 +4,7 @@
 #[cfg(not(test))]
 use libfuzzer_sys::fuzz_target;
 use pitlane::model::calendar::CalendarDate;
-use pitlane::model::rounds::schedule::DayRule;
+use pitlane::model::rules::rounds::schedule::DayRule;
 
 fuzz_target!(|text: &str| {
     if let Ok(rule) = text.parse::<DayRule>() {

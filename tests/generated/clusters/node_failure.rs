@@ -2,8 +2,9 @@
 
 use std::collections::BTreeSet;
 
+use pitlane::model::api::recovery::GuestRestoreState;
 use pitlane::model::ids::{GuestId, NodeName};
-use pitlane::model::recovery::{CardColour, GuestRestoreState, RestoreMethod};
+use pitlane::model::recovery::{CardColour, RestoreMethod};
 use pitlane::sim::SimCluster;
 use pitlane::sim::world::backups::NIGHTLY_STORAGE;
 

@@ -3,9 +3,10 @@
 //! The cluster runs undisturbed until nothing changes. Whatever is still open then must have a known end, or be marked
 //! as needing a person and offer a remedy.
 
-use pitlane::model::api::views::{NodeDisplayState, TurnSnapshot};
+use pitlane::model::api::views::NodeDisplayState;
 use pitlane::model::case::Case;
 use pitlane::model::ids::NodeName;
+use pitlane::model::turn_snapshot::TurnSnapshot;
 use pitlane::model::wait::Wait;
 
 use super::SequenceProperty;

@@ -5,9 +5,9 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::Duration;
 
-use pitlane::model::api::views::TurnSnapshot;
-use pitlane::model::rounds::RoundView;
+use pitlane::model::api::rounds::RoundView;
 use pitlane::model::time::age_at;
+use pitlane::model::turn_snapshot::TurnSnapshot;
 use pitlane::sim::world::SeededRng;
 
 use super::{SequenceFindings, advice, agreement, endless, events, forecasts};

@@ -30,7 +30,7 @@ use std::time::Duration;
 use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{BmcView, LocateTarget, PartInventory};
-use pitlane_model::step::OnOff;
+use pitlane_model::on_off::OnOff;
 
 use super::error::BmcError;
 use super::exclusive::{self, BmcLock};

@@ -7,7 +7,7 @@ use std::time::Duration;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::monitor::event_log::{LogEvent, LogPage, LogPosition};
 use pitlane_model::monitor::reading::{PartClass, PartHealth, PartReading, PartReadings};
-use pitlane_model::step::OnOff;
+use pitlane_model::on_off::OnOff;
 
 use super::sel_cursor::SelCursor;
 use super::sel_records::{self, SelOverview, SelRecord};

@@ -6,7 +6,7 @@
 use std::collections::BTreeMap;
 
 use pitlane_model::observed::{BmcView, HardwarePart, LocateTarget, PartKey, PartKind};
-use pitlane_model::step::OnOff;
+use pitlane_model::on_off::OnOff;
 
 use crate::bmc::error::BmcError;
 

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::PowerCallOutcome;
-use pitlane_model::step::OnOff;
 
 use super::{IpmiClient, IpmiCommand, IpmiInvocation, IpmiPrivilege, STATUS, parse, stdout_if_successful};
 use crate::bmc::STATUS_TIMEOUT;

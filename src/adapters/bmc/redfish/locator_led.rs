@@ -1,6 +1,6 @@
 //! A locator LED, controlled through Redfish's current or deprecated property.
 
-use pitlane_model::step::OnOff;
+use pitlane_model::on_off::OnOff;
 use serde_json::{Value, json};
 
 /// The Redfish property that switches a locator LED. pitlane changes no property other than this one and

@@ -27,7 +27,7 @@ use parts::InventoryBuilder;
 use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::observed::{BmcView, HardwarePart, LocateTarget, PartInventory, PartKey, PartKind};
-use pitlane_model::step::OnOff;
+use pitlane_model::on_off::OnOff;
 use pitlane_net::tls::TlsTrust;
 use reqwest::Url;
 use serde_json::Value;

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use pitlane_model::observed::{HardwarePart, PartInventory, PartKey, PartKind};
-use pitlane_model::step::OnOff;
+use pitlane_model::on_off::OnOff;
 use serde_json::Value;
 
 use super::http::{MEMBERS_MAX, RequestBatch};

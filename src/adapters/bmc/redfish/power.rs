@@ -3,8 +3,8 @@
 use std::time::Duration;
 
 use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
+use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::PowerCallOutcome;
-use pitlane_model::step::OnOff;
 use reqwest::Method;
 use serde_json::{Value, json};
 

@@ -2,7 +2,7 @@
 
 use async_trait::async_trait;
 use pitlane_config::{BmcNode, Secret};
-use pitlane_model::api::certificate_pin::PinState;
+use pitlane_model::certificate_pin::PinState;
 use pitlane_model::ids::NodeName;
 use pitlane_model::seen::PortError;
 use pitlane_net::tls::{TlsTrust, fetch_pin_state};

@@ -10,18 +10,19 @@ use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::JournalEvent;
-use pitlane_model::observed::{Guest, PowerState, ReadPlan};
+use pitlane_model::observation::ReadPlan;
+use pitlane_model::observed::{Guest, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation, GuestProblem, UnhealthyGuest};
 use pitlane_model::state::StoredState;
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;
-
-use crate::turn::CaseContext;
 use stop_cause::{
     guest_down_wait, has_running_task, is_on_evacuation_target, is_stop_caused_by_case, should_be_running,
 };
+
+use crate::turn::CaseContext;
 
 /// How long a guest may be frozen before it is reported. A successful migration freezes it for two seconds at the end.
 const REPORT_FROZEN_AFTER: Duration = Duration::from_secs(4);

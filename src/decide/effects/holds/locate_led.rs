@@ -8,8 +8,9 @@ use std::time::Duration;
 
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::{BmcView, LocateTarget, PartKind};
+use pitlane_model::on_off::OnOff;
 use pitlane_model::seen::UnseenReason;
-use pitlane_model::step::{OnOff, StepAction};
+use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::Time;
 use pitlane_model::wait::{ReadingSource, Wait};

@@ -8,15 +8,15 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use pitlane_model::alert::silence::{
-    DesiredSilence, ListedSilence, SilenceDebt, SilenceMark, SilenceRules, SilencesView,
-};
+use pitlane_model::alert::silence::{DesiredSilence, ListedSilence, SilenceMark, SilenceRules, SilencesView};
 use pitlane_model::case::Case;
 use pitlane_model::journal::JournalEvent;
+use pitlane_model::on_off::OnOff;
+use pitlane_model::owed::SilenceDebt;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
-use pitlane_model::step::{OnOff, StepAction, StepId, StepOutcome};
+use pitlane_model::step::{StepAction, StepId, StepOutcome};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Time, age_at, time_after};
 use pitlane_model::wait::Wait;

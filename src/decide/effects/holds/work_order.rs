@@ -4,9 +4,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use pitlane_model::case::{Case, CaseOrigin, Handover, Phase, Worker};
-use pitlane_model::conversation::SheetLink;
-use pitlane_model::fault::recurring::{fill_work_order_text, ordinal_word};
+use pitlane_model::case::{Case, CaseOrigin, Handover, Phase, SheetLink, Worker, fill_work_order_text};
+use pitlane_model::fault::recurring::ordinal_word;
 use pitlane_model::ids::OsdId;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::observed::WorkOrderStatus;

@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use pitlane_model::calendar::Calendar;
-use pitlane_model::recovery::{RestoreTestLedger, RestoreTestRules, SpentTest};
+use pitlane_model::recovery::{RestoreTestLedger, SpentTest};
 use pitlane_model::rules::Rules;
+use pitlane_model::rules::recovery::RestoreTestRules;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::{Period, Time, age_at, time_after};
 

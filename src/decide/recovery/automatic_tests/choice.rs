@@ -5,9 +5,9 @@ use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, Person};
 use pitlane_model::recovery::{
-    CopyMaker, GuestRecoveryInfo, RestoreJob, RestoreTestLedger, RestoreTestResult, RestoreTestRules, TestCopy,
-    TestCopyPhase,
+    CopyMaker, GuestRecoveryInfo, RestoreJob, RestoreTestLedger, RestoreTestResult, TestCopy, TestCopyPhase,
 };
+use pitlane_model::rules::recovery::RestoreTestRules;
 use pitlane_model::time::{Time, age_at, time_after};
 
 use super::budget::{DAY, earliest_start};

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use pitlane_model::case::{Case, Phase};
-use pitlane_model::observed::Observed;
+use pitlane_model::observation::Observed;
 use pitlane_model::rules::{AutomationMode, Rules};
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::time::{Time, age_at, format_timestamp, time_after};

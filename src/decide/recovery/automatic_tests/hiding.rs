@@ -2,7 +2,8 @@
 //! know of them. Their memory stays in their node's figures, and [`test_copies_on`] keeps the node from counting as empty.
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{ClusterSnapshot, Observed};
+use pitlane_model::observation::Observed;
+use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::recovery::{
     CopyMaker, NodeRestoreJobs, RestoreJobState, RestoreJobStatus, RestoreStep, TestCopy, TestCopyPhase,
 };

@@ -16,25 +16,26 @@ mod tests;
 
 use std::time::Duration;
 
+use choice::TestPlanner;
 pub(super) use choice::is_test_overdue;
+use follow::TestTurn;
+use gate::ClusterActivity;
 pub use hiding::hide_test_copies;
 pub(crate) use hiding::test_copies_on;
 use pitlane_model::ids::{GuestId, Person};
 use pitlane_model::journal::JournalEvent;
-use pitlane_model::observed::{Observed, ReadPlan};
+use pitlane_model::observation::{Observed, ReadPlan};
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{RecoveryRequest, RestoreTestLedger, RestoreTestRules, TestCopy, TestCopyPhase};
+use pitlane_model::recovery::{RecoveryRequest, RestoreTestLedger, TestCopy, TestCopyPhase};
 use pitlane_model::request::{RequestKind, RequestReply};
 use pitlane_model::rules::Rules;
+use pitlane_model::rules::recovery::RestoreTestRules;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::time::{Period, age_at, is_within_last};
 pub(super) use schedule::describe_schedule;
 
 use super::facts::RecoveryFacts;
 use crate::view::DecisionView;
-use choice::TestPlanner;
-use follow::TestTurn;
-use gate::ClusterActivity;
 
 /// How long a search that found nothing to test is not repeated.
 const SEARCH_INTERVAL: Duration = Duration::from_secs(300);

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use pitlane_model::recovery::{NextRestoreTest, RestoreTestSchedule, UntestableGuest};
+use pitlane_model::api::recovery::{NextRestoreTest, RestoreTestSchedule, UntestableGuest};
 
 use super::budget::earliest_start;
 use super::choice::{TestPlanner, next_copy_id};

@@ -1,11 +1,13 @@
 //! The edges that the stories do not reach: the order of the two readings, and every way in which a job can end.
 
 use pitlane_model::ids::GuestId;
-use pitlane_model::observed::{Guest, GuestKind, Observed};
+use pitlane_model::observation::Observed;
+use pitlane_model::observed::{Guest, GuestKind};
 use pitlane_model::recovery::{
     BackupSearch, CopyMaker, NodeRestoreJobs, RestoreJob, RestoreJobState, RestoreJobStatus, RestoreRefusal,
-    RestoreStep, RestoreTestLedger, RestoreTestResult, RestoreTestRules, SpentTest, TestCopy, TestCopyPhase,
+    RestoreStep, RestoreTestLedger, RestoreTestResult, SpentTest, TestCopy, TestCopyPhase,
 };
+use pitlane_model::rules::recovery::RestoreTestRules;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
 use pitlane_model::time::Period;

@@ -1,10 +1,9 @@
 //! Tests the data loss on the cards, and its totals.
 
+use pitlane_model::api::recovery::{DataLossOutlook, GuestCard, RecoveryOutlook};
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::ReplicationJob;
-use pitlane_model::recovery::{
-    CardColour, DataLossOutlook, FindingKind, GuestCard, GuestRecoveryInfo, RecoveryOutlook,
-};
+use pitlane_model::recovery::{CardColour, FindingKind, GuestRecoveryInfo};
 use pitlane_model::seen::PortError;
 use pitlane_model::time::Period;
 

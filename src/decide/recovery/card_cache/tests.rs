@@ -2,13 +2,14 @@
 
 use std::collections::BTreeSet;
 
+use pitlane_model::observation::Observed;
 use pitlane_model::observed::{
     AffinityKind, BackupJob, ClusterSnapshot, CorosyncVotes, GuestBackup, GuestDisk, HaRules, HaScheduler, JobGuests,
-    NodeCapacity, NodeStatus, Observed, ReplicationJob, ResourceAffinity, ResourceMapping, StorageDefinition,
-    StorageStatus,
+    NodeCapacity, NodeStatus, ReplicationJob, ResourceAffinity, ResourceMapping, StorageDefinition, StorageStatus,
 };
-use pitlane_model::recovery::{BackupCopy, DeclaredRate, FindingKind, GuestRecoveryInfo, RecoveryCatalog, RestoreTest};
+use pitlane_model::recovery::{BackupCopy, FindingKind, GuestRecoveryInfo, RecoveryCatalog, RestoreTest};
 use pitlane_model::rules::Rules;
+use pitlane_model::rules::recovery::DeclaredRate;
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
 use pitlane_model::time::Period;

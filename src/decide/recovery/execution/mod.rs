@@ -12,7 +12,7 @@ mod tracking;
 pub(super) mod view;
 
 pub(super) use offer::approved_plan_if_still_good;
-use pitlane_model::observed::ReadPlan;
+use pitlane_model::observation::ReadPlan;
 use pitlane_model::recovery::{
     AutomaticRecoveryStage, ExecutionEvent, GuestRestore, JobPurpose, Outage, RestoreMethod,
 };

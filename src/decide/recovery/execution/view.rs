@@ -3,11 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{
-    DataState, GuestExecutionView, GuestRestore, GuestRestoreState, GuestRestoreView, JobFailure, JobPurpose, JobRun,
-    Outage, RecoveryAction, RecoveryApprovalView, RecoveryInstruction, RecoveryOffer, RestoreStep,
+use pitlane_model::api::recovery::{
+    GuestExecutionView, GuestRestoreState, GuestRestoreView, RecoveryAction, RecoveryApprovalView, RecoveryInstruction,
+    RecoveryOffer,
 };
+use pitlane_model::ids::NodeName;
+use pitlane_model::recovery::{DataState, GuestRestore, JobFailure, JobPurpose, JobRun, Outage, RestoreStep};
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::{Period, age_at};
 use pitlane_model::wait::Wait;

@@ -3,6 +3,7 @@
 
 use std::time::Duration;
 
+use pitlane_model::api::recovery::{RecoveryAction, RecoveryInstruction};
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{GuestId, Person};
 use pitlane_model::journal::{JournalEntry, JournalEvent};
@@ -10,8 +11,7 @@ use pitlane_model::notice::NoticeUrgency::Tell;
 use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, PowerState};
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{
-    FailbackEvent, FailbackMigration, Outage, RecoveryAction, RecoveryInstruction, RestoreCallAction, RestoreJob,
-    RestoreJobState,
+    FailbackEvent, FailbackMigration, Outage, RestoreCallAction, RestoreJob, RestoreJobState,
 };
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::join_into_one_line;

@@ -2,11 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::api::recovery::RecoveryInstruction;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, PowerState, storage_name_of_volume};
-use pitlane_model::recovery::{
-    DataState, GuestRecoveryInfo, GuestRestore, MigrationMode, Outage, RecoveryInstruction, RestoreStep,
-};
+use pitlane_model::recovery::{DataState, GuestRecoveryInfo, GuestRestore, MigrationMode, Outage, RestoreStep};
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::format_list;
 

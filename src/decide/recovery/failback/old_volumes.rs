@@ -6,10 +6,11 @@
 //! omitted. Volumes to keep are listed even before that. Otherwise operators would think that nothing is left to do and
 //! close the outage.
 
+use pitlane_model::api::recovery::RecoveryInstruction;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{Guest, GuestDisk, storage_name_of_volume};
 use pitlane_model::plan::Plan;
-use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, Outage, RecoveryInstruction, RestoreMethod};
+use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod};
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::{format_list, format_size};
 use pitlane_model::wait::Wait;

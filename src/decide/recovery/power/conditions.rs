@@ -6,10 +6,10 @@ use std::collections::BTreeSet;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{ClusterSnapshot, PowerState};
+use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{GuestRestore, Outage, PowerReading, RestoreResult, format_power_command};
 use pitlane_model::rules::DeclaredLocation;
 use pitlane_model::state::TurnDecision;
-use pitlane_model::step::OnOff;
 use pitlane_model::text::words::{format_guest_ids, format_list};
 use pitlane_model::wait::Wait;
 

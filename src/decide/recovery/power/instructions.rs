@@ -1,10 +1,8 @@
 //! Adds to a recovery plan what an operator can do about the node's power, and how the last order stands.
 
-use pitlane_model::recovery::{
-    Outage, PowerControl, PowerOffer, PowerOrderState, RecoveryAction, RecoveryInstruction, RecoveryPlan,
-    format_power_command,
-};
-use pitlane_model::step::OnOff;
+use pitlane_model::api::recovery::{PowerControl, PowerOffer, RecoveryAction, RecoveryInstruction, RecoveryPlan};
+use pitlane_model::on_off::OnOff;
+use pitlane_model::recovery::{Outage, PowerOrderState, format_power_command};
 use pitlane_model::text::words::format_guest_ids;
 
 use super::conditions::PowerConditions;

@@ -13,10 +13,10 @@ use conditions::PowerConditions;
 pub(super) use instructions::add_power_control;
 use pitlane_model::ids::{CaseId, GuestId, NodeName, Person};
 use pitlane_model::journal::JournalEvent;
+use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{Outage, PowerOrder, PowerOrderState, power_state_name};
 use pitlane_model::rules::Rules;
 use pitlane_model::state::{StoredState, TurnDecision};
-use pitlane_model::step::OnOff;
 use pitlane_model::time::{Period, time_after};
 pub(super) use progress::advance_power_order;
 

@@ -1,11 +1,11 @@
 //! Advances a stored power order: sends its command once, and ends it by the state that the BMC reports afterwards.
 
+use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{
     Outage, PowerCall, PowerCallOutcome, PowerOrder, PowerOrderState, PowerReading, power_state_name,
 };
 use pitlane_model::seen::Seen;
 use pitlane_model::state::TurnDecision;
-use pitlane_model::step::OnOff;
 use pitlane_model::time::{Period, Time, time_after};
 
 use super::conditions::{PowerConditions, describe_other_machine};

@@ -1,10 +1,11 @@
 //! Notices about a case that updates its node in place. Each says that the guests are still on the node, because the
 //! reader of a rolling update's page expects an empty one.
 
+use pitlane_model::case::rounds::NodeWork;
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
-use pitlane_model::rounds::{InPlaceUpdateEvent, NodeWork};
+use pitlane_model::rounds::InPlaceUpdateEvent;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::wait::Wait;
 

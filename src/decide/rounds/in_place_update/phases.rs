@@ -2,9 +2,10 @@
 
 use std::time::Duration;
 
+use pitlane_model::case::rounds::{NodeWork, WorkStage};
 use pitlane_model::case::{CaseEnding, Handover, Phase};
 use pitlane_model::journal::JournalEvent;
-use pitlane_model::rounds::{InPlaceUpdateEvent, NodeWork, WorkStage};
+use pitlane_model::rounds::InPlaceUpdateEvent;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{ReadingSource, Wait};

@@ -2,12 +2,13 @@
 //! does not list it has been approved.
 
 use pitlane_model::case::Phase;
+use pitlane_model::case::rounds::WorkStage;
+use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::NodeName;
-use pitlane_model::rounds::software::NodeSoftware;
-use pitlane_model::rounds::{
-    HelperJob, InPlaceUpdateEvent, Round, RoundFile, RoundNodePlan, RoundNodeState, RoundPlan, WorkStage,
-};
+use pitlane_model::observed::software::NodeSoftware;
+use pitlane_model::rounds::{InPlaceUpdateEvent, Round, RoundNodePlan, RoundNodeState, RoundPlan};
 use pitlane_model::rules::DeclaredLocation;
+use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::text::words::format_list;
 use pitlane_model::wait::ReadingSource;
 

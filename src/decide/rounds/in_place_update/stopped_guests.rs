@@ -3,9 +3,10 @@
 use std::time::Duration;
 
 use pitlane_model::case::Phase;
+use pitlane_model::case::rounds::WorkStage;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{ClusterSnapshot, PowerState};
-use pitlane_model::rounds::{InPlaceUpdateEvent, WorkStage};
+use pitlane_model::rounds::InPlaceUpdateEvent;
 use pitlane_model::time::age_at;
 
 use super::phases::record_step;

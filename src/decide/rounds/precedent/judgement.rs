@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::debian_version::compare_debian_versions;
 use pitlane_model::ids::NodeName;
+use pitlane_model::observed::software::{PackageVersions, kernel_release};
 use pitlane_model::patches::{NodePackages, PastVersionRun, PatchSource, VersionRun};
-use pitlane_model::rounds::software::{PackageVersions, kernel_release};
-use pitlane_model::rounds::{PrecedentEvidence, PrecedentObstacle, PrecedentOutlook};
+use pitlane_model::rounds::{PrecedentEvidence, PrecedentOutlook};
 use pitlane_model::time::{Period, Time, time_after};
+use pitlane_model::wait::PrecedentObstacle;
 
 /// What the other cluster must have run.
 #[derive(Default)]

@@ -9,15 +9,13 @@ use std::collections::BTreeSet;
 use judgement::{Demands, judge_precedent};
 use pitlane_model::debian_version::compare_debian_versions;
 use pitlane_model::ids::NodeName;
-use pitlane_model::rounds::software::{NodeSoftware, PackageVersions, kernel_release};
-use pitlane_model::rounds::{
-    ChangeKind, FleetPrecedent, PrecedentObstacle, PrecedentOutlook, PrecedentWait, RebootMode, Round, RoundPlan,
-    RoundWaitReason,
-};
+use pitlane_model::observed::software::{NodeSoftware, PackageVersions, kernel_release};
+use pitlane_model::rounds::{PrecedentOutlook, Round, RoundPlan};
+use pitlane_model::rules::rounds::{ChangeKind, FleetPrecedent, RebootMode};
 use pitlane_model::seen::Seen;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Time, format_timestamp};
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{PrecedentObstacle, PrecedentWait, ReadingSource, RoundWaitReason, Wait};
 
 use super::round_turn::RoundContext;
 use crate::view::{DecisionView, unread_source_wait};

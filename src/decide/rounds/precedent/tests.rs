@@ -1,8 +1,8 @@
 use std::sync::Arc;
 
+use pitlane_model::observed::software::PendingUpgrade;
 use pitlane_model::patches::NodePackages;
 use pitlane_model::rounds::PrecedentEvidence;
-use pitlane_model::rounds::software::PendingUpgrade;
 use pitlane_model::time::{Period, time_after};
 
 use super::*;

@@ -1,9 +1,8 @@
 //! Which dates of a schedule need a round, and which have passed without one.
 
 use pitlane_model::calendar::{Calendar, CalendarDate};
-use pitlane_model::rounds::schedule::{
-    DateOutcome, DateRecord, ScheduleDate, ScheduleEvent, ScheduleHistory, UpdateSchedule,
-};
+use pitlane_model::rounds::schedule::{DateOutcome, DateRecord, ScheduleEvent, ScheduleHistory};
+use pitlane_model::rules::rounds::schedule::{ScheduleDate, UpdateSchedule};
 use pitlane_model::time::{Period, Time, age_at};
 
 /// A node that reboots, or a cluster that does not answer for a moment, is not worth a notification.

@@ -10,8 +10,9 @@ mod requests;
 
 use due_dates::ScheduleTurn;
 use pitlane_model::record::Record as _;
-use pitlane_model::rounds::schedule::{ScheduleDate, ScheduleEvent, ScheduleHistory, ScheduleLedger, UpdateSchedule};
+use pitlane_model::rounds::schedule::{ScheduleEvent, ScheduleHistory, ScheduleLedger};
 use pitlane_model::rounds::{RoundDate, ScheduleOrigin};
+use pitlane_model::rules::rounds::schedule::{ScheduleDate, UpdateSchedule};
 use pitlane_model::state::TurnDecision;
 
 use super::dates::is_time_reliable;

@@ -1,7 +1,8 @@
 //! Chooses the date of a schedule with `reboot_due`.
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::rounds::schedule::{DateOutcome, ScheduleDate, ScheduleEvent};
+use pitlane_model::rounds::schedule::{DateOutcome, ScheduleEvent};
+use pitlane_model::rules::rounds::schedule::ScheduleDate;
 use pitlane_model::time::{Period, Time, age_at};
 
 use super::due_dates::ScheduleTurn;

@@ -4,10 +4,10 @@ use pitlane_model::case::CaseCancellation;
 use pitlane_model::ids::Person;
 use pitlane_model::journal::JournalEvent;
 use pitlane_model::record::Record as _;
-use pitlane_model::rounds::schedule::{
-    DateOutcome, DateRecord, ScheduleDate, ScheduleEvent, ScheduleLedger, UpdateSchedule,
-};
-use pitlane_model::rounds::{Round, RoundEnding, RoundEvent, RoundFile, RoundPlanState, RoundPreparation};
+use pitlane_model::rounds::schedule::{DateOutcome, DateRecord, ScheduleEvent, ScheduleLedger};
+use pitlane_model::rounds::{Round, RoundEnding, RoundEvent, RoundPlanState, RoundPreparation};
+use pitlane_model::rules::rounds::RoundFile;
+use pitlane_model::rules::rounds::schedule::{ScheduleDate, UpdateSchedule};
 use pitlane_model::text::words::{format_count, format_reason_as_suffix};
 
 use super::ScheduleTracker;

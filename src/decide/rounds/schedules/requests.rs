@@ -3,7 +3,8 @@
 use pitlane_model::ids::Person;
 use pitlane_model::record::Record as _;
 use pitlane_model::rounds::Round;
-use pitlane_model::rounds::schedule::{SCHEDULES_MAX, SavedSchedule, ScheduleEvent, UpdateSchedule};
+use pitlane_model::rounds::schedule::{SavedSchedule, ScheduleEvent};
+use pitlane_model::rules::rounds::schedule::{SCHEDULES_MAX, UpdateSchedule};
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Time, format_timestamp};
 

@@ -15,13 +15,13 @@ pub use parts::{FindingSource, PartFinding, PartGroup, WatchedPart, collect_part
 use serde::{Deserialize, Serialize};
 pub use sources::{SourceState, WatchedSource};
 
-use super::views::TurnSnapshot;
 use crate::ids::NodeName;
 use crate::monitor::reading::{PartClass, PartHealth};
 use crate::monitor::rules::MonitorRules;
 use crate::monitor::status::NodeHardware;
 use crate::text::words::format_list;
 use crate::time::Time;
+use crate::turn_snapshot::TurnSnapshot;
 
 /// The response of `GET /api/v1/hardware`.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -1,7 +1,7 @@
 //! What the last turn found about pitlane's access to the cluster: its token, and the pinned certificates.
 
-use super::TurnSnapshot;
-use crate::api::rights::TokenRights;
+use super::super::rights::TokenRights;
+use crate::turn_snapshot::TurnSnapshot;
 
 impl TurnSnapshot {
     /// Checks the Proxmox token's privileges. Returns `None` if they have not been read yet.

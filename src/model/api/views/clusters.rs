@@ -2,11 +2,11 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::TurnSnapshot;
 use crate::ids::{ClusterName, NodeName};
 use crate::node_state::NodeSituation;
 use crate::rules::AutomationMode;
 use crate::time::{Period, Time, age_at};
+use crate::turn_snapshot::TurnSnapshot;
 
 /// The status of one cluster according to its last turn.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]

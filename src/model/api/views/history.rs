@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::TurnSnapshot;
 use crate::fault::{Fault, FaultKey};
 use crate::time::Time;
+use crate::turn_snapshot::TurnSnapshot;
 
 /// The recent failures of one part.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

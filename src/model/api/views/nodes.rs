@@ -4,24 +4,19 @@ use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
 
-use super::{PartHistory, TurnSnapshot};
+use super::PartHistory;
 use crate::case::schedule::find_acting_case;
 use crate::case::{Case, PhaseName};
 use crate::ids::{CaseId, NodeName};
 use crate::node_state::{NodeCondition, NodeSituation};
-use crate::observed::{ClusterSnapshot, Observed, PowerState};
+use crate::observation::Observed;
+use crate::observed::{ClusterSnapshot, PowerState};
 use crate::text::sanitize::join_into_one_line;
 use crate::text::words::format_list;
 use crate::time::Time;
+use crate::turn_snapshot::{LastKnownCluster, TurnSnapshot};
 use crate::verdict::{CheckAnswer, Verdict};
 use crate::wait::Wait;
-
-/// The last successful snapshot of the cluster.
-#[derive(Clone, Debug, PartialEq)]
-pub struct LastKnownCluster {
-    pub at: Time,
-    pub cluster: ClusterSnapshot,
-}
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NodeSummary {

@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use super::super::{GuestRequirements, ReplicationJob};
 use super::{GuestLiveState, PowerState};
 use crate::ids::NodeName;
-use crate::observed::{GuestRequirements, ReplicationJob};
 
 /// A guest's live state and configuration. A disk that is regenerated on the target (cloud-init) is left out of the
 /// disk fields.
@@ -33,7 +33,7 @@ pub struct GuestDetail {
     pub backup_bytes: u64,
     /// Distinguishes this guest's backups from those of another guest with the same ID.
     #[serde(default)]
-    pub identity: crate::observed::GuestIdentity,
+    pub identity: super::super::GuestIdentity,
     #[serde(flatten)]
     pub requirements: GuestRequirements,
     /// The MAC addresses of the network cards, in lower case.

@@ -4,11 +4,11 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::{DayRule, ScheduleDate, UpdateSchedule};
 use crate::calendar::CalendarDate;
 use crate::ids::{NodeName, Person};
 use crate::record::Record;
-use crate::rounds::RoundRules;
+use crate::rules::rounds::RoundRules;
+use crate::rules::rounds::schedule::{DayRule, ScheduleDate, UpdateSchedule};
 use crate::time::Time;
 
 /// How many dates of a schedule are kept. `settled_until` keeps older ones from being taken again.

@@ -1,83 +1,38 @@
-//! Schedules: rolling updates that recur on certain days, or when a reboot has been due for long. A schedule only
-//! creates a round with a date; everything after that is the round's own business.
+//! What is stored and journaled about recurring rolling updates. [`crate::rules::rounds::schedule`] defines them.
 
-mod dates;
-mod day_rule;
 mod events;
-mod keys;
 mod ledger;
-mod mistakes;
-mod notes;
-#[cfg(test)]
-mod tests;
-mod view;
 
-pub use dates::ScheduleDate;
-pub use day_rule::DayRule;
 pub use events::ScheduleEvent;
 pub use ledger::{DateOutcome, DateRecord, SavedSchedule, ScheduleHistory, ScheduleLedger};
-pub use mistakes::{SCHEDULES_MAX, validate_schedule_name};
-pub use view::{ComingDate, LastDate, ScheduleSource, ScheduleView};
 
-use super::{RoundFile, StandingApproval};
-use crate::calendar::CalendarDate;
-use crate::text::words::format_list;
-use crate::time::{Period, format_in_days};
+use crate::calendar::Calendar;
+use crate::rules::rounds::schedule::{ScheduleDate, UpdateSchedule};
+use crate::time::Time;
 
-/// A rolling update that recurs. Exactly one of `every` and `reboot_due` is set in a valid one.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct UpdateSchedule {
-    pub every: Option<DayRule>,
-    pub reboot_due: Option<Period>,
-    /// As written; [`Self::effective_plan_ahead`] applies the default.
-    pub plan_ahead: Option<Period>,
-    pub standing_approval: Option<StandingApproval>,
-    /// What each of its rounds does. `round` holds the schedule's name, and `when` its window.
-    pub file: RoundFile,
-}
+/// How many of a rule's days are searched for dates, since a calendar can be closed on all of them.
+pub(crate) const DAYS_SEARCHED: usize = 60;
 
 impl UpdateSchedule {
-    pub fn name(&self) -> &str {
-        &self.file.round
+    /// The dates that are still to come, without those that are closed or were skipped.
+    pub fn coming_dates<'s>(
+        &'s self,
+        calendar: &'s Calendar,
+        history: Option<&'s ScheduleHistory>,
+        now: Time,
+    ) -> impl Iterator<Item = ScheduleDate> + use<'s> {
+        let records = history.into_iter().flat_map(|history| &history.dates);
+        let recorded = records.filter(move |record| !has_result(record, now)).map(|record| record.date);
+        let is_new = move |date: &ScheduleDate| history.and_then(|history| history.record_of_day(date.day)).is_none();
+        let later = self.dates_from(calendar, now).take(DAYS_SEARCHED).filter(is_new);
+        recorded.chain(later).filter(|date| date.has_window)
     }
+}
 
-    /// How long before its date a round is created. The defaults leave working days to read the plan, and keep a weekly
-    /// plan from being made before the previous week's round is over.
-    pub fn effective_plan_ahead(&self) -> Period {
-        let is_monthly = self.every.as_ref().is_some_and(|rule| !rule.is_weekly());
-        self.plan_ahead.unwrap_or(Period::hours(if is_monthly { 7 * 24 } else { 2 * 24 }))
-    }
-
-    /// The file of the round for one day.
-    pub fn round_file_for_day(&self, day: CalendarDate) -> RoundFile {
-        RoundFile { round: format!("{}-{day}", self.name()), ..self.file.clone() }
-    }
-
-    /// Such as `on the second Tuesday of every month`, or `when a reboot has been due for 14 days`.
-    pub fn describe_rule(&self) -> String {
-        match (&self.every, self.reboot_due) {
-            (Some(rule), _) => rule.describe_days(),
-            (None, Some(due_for)) => format!("when a reboot has been due for {}", format_in_days(due_for)),
-            (None, None) => "never".to_owned(),
-        }
-    }
-
-    /// Who approves the plans, such as `the standing approval covers packages and kernel, without downtime`.
-    pub fn describe_approval(&self) -> String {
-        let Some(StandingApproval { changes, downtime }) = &self.standing_approval else {
-            return "a person approves each plan".to_owned();
-        };
-        let downtime = if downtime.is_empty() {
-            "without downtime".to_owned()
-        } else {
-            format!("with downtime by {}", format_list(downtime.iter().map(|kind| kind.name())))
-        };
-        format!("the standing approval covers {}, {downtime}", format_list(changes.iter().map(|kind| kind.name())))
-    }
-
-    /// Such as `upgrade every Tuesday, in the window nights`.
-    pub fn describe_schedule(&self) -> String {
-        let window = self.file.when.as_ref().map(|name| format!(", in the window {name}")).unwrap_or_default();
-        format!("{} {}{window}", self.file.describe_work(), self.describe_rule())
+pub(crate) fn has_result(record: &DateRecord, now: Time) -> bool {
+    match record.outcome {
+        DateOutcome::Delayed | DateOutcome::Blocked => false,
+        DateOutcome::NoWindow | DateOutcome::Started => record.date.begins <= now,
+        _ => true,
     }
 }

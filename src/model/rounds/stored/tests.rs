@@ -4,9 +4,10 @@
 use serde_json::{Value, json};
 
 use super::*;
-use crate::case::PlanApproval;
 use crate::ids::PlanHash;
-use crate::rounds::{RoundEnding, RoundWork};
+use crate::plan::PlanApproval;
+use crate::rounds::RoundEnding;
+use crate::rules::rounds::RoundWork;
 
 const AT: &str = "2026-03-02T08:56:18Z";
 

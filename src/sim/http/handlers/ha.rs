@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{AffinityKind, HaNodeState, LrmMode, NodeAffinity};
-use pitlane_model::step::OnOff;
+use pitlane_model::on_off::OnOff;
 use pitlane_model::time::{Time, age_at};
 use serde_json::{Map, Value, json};
 

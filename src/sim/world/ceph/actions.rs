@@ -2,8 +2,8 @@
 
 use pitlane_model::ids::{HostName, OsdId};
 use pitlane_model::observed::CephHealthCheck;
+use pitlane_model::on_off::OnOff;
 use pitlane_model::seen::PortError;
-use pitlane_model::step::OnOff;
 
 use super::super::{SimActor, SimCluster};
 

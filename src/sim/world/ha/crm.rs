@@ -2,7 +2,7 @@
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{HaNodeState, LrmMode};
-use pitlane_model::step::OnOff;
+use pitlane_model::on_off::OnOff;
 use pitlane_model::time::age_at;
 
 use super::super::{SimCluster, SimNodeState, SimTaskState};

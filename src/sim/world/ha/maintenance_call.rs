@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::HaNodeState;
 use pitlane_model::observed::maintenance_api::MaintenanceRequests;
-use pitlane_model::step::OnOff;
+use pitlane_model::on_off::OnOff;
 
 use super::CrmCommand;
 use crate::world::{SimActor, SimCluster, SimRefusal};

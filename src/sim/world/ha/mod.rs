@@ -17,7 +17,7 @@ use std::collections::{BTreeMap, VecDeque};
 use jiff::SignedDuration;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
 use pitlane_model::observed::{AffinityKind, GuestKind, HaNodeState, LrmMode, NodeAffinity, ResourceAffinity};
-use pitlane_model::step::OnOff;
+use pitlane_model::on_off::OnOff;
 use pitlane_model::time::Time;
 
 use super::migrate::SimMigrateCall;

@@ -9,7 +9,7 @@ mod time_skipping;
 
 use pitlane_model::ids::HostName;
 use pitlane_model::observed::GuestKind;
-use pitlane_model::step::OnOff;
+use pitlane_model::on_off::OnOff;
 
 use super::*;
 

@@ -1,9 +1,9 @@
 //! The banner of a failed node's page, which asks for the next step, and the strip of all steps below it.
 
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
-use pitlane_model::recovery::{GuestExecutionView, GuestRestoreState, GuestRestoreView, RecoveryOffer};
-use pitlane_model::step::OnOff;
+use pitlane_model::api::recovery::{GuestExecutionView, GuestRestoreState, GuestRestoreView, RecoveryOffer};
+use pitlane_model::on_off::OnOff;
+use pitlane_model::roles::AccessRight;
 use pitlane_model::text::words::{format_count, format_list};
 
 use super::{NextStep, OutagePage};

@@ -2,10 +2,10 @@
 //! failed or need a person.
 
 use maud::{Markup, html};
-use pitlane_model::recovery::{
-    DataState, GuestExecutionView, GuestRestoreState, GuestRestoreView, RecoveryAction, RecoveryPlan, RestoreMethod,
-    RestorePlan,
+use pitlane_model::api::recovery::{
+    GuestExecutionView, GuestRestoreState, GuestRestoreView, RecoveryAction, RecoveryPlan,
 };
+use pitlane_model::recovery::{DataState, RestoreMethod, RestorePlan};
 use pitlane_model::text::words::{capitalize_first, format_count};
 use pitlane_model::time::{Period, Time, age_at};
 

@@ -2,8 +2,8 @@
 //! the rare actions.
 
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
-use pitlane_model::recovery::RecoveryAction;
+use pitlane_model::api::recovery::RecoveryAction;
+use pitlane_model::roles::AccessRight;
 use pitlane_model::text::words::{capitalize_first, format_count};
 
 use super::{OutagePage, is_queued};

@@ -1,10 +1,12 @@
 //! The banner of a rolling update's page: what is asked, what is wrong or what happens, and the button that goes with it.
 
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
+use pitlane_model::api::rounds::NodeProgressState;
 use pitlane_model::customers::ContactStatus;
 use pitlane_model::ids::{NodeName, PlanHash};
-use pitlane_model::rounds::{NodeProgressState, RoundEnd, RoundEnding, RoundNodeState, RoundWork};
+use pitlane_model::roles::AccessRight;
+use pitlane_model::rounds::{RoundEnd, RoundEnding, RoundNodeState};
+use pitlane_model::rules::rounds::RoundWork;
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::age_at;
 use pitlane_model::wait::Wait;

@@ -5,8 +5,9 @@ use std::time::Duration;
 use jiff::tz::TimeZone;
 use jiff::{SignedDuration, Zoned};
 use maud::{Markup, html};
+use pitlane_model::api::rounds::{NodeProgress, NodeProgressState};
 use pitlane_model::calendar::Calendar;
-use pitlane_model::rounds::{NodeProgress, NodeProgressState, RoundNode, RoundNodeState};
+use pitlane_model::rounds::{RoundNode, RoundNodeState};
 use pitlane_model::text::words::{capitalize_first, format_count};
 use pitlane_model::time::{Time, age_at, time_after};
 

@@ -1,8 +1,11 @@
 //! The node whose turn it is: its steps, the output of a failed job, and what pitlane holds for it.
 
 use maud::{Markup, html};
+use pitlane_model::api::rounds::{NodeProgress, NodeProgressState};
+use pitlane_model::case::rounds::{NodeWork, WorkStage};
 use pitlane_model::case::{Case, Phase};
-use pitlane_model::rounds::{NodeProgress, NodeProgressState, NodeWork, RoundNode, RoundWork, WorkStage};
+use pitlane_model::rounds::RoundNode;
+use pitlane_model::rules::rounds::RoundWork;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::Period;
 

@@ -3,10 +3,11 @@
 use std::collections::BTreeMap;
 
 use maud::{Markup, html};
+use pitlane_model::harm::DowntimeKind;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::plan::GuestFate;
-use pitlane_model::rounds::{DowntimeKind, Round, RoundNode, RoundNodeState};
+use pitlane_model::rounds::{Round, RoundNode, RoundNodeState};
 use pitlane_model::text::words::{format_count, format_list};
 
 use super::RoundFacts;

@@ -5,8 +5,9 @@ use std::collections::BTreeSet;
 use maud::{Markup, html};
 use pitlane_model::debian_version::compare_debian_versions;
 use pitlane_model::ids::NodeName;
-use pitlane_model::rounds::software::{CEPH_PACKAGE, PROXMOX_PACKAGE, kernel_release, upstream_version};
-use pitlane_model::rounds::{RoundNodeState, RoundPlan, RoundPlanState, RoundWork};
+use pitlane_model::observed::software::{CEPH_PACKAGE, PROXMOX_PACKAGE, kernel_release, upstream_version};
+use pitlane_model::rounds::{RoundNodeState, RoundPlan, RoundPlanState};
+use pitlane_model::rules::rounds::RoundWork;
 use pitlane_model::text::words::{capitalize_first, format_count, format_list};
 
 use super::RoundFacts;

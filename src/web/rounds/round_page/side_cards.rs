@@ -1,7 +1,7 @@
 //! The side column of a rolling update's page: the customer emails, the journal, and the forms that steer it.
 
 use maud::{Markup, html};
-use pitlane_model::api::access::AccessRight;
+use pitlane_model::roles::AccessRight;
 use pitlane_model::text::words::{capitalize_first, format_count};
 
 use super::RoundFacts;

@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use axum::http::StatusCode;
-use pitlane_model::api::access::Role;
 use pitlane_model::patches::NodePatchState;
 use pitlane_model::record::Record as _;
 use pitlane_model::request::RequestKind;
+use pitlane_model::roles::Role;
 use pitlane_model::rounds::RoundRequest;
-use pitlane_model::rounds::schedule::{SavedSchedule, UpdateSchedule};
+use pitlane_model::rounds::schedule::SavedSchedule;
+use pitlane_model::rules::rounds::schedule::UpdateSchedule;
 use serde_json::json;
 
 use super::{fixture_with_calendar, night_after, time_before_noon};

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
-use pitlane_model::api::access::{AccessRight, Role};
+use pitlane_model::roles::{AccessRight, Role};
 use pitlane_ports::SignInRefusal;
 
 use super::{SignInFixture, assert_refused, location, page_request, send_through};

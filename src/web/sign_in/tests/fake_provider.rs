@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::sync::{Mutex, MutexGuard};
 
 use async_trait::async_trait;
-use pitlane_model::api::access::Role;
 use pitlane_model::ids::ClusterName;
 use pitlane_model::locks::MutexExt;
+use pitlane_model::roles::Role;
 use pitlane_ports::{
     PasswordLogin, PasswordSignIn, RedirectSignIn, SignInRealm, SignInRedirect, SignInRefusal, SignInSecret,
     SignedInUser, random_hex,

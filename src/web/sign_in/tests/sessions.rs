@@ -7,10 +7,10 @@ use std::time::Duration;
 use async_trait::async_trait;
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
-use pitlane_model::api::access::Role;
 use pitlane_model::api::sessions::SessionSummary;
 use pitlane_model::json::FromJson;
 use pitlane_model::record::{Record, RecordFilter, RecordWrite};
+use pitlane_model::roles::Role;
 use pitlane_model::seen::PortError;
 use pitlane_ports::RecordPort;
 

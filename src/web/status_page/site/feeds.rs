@@ -2,8 +2,8 @@
 
 use maud::{Markup, html};
 use pitlane_model::status_page::Level;
+use pitlane_model::status_page::icalendar::{self, CalendarEvent};
 use pitlane_model::status_page::maintenance::{MaintenanceStage, PublicMaintenance};
-use pitlane_model::text::icalendar::{self, CalendarEvent};
 use pitlane_model::text::sanitize::is_deceptive_char;
 use pitlane_model::time::{Time, format_timestamp};
 

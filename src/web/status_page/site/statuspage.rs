@@ -1,7 +1,8 @@
 //! Renders the files of Atlassian Statuspage's public API v2, so that dashboards and bots built for it can read this
 //! page.
 
-use pitlane_model::status_page::maintenance::{GuestHarm, MaintenanceStage, PublicMaintenance};
+use pitlane_model::harm::GuestHarm;
+use pitlane_model::status_page::maintenance::{MaintenanceStage, PublicMaintenance};
 use pitlane_model::status_page::{Impact, Level, Progress, StatusIncident};
 use pitlane_model::text::hex;
 use pitlane_model::time::Time;

@@ -1,0 +1,358 @@
+//! A round as operators see it: a summary line, and one line per node.
+
+mod schedule;
+mod waiting;
+
+use std::fmt;
+
+pub use schedule::{ComingDate, LastDate, ScheduleSource, ScheduleView};
+use serde::{Deserialize, Serialize};
+use waiting::{RoundBlocker, is_case_stuck};
+
+use crate::case::rounds::{WorkResult, WorkStage};
+use crate::case::{Case, Phase};
+use crate::ids::{CaseId, NodeName, PlanHash};
+use crate::record::Record as _;
+use crate::rounds::{
+    NodeSlot, Round, RoundDate, RoundEnd, RoundEnding, RoundNode, RoundNodePlan, RoundNodeState, RoundPlan,
+};
+use crate::rules::rounds::{RoundFile, RoundRules};
+use crate::text::sanitize::join_into_one_line;
+use crate::text::words::{capitalize_first, format_count, format_list};
+use crate::time::{Time, format_timestamp};
+use crate::timeline::TimelineEntry;
+use crate::wait::{CheckProgress, RoundWaitReason, Wait};
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct RoundView {
+    /// Distinguishes rounds with the same name.
+    pub id: String,
+    pub file: RoundFile,
+    pub started_at: Time,
+    /// The summary, such as `december: 3 of 6 done, next window …, over by about …`.
+    pub line: String,
+    /// The expected end; `None` if it is unknown, for example because an operator has to act.
+    pub over_by: Option<Time>,
+    pub end: Option<RoundEnd>,
+    pub halted: bool,
+    pub needs_a_person: bool,
+    pub waits_for: Option<String>,
+    pub remedy: Option<String>,
+    pub plan: Option<RoundPlan>,
+    /// The hash of the plan that awaits approval.
+    pub to_approve: Option<PlanHash>,
+    pub nodes: Vec<NodeProgress>,
+    pub story: Vec<TimelineEntry>,
+    /// The real times of the finished nodes, and the expected ones of the others if `over_by` is known.
+    #[serde(default)]
+    pub timeline: Vec<NodeSlot>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub date: Option<RoundDate>,
+    /// Why the plan of an upcoming round is refused so far.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub refusals: Vec<String>,
+    /// The name of the schedule that started the round.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub schedule: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct NodeProgress {
+    pub node: NodeName,
+    pub state: NodeProgressState,
+    pub text: String,
+    pub case: Option<CaseId>,
+    /// The last output lines of a failed job.
+    pub lines: Vec<String>,
+}
+
+/// How far a round has got with one node. JSON has the published word, `Display` the one for people.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NodeProgressState {
+    #[serde(rename = "waits")]
+    Waiting,
+    Draining,
+    Working,
+    Soaking,
+    Returning,
+    /// The node's case needs an operator.
+    Stuck,
+    Done,
+    Skipped,
+    /// The round ended before this node.
+    #[serde(rename = "left")]
+    NotReached,
+}
+
+impl fmt::Display for NodeProgressState {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.pad(match self {
+            Self::Waiting => "waits",
+            Self::Draining => "draining",
+            Self::Working => "working",
+            Self::Soaking => "verifying",
+            Self::Returning => "returning",
+            Self::Stuck => "stuck",
+            Self::Done => "done",
+            Self::Skipped => "skipped",
+            Self::NotReached => "not done",
+        })
+    }
+}
+
+impl RoundView {
+    /// Builds the operators' view of a round.
+    pub fn from_round(round: &Round, open_cases: &[Case], rules: &RoundRules, now: Time) -> Self {
+        let runs = !round.status.has_ended();
+        let case = round.current_case(open_cases);
+        let RoundBlocker { what, remedy, needs_a_person } = RoundBlocker::for_round(round, case, open_cases);
+        // No end is forecast while the round needs a person, except that a wait for the first approval is forecast as
+        // if the approval came now.
+        let has_an_end = match round.wait {
+            Some(Wait::RoundApproval { .. }) => !round.plan.was_approved(),
+            Some(Wait::RoundWaiting {
+                reason: RoundWaitReason::OwnCheck { progress: CheckProgress::Failing { .. }, .. },
+                ..
+            }) => false,
+            _ => !needs_a_person,
+        };
+        let known = round.latest_plan().is_some() && !round.status.is_stopping() && has_an_end;
+        let calendar = rules.calendar_for(&round.file).ok().filter(|_| runs && known);
+        let timeline = calendar.and_then(|calendar| round.expected_timeline(calendar, open_cases, now));
+        let over_by = timeline.as_ref().map(|slots| round.end_of_timeline(slots, now));
+        let forecast = match over_by {
+            Some(at) => Some(format!("over by about {}", format_timestamp(at))),
+            None => calendar.and_then(|_| explain_unknown_end(round, case, open_cases, now)),
+        };
+        let is_idle_until_date = round.is_upcoming() && round.has_nothing_to_do();
+        let progress = |node: &RoundNode| node_progress(node, case.filter(|case| case.node == node.node), runs);
+        Self {
+            id: round.key(),
+            file: round.file.clone(),
+            started_at: round.started_at,
+            line: summary_line(round, case, needs_a_person, forecast),
+            over_by,
+            end: round.status.round_end().cloned(),
+            halted: round.status.is_halted() && !round.status.is_stopping(),
+            needs_a_person,
+            waits_for: what,
+            remedy,
+            plan: round.latest_plan().cloned(),
+            to_approve: round
+                .plan
+                .pending_offer()
+                .filter(|_| runs && !is_idle_until_date)
+                .map(|offer| offer.plan.approval_hash(&round.file)),
+            nodes: round.nodes.iter().map(progress).collect(),
+            story: round.journal.clone(),
+            timeline: timeline.unwrap_or_else(|| round.finished_slots()),
+            date: round.date,
+            refusals: round.preparation.refusals.clone(),
+            schedule: round.schedule.as_ref().map(|schedule| schedule.name.clone()),
+        }
+    }
+
+    pub fn is_upcoming(&self) -> bool {
+        self.end.is_none() && self.date.is_some_and(|date| !date.is_reached)
+    }
+
+    pub fn is_refused(&self) -> bool {
+        self.end.as_ref().is_some_and(|end| end.how == RoundEnding::Refused)
+    }
+}
+
+/// Names what keeps the end from being forecast, unless the round already says that it waits for it.
+fn explain_unknown_end(round: &Round, own_case: Option<&Case>, open_cases: &[Case], now: Time) -> Option<String> {
+    if matches!(round.wait, Some(Wait::OtherCaseFirst { .. })) {
+        return None;
+    }
+    if let Some(late) = round.find_overdue_node(now) {
+        return Some(format!("end unknown, because {} takes much longer than expected", late.node));
+    }
+    let is_met_too_late = |met| !round.has_begun() && round.date.is_some_and(|date| met > date.begin_by);
+    match round.file.after.as_ref().map(|after| &after.cluster).zip(round.preparation.precedent) {
+        Some((cluster, crate::rounds::PrecedentOutlook::Unknown)) => {
+            return Some(format!("end unknown until cluster {cluster} runs its packages"));
+        }
+        Some((cluster, crate::rounds::PrecedentOutlook::MetFrom(met))) if is_met_too_late(met) => {
+            return Some(format!("will miss its date, because it waits for {cluster} until {}", format_timestamp(met)));
+        }
+        _ => {}
+    }
+    let mut others = open_cases.iter().filter(|case| own_case.is_none_or(|own| own.id != case.id));
+    let is_undated = |case: &&Case| {
+        if case.has_missed_date() {
+            round.remaining_nodes().any(|node| node.node == case.node && !round.may_overtake_case(node, case, now))
+        } else {
+            case.planned_end(now).is_none() && round.earliest_start(now) == now
+        }
+    };
+    if let Some(case) = others.find(is_undated) {
+        return Some(format!("end unknown while case {} of {} is open", case.id, case.node));
+    }
+    let has_date = |node: &RoundNode| own_case.is_some_and(|own| own.node == node.node && own.schedule.date.is_some());
+    let needs_date = |node: &&RoundNode| node.left_at.is_none() && !has_date(node) && round.needs_own_date(node);
+    let node = round.remaining_nodes().find(needs_date)?;
+    Some(format!("end unknown until the work on {} is announced with a date", node.node))
+}
+
+/// What a stop means for the node whose turn it is: work that has begun is finished, and a mere drain is undone.
+fn describe_stop(case: Option<&Case>) -> String {
+    let Some(case) = case else { return "is stopping".to_owned() };
+    let has_work_begun = case.work.as_ref().is_some_and(|work| match work.stage {
+        WorkStage::NotBegun => false,
+        // Work that is called off before its first job is over too.
+        WorkStage::Over => {
+            work.result != WorkResult { hypervisor: work.result.hypervisor.clone(), ..WorkResult::default() }
+        }
+        _ => true,
+    });
+    if has_work_begun {
+        if case.is_updated_in_place() {
+            format!("stops when {} is updated", case.node)
+        } else {
+            format!("stops when {} is back in service", case.node)
+        }
+    } else if case.is_updated_in_place() {
+        format!("stops without updating {}", case.node)
+    } else {
+        format!("stops without updating {}; guests that have moved go back", case.node)
+    }
+}
+
+fn summary_line(round: &Round, case: Option<&Case>, needs_a_person: bool, forecast: Option<String>) -> String {
+    let done = round.completion_times().len();
+    let all = round.nodes.len();
+    let skipped = all - done - round.remaining_nodes().count();
+    let state = match (round.status.round_end().map(|end| end.how), &round.wait) {
+        (Some(RoundEnding::Refused), _) => return format!("{}: refused, nothing was changed", round.name()),
+        (Some(RoundEnding::Finished), _) => Some("finished".to_owned()),
+        (Some(RoundEnding::Stopped), _) => Some("stopped".to_owned()),
+        (Some(RoundEnding::Missed), _) => Some("missed its date".to_owned()),
+        _ if round.status.is_stopping() => Some(describe_stop(case)),
+        _ if round.status.is_halted() => Some("halted".to_owned()),
+        _ if !round.preparation.refusals.is_empty() => Some("its plan is refused so far".to_owned()),
+        _ if round.latest_plan().is_none() => Some("is being planned".to_owned()),
+        (_, Some(Wait::RoundApproval { .. })) => Some("waits for an approval".to_owned()),
+        (_, Some(Wait::RoundWaiting { reason: RoundWaitReason::Date { begins }, .. })) => {
+            Some(format!("begins {}", format_timestamp(*begins)))
+        }
+        (_, Some(Wait::OutsideWindow { shut })) => {
+            shut.opens.as_ref().map(|opens| format!("next window {}", format_timestamp(opens.at)))
+        }
+        (_, Some(Wait::PlannedWorkFirst { node, begins, .. })) => {
+            Some(format!("waits for the maintenance of {node} at {}", format_timestamp(*begins)))
+        }
+        (_, Some(Wait::OtherCaseFirst { case, node })) if !needs_a_person => {
+            Some(format!("waits for case {case} of {node}"))
+        }
+        _ => needs_a_person.then(|| "needs a person".to_owned()),
+    };
+    let parts = [
+        Some(format!("{}: {done} of {all} done", round.name())),
+        (skipped > 0).then(|| format!("{skipped} skipped")),
+        state,
+        forecast,
+    ];
+    parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
+}
+
+/// What the case waits for. Between two polls it waits for nothing that a person would care about, so its phase speaks.
+fn describe_case_activity(case: &Case) -> String {
+    if let Some(wait) = case.wait.as_ref().filter(|wait| !wait.needs_detailed_read()) {
+        return wait.to_string();
+    }
+    match (&case.phase, &case.work) {
+        (Phase::Confirming { .. } | Phase::Preparing { .. }, _) => "the preflight checks run".to_owned(),
+        (Phase::Draining { .. }, _) => "its guests move to other nodes".to_owned(),
+        (Phase::Proving { .. }, _) => "the health checks run".to_owned(),
+        (Phase::GivingBack { .. }, _) => "it returns to service".to_owned(),
+        (Phase::HandedOver { .. }, Some(work)) => format!("{} {}", case.node, work.describe_activity()),
+        _ => case.wait.as_ref().map(Wait::to_string).unwrap_or_default(),
+    }
+}
+
+fn node_progress(node: &RoundNode, case: Option<&Case>, is_round_running: bool) -> NodeProgress {
+    let result = case.and_then(|case| case.work.as_ref()).map_or(&node.result, |work| &work.result);
+    let wait = case.map(describe_case_activity).unwrap_or_default();
+    let (state, text) = match (case.map(|case| &case.phase), &node.state) {
+        (Some(Phase::Confirming { .. } | Phase::Preparing { .. }), _) => (NodeProgressState::Waiting, wait),
+        _ if case.is_some_and(is_case_stuck) => (NodeProgressState::Stuck, wait),
+        (Some(Phase::Draining { .. }), _) => (NodeProgressState::Draining, wait),
+        (Some(Phase::Proving { .. }), _) => {
+            (NodeProgressState::Soaking, format!("{}; {wait}", result.describe_result()))
+        }
+        (Some(Phase::GivingBack { .. }), _) => (NodeProgressState::Returning, wait),
+        (Some(_), _) => (NodeProgressState::Working, wait),
+        (None, RoundNodeState::Done { .. }) => (NodeProgressState::Done, result.describe_result()),
+        (None, RoundNodeState::Skipped { why }) => (NodeProgressState::Skipped, why.clone()),
+        (None, RoundNodeState::Waiting) => {
+            let text = result.failure.clone().or_else(|| node.plan.as_ref().map(RoundNodePlan::describe_work));
+            (
+                if is_round_running { NodeProgressState::Waiting } else { NodeProgressState::NotReached },
+                text.unwrap_or_default(),
+            )
+        }
+    };
+    NodeProgress { node: node.node.clone(), state, text, case: node.cases.last().copied(), lines: result.lines.clone() }
+}
+
+/// Formats the round for the terminal. The plan is included while it awaits approval or its date, or if it was refused.
+impl fmt::Display for RoundView {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "{}", self.line)?;
+        let width = self.nodes.iter().map(|line| line.node.0.len()).max().unwrap_or(0);
+        for NodeProgress { node, state, text, lines, .. } in &self.nodes {
+            writeln!(f, "  {node:width$}  {state:9}  {}", join_into_one_line(text))?;
+            lines.iter().try_for_each(|line| writeln!(f, "    | {}", join_into_one_line(line)))?;
+        }
+        if let Some(plan) =
+            self.plan.as_ref().filter(|_| self.to_approve.is_some() || self.is_refused() || self.is_upcoming())
+        {
+            write_plan(f, plan)?;
+        }
+        self.waits_for.iter().try_for_each(|wait| writeln!(f, "Waiting: {}.", join_into_one_line(wait)))?;
+        self.remedy.iter().try_for_each(|remedy| writeln!(f, "To do: {}", join_into_one_line(remedy)))
+    }
+}
+
+fn write_plan(f: &mut fmt::Formatter<'_>, plan: &RoundPlan) -> fmt::Result {
+    if !plan.packages.is_empty() {
+        writeln!(f, "{}:", format_count(plan.packages.len(), "package"))?;
+    }
+    for (name, version) in &plan.packages {
+        writeln!(f, "  {}", join_into_one_line(&format!("{name} {version}")))?;
+    }
+    if !plan.removals.is_empty() {
+        writeln!(f, "Removed: {}.", join_into_one_line(&format_list(&plan.removals)))?;
+    }
+    plan.check.iter().try_for_each(|hash| writeln!(f, "The check has the SHA-256 {}.", join_into_one_line(hash)))?;
+    plan.script.iter().try_for_each(|hash| writeln!(f, "The script has the SHA-256 {}.", join_into_one_line(hash)))?;
+    writeln!(f, "{}.", capitalize_first(&plan.downtime.describe_downtime()))?;
+    plan.warnings.iter().try_for_each(|text| writeln!(f, "Warning: {}.", join_into_one_line(text)))?;
+    plan.refusals.iter().try_for_each(|text| writeln!(f, "Refused: {}.", join_into_one_line(text)))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::NodeProgressState::*;
+
+    #[test]
+    fn every_node_state_keeps_its_published_word() {
+        for (state, word) in [
+            (Waiting, "waits"),
+            (Draining, "draining"),
+            (Working, "working"),
+            (Soaking, "soaking"),
+            (Returning, "returning"),
+            (Stuck, "stuck"),
+            (Done, "done"),
+            (Skipped, "skipped"),
+            (NotReached, "left"),
+        ] {
+            assert_eq!(state.to_string(), word.replace("soaking", "verifying").replace("left", "not done"));
+            assert_eq!(serde_json::to_value(state).expect("it is a word"), word);
+        }
+    }
+}

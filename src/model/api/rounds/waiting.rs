@@ -1,0 +1,104 @@
+//! What a round is waiting for, and who has to act. The cause may be its own case or another case that goes first.
+
+use crate::case::Case;
+use crate::ids::NodeName;
+use crate::rounds::Round;
+use crate::text::words::format_list;
+use crate::wait::Wait;
+
+#[derive(Default)]
+pub(super) struct RoundBlocker {
+    pub what: Option<String>,
+    /// What to do; `None` if the round continues by itself.
+    pub remedy: Option<String>,
+    /// An operator has to act. A technician who works on another case does not count.
+    pub needs_a_person: bool,
+}
+
+impl RoundBlocker {
+    /// What blocks the round. `current_case` is the round's case, and is also in `cases`.
+    pub(crate) fn for_round(round: &Round, current_case: Option<&Case>, cases: &[Case]) -> Self {
+        if let Some(case) = current_case.filter(|case| is_case_stuck(case)) {
+            let (what, remedy) =
+                case.wait.as_ref().map(|wait| (wait.to_string(), wait.remedy_for_case(case.id))).unzip();
+            let what = what.map(|what| {
+                if case.is_updated_in_place() && case.is_working_on_node() {
+                    format!("{what}; {}", crate::rounds::warn_of_guests_on_node(&case.node))
+                } else {
+                    what
+                }
+            });
+            return Self { what, remedy, needs_a_person: true };
+        }
+        let Some(wait) = &round.wait else {
+            return current_case.and_then(|case| Self::for_nodes_no_case_brings_back(case, cases)).unwrap_or_default();
+        };
+        if let Wait::OtherCaseFirst { case, .. } = wait
+            && let Some(first) = cases.iter().find(|first| first.id == *case)
+            && let Some(behind) = Self::for_case(first, cases)
+        {
+            return Self { what: behind.what.map(|what| format!("{wait}: {what}")), ..behind };
+        }
+        let needs_a_person = wait.needs_operator_action();
+        Self { what: Some(wait.to_string()), remedy: needs_a_person.then(|| wait.remedy()), needs_a_person }
+    }
+
+    /// What blocks `case`; `None` if it will close by itself.
+    fn for_case(case: &Case, cases: &[Case]) -> Option<Self> {
+        let wait = case.wait.as_ref()?;
+        let what = Some(wait.to_string());
+        let id = case.id;
+        match wait {
+            Wait::ObserveOnly => {
+                let remedy = format!("{}; or pitlane abort {id} --reason WHY", wait.remedy());
+                Some(Self { what, remedy: Some(remedy), needs_a_person: true })
+            }
+            _ if case.needs_a_person() => {
+                Some(Self { what, remedy: Some(wait.remedy_for_case(id)), needs_a_person: true })
+            }
+            Wait::Technician | Wait::DisksWithTechnician { .. } => {
+                Some(Self { what, remedy: Some(wait.remedy_for_case(id)), needs_a_person: false })
+            }
+            _ => Self::for_awaited_out_of_service_nodes(case, cases),
+        }
+    }
+
+    /// If `case` waits for other nodes to return to service, reports what keeps those nodes from returning.
+    fn for_awaited_out_of_service_nodes(case: &Case, cases: &[Case]) -> Option<Self> {
+        let out = awaited_nodes(case);
+        let mut holders = cases.iter().filter(|other| out.contains(&&other.node) && awaited_nodes(other).is_empty());
+        Self::for_nodes_no_case_brings_back(case, cases).or_else(|| {
+            let (holder, behind) = holders.find_map(|holder| Some((holder, Self::for_case(holder, cases)?)))?;
+            Some(Self { what: behind.what.map(|what| format!("{} is out: {what}", holder.node)), ..behind })
+        })
+    }
+
+    /// Reports a blocker if `case` waits for nodes that are out of service and that no case will bring back.
+    fn for_nodes_no_case_brings_back(case: &Case, cases: &[Case]) -> Option<Self> {
+        let is_held = |node: &NodeName| cases.iter().any(|other| &other.node == node && other.is_holding_node());
+        let lost: Vec<&NodeName> = awaited_nodes(case).into_iter().filter(|node| !is_held(node)).collect();
+        (!lost.is_empty()).then(|| Self {
+            what: case.wait.as_ref().map(Wait::to_string),
+            remedy: Some(format!("bring {} back into service; no case of pitlane does", format_list(lost))),
+            needs_a_person: true,
+        })
+    }
+}
+
+/// Whether the case needs an operator, or needs a technician because the node failed its health checks.
+pub(super) fn is_case_stuck(case: &Case) -> bool {
+    case.needs_a_person() || case.wait == Some(Wait::Technician)
+}
+
+fn awaited_nodes(case: &Case) -> Vec<&NodeName> {
+    let reasons = match &case.wait {
+        Some(Wait::Verdict { reasons } | Wait::NotInPlaceNow { reasons }) => reasons.as_slice(),
+        other => other.as_slice(),
+    };
+    let out = reasons.iter().find_map(|reason| match reason {
+        Wait::NodesOut { out, .. } | Wait::HelperLimit { out, .. } => Some(out.as_slice()),
+        Wait::DomainOut { out, .. } => Some(std::slice::from_ref(out)),
+        _ => None,
+    });
+    out.unwrap_or_default().iter().collect()
+}

@@ -1,0 +1,19 @@
+//! Whether a case needs an operator, judged by its phase and by who resolves its wait.
+
+use super::{Case, Phase};
+use crate::wait::Wait;
+
+impl Case {
+    /// Whether the case goes on only when an operator acts. Front ends show the wider
+    /// [`crate::node_state::NodeSituation`] instead. A technician's ongoing work does not count, because the
+    /// maintenance's time limit monitors it.
+    pub fn needs_a_person(&self) -> bool {
+        match &self.phase {
+            Phase::Closed { .. } => false,
+            _ if self.conversation.hold().is_some() => true,
+            _ if self.active_helper_work().is_some() => self.wait.as_ref().is_some_and(Wait::needs_operator_action),
+            Phase::Stranded { .. } | Phase::HandedOver { cancelled: Some(_), claim: None, .. } => true,
+            _ => self.wait.as_ref().is_some_and(Wait::needs_operator_action),
+        }
+    }
+}

@@ -1,0 +1,140 @@
+//! The types that are stored, served by the API or printed as whole JSON documents.
+
+use serde_json::Value;
+
+use crate::alert::labels::Labels;
+use crate::api::call_catalog::ExternalCall;
+use crate::api::conversation::{ConversationView, StoredPhoto};
+use crate::api::customers::{CustomerData, CustomerLedger, CustomerLedgerRow, LetterPreview, RecordedAnswer};
+use crate::api::hardware::HardwareReport;
+use crate::api::patches::PatchReport;
+use crate::api::recovery::{MonthlyRecoveryReport, RecoveryView, RestoreTestPlan};
+use crate::api::rounds::{RoundView, ScheduleView};
+use crate::api::status_page::StatusPageView;
+use crate::api::views::{
+    ActiveConfig, CaseListEntry, CaseView, ClusterSummary, JournalLine, NodeSummary, OwedView, PartHistory,
+    RecordedTurn, RequestReceipt, RequestStatus, ServiceStatus, UnreadableDeliveries, VerdictWithPlan,
+};
+use crate::case::Case;
+use crate::customers::{AnswerHistory, AnswerLink, CustomerLetter, CustomerRoute, LinkOpened, RoundOwnerHints};
+use crate::journal::{JournalEntry, JournalEvent};
+use crate::monitor::record::{LogReadTimes, MonitorRecord};
+use crate::notice::Notice;
+use crate::patches::{ClusterPatchState, NodePackages};
+use crate::rates::MeasuredMigration;
+use crate::recovery::{
+    CardCounts, ClusterSetup, GuestRecoveryInfo, Outage, PastRestoreTest, RestoreTest, RestoreTestLedger, VendorCase,
+};
+use crate::report::{CaseReport, CaseReportList, RoundReport};
+use crate::request::{OperatorRequest, RequestKind, RequestReply};
+use crate::rounds::Round;
+use crate::rounds::schedule::ScheduleLedger;
+use crate::rules::Policy;
+use crate::rules::rounds::RoundFile;
+use crate::state::{OperatorPause, TurnDecision};
+use crate::status_page::maintenance::PublicMaintenance;
+use crate::status_page::{
+    ObservedDays, OperatorShift, PostDraft, SentReminder, ShiftDraft, StatusPageData, StatusPost, StatusWithdrawal,
+    WithdrawalDraft,
+};
+use crate::step::{StepOutcome, WorkOrder};
+use crate::verdict::Verdict;
+use crate::webhook::{WebhookAlert, WebhookAlertList};
+use crate::{impl_from_json, impl_to_json};
+
+macro_rules! impl_from_and_to_json {
+    ($($document:ty),+ $(,)?) => {
+        impl_from_json!($($document),+);
+        impl_to_json!($($document),+);
+    };
+}
+
+impl_from_and_to_json!(Value, usize);
+
+// Types that the store keeps in database tables of their own.
+impl_from_and_to_json!(
+    Case,
+    Labels,
+    MeasuredMigration,
+    JournalEntry,
+    Notice,
+    OperatorPause,
+    OperatorRequest,
+    RequestReply,
+    StepOutcome,
+    WorkOrder,
+);
+
+// Types that the store keeps as generic records, by kind and key.
+impl_from_and_to_json!(
+    AnswerHistory,
+    AnswerLink,
+    CardCounts,
+    ClusterPatchState,
+    ClusterSetup,
+    CustomerLetter,
+    GuestRecoveryInfo,
+    LinkOpened,
+    LogReadTimes,
+    MonitorRecord,
+    NodePackages,
+    ObservedDays,
+    OperatorShift,
+    Outage,
+    PastRestoreTest,
+    PublicMaintenance,
+    RestoreTest,
+    RestoreTestLedger,
+    Round,
+    RoundOwnerHints,
+    ScheduleLedger,
+    SentReminder,
+    StatusPost,
+    StatusWithdrawal,
+    VendorCase,
+    WebhookAlert,
+);
+
+// The static copy of the status page stores this type in its state file.
+impl_from_and_to_json!(StatusPageData);
+
+// Bodies of API requests.
+impl_from_and_to_json!(PostDraft, RecordedAnswer, RequestKind, RoundFile, ShiftDraft, WithdrawalDraft);
+
+// Bodies of API responses.
+impl_from_and_to_json!(
+    ConversationView,
+    StoredPhoto,
+    ActiveConfig,
+    WebhookAlertList,
+    CaseReport,
+    CaseReportList,
+    CaseView,
+    CustomerData,
+    CustomerLedger,
+    CustomerRoute,
+    HardwareReport,
+    LetterPreview,
+    MonthlyRecoveryReport,
+    PatchReport,
+    RecordedTurn,
+    RecoveryView,
+    RequestReceipt,
+    RequestStatus,
+    RoundReport,
+    RoundView,
+    ServiceStatus,
+    StatusPageView,
+    UnreadableDeliveries,
+    VerdictWithPlan,
+);
+
+// Lists in API responses. Reading needs an implementation for the `Vec`; writing needs one only for the item type.
+impl_from_json!(Vec<CaseListEntry>, Vec<ClusterSummary>, Vec<OwedView>, Vec<RoundView>, Vec<StatusPost>);
+impl_from_json!(Vec<ConversationView>, Vec<NodeSummary>);
+impl_to_json!(CaseListEntry, ClusterSummary, JournalLine, NodeSummary, OwedView, PartHistory);
+impl_from_json!(Vec<ScheduleView>);
+impl_to_json!(ScheduleView);
+
+// Types that are only printed as JSON and never read back.
+impl_to_json!(CustomerLedgerRow, ExternalCall, JournalEvent, Policy, RestoreTestPlan, TurnDecision, Verdict);

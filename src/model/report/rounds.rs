@@ -1,0 +1,103 @@
+//! The report of a round: its nodes, the packages, the impact on each guest, and what delayed it.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::{CaseReport, GuestImpact};
+use crate::api::rounds::RoundView;
+use crate::ids::{GuestId, NodeName};
+use crate::rounds::{Round, RoundSummaryLine};
+use crate::text::sanitize::escape_markdown;
+use crate::text::words::format_list;
+use crate::time::{Period, age_at, format_timestamp};
+
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+pub struct RoundReport {
+    pub round: RoundView,
+    /// How long each finished node was out of service.
+    pub out: BTreeMap<NodeName, Period>,
+    /// The nodes that received each package, keyed by `name version`.
+    pub packages: BTreeMap<String, Vec<NodeName>>,
+    /// The impact on each guest, longest interruption first.
+    pub guests: Vec<GuestImpact>,
+    /// Refusals of the plan, and what the nodes' cases waited for.
+    pub refused: Vec<String>,
+    #[serde(default)]
+    pub summary: Vec<RoundSummaryLine>,
+}
+
+impl RoundReport {
+    /// Builds a round's report from the reports of its cases.
+    pub fn from_round(round: &Round, view: RoundView, case_reports: &[CaseReport]) -> Self {
+        let mut out = BTreeMap::new();
+        let mut packages = BTreeMap::<String, Vec<NodeName>>::new();
+        for node in &round.nodes {
+            let took = node.done_at().zip(node.left_at).map(|(done, left)| Period::secs(age_at(done, left).as_secs()));
+            out.extend(took.filter(|_| !node.result.in_place).map(|took| (node.node.clone(), took)));
+            for (name, version) in &node.result.installed {
+                packages.entry(format!("{name} {version}")).or_default().push(node.node.clone());
+            }
+        }
+        let mut refused = round.latest_plan().map(|plan| plan.refusals.clone()).unwrap_or_default();
+        for case in case_reports {
+            refused.extend(case.waits.iter().map(|wait| format!("{}, for {}: {}", case.node, wait.took, wait.what)));
+        }
+        Self {
+            round: view,
+            out,
+            packages,
+            guests: sum_guest_impacts(case_reports),
+            refused,
+            summary: round.summarize_result(),
+        }
+    }
+}
+
+/// Sums each guest's interruptions over all cases, because a guest that makes room can move in several.
+fn sum_guest_impacts(cases: &[CaseReport]) -> Vec<GuestImpact> {
+    let mut all: BTreeMap<GuestId, GuestImpact> = BTreeMap::new();
+    for one in cases.iter().flat_map(|case| &case.touched) {
+        let add = |sum: &mut GuestImpact| {
+            sum.locked.0 += one.locked.0;
+            sum.restarting.0 += one.restarting.0;
+            sum.off.0 += one.off.0;
+        };
+        all.entry(one.guest).and_modify(add).or_insert_with(|| one.clone());
+    }
+    let mut all: Vec<GuestImpact> = all.into_values().collect();
+    all.sort_by_key(|one| std::cmp::Reverse(one.off.0 + one.restarting.0));
+    all
+}
+
+/// Renders the report as Markdown.
+impl fmt::Display for RoundReport {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "# Rolling update {}", self.round.line)?;
+        let nodes = self.round.nodes.iter().map(|line| {
+            let out = self.out.get(&line.node).map(|took| format!("; out for {took}")).unwrap_or_default();
+            format!("{} {}: {}{out}", line.node, line.state, line.text)
+        });
+        let summary = self.summary.iter().map(|line| format!("{}: {}", line.label, line.text));
+        let packages = self.packages.iter().map(|(package, nodes)| {
+            let name = package.split(' ').next().unwrap_or_default();
+            let old = self.round.plan.as_ref().and_then(|plan| plan.installed.get(name));
+            format!("{package}{} on {}", old.map(|old| format!(" (was {old})")).unwrap_or_default(), format_list(nodes))
+        });
+        let journal = self.round.story.iter().map(|line| format!("{} {}", format_timestamp(line.at), line.text));
+        let parts: [(&str, Vec<String>); 6] = [
+            ("Summary", summary.collect()),
+            ("Nodes", nodes.collect()),
+            ("Guests", self.guests.iter().map(GuestImpact::to_string).collect()),
+            ("Refused or delayed", self.refused.clone()),
+            ("Packages", packages.collect()),
+            ("What happened", journal.collect()),
+        ];
+        for (title, lines) in parts.iter().filter(|(_, lines)| !lines.is_empty()) {
+            writeln!(f, "\n## {title}\n")?;
+            lines.iter().try_for_each(|line| writeln!(f, "- {}", escape_markdown(line)))?;
+        }
+        Ok(())
+    }
+}

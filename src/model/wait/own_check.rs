@@ -1,0 +1,74 @@
+//! How far the operator's own check of a round has got while the round waits for it.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::{RoundWaitReason, Wait};
+use crate::ids::NodeName;
+use crate::text::sanitize::join_into_one_line;
+use crate::time::{Time, format_timestamp};
+
+/// How far the check that a round waits for has got.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "is")]
+pub enum CheckProgress {
+    /// The check starts once nothing else keeps the node from leaving.
+    Due,
+    Running,
+    Failing {
+        failure: Box<CheckFailure>,
+        halts_at: Time,
+    },
+}
+
+impl CheckProgress {
+    pub(crate) fn name(&self) -> &'static str {
+        match self {
+            Self::Due => "due",
+            Self::Running => "running",
+            Self::Failing { .. } => "failing",
+        }
+    }
+
+    pub(crate) fn write_message(&self, f: &mut fmt::Formatter<'_>, check: &str, node: &NodeName) -> fmt::Result {
+        match self {
+            Self::Due => write!(f, "the check {check} has to pass before the work on {node} begins"),
+            Self::Running => write!(f, "the check {check} runs on {node}"),
+            Self::Failing { failure, halts_at } => write!(
+                f,
+                "the check {check} does not pass on {node}, and is repeated until {}: {failure}",
+                format_timestamp(*halts_at)
+            ),
+        }
+    }
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct CheckFailure {
+    /// A sentence about the check, such as `it ended with code 1`.
+    pub how: String,
+    /// The last lines of its output.
+    pub lines: Vec<String>,
+}
+
+impl fmt::Display for CheckFailure {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.how)?;
+        if self.lines.is_empty() {
+            Ok(())
+        } else {
+            write!(f, " and printed \"{}\"", join_into_one_line(&self.lines.join(" / ")))
+        }
+    }
+}
+
+impl Wait {
+    /// How far the operator's own check has got, if this is the wait for it.
+    pub fn own_check_progress(&self) -> Option<&CheckProgress> {
+        match self {
+            Self::RoundWaiting { reason: RoundWaitReason::OwnCheck { progress, .. }, .. } => Some(progress),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,81 @@
+//! Why a round waits, for the reasons that only a round can have. [`Wait::RoundWaiting`](super::Wait) wraps them.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::{CheckProgress, ResolvedBy};
+use crate::ids::NodeName;
+use crate::time::{Time, format_timestamp};
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case", tag = "for")]
+pub enum RoundWaitReason {
+    PackageLists,
+    /// The plan of a round with a date was refused. It is made again until that date is missed.
+    PlanRefused {
+        why: String,
+    },
+    OwnCheck {
+        check: String,
+        node: NodeName,
+        progress: CheckProgress,
+    },
+    /// The cluster that `after` names has not run the packages for long enough.
+    Precedent(Box<super::PrecedentWait>),
+    Date {
+        begins: Time,
+    },
+    /// The date has come, but the cluster's running round is not over.
+    OtherRound {
+        name: String,
+    },
+}
+
+impl RoundWaitReason {
+    /// Identifies the reason without the measurements that change from turn to turn. It is stored, and must not change.
+    pub(crate) fn deduplication_key(&self) -> String {
+        match self {
+            Self::PackageLists => "package-lists".to_owned(),
+            Self::PlanRefused { .. } => "plan-refused".to_owned(),
+            Self::OwnCheck { node, progress, .. } => format!("own-check/{node}/{}", progress.name()),
+            Self::Precedent(wait) => wait.deduplication_key(),
+            Self::Date { begins } => format!("date/{begins}"),
+            Self::OtherRound { name } => format!("other-round/{name}"),
+        }
+    }
+
+    pub(crate) fn resolved_by(&self) -> ResolvedBy {
+        match self {
+            Self::PackageLists | Self::Date { .. } | Self::OtherRound { .. } => ResolvedBy::Itself,
+            Self::OwnCheck { .. } => ResolvedBy::Itself,
+            Self::Precedent(wait) if wait.remedy().is_none() => ResolvedBy::Itself,
+            Self::PlanRefused { .. } | Self::Precedent(_) => ResolvedBy::Operator,
+        }
+    }
+
+    /// What a person can do; `None` if the round continues by itself.
+    pub(crate) fn remedy(&self, round: &str) -> Option<String> {
+        match self {
+            Self::PackageLists | Self::Date { .. } | Self::OtherRound { .. } => None,
+            Self::OwnCheck { .. } => None,
+            Self::Precedent(wait) => wait.remedy(),
+            Self::PlanRefused { .. } => {
+                Some(format!("fix that; pitlane plans again every hour, or at once after pitlane round replan {round}"))
+            }
+        }
+    }
+}
+
+impl fmt::Display for RoundWaitReason {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::PackageLists => f.write_str("the nodes refresh their package lists"),
+            Self::PlanRefused { why } => write!(f, "its plan is refused: {why}"),
+            Self::OwnCheck { check, node, progress } => progress.write_message(f, check, node),
+            Self::Precedent(wait) => write!(f, "{wait}"),
+            Self::Date { begins } => write!(f, "its date is {}", format_timestamp(*begins)),
+            Self::OtherRound { name } => write!(f, "rolling update {name} is not over"),
+        }
+    }
+}
