@@ -3,7 +3,7 @@
 use jiff::tz::TimeZone;
 use pitlane_model::api::views::{CaseListEntry, CaseView, JournalLine, ServiceStatus};
 use pitlane_model::case::PhaseName;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{JournalEvent, PersonEvent};
 use pitlane_model::local_time::format_local_time_with_seconds;
 use pitlane_model::text::sanitize::join_into_one_line;
 
@@ -37,7 +37,8 @@ pub(crate) async fn show_case(client: &ServiceClient, case: &CaseRef, printer: P
 
 /// One entry of a case's log, fitted to the terminal. What people wrote stays as they typed it.
 pub(crate) fn format_log_line(line: &JournalLine) -> String {
-    let is_typed = matches!(line.note.what, JournalEvent::Remark { .. } | JournalEvent::Conversation { .. });
+    let is_typed =
+        matches!(line.note.what, JournalEvent::Person(PersonEvent::Remark { .. } | PersonEvent::Conversation { .. }));
     let text = if is_typed { line.text.clone() } else { localize_times(&line.text) };
     wrap_to_terminal(&format!("{}  {text}", format_local_time_with_seconds(line.at, &TimeZone::system())), |_| false)
 }

@@ -94,7 +94,7 @@ pub(crate) async fn dispatch_command(
             let report: CaseReport =
                 client.get_json(&format!("/api/v1/cases/{}/report", case.resolve_latest_case(&client).await?)).await?;
             printer.print_result(&report, || {
-                if post_mortem { PostMortem(&report).to_string() } else { report.to_string() }
+                if *post_mortem { PostMortem(&report).to_string() } else { report.to_string() }
             });
             Ok(CliExit::Done)
         }

@@ -9,7 +9,7 @@ use pitlane_model::ids::CaseId;
 use pitlane_model::json::ToJson;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::time::Period;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ApprovalWait, Wait};
 use serde_json::json;
 
 use super::client::ServiceClient;
@@ -191,9 +191,10 @@ fn result_if_wait_over(case: &Case, goal: WaitGoal) -> Option<CliResult> {
         }
         (Phase::Closed { .. }, WaitGoal::Closed) => Some(Ok(CliExit::Done)),
         // In observe mode the drain never starts, even after an approval, so stop waiting.
-        (_, WaitGoal::Drained) if case.wait == Some(Wait::ObserveOnly) => {
-            let remedy = Wait::ObserveOnly.remedy_for_case(case.id);
-            let text = format!("case {} is open and waits: {}; {remedy}", case.id, Wait::ObserveOnly);
+        (_, WaitGoal::Drained) if case.wait == Some(Wait::Approval(ApprovalWait::ObserveOnly)) => {
+            let remedy = Wait::Approval(ApprovalWait::ObserveOnly).remedy_for_case(case.id);
+            let text =
+                format!("case {} is open and waits: {}; {remedy}", case.id, Wait::Approval(ApprovalWait::ObserveOnly));
             Some(Err(CliError::new(CliExit::Waiting, text)))
         }
         _ => None,

@@ -7,7 +7,7 @@ use pitlane_model::owed::GuestLocation;
 use pitlane_model::rounds::warn_of_guests_on_node;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::capitalize_first;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ApprovalWait, DrainWait, RepairWait, Wait};
 
 use super::node_state;
 use super::text::format_age;
@@ -17,7 +17,10 @@ pub(crate) fn describe_case_and_next_steps(view: &CaseView) -> String {
     let case = &view.case;
     let mut out = format!("Case {}: {}.\n", case.id, join_into_one_line(&describe_phase(view)));
     // The next command says the same as these two waits.
-    let wait = case.wait.as_ref().filter(|wait| !matches!(wait, Wait::Technician | Wait::HandsOffPending));
+    let wait = case
+        .wait
+        .as_ref()
+        .filter(|wait| !matches!(wait, Wait::Repair(RepairWait::Technician | RepairWait::HandsOffPending)));
     out.extend(wait.filter(|_| case.is_open()).map(format_wait));
     out.push_str(&format_failed_moves(case));
     if matches!(case.phase, Phase::HandedOver { claim: None, .. }) && case.active_helper_work().is_none() {
@@ -99,8 +102,12 @@ pub(crate) fn format_next_commands(view: &CaseView) -> String {
     let Some(situation) = &view.situation else { return String::new() };
     let mut out = String::new();
     let is_cancelled = matches!(case.phase, Phase::HandedOver { cancelled: Some(_), claim: None, .. });
-    let said_below =
-        |wait: &&Wait| matches!(wait, Wait::Technician | Wait::DisksWithTechnician { .. } | Wait::HandsOffPending);
+    let said_below = |wait: &&Wait| {
+        matches!(
+            wait,
+            Wait::Repair(RepairWait::Technician | RepairWait::DisksWithTechnician { .. } | RepairWait::HandsOffPending)
+        )
+    };
     let hold = case.conversation.hold().filter(|hold| case.wait.as_ref() != Some(hold));
     let advised = case.wait.iter().filter(|wait| wait.is_open_ended() && !said_below(wait)).chain(&hold);
     out.extend(advised.map(|wait| format_remedy(case, wait)));
@@ -127,7 +134,7 @@ pub(crate) fn format_next_commands(view: &CaseView) -> String {
 /// What somebody can do about a wait.
 pub(crate) fn format_remedy(case: &Case, wait: &Wait) -> String {
     match wait {
-        Wait::Approval { hash } => format!(
+        Wait::Approval(ApprovalWait::Approval { hash }) => format!(
             "Read the plan: pitlane plan {}\nApprove it: pitlane approve {} --plan {}\n",
             case.node,
             case.id,
@@ -142,7 +149,8 @@ fn format_failed_moves(case: &Case) -> String {
     let mut out = String::new();
     let draining = matches!(case.phase, Phase::Draining { .. });
     for (guest, tries) in &case.owed.tries {
-        let reported = matches!(&case.wait, Some(Wait::MoveFails { guest: named, .. }) if named == guest);
+        let reported =
+            matches!(&case.wait, Some(Wait::Drain(DrainWait::MoveFails { guest: named, .. })) if named == guest);
         let there = case.owed.guests.get(guest).is_some_and(|debt| match debt.at {
             GuestLocation::OnNode | GuestLocation::Leaving { .. } => draining,
             GuestLocation::Away { .. } | GuestLocation::Returning { .. } => !draining,

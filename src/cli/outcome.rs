@@ -14,7 +14,7 @@ use pitlane_model::request::RequestKind;
 use pitlane_model::text::words::format_guest_ids;
 use pitlane_model::time::is_within_last;
 use pitlane_model::turn_snapshot::SAFE_FOR;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{RepairWait, Wait};
 
 use super::client::ServiceClient;
 use super::exit::CliError;
@@ -70,7 +70,7 @@ fn is_case_settled(view: &CaseView) -> bool {
         Phase::HandedOver { since, claim: None, .. } if case.active_helper_work().is_none() => {
             let is_cleared = view.safe_to_power_off.is_ok() || matches!(view.safe_to_pull, Some(Ok(_)));
             let is_fresh = is_within_last(view.now, *since, SAFE_FOR);
-            !is_fresh || is_cleared && case.wait != Some(Wait::WorkOrderPending)
+            !is_fresh || is_cleared && case.wait != Some(Wait::Repair(RepairWait::WorkOrderPending))
         }
         _ => true,
     }

@@ -15,14 +15,14 @@ use pitlane_decide::{ResolverCluster, decide, ensure_calendar_allows_work, fault
 use pitlane_model::alert::AlertEpisode;
 use pitlane_model::calendar::{Calendar, NamedTimeZone};
 use pitlane_model::ids::Fingerprint;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{CaseEvent, JournalEvent};
 use pitlane_model::observation::Observed;
 use pitlane_model::observed::{ClusterSnapshot, NodeStatus, PveView};
 use pitlane_model::rules::{FaultResponse, Rules};
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
 use pitlane_model::time::{Time, time_after};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{BudgetWait, Wait};
 use serde::Serialize;
 
 use super::calendar_test;
@@ -236,7 +236,7 @@ fn evaluate_test(test: &PolicyTestCase, start_time: Time, test_file: &PolicyTest
         actual.window = Some(match ensure_calendar_allows_work(case, &StoredState::default(), &observed, rules) {
             Ok(()) => ExpectedWindow::Open,
             Err(wait) => {
-                if let Wait::OutsideWindow { shut } = wait {
+                if let Wait::Budget(BudgetWait::OutsideWindow { shut }) = wait {
                     actual.opens = shut.opens.map(|moment| moment.at);
                 }
                 ExpectedWindow::Closed
@@ -245,7 +245,10 @@ fn evaluate_test(test: &PolicyTestCase, start_time: Time, test_file: &PolicyTest
         actual.why = case.wait.as_ref().map(ToString::to_string).unwrap_or_default();
     }
     for entry in &decision.notes {
-        if matches!(entry.what, JournalEvent::ConfirmedSteady { .. } | JournalEvent::ConfirmedFlapping { .. }) {
+        if matches!(
+            entry.what,
+            JournalEvent::Case(CaseEvent::ConfirmedSteady { .. } | CaseEvent::ConfirmedFlapping { .. })
+        ) {
             actual.confirmed = true;
             actual.why = entry.what.to_string();
         }

@@ -10,7 +10,7 @@ use pitlane_model::rounds::RoundRequest;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::time::Period;
 use pitlane_model::verdict::{CheckAnswer, Verdict};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ApprovalWait, Wait};
 use pitlane_ports::random_hex;
 use serde_json::json;
 
@@ -277,8 +277,11 @@ pub(crate) async fn request_drain(client: &ServiceClient, args: &DrainArgs, prin
     };
     match (case, wait_deadline) {
         (Some(case), Some(_)) if observes => {
-            let text = format!("case {case} is open and waits: {}", Wait::ObserveOnly);
-            Err(CliError::new(CliExit::Waiting, format!("{text}; {}", Wait::ObserveOnly.remedy_for_case(case))))
+            let text = format!("case {case} is open and waits: {}", Wait::Approval(ApprovalWait::ObserveOnly));
+            Err(CliError::new(
+                CliExit::Waiting,
+                format!("{text}; {}", Wait::Approval(ApprovalWait::ObserveOnly).remedy_for_case(case)),
+            ))
         }
         (Some(case), Some(wait_deadline)) => watched(case, &wait_deadline).await,
         _ => Ok(CliExit::Done),

@@ -5,7 +5,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::recovery::RecoverabilityCard;
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::verdict::{CheckAnswer, Verdict, VerdictCheck};
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
 
 use super::screen::{fit_to_terminal, localize_times, render_table, table_with_header};
 
@@ -95,7 +95,7 @@ struct MergedCause {
 impl MergedCause {
     fn from_wait(wait: &Wait) -> Self {
         let (key, sources, text) = match wait {
-            Wait::CannotSee { source, why } => (why.to_string(), vec![*source], why.to_string()),
+            Wait::Access(AccessWait::CannotSee { source, why }) => (why.to_string(), vec![*source], why.to_string()),
             other => (other.deduplication_key(), Vec::new(), other.to_string()),
         };
         Self { key, kind: wait.name(), sources, text, remedies: Vec::new(), checks: Vec::new() }
@@ -120,7 +120,7 @@ fn describe_causes(verdict: &Verdict, answer: CheckAnswer) -> Vec<String> {
                 all.len() - 1
             });
             let cause = &mut all[at];
-            if let Wait::CannotSee { source, .. } = wait {
+            if let Wait::Access(AccessWait::CannotSee { source, .. }) = wait {
                 push_unique(&mut cause.sources, *source);
             }
             push_unique(&mut cause.remedies, wait.remedy());
@@ -187,6 +187,7 @@ mod tests {
     use pitlane_model::ids::GuestId;
     use pitlane_model::seen::{PortError, UnseenReason};
     use pitlane_model::verdict::CheckName;
+    use pitlane_model::wait::GuestWait;
 
     use super::*;
 
@@ -202,9 +203,10 @@ mod tests {
     fn a_cause_is_listed_once_and_many_of_one_kind_are_counted() {
         let silent = |source| {
             let why = UnseenReason::Unknown(PortError::Unreachable("no member answers".into()));
-            vec![Wait::CannotSee { source, why }]
+            vec![Wait::Access(AccessWait::CannotSee { source, why })]
         };
-        let restarts = (101..=105).map(|guest| Wait::ContainerRestarts { guest: GuestId(guest) }).collect();
+        let restarts =
+            (101..=105).map(|guest| Wait::Guest(GuestWait::ContainerRestarts { guest: GuestId(guest) })).collect();
         let out = format_verdict_summary(
             &sample_verdict(vec![
                 sample_verdict_check(CheckName::Quorum, CheckAnswer::Unknown, silent(ReadingSource::Cluster)),
@@ -231,7 +233,7 @@ mod tests {
 
     #[test]
     fn warnings_are_listed_when_the_verdict_is_yes() {
-        let warns = vec![Wait::ContainerRestarts { guest: GuestId(101) }];
+        let warns = vec![Wait::Guest(GuestWait::ContainerRestarts { guest: GuestId(101) })];
         let out = format_verdict_summary(
             &sample_verdict(vec![sample_verdict_check(CheckName::Guests, CheckAnswer::Warn, warns)]),
             "",

@@ -4,7 +4,7 @@
 use pitlane_model::case::Case;
 use pitlane_model::case::schedule::WorkDate;
 use pitlane_model::status_page::maintenance::MaintenanceStage;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{CustomerWait, Wait};
 
 use super::time_box::is_clock_trusted;
 use super::view::DecisionView;
@@ -21,6 +21,6 @@ pub(super) fn is_date_missed(date: WorkDate, case: &Case, view: &DecisionView) -
         return date.is_missed(view.now);
     }
     let published = view.state.maintenances.iter().find(|known| known.case == case.id).map(|known| known.latest);
-    matches!(case.wait, Some(Wait::DateMissed { begins, .. }) if begins == date.begins)
+    matches!(case.wait, Some(Wait::Customer(CustomerWait::DateMissed { begins, .. })) if begins == date.begins)
         || published.is_some_and(|update| update.stage == MaintenanceStage::Postponed && update.begins == date.begins)
 }

@@ -5,10 +5,10 @@ use std::collections::BTreeMap;
 use pitlane_model::case::{Case, CaseEnding, CaseOrigin, Phase};
 use pitlane_model::fault::Fault;
 use pitlane_model::ids::CaseId;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::CaseEvent;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::time::Period;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ApprovalWait, CustomerWait, Wait};
 
 use crate::display_state::fill_display_state;
 use crate::recovery::{self, OutageTracker};
@@ -110,7 +110,7 @@ impl<'a> ClusterTurn<'a> {
             effects::observe_arrivals(context, paused_by.is_some());
             if let Some(by) = &paused_by {
                 phases::reset_soak_timer(&mut context.case);
-                context.set_wait(Wait::Paused { by: by.clone() });
+                context.set_wait(ApprovalWait::Paused { by: by.clone() }.into());
             } else if let Some(wait) = rounds::wait_if_overtaken(context) {
                 context.set_wait(wait);
             } else {
@@ -183,7 +183,7 @@ fn open_alarm_case<'a>(id: CaseId, fault: &Fault, view: &'a DecisionView<'a>) ->
     let mut context = CaseContext::new(view, case);
     context.case.faults.insert(fault.key.clone());
     context.case.in_place = view.rules.find_policy(&fault.policy).and_then(in_place::initial_in_place_state);
-    context.record_event(JournalEvent::AlarmOpened { node: fault.key.node.clone(), fault: fault.key.clone() });
+    context.record_event(CaseEvent::AlarmOpened { node: fault.key.node.clone(), fault: fault.key.clone() });
     context
 }
 
@@ -200,7 +200,7 @@ fn is_cancelled(case: &Case) -> bool {
 
 fn add_fault_to_case(context: &mut CaseContext, fault: &Fault) {
     if context.case.faults.insert(fault.key.clone()) {
-        context.record_event(JournalEvent::FaultJoined { fault: fault.key.clone() });
+        context.record_event(CaseEvent::FaultJoined { fault: fault.key.clone() });
     }
 }
 
@@ -249,7 +249,7 @@ fn next_turn_interval(decision: &TurnDecision, view: &DecisionView) -> Period {
     let unchanged = view.state.cases.iter().filter(|old| decision.cases.iter().all(|case| case.id != old.id));
     let is_dormant = |case: &Case| {
         let judged = case.wait.as_ref().is_some_and(|wait| !wait.needs_detailed_read());
-        let missed = matches!(case.wait, Some(Wait::DateMissed { .. }));
+        let missed = matches!(case.wait, Some(Wait::Customer(CustomerWait::DateMissed { .. })));
         missed || (judged && schedule::time_until_scheduled_date(case, view.now) > 2 * rules.limits.turn_quiet.0)
     };
     if decision.cases.iter().chain(unchanged).all(|case| !case.is_open() || is_dormant(case)) {

@@ -11,7 +11,7 @@ use pitlane_model::ids::OsdId;
 use pitlane_model::monitor::reading::MonitorSource;
 use pitlane_model::observed::{HardwarePart, PartInventory, PartKind};
 use pitlane_model::seen::Seen;
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, CephWait, DiskWait, ReadingSource, Wait};
 
 use super::part_names::{find_disk_serial, has_vanished, is_same_part_name, last_monitor_readings};
 use super::view::DecisionView;
@@ -49,7 +49,7 @@ pub(crate) fn check_osds_up(disk: &OsdDisk, view: &DecisionView) -> Result<(), W
     let ceph = view.ceph_status()?;
     let is_up_and_in = |id: &&OsdId| ceph.osds.get(id).is_some_and(|osd| osd.up && osd.r#in);
     let down: Vec<OsdId> = disk.osds.iter().filter(|id| !is_up_and_in(id)).copied().collect();
-    if down.is_empty() { Ok(()) } else { Err(Wait::OsdsDown { osds: down }) }
+    if down.is_empty() { Ok(()) } else { Err(CephWait::OsdsDown { osds: down }.into()) }
 }
 
 /// Finds the disk in the running system's parts list, which says which OSDs are on which disk.
@@ -58,7 +58,7 @@ fn find_disk_by_name(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wai
         Some(lists) => &lists.proxmox,
         None => &Seen::NotAsked,
     };
-    let cannot_see = |why| Wait::CannotSee { source: ReadingSource::Inventory, why };
+    let cannot_see = |why| Wait::Access(AccessWait::CannotSee { source: ReadingSource::Inventory, why });
     let parts = listed.fresh_value(view.now, INVENTORY_AGE_MAX).map_err(cannot_see)?;
     let case = view.state.cases.iter().find(|case| case.node == key.node);
     let known_serial = || find_disk_serial(key, case, view.seen);
@@ -87,13 +87,13 @@ fn find_unlisted_disk(
 ) -> Result<OsdDisk, Wait> {
     let remembered = |source| last_monitor_readings(view.seen, &key.node, source).iter();
     if remembered(MonitorSource::ZfsPools).any(|pool| pool.name == key.component) {
-        return Err(Wait::NoOsdOn { node: key.node.clone(), disk: key.component.clone() });
+        return Err(DiskWait::NoOsdOn { node: key.node.clone(), disk: key.component.clone() }.into());
     }
     let disk = remembered(MonitorSource::DiskList)
         .find(|disk| has_vanished(disk) && serial.is_some_and(|serial| disk.serial.as_deref() == Some(serial)))
         // An OSD id is used again, so it may belong to a healthy disk by now.
         .filter(|disk| listed.parts.values().all(|part| part.osds.is_disjoint(&disk.osds)))
-        .ok_or_else(|| Wait::DiskUnknown { node: key.node.clone(), disk: key.component.clone() })?;
+        .ok_or_else(|| DiskWait::DiskUnknown { node: key.node.clone(), disk: key.component.clone() })?;
     check_osds_on_node(key, &disk.osds, view)?;
     let known = [
         disk.model.clone(),
@@ -107,7 +107,7 @@ fn find_unlisted_disk(
 /// Checks that the disk has OSDs, and with Ceph that each belongs to this node's host.
 fn check_osds_on_node(key: &FaultKey, osds: &BTreeSet<OsdId>, view: &DecisionView) -> Result<(), Wait> {
     if osds.is_empty() {
-        return Err(Wait::NoOsdOn { node: key.node.clone(), disk: key.component.clone() });
+        return Err(DiskWait::NoOsdOn { node: key.node.clone(), disk: key.component.clone() }.into());
     }
     osds.iter().try_for_each(|osd| find_disk_by_osd(key, *osd, view).map(drop))
 }
@@ -134,11 +134,11 @@ fn find_disk_slot_and_part<'a>(parts: &'a PartInventory, name: &str) -> Option<(
 
 /// Finds the disk by its OSD. Ceph knows the OSD's host even if the disk has become unreadable.
 fn find_disk_by_osd(key: &FaultKey, osd: OsdId, view: &DecisionView) -> Result<OsdDisk, Wait> {
-    let unknown = || Wait::DiskUnknown { node: key.node.clone(), disk: key.component.clone() };
+    let unknown = || Wait::Disk(DiskWait::DiskUnknown { node: key.node.clone(), disk: key.component.clone() });
     let host = view.crush_host(&key.node)?.ok_or_else(unknown)?;
     let osd_row = view.ceph_status()?.osds.get(&osd).ok_or_else(unknown)?;
     if &osd_row.host != host {
-        return Err(Wait::DiskElsewhere { osd, host: osd_row.host.clone() });
+        return Err(DiskWait::DiskElsewhere { osd, host: osd_row.host.clone() }.into());
     }
     Ok(OsdDisk { osds: [osd].into(), text: format!("the disk of OSD {osd}"), has_vanished: false })
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use pitlane_model::case::Phase;
 use pitlane_model::state::TurnDecision;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{Wait, WorkWait};
 
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
@@ -25,7 +25,10 @@ pub(crate) fn fill_display_state(contexts: &[CaseContext], view: &DecisionView, 
         if matches!(case.phase, Phase::HandedOver { .. }) {
             let busy = case.active_helper_work().filter(|work| !work.is_stuck());
             let judged = match busy {
-                Some(work) => Err(Wait::HelperWorking { node: case.node.clone(), doing: work.describe_activity() }),
+                Some(work) => Err(Wait::Work(WorkWait::HelperWorking {
+                    node: case.node.clone(),
+                    doing: work.describe_activity(),
+                })),
                 None => phases::confirm_safe_to_power_off_now(case, view),
             };
             safe.insert(case.id, judged.map_err(|wait| wait.to_string()));

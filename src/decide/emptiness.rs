@@ -8,7 +8,7 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{ClusterSnapshot, PowerState, PveTask};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::proof::EmptyObservation;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{DrainWait, GuestWait, Wait};
 
 use super::view::DecisionView;
 
@@ -51,10 +51,10 @@ pub(crate) fn confirm_node_is_empty(node: &NodeName, view: &DecisionView) -> Res
     let coming = owed.filter(|(_, d)| &d.home == node && matches!(d.at, GuestLocation::Returning { .. }));
     on_node.extend(coming.map(|(id, _)| *id));
     if !on_node.is_empty() {
-        return Err(Wait::GuestsStillOnNode { guests: on_node.into_iter().collect() });
+        return Err(DrainWait::GuestsStillOnNode { guests: on_node.into_iter().collect() }.into());
     }
     if has_running_backup {
-        return Err(Wait::BackupRunning { node: node.clone() });
+        return Err(GuestWait::BackupRunning { node: node.clone() }.into());
     }
     Ok(EmptyObservation { at: view.now, members })
 }

@@ -9,7 +9,7 @@ use pitlane_model::alert::AlertEpisode;
 use pitlane_model::alert::matcher::Labels;
 use pitlane_model::fault::{Fault, FaultKey, UnmappedAlert, UnmappedReason};
 use pitlane_model::ids::{NodeName, PolicyName};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{CaseEvent, JournalEvent};
 use pitlane_model::monitor::labels::AlertOrigin;
 use pitlane_model::observation::Observed;
 use pitlane_model::rules::{Policy, Rules};
@@ -17,7 +17,7 @@ use pitlane_model::seen::{Seen, UnseenReason};
 use pitlane_model::state::{ClosedCase, StoredState};
 use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::time::{Period, Time, age_at};
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
 
 use super::resolve::ambiguous_hosts::AmbiguousHostNames;
 use super::resolve::{self, ResolverCluster};
@@ -77,7 +77,7 @@ pub(crate) fn derive_faults(
                         Seen::Unknown { why } => UnseenReason::Unknown(why.clone()),
                         Seen::Known { .. } | Seen::NotAsked => UnseenReason::NotAsked,
                     };
-                    unseen = Some(Wait::CannotSee { source: ReadingSource::Ceph, why });
+                    unseen = Some(Wait::Access(AccessWait::CannotSee { source: ReadingSource::Ceph, why }));
                 }
                 unplaced.add_alert(episode, why);
             }
@@ -196,16 +196,14 @@ pub fn fault_confirmation(fault: &Fault, policy: &Policy, now: Time) -> Option<J
     if let Some(since) = fault.firing_since(now)
         && age_at(now, since) >= confirm.steady_for.0
     {
-        return Some(JournalEvent::ConfirmedSteady {
+        return Some(JournalEvent::Case(CaseEvent::ConfirmedSteady {
             fault: fault.key.clone(),
             spell: whole_seconds(age_at(now, since)),
-        });
+        }));
     }
     let episodes = count_firings_in_window(fault, policy, now);
-    (episodes >= confirm.or_episodes).then(|| JournalEvent::ConfirmedFlapping {
-        fault: fault.key.clone(),
-        episodes,
-        within: confirm.within,
+    (episodes >= confirm.or_episodes).then(|| {
+        JournalEvent::Case(CaseEvent::ConfirmedFlapping { fault: fault.key.clone(), episodes, within: confirm.within })
     })
 }
 

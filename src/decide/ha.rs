@@ -10,7 +10,7 @@ pub(crate) use forecast::{HaForecast, forecast_ha_moves};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{AffinityKind, ClusterSnapshot, GuestKind, HaNodeState, HaRules, HaView};
 use pitlane_model::text::words::format_list;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{HaWait, Wait};
 pub(crate) use scheduler::BasicScheduler;
 
 /// Whether HA moves this guest when its node enters maintenance. It moves only guests whose requested state is
@@ -61,7 +61,7 @@ pub(crate) fn candidate_nodes(
     ha: &HaView,
     rules: &HaRules,
 ) -> Result<BTreeSet<NodeName>, Wait> {
-    let no_candidate = |why: String| Wait::HaNoCandidate { guest, why, help: None };
+    let no_candidate = |why: String| Wait::Ha(HaWait::HaNoCandidate { guest, why, help: None });
     let mut open =
         nodes_allowed_by_node_affinity(guest, &usable_nodes(leaving_node, cluster, ha), rules).map_err(no_candidate)?;
     for rule in rules.guests.iter().filter(|rule| rule.kind == AffinityKind::Apart && rule.guests.contains(&guest)) {

@@ -13,9 +13,9 @@ use std::collections::BTreeSet;
 use pitlane_model::case::{Case, Handover, InPlaceRepair, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::OsdId;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{DiskEvent, JournalEvent};
 use pitlane_model::rules::{FaultResponse, Policy};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{CephWait, DiskWait, Wait};
 
 use super::disks;
 use super::faults::fault_confirmation;
@@ -73,7 +73,7 @@ pub(crate) fn escalate_to_drain_if_required(context: &mut CaseContext) {
         return;
     }
     context.record_event(entry);
-    context.record_event(JournalEvent::FaultRequiresDrain { fault: fault.clone() });
+    context.record_event(DiskEvent::FaultRequiresDrain { fault: fault.clone() });
     context.case.policy = policy.name.clone();
     escalate_to_drain(context, &format!("{fault} wants the whole node"));
 }
@@ -106,9 +106,10 @@ pub(crate) fn find_disks_to_service(case: &Case, view: &DecisionView) -> Result<
                 found.disks.insert(disk.text);
             }
             // The disk has probably been pulled already; its identity is recorded from before.
-            Err(Wait::DiskUnknown { .. }) if is_in_place_repair_under_way(case) && !known.osds.is_empty() => {}
+            Err(Wait::Disk(DiskWait::DiskUnknown { .. }))
+                if is_in_place_repair_under_way(case) && !known.osds.is_empty() => {}
             // Its OSD was destroyed for the swap. That must not hide a second disk that fails meanwhile.
-            Err(Wait::NoOsdOn { .. }) if matches!(case.phase, Phase::HandedOver { .. }) => {}
+            Err(Wait::Disk(DiskWait::NoOsdOn { .. })) if matches!(case.phase, Phase::HandedOver { .. }) => {}
             Err(wait) => return Err(wait),
         }
     }
@@ -149,7 +150,7 @@ pub(crate) fn ensure_osds_back_and_list_new(
     view: &DecisionView,
 ) -> Result<BTreeSet<OsdId>, Wait> {
     let Some(host) = view.crush_host(&case.node)? else {
-        return Err(Wait::OsdMissing { osds: serviced_osds.iter().copied().collect() });
+        return Err(DiskWait::OsdMissing { osds: serviced_osds.iter().copied().collect() }.into());
     };
     let ceph = view.ceph_status()?;
     // A serviced OSD must be up and in, or removed, even if Ceph had marked it out before the work.
@@ -158,11 +159,11 @@ pub(crate) fn ensure_osds_back_and_list_new(
     down.extend(view.missing_osds(case)?);
     if !down.is_empty() {
         let down = down.into_iter().collect();
-        return Err(Wait::OsdsDown { osds: down });
+        return Err(CephWait::OsdsDown { osds: down }.into());
     }
     let gone: Vec<OsdId> = serviced_osds.iter().filter(|id| !ceph.osds.contains_key(id)).copied().collect();
     if !gone.is_empty() && ceph.osds_on_host(host).count() < host_osds_before.len() {
-        return Err(Wait::OsdMissing { osds: gone });
+        return Err(DiskWait::OsdMissing { osds: gone }.into());
     }
     Ok(ceph.osds_on_host(host).map(|(id, _)| *id).filter(|id| !host_osds_before.contains(id)).collect())
 }

@@ -9,12 +9,12 @@ use std::time::Duration;
 
 use pitlane_model::case::parts::{AcceptedDifference, CaseHardware, InventoryBaseline};
 use pitlane_model::case::{Case, Phase};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{DrainEvent, RepairEvent};
 use pitlane_model::observed::{HardwarePart, NodeInventories, PartInventory, PartKey, PartKind, PartSource};
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Period, Time, age_at};
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
 
 use super::turn::CaseContext;
 use super::view::DecisionView;
@@ -55,11 +55,11 @@ pub(super) fn wait_for_first_parts_reading(context: &CaseContext) -> Result<(), 
         Some(NodeInventories { bmc: Seen::Unknown { why: why @ PortError::NotYet(_) }, .. })
             if !context.case.parts.told =>
         {
-            Err(Wait::CannotSee { source: ReadingSource::Bmc, why: UnseenReason::Unknown(why.clone()) })
+            Err(AccessWait::CannotSee { source: ReadingSource::Bmc, why: UnseenReason::Unknown(why.clone()) }.into())
         }
         Some(_) => Ok(()),
         None if context.case.parts.told => Ok(()),
-        None => Err(Wait::CannotSee { source: ReadingSource::Inventory, why: UnseenReason::NotAsked }),
+        None => Err(AccessWait::CannotSee { source: ReadingSource::Inventory, why: UnseenReason::NotAsked }.into()),
     }
 }
 
@@ -141,7 +141,7 @@ pub(super) fn journal_parts_baseline(context: &mut CaseContext) {
         .collect();
     context.case.parts.told = true;
     if !unseen_source.is_empty() || context.case.parts.baseline.contains_key(&PartSource::Bmc) {
-        context.record_event(JournalEvent::PartsListed { sources, blind: unseen_source });
+        context.record_event(DrainEvent::PartsListed { sources, blind: unseen_source });
     }
 }
 
@@ -191,7 +191,7 @@ pub(super) fn compare_parts_with_baseline(case: &Case, view: &DecisionView) -> R
 /// The wait for when a source cannot report parts of this `kind`, although it lists other kinds.
 pub(super) fn unreadable_kind_wait(source: PartSource, kind: PartKind, why: &str) -> Wait {
     let why = UnseenReason::Unknown(PortError::Refused(format!("{kind}: {why}")));
-    Wait::CannotSee { source: reading_source(source), why }
+    AccessWait::CannotSee { source: reading_source(source), why }.into()
 }
 
 fn reading_source(source: PartSource) -> ReadingSource {
@@ -217,13 +217,13 @@ pub(super) fn journal_replaced_parts(context: &mut CaseContext) {
     }
     for (key, old, new) in replacements {
         context.case.parts.replaced.insert(key.clone(), new.clone());
-        context.record_event(JournalEvent::PartReplaced { part: key, old, new });
+        context.record_event(RepairEvent::PartReplaced { part: key, old, new });
     }
 }
 
 /// The source's list, if it was read after the technician reported "done". An older list says nothing about the work.
 fn current_inventory<'a>(source: PartSource, case: &Case, view: &DecisionView<'a>) -> Result<&'a PartInventory, Wait> {
-    let unseen_source = |why| Wait::CannotSee { source: reading_source(source), why };
+    let unseen_source = |why| Wait::Access(AccessWait::CannotSee { source: reading_source(source), why });
     let seen =
         view.seen.inventory.get(&case.node).ok_or_else(|| unseen_source(UnseenReason::NotAsked))?.for_source(source);
     let value = seen.fresh_value(view.now, max_age_of_parts_list(source)).map_err(unseen_source)?;
@@ -347,24 +347,24 @@ pub(super) fn accept_parts_difference(
         .find(|(word, _)| word.eq_ignore_ascii_case(part_or_source_name));
     if let Some((_, source)) = source {
         parts.given_up.insert(source, accepted);
-        context.record_event(JournalEvent::SourceGivenUp { source, by, reason });
+        context.record_event(RepairEvent::SourceGivenUp { source, by, reason });
         return Ok(());
     }
     if part_or_source_name.eq_ignore_ascii_case("sensor") {
         parts.accepted_without_sensor.extend(context.case.faults.iter().map(|fault| (fault.clone(), accepted.clone())));
-        context.record_event(JournalEvent::AcceptedWithoutSensor { by, reason });
+        context.record_event(RepairEvent::AcceptedWithoutSensor { by, reason });
         return Ok(());
     }
     if part_or_source_name.eq_ignore_ascii_case("osds") && !parts.osds.is_empty() {
         let osds = parts.osds.iter().copied().collect();
         parts.osds_given_up = Some(accepted);
-        context.record_event(JournalEvent::OsdsGivenUp { osds, by, reason });
+        context.record_event(RepairEvent::OsdsGivenUp { osds, by, reason });
         return Ok(());
     }
     let key = find_part_by_name(parts, part_or_source_name)
         .map_err(|why| format!("{why}; pitlane show {id} names the parts"))?;
     parts.accepted.insert(key.clone(), accepted);
-    context.record_event(JournalEvent::PartAccepted { part: key, by, reason });
+    context.record_event(RepairEvent::PartAccepted { part: key, by, reason });
     Ok(())
 }
 

@@ -8,7 +8,7 @@ use pitlane_model::on_off::OnOff;
 use pitlane_model::rules::HelperSetup;
 use pitlane_model::seen::{Seen, UnseenReason};
 use pitlane_model::step::StepAction;
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, MaintenanceWait, ReadingSource, Wait};
 
 use crate::view::DecisionView;
 
@@ -30,8 +30,9 @@ pub(crate) fn maintenance_step(view: &DecisionView, node: &NodeName, to: OnOff) 
 
 /// Checks that the node is online and has answered that it takes the call.
 pub(crate) fn check_api_can_switch(view: &DecisionView, node: &NodeName, to: OnOff) -> Result<(), Wait> {
-    let unavailable = |obstacle| Err(Wait::NoMaintenanceCall { node: node.clone(), to, obstacle });
-    let unseen = |why| Err(Wait::CannotSee { source: ReadingSource::Ha, why });
+    let unavailable =
+        |obstacle| Err(Wait::Maintenance(MaintenanceWait::NoMaintenanceCall { node: node.clone(), to, obstacle }));
+    let unseen = |why| Err(Wait::Access(AccessWait::CannotSee { source: ReadingSource::Ha, why }));
     if !view.cluster()?.is_online(node) {
         return unavailable(MaintenanceCallObstacle::Offline);
     }
@@ -77,5 +78,5 @@ pub(crate) fn check_no_request_is_under_way(view: &DecisionView, node: &NodeName
     let requests = view.fresh_value_or_wait(ReadingSource::Ha, reading)?;
     // The manager may have taken the request from the queue after its status was read.
     let was_just_taken = requests.requested.contains(node) && !view.ha_status()?.is_in_maintenance(node);
-    if requests.queued.is_empty() && !was_just_taken { Ok(()) } else { Err(Wait::MaintenancePending) }
+    if requests.queued.is_empty() && !was_just_taken { Ok(()) } else { Err(MaintenanceWait::MaintenancePending.into()) }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::HaNodeState;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{BudgetWait, Wait};
 
 use super::cluster_needs::spare_nodes::is_off_on_purpose;
 use super::view::{DecisionView, HostFlagOwner};
@@ -64,7 +64,7 @@ pub(crate) fn check_nodes_out_budget(node: &NodeName, view: &DecisionView) -> Re
     if out.is_empty() || u32::try_from(out.len()).unwrap_or(u32::MAX) < max {
         return Ok(());
     }
-    Err(Wait::NodesOut { out: out.into_iter().collect(), max })
+    Err(BudgetWait::NodesOut { out: out.into_iter().collect(), max }.into())
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ use pitlane_model::ids::{GuestId, NodeName, PolicyName};
 use pitlane_model::observation::Observed;
 use pitlane_model::rules::{Policy, Rules};
 use pitlane_model::state::StoredState;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ApprovalWait, Wait};
 
 use super::requests::MANUAL_POLICY;
 use super::view::DecisionView;
@@ -99,5 +99,5 @@ fn verdict_and_plan_for_case(
 
 fn case_policy_or_manual_policy<'a>(case: Option<&Case>, view: &DecisionView<'a>) -> Result<&'a Policy, Wait> {
     let name = case.map_or_else(|| PolicyName::from(MANUAL_POLICY), |case| case.policy.clone());
-    view.rules.find_policy(&name).ok_or(Wait::PolicyGone { policy: name })
+    view.rules.find_policy(&name).ok_or(ApprovalWait::PolicyGone { policy: name }.into())
 }

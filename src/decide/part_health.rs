@@ -12,7 +12,7 @@ use pitlane_model::observed::{PartInventory, PartKind, PartSource, SensorReading
 use pitlane_model::rules::SensorQuery;
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
 use pitlane_model::time::Time;
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
 
 use super::faults::has_own_alert;
 use super::inventory::{
@@ -67,13 +67,16 @@ pub(super) fn sensor_query_for_fault<'a>(
 pub(super) fn has_no_sensor(wait: &Wait) -> bool {
     matches!(
         wait,
-        Wait::CannotSee { why: UnseenReason::Unknown(PortError::NotFound(_) | PortError::NotConfigured(_)), .. }
+        Wait::Access(AccessWait::CannotSee {
+            why: UnseenReason::Unknown(PortError::NotFound(_) | PortError::NotConfigured(_)),
+            ..
+        })
     )
 }
 
 fn part_not_found_wait(fault: &FaultKey) -> Wait {
     let why = PortError::NotFound(format!("no sensor reports the health of {fault}"));
-    Wait::CannotSee { source: ReadingSource::Sensor, why: UnseenReason::Unknown(why) }
+    AccessWait::CannotSee { source: ReadingSource::Sensor, why: UnseenReason::Unknown(why) }.into()
 }
 
 /// The time and the description of the event that is being checked. A reading from before it says nothing about it.
@@ -109,28 +112,28 @@ fn combine_readings(readings: impl Iterator<Item = PartReadingResult>) -> PartRe
         (None, None, Some(wait)) => Err(wait),
         (None, None, None) => {
             let why = "no sensor or BMC is configured for this part".to_owned();
-            Err(Wait::CannotSee {
+            Err(Wait::Access(AccessWait::CannotSee {
                 source: ReadingSource::Sensor,
                 why: UnseenReason::Unknown(PortError::NotConfigured(why)),
-            })
+            }))
         }
     }
 }
 
 fn is_part_not_found(wait: &Wait) -> bool {
-    matches!(wait, Wait::CannotSee { why: UnseenReason::Unknown(PortError::NotFound(_)), .. })
+    matches!(wait, Wait::Access(AccessWait::CannotSee { why: UnseenReason::Unknown(PortError::NotFound(_)), .. }))
 }
 
 fn metrics_reading(fault: &FaultKey, view: &DecisionView) -> PartReadingResult {
     match view.seen.sensors.get(fault) {
         Some(seen) => view.fresh_value_or_wait(ReadingSource::Sensor, seen).cloned(),
-        None => Err(Wait::CannotSee { source: ReadingSource::Sensor, why: UnseenReason::NotAsked }),
+        None => Err(AccessWait::CannotSee { source: ReadingSource::Sensor, why: UnseenReason::NotAsked }.into()),
     }
 }
 
 /// The part's state according to the BMC, or `None` if no BMC is configured for this machine.
 fn bmc_reading(fault: &FaultKey, case: &Case, view: &DecisionView) -> Option<PartReadingResult> {
-    let cannot_see = |why| Wait::CannotSee { source: ReadingSource::Bmc, why };
+    let cannot_see = |why| Wait::Access(AccessWait::CannotSee { source: ReadingSource::Bmc, why });
     let Some(seen) = view.seen.inventory.get(&fault.node) else { return Some(Err(cannot_see(UnseenReason::NotAsked))) };
     if let Seen::Unknown { why: PortError::NotConfigured(_) } = &seen.bmc {
         return None;
@@ -215,7 +218,7 @@ mod tests {
     }
 
     fn failed_reading(why: PortError) -> PartReadingResult {
-        Err(Wait::CannotSee { source: ReadingSource::Sensor, why: UnseenReason::Unknown(why) })
+        Err(AccessWait::CannotSee { source: ReadingSource::Sensor, why: UnseenReason::Unknown(why) }.into())
     }
 
     #[test]

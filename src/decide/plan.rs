@@ -10,7 +10,7 @@ use pitlane_model::plan::{MoveMethod, MoveTiming, Plan, PlannedMigration};
 use pitlane_model::rates::{DrainForecast, MigrationRates};
 use pitlane_model::rules::{AutomationMode, HelperSetup, Policy, Rules};
 use pitlane_model::seen::{PortError, UnseenReason};
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, DrainWait, GuestWait, HaWait, ReadingSource, TargetWait, Wait};
 
 use super::ha;
 use super::migratability::{Migratability, MigrationObstacle, MigrationTargets, guest_migratability};
@@ -154,7 +154,10 @@ fn build_plan(
     let DeparturePlanner { predicted, mut plan, stuck, mut warnings, .. } = departures;
     if !policy.respond.hookscripts_everywhere {
         let needed = scripts.into_iter();
-        warnings.extend(needed.map(|(script, guests)| Wait::HookscriptNeeded { script: script.clone(), guests }));
+        warnings.extend(
+            needed
+                .map(|(script, guests)| Wait::Target(TargetWait::HookscriptNeeded { script: script.clone(), guests })),
+        );
     }
     if prior.is_none() {
         request.promised = targets_planned_by_other_cases(node, view);
@@ -177,7 +180,7 @@ fn build_plan(
         Some(Worker::Technician) | None => {}
     }
     if request.canary && plan.canary.is_none() {
-        warnings.push(Wait::NoCanary);
+        warnings.push(DrainWait::NoCanary.into());
     }
     plan.forecast = (!placement.hops.is_empty()).then(|| DrainForecast {
         secs: view.migration_rates().padded_forecast_secs(placement.secs),
@@ -242,12 +245,12 @@ impl DeparturePlanner<'_> {
             Migratability::Ha => self.plan_ha_departure(id, guest)?,
             Migratability::Move(how) => {
                 if how.is_restart() {
-                    self.warnings.push(Wait::ContainerRestarts { guest: id });
+                    self.warnings.push(GuestWait::ContainerRestarts { guest: id }.into());
                 }
                 GuestDeparture::Ours(how)
             }
             Migratability::ShutDown(why) => {
-                self.warnings.push(Wait::ShutsDown { guest: id });
+                self.warnings.push(GuestWait::ShutsDown { guest: id }.into());
                 self.plan.stops.insert(id, why);
                 GuestDeparture::Down
             }
@@ -262,7 +265,7 @@ impl DeparturePlanner<'_> {
     /// HA moves its guests without asking, so there must be room where it will put them.
     fn plan_ha_departure(&mut self, id: GuestId, guest: &Guest) -> Result<GuestDeparture, Wait> {
         if guest.kind == GuestKind::Lxc && guest.power != PowerState::Stopped {
-            self.warnings.push(Wait::ContainerRestarts { guest: id });
+            self.warnings.push(GuestWait::ContainerRestarts { guest: id }.into());
         }
         let view = self.view;
         let leaving = self.plan.node.clone();
@@ -275,7 +278,7 @@ impl DeparturePlanner<'_> {
             let Some(to) = predicted.to.get(&id) else {
                 let why = predicted.stalls.get(&id).cloned();
                 let why = why.unwrap_or_else(|| "its manager does not move it".to_owned());
-                return Ok(self.record_stuck_guest(Wait::HaNoCandidate { guest: id, why, help: None }));
+                return Ok(self.record_stuck_guest(HaWait::HaNoCandidate { guest: id, why, help: None }.into()));
             };
             nodes = [to.clone()].into();
         }
@@ -286,7 +289,7 @@ impl DeparturePlanner<'_> {
                 let why = format!("it may choose {node}, which is unfit ({})", obstacle.why);
                 let help =
                     obstacle.specific_remedy().map(|help| format!("{help}; or keep it off {node} with an HA rule"));
-                return Ok(self.record_stuck_guest(Wait::HaNoCandidate { guest: id, why, help }));
+                return Ok(self.record_stuck_guest(HaWait::HaNoCandidate { guest: id, why, help }.into()));
             }
         }
         Ok(GuestDeparture::Ha(nodes))
@@ -306,18 +309,23 @@ fn ha_overfill_wait(
 ) -> Option<Wait> {
     let node = predicted.to.get(&guest)?;
     let (_, obstacle) = blockers.iter().find(|(name, _)| name == node)?;
-    Some(Wait::HaOverfills { guest, node: node.clone(), why: obstacle.why.clone(), help: obstacle.specific_remedy() })
+    Some(Wait::Ha(HaWait::HaOverfills {
+        guest,
+        node: node.clone(),
+        why: obstacle.why.clone(),
+        help: obstacle.specific_remedy(),
+    }))
 }
 
 /// The wait for a guest that no node can take. It shows the first specific remedy among the nodes, because fixing one
 /// node is enough.
 fn no_target_wait(guest: GuestId, blockers: Vec<(NodeName, MigrationObstacle)>) -> Wait {
     let help = blockers.iter().find_map(|(_, obstacle)| obstacle.specific_remedy());
-    Wait::NoTarget {
+    Wait::Target(TargetWait::NoTarget {
         guest,
         blockers: blockers.into_iter().map(|(node, obstacle)| (node, obstacle.why)).collect(),
         help,
-    }
+    })
 }
 
 /// Warnings about requirements that the planned targets may not meet.
@@ -334,7 +342,12 @@ fn target_warnings(
         };
         let targets = MigrationTargets::for_drain(*guest, row, detail, leaving, view)?;
         for doubt in targets.unverified_needs(to, policy.respond.hookscripts_everywhere) {
-            all.push(Wait::TargetInDoubt { guest: *guest, node: to.clone(), why: doubt.reason, help: doubt.remedy });
+            all.push(Wait::Target(TargetWait::TargetInDoubt {
+                guest: *guest,
+                node: to.clone(),
+                why: doubt.reason,
+                help: doubt.remedy,
+            }));
         }
     }
     Ok(all)
@@ -384,7 +397,7 @@ fn check_memory_size_known(id: GuestId, guest: &Guest) -> Result<(), Wait> {
         return Ok(());
     }
     let why = PortError::BadResponse(format!("the list shows no size for guest {id}"));
-    Err(Wait::CannotSee { source: ReadingSource::Guest, why: UnseenReason::Unknown(why) })
+    Err(AccessWait::CannotSee { source: ReadingSource::Guest, why: UnseenReason::Unknown(why) }.into())
 }
 
 /// HA maintenance keeps HA from moving guests back onto the node. It is needed only if HA is in use, and possible only

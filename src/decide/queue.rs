@@ -5,7 +5,7 @@
 //! A case that a person requested is never queued.
 
 use pitlane_model::case::{Case, CaseOrigin, Phase};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{BudgetWait, CheckWait, Wait};
 
 use super::preflight;
 use super::turn::CaseContext;
@@ -29,21 +29,23 @@ pub(crate) fn ensure_not_held_in_queue(context: &CaseContext) -> Result<(), Wait
         return Ok(());
     }
     if let Some(first) = context.starting_node.clone() {
-        return Err(Wait::OtherDrainFirst { first });
+        return Err(BudgetWait::OtherDrainFirst { first }.into());
     }
     let mut reasons = preflight::blocking_budgets(&context.case, context.view).unwrap_or_else(|unseen| vec![unseen]);
     if reasons.is_empty() {
         return Ok(());
     }
-    reasons.push(Wait::Queued { before: context.queue_position });
-    Err(Wait::Verdict { reasons })
+    reasons.push(BudgetWait::Queued { before: context.queue_position }.into());
+    Err(CheckWait::Verdict { reasons }.into())
 }
 
 /// Whether the case was queued in the last turn and still needs no detailed read.
 pub(crate) fn is_queued(case: &Case, cases_ahead: usize) -> bool {
     let behind = match &case.wait {
-        Some(Wait::Verdict { reasons }) => reasons.iter().any(|wait| matches!(wait, Wait::Queued { .. })),
-        Some(Wait::OtherDrainFirst { .. }) => true,
+        Some(Wait::Check(CheckWait::Verdict { reasons })) => {
+            reasons.iter().any(|wait| matches!(wait, Wait::Budget(BudgetWait::Queued { .. })))
+        }
+        Some(Wait::Budget(BudgetWait::OtherDrainFirst { .. })) => true,
         _ => false,
     };
     behind && cases_ahead >= ALWAYS_PLANNED_CASES && is_queueable(case)
@@ -54,6 +56,7 @@ mod tests {
     use pitlane_model::fault::FaultKey;
     use pitlane_model::ids::CaseId;
     use pitlane_model::state::StoredState;
+    use pitlane_model::wait::ApprovalWait;
 
     use super::*;
     use crate::fixture::{case_in_phase, observed_cluster, secs_after_noon, set_nodes_offline, test_rules};
@@ -114,13 +117,13 @@ mod tests {
 
     #[test]
     fn a_queued_case_is_not_read_until_it_moves_up() {
-        let queued = Wait::Verdict { reasons: vec![Wait::Queued { before: 8 }] };
+        let queued = Wait::Check(CheckWait::Verdict { reasons: vec![Wait::Budget(BudgetWait::Queued { before: 8 })] });
         let cases = (1..=10).map(|n| alarm_case(n, &format!("pve{n}"), Some(queued.clone())));
         let mut state = StoredState { cases: cases.collect(), ..StoredState::default() };
         let read_nodes =
             |state: &StoredState| plan_reads(state).nodes.iter().map(ToString::to_string).collect::<Vec<_>>();
         assert_eq!(read_nodes(&state), (1..=8).map(|n| format!("pve{n}")).collect::<Vec<_>>());
-        state.cases[8].wait = Some(Wait::ObserveOnly);
+        state.cases[8].wait = Some(Wait::Approval(ApprovalWait::ObserveOnly));
         assert_eq!(read_nodes(&state).len(), 9, "whoever was judged stays looked at");
         state.cases.remove(0);
         assert_eq!(read_nodes(&state).len(), 8, "and who moved up is looked at");

@@ -11,7 +11,9 @@ use pitlane_model::case::{
     Case, CaseCancellation, CaseEnding, CaseOrigin, ClaimSource, DoneClaim, Handover, Phase, Worker,
 };
 use pitlane_model::ids::{CaseId, NodeName, PolicyName};
-use pitlane_model::journal::{JournalEntry, JournalEvent};
+use pitlane_model::journal::{
+    CaseEvent, DiskEvent, HoldEvent, JournalEntry, JournalEvent, PersonEvent, RepairEvent, ReturnEvent, WorkEvent,
+};
 use pitlane_model::owed::Owed;
 use pitlane_model::plan::PlanApproval;
 use pitlane_model::request::{OperatorRequest, RequestKind, RequestReply};
@@ -75,13 +77,13 @@ pub(super) fn apply_request<'a>(
             decision.pause = Some(Some(pause));
             decision.notes.push(global_journal_entry(
                 view,
-                JournalEvent::Paused { by: request.by.clone(), reason: reason.clone() },
+                PersonEvent::Paused { by: request.by.clone(), reason: reason.clone() },
             ));
             Ok(None)
         }
         RequestKind::Resume => {
             decision.pause = Some(None);
-            decision.notes.push(global_journal_entry(view, JournalEvent::Resumed { by: request.by.clone() }));
+            decision.notes.push(global_journal_entry(view, PersonEvent::Resumed { by: request.by.clone() }));
             Ok(None)
         }
         RequestKind::Approve { case, .. }
@@ -120,7 +122,7 @@ pub(super) fn apply_request<'a>(
                 }
             });
             let case = about.map(|context| context.case.id);
-            let what = JournalEvent::Refused { by: request.by.clone(), why: why.clone() };
+            let what = JournalEvent::Person(PersonEvent::Refused { by: request.by.clone(), why: why.clone() });
             decision.notes.push(JournalEntry { at: view.now, case, what });
             RequestReply::Refused { why }
         }
@@ -142,8 +144,8 @@ fn find_context_of_node<'t, 'a>(
     contexts.iter_mut().find(|context| context.case.id == id)
 }
 
-fn global_journal_entry(view: &DecisionView, event: JournalEvent) -> JournalEntry {
-    JournalEntry { at: view.now, case: None, what: event }
+fn global_journal_entry(view: &DecisionView, event: impl Into<JournalEvent>) -> JournalEntry {
+    JournalEntry { at: view.now, case: None, what: event.into() }
 }
 
 fn request_drain<'a>(
@@ -162,7 +164,11 @@ fn request_drain<'a>(
     }
     let asked =
         |reason: &str| CaseOrigin::Person { by: request.by.clone(), reason: reason.to_owned(), yes: is_preapproved };
-    let opened = JournalEvent::PersonOpened { node: node.clone(), by: request.by.clone(), reason: reason.to_owned() };
+    let opened = JournalEvent::Case(CaseEvent::PersonOpened {
+        node: node.clone(),
+        by: request.by.clone(),
+        reason: reason.to_owned(),
+    });
     let preparing = Phase::new_preparing(view.now);
     if let Some(context) = find_context_of_node(node, contexts) {
         let id = context.case.id;
@@ -189,15 +195,15 @@ fn request_drain<'a>(
                     context.case.phase = preparing;
                 }
                 context.case.in_place = None;
-                context.record_event(JournalEvent::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
+                context.record_event(CaseEvent::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
                 Ok(Some(id))
             }
             // A disk is being replaced in place, and the operator wants the whole node drained.
             _ if in_place::is_in_place_repair_under_way(&context.case) => {
                 context.case.origin = origin;
                 context.case.policy = PolicyName::from(MANUAL_POLICY);
-                context.record_event(JournalEvent::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
-                context.record_event(JournalEvent::PersonRequiresDrain { by: request.by.clone() });
+                context.record_event(CaseEvent::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
+                context.record_event(DiskEvent::PersonRequiresDrain { by: request.by.clone() });
                 in_place::escalate_to_drain(context, &format!("{} needs the whole node", request.by));
                 Ok(Some(id))
             }
@@ -209,7 +215,7 @@ fn request_drain<'a>(
                 context.case.origin = origin;
                 context.case.policy = PolicyName::from(MANUAL_POLICY);
                 context.case.in_place = None;
-                context.record_event(JournalEvent::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
+                context.record_event(CaseEvent::PersonJoined { by: request.by.clone(), reason: reason.to_owned() });
                 Ok(Some(id))
             }
             _ => Err(format!("case {id} has {node} already; pitlane show {id} tells how far it is")),
@@ -254,9 +260,9 @@ fn apply_request_to_case(
                 *claim = Some(DoneClaim { by: by.clone(), at, note: note.clone(), source: ClaimSource::Here });
                 let note = note.clone();
                 context.record_event(if *hands_off {
-                    JournalEvent::HandsOff { by }
+                    JournalEvent::Repair(RepairEvent::HandsOff { by })
                 } else {
-                    JournalEvent::ClaimedDone { by, note }
+                    JournalEvent::Repair(RepairEvent::ClaimedDone { by, note })
                 });
                 context.case.conversation.question = None;
                 Ok(())
@@ -290,7 +296,7 @@ fn apply_request_to_case(
                 }
                 ensure_no_technician_at_work(&context.case)?;
                 let why = CaseEnding::Retired { by, reason: reason.clone() };
-                context.record_event(JournalEvent::ReturnBegins { why: why.clone() });
+                context.record_event(ReturnEvent::ReturnBegins { why: why.clone() });
                 context.case.phase = context.giving_back_phase(why, None);
                 Ok(())
             }
@@ -312,7 +318,7 @@ fn apply_request_to_case(
             (Some((host, _)), phase) if is_node_out_of_service(phase, context.view, &context.case) => {
                 let host = host.clone();
                 context.case.heal = true;
-                context.record_event(JournalEvent::HealingAllowed { by, host });
+                context.record_event(HoldEvent::HealingAllowed { by, host });
                 Ok(())
             }
             (Some(_), phase) => {
@@ -407,20 +413,20 @@ pub(super) fn abort_case(context: &mut CaseContext, cancellation: CaseCancellati
         Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Draining { .. } if order_is_out => {
             let by = cancellation.by.clone();
             let reason = cancellation.reason.clone();
-            context.record_event(JournalEvent::CalledOffHalfway { by, reason });
+            context.record_event(RepairEvent::CalledOffHalfway { by, reason });
             context.case.in_place = None;
             context.case.phase = context.handed_over_phase(Handover::Halfway, Some(cancellation));
             Ok(())
         }
         Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Draining { .. } => {
-            context.record_event(JournalEvent::ReturnBegins { why: ending.clone() });
+            context.record_event(ReturnEvent::ReturnBegins { why: ending.clone() });
             context.case.phase = context.giving_back_phase(ending, None);
             Ok(())
         }
         Phase::Proving { handover, cancelled, .. } if !handover.is_node_in_service() => {
             *cancelled = Some(cancellation.clone());
             let CaseCancellation { by, reason, .. } = cancellation;
-            context.record_event(JournalEvent::CalledOffProving { by, reason });
+            context.record_event(RepairEvent::CalledOffProving { by, reason });
             Ok(())
         }
         Phase::HandedOver { handover, cancelled, .. } | Phase::Proving { handover, cancelled, .. } => {
@@ -428,11 +434,11 @@ pub(super) fn abort_case(context: &mut CaseContext, cancellation: CaseCancellati
             let CaseCancellation { by, reason, .. } = cancellation;
             let in_place = matches!(handover, Handover::InPlace { .. });
             context.record_event(if in_place {
-                JournalEvent::CalledOffInPlace { by, reason }
+                JournalEvent::Disk(DiskEvent::CalledOffInPlace { by, reason })
             } else if by_helper {
-                JournalEvent::WorkCalledOff { by, reason }
+                JournalEvent::Work(WorkEvent::WorkCalledOff { by, reason })
             } else {
-                JournalEvent::Cancelled { by, reason }
+                JournalEvent::Repair(RepairEvent::Cancelled { by, reason })
             });
             Ok(())
         }

@@ -9,11 +9,11 @@ use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::fault::Fault;
 use pitlane_model::harm::GuestHarm;
 use pitlane_model::ids::GuestId;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::CustomerEvent;
 use pitlane_model::plan::{GuestFate, Plan, PlanApproval, PlanEffect};
 use pitlane_model::rules::{AutomationMode, FaultResponse, Policy};
 use pitlane_model::time::{Time, age_at};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{BudgetWait, CustomerWait, Wait};
 
 use super::clock::is_date_missed;
 use super::faults::fault_confirmation;
@@ -40,7 +40,7 @@ pub(crate) fn escalate_faults_and_ensure_date_holds(context: &mut CaseContext) -
     escalate_new_faults(context);
     match context.case.schedule.pending_date() {
         Some(date) if is_date_missed(date, &context.case, context.view) => {
-            Err(Wait::DateMissed { node: context.case.node.clone(), begins: date.begins })
+            Err(CustomerWait::DateMissed { node: context.case.node.clone(), begins: date.begins }.into())
         }
         _ => Ok(()),
     }
@@ -52,8 +52,8 @@ pub(crate) fn escalate_faults_and_ensure_date_holds(context: &mut CaseContext) -
 /// The case's date has not come yet, or the clock cannot be trusted.
 pub(crate) fn ensure_date_reached(case: &Case, view: &DecisionView) -> Result<(), Wait> {
     match case.schedule.pending_date() {
-        Some(date) if view.now < date.begins => Err(Wait::Scheduled { begins: date.begins }),
-        Some(_) if !is_clock_trusted(view) => Err(Wait::ClocksDisagree),
+        Some(date) if view.now < date.begins => Err(CustomerWait::Scheduled { begins: date.begins }.into()),
+        Some(_) if !is_clock_trusted(view) => Err(BudgetWait::ClocksDisagree.into()),
         _ => Ok(()),
     }
 }
@@ -117,7 +117,7 @@ pub(crate) fn record_drain_start(context: &mut CaseContext, plan: &Plan) {
     if let Some(ApprovedEffect { approval, .. }) = context.case.schedule.approved.take()
         && approval.hash != plan.approval_hash()
     {
-        context.record_event(JournalEvent::ApprovalCarried {
+        context.record_event(CustomerEvent::ApprovalCarried {
             by: approval.by,
             from: approval.hash,
             to: plan.approval_hash(),
@@ -160,7 +160,8 @@ fn exceeds_approved_harm(harm: &BTreeMap<GuestId, GuestHarm>, approved: &BTreeMa
 fn escalate_new_faults(context: &mut CaseContext) {
     let view = context.view;
     let case = &context.case;
-    let held_back = case.schedule.pending_date().is_some() || matches!(case.wait, Some(Wait::WorkNotAnnounced { .. }));
+    let held_back = case.schedule.pending_date().is_some()
+        || matches!(case.wait, Some(Wait::Customer(CustomerWait::WorkNotAnnounced { .. })));
     if !held_back || matches!(case.origin, CaseOrigin::Alarm { .. }) {
         return;
     }
@@ -191,7 +192,7 @@ fn escalate_new_faults(context: &mut CaseContext) {
             context.case.work = None;
             context.case.phase = Phase::new_preparing(view.now);
         }
-        context.record_event(JournalEvent::FaultBeforeTheDate { fault: key, emergency });
+        context.record_event(CustomerEvent::FaultBeforeTheDate { fault: key, emergency });
     }
 }
 

@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::ids::Person;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{JournalEvent, PlanEvent};
 use pitlane_model::people::{People, PersonMatch};
 use pitlane_model::plan::{Plan, PlanApproval};
 use pitlane_model::rules::Policy;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ApprovalWait, Wait};
 
 use super::turn::CaseContext;
 
@@ -31,7 +31,7 @@ pub(super) fn approve_plan(context: &mut CaseContext, new_approval: PlanApproval
     let wants_two = context.view.case_policy(&context.case).is_ok_and(|policy| policy.respond.second_person);
     let (now, entry) = match first.filter(|first| wants_two && first.hash == hash) {
         None => {
-            let entry = JournalEvent::Approved { by: new_approval.by.clone(), hash: hash.clone() };
+            let entry = JournalEvent::Plan(PlanEvent::Approved { by: new_approval.by.clone(), hash: hash.clone() });
             (PlanApproval { hash, ..new_approval }, entry)
         }
         Some(PlanApproval { second: Some(second), by, .. }) => {
@@ -46,7 +46,11 @@ pub(super) fn approve_plan(context: &mut CaseContext, new_approval: PlanApproval
                 "asked for it or approved first",
             )
             .map_err(|why| format!("case {id}: {why}"))?;
-            let entry = JournalEvent::SecondApproval { by: new_approval.by.clone(), first: first.by.clone(), hash };
+            let entry = JournalEvent::Plan(PlanEvent::SecondApproval {
+                by: new_approval.by.clone(),
+                first: first.by.clone(),
+                hash,
+            });
             (PlanApproval { second: Some(new_approval.by), ..first }, entry)
         }
     };
@@ -80,9 +84,9 @@ pub(super) fn ensure_fully_approved(
 ) -> Result<(), Wait> {
     let hash = plan.approval_hash();
     match approval {
-        None => Err(Wait::Approval { hash }),
+        None => Err(ApprovalWait::Approval { hash }.into()),
         Some(first) if policy.respond.second_person && first.second.is_none() => {
-            Err(Wait::SecondPerson { hash, besides: excluded_approvers(case, first) })
+            Err(ApprovalWait::SecondPerson { hash, besides: excluded_approvers(case, first) }.into())
         }
         Some(_) => Ok(()),
     }

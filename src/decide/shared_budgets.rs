@@ -10,7 +10,7 @@ use pitlane_model::case::Case;
 use pitlane_model::ids::{ClusterName, NodeName};
 use pitlane_model::rules::shared_budget::{BudgetSlot, SharedBudget};
 use pitlane_model::state::TurnDecision;
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{BudgetWait, ReadingSource, Wait};
 
 use super::nodes_out::observed_nodes_out;
 use super::view::DecisionView;
@@ -32,7 +32,7 @@ pub(super) fn exhausted_budgets(
         if u32::try_from(out.len()).unwrap_or(u32::MAX) >= budget.nodes_out_max {
             let max = budget.nodes_out_max;
             let budget = budget.name.clone();
-            full.push(Wait::SharedBudgetSpent { budget, out: out.into_iter().collect(), max });
+            full.push(BudgetWait::SharedBudgetSpent { budget, out: out.into_iter().collect(), max }.into());
         }
     }
     Ok(full)

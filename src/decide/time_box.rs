@@ -10,13 +10,13 @@ use pitlane_model::case::schedule::WorkDate;
 use pitlane_model::case::time_box::TimeBox;
 use pitlane_model::case::{Case, CaseEnding, Handover, Phase};
 use pitlane_model::ids::{GuestId, NodeName, Person};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{RepairEvent, ReturnEvent};
 use pitlane_model::observed::{GuestKind, PowerState};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::plan::Plan;
 use pitlane_model::rules::OnOverrun;
 use pitlane_model::time::{Period, Time, age_at, time_after};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{BudgetWait, Wait};
 
 use super::turn::CaseContext;
 use super::view::DecisionView;
@@ -126,7 +126,7 @@ pub(super) fn ensure_time_box_fits(case: &Case, plan: &Plan, view: &DecisionView
     let needs = Period::secs(forecast.secs.saturating_mul(2));
     let left = |date: WorkDate| Period::secs(age_at(date.ends, date.begins.max(view.now)).as_secs());
     let within = case.schedule.pending_date().map_or(respond.time_box, left);
-    if needs <= within { Ok(()) } else { Err(Wait::TimeBoxTooShort { needs, within }) }
+    if needs <= within { Ok(()) } else { Err(BudgetWait::TimeBoxTooShort { needs, within }.into()) }
 }
 
 /// Returns the time of the case's oldest open debt among noout, HA maintenance and the work order.
@@ -219,7 +219,7 @@ pub(super) fn abort_if_late(context: &mut CaseContext) {
         time_box.way_back, time_box.within
     );
     let why = CaseEnding::Aborted { by: Person::from("pitlane"), reason };
-    context.record_event(JournalEvent::ReturnBegins { why: why.clone() });
+    context.record_event(ReturnEvent::ReturnBegins { why: why.clone() });
     let since = context.view.now;
     let clean_since = None;
     let handover = None;
@@ -239,7 +239,7 @@ pub(super) fn report_passed_deadlines(context: &mut CaseContext) {
     }
     if age_at(now, time_box.since) > time_box.within.0 && !context.case.overran {
         context.case.overran = true;
-        context.record_event(JournalEvent::TimeBoxOverrun { time_box: time_box.within });
+        context.record_event(RepairEvent::TimeBoxOverrun { time_box: time_box.within });
     }
 }
 
@@ -254,7 +254,7 @@ fn report_safe_abort_deadline_passed(context: &mut CaseContext, time_box: &TimeB
     };
     let choose = handed_over && overrun_policy(context) == Some(OnOverrun::BackOut);
     let TimeBox { within, ends, way_back, .. } = *time_box;
-    context.record_event(JournalEvent::LastSafeAbort { within, ends, way_back, choose });
+    context.record_event(RepairEvent::LastSafeAbort { within, ends, way_back, choose });
 }
 
 fn overrun_policy(context: &CaseContext) -> Option<OnOverrun> {

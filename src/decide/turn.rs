@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use pitlane_model::case::{Case, CaseCancellation, CaseEnding, Handover, Phase};
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::journal::{JournalEntry, JournalEvent};
+use pitlane_model::journal::{CaseEvent, JournalEntry, JournalEvent};
 use pitlane_model::notice::next_retry_time;
 use pitlane_model::plan::Plan;
 use pitlane_model::rules::AutomationMode;
@@ -14,7 +14,7 @@ use pitlane_model::step::{Step, StepAction, StepAttempt, StepId, StepOutcome};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{age_at, time_after};
 use pitlane_model::verdict::Verdict;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{AlarmWait, ApprovalWait, GuestWait, RepairWait, Wait};
 
 use super::view::DecisionView;
 
@@ -75,8 +75,8 @@ impl<'a> CaseContext<'a> {
         Phase::HandedOver { since: self.view.now, handover, claim: None, cancelled }
     }
 
-    pub(crate) fn record_event(&mut self, event: JournalEvent) {
-        self.journal.push(JournalEntry { at: self.view.now, case: Some(self.case.id), what: event });
+    pub(crate) fn record_event(&mut self, event: impl Into<JournalEvent>) {
+        self.journal.push(JournalEntry { at: self.view.now, case: Some(self.case.id), what: event.into() });
     }
 
     /// Plans a step, unless it was done or tried a moment ago, and returns whether it was planned. `settle_time` is how
@@ -118,7 +118,11 @@ impl<'a> CaseContext<'a> {
     /// Undoing its earlier changes is always allowed.
     pub(crate) fn ensure_not_observe_only(&self) -> Result<(), Wait> {
         let policy = self.view.case_policy(&self.case)?;
-        if self.view.rules.effective_mode(policy) == AutomationMode::Observe { Err(Wait::ObserveOnly) } else { Ok(()) }
+        if self.view.rules.effective_mode(policy) == AutomationMode::Observe {
+            Err(ApprovalWait::ObserveOnly.into())
+        } else {
+            Ok(())
+        }
     }
 
     pub(crate) fn last_attempt(&self, key: &StepKey) -> Option<&'a StepAttempt> {
@@ -156,7 +160,7 @@ impl<'a> CaseContext<'a> {
     pub(crate) fn step_failure(&self, key: &StepKey) -> Option<Wait> {
         match &self.last_attempt(key)?.outcome {
             StepOutcome::Failed { trouble: error } => {
-                Some(Wait::StepFails { effect: key.clone(), error: error.to_string() })
+                Some(RepairWait::StepFails { effect: key.clone(), error: error.to_string() }.into())
             }
             _ => None,
         }
@@ -174,18 +178,19 @@ impl<'a> CaseContext<'a> {
             old.notification_key() == wait.notification_key() || wait.is_later_stage_of_same_failure(old)
         });
         // Each guest that is not running gets its own journal entry, whatever else the case waits for.
-        let apart = |wait: &Wait| matches!(wait, Wait::GuestFrozen { .. } | Wait::GuestDown { .. });
+        let apart =
+            |wait: &Wait| matches!(wait, Wait::Guest(GuestWait::GuestFrozen { .. } | GuestWait::GuestDown { .. }));
         // The journal must show when a recorded wait ends. If this turn has written no other entry, record the new wait
         // even if waits of its kind are normally omitted.
         let ends = self.journal.is_empty() && old.is_some_and(|old| !old.is_omitted_from_journal() && !apart(old));
         if !known_to_people && !apart(&wait) && !wait.needs_detailed_read() && (!wait.is_omitted_from_journal() || ends)
         {
-            self.record_event(JournalEvent::Waits { wait: wait.clone() });
+            self.record_event(CaseEvent::Waits { wait: wait.clone() });
         }
         // A wait's text may contain measurements. Keep the first text while the subject is the same, or every turn
         // would write to the store. `Unconfirmed` is the exception: its failure count rarely changes, and operators
         // watch it.
-        if !known || matches!(wait, Wait::Unconfirmed { .. }) {
+        if !known || matches!(wait, Wait::Alarm(AlarmWait::Unconfirmed { .. })) {
             self.case.wait = Some(wait);
         }
     }

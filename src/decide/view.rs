@@ -24,7 +24,7 @@ use pitlane_model::rules::{AlarmsSetup, Policy, Rules};
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
 use pitlane_model::state::StoredState;
 use pitlane_model::time::{Period, Time, age_at};
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, ApprovalWait, ClusterWait, DrainWait, ReadingSource, Wait};
 
 use super::correlate::{self, AlarmStorm};
 use super::faults::{self, DerivedFaults};
@@ -77,7 +77,9 @@ impl<'a> DecisionView<'a> {
     }
 
     pub(crate) fn fresh_value_or_wait<T>(&self, source: ReadingSource, reading: &'a Seen<T>) -> Result<&'a T, Wait> {
-        reading.fresh_value(self.now, self.rules.limits.fresh_for.0).map_err(|why| Wait::CannotSee { source, why })
+        reading
+            .fresh_value(self.now, self.rules.limits.fresh_for.0)
+            .map_err(|why| Wait::Access(AccessWait::CannotSee { source, why }))
     }
 
     /// Returns the cluster as the first queried member reports it. That member must have quorum, because otherwise it
@@ -112,7 +114,7 @@ impl<'a> DecisionView<'a> {
 
     pub(crate) fn guest_detail(&self, guest: GuestId) -> Result<&'a GuestDetail, Wait> {
         match self.seen.pve.guests.get(&guest) {
-            Some(Seen::Unknown { why: PortError::NotYet(_) }) => Err(Wait::GuestMoving { guest }),
+            Some(Seen::Unknown { why: PortError::NotYet(_) }) => Err(DrainWait::GuestMoving { guest }.into()),
             Some(seen) => self.fresh_value_or_wait(ReadingSource::Guest, seen),
             None => Err(unread_source_wait(ReadingSource::Guest)),
         }
@@ -125,7 +127,7 @@ impl<'a> DecisionView<'a> {
         let seen = self.seen.software.get(node);
         seen.ok_or_else(|| unread_source_wait(source))?
             .fresh_value(self.now, Duration::MAX)
-            .map_err(|why| Wait::CannotSee { source, why })
+            .map_err(|why| Wait::Access(AccessWait::CannotSee { source, why }))
     }
 
     /// Returns the backups, replication and processors that were read for this node.
@@ -136,7 +138,7 @@ impl<'a> DecisionView<'a> {
             return Ok(survey);
         }
         let why = UnseenReason::Stale { age: Period::secs(old.as_secs()) };
-        Err(Wait::CannotSee { source: ReadingSource::Survey, why })
+        Err(AccessWait::CannotSee { source: ReadingSource::Survey, why }.into())
     }
 
     /// Checks that the API token can see every guest. Without that privilege Proxmox silently shortens its lists, so an
@@ -153,20 +155,20 @@ impl<'a> DecisionView<'a> {
         {
             return Ok(());
         }
-        Err(Wait::MissingPrivilege { privilege: privilege.to_owned(), path: path.to_owned() })
+        Err(AccessWait::MissingPrivilege { privilege: privilege.to_owned(), path: path.to_owned() }.into())
     }
 
     /// Returns the alerts that Alertmanager lists. They may be older than other facts: Alertmanager is polled every 30
     /// s at most, and its list already lags by a scrape and a rule evaluation.
     pub(crate) fn listed_alarms(&self) -> Result<&'a AlarmsView, Wait> {
         let fresh = self.seen.alarms.fresh_value(self.now, ALARMS_MAX_AGE);
-        fresh.map_err(|why| Wait::CannotSee { source: ReadingSource::Alarms, why })
+        fresh.map_err(|why| Wait::Access(AccessWait::CannotSee { source: ReadingSource::Alarms, why }))
     }
 
     /// Returns pitlane's silences in Alertmanager, with the same age limit as its alerts.
     pub(crate) fn own_silences(&self) -> Result<&'a SilencesView, Wait> {
         let fresh = self.seen.silences.fresh_value(self.now, ALARMS_MAX_AGE);
-        fresh.map_err(|why| Wait::CannotSee { source: ReadingSource::Alarms, why })
+        fresh.map_err(|why| Wait::Access(AccessWait::CannotSee { source: ReadingSource::Alarms, why }))
     }
 
     /// Returns the reasons why some alerts may be unknown or unresolved, each with its remedy.
@@ -225,14 +227,16 @@ impl<'a> DecisionView<'a> {
     }
 
     pub(crate) fn case_policy(&self, case: &Case) -> Result<&'a Policy, Wait> {
-        self.rules.find_policy(&case.policy).ok_or_else(|| Wait::PolicyGone { policy: case.policy.clone() })
+        self.rules
+            .find_policy(&case.policy)
+            .ok_or_else(|| Wait::Approval(ApprovalWait::PolicyGone { policy: case.policy.clone() }))
     }
 
     /// Returns the policy that applies to one fault of a case; see [`Rules::policy_for_fault`].
     pub(crate) fn fault_policy(&self, case: &Case, fault: &FaultKey) -> Result<&'a Policy, Wait> {
         self.rules
             .policy_for_fault(&case.policy, &fault.class)
-            .ok_or_else(|| Wait::PolicyGone { policy: case.policy.clone() })
+            .ok_or_else(|| Wait::Approval(ApprovalWait::PolicyGone { policy: case.policy.clone() }))
     }
 
     /// Returns the measured or default migration rates. They are for forecasts and ordering, never for safety
@@ -262,9 +266,9 @@ impl<'a> DecisionView<'a> {
 }
 
 fn snapshot_if_quorate(snapshot: &ClusterSnapshot) -> Result<&ClusterSnapshot, Wait> {
-    if snapshot.quorate { Ok(snapshot) } else { Err(Wait::NoQuorum { member: snapshot.member.clone() }) }
+    if snapshot.quorate { Ok(snapshot) } else { Err(ClusterWait::NoQuorum { member: snapshot.member.clone() }.into()) }
 }
 
 pub(crate) fn unread_source_wait(source: ReadingSource) -> Wait {
-    Wait::CannotSee { source, why: UnseenReason::NotAsked }
+    AccessWait::CannotSee { source, why: UnseenReason::NotAsked }.into()
 }

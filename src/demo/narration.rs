@@ -7,7 +7,7 @@ use std::path::Path;
 
 use pitlane_model::api::views::MoveProgress;
 use pitlane_model::case::{Case, PhaseName};
-use pitlane_model::journal::{JournalEntry, JournalEvent};
+use pitlane_model::journal::{CaseEvent, JournalEntry, JournalEvent};
 use pitlane_model::json::ToJson;
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::time::{Time, age_at};
@@ -128,7 +128,7 @@ impl DemoNarrator {
             } else {
                 self.print_event("pitlane", &entry.what.to_string());
             }
-            if matches!(entry.what, JournalEvent::PhaseChanged { .. }) {
+            if matches!(entry.what, JournalEvent::Case(CaseEvent::PhaseChanged { .. })) {
                 self.verdict_printed = false;
             }
         }

@@ -13,7 +13,7 @@ use pitlane_model::rounds::RoundRequest;
 use pitlane_model::time::{Period, Time, age_at, format_in_days, time_after};
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::typed_time::read_duration;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{RepairWait, Wait};
 use pitlane_ports::{StorePort, random_hex};
 
 use super::environment::DemoEnvironment;
@@ -228,7 +228,7 @@ impl DemoEnvironment {
         let turn = self.last_turn();
         let round = turn.state.round.as_ref()?;
         let case = round.current_case(&turn.state.cases)?;
-        let is_stuck = case.needs_a_person() || case.wait == Some(Wait::Technician);
+        let is_stuck = case.needs_a_person() || case.wait == Some(Wait::Repair(RepairWait::Technician));
         (case.is_working_on_node() && !is_stuck).then(|| (case.node.clone(), round.name().to_owned()))
     }
 }

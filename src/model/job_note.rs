@@ -1,7 +1,7 @@
 //! The notes in which earlier versions stored the entries of a job sheet as text. They keep their meaning in old journals.
 //! This version stores a [`crate::conversation::ConversationEntry`] instead, and marks its notes as plain text.
 
-use crate::journal::JournalEvent;
+use crate::journal::{JournalEvent, PersonEvent};
 
 const STEP_DONE_PREFIX: &str = "Done: ";
 const RIGHT_MACHINE: &str = "Done: it is the right machine";
@@ -27,9 +27,9 @@ impl<'a> JobNote<'a> {
     /// The meaning of a note or a call; `None` for any other event.
     pub fn from_event(event: &'a JournalEvent) -> Option<Self> {
         match event {
-            JournalEvent::Remark { text, plain, .. } | JournalEvent::HelpRequested { text, plain, .. } => {
-                Some(if *plain { Self::FreeText(text) } else { Self::from_stored(text) })
-            }
+            JournalEvent::Person(
+                PersonEvent::Remark { text, plain, .. } | PersonEvent::HelpRequested { text, plain, .. },
+            ) => Some(if *plain { Self::FreeText(text) } else { Self::from_stored(text) }),
             _ => None,
         }
     }
@@ -66,7 +66,8 @@ mod tests {
             let released: JournalEvent = serde_json::from_value(stored.clone()).expect("a released note");
             assert_eq!(JobNote::from_event(&released), Some(note));
             assert_eq!(serde_json::to_value(&released).expect("JSON"), stored);
-            let new = JournalEvent::Remark { by: "anna".into(), text: text.to_owned(), plain: true };
+            let new =
+                JournalEvent::Person(PersonEvent::Remark { by: "anna".into(), text: text.to_owned(), plain: true });
             assert_eq!(JobNote::from_event(&new), Some(JobNote::FreeText(text)));
         }
     }

@@ -16,6 +16,7 @@ pub mod customers;
 pub mod debian_version;
 mod documents;
 pub mod fault;
+mod flat_enum;
 pub mod harm;
 pub mod helper_job;
 pub mod ids;

@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use pitlane_model::fault::UnmappedAlert;
 use pitlane_model::ids::Fingerprint;
-use pitlane_model::journal::{JournalEntry, JournalEvent};
+use pitlane_model::journal::{JournalEntry, JournalEvent, NoticeEvent};
 use pitlane_model::locks::MutexExt;
 use pitlane_model::observation::Observed;
 use pitlane_model::state::{StoredState, TurnDecision};
@@ -162,7 +162,11 @@ pub(crate) fn log_journal_entries(entries: &[JournalEntry]) {
         match entry.case {
             // Log clock problems as warnings, because the durations that pitlane reports may be off by as much as the
             // clock is.
-            None if matches!(entry.what, JournalEvent::ClockJumped { .. } | JournalEvent::MachineClockWrong { .. }) => {
+            None if matches!(
+                entry.what,
+                JournalEvent::Notice(NoticeEvent::ClockJumped { .. } | NoticeEvent::MachineClockWrong { .. })
+            ) =>
+            {
                 warn!("{}", entry.what);
             }
             Some(case) => info!(case.id = %case, "case {case}: {}", entry.what),

@@ -21,7 +21,7 @@ use pitlane_model::seen::PortError;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ClusterWait, Wait};
 use serde::Deserialize;
 
 use super::WebState;
@@ -185,7 +185,12 @@ fn refuse_verdict_for_non_member(
     web_state: &WebState,
 ) -> Result<VerdictWithPlan, HttpRefusal> {
     let node = &verdict_with_plan.verdict.node;
-    if !verdict_with_plan.verdict.blocking_reasons().iter().any(|why| matches!(why, Wait::NotAMember { .. })) {
+    if !verdict_with_plan
+        .verdict
+        .blocking_reasons()
+        .iter()
+        .any(|why| matches!(why, Wait::Cluster(ClusterWait::NotAMember { .. })))
+    {
         return Ok(verdict_with_plan);
     }
     let members = match web_state.last_turn.borrow().member_names() {

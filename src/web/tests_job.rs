@@ -8,7 +8,7 @@ use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::case::{CaseEnding, Phase};
 use pitlane_model::conversation::{ConversationAction, ConversationEntry, ProblemKind, SHEET_USER};
 use pitlane_model::ids::CaseId;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::PersonEvent;
 use pitlane_model::machines::MachineDetails;
 use pitlane_model::proof::SettledProof;
 use pitlane_model::request::RequestKind;
@@ -41,7 +41,7 @@ pub(crate) fn form_request(path: &str, sec_fetch_site: &str, body: &str) -> Requ
 
 fn confirm_serial(fixture: &WebFixture) {
     let entry = ConversationEntry::SerialChecked { right: true, typed: String::new() };
-    fixture.store.append_to_journal(JournalEvent::Conversation { by: SHEET_USER.into(), entry });
+    fixture.store.append_to_journal(PersonEvent::Conversation { by: SHEET_USER.into(), entry }.into());
 }
 
 #[tokio::test]

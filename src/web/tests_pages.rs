@@ -10,7 +10,7 @@ use pitlane_model::recovery::RecoveryRequest;
 use pitlane_model::request::RequestKind;
 use pitlane_model::rounds::RoundRequest;
 use pitlane_model::rules::AutomationMode;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ApprovalWait, BudgetWait, CheckWait, ClusterWait, GuestWait, HaWait, Wait};
 
 use super::tests::fakes::{WebFixture, time_after_noon, web_fixture};
 use super::tests::{body_text, send_request};
@@ -188,16 +188,17 @@ fn every_api_route_is_in_the_openapi_file() {
 
 #[tokio::test]
 async fn overview_case_and_fleet_agree_on_who_needs_a_person() {
-    let verdict = |reasons: &[&Wait]| Wait::Verdict { reasons: reasons.iter().copied().cloned().collect() };
-    let backup = Wait::BackupRunning { node: "pve2".into() };
-    let budget = Wait::NodesOut { out: ["pve3".into()].into(), max: 1 };
-    let quorum = Wait::QuorumAtRisk { votes_left: 1, votes_total: 3 };
+    let verdict =
+        |reasons: &[&Wait]| Wait::Check(CheckWait::Verdict { reasons: reasons.iter().copied().cloned().collect() });
+    let backup = Wait::Guest(GuestWait::BackupRunning { node: "pve2".into() });
+    let budget = Wait::Budget(BudgetWait::NodesOut { out: ["pve3".into()].into(), max: 1 });
+    let quorum = Wait::Cluster(ClusterWait::QuorumAtRisk { votes_left: 1, votes_total: 3 });
     for (wait, needed) in [
         (verdict(&[&quorum]), true),
         (verdict(&[&quorum, &budget]), false),
         (verdict(&[&backup]), false),
-        (verdict(&[&backup, &Wait::HaDisarmed]), true),
-        (Wait::ObserveOnly, false),
+        (verdict(&[&backup, &Wait::Ha(HaWait::HaDisarmed)]), true),
+        (Wait::Approval(ApprovalWait::ObserveOnly), false),
     ] {
         let fixture = web_fixture();
         fixture.set_phase(Phase::new_preparing(time_after_noon(0)));

@@ -8,7 +8,7 @@ use pitlane_model::record::RecordFilter;
 use pitlane_model::roles::Role;
 use pitlane_model::status_page::{StatusPageSettings, StatusPost};
 use pitlane_model::text::translations::{LanguageTexts, Translations};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::DrainWait;
 use serde_json::{Value, json};
 
 use super::tests::browser::{assert_says, open_page, submit_as};
@@ -139,7 +139,7 @@ async fn the_tab_is_green_only_while_no_incident_is_open() {
 async fn the_tab_says_that_guests_are_down_before_an_incident_does() {
     let fixture = fixture_with_status_page();
     fixture.set_phase(Phase::Stranded { since: time_after_noon(0), cancelled: None });
-    fixture.set_wait(Wait::StrandedGuests { guests: vec![GuestId(101)] });
+    fixture.set_wait(DrainWait::StrandedGuests { guests: vec![GuestId(101)] }.into());
     let expected = "Guests are down, and the status page does not say so".to_owned();
     assert_eq!(read_tab_banner(&fixture).await, (expected, false));
 }

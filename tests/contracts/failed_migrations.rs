@@ -9,7 +9,7 @@ use pitlane::adapters::store::MemoryStore;
 use pitlane::config::policy::{load_policies, minimal_rules};
 use pitlane::decide::learning;
 use pitlane::model::ids::{GuestId, RequestId};
-use pitlane::model::journal::JournalEvent;
+use pitlane::model::journal::{CaseEvent, DrainEvent, JournalEvent};
 use pitlane::model::observed::TaskLog;
 use pitlane::model::request::{OperatorRequest, RequestKind};
 use pitlane::model::rules::{AutomationMode, HelperSetup, Rules};
@@ -17,7 +17,7 @@ use pitlane::model::seen::PortError;
 use pitlane::model::step::{StepAction, StepOutcome};
 use pitlane::model::time::Time;
 use pitlane::model::turn_snapshot::TurnSnapshot;
-use pitlane::model::wait::{ReadingSource, Wait};
+use pitlane::model::wait::{GuestWait, ReadingSource, Wait};
 use pitlane::ports::{ArchivePort, Clock, LoopMetrics, StorePort};
 use pitlane::reconcile::{Ports, Reconciler};
 use pitlane::sim::http::{SimApiOptions, SimApiServer, SimApiToken, serve_sim_api};
@@ -144,7 +144,9 @@ async fn a_guest_frozen_by_a_corosync_outage_pages_within_a_minute_and_finally_r
     let command = "qm unlock 101, as root on pve2";
     let paged = |events: &[JournalEvent]| {
         events.iter().any(|entry| match entry {
-            JournalEvent::GuestUnhealthy { wait: wait @ Wait::GuestFrozen { .. } } => wait.remedy().contains(command),
+            JournalEvent::Drain(DrainEvent::GuestUnhealthy {
+                wait: wait @ Wait::Guest(GuestWait::GuestFrozen { .. }),
+            }) => wait.remedy().contains(command),
             _ => false,
         })
     };
@@ -159,7 +161,8 @@ async fn a_guest_frozen_by_a_corosync_outage_pages_within_a_minute_and_finally_r
     lab.run_until("the guest moves on", |world, _| away(world)).await;
     lab.submit_request(RequestKind::Abort { case: pitlane::model::ids::CaseId(1), reason: "tried".into() }).await;
     lab.run_until("everything is home", |world, events| {
-        world.is_in_initial_state(guest) && events.iter().any(|entry| matches!(entry, JournalEvent::Closed { .. }))
+        world.is_in_initial_state(guest)
+            && events.iter().any(|entry| matches!(entry, JournalEvent::Case(CaseEvent::Closed { .. })))
     })
     .await;
     lab.api.stop().await;

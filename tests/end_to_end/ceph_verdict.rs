@@ -11,7 +11,7 @@ use std::time::Duration;
 use pitlane::model::api::views::VerdictWithPlan;
 use pitlane::model::ids::{HostName, NodeName, OsdId};
 use pitlane::model::verdict::{CheckAnswer, CheckName, Verdict, VerdictCheck};
-use pitlane::model::wait::{ReadingSource, Wait};
+use pitlane::model::wait::{AccessWait, CephWait, ReadingSource, Wait};
 use pitlane::sim::SimCluster;
 use serde_json::{Value, json};
 use tokio::task::spawn_blocking;
@@ -99,12 +99,14 @@ impl CephVerdictFixture {
     /// Ceph's `ok-to-stop` only checks that placement groups stay available, so it approves even if just one copy
     /// remains.
     async fn check_pools_with_low_redundancy(&self) {
-        let copies = |pool: &str, have| Wait::NoSpareCopy { pool: pool.to_owned(), have };
-        let short = |pool: &str| Wait::TooFewCopies { pool: pool.to_owned(), have: 1, need: 2 };
+        let copies = |pool: &str, have| Wait::Ceph(CephWait::NoSpareCopy { pool: pool.to_owned(), have });
+        let short = |pool: &str| Wait::Ceph(CephWait::TooFewCopies { pool: pool.to_owned(), have: 1, need: 2 });
         self.ceph_admin(&["osd", "pool", "create", "two", "8", "8", "replicated"]);
         self.ceph_admin(&["osd", "pool", "set", "two", "size", "2"]);
         let blocked = |v: &Verdict| {
-            reasons_of_check(v, CheckName::OkToStop).iter().any(|why| matches!(why, Wait::NotOkToStop { .. }))
+            reasons_of_check(v, CheckName::OkToStop)
+                .iter()
+                .any(|why| matches!(why, Wait::Ceph(CephWait::NotOkToStop { .. })))
         };
         let verdict = self.wait_for_verdict("pve2", "two copies, both needed", blocked).await;
         assert_eq!(reasons_of_check(&verdict, CheckName::Redundancy), [short("two")], "{verdict:?}");
@@ -247,7 +249,7 @@ impl CephVerdictFixture {
         let ceph = self.ceph_admin(&["osd", "ok-to-stop", "4", "5"]);
         assert_eq!((&ceph["ok_to_stop"], &ceph["num_ok_pgs"]), (&json!(true), &json!(0)), "{ceph}");
 
-        let empty = Wait::NoPgsCounted { host: HostName::from("pve3") };
+        let empty = Wait::Ceph(CephWait::NoPgsCounted { host: HostName::from("pve3") });
         let predicate = |v: &Verdict| reasons_of_check(v, CheckName::OkToStop).contains(&empty);
         let verdict = self.wait_for_verdict("pve3", "a yes about nothing is none", predicate).await;
         assert_eq!(down_osds_in_verdict(&verdict), [4, 5].map(OsdId), "{verdict:?}");
@@ -257,7 +259,7 @@ impl CephVerdictFixture {
         let codes = health_codes(&verdict);
         assert!(codes.contains(&"OSD_HOST_DOWN") && codes.contains(&"MON_DOWN"), "{codes:?}");
         // Another node may not leave either, because the monitors would lose their majority.
-        let alone = Wait::MonQuorumAtRisk { left: 1, monitors: 3 };
+        let alone = Wait::Ceph(CephWait::MonQuorumAtRisk { left: 1, monitors: 3 });
         let predicate = |v: &Verdict| reasons_of_check(v, CheckName::CephHealth).contains(&alone);
         assert!(!self.wait_for_verdict("pve1", "the monitors' majority", predicate).await.is_clear());
         assert_eq!(self.ceph_admin(&["health"])["status"], "HEALTH_OK", "all the while");
@@ -271,7 +273,8 @@ impl CephVerdictFixture {
         let verdict = self.wait_for_verdict("pve1", "all of Ceph unknown", all_unknown).await;
         assert!(describe_reasons(&verdict).contains("cannot read Ceph: "), "{}", describe_reasons(&verdict));
         for name in CEPH_CHECKS {
-            let cannot_see = |why: &Wait| matches!(why, Wait::CannotSee { source: ReadingSource::Ceph, .. });
+            let cannot_see =
+                |why: &Wait| matches!(why, Wait::Access(AccessWait::CannotSee { source: ReadingSource::Ceph, .. }));
             assert!(reasons_of_check(&verdict, name).iter().all(cannot_see), "{verdict:?}");
         }
         let drain = ["drain", "pve1", "--reason", "dust", "--yes"];
@@ -316,7 +319,7 @@ fn reading_of_check(verdict: &Verdict, name: CheckName) -> &str {
 fn health_codes(verdict: &Verdict) -> Vec<&str> {
     let said = reasons_of_check(verdict, CheckName::CephHealth).iter();
     said.filter_map(|why| match why {
-        Wait::CephHealth { code, .. } => Some(code.as_str()),
+        Wait::Ceph(CephWait::CephHealth { code, .. }) => Some(code.as_str()),
         _ => None,
     })
     .collect()
@@ -326,7 +329,7 @@ fn health_codes(verdict: &Verdict) -> Vec<&str> {
 fn down_osds_in_verdict(verdict: &Verdict) -> Vec<OsdId> {
     let said = reasons_of_check(verdict, CheckName::CephHealth).iter();
     said.filter_map(|why| match why {
-        Wait::OsdsDown { osds } => Some(osds.clone()),
+        Wait::Ceph(CephWait::OsdsDown { osds }) => Some(osds.clone()),
         _ => None,
     })
     .flatten()

@@ -105,7 +105,7 @@ impl StateGraph {
             }
             ticks[state as usize] = Some(cost);
             for (before, tick) in &back[state as usize] {
-                if tick { queue.push_back((*before, cost + 1)) } else { queue.push_front((*before, cost)) }
+                if *tick { queue.push_back((*before, cost + 1)) } else { queue.push_front((*before, cost)) }
             }
         }
         ticks

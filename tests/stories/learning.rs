@@ -1,6 +1,6 @@
 //! The measurements of one drain improve the forecast of the next, and affect nothing else.
 
-use pitlane::model::journal::JournalEvent;
+use pitlane::model::journal::{DrainEvent, JournalEvent};
 use pitlane::model::rates::{DrainTimes, ForecastBasis};
 use pitlane::model::time::age_at;
 use pitlane::sim::world::{InjectedFailure, PortCall};
@@ -22,7 +22,7 @@ fn play_two_drains(spoil: impl Fn(&StoryRunner)) -> (Vec<DrainTimes>, usize) {
         runner.run_until(&script.until).await.expect("both cases are closed");
         let journal = runner.store.read_journal(None, 0, 10_000).await.expect("the journal is in memory");
         let took = journal.iter().filter_map(|(_, entry)| match &entry.what {
-            JournalEvent::DrainTimed { took, .. } => Some(*took),
+            JournalEvent::Drain(DrainEvent::DrainTimed { took, .. }) => Some(*took),
             _ => None,
         });
         (took.collect(), runner.store.load_measurements().await.expect("the store is in memory").len())

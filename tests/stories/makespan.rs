@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use std::time::Duration;
 
 use pitlane::model::case::Phase;
-use pitlane::model::journal::JournalEvent;
+use pitlane::model::journal::{DrainEvent, JournalEvent, RepairEvent};
 use pitlane::model::plan::Plan;
 use pitlane::model::rates::MigrationRates;
 use pitlane::model::time::{Time, age_at};
@@ -65,16 +65,22 @@ async fn run_until_handed_over(runner: &mut StoryRunner) -> (Plan, u64) {
     let at = |wanted: fn(&JournalEvent) -> bool| -> Vec<Time> {
         journal.iter().filter(|(_, entry)| wanted(&entry.what)).map(|(_, entry)| entry.at).collect()
     };
-    assert_eq!(at(|entry| matches!(entry, JournalEvent::HandedOver { .. })).len(), 1, "the node is handed over");
+    assert_eq!(
+        at(|entry| matches!(entry, JournalEvent::Repair(RepairEvent::HandedOver { .. }))).len(),
+        1,
+        "the node is handed over"
+    );
     let first = at(|entry| {
         matches!(
             entry,
-            JournalEvent::GuestLeaves { .. } | JournalEvent::MakesRoom { .. } | JournalEvent::HaMoves { .. }
+            JournalEvent::Drain(
+                DrainEvent::GuestLeaves { .. } | DrainEvent::MakesRoom { .. } | DrainEvent::HaMoves { .. }
+            )
         )
     })
     .into_iter()
     .min();
-    let last = at(|entry| matches!(entry, JournalEvent::GuestArrived { .. })).into_iter().max();
+    let last = at(|entry| matches!(entry, JournalEvent::Drain(DrainEvent::GuestArrived { .. }))).into_iter().max();
     let first = first.expect("somebody left");
     let last = last.expect("somebody arrived");
     (plan.expect("there was a plan"), age_at(last, first).as_secs())

@@ -18,7 +18,7 @@
 
 use pitlane::model::api::rounds::RoundView;
 use pitlane::model::ids::{NodeName, RequestId};
-use pitlane::model::journal::JournalEvent;
+use pitlane::model::journal::{CaseEvent, JournalEvent, UpdateEvent};
 use pitlane::model::record::RecordFilter;
 use pitlane::model::report::{CaseReport, RoundReport};
 use pitlane::model::request::{OperatorRequest, RequestKind};
@@ -190,11 +190,11 @@ impl StoryRunner {
         let cases: Vec<_> = rounds.iter().flat_map(|round| &round.nodes).flat_map(|entry| &entry.cases).collect();
         let journal = self.store.read_journal(None, 0, 10_000).await.map_err(|why| why.to_string())?;
         let questions = journal.iter().map(|(_, entry)| entry).filter(|entry| match &entry.what {
-            JournalEvent::RoundWaits { wait, .. } => wait.needs_operator_action(),
-            JournalEvent::Waits { wait } => {
+            JournalEvent::Update(UpdateEvent::RoundWaits { wait, .. }) => wait.needs_operator_action(),
+            JournalEvent::Case(CaseEvent::Waits { wait }) => {
                 wait.needs_operator_action() && entry.case.is_some_and(|case| cases.contains(&&case))
             }
-            other => matches!(other, JournalEvent::RoundHalted { .. }),
+            other => matches!(other, JournalEvent::Update(UpdateEvent::RoundHalted { .. })),
         });
         let questions: Vec<String> = questions.map(|entry| entry.what.to_string()).collect();
         if questions.len() as u64 == question_count {

@@ -8,8 +8,8 @@ use super::{find_files, read_file, relative_path, repo_root};
 const FLOORS: [(&str, &str); 4] = [
     (
         "values",
-        "calendar clock console_page debian_version harm helper_job ids json local_time locks on_off record roles seen \
-         text time timeline typed_time",
+        "calendar clock console_page debian_version flat_enum harm helper_job ids json local_time locks on_off record \
+         roles seen text time timeline typed_time",
     ),
     (
         "readings and rules",

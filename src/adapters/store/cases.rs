@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::CaseId;
-use pitlane_model::journal::{JournalEntry, JournalEvent};
+use pitlane_model::journal::{DrainEvent, JournalEntry, JournalEvent};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::Time;
 
@@ -54,7 +54,9 @@ fn drain_start_time(case: &Case, entries: &[JournalEntry]) -> Option<Time> {
         // The drain may have begun and ended within one turn, so look in the journal entries.
         _ => entries
             .iter()
-            .find(|entry| entry.case == Some(case.id) && matches!(entry.what, JournalEvent::DrainBegins { .. }))
+            .find(|entry| {
+                entry.case == Some(case.id) && matches!(entry.what, JournalEvent::Drain(DrainEvent::DrainBegins { .. }))
+            })
             .map(|entry| entry.at),
     }
 }

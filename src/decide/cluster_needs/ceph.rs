@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{HostName, NodeName, OsdId};
 use pitlane_model::observed::{CephPool, CephView, NodeStatus, Osd, PoolKind, is_host_level_or_above};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{CephWait, Wait};
 
 use crate::view::DecisionView;
 
@@ -35,7 +35,7 @@ pub(crate) fn obstacle_to_power_off(node: &NodeName, view: &DecisionView) -> Res
     }
     let left = view.count_monitors_without_node(node)?;
     let monitors = view.ceph_status()?.monitors.len();
-    Ok((left * 2 <= monitors).then_some(Wait::MonQuorumAtRisk { left, monitors }))
+    Ok((left * 2 <= monitors).then_some(CephWait::MonQuorumAtRisk { left, monitors }.into()))
 }
 
 /// How many copies of the pool's worst-affected placement group remain while the host is down.

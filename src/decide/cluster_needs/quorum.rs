@@ -3,7 +3,7 @@
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::CorosyncVotes;
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{ClusterWait, ReadingSource, Wait};
 
 use crate::view::DecisionView;
 
@@ -39,7 +39,8 @@ impl VoteCount {
     }
 
     pub(crate) fn quorum_obstacle(self) -> Option<Wait> {
-        (!self.has_majority()).then_some(Wait::QuorumAtRisk { votes_left: self.left, votes_total: self.total })
+        (!self.has_majority())
+            .then_some(Wait::Cluster(ClusterWait::QuorumAtRisk { votes_left: self.left, votes_total: self.total }))
     }
 }
 

@@ -10,7 +10,7 @@ use pitlane_model::observed::{
 };
 use pitlane_model::rules::Rules;
 use pitlane_model::seen::Seen;
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, ReadingSource, StorageWait, Wait};
 
 use super::storage_servers::{ServerCandidate, ServerFinder, StorageServer};
 use crate::view::{DecisionView, unread_source_wait};
@@ -59,8 +59,8 @@ impl ServedStorage<'_> {
         }
         let storage = self.name.to_owned();
         Ok(Some(match self.guest {
-            Some(guest) => Wait::GuestServesStorage { guest, storage, disks, cd_images },
-            None => Wait::NodeServesStorage { node: node.clone(), storage, disks, cd_images },
+            Some(guest) => StorageWait::GuestServesStorage { guest, storage, disks, cd_images }.into(),
+            None => StorageWait::NodeServesStorage { node: node.clone(), storage, disks, cd_images }.into(),
         }))
     }
 }
@@ -214,5 +214,5 @@ fn recent_reading<'a, T>(reading: Option<&'a Seen<T>>, view: &DecisionView) -> R
     reading
         .ok_or_else(|| unread_source_wait(source))?
         .fresh_value(view.now, READING_AGE_MAX)
-        .map_err(|why| Wait::CannotSee { source, why })
+        .map_err(|why| Wait::Access(AccessWait::CannotSee { source, why }))
 }

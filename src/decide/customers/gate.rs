@@ -10,7 +10,7 @@ use pitlane_model::plan::Plan;
 use pitlane_model::rules::customers::NoAnswerRule;
 use pitlane_model::status_page::maintenance::MaintenanceStage;
 use pitlane_model::time::{Period, time_after};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{CustomerWait, Wait};
 
 use super::audience::{AffectedCustomers, GuestOwner, customer_list, guest_effects_of_plan};
 use super::is_emergency;
@@ -72,7 +72,7 @@ pub(crate) fn check_customer_consent(context: &CaseContext, plan: &Plan) -> Resu
     if schedule.has_begun() {
         let protected = audience.recipients().flat_map(|owner| owner.guests.keys()).chain(&unowned);
         let guests: Vec<_> = protected.filter(|id| new_harm.contains_key(id)).copied().collect();
-        return if guests.is_empty() { Ok(()) } else { Err(Wait::HarmNotAnnounced { guests }) };
+        return if guests.is_empty() { Ok(()) } else { Err(CustomerWait::HarmNotAnnounced { guests }.into()) };
     }
     let mut awaited = customers_holding_up_work(&audience, &work, view);
     if has_round_begun {
@@ -87,14 +87,14 @@ pub(crate) fn check_customer_consent(context: &CaseContext, plan: &Plan) -> Resu
     let calls = count(CustomerHold::Call);
     let left = work.time_until_start(view.now);
     if undated && !(awaited.is_empty() && unowned.is_empty()) {
-        Err(Wait::WorkNotAnnounced { node, customers: awaited.len(), unowned, round })
+        Err(CustomerWait::WorkNotAnnounced { node, customers: awaited.len(), unowned, round }.into())
     } else if objections + calls > 0 {
-        Err(Wait::CustomersObject { node, objections, calls, round })
+        Err(CustomerWait::CustomersObject { node, objections, calls, round }.into())
     } else if !unowned.is_empty() {
-        Err(Wait::OwnerUnknown { guests: unowned })
+        Err(CustomerWait::OwnerUnknown { guests: unowned }.into())
     } else if !awaited.is_empty() && left <= rules.call_before.0 {
         let needed = count(CustomerHold::Silence(NoAnswerRule::Wait));
-        Err(Wait::CustomersSilent { customers: awaited.len(), needed, due: left.is_zero() })
+        Err(CustomerWait::CustomersSilent { customers: awaited.len(), needed, due: left.is_zero() }.into())
     } else {
         Ok(())
     }

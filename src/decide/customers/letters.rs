@@ -8,7 +8,7 @@ use pitlane_model::customers::{
     LetterOccasion, has_worse_harm, worst_harm,
 };
 use pitlane_model::harm::GuestHarm;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{CustomerEvent, JournalEvent};
 use pitlane_model::record::Record as _;
 use pitlane_model::rules::customers::CustomerRules;
 use pitlane_model::state::TurnDecision;
@@ -48,7 +48,10 @@ pub(crate) fn write_due_letters(
         *counts.entry(letter.occasion).or_default() += 1;
         decision.records.push(letter.to_write());
     }
-    counts.into_iter().map(|(occasion, customers)| JournalEvent::LettersWritten { occasion, customers }).collect()
+    counts
+        .into_iter()
+        .map(|(occasion, customers)| JournalEvent::Customer(CustomerEvent::LettersWritten { occasion, customers }))
+        .collect()
 }
 
 /// The first letter to each recipient.

@@ -16,7 +16,7 @@ pub(super) use gate::check_customer_consent;
 pub(crate) use letters::write_due_letters;
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::customers::{CustomerOutlook, worst_harm};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::CustomerEvent;
 use pitlane_model::plan::Plan;
 use pitlane_model::record::Record as _;
 use pitlane_model::state::TurnDecision;
@@ -62,7 +62,7 @@ pub(super) fn inform_customers(context: &mut CaseContext, decision: &mut TurnDec
     let begins =
         maintenance.latest.stage.is_under_way() && before.is_none_or(|before| !before.latest.stage.is_under_way());
     if begins && let Some(Err(why)) = &audience {
-        context.record_event(JournalEvent::CustomersUnknown { why: why.to_string() });
+        context.record_event(CustomerEvent::CustomersUnknown { why: why.to_string() });
     }
     let audience = audience.and_then(Result::ok);
     for event in write_due_letters(&work, &maintenance.latest, audience.as_ref(), view, decision) {

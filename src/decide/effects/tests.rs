@@ -8,7 +8,7 @@ use pitlane_model::rules::{HelperSetup, Rules};
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
 use pitlane_model::time::Period;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{DrainWait, Wait};
 
 use super::moves::guest::migration_tasks;
 use super::moves::move_retries;
@@ -84,7 +84,7 @@ fn location_and_step_count_after_move_request(requested_secs_ago: u64) -> (Guest
     };
     case.owed.guests.insert(GUEST, debt);
     let mut context = CaseContext::new(&view, case);
-    assert_eq!(evacuate_guests(&mut context), Err(Wait::GuestsStillOnNode { guests: vec![GUEST] }));
+    assert_eq!(evacuate_guests(&mut context), Err(Wait::Drain(DrainWait::GuestsStillOnNode { guests: vec![GUEST] })));
     (context.case.owed.guests[&GUEST].at.clone(), context.steps.len())
 }
 

@@ -7,7 +7,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{GuestDetail, GuestKind};
 use pitlane_model::seen::{Seen, UnseenReason};
 use pitlane_model::text::words::format_list;
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
 
 use super::obstacle::MigrationObstacle;
 use super::replicas;
@@ -108,9 +108,11 @@ fn can_migrate_snapshots(volume: &str, survey_node: &NodeName, view: &DecisionVi
             Ok(value.get(storage).is_some_and(|store| SNAPSHOT_PRESERVING_STORAGES.contains(&store.kind.as_str())))
         }
         Seen::Unknown { why } => {
-            Err(Wait::CannotSee { source: ReadingSource::Survey, why: UnseenReason::Unknown(why.clone()) })
+            Err(AccessWait::CannotSee { source: ReadingSource::Survey, why: UnseenReason::Unknown(why.clone()) }.into())
         }
-        Seen::NotAsked => Err(Wait::CannotSee { source: ReadingSource::Survey, why: UnseenReason::NotAsked }),
+        Seen::NotAsked => {
+            Err(AccessWait::CannotSee { source: ReadingSource::Survey, why: UnseenReason::NotAsked }.into())
+        }
     }
 }
 

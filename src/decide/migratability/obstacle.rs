@@ -1,7 +1,7 @@
 //! The reason why a guest cannot migrate, with its remedy.
 
 use pitlane_model::ids::GuestId;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{GuestWait, Wait};
 
 /// Why a guest cannot migrate, and what would allow it.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,7 +17,7 @@ impl MigrationObstacle {
     }
 
     pub(crate) fn into_wait(self, guest: GuestId) -> Wait {
-        Wait::Unmovable { guest, help: self.specific_remedy(), why: self.why }
+        GuestWait::Unmovable { guest, help: self.specific_remedy(), why: self.why }.into()
     }
 
     /// The remedy for this obstacle, or `None` if the standard advice applies.

@@ -5,16 +5,18 @@
 use pitlane_model::case::Case;
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::ids::HostName;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{
+    CaseEvent, DiskEvent, DrainEvent, HoldEvent, JournalEvent, PersonEvent, RepairEvent, ReturnEvent,
+};
 use pitlane_model::notice::NoticeUrgency::{self, Page, Tell};
 use pitlane_model::owed::undo_commands;
 use pitlane_model::text::hex;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::format_timestamp;
-use pitlane_model::wait::{GuestDownCause, Wait};
+use pitlane_model::wait::{GuestDownCause, GuestWait, Wait};
 use sha2::{Digest as _, Sha256};
 
-use crate::preflight::is_only_window_closed;
+use super::wait_texts::notice_for_wait;
 
 /// What a notice says, before it has an id and recipients.
 pub(crate) struct NoticeText {
@@ -67,7 +69,7 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
     let node = &case.node;
     let show = format!("pitlane show {id}");
     let text = match event {
-        JournalEvent::NodeDied { aboard: on_node, .. } => notice_text(
+        JournalEvent::Case(CaseEvent::NodeDied { aboard: on_node, .. }) => notice_text(
             Page,
             "died",
             format!("{node} failed with {} on it", format_count(*on_node, "guest")),
@@ -89,15 +91,19 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
                 }
             },
         ),
-        JournalEvent::Conversation { entry, .. } => return super::conversation::conversation_notice(entry, case),
-        JournalEvent::HelpRequested { by, text, repeated, .. } => notice_text(
+        JournalEvent::Person(PersonEvent::Conversation { entry, .. }) => {
+            return super::conversation::conversation_notice(entry, case);
+        }
+        JournalEvent::Person(PersonEvent::HelpRequested { by, text, repeated, .. }) => notice_text(
             if *repeated { Tell } else { Page },
             &format!("calls-{}", short_hash(text)),
             format!("{node}: {by} needs an answer: {text}"),
             "waits. A technician is at the server.",
             format!("call the technician, or write back on the work order. {show}"),
         ),
-        JournalEvent::GuestUnhealthy { wait: wait @ Wait::GuestFrozen { guest, .. } } => notice_text(
+        JournalEvent::Drain(DrainEvent::GuestUnhealthy {
+            wait: wait @ Wait::Guest(GuestWait::GuestFrozen { guest, .. }),
+        }) => notice_text(
             Page,
             &format!("frozen-{guest}"),
             format!("{node}: {wait}"),
@@ -105,7 +111,9 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
              continues.",
             wait.remedy_for_case(id),
         ),
-        JournalEvent::GuestUnhealthy { wait: wait @ Wait::GuestDown { guest, why, .. } } => notice_text(
+        JournalEvent::Drain(DrainEvent::GuestUnhealthy {
+            wait: wait @ Wait::Guest(GuestWait::GuestDown { guest, why, .. }),
+        }) => notice_text(
             Page,
             &format!("down-{guest}"),
             format!("{node}: {wait}"),
@@ -115,42 +123,42 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
             },
             wait.remedy_for_case(id),
         ),
-        JournalEvent::BroughtBack { guest, from, to, why, .. } => notice_text(
+        JournalEvent::Drain(DrainEvent::BroughtBack { guest, from, to, why, .. }) => notice_text(
             Page,
             &format!("brought-back-{guest}"),
             format!("{node}: guest {guest} goes back to {to}, it does not start on {from}: {why}"),
             "starts it there, does not retry automatically, and keeps its changes in place.",
             format!("fix the cause, then pitlane retry {id} {guest}; or pitlane abort {id} --reason WHY"),
         ),
-        JournalEvent::MoveGivenUp { guest, tries, error, .. } => notice_text(
+        JournalEvent::Drain(DrainEvent::MoveGivenUp { guest, tries, error, .. }) => notice_text(
             Page,
             &format!("given-up-{guest}"),
             format!("{node}: guest {guest} did not move in {tries} tries: {error}"),
             "does not retry that guest automatically, and keeps its changes in place.",
             format!("fix the cause, then pitlane retry {id} {guest}; or pitlane abort {id} --reason WHY"),
         ),
-        JournalEvent::ReturnStopped { fault } => notice_text(
+        JournalEvent::Return(ReturnEvent::ReturnStopped { fault }) => notice_text(
             Page,
             "return-stopped",
             format!("{node}: the return to service stops, {fault} fails again"),
             "moves no guest back. The node goes to the technician again.",
             format!("send the technician back to {node}. {show}"),
         ),
-        JournalEvent::ProofBroken { why, .. } => notice_text(
+        JournalEvent::Repair(RepairEvent::ProofBroken { why, .. }) => notice_text(
             Page,
             "proof-broken",
             format!("{node}: not repaired, {why}"),
             "keeps the node out and reopens the work order.",
             format!("send the technician back to {node}. {show}"),
         ),
-        JournalEvent::TimeBoxOverrun { time_box } => notice_text(
+        JournalEvent::Repair(RepairEvent::TimeBoxOverrun { time_box }) => notice_text(
             Page,
             "overrun",
             format!("{node} is out for longer than {time_box}"),
             "keeps its changes in place and continues.",
             format!("ask the technician for a new time; pitlane abort {id} --reason WHY returns the node to service"),
         ),
-        JournalEvent::LastSafeAbort { within, ends, choose: true, .. } => notice_text(
+        JournalEvent::Repair(RepairEvent::LastSafeAbort { within, ends, choose: true, .. }) => notice_text(
             Page,
             "late",
             format!("{node}: this is the last chance to abort within the time limit of {within}"),
@@ -161,21 +169,21 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
                 format_timestamp(*ends)
             ),
         ),
-        JournalEvent::LastSafeAbort { within, choose: false, .. } => notice_text(
+        JournalEvent::Repair(RepairEvent::LastSafeAbort { within, choose: false, .. }) => notice_text(
             Tell,
             "late",
             format!("{node}: the latest safe abort within the time limit of {within} is now"),
             "continues; after a later abort, the guests are not back within the time limit.",
             format!("ask how long it still takes; pitlane abort {id} --reason WHY returns the node to service. {show}"),
         ),
-        JournalEvent::MaintenanceEndedByOthers { .. } => notice_text(
+        JournalEvent::Hold(HoldEvent::MaintenanceEndedByOthers { .. }) => notice_text(
             Tell,
             "maintenance-taken",
             format!("{node}: somebody ended the HA maintenance that pitlane holds"),
             "asks for it again: the node is out, and HA must not fill it.",
             format!("whoever it was: pitlane abort {id} --reason WHY undoes all changes in order"),
         ),
-        JournalEvent::NooutClearedByOthers { .. } => notice_text(
+        JournalEvent::Hold(HoldEvent::NooutClearedByOthers { .. }) => notice_text(
             Tell,
             "noout-taken",
             format!("{node}: somebody cleared the noout that pitlane holds"),
@@ -184,14 +192,14 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
                 "whoever it was: pitlane heal {id} lets Ceph copy, pitlane abort {id} --reason WHY undoes all changes"
             ),
         ),
-        JournalEvent::CalledOffProving { .. } => notice_text(
+        JournalEvent::Repair(RepairEvent::CalledOffProving { .. }) => notice_text(
             Tell,
             "cancelled",
             format!("{node}: aborted during the health checks"),
             "monitors the node for some minutes, then returns it to service.",
             format!("nothing; {show}"),
         ),
-        JournalEvent::WorkOrderLeftOpen { ticket, why } => notice_text(
+        JournalEvent::Repair(RepairEvent::WorkOrderLeftOpen { ticket, why }) => notice_text(
             Tell,
             "order-left",
             format!("{node}: the work order could not be closed"),
@@ -201,7 +209,7 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
                 None => "close it in the ticket system".to_owned(),
             },
         ),
-        JournalEvent::StaysAway { guest, name, why } => notice_text(
+        JournalEvent::Return(ReturnEvent::StaysAway { guest, name, why }) => notice_text(
             Page,
             &format!("stays-away-{guest}"),
             format!("{node}: guest {guest} ({name}) cannot be moved back"),
@@ -213,49 +221,49 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
                 None => "move it by hand when the reason is gone".to_owned(),
             },
         ),
-        JournalEvent::Cancelled { by, .. } => notice_text(
+        JournalEvent::Repair(RepairEvent::Cancelled { by, .. }) => notice_text(
             Page,
             "cancelled",
             format!("{node}: the work is aborted by {by}"),
             "keeps guests away until nobody works on the server.",
             format!("ask the technician, then: pitlane done {id} --hands-off"),
         ),
-        JournalEvent::CalledOffHalfway { by, .. } => notice_text(
+        JournalEvent::Repair(RepairEvent::CalledOffHalfway { by, .. }) => notice_text(
             Page,
             "cancelled",
             format!("{node}: aborted by {by} while the technician has a work order"),
             "changes nothing and undoes nothing until nobody works on the server.",
             format!("ask the technician, then: pitlane done {id} --hands-off"),
         ),
-        JournalEvent::DrainBegins { .. } => notice_text(
+        JournalEvent::Drain(DrainEvent::DrainBegins { .. }) => notice_text(
             Tell,
             "drain-begins",
             format!("{node} is being drained"),
             "moves its guests to the other nodes.",
             format!("nothing; {show}"),
         ),
-        JournalEvent::HandedOver { .. } => notice_text(
+        JournalEvent::Repair(RepairEvent::HandedOver { .. }) => notice_text(
             Tell,
             "handed-over",
             format!("{node} is handed over to the technician"),
             "keeps the node out until the work is done and the health checks pass.",
             format!("before switching it off, ask: {show}. When done: pitlane done {id}\n{WHERE_THE_SHEET_IS}"),
         ),
-        JournalEvent::HandedOverInPlace { .. } => notice_text(
+        JournalEvent::Disk(DiskEvent::HandedOverInPlace { .. }) => notice_text(
             Tell,
             "handed-over",
             format!("{node}: a disk is handed over to the technician, the node stays in service"),
             "keeps noout set until the disk is back and the health checks pass.",
             format!("before pulling the disk, ask: {show}. When done: pitlane done {id}\n{WHERE_THE_SHEET_IS}"),
         ),
-        JournalEvent::Proved { soak } => notice_text(
+        JournalEvent::Repair(RepairEvent::Proved { soak }) => notice_text(
             Tell,
             "proved",
             format!("{node} is verified: all health checks passed for {soak}"),
             "returns the node to service.",
             "nothing".to_owned(),
         ),
-        JournalEvent::Closed { ending, stay, .. } => notice_text(
+        JournalEvent::Case(CaseEvent::Closed { ending, stay, .. }) => notice_text(
             Tell,
             "closed",
             format!("{node}: closed, {ending}"),
@@ -265,130 +273,7 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
                 n => format!("{n} guests are not on their original node; {show} names them"),
             },
         ),
-        JournalEvent::Waits { wait: Wait::SecondFailure { what: event, .. } } => notice_text(
-            Page,
-            "second-failure",
-            format!("second failure while {node} is out: {event}"),
-            "starts nothing new and keeps its changes in place.",
-            format!("look at the other failure first; pitlane abort {id} --reason WHY undoes all changes"),
-        ),
-        JournalEvent::Waits { wait: wait @ Wait::MonQuorumAtRisk { .. } } => notice_text(
-            Page,
-            "monitors",
-            format!("{node} must not be switched off: {wait}"),
-            "starts nothing new and keeps its changes in place.",
-            format!("tell the technician at once, then bring the other monitors back. {show}"),
-        ),
-        JournalEvent::Waits { wait: wait @ (Wait::QuorumAtRisk { .. } | Wait::NodeServesStorage { .. }) } => {
-            notice_text(
-                Page,
-                wait.name(),
-                format!("{node} must not be switched off: {wait}"),
-                "keeps its changes in place, and continues when that is fixed.",
-                format!("tell the technician at once, then {}. {show}", wait.remedy()),
-            )
-        }
-        JournalEvent::Waits { wait: wait @ Wait::GuestServesStorage { .. } } => notice_text(
-            Page,
-            wait.name(),
-            format!("the drain of {node} waits: {wait}"),
-            "moves no further guest, and goes on when that is fixed.",
-            format!("{}. {show}", wait.remedy()),
-        ),
-        JournalEvent::Waits { wait: wait @ Wait::GuestsStartedOnNode { .. } } => notice_text(
-            Page,
-            "came-aboard",
-            format!("{node} must not be switched off: {wait}"),
-            "moves only what was planned, so it leaves them there.",
-            format!("tell the technician at once, then move them away or shut them down. {show}"),
-        ),
-        JournalEvent::Waits { wait: wait @ Wait::MoveFails { guest, next, .. } } => notice_text(
-            Page,
-            &format!("move-fails-{guest}"),
-            format!("{node}: {wait}"),
-            match next {
-                Some(_) => "retries automatically, each time after a longer pause, ten times in all.",
-                None => "does not retry that guest automatically.",
-            },
-            wait.remedy_for_case(id),
-        ),
-        // A guest that was moved back has already had its own notice.
-        JournalEvent::Waits { wait: wait @ Wait::Unmovable { guest, .. } }
-            if case.is_holding_node() && !case.owed.tries.get(guest).is_some_and(|tries| tries.given_up) =>
-        {
-            notice_text(
-                Page,
-                &format!("unmovable-{guest}"),
-                format!("{node}: {wait}"),
-                "keeps its changes in place and waits.",
-                wait.remedy_for_case(id),
-            )
-        }
-        JournalEvent::Waits { wait: wait @ Wait::HaStuck { guest, .. } } => notice_text(
-            Page,
-            &format!("ha-stuck-{guest}"),
-            format!("{node}: {wait}"),
-            "waits: HA moves its own guests, and tries again by itself.",
-            wait.remedy_for_case(id),
-        ),
-        JournalEvent::Waits { wait: wait @ Wait::HaFailbackCpuMismatch { guest, why, .. } } => notice_text(
-            Page,
-            &format!("unlike-{guest}"),
-            format!("{node}: HA would move guest {guest} back to a different CPU"),
-            &format!("keeps the HA maintenance, and with it the node out: {why}."),
-            wait.remedy_for_case(id),
-        ),
-        JournalEvent::Waits { wait: wait @ Wait::HaDisarmed } if case.is_holding_node() => notice_text(
-            Tell,
-            "ha-disarmed",
-            format!("{node}: {wait}, and the case cannot go on"),
-            "keeps its changes in place; HA accepts no requests and moves no guests.",
-            wait.remedy_for_case(id),
-        ),
-        JournalEvent::Waits { wait: wait @ Wait::NoMaintenanceCall { .. } } => notice_text(
-            Tell,
-            "no-maintenance-call",
-            format!("{node}: HA maintenance cannot be switched, and the case cannot go on"),
-            &format!("waits, because {wait}."),
-            wait.remedy_for_case(id),
-        ),
-        JournalEvent::Waits { wait: Wait::Approval { hash } } => notice_text(
-            Tell,
-            &format!("approve-{}", hash.short_form()),
-            format!("{node} needs a drain: approve plan {}?", hash.short_form()),
-            "waits; nothing is changed until a person agrees.",
-            format!(
-                "read and approve the plan on the case's page; or {show}, then pitlane approve {id} --plan {}",
-                hash.short_form()
-            ),
-        ),
-        JournalEvent::Waits { wait: wait @ Wait::SecondPerson { hash, .. } } => notice_text(
-            Tell,
-            &format!("approve-too-{}", hash.short_form()),
-            format!("{node} needs a drain: {wait}"),
-            "waits; nothing is changed until a second person agrees.",
-            wait.remedy_for_case(id),
-        ),
-        JournalEvent::Waits { wait: wait @ (Wait::Verdict { reasons } | Wait::NotInPlaceNow { reasons }) }
-            if is_only_window_closed(reasons) =>
-        {
-            notice_text(
-                Tell,
-                "waits-for-its-window",
-                format!("{node} waits for its window"),
-                &format!("waits: {wait}."),
-                wait.remedy_for_case(id),
-            )
-        }
-        JournalEvent::Waits {
-            wait: wait @ (Wait::Verdict { .. } | Wait::NotInPlaceNow { .. } | Wait::TimeBoxTooShort { .. }),
-        } => notice_text(
-            Tell,
-            "may-not-leave",
-            format!("{node} has a fault and cannot be drained now"),
-            &format!("waits: {wait}."),
-            wait.remedy_for_case(id),
-        ),
+        JournalEvent::Case(CaseEvent::Waits { wait }) => return notice_for_wait(wait, case),
         _ => return None,
     };
     Some(text)
@@ -410,7 +295,7 @@ mod tests {
     #[test]
     fn the_page_for_a_dead_node_says_whether_ceph_heals() {
         let mut dead = case_in_phase(Phase::Stranded { since: secs_after_noon(NOW), cancelled: None });
-        let died = JournalEvent::NodeDied { node: "pve2".into(), aboard: 3 };
+        let died = JournalEvent::Case(CaseEvent::NodeDied { node: "pve2".into(), aboard: 3 });
         let page = |case: &Case| notice_for_event(&died, case).map(|text| (text.does, text.todo)).expect("a page");
         let (does, todo) = page(&dead);
         assert!(does.contains("noout is not set") && !todo.contains("pitlane heal"), "{does} {todo}");

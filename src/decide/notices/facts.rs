@@ -10,7 +10,7 @@ use pitlane_model::rounds::Round;
 use pitlane_model::text::sanitize::{join_into_one_line, sanitize_name};
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::{Time, format_timestamp};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ApprovalWait, GuestWait, Wait};
 
 use crate::customers::count_letter_recipients;
 use crate::turn::CaseContext;
@@ -23,7 +23,8 @@ const WARNINGS_MAX: usize = 4;
 
 pub(super) fn describe_case(context: &CaseContext) -> Vec<String> {
     let case = &context.case;
-    let awaits_approval = matches!(case.wait, Some(Wait::Approval { .. } | Wait::SecondPerson { .. }));
+    let awaits_approval =
+        matches!(case.wait, Some(Wait::Approval(ApprovalWait::Approval { .. } | ApprovalWait::SecondPerson { .. })));
     let mut lines = vec![format_line("Reason", &describe_reason(case))];
     match case.schedule.date {
         Some(date) => lines.push(format_line("Date", &describe_date(date))),
@@ -44,10 +45,9 @@ pub(super) fn describe_case(context: &CaseContext) -> Vec<String> {
                 customers.map(|count| format_line("Emails", &format!("to {}", format_count(count, "customer")))),
             );
             // The effect has already named the guests that restart or are off.
-            let others = plan
-                .warnings
-                .iter()
-                .filter(|wait| !matches!(wait, Wait::ContainerRestarts { .. } | Wait::ShutsDown { .. }));
+            let others = plan.warnings.iter().filter(|wait| {
+                !matches!(wait, Wait::Guest(GuestWait::ContainerRestarts { .. } | GuestWait::ShutsDown { .. }))
+            });
             lines.extend(format_warnings(&others.map(Wait::to_string).collect::<Vec<_>>()));
         }
     }

@@ -1,9 +1,9 @@
 //! Notices to operators about planned work and its customers.
 
 use pitlane_model::case::{Case, Phase};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{CaseEvent, CustomerEvent, JournalEvent};
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, CheckWait, CustomerWait, ReadingSource, Wait};
 
 use super::case_texts::{NoticeText, notice_text};
 use crate::clock::{is_date_missed, is_time_unknown};
@@ -18,8 +18,8 @@ pub(super) fn planned_work_notice(event: &JournalEvent, case: &Case) -> Option<N
     let node = &case.node;
     let title = || format!("{node}: {event}");
     Some(match event {
-        JournalEvent::FaultBeforeTheDate { fault, emergency } => {
-            let (does, todo) = if emergency {
+        JournalEvent::Customer(CustomerEvent::FaultBeforeTheDate { fault, emergency }) => {
+            let (does, todo) = if *emergency {
                 (
                     "follows the policy of the fault.",
                     "have the planned maintenance done with the repair, or plan it again afterwards".to_owned(),
@@ -29,24 +29,28 @@ pub(super) fn planned_work_notice(event: &JournalEvent, case: &Case) -> Option<N
             };
             notice_text(Page, &format!("before-the-date/{}/{}", fault.class, fault.component), title(), does, todo)
         }
-        JournalEvent::CustomersUnknown { .. } => {
+        JournalEvent::Customer(CustomerEvent::CustomersUnknown { .. }) => {
             let todo = format!("fix the list of customers, or tell them yourself. pitlane show {id} names the guests");
             notice_text(Page, "customers-unknown", title(), "tries again while the guests leave.", todo)
         }
-        JournalEvent::Waits { wait: wait @ Wait::HarmNotAnnounced { .. } } => notice_text(
-            Page,
-            wait.name(),
-            format!("{node}: {wait}"),
-            "keeps its changes in place and waits.",
-            wait.remedy_for_case(id),
-        ),
-        JournalEvent::Waits { wait } => {
+        JournalEvent::Case(CaseEvent::Waits { wait: wait @ Wait::Customer(CustomerWait::HarmNotAnnounced { .. }) }) => {
+            notice_text(
+                Page,
+                wait.name(),
+                format!("{node}: {wait}"),
+                "keeps its changes in place and waits.",
+                wait.remedy_for_case(id),
+            )
+        }
+        JournalEvent::Case(CaseEvent::Waits { wait }) => {
             match wait {
-                Wait::WorkNotAnnounced { .. }
-                | Wait::OwnerUnknown { .. }
-                | Wait::CannotSee { source: ReadingSource::Customers, .. }
-                | Wait::DateMissed { .. } => {}
-                Wait::Verdict { .. } if case.schedule.pending_date().is_some() => {}
+                Wait::Customer(
+                    CustomerWait::WorkNotAnnounced { .. }
+                    | CustomerWait::OwnerUnknown { .. }
+                    | CustomerWait::DateMissed { .. },
+                )
+                | Wait::Access(AccessWait::CannotSee { source: ReadingSource::Customers, .. }) => {}
+                Wait::Check(CheckWait::Verdict { .. }) if case.schedule.pending_date().is_some() => {}
                 _ => return None,
             }
             notice_text(
@@ -83,7 +87,7 @@ pub(super) fn planned_date_notices(context: &CaseContext) -> Vec<NoticeText> {
             todo,
         )
     };
-    let is_held_by_silence = matches!(case.wait, Some(Wait::CustomersSilent { .. }));
+    let is_held_by_silence = matches!(case.wait, Some(Wait::Customer(CustomerWait::CustomersSilent { .. })));
     let reasons = AnnouncedWork::of_case(case, view).reasons_to_call_customers(is_held_by_silence, view);
     let mut all: Vec<NoticeText> = reasons.iter().map(|(topic, title)| to_call(topic, title)).collect();
     // The date that customers were promised has come, and the work has not begun. So page even for a wait that normally

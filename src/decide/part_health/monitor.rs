@@ -12,7 +12,7 @@ use pitlane_model::observed::{PartKey, PartKind, PartSource, SensorReading};
 use pitlane_model::rules::SensorQuery;
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
 use pitlane_model::time::Time;
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
 
 use super::{PartReadingResult, checked_event, combine_readings, part_not_found_wait};
 use crate::part_names::{baseline_inventory, find_disk_serial, has_vanished, is_same_part_name, monitor_classes_of};
@@ -64,7 +64,7 @@ fn is_source_for_class(source: MonitorSource, status: &SourceStatus, class: Part
 }
 
 pub(crate) fn cannot_see_monitor(why: UnseenReason) -> Wait {
-    Wait::CannotSee { source: ReadingSource::Monitor, why }
+    AccessWait::CannotSee { source: ReadingSource::Monitor, why }.into()
 }
 
 /// One fault's part, and the monitor's sources that may be asked about it.

@@ -3,10 +3,10 @@
 //! proves nothing, because a hung BMC is quiet too.
 
 use pitlane_model::case::{CaseEnding, Phase};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::CaseEvent;
 use pitlane_model::rules::{FaultResponse, ProofCheck};
 use pitlane_model::time::{age_at, time_after};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{AlarmWait, DiskWait, Wait};
 
 use super::presence::detect_node_death;
 use crate::disks;
@@ -64,32 +64,32 @@ pub(super) fn dismiss_false_alarm(context: &mut CaseContext) -> Result<Option<Ph
         let served = !context.case.owed.is_settled();
         if policy.respond.action == FaultResponse::InPlace && !served {
             // A disk that has dropped off its bus raises no alarm either, so check that it works.
-            let unproved = |wait: Wait| Wait::QuietButUnproved { why: wait.to_string() };
+            let unproved = |wait: Wait| Wait::Alarm(AlarmWait::QuietButUnproved { why: wait.to_string() });
             match disks::find_faulty_disk(key, context.view) {
                 // The monitor notices if such a disk drops off, so its reading below is enough.
-                Err(Wait::NoOsdOn { .. }) if context.view.rules.monitor.proxmox => {}
+                Err(Wait::Disk(DiskWait::NoOsdOn { .. })) if context.view.rules.monitor.proxmox => {}
                 // The same holds for a disk behind a RAID controller, which only the BMC sees.
-                Err(Wait::DiskUnknown { .. }) if is_disk_monitored_by_bmc(key, context.view.seen) => {}
+                Err(Wait::Disk(DiskWait::DiskUnknown { .. })) if is_disk_monitored_by_bmc(key, context.view.seen) => {}
                 disk => disks::check_osds_up(&disk.map_err(unproved)?, context.view).map_err(unproved)?,
             }
         }
         let Some(query) = part_health::sensor_query_for_fault(key, &context.case, context.view)? else {
-            return Err(Wait::QuietButUnproved { why: format!("policy {} names no sensor", policy.name) });
+            return Err(AlarmWait::QuietButUnproved { why: format!("policy {} names no sensor", policy.name) }.into());
         };
         match part_health::part_reading(key, query, &context.case, context.view) {
             Ok(reading) if reading.good => readings.push(reading.text),
-            Ok(reading) => return Err(Wait::QuietButUnproved { why: reading.text }),
-            Err(wait) => return Err(Wait::QuietButUnproved { why: wait.to_string() }),
+            Ok(reading) => return Err(AlarmWait::QuietButUnproved { why: reading.text }.into()),
+            Err(wait) => return Err(AlarmWait::QuietButUnproved { why: wait.to_string() }.into()),
         }
     }
     // A part that has vanished raises no alarm and the remaining ones read good, so compare the parts too.
     if has_inventory_check(context)? {
         inventory::compare_parts_with_baseline(&context.case, context.view).map_err(|mismatch| match mismatch {
-            PartsMismatch::Unseen(wait) => Wait::QuietButUnproved { why: wait.to_string() },
-            PartsMismatch::Differs(text) => Wait::QuietButUnproved { why: text },
+            PartsMismatch::Unseen(wait) => Wait::Alarm(AlarmWait::QuietButUnproved { why: wait.to_string() }),
+            PartsMismatch::Differs(text) => Wait::Alarm(AlarmWait::QuietButUnproved { why: text }),
         })?;
     }
-    context.record_event(JournalEvent::FalseAlarm { reading: readings.join(", ") });
+    context.record_event(CaseEvent::FalseAlarm { reading: readings.join(", ") });
     Ok(Some(context.giving_back_phase(CaseEnding::FalseAlarm, None)))
 }
 
@@ -113,5 +113,5 @@ fn unconfirmed_alarm_wait(context: &CaseContext) -> Result<Wait, Wait> {
     }
     let needed = policy.confirm.or_episodes;
     let steady_for = policy.confirm.steady_for;
-    Ok(Wait::Unconfirmed { episodes, needed, steady_for, clears_at: clears_at.filter(|_| !is_firing) })
+    Ok(AlarmWait::Unconfirmed { episodes, needed, steady_for, clears_at: clears_at.filter(|_| !is_firing) }.into())
 }

@@ -2,11 +2,11 @@
 //! guests leave. It ends when the node has been observed empty twice.
 
 use pitlane_model::case::{Handover, Phase};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{DiskEvent, DrainEvent, JournalEvent, RepairEvent, WorkEvent};
 use pitlane_model::proof::{DrainedProof, EmptyObservation};
 use pitlane_model::rates::DrainTimes;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{AlarmWait, ApprovalWait, CephWait, DiskWait, DrainWait, RepairWait, Wait};
 
 use super::presence::detect_node_death;
 use super::second_failure;
@@ -22,12 +22,12 @@ use crate::turn::CaseContext;
 pub(super) fn run_draining_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
     let next = advance_drain(context);
     // A guest outside the approved plan needs a new verdict and a new approval. The flags stay set meanwhile.
-    if let Err(Wait::OutsideApproval { guest }) = &next {
-        context.record_event(JournalEvent::PlanOutdated { guest: *guest });
+    if let Err(Wait::Approval(ApprovalWait::OutsideApproval { guest })) = &next {
+        context.record_event(DrainEvent::PlanOutdated { guest: *guest });
         return Ok(Phase::new_preparing(context.view.now));
     }
     if let (Phase::Draining { empty, .. }, Err(wait)) = (&mut context.case.phase, &next)
-        && !matches!(wait, Wait::EmptyNotConfirmed { .. })
+        && !matches!(wait, Wait::Drain(DrainWait::EmptyNotConfirmed { .. }))
     {
         // The node must be observed empty twice, and stay empty in between. So any other wait discards the first
         // observation.
@@ -37,7 +37,7 @@ pub(super) fn run_draining_phase(context: &mut CaseContext) -> Result<Phase, Wai
     // node gets no silence, because "node down" would then be a real alarm.
     if let (Phase::Draining { clearance, .. }, Err(wait)) = (&context.case.phase, &next)
         && clearance.plan().in_place.is_empty()
-        && !matches!(wait, Wait::SecondFailure { .. })
+        && !matches!(wait, Wait::Alarm(AlarmWait::SecondFailure { .. }))
         // A node that is not observed online may be down, and its alerts must then be heard, so let the silence expire.
         && context.view.cluster().is_ok_and(|cluster| cluster.is_online(&context.case.node))
     {
@@ -86,24 +86,24 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
     let second = emptiness::confirm_node_is_empty(&context.case.node, context.view)?;
     let first = wait_until_node_stays_empty(context, &second)?;
     let emptied = first.at;
-    let proof =
-        DrainedProof::from_observations(first, second).ok_or(Wait::EmptyNotConfirmed { since: context.view.now })?;
+    let proof = DrainedProof::from_observations(first, second)
+        .ok_or(DrainWait::EmptyNotConfirmed { since: context.view.now })?;
     let node = context.case.node.clone();
-    context.record_event(JournalEvent::NodeEmpty { node: node.clone() });
+    context.record_event(DrainEvent::NodeEmpty { node: node.clone() });
     if let Some(took) = context.case.took.as_mut() {
         took.until = Some(emptied);
         took.total_secs = Some(age_at(context.view.now, context.case.phase.since()).as_secs());
         let took = *took;
         // Journal the drain's duration only if it had a forecast. A plan without guests to move has none.
         if took.planned.is_some() {
-            context.record_event(JournalEvent::DrainTimed { node: node.clone(), took });
+            context.record_event(DrainEvent::DrainTimed { node: node.clone(), took });
         }
     }
     context.case.phase = context.handed_over_phase(Handover::Drained { proof }, None);
     context.record_event(if context.case.active_helper_work().is_some() {
-        JournalEvent::HandedToHelper { node }
+        JournalEvent::Work(WorkEvent::HandedToHelper { node })
     } else {
-        JournalEvent::HandedOver { node }
+        JournalEvent::Repair(RepairEvent::HandedOver { node })
     });
     Ok(context.case.phase.clone())
 }
@@ -129,15 +129,15 @@ fn start_drain_timer(context: &mut CaseContext) {
 fn hand_over_disks_without_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
     hold_noout(context)?;
     let node = context.case.node.clone();
-    let Phase::Draining { clearance, .. } = &context.case.phase else { return Err(Wait::Technician) };
+    let Phase::Draining { clearance, .. } = &context.case.phase else { return Err(RepairWait::Technician.into()) };
     let osds = clearance.plan().in_place.clone();
     let answer = context.view.osds_ok_to_stop(&node, &osds)?;
     if !answer.ok {
-        return Err(Wait::DisksNeeded { osds: osds.into_iter().collect(), bad_pgs: answer.bad_pgs });
+        return Err(DiskWait::DisksNeeded { osds: osds.into_iter().collect(), bad_pgs: answer.bad_pgs }.into());
     }
-    let host = context.view.crush_host(&node)?.ok_or_else(|| Wait::HostUnknown { node: node.clone() })?;
+    let host = context.view.crush_host(&node)?.ok_or_else(|| CephWait::HostUnknown { node: node.clone() })?;
     let beside = context.view.ceph_status()?.osds_on_host(host).map(|(id, _)| *id).collect();
-    context.record_event(JournalEvent::HandedOverInPlace { node, osds: osds.iter().copied().collect() });
+    context.record_event(DiskEvent::HandedOverInPlace { node, osds: osds.iter().copied().collect() });
     Ok(context.handed_over_phase(Handover::InPlace { osds, beside }, None))
 }
 
@@ -153,10 +153,10 @@ fn wait_until_node_stays_empty(
     match empty {
         Some(first) if age_at(current.at, first.at) >= apart => Ok(first.clone()),
         // An observation dated in the future predates a clock correction, and is replaced below.
-        Some(first) if first.at <= current.at => Err(Wait::EmptyNotConfirmed { since: first.at }),
+        Some(first) if first.at <= current.at => Err(DrainWait::EmptyNotConfirmed { since: first.at }.into()),
         _ => {
             *empty = Some(current.clone());
-            Err(Wait::EmptyNotConfirmed { since: current.at })
+            Err(DrainWait::EmptyNotConfirmed { since: current.at }.into())
         }
     }
 }

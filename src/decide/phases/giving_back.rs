@@ -2,14 +2,14 @@
 //! ends, the guests return and the work order is closed. Success, abort and false alarm all end through this phase.
 
 use pitlane_model::case::{CaseEnding, Handover, Phase};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{CaseEvent, ReturnEvent};
 use pitlane_model::on_off::OnOff;
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::proof::SettledProof;
 use pitlane_model::rules::FaultResponse;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{CephWait, FlagWait, MaintenanceWait, RepairWait, Wait};
 
 use super::proving::return_to_technician;
 use super::{presence, work_hold};
@@ -30,7 +30,7 @@ pub(super) fn run_giving_back_phase(context: &mut CaseContext) -> Result<Phase, 
     if let Some(phase) = stop_return_if_fault_recurs(context)? {
         return Ok(phase);
     }
-    let Phase::GivingBack { why, .. } = &context.case.phase else { return Err(Wait::Technician) };
+    let Phase::GivingBack { why, .. } = &context.case.phase else { return Err(RepairWait::Technician.into()) };
     let why = why.clone();
     adopt_original_homes(context);
     // The LED and the silence must delay nothing but the closing of the case, so their results are checked last.
@@ -74,7 +74,7 @@ fn stop_return_if_fault_recurs(context: &mut CaseContext) -> Result<Option<Phase
     };
     let in_place = matches!(&context.case.phase, Phase::GivingBack { handover: Some(Handover::InPlace { .. }), .. });
     let all_held = is_nothing_given_back(context)?;
-    context.record_event(JournalEvent::ReturnStopped { fault: fault.clone() });
+    context.record_event(ReturnEvent::ReturnStopped { fault: fault.clone() });
     // A person let Ceph rebalance (`pitlane heal`) while the node's OSDs were down. They are up again, so the next
     // repair needs noout again.
     if context.view.missing_osds(&context.case)?.is_empty() {
@@ -143,7 +143,7 @@ fn wait_for_clean_ceph(context: &mut CaseContext) -> Result<(), Wait> {
     let checked = (|| {
         let down = context.view.missing_osds(&context.case)?;
         if !down.is_empty() {
-            return Err(Wait::OsdsDown { osds: down });
+            return Err(Wait::Ceph(CephWait::OsdsDown { osds: down }));
         }
         context.view.ensure_pgs_clean_for_node(&context.case.node)
     })();
@@ -156,8 +156,8 @@ fn wait_for_clean_ceph(context: &mut CaseContext) -> Result<(), Wait> {
         (Ok(()), Some(since)) if age_at(now, since) >= context.view.rules.limits.clean_for.0 => Ok(()),
         (Ok(()), since) => {
             *clean_since = Some(since.unwrap_or(now));
-            let (host, _) = context.case.owed.noout.clone().ok_or(Wait::MaintenanceStillOn)?;
-            Err(Wait::NooutStillSet { host })
+            let (host, _) = context.case.owed.noout.clone().ok_or(MaintenanceWait::MaintenanceStillOn)?;
+            Err(FlagWait::NooutStillSet { host }.into())
         }
     }
 }
@@ -179,7 +179,7 @@ fn give_up_returns_to_node(context: &mut CaseContext) {
     let away: Vec<_> = its_own.map(|(id, debt)| (id, debt.name.clone())).collect();
     for (id, name) in away {
         let why = "its node is retired".to_owned();
-        context.record_event(JournalEvent::StaysAway { guest: id, name, why: why.clone() });
+        context.record_event(ReturnEvent::StaysAway { guest: id, name, why: why.clone() });
         if let Some(debt) = context.case.owed.guests.get_mut(&id) {
             debt.at = GuestLocation::Stays { node: None, why };
         }
@@ -187,11 +187,13 @@ fn give_up_returns_to_node(context: &mut CaseContext) {
 }
 
 fn close_case(context: &mut CaseContext) -> Result<Phase, Wait> {
-    let Some(paid) = SettledProof::from_owed(&context.case.owed) else { return Err(Wait::WorkOrderPending) };
-    let Phase::GivingBack { why, .. } = &context.case.phase else { return Err(Wait::WorkOrderPending) };
+    let Some(paid) = SettledProof::from_owed(&context.case.owed) else {
+        return Err(RepairWait::WorkOrderPending.into());
+    };
+    let Phase::GivingBack { why, .. } = &context.case.phase else { return Err(RepairWait::WorkOrderPending.into()) };
     let ending = why.clone();
     let took = crate::faults::whole_seconds(age_at(context.view.now, context.case.opened_at));
-    context.record_event(JournalEvent::Closed {
+    context.record_event(CaseEvent::Closed {
         ending: ending.clone(),
         took,
         stay: context.case.owed.count_guests_not_returning_home(),

@@ -8,10 +8,12 @@ use std::collections::BTreeSet;
 
 use pitlane_model::case::{Case, ClaimSource, DoneClaim, Handover, Phase};
 use pitlane_model::ids::{OsdId, Person, TicketRef};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{DiskEvent, RepairEvent};
 use pitlane_model::observed::WorkOrderStatus;
 use pitlane_model::time::Time;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{
+    AccessWait, ApprovalWait, CephWait, DiskWait, DrainWait, FlagWait, MaintenanceWait, RepairWait, Wait, WorkWait,
+};
 
 use super::presence::{self, detect_node_death};
 use super::second_failure;
@@ -94,12 +96,12 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
             // otherwise hide them.
             // A report or a stop is not hidden for the moment that it takes to reopen the work order.
             let is_held = context.case.conversation.hold().is_some();
-            if !(is_held && matches!(work_order_result, Err(Wait::WorkOrderPending))) {
+            if !(is_held && matches!(work_order_result, Err(Wait::Repair(RepairWait::WorkOrderPending)))) {
                 work_order_result?;
             }
             return Err(match (&context.case.in_place, wait) {
-                (Some(parts), Wait::Technician) if in_place => {
-                    Wait::DisksWithTechnician { osds: parts.osds.iter().copied().collect() }
+                (Some(parts), Wait::Repair(RepairWait::Technician)) if in_place => {
+                    RepairWait::DisksWithTechnician { osds: parts.osds.iter().copied().collect() }.into()
                 }
                 (_, wait) => choose_wait_or_led_error(wait, led_result),
             });
@@ -109,12 +111,12 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
     let node = context.case.node.clone();
     presence::check_node_back(context)?;
     let Phase::HandedOver { handover, cancelled, .. } = &context.case.phase else {
-        return Err(Wait::Technician);
+        return Err(RepairWait::Technician.into());
     };
     let handover = handover.clone();
     let cancelled = cancelled.clone();
     if !handover.is_node_in_service() {
-        context.record_event(JournalEvent::NodeBack { node });
+        context.record_event(RepairEvent::NodeBack { node });
     }
     Ok(Phase::Proving { since: context.view.now, handover, claim, good_since: None, cancelled })
 }
@@ -128,7 +130,7 @@ fn add_newly_failed_disks(context: &mut CaseContext) {
         return;
     }
     let disks: Vec<String> = found.disks.difference(&known.disks).cloned().collect();
-    context.record_event(JournalEvent::DisksAdded { disks });
+    context.record_event(DiskEvent::DisksAdded { disks });
     if let Phase::HandedOver { handover: Handover::InPlace { osds, .. }, .. } = &mut context.case.phase {
         osds.extend(&found.osds);
     }
@@ -138,9 +140,11 @@ fn add_newly_failed_disks(context: &mut CaseContext) {
 /// Reports that the LED could not be lit, but only if the case otherwise just waits for the technician.
 fn choose_wait_or_led_error(wait: Wait, led_result: Result<(), Wait>) -> Wait {
     match led_result {
-        Err(Wait::CannotSee { why, .. }) if why.is_first_read_pending() => wait,
+        Err(Wait::Access(AccessWait::CannotSee { why, .. })) if why.is_first_read_pending() => wait,
         Err(led_result)
-            if wait == Wait::Technician && !led_result.needs_detailed_read() && led_result != Wait::ObserveOnly =>
+            if wait == Wait::Repair(RepairWait::Technician)
+                && !led_result.needs_detailed_read()
+                && led_result != Wait::Approval(ApprovalWait::ObserveOnly) =>
         {
             led_result
         }
@@ -156,7 +160,7 @@ pub(crate) fn unexpected_guests_wait(context: &CaseContext) -> Result<Option<Wai
         return Ok(None);
     }
     let guests: Vec<_> = emptiness::active_guests_on(cluster, &context.case.node).into_iter().collect();
-    Ok((!guests.is_empty()).then_some(Wait::GuestsStartedOnNode { guests }))
+    Ok((!guests.is_empty()).then_some(DrainWait::GuestsStartedOnNode { guests }.into()))
 }
 
 /// The technician's claim that the work is done, from a request or from the ticket system.
@@ -165,28 +169,28 @@ fn read_technician_done_report(context: &mut CaseContext) -> Result<DoneClaim, W
     let now = context.view.now;
     let ticket_status = work_order_status(context);
     let Phase::HandedOver { claim, cancelled, .. } = &mut context.case.phase else {
-        return Err(Wait::Technician);
+        return Err(RepairWait::Technician.into());
     };
     if let Some(claim) = claim {
         return Ok(claim.clone());
     }
     if cancelled.is_some() {
-        return Err(Wait::HandsOffPending);
+        return Err(RepairWait::HandsOffPending.into());
     }
     match ticket_status? {
         Some(WorkOrderStatus::Done) => {
             let by = Person::from("the ticket system");
             let new = DoneClaim { by: by.clone(), at: now, note: String::new(), source: ClaimSource::InTheTicket };
             *claim = Some(new.clone());
-            context.record_event(JournalEvent::ClaimedDone { by, note: String::new() });
+            context.record_event(RepairEvent::ClaimedDone { by, note: String::new() });
             Ok(new)
         }
         // A cancelled ticket does not prove that nobody is working on the machine.
         Some(WorkOrderStatus::Cancelled) => {
             let ticket = context.case.owed.work_order.as_ref().and_then(|debt| debt.ticket.clone());
-            Err(Wait::WorkOrderCancelled { ticket: ticket.unwrap_or_else(|| TicketRef::from("")) })
+            Err(RepairWait::WorkOrderCancelled { ticket: ticket.unwrap_or_else(|| TicketRef::from("")) }.into())
         }
-        Some(WorkOrderStatus::Open | WorkOrderStatus::InProgress) | None => Err(Wait::Technician),
+        Some(WorkOrderStatus::Open | WorkOrderStatus::InProgress) | None => Err(RepairWait::Technician.into()),
     }
 }
 
@@ -197,14 +201,14 @@ fn read_technician_done_report(context: &mut CaseContext) -> Result<DoneClaim, W
 /// Why it must not be switched off.
 pub(crate) fn confirm_safe_to_power_off_now(case: &Case, view: &DecisionView) -> Result<Time, Wait> {
     if let Phase::HandedOver { handover: Handover::InPlace { .. }, .. } = &case.phase {
-        return Err(Wait::ServedInPlace { node: case.node.clone() });
+        return Err(DiskWait::ServedInPlace { node: case.node.clone() }.into());
     }
     if let Phase::HandedOver { handover: Handover::Halfway, .. } = &case.phase {
-        return Err(Wait::HandsOffPending);
+        return Err(RepairWait::HandsOffPending.into());
     }
     if case.is_updated_in_place() {
         let doing = "is updated in place, and was not drained".to_owned();
-        return Err(Wait::HelperWorking { node: case.node.clone(), doing });
+        return Err(WorkWait::HelperWorking { node: case.node.clone(), doing }.into());
     }
     presence::check_is_member(&case.node, view)?;
     emptiness::confirm_node_is_empty(&case.node, view)?;
@@ -220,18 +224,18 @@ pub(crate) fn confirm_safe_to_power_off_now(case: &Case, view: &DecisionView) ->
     {
         let stop = view.host_ok_to_stop(host)?;
         if !stop.ok {
-            return Err(Wait::NotOkToStop { host: host.clone(), bad_pgs: stop.bad_pgs });
+            return Err(CephWait::NotOkToStop { host: host.clone(), bad_pgs: stop.bad_pgs }.into());
         }
         // A person who let Ceph heal has chosen to do without noout.
         if !case.heal && !view.ceph_status()?.has_noout(host) {
-            return Err(Wait::NooutPending { host: host.clone() });
+            return Err(FlagWait::NooutPending { host: host.clone() }.into());
         }
     }
     if needs_ha_maintenance(view)?
         && view.cluster()?.is_online(&case.node)
         && !view.ha_status()?.is_in_maintenance(&case.node)
     {
-        return Err(Wait::MaintenancePending);
+        return Err(MaintenanceWait::MaintenancePending.into());
     }
     Ok(view.now)
 }
@@ -244,11 +248,11 @@ pub(crate) fn confirm_disks_safe_to_pull_now(case: &Case, view: &DecisionView) -
             (osds, claim, cancelled)
         }
         // A disk may have been serviced earlier, but the work has been cancelled.
-        Phase::HandedOver { handover: Handover::Halfway, .. } => return Some(Err(Wait::HandsOffPending)),
+        Phase::HandedOver { handover: Handover::Halfway, .. } => return Some(Err(RepairWait::HandsOffPending.into())),
         _ => return None,
     };
     if claim.is_some() || cancelled.is_some() {
-        return Some(Err(Wait::HandsOffPending));
+        return Some(Err(RepairWait::HandsOffPending.into()));
     }
     if let Some(hold) = case.conversation.hold() {
         return Some(Err(hold));
@@ -257,16 +261,16 @@ pub(crate) fn confirm_disks_safe_to_pull_now(case: &Case, view: &DecisionView) -
 }
 
 fn confirm_osds_may_stop_now(case: &Case, osds: &BTreeSet<OsdId>, view: &DecisionView) -> Result<Time, Wait> {
-    let host = view.crush_host(&case.node)?.ok_or_else(|| Wait::HostUnknown { node: case.node.clone() })?;
+    let host = view.crush_host(&case.node)?.ok_or_else(|| CephWait::HostUnknown { node: case.node.clone() })?;
     if !case.heal && !view.ceph_status()?.has_noout(host) {
-        return Err(Wait::NooutPending { host: host.clone() });
+        return Err(FlagWait::NooutPending { host: host.clone() }.into());
     }
     if let Some(wait) = second_failure::find_second_failure(case, view)? {
         return Err(wait);
     }
     let ok_to_stop = view.osds_ok_to_stop(&case.node, osds)?;
     if !ok_to_stop.ok {
-        return Err(Wait::DisksNeeded { osds: osds.iter().copied().collect(), bad_pgs: ok_to_stop.bad_pgs });
+        return Err(DiskWait::DisksNeeded { osds: osds.iter().copied().collect(), bad_pgs: ok_to_stop.bad_pgs }.into());
     }
     Ok(view.now)
 }
@@ -280,24 +284,31 @@ mod tests {
 
     #[test]
     fn an_led_error_is_shown_only_while_waiting_for_the_technician() {
-        let fails = || Wait::StepFails { effect: "locate-on/the chassis".into(), error: "no".into() };
-        let unseen = Wait::CannotSee { source: ReadingSource::Bmc, why: UnseenReason::NotAsked };
-        assert_eq!(choose_wait_or_led_error(Wait::Technician, Err(fails())), fails());
+        let fails =
+            || Wait::Repair(RepairWait::StepFails { effect: "locate-on/the chassis".into(), error: "no".into() });
+        let unseen = Wait::Access(AccessWait::CannotSee { source: ReadingSource::Bmc, why: UnseenReason::NotAsked });
+        assert_eq!(choose_wait_or_led_error(Wait::Repair(RepairWait::Technician), Err(fails())), fails());
         assert_eq!(
-            choose_wait_or_led_error(Wait::HandsOffPending, Err(fails())),
-            Wait::HandsOffPending,
+            choose_wait_or_led_error(Wait::Repair(RepairWait::HandsOffPending), Err(fails())),
+            Wait::Repair(RepairWait::HandsOffPending),
             "somebody may have a hand in it"
         );
         assert_eq!(
-            choose_wait_or_led_error(Wait::Technician, Err(unseen)),
-            Wait::Technician,
+            choose_wait_or_led_error(Wait::Repair(RepairWait::Technician), Err(unseen)),
+            Wait::Repair(RepairWait::Technician),
             "the next look will look there"
         );
         assert_eq!(
-            choose_wait_or_led_error(Wait::Technician, Err(Wait::ObserveOnly)),
-            Wait::Technician,
+            choose_wait_or_led_error(
+                Wait::Repair(RepairWait::Technician),
+                Err(Wait::Approval(ApprovalWait::ObserveOnly))
+            ),
+            Wait::Repair(RepairWait::Technician),
             "nobody wanted it lit"
         );
-        assert_eq!(choose_wait_or_led_error(Wait::Technician, Ok(())), Wait::Technician);
+        assert_eq!(
+            choose_wait_or_led_error(Wait::Repair(RepairWait::Technician), Ok(())),
+            Wait::Repair(RepairWait::Technician)
+        );
     }
 }

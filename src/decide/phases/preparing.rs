@@ -7,13 +7,13 @@ use std::time::Duration;
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::fault::Fault;
 use pitlane_model::fault::recurring::RecurringFault;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{CaseEvent, DiskEvent, DrainEvent, JournalEvent, PlanEvent};
 use pitlane_model::plan::{Plan, PlanApproval};
 use pitlane_model::proof::DrainClearance;
 use pitlane_model::rules::{AutomationMode, Policy};
 use pitlane_model::seen::UnseenReason;
 use pitlane_model::verdict::Verdict;
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, AlarmWait, ApprovalWait, BudgetWait, CheckWait, ReadingSource, Wait};
 
 use super::confirming::dismiss_false_alarm;
 use super::presence::detect_node_death;
@@ -61,7 +61,7 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
             request_details_of_displaceable_guests(context, &planned)?;
             if !verdict.is_clear() && !may_approve_early(context, policy, &verdict) {
                 schedule::tolerate_refusal_before_scheduled_date(
-                    Wait::Verdict { reasons: verdict.blocking_reasons() },
+                    Wait::Check(CheckWait::Verdict { reasons: verdict.blocking_reasons() }),
                     &planned,
                     context,
                 )?;
@@ -81,7 +81,7 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
     let needs_no_approval =
         is_automatic && !policy.respond.second_person && !unknown_domain::needs_approval(&context.case, context.view);
     if mode == AutomationMode::Observe {
-        return Err(Wait::ObserveOnly);
+        return Err(ApprovalWait::ObserveOnly.into());
     }
     if !needs_no_approval {
         second_person::ensure_fully_approved(policy, &context.case, approval.as_ref(), &plan)?;
@@ -94,8 +94,8 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
     if !verdict.is_clear() {
         let reasons = verdict.blocking_reasons();
         return Err(match context.case.in_place {
-            Some(_) => Wait::NotInPlaceNow { reasons },
-            None => Wait::Verdict { reasons },
+            Some(_) => CheckWait::NotInPlaceNow { reasons }.into(),
+            None => CheckWait::Verdict { reasons }.into(),
         });
     }
     context.held_back.clone().map_or(Ok(()), Err)?;
@@ -113,11 +113,14 @@ fn check_not_in_storm(case: &Case, view: &DecisionView) -> Result<(), Wait> {
         return Ok(());
     }
     if let Some(storm) = view.storms.iter().find(|storm| !storm.faults.is_disjoint(&case.faults)) {
-        return Err(Wait::CorrelatedAlarms { class: storm.class.clone(), nodes: storm.nodes.clone() });
+        return Err(AlarmWait::CorrelatedAlarms { class: storm.class.clone(), nodes: storm.nodes.clone() }.into());
     }
     // A storm can end because all its other cases were dismissed as false alarms. The remaining case starts only if its
     // alert still fires. Otherwise it is about to be dismissed too.
-    let held_up = matches!(case.wait, Some(Wait::CorrelatedAlarms { .. } | Wait::Paused { .. }));
+    let held_up = matches!(
+        case.wait,
+        Some(Wait::Alarm(AlarmWait::CorrelatedAlarms { .. }) | Wait::Approval(ApprovalWait::Paused { .. }))
+    );
     let correlates = view.case_policy(case)?.correlate.is_some();
     let mut fires = false;
     for key in &case.faults {
@@ -125,7 +128,7 @@ fn check_not_in_storm(case: &Case, view: &DecisionView) -> Result<(), Wait> {
     }
     match case.faults.first() {
         Some(fault) if held_up && correlates && !fires => {
-            Err(Wait::CorrelatedAlarms { class: fault.class.clone(), nodes: [case.node.clone()].into() })
+            Err(AlarmWait::CorrelatedAlarms { class: fault.class.clone(), nodes: [case.node.clone()].into() }.into())
         }
         _ => Ok(()),
     }
@@ -150,7 +153,7 @@ fn request_details_of_displaceable_guests(
     if room.len() == before {
         return Ok(());
     }
-    Err(Wait::CannotSee { source: ReadingSource::Guest, why: UnseenReason::NotAsked })
+    Err(AccessWait::CannotSee { source: ReadingSource::Guest, why: UnseenReason::NotAsked }.into())
 }
 
 /// The verdict and plan for a service in place. The disks are stored in the case, so that the next turn asks Ceph about
@@ -162,7 +165,7 @@ fn prepare_in_place_disk_repair(context: &mut CaseContext) -> Result<(Verdict, P
         context.case.in_place = Some(disks.clone());
     }
     if !verdict.is_clear() && !may_approve_early(context, context.view.case_policy(&context.case)?, &verdict) {
-        return Err(Wait::NotInPlaceNow { reasons: verdict.blocking_reasons() });
+        return Err(CheckWait::NotInPlaceNow { reasons: verdict.blocking_reasons() }.into());
     }
     Ok((verdict, planned?.0))
 }
@@ -184,12 +187,12 @@ fn journal_new_plan(context: &mut CaseContext, plan: &Plan) {
     context.record_event(if osds.is_empty() {
         let stays = plan.stays.len();
         let stops = Some(plan.stops.len());
-        JournalEvent::Planned { moves, ha, stays, stops, hash }
+        JournalEvent::Plan(PlanEvent::Planned { moves, ha, stays, stops, hash })
     } else {
-        JournalEvent::PlannedInPlace { node: plan.node.clone(), osds: osds.clone(), hash }
+        JournalEvent::Disk(DiskEvent::PlannedInPlace { node: plan.node.clone(), osds: osds.clone(), hash })
     });
     for wait in &plan.warnings {
-        context.record_event(JournalEvent::Warned { wait: wait.clone() });
+        context.record_event(PlanEvent::Warned { wait: wait.clone() });
     }
     let observe = context
         .view
@@ -197,9 +200,9 @@ fn journal_new_plan(context: &mut CaseContext, plan: &Plan) {
         .is_ok_and(|policy| context.view.rules.effective_mode(policy) == AutomationMode::Observe);
     if observe {
         context.record_event(if osds.is_empty() {
-            JournalEvent::WouldDrain { moves, ha }
+            JournalEvent::Plan(PlanEvent::WouldDrain { moves, ha })
         } else {
-            JournalEvent::WouldServe { osds }
+            JournalEvent::Disk(DiskEvent::WouldServe { osds })
         });
     }
 }
@@ -209,7 +212,7 @@ fn journal_recurring_faults(context: &mut CaseContext) {
     for RecurringFault { fault, times, within, cases, needs_replacement } in
         recurring_faults(&context.case, context.view)
     {
-        context.record_event(JournalEvent::FaultRecurred { fault, times, within, cases, enough: needs_replacement });
+        context.record_event(CaseEvent::FaultRecurred { fault, times, within, cases, enough: needs_replacement });
     }
 }
 
@@ -223,7 +226,7 @@ fn resolve_approval(context: &mut CaseContext, plan: &Plan) -> Option<PlanApprov
             return Some(given);
         }
         *approval = None;
-        context.record_event(JournalEvent::ApprovalVoid { hash: given.hash });
+        context.record_event(PlanEvent::ApprovalVoid { hash: given.hash });
     }
     second_person::approval_given_in_advance(&context.case, now, &plan.approval_hash())
         .or_else(|| rounds::approval_from_round(&context.case, plan, context.view))
@@ -249,7 +252,7 @@ fn journal_early_start(context: &mut CaseContext, expected_duration: Duration) {
     if let Ok(WindowOpen { policy, .. }) = find_open_window(Some(&context.case), own, expected_duration, context.view)
         && policy != own.name
     {
-        context.record_event(JournalEvent::BeginsSooner { policy });
+        context.record_event(DrainEvent::BeginsSooner { policy });
     }
 }
 
@@ -268,20 +271,20 @@ fn begin_drain(
     approval: Option<PlanApproval>,
 ) -> Result<Phase, Wait> {
     if let Some(first) = context.starting_node.clone() {
-        return Err(Wait::OtherDrainFirst { first });
+        return Err(BudgetWait::OtherDrainFirst { first }.into());
     }
     record_health_baseline(context)?;
     let hash = plan.approval_hash();
     let expected_duration = Duration::from_secs(plan.forecast.map_or(0, |forecast| forecast.secs));
     let osds: Vec<_> = plan.in_place.iter().copied().collect();
-    let clearance = DrainClearance::from_verdict(verdict, plan, approval).ok_or(Wait::Approval { hash })?;
+    let clearance = DrainClearance::from_verdict(verdict, plan, approval).ok_or(ApprovalWait::Approval { hash })?;
     schedule::record_drain_start(context, clearance.plan());
     journal_early_start(context, expected_duration);
     let node = context.case.node.clone();
     context.record_event(if osds.is_empty() {
-        JournalEvent::DrainBegins { node }
+        JournalEvent::Drain(DrainEvent::DrainBegins { node })
     } else {
-        JournalEvent::ServiceBegins { node, osds }
+        JournalEvent::Disk(DiskEvent::ServiceBegins { node, osds })
     });
     let course = Vec::new();
     let failed_at = BTreeMap::new();

@@ -2,8 +2,8 @@
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::NodeName;
-use pitlane_model::journal::JournalEvent;
-use pitlane_model::wait::Wait;
+use pitlane_model::journal::CaseEvent;
+use pitlane_model::wait::{ClusterWait, Wait};
 
 use crate::emptiness;
 use crate::turn::CaseContext;
@@ -15,7 +15,7 @@ pub(super) fn check_node_back(context: &CaseContext) -> Result<(), Wait> {
         return Ok(());
     }
     check_still_member(context)?;
-    Err(Wait::NodeNotBack)
+    Err(ClusterWait::NodeNotBack.into())
 }
 
 /// Checks that the case's node is still a member of the cluster.
@@ -27,7 +27,7 @@ pub(super) fn check_is_member(node: &NodeName, view: &DecisionView) -> Result<()
     if view.cluster()?.nodes.contains_key(node) {
         return Ok(());
     }
-    Err(Wait::NoMemberAnyMore { node: node.clone() })
+    Err(ClusterWait::NoMemberAnyMore { node: node.clone() }.into())
 }
 
 /// Returns the `Stranded` phase if the queried members agree that the node is offline with guests on it. Nothing can be
@@ -44,7 +44,7 @@ pub(super) fn detect_node_death(context: &mut CaseContext) -> Result<Option<Phas
     if stranded_guests.is_empty() {
         return Ok(None);
     }
-    context.record_event(JournalEvent::NodeDied { node, aboard: stranded_guests.len() });
+    context.record_event(CaseEvent::NodeDied { node, aboard: stranded_guests.len() });
     let cancelled = match &context.case.phase {
         Phase::HandedOver { cancelled, .. } => cancelled.clone(),
         _ => None,

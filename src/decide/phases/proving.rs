@@ -8,12 +8,12 @@ use pitlane_model::case::rounds::WorkStage;
 use pitlane_model::case::{Case, CaseEnding, ClaimSource, Handover, Phase};
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::OsdId;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{DiskEvent, RepairEvent, ReturnEvent};
 use pitlane_model::rules::{AlarmsSetup, ProofCheck};
 use pitlane_model::state::ProofCheckStatus;
 use pitlane_model::text::words::{format_list, format_osds_with_is_or_are};
 use pitlane_model::time::{Time, age_at, time_after};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{AccessWait, ApprovalWait, CephWait, ClusterWait, RepairWait, Wait};
 
 use super::presence::{self, detect_node_death};
 use crate::effects::{is_ticket_open_again, keep_flags_set_after_handover, release_noout, release_silence};
@@ -34,7 +34,7 @@ const REQUIRED_SERVICES: [&str; 5] = ["corosync", "pve-cluster", "pvedaemon", "p
 pub(crate) fn run_proving_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
     let next = advance_proof(context);
     if let Err(wait) = &next
-        && !matches!(wait, Wait::Soaking { .. })
+        && !matches!(wait, Wait::Repair(RepairWait::Soaking { .. }))
     {
         // The checks must be observed to pass without a gap, so any other wait restarts the soak.
         reset_soak_timer(&mut context.case);
@@ -65,16 +65,16 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
             release_noout(context)?;
         }
         presence::check_still_member(context)?;
-        return Err(Wait::NodeNotBack);
+        return Err(ClusterWait::NodeNotBack.into());
     }
     match keep_flags_set_after_handover(context) {
         // In `observe` mode pitlane sets no flags, but still releases those that it has set.
-        Ok(()) | Err(Wait::ObserveOnly) => {}
+        Ok(()) | Err(Wait::Approval(ApprovalWait::ObserveOnly)) => {}
         Err(wait) => return Err(wait),
     }
     let policy = context.view.case_policy(&context.case)?;
     let Phase::Proving { cancelled, good_since, .. } = &context.case.phase else {
-        return Err(Wait::NodeNotBack);
+        return Err(ClusterWait::NodeNotBack.into());
     };
     let cancelled = cancelled.clone();
     let good_since = good_since.filter(|since| context.view.is_cluster_watched_continuously_since(*since));
@@ -98,14 +98,14 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
     let Some(since) = good_since else {
         // The soak starts only after the silence has ended, so that alerts during it reach people.
         silence?;
-        context.record_event(JournalEvent::ProofBegins { soak: period });
+        context.record_event(RepairEvent::ProofBegins { soak: period });
         set_soak_start(context, Some(context.view.now));
-        return Err(Wait::Soaking { until: time_after(context.view.now, soak) });
+        return Err(RepairWait::Soaking { until: time_after(context.view.now, soak) }.into());
     };
     if age_at(context.view.now, since) < soak {
-        return Err(Wait::Soaking { until: time_after(since, soak) });
+        return Err(RepairWait::Soaking { until: time_after(since, soak) }.into());
     }
-    context.record_event(JournalEvent::Proved { soak: period });
+    context.record_event(RepairEvent::Proved { soak: period });
     journal_replaced_osds(context);
     let why = match cancelled {
         Some(c) => CaseEnding::Aborted { by: c.by, reason: c.reason },
@@ -128,7 +128,7 @@ fn journal_replaced_osds(context: &mut CaseContext) {
     let Ok(ceph) = context.view.ceph_status() else { return };
     let gone: Vec<_> = osds.iter().filter(|id| !ceph.osds.contains_key(id)).copied().collect();
     if !new.is_empty() && !gone.is_empty() {
-        context.record_event(JournalEvent::OsdReplaced { gone, new: new.into_iter().collect() });
+        context.record_event(DiskEvent::OsdReplaced { gone, new: new.into_iter().collect() });
     }
 }
 
@@ -142,7 +142,7 @@ fn journal_replaced_host_osds(context: &mut CaseContext) {
     let gone: Vec<OsdId> = before.difference(&now).copied().collect();
     let new: Vec<OsdId> = now.difference(before).copied().collect();
     if !new.is_empty() && !gone.is_empty() {
-        context.record_event(JournalEvent::OsdReplaced { gone, new });
+        context.record_event(DiskEvent::OsdReplaced { gone, new });
     }
 }
 
@@ -155,7 +155,7 @@ fn handle_withdrawn_claim(context: &mut CaseContext) -> Option<Phase> {
     }
     let handover = handover.clone();
     let cancelled = cancelled.clone();
-    context.record_event(JournalEvent::WorkResumed);
+    context.record_event(RepairEvent::WorkResumed);
     Some(context.handed_over_phase(handover, cancelled))
 }
 
@@ -164,7 +164,7 @@ fn begin_giving_back(context: &mut CaseContext, ending: CaseEnding) -> Phase {
         Phase::Proving { handover, .. } => Some(handover.clone()),
         _ => None,
     };
-    context.record_event(JournalEvent::ReturnBegins { why: ending.clone() });
+    context.record_event(ReturnEvent::ReturnBegins { why: ending.clone() });
     context.giving_back_phase(ending, handover)
 }
 
@@ -178,7 +178,9 @@ fn set_soak_start(context: &mut CaseContext, since: Option<Time>) {
 /// has not passed for too long.
 fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: ProofFailure) -> Result<Phase, Wait> {
     let now = context.view.now;
-    let Phase::Proving { good_since, since, .. } = &context.case.phase else { return Err(Wait::NodeNotBack) };
+    let Phase::Proving { good_since, since, .. } = &context.case.phase else {
+        return Err(ClusterWait::NodeNotBack.into());
+    };
     // Measure the time limit from the node's return, because a booting machine needs time. The technician may have said
     // "done" hours earlier.
     let patience_over = age_at(now, *since) >= context.view.rules.limits.proof_patience.0;
@@ -190,11 +192,11 @@ fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: Pr
         ProofFailure::NotYet(text) => (text, patience_over),
         ProofFailure::Bad(text) => (text, patience_over || good_since.is_some()),
     };
-    let wait = Wait::Unproved { check, why: text.clone() };
+    let wait = Wait::Repair(RepairWait::Unproved { check, why: text.clone() });
     if !goes_back {
         return Err(wait);
     }
-    context.record_event(JournalEvent::ProofBroken { check, why: text.clone() });
+    context.record_event(RepairEvent::ProofBroken { check, why: text.clone() });
     return_to_technician(context, &text).ok_or(wait)
 }
 
@@ -243,7 +245,7 @@ pub(crate) fn failing_health_checks(context: &CaseContext) -> Result<Vec<Wait>, 
     let failure = |check| match run_proof_check(check, context).err()? {
         ProofFailure::Unseen(wait) => Some(wait),
         ProofFailure::Elsewhere(why) | ProofFailure::NotYet(why) | ProofFailure::Bad(why) => {
-            Some(Wait::Unproved { check, why })
+            Some(Wait::Repair(RepairWait::Unproved { check, why }))
         }
     };
     Ok(checks.filter_map(failure).collect())
@@ -315,7 +317,7 @@ fn run_proof_check(check: ProofCheck, context: &CaseContext) -> Result<(), Proof
         ProofCheck::PgsClean => {
             if view.has_ceph() {
                 view.ensure_pgs_clean_for_node(&case.node).map_err(|wait| match wait {
-                    unclean @ Wait::PgsUnclean { .. } => ProofFailure::Elsewhere(unclean.to_string()),
+                    unclean @ Wait::Ceph(CephWait::PgsUnclean { .. }) => ProofFailure::Elsewhere(unclean.to_string()),
                     unknown => ProofFailure::Unseen(unknown),
                 })?;
             }
@@ -426,7 +428,9 @@ fn check_host_osds_up(context: &CaseContext) -> Result<(), ProofFailure> {
         let beside = if cancelled.is_some() { &none } else { beside };
         return in_place::ensure_osds_back_and_list_new(&context.case, osds, beside, context.view).map(|_| ()).map_err(
             |wait| match wait {
-                unknown @ (Wait::CannotSee { .. } | Wait::CephNoQuorum { .. }) => ProofFailure::Unseen(unknown),
+                unknown @ (Wait::Access(AccessWait::CannotSee { .. }) | Wait::Ceph(CephWait::CephNoQuorum { .. })) => {
+                    ProofFailure::Unseen(unknown)
+                }
                 wait => ProofFailure::NotYet(wait.to_string()),
             },
         );

@@ -6,7 +6,7 @@ use pitlane_model::case::Case;
 use pitlane_model::ids::OsdId;
 use pitlane_model::observed::Osd;
 use pitlane_model::text::words::{format_list, format_osds_with_is_or_are};
-use pitlane_model::wait::{FailedNodes, Wait};
+use pitlane_model::wait::{AlarmWait, FailedNodes, Wait};
 
 use crate::cluster_needs::spare_nodes::is_off_on_purpose;
 use crate::in_place;
@@ -28,10 +28,10 @@ pub(crate) fn find_second_failure(case: &Case, view: &DecisionView) -> Result<Op
         .filter(|name| !is_off_on_purpose(name, cluster, view))
         .collect();
     if !offline.is_empty() {
-        return Ok(Some(Wait::SecondFailure {
+        return Ok(Some(Wait::Alarm(AlarmWait::SecondFailure {
             what: format!("{} {} offline", format_list(&offline), if offline.len() == 1 { "is" } else { "are" }),
             of: Some(FailedNodes { nodes: offline.into_iter().cloned().collect(), offline: true }),
-        }));
+        })));
     }
     if view.has_ceph() {
         let ceph = view.ceph_status()?;
@@ -54,10 +54,10 @@ pub(crate) fn find_second_failure(case: &Case, view: &DecisionView) -> Result<Op
             let osds: Vec<_> = down.iter().map(|(id, _)| *id).collect();
             let theirs = ceph.nodes_with_crush_buckets().filter(|(_, host)| hosts.contains(host));
             let nodes = theirs.map(|(node, _)| node.clone()).collect();
-            return Ok(Some(Wait::SecondFailure {
+            return Ok(Some(Wait::Alarm(AlarmWait::SecondFailure {
                 what: format!("{} down on {}", format_osds_with_is_or_are(&osds), format_list(&hosts)),
                 of: Some(FailedNodes { nodes, offline: false }),
-            }));
+            })));
         }
     }
     Ok(None)

@@ -3,8 +3,8 @@
 //! to the technician.
 
 use pitlane_model::case::{Handover, Phase};
-use pitlane_model::journal::JournalEvent;
-use pitlane_model::wait::Wait;
+use pitlane_model::journal::RepairEvent;
+use pitlane_model::wait::{DrainWait, RepairWait, Wait};
 
 use crate::effects::{open_work_order, release_noout, release_silence};
 use crate::emptiness;
@@ -24,9 +24,9 @@ pub(super) fn run_stranded_phase(context: &mut CaseContext) -> Result<Phase, Wai
         // The node came back by itself or lost only a storage, and its fault remains. It gets a new verdict, and the
         // flags stay set meanwhile.
         match &context.down_guests {
-            None => context.record_event(JournalEvent::NodeBack { node }),
+            None => context.record_event(RepairEvent::NodeBack { node }),
             Some(down) if down.is_empty() => {}
-            Some(_) => return Err(Wait::StorageLost { node }),
+            Some(_) => return Err(DrainWait::StorageLost { node }.into()),
         }
         // An operator asked to let Ceph heal while the node was dead. The node is running again, so its repair needs
         // noout again.
@@ -43,15 +43,17 @@ pub(super) fn run_stranded_phase(context: &mut CaseContext) -> Result<Phase, Wai
     let stranded_guests =
         context.down_guests.clone().unwrap_or_else(|| emptiness::stranded_guests(cluster, &context.case));
     // A failing ticket system delays nothing: the work order is shown on pitlane's own pages, and is retried.
-    let open = matches!(order, Ok(()) | Err(Wait::StepFails { .. }));
+    let open = matches!(order, Ok(()) | Err(Wait::Repair(RepairWait::StepFails { .. })));
     if !open || !stranded_guests.is_empty() {
         order?;
     }
     if stranded_guests.is_empty() {
-        context.record_event(JournalEvent::HandedOver { node });
+        context.record_event(RepairEvent::HandedOver { node });
         let died = context.case.phase.since();
-        let Phase::Stranded { cancelled, .. } = context.case.phase.clone() else { return Err(Wait::Technician) };
+        let Phase::Stranded { cancelled, .. } = context.case.phase.clone() else {
+            return Err(Wait::Repair(RepairWait::Technician));
+        };
         return Ok(context.handed_over_phase(Handover::Died { at: died }, cancelled));
     }
-    Err(Wait::StrandedGuests { guests: stranded_guests.into_iter().collect() })
+    Err(DrainWait::StrandedGuests { guests: stranded_guests.into_iter().collect() }.into())
 }

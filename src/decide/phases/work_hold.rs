@@ -5,7 +5,7 @@
 
 use pitlane_model::case::{CaseEnding, Phase};
 use pitlane_model::conversation::ConversationEntry;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::PersonEvent;
 use pitlane_model::observed::WorkOrderStatus;
 use pitlane_model::wait::Wait;
 
@@ -75,5 +75,5 @@ fn reopen_work_order(context: &mut CaseContext) {
 }
 
 fn record_withdrawal(context: &mut CaseContext) {
-    context.record_event(JournalEvent::Conversation { by: "pitlane".into(), entry: ConversationEntry::DoneWithdrawn });
+    context.record_event(PersonEvent::Conversation { by: "pitlane".into(), entry: ConversationEntry::DoneWithdrawn });
 }

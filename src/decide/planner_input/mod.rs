@@ -17,7 +17,7 @@ pub(crate) use capacity::{
 };
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::plan::MoveMethod;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{DrainWait, Wait};
 use pitlane_planner::instance::{PlanKind, PlannerInstance};
 use pitlane_planner::{PlannerOptions, PlannerResult, SearchEffort, UnplacedReason, plan_with_stable_targets};
 
@@ -135,7 +135,7 @@ pub(crate) fn place_guests(request: &PlacementRequest, view: &DecisionView) -> R
 impl LivePlanInput {
     fn run_planner(&self) -> Result<PlannerResult, Wait> {
         plan_with_stable_targets(&self.placing, &self.timing, &self.options)
-            .map_err(|refused| Wait::NoPlan { why: refused.to_string() })
+            .map_err(|refused| Wait::Drain(DrainWait::NoPlan { why: refused.to_string() }))
     }
 
     fn placement_from_result(&self, planned: &PlannerResult) -> GuestPlacement {

@@ -15,7 +15,7 @@ use pitlane_model::seen::{PortError, Seen, UnseenReason};
 use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{AlarmWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::faults::{count_firings_in_window, has_own_alert};
@@ -58,7 +58,7 @@ fn evaluate_listed_alerts(view: &DecisionView, case: &Case) -> Result<CheckResul
     }
     let mut result = CheckResult::new(format!("{standing} of {} faults listed", case.faults.len()));
     if let (0, Some(fault)) = (standing, missed) {
-        result.add_blocker(Wait::AlarmNotListed { fault: fault.clone() });
+        result.add_blocker(AlarmWait::AlarmNotListed { fault: fault.clone() });
     }
     Ok(result)
 }
@@ -92,7 +92,7 @@ fn check_alerts_of_all_sources(context: &CheckContext, case: &Case, faults: &[&F
     let result = match (confirmed.is_empty(), answers.into_iter().find_map(Result::err), faults.first()) {
         (true, Some(unknown), _) => Err(unknown),
         (true, None, Some(fault)) => {
-            result.add_blocker(Wait::FaultNotReported { fault: fault.key.clone() });
+            result.add_blocker(AlarmWait::FaultNotReported { fault: fault.key.clone() });
             Ok(result)
         }
         _ => Ok(result),

@@ -11,7 +11,7 @@ use pitlane_model::monitor::labels::is_about_silent_bmc;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{AlarmWait, BudgetWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::nodes_out::other_nodes_out;
@@ -48,18 +48,18 @@ fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -
         format_count(alarming.len(), "node")
     ));
     if u32::try_from(out.len()).unwrap_or(u32::MAX) >= budgets.nodes_out_max {
-        result.add_blocker(Wait::NodesOut { out: out.iter().cloned().collect(), max: budgets.nodes_out_max });
+        result.add_blocker(BudgetWait::NodesOut { out: out.iter().cloned().collect(), max: budgets.nodes_out_max });
     }
     if let Some(domain) = budgets.domains.get(node)
         && let Some(same) = out.iter().find(|other| budgets.domains.get(*other) == Some(domain))
     {
-        result.add_blocker(Wait::DomainOut { domain: domain.clone(), out: same.clone() });
+        result.add_blocker(BudgetWait::DomainOut { domain: domain.clone(), out: same.clone() });
     }
     for full in shared_budgets::exhausted_budgets(node, &out, view)? {
         result.add_blocker(full);
     }
     if today >= budgets.drains_per_day_max && case.is_none_or(Case::counts_against_daily_limit) {
-        result.add_blocker(Wait::DailyDrainLimit { count: today, max: budgets.drains_per_day_max });
+        result.add_blocker(BudgetWait::DailyDrainLimit { count: today, max: budgets.drains_per_day_max });
     }
     if let (Some(count), Some(bound)) =
         (case_history::count_recent_alarm_drains(case, view), &budgets.attempts_per_node)
@@ -68,10 +68,10 @@ fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -
         let node = node.clone();
         let max = bound.max;
         let within = bound.within;
-        result.add_blocker(Wait::NodeDrainLimit { node, count, max, within });
+        result.add_blocker(BudgetWait::NodeDrainLimit { node, count, max, within });
     }
     if u32::try_from(alarming.len()).unwrap_or(u32::MAX) > budgets.nodes_alarming_max {
-        result.add_blocker(Wait::TooManyAlarms { nodes: alarming, max: budgets.nodes_alarming_max });
+        result.add_blocker(AlarmWait::TooManyAlarms { nodes: alarming, max: budgets.nodes_alarming_max });
     }
     Ok(result)
 }

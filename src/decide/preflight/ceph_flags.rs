@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{FlagWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::view::HostFlagOwner;
@@ -32,9 +32,9 @@ fn evaluate_ceph_flags(context: &CheckContext) -> Result<CheckResult, Wait> {
     let mut result = CheckResult::new(format!("{flags} of the cluster, {hosts} flagged"));
     for flag in &ceph.flags {
         if BLOCKING_FLAGS.contains(&flag.as_str()) {
-            result.add_blocker(Wait::ForeignFlag { flag: flag.clone() });
+            result.add_blocker(FlagWait::ForeignFlag { flag: flag.clone() });
         } else if flag == "noout" {
-            result.add_warning(Wait::ForeignFlag { flag: flag.clone() });
+            result.add_warning(FlagWait::ForeignFlag { flag: flag.clone() });
         }
     }
     // Warn about a noout on a rack, a device class or a single OSD. It is not the flag of any member's host, but a
@@ -43,26 +43,26 @@ fn evaluate_ceph_flags(context: &CheckContext) -> Result<CheckResult, Wait> {
     let own = context.view.crush_host_unless_split(context.node)?;
     for (place, flags) in ceph.host_flags.iter().filter(|(place, _)| !members.contains(place)) {
         if flags.contains("noout") {
-            result.add_warning(Wait::ForeignNoout { host: place.clone() });
+            result.add_warning(FlagWait::ForeignNoout { host: place.clone() });
         }
     }
     // Flags on a rack or a class always count, without checking whether it contains OSDs of this node.
     for (place, flags) in &ceph.host_flags {
         if Some(place) == own || !members.contains(place) {
             for flag in BLOCKING_OSD_FLAGS.into_iter().filter(|flag| flags.contains(*flag)) {
-                result.add_blocker(Wait::OsdsPinned { flag: flag.to_owned(), place: place.clone() });
+                result.add_blocker(FlagWait::OsdsPinned { flag: flag.to_owned(), place: place.clone() });
             }
         }
     }
     for (node, host) in ceph.nodes_with_crush_buckets().filter(|(node, _)| *node != context.node) {
         match context.view.host_flag_owner(node, host)? {
             Some(HostFlagOwner::Forgotten) => {
-                result.add_warning(Wait::NooutForgotten { host: host.clone(), node: node.clone() });
+                result.add_warning(FlagWait::NooutForgotten { host: host.clone(), node: node.clone() });
             }
             // A node with an operator's noout counts as out of service even if it is running; this warning explains
             // why.
             Some(HostFlagOwner::Operator) if ceph.has_noout(host) => {
-                result.add_warning(Wait::ForeignNoout { host: host.clone() });
+                result.add_warning(FlagWait::ForeignNoout { host: host.clone() });
             }
             _ => {}
         }
@@ -70,7 +70,7 @@ fn evaluate_ceph_flags(context: &CheckContext) -> Result<CheckResult, Wait> {
     if let Some(host) = own {
         let ours = context.debts_for_node().any(|owed| owed.noout.is_some());
         if ceph.has_noout(host) && !ours {
-            result.add_warning(Wait::ForeignNoout { host: host.clone() });
+            result.add_warning(FlagWait::ForeignNoout { host: host.clone() });
         }
     }
     Ok(result)

@@ -8,7 +8,7 @@ use pitlane_model::ceph_codes::{FAILING_DISK_CODES, HealthImpact, health_impact}
 use pitlane_model::observed::CephView;
 use pitlane_model::rules::CephSetup;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{CephWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::view::unknown_daemon_host_wait;
@@ -41,10 +41,10 @@ pub(super) fn evaluate_ceph_health_with_all_nodes(context: &CheckContext) -> Res
     let missing = ceph.missing_osds();
     let dead = ceph.harmless_down_osds();
     if !missing.is_empty() {
-        result.add_blocker(Wait::OsdsDown { osds: missing });
+        result.add_blocker(CephWait::OsdsDown { osds: missing });
     }
     if !dead.is_empty() {
-        result.add_warning(Wait::OsdsDead { osds: dead });
+        result.add_warning(CephWait::OsdsDead { osds: dead });
     }
     Ok(result)
 }
@@ -55,7 +55,7 @@ fn evaluate_ceph_health(context: &CheckContext) -> Result<CheckResult, Wait> {
     evaluate_ceph_managers(context, ceph, &mut result)?;
     match context.view.count_monitors_without_node(context.node) {
         Ok(left) if left * 2 > ceph.monitors.len() => {}
-        Ok(left) => result.add_blocker(Wait::MonQuorumAtRisk { left, monitors: ceph.monitors.len() }),
+        Ok(left) => result.add_blocker(CephWait::MonQuorumAtRisk { left, monitors: ceph.monitors.len() }),
         Err(unknown) => result.add_blocker(unknown),
     }
     Ok(result)
@@ -70,7 +70,8 @@ pub(super) fn add_ceph_health_code_findings(
     result: &mut CheckResult,
 ) {
     for (code, health) in &ceph.checks {
-        let reason = || Wait::CephHealth { code: code.clone(), summary: health.summary_with_muted_marker() };
+        let reason =
+            || Wait::Ceph(CephWait::CephHealth { code: code.clone(), summary: health.summary_with_muted_marker() });
         match health_impact(code, health.muted, &context.view.rules.limits.ceph_benign) {
             HealthImpact::Nothing | HealthImpact::Elsewhere => {}
             HealthImpact::Warning => result.add_warning(reason()),
@@ -96,7 +97,7 @@ fn evaluate_ceph_managers(context: &CheckContext, ceph: &CephView, result: &mut 
         }
     }
     if ceph.active_mgr.is_none() || !stays && unknown.is_empty() {
-        result.add_blocker(Wait::NoStandbyMgr);
+        result.add_blocker(CephWait::NoStandbyMgr);
     } else if !stays {
         result.add_blocker(unknown_daemon_host_wait("manager", &unknown.into_iter().collect::<Vec<_>>()));
     }

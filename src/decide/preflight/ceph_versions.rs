@@ -9,7 +9,7 @@ use std::collections::BTreeSet;
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::text::words::format_list;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, CephWait, ReadingSource, Wait};
 
 use super::context::{CheckContext, CheckResult};
 
@@ -28,14 +28,14 @@ fn evaluate_ceph_versions(context: &CheckContext) -> Result<CheckResult, Wait> {
     let running = || ceph.osds.iter().filter(|(_, osd)| osd.up);
     if let Some((id, _)) = running().find(|(_, osd)| osd.version.is_none()) {
         let why = PortError::BadResponse(format!("Ceph shows no version of osd.{id}"));
-        return Err(Wait::CannotSee { source: ReadingSource::Ceph, why: UnseenReason::Unknown(why) });
+        return Err(AccessWait::CannotSee { source: ReadingSource::Ceph, why: UnseenReason::Unknown(why) }.into());
     }
     let versions: BTreeSet<String> = running().filter_map(|(_, osd)| osd.version.clone()).collect();
     let mut result = CheckResult::new(format!("OSDs run {}", format_list(&versions)));
     match versions.len() {
         0 | 1 => {}
-        2 if is_single_release(&versions) => result.add_warning(Wait::CephMixedVersions { versions }),
-        _ => result.add_blocker(Wait::CephMixedVersions { versions }),
+        2 if is_single_release(&versions) => result.add_warning(CephWait::CephMixedVersions { versions }),
+        _ => result.add_blocker(CephWait::CephMixedVersions { versions }),
     }
     Ok(result)
 }

@@ -4,7 +4,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::notice::{ChannelHost, ChannelName};
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ClusterWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::view::DecisionView;
@@ -25,7 +25,7 @@ fn evaluate_channels(context: &CheckContext) -> Result<CheckResult, Wait> {
     let mut result = CheckResult::new(format!("{} on it", format_list(&lost)));
     let loses_all_pagers = !rules.page.is_empty() && rules.page.iter().all(|name| lost.contains(&name));
     for channel in lost {
-        let wait = Wait::ChannelOnNode { channel: channel.clone(), node: context.node.clone() };
+        let wait = Wait::Cluster(ClusterWait::ChannelOnNode { channel: channel.clone(), node: context.node.clone() });
         if loses_all_pagers && rules.page.contains(channel) {
             result.add_blocker(wait)
         } else {

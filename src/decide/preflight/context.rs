@@ -8,7 +8,7 @@ use pitlane_model::owed::Owed;
 use pitlane_model::seen::Seen;
 use pitlane_model::time::{Period, age_at};
 use pitlane_model::verdict::{CheckAnswer, CheckName, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{CephWait, Wait};
 
 use crate::plan::PlanWithProblems;
 use crate::view::DecisionView;
@@ -36,12 +36,12 @@ impl CheckResult {
         Self { reading: reading.into(), reasons: Vec::new(), warnings: Vec::new() }
     }
 
-    pub(crate) fn add_blocker(&mut self, reason: Wait) {
-        self.reasons.push(reason);
+    pub(crate) fn add_blocker(&mut self, reason: impl Into<Wait>) {
+        self.reasons.push(reason.into());
     }
 
-    pub(crate) fn add_warning(&mut self, reason: Wait) {
-        self.warnings.push(reason);
+    pub(crate) fn add_warning(&mut self, reason: impl Into<Wait>) {
+        self.warnings.push(reason.into());
     }
 }
 
@@ -58,7 +58,7 @@ impl CheckContext<'_> {
             Err(wait) => {
                 // A node whose OSDs are split over several CRUSH hosts is an observed fact, so the answer is a refusal
                 // and not "unknown".
-                let seen = matches!(wait, Wait::HostSplit { .. });
+                let seen = matches!(wait, Wait::Ceph(CephWait::HostSplit { .. }));
                 let answer = if seen { CheckAnswer::Block } else { CheckAnswer::Unknown };
                 VerdictCheck { name, answer, reading: wait.to_string(), age, reasons: vec![wait] }
             }

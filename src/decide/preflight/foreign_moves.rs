@@ -7,7 +7,7 @@
 use pitlane_model::ids::GuestId;
 use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{GuestWait, HaWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 
@@ -41,16 +41,16 @@ fn evaluate_migrations_started_by_others(context: &CheckContext) -> Result<Check
     // do not block the drain.
     let ours_to_come = context.case.is_some_and(|case| !case.owed.is_settled());
     for guest in here.into_iter().filter(|_| !ours_to_come) {
-        result.add_blocker(Wait::MovedHere { guest, node: context.node.clone() });
+        result.add_blocker(GuestWait::MovedHere { guest, node: context.node.clone() });
     }
     if ha.is_in_use() && context.view.ha_rules()?.auto_rebalance {
         // Maintenance keeps HA's balancer off this node, but it keeps moving guests among the others.
-        result.add_warning(Wait::AutoRebalance);
+        result.add_warning(HaWait::AutoRebalance);
     }
     // Guests locked for migration on other nodes only cause a warning, because a lock left by a failed move would block
     // every drain forever.
     if !elsewhere.is_empty() {
-        result.add_warning(Wait::ForeignMoves { guests: elsewhere });
+        result.add_warning(GuestWait::ForeignMoves { guests: elsewhere });
     }
     Ok(result)
 }

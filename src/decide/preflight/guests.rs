@@ -2,7 +2,7 @@
 //! that.
 
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{GuestWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 
@@ -21,7 +21,7 @@ fn evaluate_guest_migratability(context: &CheckContext) -> Result<CheckResult, W
         plan.stays.len()
     ));
     for stuck in &planned.stuck {
-        if matches!(stuck, Wait::Unmovable { .. }) {
+        if matches!(stuck, Wait::Guest(GuestWait::Unmovable { .. })) {
             result.add_blocker(stuck.clone());
         }
     }

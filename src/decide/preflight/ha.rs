@@ -8,7 +8,7 @@ use pitlane_model::rules::HelperSetup;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::age_at;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{BudgetWait, ClusterWait, HaWait, MaintenanceWait, ReadingSource, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::ha::is_failback_disabled;
@@ -28,30 +28,32 @@ fn evaluate_ha(context: &CheckContext) -> Result<CheckResult, Wait> {
     let ha = context.view.ha_status()?;
     let mut result = CheckResult::new(format!("{} managed", format_count(ha.services.len(), "guest")));
     if !ha.armed {
-        result.add_blocker(Wait::HaDisarmed);
+        result.add_blocker(HaWait::HaDisarmed);
     }
     let dead = |at: Option<pitlane_model::time::Time>| {
         at.is_none_or(|at| age_at(context.view.now, at).as_secs() > DEAD_AFTER_SECS)
     };
     if dead(ha.crm_at) {
-        result.add_blocker(Wait::HaDead { who: "HA's manager (CRM)".to_owned() });
+        result.add_blocker(HaWait::HaDead { who: "HA's manager (CRM)".to_owned() });
     }
     for (node, state) in ha.nodes.iter().filter(|(_, n)| n.state == HaNodeState::Online && dead(n.lrm_at)) {
         // On a node that never ran an HA guest, HA's worker (LRM) is idle and has no timestamp. That worker is not
         // dead.
         if state.lrm_at.is_some() {
-            result.add_blocker(Wait::HaDead { who: format!("HA's worker (LRM) of {node}") });
+            result.add_blocker(HaWait::HaDead { who: format!("HA's worker (LRM) of {node}") });
         }
     }
     match context.view.rules.helper {
         HelperSetup::Absent if context.view.rules.maintenance_api => {
             match check_api_can_switch(context.view, context.node, OnOff::On) {
-                Err(blocker @ Wait::NoMaintenanceCall { .. }) => result.add_blocker(blocker),
+                Err(blocker @ Wait::Maintenance(MaintenanceWait::NoMaintenanceCall { .. })) => {
+                    result.add_blocker(blocker)
+                }
                 seen => seen?,
             }
         }
         HelperSetup::Absent => {
-            result.add_blocker(Wait::NoHelper {
+            result.add_blocker(MaintenanceWait::NoHelper {
                 what: "keep HA from filling the node again (HA maintenance)".to_owned(),
             });
         }
@@ -59,7 +61,7 @@ fn evaluate_ha(context: &CheckContext) -> Result<CheckResult, Wait> {
         HelperSetup::Installed => {
             let helper = context.view.fresh_value_or_wait(ReadingSource::Helper, &context.view.seen.helper)?;
             if !helper.quorate {
-                result.add_blocker(Wait::NoQuorum { member: helper.member.clone() });
+                result.add_blocker(ClusterWait::NoQuorum { member: helper.member.clone() });
             }
             let out = other_nodes_in_maintenance(context.view, context.node)?;
             let max = helper.nodes_max.max(1);
@@ -69,19 +71,19 @@ fn evaluate_ha(context: &CheckContext) -> Result<CheckResult, Wait> {
                 // that limit, report the budget instead.
                 let budget_allows = context.view.rules.budgets.nodes_out_max > max;
                 result.add_blocker(if budget_allows {
-                    Wait::HelperLimit { out, max }
+                    Wait::Maintenance(MaintenanceWait::HelperLimit { out, max })
                 } else {
-                    Wait::NodesOut { out, max }
+                    Wait::Budget(BudgetWait::NodesOut { out, max })
                 });
             }
         }
     }
     let ours = context.debts_for_node().any(|owed| owed.maintenance.is_some());
     if ha.is_maintenance_requested(context.node) && !ours {
-        result.add_warning(Wait::ForeignMaintenance { node: context.node.clone() });
+        result.add_warning(MaintenanceWait::ForeignMaintenance { node: context.node.clone() });
     }
     for (rule, text) in &context.view.ha_rules()?.broken {
-        result.add_warning(Wait::HaRuleBroken { rule: rule.clone(), text: text.clone() });
+        result.add_warning(HaWait::HaRuleBroken { rule: rule.clone(), text: text.clone() });
     }
     Ok(result)
 }
@@ -101,7 +103,7 @@ fn evaluate_ha_candidates(context: &CheckContext) -> Result<CheckResult, Wait> {
     let planned = context.plan_result()?;
     let mut result = CheckResult::new(format!("{} with a place", format_count(planned.plan.ha.len(), "HA guest")));
     for stuck in &planned.stuck {
-        if matches!(stuck, Wait::HaNoCandidate { .. }) {
+        if matches!(stuck, Wait::Ha(HaWait::HaNoCandidate { .. })) {
             result.add_blocker(stuck.clone());
         }
     }
@@ -110,7 +112,7 @@ fn evaluate_ha_candidates(context: &CheckContext) -> Result<CheckResult, Wait> {
     let here = || ha.services.iter().filter(|(_, service)| &service.node == context.node).map(|(id, _)| *id);
     for guest in here() {
         let state = &ha.services[&guest].state;
-        let trouble = Wait::HaGuestInError { guest, state: state.clone() };
+        let trouble = Wait::Ha(HaWait::HaGuestInError { guest, state: state.clone() });
         match state.as_str() {
             // HA has given this guest up and will not start it, so it may stay on the node if it is stopped.
             "error" if is_guest_stopped(context, guest) => result.add_warning(trouble),
@@ -120,11 +122,11 @@ fn evaluate_ha_candidates(context: &CheckContext) -> Result<CheckResult, Wait> {
     }
     let away: Vec<GuestId> = planned.plan.ha.keys().copied().filter(|id| is_failback_disabled(*id, rules)).collect();
     if !away.is_empty() {
-        result.add_warning(Wait::HaFailbackOff { guests: away });
+        result.add_warning(HaWait::HaFailbackOff { guests: away });
     }
     let bound: Vec<GuestId> = here().filter(|id| has_unreplicated_disks(context, *id)).collect();
     if !bound.is_empty() {
-        result.add_warning(Wait::HaLocalDisks { guests: bound });
+        result.add_warning(HaWait::HaLocalDisks { guests: bound });
     }
     Ok(result)
 }

@@ -11,7 +11,9 @@ use pitlane_model::plan::Plan;
 use pitlane_model::seen::UnseenReason;
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::verdict::{CheckName, Verdict};
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{
+    AccessWait, CephWait, ClusterWait, DiskWait, FlagWait, MaintenanceWait, ReadingSource, Wait,
+};
 
 use super::budgets;
 use super::ceph_health::add_ceph_health_code_findings;
@@ -28,7 +30,7 @@ pub(crate) fn verdict_for_disk_service(
     case: &Case,
     view: &DecisionView,
 ) -> (Verdict, Result<(Plan, InPlaceRepair), Wait>) {
-    let unplanned = Wait::CannotSee { source: ReadingSource::Guest, why: UnseenReason::NotAsked };
+    let unplanned = Wait::Access(AccessWait::CannotSee { source: ReadingSource::Guest, why: UnseenReason::NotAsked });
     let context = CheckContext { node: &case.node, case: Some(case), view, planned: Err(unplanned) };
     let disks = find_disks_to_service(case, view);
     let osds = disks.as_ref().map(|disks| &disks.osds).map_err(Wait::clone);
@@ -77,7 +79,7 @@ fn in_place_plan(case: &Case, disks: &InPlaceRepair, verdict: &Verdict, view: &D
 fn evaluate_disks(disks: &Result<InPlaceRepair, Wait>) -> Result<CheckResult, Wait> {
     match disks {
         Ok(disks) => Ok(CheckResult::new(format!("{} on {}", describe_osds(&disks.osds), format_list(&disks.disks)))),
-        Err(unknown @ Wait::CannotSee { .. }) => Err(unknown.clone()),
+        Err(unknown @ Wait::Access(AccessWait::CannotSee { .. })) => Err(unknown.clone()),
         Err(wait) => {
             let mut result = CheckResult::new(wait.to_string());
             result.add_blocker(wait.clone());
@@ -90,8 +92,8 @@ fn evaluate_membership(context: &CheckContext) -> Result<CheckResult, Wait> {
     let cluster = context.view.cluster()?;
     let mut result = CheckResult::new(format!("{} has quorum; {} stays in service", cluster.member, context.node));
     match cluster.nodes.get(context.node) {
-        None => result.add_blocker(Wait::NotAMember { node: context.node.clone() }),
-        Some(row) if !row.online => result.add_blocker(Wait::NodeOffline { node: context.node.clone() }),
+        None => result.add_blocker(ClusterWait::NotAMember { node: context.node.clone() }),
+        Some(row) if !row.online => result.add_blocker(ClusterWait::NodeOffline { node: context.node.clone() }),
         Some(_) => {}
     }
     Ok(result)
@@ -102,15 +104,15 @@ pub(super) fn evaluate_foreign_maintenance(context: &CheckContext) -> Result<Che
     let mut result = CheckResult::new("nobody else has marked the node");
     let ours = context.case.is_some_and(|case| case.owed.maintenance.is_some());
     if context.view.ha_status()?.is_maintenance_requested(context.node) && !ours {
-        result.add_blocker(Wait::ForeignMaintenance { node: context.node.clone() });
+        result.add_blocker(MaintenanceWait::ForeignMaintenance { node: context.node.clone() });
     }
     if context.view.node_detail(context.node)?.maintained != ShutdownState::No {
-        result.add_blocker(Wait::ForeignMaintenance { node: context.node.clone() });
+        result.add_blocker(MaintenanceWait::ForeignMaintenance { node: context.node.clone() });
     }
     if let Some(host) = context.view.crush_host(context.node)? {
         let ours = context.case.is_some_and(|case| case.owed.noout.is_some());
         if context.view.ceph_status()?.has_noout(host) && !ours {
-            let theirs = Wait::ForeignNoout { host: host.clone() };
+            let theirs = Wait::Flag(FlagWait::ForeignNoout { host: host.clone() });
             match context.view.host_flag_owner(context.node, host)? {
                 Some(HostFlagOwner::Forgotten) => result.add_warning(theirs),
                 _ => result.add_blocker(theirs),
@@ -146,10 +148,10 @@ fn evaluate_ceph_health_for_disk_repair(
         result.add_blocker(unclean);
     }
     if !others.is_empty() {
-        result.add_blocker(Wait::OsdsDown { osds: others });
+        result.add_blocker(CephWait::OsdsDown { osds: others });
     }
     if !dead.is_empty() {
-        result.add_warning(Wait::OsdsDead { osds: dead });
+        result.add_warning(CephWait::OsdsDead { osds: dead });
     }
     Ok(result)
 }
@@ -163,15 +165,19 @@ fn evaluate_osds_ok_to_stop(
     let mut result =
         CheckResult::new(format!("{} together, {} placement groups", describe_osds(serviced_osds), answer.ok_pgs));
     if !answer.ok {
-        result
-            .add_blocker(Wait::DisksNeeded { osds: serviced_osds.iter().copied().collect(), bad_pgs: answer.bad_pgs });
+        result.add_blocker(DiskWait::DisksNeeded {
+            osds: serviced_osds.iter().copied().collect(),
+            bad_pgs: answer.bad_pgs,
+        });
     }
     let ceph = context.view.ceph_status()?;
     let up: BTreeSet<OsdId> =
         serviced_osds.iter().filter(|id| ceph.osds.get(id).is_some_and(|osd| osd.up)).copied().collect();
     if is_pg_count_suspiciously_zero(&up, answer, ceph) {
         let host = context.view.crush_host(context.node)?.cloned();
-        result.add_blocker(Wait::NoPgsCounted { host: host.ok_or(Wait::HostUnknown { node: context.node.clone() })? });
+        result.add_blocker(CephWait::NoPgsCounted {
+            host: host.ok_or(CephWait::HostUnknown { node: context.node.clone() })?,
+        });
     }
     Ok(result)
 }
@@ -187,9 +193,9 @@ fn evaluate_remaining_copies(
         let osds = count_pool_osds(ceph, pool, up.clone());
         let have = pool.size.saturating_sub(max_copies_on_host(pool, osds));
         if have < pool.min_size {
-            result.add_blocker(Wait::TooFewCopies { pool: pool.name.clone(), have, need: pool.min_size });
+            result.add_blocker(CephWait::TooFewCopies { pool: pool.name.clone(), have, need: pool.min_size });
         } else if osds > 0 && (have <= min_copies_for_data(pool) || have == pool.min_size) {
-            result.add_warning(Wait::NoSpareCopy { pool: pool.name.clone(), have });
+            result.add_warning(CephWait::NoSpareCopy { pool: pool.name.clone(), have });
         }
     }
     Ok(result)

@@ -7,7 +7,7 @@ use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{Guest, NodeDetail};
 use pitlane_model::time::is_within_last;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{GuestWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::migratability::HIBERNATED;
@@ -40,9 +40,11 @@ fn evaluate_locks(context: &CheckContext) -> Result<CheckResult, Wait> {
     }
     for task in running {
         match task.guest {
-            _ if task.is_running_backup() => result.add_blocker(Wait::BackupRunning { node: context.node.clone() }),
+            _ if task.is_running_backup() => {
+                result.add_blocker(GuestWait::BackupRunning { node: context.node.clone() })
+            }
             Some(guest) if task.is_migration_of(guest) && !ours(guest) => {
-                result.add_blocker(Wait::ForeignMove { guest })
+                result.add_blocker(GuestWait::ForeignMove { guest })
             }
             _ => {}
         }
@@ -67,7 +69,7 @@ fn wait_reason_for_locked_guest(
     let ended = detail.tasks.iter().filter(|task| task.guest == Some(id));
     let since = ended.filter_map(|task| task.ended.as_ref().map(|end| end.at)).max();
     if works_on_guest || since.is_some_and(|since| is_within_last(context.view.now, since, TASK_JUST_ENDED)) {
-        return Wait::GuestLocked { guest: id, lock, kind: Some(kind), node: Some(node) };
+        return GuestWait::GuestLocked { guest: id, lock, kind: Some(kind), node: Some(node) }.into();
     }
-    Wait::LockLeftBehind { guest: id, lock, kind, node, since }
+    GuestWait::LockLeftBehind { guest: id, lock, kind, node, since }.into()
 }

@@ -2,7 +2,7 @@
 
 use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{CephWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::view::unknown_daemon_host_wait;
@@ -42,7 +42,7 @@ fn evaluate_metadata_servers(context: &CheckContext) -> Result<CheckResult, Wait
     ));
     if here.len() > standing_by {
         result.add_blocker(match unknown.as_slice() {
-            [] => Wait::NoStandbyMds { filesystems: here.into_iter().collect() },
+            [] => Wait::Ceph(CephWait::NoStandbyMds { filesystems: here.into_iter().collect() }),
             some => unknown_daemon_host_wait("metadata server", some),
         });
     }

@@ -4,7 +4,7 @@
 use pitlane_model::rules::NPlusOne;
 use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{DrainWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 
@@ -22,7 +22,7 @@ fn evaluate_n_plus_one(context: &CheckContext) -> Result<CheckResult, Wait> {
     let mut result =
         CheckResult::new(format!("the loss of each of {} checked", format_count(open.len(), "other node")));
     for (lost, guests) in &planned.fragile {
-        let no_spare = Wait::NoSpareCapacity { lost: lost.clone(), guests: guests.clone() };
+        let no_spare = Wait::Drain(DrainWait::NoSpareCapacity { lost: lost.clone(), guests: guests.clone() });
         match context.view.rules.packing.n_plus_one {
             NPlusOne::Required => result.add_blocker(no_spare),
             _ => result.add_warning(no_spare),

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ClusterWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 
@@ -22,7 +22,7 @@ fn evaluate_other_nodes_faults(context: &CheckContext) -> Result<CheckResult, Wa
     let nodes: BTreeSet<_> = faulty.iter().map(|(node, _)| node).collect();
     let mut result = CheckResult::new(format!("{} beside it with a fault", format_count(nodes.len(), "node")));
     for (node, class) in &faulty {
-        result.add_warning(Wait::OtherNodeHasFault { node: (*node).clone(), class: (*class).clone() });
+        result.add_warning(ClusterWait::OtherNodeHasFault { node: (*node).clone(), class: (*class).clone() });
     }
     Ok(result)
 }

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use pitlane_model::ids::OsdId;
 use pitlane_model::observed::{CephView, OkToStop, Osd};
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{CephWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 
@@ -28,7 +28,7 @@ pub(super) fn check_ok_to_stop(context: &CheckContext) -> VerdictCheck {
 fn evaluate_host_ok_to_stop(context: &CheckContext) -> Result<CheckResult, Wait> {
     let ceph = context.view.ceph_status()?;
     let Some(host) = context.view.crush_host(context.node)? else {
-        return Err(Wait::HostUnknown { node: context.node.clone() });
+        return Err(CephWait::HostUnknown { node: context.node.clone() }.into());
     };
     let stop = context.view.host_ok_to_stop(host)?;
     let osds: BTreeSet<OsdId> = ceph.osds_on_host(host).map(|(id, _)| *id).collect();
@@ -40,12 +40,12 @@ fn evaluate_host_ok_to_stop(context: &CheckContext) -> Result<CheckResult, Wait>
     // The query may also include the OSDs that other cases have taken out.
     if !osds.is_subset(&stop.asked) {
         // The CRUSH tree changed between the two queries, so Ceph's answer is about other OSDs.
-        result.add_blocker(Wait::HostUnknown { node: context.node.clone() });
+        result.add_blocker(CephWait::HostUnknown { node: context.node.clone() });
     }
     if !stop.ok {
-        result.add_blocker(Wait::NotOkToStop { host: host.clone(), bad_pgs: stop.bad_pgs });
+        result.add_blocker(CephWait::NotOkToStop { host: host.clone(), bad_pgs: stop.bad_pgs });
     } else if is_pg_count_suspiciously_zero(&osds, stop, ceph) {
-        result.add_blocker(Wait::NoPgsCounted { host: host.clone() });
+        result.add_blocker(CephWait::NoPgsCounted { host: host.clone() });
     }
     Ok(result)
 }

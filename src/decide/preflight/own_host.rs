@@ -10,7 +10,7 @@ use pitlane_model::observed::{Guest, GuestKind};
 use pitlane_model::owed::undo_commands;
 use pitlane_model::rules::{AutomationMode, DeclaredLocation, Policy};
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ClusterWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::own_guest::{can_move_guest_running_pitlane, find_guest_running_pitlane};
@@ -33,13 +33,13 @@ fn evaluate_pitlane_location(context: &CheckContext, policy: &Policy) -> Result<
             return Ok(result);
         }
         let command = Some(command_to_migrate_pitlane_guest(context, id, guest));
-        result.add_blocker(Wait::PitlaneOnNode { node: context.node.clone(), command });
+        result.add_blocker(ClusterWait::PitlaneOnNode { node: context.node.clone(), command });
         return Ok(result);
     }
     Ok(match declared {
         DeclaredLocation::Node(node) if node == context.node => {
             let mut result = CheckResult::new("configured: pitlane runs on this node");
-            result.add_blocker(Wait::PitlaneOnNode { node: context.node.clone(), command: None });
+            result.add_blocker(ClusterWait::PitlaneOnNode { node: context.node.clone(), command: None });
             result
         }
         DeclaredLocation::Node(node) => CheckResult::new(format!("configured: pitlane runs on {node}")),
@@ -60,8 +60,8 @@ fn evaluate_pitlane_location(context: &CheckContext, policy: &Policy) -> Result<
 fn result_for_unknown_pitlane_location(mode: AutomationMode, reading: String) -> CheckResult {
     let mut result = CheckResult::new(reading);
     match mode {
-        AutomationMode::Act => result.add_blocker(Wait::OwnLocationUnset),
-        AutomationMode::Observe | AutomationMode::Approve => result.add_warning(Wait::OwnLocationUnset),
+        AutomationMode::Act => result.add_blocker(ClusterWait::OwnLocationUnset),
+        AutomationMode::Observe | AutomationMode::Approve => result.add_warning(ClusterWait::OwnLocationUnset),
     }
     result
 }

@@ -4,7 +4,7 @@
 use pitlane_model::api::rights;
 use pitlane_model::ids::GuestId;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, HaWait, ReadingSource, Wait};
 
 use super::context::{CheckContext, CheckResult};
 
@@ -26,22 +26,22 @@ fn evaluate_privileges(context: &CheckContext) -> Result<CheckResult, Wait> {
     let mut result = CheckResult::new(format!("{} of the token's privileges checked", needed.len()));
     for (privilege, path) in needed {
         if !privileges.has_privilege(privilege, path) {
-            result.add_blocker(Wait::MissingPrivilege { privilege: privilege.to_owned(), path: path.to_owned() });
+            result.add_blocker(AccessWait::MissingPrivilege { privilege: privilege.to_owned(), path: path.to_owned() });
         }
         // Permissions on a deeper path replace the inherited ones, which can silently hide a guest.
         let below = if path == "/" { continue } else { format!("{path}/") };
         let deeper = privileges.granted.iter().filter(|(place, _)| place.starts_with(&below));
         for (place, _) in deeper.filter(|(_, granted)| !granted.contains(privilege)) {
-            result.add_blocker(Wait::MissingPrivilege { privilege: privilege.to_owned(), path: place.clone() });
+            result.add_blocker(AccessWait::MissingPrivilege { privilege: privilege.to_owned(), path: place.clone() });
         }
     }
     for (privilege, path, _) in rights::missing_optional_privileges_with_path_and_effect(privileges) {
-        result.add_warning(Wait::MissingPrivilege { privilege: privilege.to_owned(), path: path.to_owned() });
+        result.add_warning(AccessWait::MissingPrivilege { privilege: privilege.to_owned(), path: path.to_owned() });
     }
     // Ignore errors here: other checks report an unobserved HA or guest list, and the missing privilege is the useful
     // reason.
     if let Ok(Some(guests)) = ha_guests_missing_from_guest_list(context) {
-        result.add_blocker(Wait::HiddenGuests { guests });
+        result.add_blocker(HaWait::HiddenGuests { guests });
     }
     Ok(result)
 }

@@ -9,7 +9,7 @@ use pitlane_model::observed::{GuestKind, NodeCapabilities};
 use pitlane_model::plan::{MoveMethod, Plan};
 use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{TargetWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::migratability::MigrationTargets;
@@ -35,7 +35,7 @@ fn evaluate_processors(context: &CheckContext) -> Result<CheckResult, Wait> {
                 .filter(|unmet| unmet.is_certain)
             {
                 let why = format!("it {}", unmet.reason);
-                result.add_blocker(Wait::HaTargetCpuDiffers { guest: *guest, node: node.name.clone(), why });
+                result.add_blocker(TargetWait::HaTargetCpuDiffers { guest: *guest, node: node.name.clone(), why });
             }
         }
     }
@@ -52,11 +52,11 @@ fn evaluate_processors(context: &CheckContext) -> Result<CheckResult, Wait> {
     }
     if !others.is_empty() {
         others.sort_unstable();
-        result.add_warning(Wait::TargetCpuDiffers { guests: others });
+        result.add_warning(TargetWait::TargetCpuDiffers { guests: others });
     }
     let stranded = guests_unable_to_return(context, plan);
     if !stranded.is_empty() {
-        result.add_warning(Wait::FailbackCpuMismatch { guests: stranded.into_iter().collect() });
+        result.add_warning(TargetWait::FailbackCpuMismatch { guests: stranded.into_iter().collect() });
     }
     // A rolling update upgrades the node before its guests return.
     let upgraded_meanwhile = match context.case.map(Case::worker) {
@@ -65,7 +65,7 @@ fn evaluate_processors(context: &CheckContext) -> Result<CheckResult, Wait> {
     };
     let on_newer = guests_going_to_newer_proxmox(context, plan);
     if !upgraded_meanwhile && !on_newer.is_empty() {
-        result.add_warning(Wait::HomeIsOlder { node: context.node.clone(), guests: on_newer });
+        result.add_warning(TargetWait::HomeIsOlder { node: context.node.clone(), guests: on_newer });
     }
     Ok(result)
 }

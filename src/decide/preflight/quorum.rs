@@ -1,7 +1,7 @@
 //! Checks that the cluster keeps its quorum without the node. Two members are asked, because one alone can be wrong.
 
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ClusterWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::cluster_needs::quorum::votes_left_without_node;
@@ -18,7 +18,7 @@ fn evaluate_quorum(context: &CheckContext) -> Result<CheckResult, Wait> {
         && context.view.second_member_snapshot(context.node).is_err()
     {
         let mut result = CheckResult::new(format!("asked {}", cluster.member));
-        result.add_blocker(Wait::NodeOffline { node: context.node.clone() });
+        result.add_blocker(ClusterWait::NodeOffline { node: context.node.clone() });
         return Ok(result);
     }
     let second = context.view.second_member_snapshot(context.node)?;
@@ -29,22 +29,22 @@ fn evaluate_quorum(context: &CheckContext) -> Result<CheckResult, Wait> {
     let who = second.map_or_else(|| cluster.member.to_string(), |s| format!("{} and {}", cluster.member, s.member));
     let mut result = CheckResult::new(format!("{left} of {total} votes stay, asked {who}"));
     match cluster.nodes.get(context.node) {
-        None => result.add_blocker(Wait::NotAMember { node: context.node.clone() }),
-        Some(row) if !row.online => result.add_blocker(Wait::NodeOffline { node: context.node.clone() }),
+        None => result.add_blocker(ClusterWait::NotAMember { node: context.node.clone() }),
+        Some(row) if !row.online => result.add_blocker(ClusterWait::NodeOffline { node: context.node.clone() }),
         Some(_) => {}
     }
     if let Some(obstacle) = votes.quorum_obstacle() {
         result.add_blocker(obstacle);
     }
     if votes.qdevice_missing > 0 {
-        result.add_warning(Wait::QdeviceDisconnected { votes: votes.qdevice_missing });
+        result.add_warning(ClusterWait::QdeviceDisconnected { votes: votes.qdevice_missing });
     }
     if second.is_none() {
-        result.add_warning(Wait::TwoNodesOnly);
+        result.add_warning(ClusterWait::TwoNodesOnly);
     }
     let worst = votes.without_largest_remaining_voter();
     if !worst.has_majority() {
-        result.add_warning(Wait::NoSpareQuorum { votes_left: worst.left, votes_total: total });
+        result.add_warning(ClusterWait::NoSpareQuorum { votes_left: worst.left, votes_total: total });
     }
     Ok(result)
 }

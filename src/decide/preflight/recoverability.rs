@@ -8,7 +8,7 @@ use pitlane_model::recovery::{LastBackup, RecoverabilityCard, ReplicaState};
 use pitlane_model::rules::BackupRequired;
 use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::{BackupProblem, ReplicationProblem, Wait};
+use pitlane_model::wait::{BackupProblem, BackupWait, ReplicationProblem, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::recovery::verdict::guest_cards_for_verdict;
@@ -67,18 +67,18 @@ fn evaluate_recoverability(context: &CheckContext, cards: &[RecoverabilityCard])
     let required = context.view.rules.limits.recovery.required == BackupRequired::Yes;
     let mut report = |wait: Wait| if required { result.add_blocker(wait) } else { result.add_warning(wait) };
     if let Some((why, unanswered)) = unseen {
-        report(Wait::BackupsUnseen { why: why.clone(), unanswered });
+        report(Wait::Backup(BackupWait::BackupsUnseen { why: why.clone(), unanswered }));
     }
     for (lack, guests) in lacking {
-        report(Wait::NoGoodBackup { guests, lack });
+        report(Wait::Backup(BackupWait::NoGoodBackup { guests, lack }));
     }
     // A replica does not count as a backup, because it copies every mistake. So problems with replication are only
     // warnings, and never block a drain.
     if let Some(why) = replicas_unseen {
-        result.add_warning(Wait::ReplicationUnseen { why: why.clone() });
+        result.add_warning(BackupWait::ReplicationUnseen { why: why.clone() });
     }
     for (ill, guests) in ill {
-        result.add_warning(Wait::ReplicationUnhealthy { guests, ill });
+        result.add_warning(BackupWait::ReplicationUnhealthy { guests, ill });
     }
     result
 }

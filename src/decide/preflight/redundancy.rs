@@ -4,7 +4,7 @@
 use pitlane_model::observed::CephPool;
 use pitlane_model::text::words::format_list;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{CephWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::cluster_needs::ceph::{copies_left_without_host, min_copies_for_data};
@@ -30,9 +30,9 @@ fn evaluate_redundancy(context: &CheckContext) -> Result<CheckResult, Wait> {
     for pool in &ceph.pools {
         let have = left(pool);
         if have < pool.min_size {
-            result.add_blocker(Wait::TooFewCopies { pool: pool.name.clone(), have, need: pool.min_size });
+            result.add_blocker(CephWait::TooFewCopies { pool: pool.name.clone(), have, need: pool.min_size });
         } else if have <= min_copies_for_data(pool) || have == pool.min_size {
-            result.add_warning(Wait::NoSpareCopy { pool: pool.name.clone(), have });
+            result.add_warning(CephWait::NoSpareCopy { pool: pool.name.clone(), have });
         }
     }
     Ok(result)

@@ -7,7 +7,7 @@ use pitlane_model::ids::GuestId;
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::rules::recovery::RecoveryRules;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{GuestWait, StorageWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::cluster_needs::replicated_storage::may_store_data_on_members;
@@ -30,19 +30,22 @@ fn evaluate_served_storage(context: &CheckContext, cluster: &ClusterSnapshot) ->
     for one in served.iter().filter(|one| one.is_interrupted(&stopping, cluster)) {
         match one.obstacle_to_interruption(context.node, context.view)? {
             Some(obstacle) => obstacles.push(obstacle),
-            None => warnings.push(Wait::StorageGoesOffline { storage: one.name.to_owned(), guest: one.guest }),
+            None => warnings.push(Wait::Storage(StorageWait::StorageGoesOffline {
+                storage: one.name.to_owned(),
+                guest: one.guest,
+            })),
         }
     }
     let replicated = layout.stores.iter().filter(|(name, store)| {
         may_store_data_on_members(name, store, rules) && served.iter().all(|one| one.name != *name)
     });
-    warnings.extend(
-        replicated.map(|(name, store)| Wait::StorageCopiesUnknown { storage: name.clone(), kind: store.kind.clone() }),
-    );
+    warnings.extend(replicated.map(|(name, store)| {
+        Wait::Storage(StorageWait::StorageCopiesUnknown { storage: name.clone(), kind: store.kind.clone() })
+    }));
     if context.view.seen.pve.privileges.last_value().is_some_and(|privileges| {
         !["Datastore.Audit", "Datastore.AllocateSpace"].iter().any(|one| privileges.has_privilege(one, "/storage"))
     }) {
-        warnings.push(Wait::StorageServersHidden);
+        warnings.push(StorageWait::StorageServersHidden.into());
     }
     if served.is_empty() && warnings.is_empty() {
         return Ok(None);
@@ -57,7 +60,7 @@ fn evaluate_served_storage(context: &CheckContext, cluster: &ClusterSnapshot) ->
 fn stopping_guests(context: &CheckContext) -> Result<BTreeSet<GuestId>, Wait> {
     let planned = context.plan_result()?;
     let unmovable = planned.stuck.iter().filter_map(|wait| match wait {
-        Wait::Unmovable { guest, .. } => Some(*guest),
+        Wait::Guest(GuestWait::Unmovable { guest, .. }) => Some(*guest),
         _ => None,
     });
     Ok(planned.plan.stops.keys().copied().chain(unmovable).collect())
@@ -68,7 +71,8 @@ fn missing_storage_server_warnings(rules: &RecoveryRules, cluster: &ClusterSnaps
     let guests = rules.served_by.iter().filter(|(_, guest)| !cluster.guests.contains_key(guest));
     let nodes = nodes.map(|(storage, node)| (storage, format!("node {node}")));
     let all = nodes.chain(guests.map(|(storage, guest)| (storage, format!("guest {guest}"))));
-    all.map(|(storage, server)| Wait::StorageServerMissing { storage: storage.clone(), server }).collect()
+    all.map(|(storage, server)| Wait::Storage(StorageWait::StorageServerMissing { storage: storage.clone(), server }))
+        .collect()
 }
 
 fn describe_served_storages(served: &[ServedStorage]) -> String {

@@ -5,7 +5,7 @@ use pitlane_model::case::Case;
 use pitlane_model::observed::HaNodeState;
 use pitlane_model::seen::UnseenReason;
 use pitlane_model::verdict::{CheckName, Verdict};
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, AlarmWait, ClusterWait, MaintenanceWait, ReadingSource, Wait};
 
 use super::budgets::blocking_budgets;
 use super::ceph_flags::check_ceph_flags;
@@ -17,7 +17,7 @@ use crate::view::DecisionView;
 
 /// The reasons why the case's node must not install packages now. An unknown fact is such a reason.
 pub(crate) fn reasons_against_update_in_place(case: &Case, view: &DecisionView) -> Vec<Wait> {
-    let unplanned = Wait::CannotSee { source: ReadingSource::Guest, why: UnseenReason::NotAsked };
+    let unplanned = Wait::Access(AccessWait::CannotSee { source: ReadingSource::Guest, why: UnseenReason::NotAsked });
     let context = CheckContext { node: &case.node, case: Some(case), view, planned: Err(unplanned) };
     let mut checks = vec![
         context.finish_check(CheckName::Quorum, &view.seen.pve.first, evaluate_whole_cluster(case, view)),
@@ -37,18 +37,18 @@ fn evaluate_whole_cluster(case: &Case, view: &DecisionView) -> Result<CheckResul
     view.ensure_guests_visible()?;
     let mut result = CheckResult::new(format!("{} has quorum", cluster.member));
     if !cluster.nodes.contains_key(&case.node) {
-        result.add_blocker(Wait::NotAMember { node: case.node.clone() });
+        result.add_blocker(ClusterWait::NotAMember { node: case.node.clone() });
     }
     let ha = view.ha_status()?;
     for (node, row) in cluster.nodes.iter().filter(|(node, _)| !is_off_on_purpose(node, cluster, view)) {
         if !row.online || ha.nodes.get(node).is_some_and(|in_ha| in_ha.state == HaNodeState::Fence) {
-            result.add_blocker(Wait::NodeOffline { node: node.clone() });
+            result.add_blocker(ClusterWait::NodeOffline { node: node.clone() });
         } else if node != &case.node && ha.is_maintenance_requested(node) {
-            result.add_blocker(Wait::ForeignMaintenance { node: node.clone() });
+            result.add_blocker(MaintenanceWait::ForeignMaintenance { node: node.clone() });
         }
     }
     for reason in blocking_budgets(case, view)? {
-        if matches!(reason, Wait::TooManyAlarms { .. }) {
+        if matches!(reason, Wait::Alarm(AlarmWait::TooManyAlarms { .. })) {
             result.add_blocker(reason);
         }
     }

@@ -16,7 +16,7 @@ use pitlane_model::rules::Policy;
 use pitlane_model::seen::Seen;
 use pitlane_model::time::{Period, Time, age_at};
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{BudgetWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::faults::fault_confirmation;
@@ -76,7 +76,7 @@ fn describe_calendar_window(calendar: &Calendar, now: Time) -> String {
 /// Whether the calendar is the only obstacle. The plan can then be shown and approved, and begins when the window
 /// opens.
 pub(crate) fn is_only_window_closed(reasons: &[Wait]) -> bool {
-    let hour = |wait: &Wait| matches!(wait, Wait::OutsideWindow { .. });
+    let hour = |wait: &Wait| matches!(wait, Wait::Budget(BudgetWait::OutsideWindow { .. }));
     !reasons.is_empty() && reasons.iter().all(hour)
 }
 
@@ -111,7 +111,7 @@ pub(crate) fn find_open_window(
     if let Some(policy) = applicable.iter().find(|policy| policy.respond.when.is_none()) {
         return Ok(WindowOpen { policy: policy.name.clone(), calendar: None });
     }
-    let unsure = WindowClosed { wait: Wait::ClocksDisagree, calendar: None };
+    let unsure = WindowClosed { wait: BudgetWait::ClocksDisagree.into(), calendar: None };
     if !is_clock_trusted(view) {
         return Err(unsure);
     }
@@ -145,7 +145,7 @@ pub(crate) fn next_opening_and_wait(calendar: &Calendar, work_duration: Duration
         needs: short.then(|| Period::secs(work_duration.as_secs())),
         why: calendar.closure_reason(now).map(str::to_owned),
     };
-    Some((fits.unwrap_or(Time::MAX), Wait::OutsideWindow { shut }))
+    Some((fits.unwrap_or(Time::MAX), Wait::Budget(BudgetWait::OutsideWindow { shut })))
 }
 
 /// The policies of the case's other faults whose calendars may also let the work begin. Each fault must be confirmed on

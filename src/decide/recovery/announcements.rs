@@ -9,7 +9,7 @@ use pitlane_model::customers::{
 };
 use pitlane_model::harm::GuestHarm;
 use pitlane_model::ids::{CaseId, CustomerId};
-use pitlane_model::journal::{JournalEntry, JournalEvent};
+use pitlane_model::journal::{CustomerEvent, JournalEntry, JournalEvent};
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{GuestRestore, Outage, RestoreMethod, RestoreProgress};
 use pitlane_model::rules::AutomationMode;
@@ -75,7 +75,9 @@ pub(crate) fn announce_outage(
             decision.records.push(letter.to_write());
         }
     }
-    let written = counts.into_iter().map(|(occasion, customers)| JournalEvent::LettersWritten { occasion, customers });
+    let written = counts
+        .into_iter()
+        .map(|(occasion, customers)| JournalEvent::Customer(CustomerEvent::LettersWritten { occasion, customers }));
     decision.notes.extend(written.map(|what| JournalEntry { at: view.now, case: Some(case), what }));
 }
 

@@ -3,7 +3,7 @@
 use pitlane_model::api::recovery::{RestoreTestPlan, group_guests_by_finding};
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::ids::NodeName;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{JournalEvent, RecoveryEvent};
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::notice::{NoticeId, NoticeRecipients};
 use pitlane_model::record::Record as _;
@@ -57,7 +57,11 @@ pub(crate) fn notify_red_cards(new_cards: &[CardSummary], view: &DecisionView, d
             join_into_one_line(&finding.text),
             capitalize_first(&finding.remedy)
         );
-        add_journal_entry(view, decision, JournalEvent::RedCard { guests, finding: join_into_one_line(&finding.text) });
+        add_journal_entry(
+            view,
+            decision,
+            RecoveryEvent::RedCard { guests, finding: join_into_one_line(&finding.text) },
+        );
     }
     if let Some(worst) = grouped.first() {
         let title = format!("{}; the worst: {}", format_count(new_cards.len(), "new recovery risk"), worst.1.text);
@@ -96,32 +100,32 @@ pub(crate) fn add_outage_notice(
         && (outage.response.was_begun() || outage.lines.iter().any(|restore| restore.progress.started_at().is_some()));
     let is_approved = !outage.execution.approvals.is_empty();
     let (urgency, subject, does, todo) = match event {
-        JournalEvent::OutageCauseGone { .. } if outage.response.is_closed() => return,
-        JournalEvent::OutageSeen { .. } => {
+        JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }) if outage.response.is_closed() => return,
+        JournalEvent::Recovery(RecoveryEvent::OutageSeen { .. }) => {
             (Page, "seen", describe_down_guests(outage, view), format!("follow the plan: {plan}"))
         }
-        JournalEvent::OffProofLost { .. } if at_work && is_approved => (
+        JournalEvent::Recovery(RecoveryEvent::OffProofLost { .. }) if at_work && is_approved => (
             Page,
             "unproved",
             "begins no further guest, and withholds the recovery commands. Jobs that have begun go on.".to_owned(),
             format!("make sure that {node} is off; see {plan}"),
         ),
-        JournalEvent::OutageCauseGone { .. } if at_work && is_approved => (
+        JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }) if at_work && is_approved => (
             Page,
             "back",
             format!("begins no further guest. A guest that is still being restored gets its own disks on {node} back."),
             format!("paste nothing from an older plan; {plan} shows what is left"),
         ),
-        JournalEvent::OffProofLost { .. } if at_work => {
+        JournalEvent::Recovery(RecoveryEvent::OffProofLost { .. }) if at_work => {
             (Page, "unproved", "withholds the recovery commands.".to_owned(), format!("paste nothing more; see {plan}"))
         }
-        JournalEvent::OutageCauseGone { .. } => (
+        JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }) => (
             if at_work { Page } else { Tell },
             "back",
             "starts nothing.".to_owned(),
             format!("paste nothing from an older plan; {plan} shows what is left"),
         ),
-        JournalEvent::PowerOrderChanged { order } => match order.state {
+        JournalEvent::Recovery(RecoveryEvent::PowerOrderChanged { order }) => match order.state {
             PowerOrderState::Accepted | PowerOrderState::Sent { .. } => return,
             PowerOrderState::NeedsSecondPerson => (
                 Tell,
@@ -142,7 +146,7 @@ pub(crate) fn add_outage_notice(
                 format!("give the order again, or use the server's BMC or button; see {plan}"),
             ),
         },
-        JournalEvent::OutageOver { .. } => (
+        JournalEvent::Recovery(RecoveryEvent::OutageOver { .. }) => (
             Tell,
             OVER_SUBJECT,
             "moves none of these guests.".to_owned(),
@@ -256,14 +260,17 @@ mod tests {
         for outage in [&first, &second] {
             add_outage_notice(
                 outage,
-                &JournalEvent::OutageSeen { node: outage.node.clone(), headline: outage.headline() },
+                &JournalEvent::Recovery(RecoveryEvent::OutageSeen {
+                    node: outage.node.clone(),
+                    headline: outage.headline(),
+                }),
                 &view,
                 &mut decision,
             );
         }
         add_outage_notice(
             &second,
-            &JournalEvent::OutageOver { node: second.node.clone(), guests: Vec::new() },
+            &JournalEvent::Recovery(RecoveryEvent::OutageOver { node: second.node.clone(), guests: Vec::new() }),
             &view,
             &mut decision,
         );

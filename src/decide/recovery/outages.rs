@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::NodeName;
-use pitlane_model::journal::{JournalEntry, JournalEvent};
+use pitlane_model::journal::{JournalEntry, JournalEvent, RecoveryEvent};
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::on_off::OnOff;
 use pitlane_model::record::Record as _;
@@ -13,7 +13,7 @@ use pitlane_model::recovery::{NodeAvailability, Outage, RestoreResult};
 use pitlane_model::request::RequestKind;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::time::{Period, age_at};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{DrainWait, Wait};
 
 use super::capacity::RecoveryCapacity;
 use super::catalog::inactive_storages;
@@ -114,7 +114,7 @@ impl<'a> OutageTracker<'a> {
                 && let Phase::Preparing { shown, .. } = &mut context.case.phase
             {
                 *shown = None;
-                context.held_back = Some(Wait::RecoveryOpen { node: context.case.node.clone() });
+                context.held_back = Some(Wait::Drain(DrainWait::RecoveryOpen { node: context.case.node.clone() }));
             }
         }
         for outage in &mut self.outages {
@@ -220,7 +220,12 @@ fn journal_outage_changes(outage: &mut Outage, facts: &RecoveryFacts, decision: 
     let due = outage.unpaged_since.take_if(|since| age_at(view.now, *since) >= ANNOUNCE_AFTER).is_some();
     if due && outage.is_cause_present() && outage.guests_still_down().next().is_some() {
         outage.response.mark_reported();
-        record_outage_event(outage, JournalEvent::OutageSeen { node, headline: outage.headline() }, view, decision);
+        record_outage_event(
+            outage,
+            JournalEvent::Recovery(RecoveryEvent::OutageSeen { node, headline: outage.headline() }),
+            view,
+            decision,
+        );
     }
     if outage.response.is_reported() {
         track_power_off_proof(outage, view, decision);
@@ -242,8 +247,8 @@ fn track_power_off_proof(outage: &mut Outage, view: &DecisionView, decision: &mu
     *proof_journaled = proof.is_some();
     if changed && outage.guests_still_down().next().is_some() {
         let what = match proof {
-            Some(witness) => JournalEvent::GuestsProvedOff { node, witness },
-            None => JournalEvent::OffProofLost { node },
+            Some(witness) => JournalEvent::Recovery(RecoveryEvent::GuestsProvedOff { node, witness }),
+            None => JournalEvent::Recovery(RecoveryEvent::OffProofLost { node }),
         };
         record_outage_event(outage, what, view, decision);
     }
@@ -258,7 +263,12 @@ fn track_outage_end(outage: &mut Outage, facts: &RecoveryFacts, decision: &mut T
         outage.returned_at = None;
     } else if outage.returned_at.is_none() {
         outage.returned_at = Some(view.now);
-        record_outage_event(outage, JournalEvent::OutageCauseGone { node: node.clone() }, view, decision);
+        record_outage_event(
+            outage,
+            JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { node: node.clone() }),
+            view,
+            decision,
+        );
     }
     if !outage.response.was_begun() && outage.returned_at.is_some_and(|at| age_at(view.now, at) >= GUEST_START_GRACE) {
         for restore in
@@ -275,7 +285,7 @@ fn track_outage_end(outage: &mut Outage, facts: &RecoveryFacts, decision: &mut T
         let guests = ran
             .map(|restore| restore.to_outcome(outage.since, facts.rules.promised_recovery_time(&restore.recovery_info)))
             .collect();
-        record_outage_event(outage, JournalEvent::OutageOver { node, guests }, view, decision);
+        record_outage_event(outage, JournalEvent::Recovery(RecoveryEvent::OutageOver { node, guests }), view, decision);
     }
 }
 

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use pitlane_model::case::{Handover, Phase};
 use pitlane_model::ids::GuestId;
-use pitlane_model::journal::{JournalEntry, JournalEvent};
+use pitlane_model::journal::{JournalEntry, JournalEvent, RecoveryEvent};
 use pitlane_model::observed::{ClusterSnapshot, Guest, PowerState};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::recovery::{
@@ -51,7 +51,7 @@ pub(crate) fn update_outage(
         let guest = restore.recovery_info.guest;
         let name = restore.recovery_info.name.clone();
         let down = Period::rounded_up_to_minutes(age_at(restore.recovered_at().unwrap_or(now), outage.since));
-        let what = JournalEvent::GuestRecovered { guest, name, node: row.node.clone(), down };
+        let what = JournalEvent::Recovery(RecoveryEvent::GuestRecovered { guest, name, node: row.node.clone(), down });
         decision.notes.extend(outage.response.is_reported().then_some(JournalEntry {
             at: now,
             case: outage.case,

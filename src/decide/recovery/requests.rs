@@ -2,7 +2,7 @@
 
 use pitlane_model::case::{CaseOrigin, Phase};
 use pitlane_model::ids::{CaseId, GuestId, NodeName, Person};
-use pitlane_model::journal::{JournalEntry, JournalEvent};
+use pitlane_model::journal::{JournalEntry, JournalEvent, RecoveryEvent};
 use pitlane_model::observed::PowerState;
 use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{
@@ -198,12 +198,12 @@ impl RecoveryRequestHandler<'_> {
         outage.case = Some(context.case.id);
         outage.response = OutageResponse::Begun { by: self.by.clone() };
         outage.unpaged_since = None;
-        let begun = JournalEvent::RecoveryBegun {
+        let begun = JournalEvent::Recovery(RecoveryEvent::RecoveryBegun {
             node: node.clone(),
             by: self.by.clone(),
             cause: outage.describe_cause(),
             guests: outage.lines.iter().filter(|restore| restore.recovery_info.runs).count(),
-        };
+        });
         Ok((at, context, begun))
     }
 
@@ -277,7 +277,11 @@ impl RecoveryRequestHandler<'_> {
         outage.availability.record_power_off_confirmation(self.by.clone());
         record_outage_event(
             outage,
-            JournalEvent::PowerOffAttested { node: node.clone(), by: self.by.clone(), serial: serial.to_owned() },
+            JournalEvent::Recovery(RecoveryEvent::PowerOffAttested {
+                node: node.clone(),
+                by: self.by.clone(),
+                serial: serial.to_owned(),
+            }),
             view,
             self.out,
         );
@@ -334,13 +338,13 @@ impl RecoveryRequestHandler<'_> {
                 "failed"
             }
         };
-        let what = JournalEvent::RestoreMarked {
+        let what = JournalEvent::Recovery(RecoveryEvent::RestoreMarked {
             guest,
             name: restore.recovery_info.name.clone(),
             by: self.by.clone(),
             mark: mark.to_owned(),
             reason: reason.to_owned(),
-        };
+        });
         if result.is_none() {
             outage.backups_requested_at = Some(view.now);
         }
@@ -382,11 +386,11 @@ impl RecoveryRequestHandler<'_> {
         outage.response.close();
         record_outage_event(
             outage,
-            JournalEvent::OutageClosed {
+            JournalEvent::Recovery(RecoveryEvent::OutageClosed {
                 node: node.clone(),
                 by: self.by.clone(),
                 away: failback::guests_not_moved_back(outage, cluster),
-            },
+            }),
             view,
             self.out,
         );
@@ -422,7 +426,7 @@ impl RecoveryRequestHandler<'_> {
             automatic: None,
         };
         self.out.records.extend(trial.to_writes_with_history());
-        self.out.notes.push(JournalEntry { at, case: None, what: JournalEvent::RestoreTried { trial } });
+        self.out.notes.push(JournalEntry { at, case: None, what: RecoveryEvent::RestoreTried { trial }.into() });
         Ok(None)
     }
 }

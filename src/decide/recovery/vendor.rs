@@ -1,7 +1,7 @@
 //! Tracks the hardware vendor's support ticket for a case: its number and its promised times.
 
 use pitlane_model::ids::Person;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{JournalEvent, RecoveryEvent};
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{VendorCase, VendorEntry};
 use pitlane_model::state::TurnDecision;
@@ -11,7 +11,7 @@ use crate::turn::CaseContext;
 /// Returns the vendor entry of the case, including any update made in this turn.
 pub(crate) fn current_vendor_entry<'t>(context: &'t CaseContext) -> Option<&'t VendorEntry> {
     let noted = context.journal.iter().rev().find_map(|note| match &note.what {
-        JournalEvent::VendorNoted { entry, .. } => Some(entry),
+        JournalEvent::Recovery(RecoveryEvent::VendorNoted { entry, .. }) => Some(entry),
         _ => None,
     });
     noted.or_else(|| context.view.state.vendor_entry(context.case.id))
@@ -38,6 +38,6 @@ pub(crate) fn update_vendor_entry(
         return Err(format!("{}; see pitlane vendor --help", mistakes.join("; ")));
     }
     decision.records.push(VendorCase { case: context.case.id, entry: entry.clone() }.to_write());
-    context.record_event(JournalEvent::VendorNoted { by: operator, entry });
+    context.record_event(RecoveryEvent::VendorNoted { by: operator, entry });
     Ok(())
 }

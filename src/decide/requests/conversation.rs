@@ -7,7 +7,7 @@ use pitlane_model::conversation::{
     ConversationAction, ConversationEntry, ConversationSide, ProblemKind, SHEET_USER, WorkDecision,
 };
 use pitlane_model::ids::Person;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::PersonEvent;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::age_at;
 
@@ -67,7 +67,7 @@ pub(super) fn apply_conversation_action(
         }
     };
     let is_report = matches!(entry, ConversationEntry::Message { report: Some(_), .. });
-    context.record_event(JournalEvent::Conversation { by, entry });
+    context.record_event(PersonEvent::Conversation { by, entry });
     if is_report || (!was_held && context.case.conversation.hold().is_some()) {
         withdraw_done_claim(context);
     }
@@ -169,7 +169,7 @@ pub(super) fn record_note(context: &mut CaseContext, by: Person, text: &str, cal
     let text = text.to_owned();
     let plain = by.as_str() != SHEET_USER;
     if !calls_operators {
-        return context.record_event(JournalEvent::Remark { by, text, plain });
+        return context.record_event(PersonEvent::Remark { by, text, plain });
     }
     let now = context.view.now;
     let last_call = &mut context.case.conversation.last_call;
@@ -179,7 +179,7 @@ pub(super) fn record_note(context: &mut CaseContext, by: Person, text: &str, cal
     if !repeated {
         *last_call = Some((by.clone(), now));
     }
-    context.record_event(JournalEvent::HelpRequested { by, text, plain, repeated });
+    context.record_event(PersonEvent::HelpRequested { by, text, plain, repeated });
 }
 
 #[cfg(test)]

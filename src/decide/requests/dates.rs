@@ -3,9 +3,9 @@
 use pitlane_model::case::schedule::WorkDate;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{Person, PolicyName};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::CustomerEvent;
 use pitlane_model::time::{Period, Time, age_at, format_in_days, format_timestamp, time_after};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{CustomerWait, Wait};
 
 use crate::on_request::policy_of_manual_drain;
 use crate::schedule::confirming_policy;
@@ -96,7 +96,7 @@ pub(super) fn set_work_date(context: &mut CaseContext, operator: Person, date: W
         schedule.known_faults = known_faults;
         schedule.waived_at = None;
         schedule.emergency = false;
-        context.record_event(JournalEvent::Scheduled {
+        context.record_event(CustomerEvent::Scheduled {
             by: operator,
             begins: date.begins,
             ends: date.ends,
@@ -129,15 +129,15 @@ pub(super) fn proceed_without_waiting(
         if !schedule.has_begun() {
             schedule.date = None;
         }
-        context.record_event(JournalEvent::Emergency { by: operator, reason });
+        context.record_event(CustomerEvent::Emergency { by: operator, reason });
         // A faulty node needs a technician, so it is taken out of its round.
         context.case.work.take_if(|_| !context.case.faults.is_empty());
     } else if schedule.approved.is_some() {
         schedule.waived_at = Some(context.view.now);
-        if let Some(Wait::OwnerUnknown { guests }) = &context.case.wait {
+        if let Some(Wait::Customer(CustomerWait::OwnerUnknown { guests })) = &context.case.wait {
             schedule.waived_guests.extend(guests);
         }
-        context.record_event(JournalEvent::AnswersWaived { by: operator, reason });
+        context.record_event(CustomerEvent::AnswersWaived { by: operator, reason });
     } else {
         return Err(format!("case {id} waits for no answer from a customer; if the work cannot wait, add --emergency"));
     }

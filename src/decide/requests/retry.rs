@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::{GuestId, Person};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::DrainEvent;
 use pitlane_model::owed::{GuestLocation, GuestProblem};
 use pitlane_model::step::{StepAttempt, StepId, StepOutcome, attempts_of_case};
 use pitlane_model::step_key::StepKey;
@@ -32,7 +32,7 @@ pub(super) fn retry_failed_guests(
     for guest in &guests {
         reset_guest_step_failures(context, *guest);
     }
-    context.record_event(JournalEvent::Retried { by: operator, guests: guests.into_iter().collect() });
+    context.record_event(DrainEvent::Retried { by: operator, guests: guests.into_iter().collect() });
     Ok(())
 }
 

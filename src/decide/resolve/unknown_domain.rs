@@ -12,7 +12,7 @@ use pitlane_model::rules::AutomationMode;
 use pitlane_model::text::address;
 use pitlane_model::text::sanitize::{is_deceptive_char, sanitize_name};
 use pitlane_model::time::age_at;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{AlarmWait, Wait};
 
 use super::{MemberMatch, find_member};
 use crate::faults::fault_confirmation;
@@ -42,7 +42,8 @@ pub(crate) fn unknown_domain_warning(case: &Case, view: &DecisionView) -> Option
         });
         (acts || fault.policy == case.policy) && is_confirmed_ignoring_unknown_domain_alerts(fault, view)
     };
-    (!faults_of_case(case, view).any(acts_alone)).then(|| Wait::UnknownDomain { domain: sanitize_name(&domain) })
+    (!faults_of_case(case, view).any(acts_alone))
+        .then(|| Wait::Alarm(AlarmWait::UnknownDomain { domain: sanitize_name(&domain) }))
 }
 
 /// Whether the fault is confirmed even without the alerts from unknown domains.

@@ -3,7 +3,7 @@
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::customers::{GuestEffects, OwnerHint, RoundOwnerHints, worst_harm};
 use pitlane_model::ids::{CaseId, Person};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{CustomerEvent, JournalEvent};
 use pitlane_model::observation::ReadPlan;
 use pitlane_model::plan::PlanEffect;
 use pitlane_model::record::Record as _;
@@ -11,7 +11,7 @@ use pitlane_model::rounds::{Round, RoundAnnouncement, RoundNode, RoundPlanState}
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::status_page::maintenance::{MaintenanceChange, MaintenanceStage, PublicMaintenance};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{CustomerWait, Wait};
 
 use super::announcement_notices::add_customer_notices;
 use super::obstacles::restart_pauses;
@@ -150,7 +150,7 @@ fn adopt_effect_of_case(round: &mut Round, context: &CaseContext) {
         node_plan.restart_pauses = pauses;
     }
     node_plan.idle = false;
-    node_plan.needs_announcement |= matches!(case.wait, Some(Wait::WorkNotAnnounced { .. }));
+    node_plan.needs_announcement |= matches!(case.wait, Some(Wait::Customer(CustomerWait::WorkNotAnnounced { .. })));
 }
 
 /// Stores what this turn has read about the owners of the round's guests, and returns all that is known.
@@ -222,6 +222,6 @@ pub(crate) fn waive_missing_answers(
     })?;
     announcement.waived_at = Some(turn.view.now);
     announcement.waived_guests.extend(&announcement.unowned);
-    turn.record_event(JournalEvent::AnswersWaived { by: operator.clone(), reason: reason.to_owned() });
+    turn.record_event(CustomerEvent::AnswersWaived { by: operator.clone(), reason: reason.to_owned() });
     Ok(())
 }

@@ -8,7 +8,7 @@ use pitlane_model::notice::{NoticeId, NoticeRecipients};
 use pitlane_model::record::Record as _;
 use pitlane_model::rounds::Round;
 use pitlane_model::state::TurnDecision;
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, CustomerWait, ReadingSource, Wait};
 
 use crate::customers::AnnouncedWork;
 use crate::notices::case_texts::{NoticeText, notice_text};
@@ -42,14 +42,16 @@ pub(super) fn add_customer_notices<'a>(
     };
     let outlook = match outlook {
         Ok(outlook) => outlook,
-        Err(wait @ Wait::CannotSee { source: ReadingSource::Customers, .. }) if !wait.needs_detailed_read() => {
+        Err(wait @ Wait::Access(AccessWait::CannotSee { source: ReadingSource::Customers, .. }))
+            if !wait.needs_detailed_read() =>
+        {
             return tell(wait.name(), &wait.to_string(), wait.remedy());
         }
         Err(_) => return,
     };
     let guests = work.unowned_guests_holding_work(&outlook.unowned, rules);
     if !guests.is_empty() {
-        let wait = Wait::OwnerUnknown { guests };
+        let wait = Wait::Customer(CustomerWait::OwnerUnknown { guests });
         tell(wait.name(), &wait.to_string(), wait.remedy_for_case(work.number));
     }
     let told = work.current_correspondences(view);
@@ -58,7 +60,8 @@ pub(super) fn add_customer_notices<'a>(
         tell(&topic, title, format!("pitlane customers calls {name} lists them; record their answers"));
     }
     if let Some(case) = round.current_case(cases).filter(|case| case.schedule.date.is_none())
-        && let Some(wait @ (Wait::CustomersSilent { .. } | Wait::CustomersObject { .. })) = &case.wait
+        && let Some(wait @ Wait::Customer(CustomerWait::CustomersSilent { .. } | CustomerWait::CustomersObject { .. })) =
+            &case.wait
     {
         tell(&format!("due-{}", case.id), &format!("{} waits; {wait}", case.node), wait.remedy_for_case(case.id));
     }

@@ -5,7 +5,7 @@ use pitlane_model::ids::Person;
 use pitlane_model::rounds::{Round, RoundDate, RoundEnding, RoundEvent};
 use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::time::{Time, age_at, format_in_days, format_timestamp};
-use pitlane_model::wait::{RoundWaitReason, Wait};
+use pitlane_model::wait::{BudgetWait, RoundWait, RoundWaitReason, Wait};
 
 use super::round_turn::RoundContext;
 use super::{gate, preparation, standing_approval};
@@ -62,7 +62,7 @@ pub(super) fn ensure_date_has_come(turn: &RoundContext) -> Result<(), Wait> {
         Some(RoundDate { begins, .. }) if turn.view.now < begins => {
             Err(turn.waiting_for(RoundWaitReason::Date { begins }))
         }
-        Some(date) if !date.is_reached && !is_time_reliable(turn.view) => Err(Wait::ClocksDisagree),
+        Some(date) if !date.is_reached && !is_time_reliable(turn.view) => Err(BudgetWait::ClocksDisagree.into()),
         _ => Ok(()),
     }
 }
@@ -98,7 +98,8 @@ fn remember_obstacle(turn: &mut RoundContext, case: &Case) {
     };
     let obstacle = &mut turn.round.preparation.obstacle;
     let is_news = |known: &Wait| {
-        known.deduplication_key() != wait.deduplication_key() && !matches!(wait, Wait::OutsideWindow { .. })
+        known.deduplication_key() != wait.deduplication_key()
+            && !matches!(wait, Wait::Budget(BudgetWait::OutsideWindow { .. }))
     };
     if obstacle.as_ref().is_none_or(is_news) {
         *obstacle = Some(wait.clone());
@@ -122,7 +123,7 @@ pub(super) fn end_if_stopped_or_missed(turn: &mut RoundContext) {
 fn record_missed_date(turn: &mut RoundContext, cause: Option<Wait>) {
     let Some(date) = turn.round.date else { return };
     let why = match cause {
-        None | Some(Wait::RoundWaiting { reason: RoundWaitReason::Date { .. }, .. }) => {
+        None | Some(Wait::Round(RoundWait::RoundWaiting { reason: RoundWaitReason::Date { .. }, .. })) => {
             "pitlane was not running at that time".to_owned()
         }
         Some(wait) => wait.to_string(),

@@ -3,14 +3,14 @@
 
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::UpdateEvent;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::plan::{Plan, PlanApproval};
 use pitlane_model::rounds::{PlannedDowntime, Round};
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::rules::rounds::StopOn;
 use pitlane_model::time::time_after;
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{ApprovalWait, BudgetWait, ReadingSource, RoundWait, Wait};
 
 use super::round_turn::RoundContext;
 use super::{ceph_order, in_place_update, software_checks, standing_approval, versions};
@@ -22,7 +22,7 @@ use crate::view::DecisionView;
 
 pub(crate) fn ensure_not_halted(round: &Round) -> Result<(), Wait> {
     match round.status.current_halt() {
-        Some(halt) => Err(Wait::RoundHalted { round: round.name().to_owned(), why: halt.why.clone() }),
+        Some(halt) => Err(RoundWait::RoundHalted { round: round.name().to_owned(), why: halt.why.clone() }.into()),
         None => Ok(()),
     }
 }
@@ -37,7 +37,9 @@ pub(crate) fn ensure_no_other_case_has_priority(
     let back_at = time_after(turn.view.now, time_needed_for_node(&turn.round, node));
     let mut others = cases.iter().map(|other| &other.case).filter(|other| !other.belongs_to_round());
     let first = others.find(|other| other.is_due_by(back_at));
-    first.map_or(Ok(()), |first| Err(Wait::OtherCaseFirst { case: first.id, node: first.node.clone() }))
+    first.map_or(Ok(()), |first| {
+        Err(Wait::Round(RoundWait::OtherCaseFirst { case: first.id, node: first.node.clone() }))
+    })
 }
 
 /// Checks that the mode allows work, that the first node's soak is over, that another cluster went first if one must, and
@@ -49,7 +51,7 @@ pub(crate) fn ensure_node_may_begin_now(turn: &RoundContext, node: &NodeName, ca
     let view = turn.view;
     ensure_mode_allows_work(view)?;
     if let Some(until) = round.first_soak_end().filter(|until| *until > view.now) {
-        return Err(Wait::FirstSoak { until });
+        return Err(RoundWait::FirstSoak { until }.into());
     }
     super::precedent::ensure_other_cluster_went_first(turn, node)?;
     let calendar = view.rules.rounds.calendar_for(&round.file).map_err(|why| node_unfit_wait(round, node, why))?;
@@ -61,7 +63,7 @@ pub(crate) fn ensure_node_may_begin_now(turn: &RoundContext, node: &NodeName, ca
     match next_opening_and_wait(calendar, time_needed_for_node(round, node), view.now) {
         Some((_, closed)) => Err(closed),
         // The members' clocks are read only once the case is open.
-        None if case.is_some() && !is_clock_trusted(view) => Err(Wait::ClocksDisagree),
+        None if case.is_some() && !is_clock_trusted(view) => Err(BudgetWait::ClocksDisagree.into()),
         None => Ok(()),
     }
 }
@@ -70,8 +72,12 @@ pub(crate) fn ensure_mode_allows_work(view: &DecisionView) -> Result<(), Wait> {
     let policy = view
         .rules
         .find_policy(&MANUAL_POLICY.into())
-        .ok_or_else(|| Wait::PolicyGone { policy: MANUAL_POLICY.into() })?;
-    if view.rules.effective_mode(policy) == AutomationMode::Observe { Err(Wait::ObserveOnly) } else { Ok(()) }
+        .ok_or_else(|| ApprovalWait::PolicyGone { policy: MANUAL_POLICY.into() })?;
+    if view.rules.effective_mode(policy) == AutomationMode::Observe {
+        Err(ApprovalWait::ObserveOnly.into())
+    } else {
+        Ok(())
+    }
 }
 
 fn time_needed_for_node(round: &Round, node: &NodeName) -> std::time::Duration {
@@ -91,7 +97,7 @@ fn time_needed_for_node(round: &Round, node: &NodeName) -> std::time::Duration {
 pub(crate) fn wait_if_proxmox_services_restart(view: &DecisionView) -> Result<(), Wait> {
     let tasks = view.fresh_value_or_wait(ReadingSource::Cluster, &view.seen.running_tasks)?;
     let restart = tasks.iter().find(|task| task.kind == "srvrestart");
-    restart.map_or(Ok(()), |task| Err(Wait::ServicesRestart { node: task.node.clone() }))
+    restart.map_or(Ok(()), |task| Err(Wait::Round(RoundWait::ServicesRestart { node: task.node.clone() })))
 }
 
 /// Checks that the node can do the approved work. If it would get other packages, an adjusted plan is offered for
@@ -143,7 +149,7 @@ pub(crate) fn ensure_software_fits_approved_plan<'a>(
         && !standing_approval::is_approved_by_schedule(&turn.round);
     if takes_any_packages && !adds_drains {
         turn.round.plan.adopt_changed_plan();
-        turn.record_event(JournalEvent::RoundTakesPackages { round: turn.round_name(), news: differences.clone() });
+        turn.record_event(UpdateEvent::RoundTakesPackages { round: turn.round_name(), news: differences.clone() });
     }
     let differences = match standing_approval::approve_if_covered(turn) {
         Some(beyond) => format!("{differences}; {beyond}"),
@@ -153,7 +159,7 @@ pub(crate) fn ensure_software_fits_approved_plan<'a>(
 }
 
 fn node_unfit_wait(round: &Round, node: &NodeName, reason: String) -> Wait {
-    Wait::NodeUnfit { round: round.name().to_owned(), node: node.clone(), why: reason }
+    RoundWait::NodeUnfit { round: round.name().to_owned(), node: node.clone(), why: reason }.into()
 }
 
 /// Derives an approval of a node's drain plan from the approval of its round. Returns `None` if the plan causes a kind

@@ -42,7 +42,7 @@ pub(super) use outcome::update_round_from_case;
 use pitlane_model::case::rounds::{NodeWork, WorkResult, WorkStage};
 use pitlane_model::case::{CaseOrigin, Phase};
 use pitlane_model::ids::{CaseId, NodeName};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::CaseEvent;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::rounds::{Round, RoundEnding, RoundNode};
 use pitlane_model::time::Time;
@@ -148,7 +148,7 @@ fn open_round_case<'a>(turn: &mut RoundContext<'a>, node: &NodeName, work: NodeW
     let mut case =
         CaseContext::new(view, new_case(id, node, MANUAL_POLICY.into(), origin, Phase::new_preparing(view.now), view));
     case.case.work = Some(Box::new(work));
-    case.record_event(JournalEvent::PersonOpened { node: node.clone(), by, reason });
+    case.record_event(CaseEvent::PersonOpened { node: node.clone(), by, reason });
     // Hold the new case back for this turn, because the node's details have not been read yet. From the next turn on,
     // the round checks whether the case may begin.
     case.held_back = Some(unread_source_wait(ReadingSource::Node));

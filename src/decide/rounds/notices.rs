@@ -3,13 +3,15 @@
 
 use pitlane_model::case::rounds::NodeWork;
 use pitlane_model::console_page::ConsolePage;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{CaseEvent, DrainEvent, JournalEvent, RepairEvent, UpdateEvent};
 use pitlane_model::notice::NoticeId;
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::rounds::{Round, RoundEvent};
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_count;
-use pitlane_model::wait::{PrecedentObstacle, RoundWaitReason, Wait};
+use pitlane_model::wait::{
+    CheckWait, ClusterWait, DrainWait, PrecedentObstacle, RoundWait, RoundWaitReason, Wait, WorkWait,
+};
 
 use crate::notices::case_texts::{NoticeText, notice_text, short_hash};
 use crate::turn::CaseContext;
@@ -19,12 +21,11 @@ use crate::view::DecisionView;
 pub(crate) fn round_notice(round: &Round, event: &JournalEvent, view: &DecisionView) -> Option<NoticeText> {
     match event {
         // Planned maintenance is expected, and sends its own notices if it goes wrong.
-        JournalEvent::RoundWaits { wait: Wait::OtherCaseFirst { case, .. }, .. }
-            if view.state.cases.iter().any(|other| other.id == *case && other.planned_end(view.now).is_some()) =>
-        {
-            None
-        }
-        JournalEvent::RoundHalted { round: name, .. } if round.status.is_stopping() => {
+        JournalEvent::Update(UpdateEvent::RoundWaits {
+            wait: Wait::Round(RoundWait::OtherCaseFirst { case, .. }),
+            ..
+        }) if view.state.cases.iter().any(|other| other.id == *case && other.planned_end(view.now).is_some()) => None,
+        JournalEvent::Update(UpdateEvent::RoundHalted { round: name, .. }) if round.status.is_stopping() => {
             let todo = format!("pitlane round show {name} tells what it waits for before it stops");
             notice_for_round_event(event).map(|text| NoticeText { todo, ..text })
         }
@@ -34,45 +35,49 @@ pub(crate) fn round_notice(round: &Round, event: &JournalEvent, view: &DecisionV
 
 fn notice_for_round_event(event: &JournalEvent) -> Option<NoticeText> {
     let (does, todo) = match event {
-        JournalEvent::RoundWaits { wait, .. } if wait.needs_operator_action() => {
+        JournalEvent::Update(UpdateEvent::RoundWaits { wait, .. }) if wait.needs_operator_action() => {
             ("takes no further node out.", wait.remedy())
         }
-        JournalEvent::RoundWaits { wait: Wait::OtherCaseFirst { case, .. }, .. } => {
-            ("goes on when that case is closed.", format!("see that it ends: pitlane show {case}"))
-        }
-        JournalEvent::RoundWaits { wait: Wait::PlannedWorkFirst { round, node, .. }, .. } => (
+        JournalEvent::Update(UpdateEvent::RoundWaits {
+            wait: Wait::Round(RoundWait::OtherCaseFirst { case, .. }),
+            ..
+        }) => ("goes on when that case is closed.", format!("see that it ends: pitlane show {case}")),
+        JournalEvent::Update(UpdateEvent::RoundWaits {
+            wait: Wait::Round(RoundWait::PlannedWorkFirst { round, node, .. }),
+            ..
+        }) => (
             "goes on by itself after that maintenance.",
             format!("nothing; to leave the node out: pitlane round skip {round} {node}"),
         ),
-        JournalEvent::RoundWaits {
-            wait: Wait::RoundWaiting { round, reason: RoundWaitReason::Precedent(wait) },
+        JournalEvent::Update(UpdateEvent::RoundWaits {
+            wait: Wait::Round(RoundWait::RoundWaiting { round, reason: RoundWaitReason::Precedent(wait) }),
             ..
-        } if !matches!(wait.obstacle, PrecedentObstacle::Running { .. }) => (
+        }) if !matches!(wait.obstacle, PrecedentObstacle::Running { .. }) => (
             "takes no further node out while this is so, and cannot tell how long that is.",
             format!("look at cluster {}; or give up: pitlane round stop {round} --reason WHY", wait.cluster),
         ),
-        JournalEvent::RoundHalted { round, .. } => (
+        JournalEvent::Update(UpdateEvent::RoundHalted { round, .. }) => (
             "takes no further node out for this rolling update. A faulty node can still be drained.",
             format!(
                 "pitlane round show {round}; then pitlane round resume {round}, or pitlane round stop {round} --reason WHY"
             ),
         ),
-        JournalEvent::NodeDownAgain { node, .. } => (
+        JournalEvent::Update(UpdateEvent::NodeDownAgain { node, .. }) => (
             "halts the rolling update.",
             format!("look at {node} and its guests; journalctl -b -1 there tells why it went down"),
         ),
-        JournalEvent::RoundRefused { round, .. } => {
+        JournalEvent::Update(UpdateEvent::RoundRefused { round, .. }) => {
             ("has changed nothing.", format!("fix what pitlane round show {round} names, and start it again"))
         }
-        JournalEvent::RoundNoted { round, what } => consequence_and_advice(round, what)?,
-        JournalEvent::RoundOver { round, .. } => {
+        JournalEvent::Update(UpdateEvent::RoundNoted { round, what }) => consequence_and_advice(round, what)?,
+        JournalEvent::Update(UpdateEvent::RoundOver { round, .. }) => {
             ("has nothing left to undo.", format!("nothing; pitlane round report {round}"))
         }
         _ => return None,
     };
     let title = event.to_string().trim_end_matches('.').to_owned();
     let subject = notification_subject(event)?;
-    let urgency = if matches!(event, JournalEvent::NodeDownAgain { .. }) { Page } else { Tell };
+    let urgency = if matches!(event, JournalEvent::Update(UpdateEvent::NodeDownAgain { .. })) { Page } else { Tell };
     Some(notice_text(urgency, &short_hash(&subject), title, does, todo))
 }
 
@@ -107,12 +112,14 @@ fn consequence_and_advice(round: &str, event: &RoundEvent) -> Option<(&'static s
 /// this text must not change when the title is reworded.
 fn notification_subject(event: &JournalEvent) -> Option<String> {
     let sentence = match event {
-        JournalEvent::RoundWaits { wait, .. } => return Some(wait.deduplication_key()),
-        JournalEvent::RoundNoted { what, .. } => what.notification_subject(),
-        JournalEvent::RoundHalted { round, why } => format!("Round {round} halts: {why}"),
-        JournalEvent::RoundRefused { round, why } => format!("Round {round} is refused: {why}"),
-        JournalEvent::NodeDownAgain { round, node } => format!("{node} went down after its work in round {round}"),
-        JournalEvent::RoundOver { round, done, nodes, .. } => {
+        JournalEvent::Update(UpdateEvent::RoundWaits { wait, .. }) => return Some(wait.deduplication_key()),
+        JournalEvent::Update(UpdateEvent::RoundNoted { what, .. }) => what.notification_subject(),
+        JournalEvent::Update(UpdateEvent::RoundHalted { round, why }) => format!("Round {round} halts: {why}"),
+        JournalEvent::Update(UpdateEvent::RoundRefused { round, why }) => format!("Round {round} is refused: {why}"),
+        JournalEvent::Update(UpdateEvent::NodeDownAgain { round, node }) => {
+            format!("{node} went down after its work in round {round}")
+        }
+        JournalEvent::Update(UpdateEvent::RoundOver { round, done, nodes, .. }) => {
             format!("Round {round} is over: {done} of {} done", format_count(*nodes, "node"))
         }
         _ => return None,
@@ -132,35 +139,41 @@ pub(crate) fn round_case_notice(
     let node = &case.node;
     let wait = match event {
         // Whoever was told of trouble on this node must learn that it is over.
-        JournalEvent::Closed { stay: 0, .. } if !has_sent_notice(context) => return None,
-        JournalEvent::DrainBegins { .. } | JournalEvent::Proved { .. } => return None,
-        JournalEvent::TimeBoxOverrun { .. } | JournalEvent::LastSafeAbort { .. } => {
+        JournalEvent::Case(CaseEvent::Closed { stay: 0, .. }) if !has_sent_notice(context) => return None,
+        JournalEvent::Drain(DrainEvent::DrainBegins { .. }) | JournalEvent::Repair(RepairEvent::Proved { .. }) => {
+            return None;
+        }
+        JournalEvent::Repair(RepairEvent::TimeBoxOverrun { .. } | RepairEvent::LastSafeAbort { .. }) => {
             return default_notice.map(|text| NoticeText {
                 todo: format!("pitlane round show {} tells what it waits for", work.round),
                 ..text
             });
         }
-        JournalEvent::Waits { wait } => wait,
+        JournalEvent::Case(CaseEvent::Waits { wait }) => wait,
         _ => return default_notice,
     };
     let todo = match wait {
-        Wait::Verdict { .. } => {
+        Wait::Check(CheckWait::Verdict { .. }) => {
             return default_notice.map(|text| NoticeText {
                 title: format!("rolling update {} waits: {node} cannot be drained now", work.round),
                 ..text
             });
         }
-        Wait::GuestsStartedOnNode { .. } if case.active_helper_work().is_some() => {
+        Wait::Drain(DrainWait::GuestsStartedOnNode { .. }) if case.active_helper_work().is_some() => {
             "move them away; then the work goes on".to_owned()
         }
-        Wait::RoundApproval { .. } | Wait::NodeUnfit { .. } if case.is_holding_node() => wait.remedy(),
-        Wait::WorkFailed { .. }
-        | Wait::WorkHangs { .. }
-        | Wait::NodeNotBack
-        | Wait::NotBackAfterReboot { .. }
-        | Wait::RebootIgnored { .. }
-        | Wait::BridgesMissing { .. }
-        | Wait::HaFailbackToOlder { .. } => wait.remedy_for_case(id),
+        Wait::Round(RoundWait::RoundApproval { .. } | RoundWait::NodeUnfit { .. }) if case.is_holding_node() => {
+            wait.remedy()
+        }
+        Wait::Work(
+            WorkWait::WorkFailed { .. }
+            | WorkWait::WorkHangs { .. }
+            | WorkWait::NotBackAfterReboot { .. }
+            | WorkWait::RebootIgnored { .. }
+            | WorkWait::BridgesMissing { .. }
+            | WorkWait::HaFailbackToOlder { .. },
+        )
+        | Wait::Cluster(ClusterWait::NodeNotBack) => wait.remedy_for_case(id),
         _ => return default_notice,
     };
     let output: String = work.result.lines.iter().map(|line| format!("\n> {}", join_into_one_line(line))).collect();
@@ -189,8 +202,12 @@ mod tests {
     fn a_wait_for_another_cluster_is_notified_unless_its_end_is_known() {
         let is_notified = |obstacle| {
             let wait = PrecedentWait { cluster: "staging".into(), duration: Period::hours(24), obstacle };
-            let wait = Wait::RoundWaiting { round: "may".into(), reason: RoundWaitReason::Precedent(Box::new(wait)) };
-            notice_for_round_event(&JournalEvent::RoundWaits { round: "may".into(), wait }).is_some()
+            let wait = Wait::Round(RoundWait::RoundWaiting {
+                round: "may".into(),
+                reason: RoundWaitReason::Precedent(Box::new(wait)),
+            });
+            notice_for_round_event(&JournalEvent::Update(UpdateEvent::RoundWaits { round: "may".into(), wait }))
+                .is_some()
         };
         assert!(is_notified(PrecedentObstacle::Halted { round: "april".into() }));
         assert!(is_notified(PrecedentObstacle::NotRunning { packages: Vec::new(), nodes: Vec::new() }));
@@ -199,7 +216,8 @@ mod tests {
 
     #[test]
     fn the_id_of_a_notification_does_not_follow_its_title() {
-        let halted = JournalEvent::RoundHalted { round: "may".into(), why: "pve2 went down".into() };
+        let halted =
+            JournalEvent::Update(UpdateEvent::RoundHalted { round: "may".into(), why: "pve2 went down".into() });
         let text = notice_for_round_event(&halted).expect("a halt is notified");
         assert_eq!(text.title, "Rolling update may halts: pve2 went down");
         assert_eq!(text.subject, short_hash("Round may halts: pve2 went down"));

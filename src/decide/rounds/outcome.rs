@@ -5,13 +5,13 @@ use std::collections::BTreeSet;
 use pitlane_model::case::rounds::{NodeWork, WorkStage};
 use pitlane_model::case::{CaseEnding, Phase};
 use pitlane_model::fault::{Fault, FaultKey};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{CaseEvent, DrainEvent, JournalEvent, RepairEvent, ReturnEvent, UpdateEvent, WorkEvent};
 use pitlane_model::plan::{GuestFate, PlanEffect};
 use pitlane_model::rounds::{InPlaceUpdateEvent, PlannedDowntime, RoundNode, RoundNodeState};
 use pitlane_model::rules::rounds::StopOn;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{AlarmWait, ClusterWait, GuestWait, Wait, WorkWait};
 
 use super::restarts::{has_restarted, uptime_secs_by_member};
 use super::round_turn::RoundContext;
@@ -53,7 +53,7 @@ pub(crate) fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseCont
         }
     }
     for node in down {
-        turn.record_event(JournalEvent::NodeDownAgain { round: turn.round_name(), node: node.clone() });
+        turn.record_event(UpdateEvent::NodeDownAgain { round: turn.round_name(), node: node.clone() });
         turn.halt_round(format!("{node} went down"), None);
         turn.round.status.extend_halt_to_helper_jobs();
     }
@@ -94,8 +94,9 @@ pub(crate) fn update_round_from_case(turn: &mut RoundContext, case: &mut CaseCon
         entry.left_at = None;
     }
     // Failed health checks of an update in place are followed by its failure, which halts the round.
-    let is_repeated =
-        |event: &JournalEvent| work.in_place.is_some() && matches!(event, JournalEvent::ProofBroken { .. });
+    let is_repeated = |event: &JournalEvent| {
+        work.in_place.is_some() && matches!(event, JournalEvent::Repair(RepairEvent::ProofBroken { .. }))
+    };
     let mut halts = case
         .journal
         .iter()
@@ -113,7 +114,7 @@ pub(crate) fn update_round_from_case(turn: &mut RoundContext, case: &mut CaseCon
 fn record_guest_outcome(entry: &mut RoundNode, case: &CaseContext) {
     for note in &case.journal {
         match (&note.what, &case.verdict_with_plan) {
-            (JournalEvent::DrainBegins { .. }, Some((_, Some(plan)))) => {
+            (JournalEvent::Drain(DrainEvent::DrainBegins { .. }), Some((_, Some(plan)))) => {
                 let outcome = entry.guest_outcome.get_or_insert_default();
                 let cluster = case.view.cluster().ok();
                 let moved_live = PlanEffect::from_plan(plan, cluster).count_guests(GuestFate::KeepsRunning);
@@ -121,16 +122,26 @@ fn record_guest_outcome(entry: &mut RoundNode, case: &CaseContext) {
                 outcome.downtime.0.extend(PlannedDowntime::from_plan(plan, cluster).0);
             }
             (
-                JournalEvent::BroughtBack { guest, .. }
-                | JournalEvent::GuestUnhealthy { wait: Wait::GuestFrozen { guest, .. } | Wait::GuestDown { guest, .. } },
+                JournalEvent::Drain(
+                    DrainEvent::BroughtBack { guest, .. }
+                    | DrainEvent::GuestUnhealthy {
+                        wait: Wait::Guest(GuestWait::GuestFrozen { guest, .. } | GuestWait::GuestDown { guest, .. }),
+                    },
+                ),
                 _,
             ) => {
                 entry.guest_outcome.get_or_insert_default().disrupted.insert(*guest);
             }
-            (JournalEvent::InPlaceUpdate { step: InPlaceUpdateEvent::GuestStopped { guest, .. }, .. }, _) => {
+            (
+                JournalEvent::Work(WorkEvent::InPlaceUpdate {
+                    step: InPlaceUpdateEvent::GuestStopped { guest, .. },
+                    ..
+                }),
+                _,
+            ) => {
                 entry.guest_outcome.get_or_insert_default().stopped_in_place.insert(*guest);
             }
-            (JournalEvent::Closed { stay, .. }, _) if *stay > 0 => {
+            (JournalEvent::Case(CaseEvent::Closed { stay, .. }), _) if *stay > 0 => {
                 entry.guest_outcome.get_or_insert_default().not_returned = *stay;
             }
             _ => {}
@@ -147,7 +158,7 @@ fn record_closed_case(turn: &mut RoundContext, case: &CaseContext, work: &NodeWo
         CaseEnding::Returned | CaseEnding::UpdatedInPlace if work.stage == WorkStage::Over => {
             entry.state = RoundNodeState::Done { at: turn.view.now, watched: true };
             entry.uptimes_when_done = turn.view.cluster().map(uptime_secs_by_member).unwrap_or_default();
-            turn.record_event(JournalEvent::NodeDone { round, node, result: work.result.describe_result() });
+            turn.record_event(UpdateEvent::NodeDone { round, node, result: work.result.describe_result() });
         }
         CaseEnding::Retired { .. } => turn.mark_node_skipped(&node, ending.to_string()),
         _ => {
@@ -164,27 +175,30 @@ fn record_closed_case(turn: &mut RoundContext, case: &CaseContext, work: &NodeWo
 fn halt_kind_and_reason(event: &JournalEvent, is_node_skipped: bool) -> Option<(StopOn, String)> {
     let sentence = || event.to_string().trim_end_matches('.').to_owned();
     Some(match event {
-        JournalEvent::Waits {
+        JournalEvent::Case(CaseEvent::Waits {
             wait:
-                wait @ (Wait::WorkFailed { .. }
-                | Wait::UpdateInPlaceFailed { .. }
-                | Wait::WorkHangs { .. }
-                | Wait::RebootIgnored { .. }
-                | Wait::BridgesMissing { .. }
-                | Wait::SecondFailure { .. }
-                | Wait::NodeNotBack),
-        } => (StopOn::Failure, wait.to_string()),
-        JournalEvent::Waits { wait: Wait::NotBackAfterReboot { node, .. } } => {
+                wait @ (Wait::Work(
+                    WorkWait::WorkFailed { .. }
+                    | WorkWait::UpdateInPlaceFailed { .. }
+                    | WorkWait::WorkHangs { .. }
+                    | WorkWait::RebootIgnored { .. }
+                    | WorkWait::BridgesMissing { .. },
+                )
+                | Wait::Alarm(AlarmWait::SecondFailure { .. })
+                | Wait::Cluster(ClusterWait::NodeNotBack)),
+        }) => (StopOn::Failure, wait.to_string()),
+        JournalEvent::Case(CaseEvent::Waits { wait: Wait::Work(WorkWait::NotBackAfterReboot { node, .. }) }) => {
             (StopOn::Failure, format!("{node} did not come back in time"))
         }
-        JournalEvent::OtherKernel { .. }
-        | JournalEvent::ProofBroken { .. }
-        | JournalEvent::ReturnStopped { .. }
-        | JournalEvent::NodeDied { .. } => (StopOn::Failure, sentence()),
-        JournalEvent::StaysAway { .. } if !is_node_skipped => (StopOn::Failure, sentence()),
-        JournalEvent::InPlaceUpdate { step: InPlaceUpdateEvent::GuestStopped { .. }, .. }
-        | JournalEvent::GuestUnhealthy { .. }
-        | JournalEvent::BroughtBack { .. } => (StopOn::StoppedGuest, sentence()),
+        JournalEvent::Work(WorkEvent::OtherKernel { .. })
+        | JournalEvent::Repair(RepairEvent::ProofBroken { .. })
+        | JournalEvent::Return(ReturnEvent::ReturnStopped { .. })
+        | JournalEvent::Case(CaseEvent::NodeDied { .. }) => (StopOn::Failure, sentence()),
+        JournalEvent::Return(ReturnEvent::StaysAway { .. }) if !is_node_skipped => (StopOn::Failure, sentence()),
+        JournalEvent::Work(WorkEvent::InPlaceUpdate { step: InPlaceUpdateEvent::GuestStopped { .. }, .. })
+        | JournalEvent::Drain(DrainEvent::GuestUnhealthy { .. } | DrainEvent::BroughtBack { .. }) => {
+            (StopOn::StoppedGuest, sentence())
+        }
         _ => return None,
     })
 }

@@ -6,7 +6,7 @@ use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::on_off::OnOff;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::age_at;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{AlarmWait, DrainWait, RoundWait, Wait, WorkWait};
 
 use crate::turn::CaseContext;
 
@@ -45,7 +45,7 @@ pub(super) fn poll_node_software_until_overdue<'a>(
     }
     if work.in_place.is_some() {
         let at = "pitlane-work does not answer".to_owned();
-        return Err(record_work_failure(work, Wait::WorkHangs { node: node.clone(), at }));
+        return Err(record_work_failure(work, WorkWait::WorkHangs { node: node.clone(), at }.into()));
     }
     let seen = match member {
         Some(_) => "it is online, but pitlane-work does not answer",
@@ -58,7 +58,10 @@ pub(super) fn poll_node_software_until_overdue<'a>(
         WorkStage::Rebooting { kernel: Some(kernel), .. } => kernel.clone(),
         _ => old_kernel.clone(),
     };
-    Err(record_work_failure(work, Wait::NotBackAfterReboot { node, since, kernel, old_kernel, seen: seen.to_owned() }))
+    Err(record_work_failure(
+        work,
+        Wait::Work(WorkWait::NotBackAfterReboot { node, since, kernel, old_kernel, seen: seen.to_owned() }),
+    ))
 }
 
 /// Checks that the requested reboot starts in time.
@@ -76,7 +79,7 @@ pub(super) fn enforce_reboot_start_deadline(context: &CaseContext, work: &mut No
     }
     Err(record_work_failure(
         work,
-        Wait::RebootIgnored { round: work.round.clone(), node: context.case.node.clone(), since },
+        WorkWait::RebootIgnored { round: work.round.clone(), node: context.case.node.clone(), since }.into(),
     ))
 }
 
@@ -91,16 +94,16 @@ pub(super) fn is_work_overdue(context: &CaseContext, work: &NodeWork) -> bool {
 pub(super) fn escalate_if_overdue(wait: Wait, context: &CaseContext, work: &NodeWork) -> Wait {
     let has_called = matches!(
         wait,
-        Wait::GuestsStartedOnNode { .. }
-            | Wait::SecondFailure { .. }
-            | Wait::RoundApproval { .. }
-            | Wait::RoundHalted { .. }
-            | Wait::NodeUnfit { .. }
+        Wait::Drain(DrainWait::GuestsStartedOnNode { .. })
+            | Wait::Alarm(AlarmWait::SecondFailure { .. })
+            | Wait::Round(
+                RoundWait::RoundApproval { .. } | RoundWait::RoundHalted { .. } | RoundWait::NodeUnfit { .. }
+            )
     );
     if has_called || work.is_stuck() || wait.needs_detailed_read() || !is_work_overdue(context, work) {
         wait
     } else {
-        Wait::WorkHangs { node: context.case.node.clone(), at: wait.to_string() }
+        WorkWait::WorkHangs { node: context.case.node.clone(), at: wait.to_string() }.into()
     }
 }
 

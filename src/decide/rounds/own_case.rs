@@ -3,7 +3,7 @@
 
 use pitlane_model::case::rounds::WorkStage;
 use pitlane_model::case::{CaseEnding, CaseOrigin, Phase};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::RepairEvent;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::rules::{AutomationMode, FaultResponse};
 use pitlane_model::wait::Wait;
@@ -110,7 +110,7 @@ fn try_convert_to_alarm_case(turn: &mut RoundContext, case: &mut CaseContext) ->
     case.case.origin = CaseOrigin::Alarm { fault: fault.clone() };
     case.case.policy = policy.name.clone();
     case.case.work = None;
-    case.record_event(JournalEvent::HandedOver { node: node.clone() });
+    case.record_event(RepairEvent::HandedOver { node: node.clone() });
     if let Some(entry) = turn.round.node_mut(&node) {
         entry.left_at = None;
     }

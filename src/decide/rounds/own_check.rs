@@ -17,7 +17,7 @@ use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
 use pitlane_model::time::{Period, Time, age_at, format_timestamp, is_within_last, time_after};
-use pitlane_model::wait::{CheckFailure, CheckProgress, RoundWaitReason, Wait};
+use pitlane_model::wait::{CheckFailure, CheckProgress, RoundWait, RoundWaitReason, StorageWait, Wait};
 
 use super::gate::{ensure_mode_allows_work, ensure_not_halted};
 use super::round_turn::RoundContext;
@@ -60,7 +60,7 @@ pub(super) fn ensure_check_passed_after_work(turn: &mut RoundContext, cases: &[C
     };
     // Replicated storage is incomplete while any node is out, so the check would fail for as long as that repair takes.
     if let Some(CaseContext { case, .. }) = cases.iter().find(|other| other.case.is_holding_node()) {
-        return Err(Wait::OtherCaseFirst { case: case.id, node: case.node.clone() });
+        return Err(RoundWait::OtherCaseFirst { case: case.id, node: case.node.clone() }.into());
     }
     ensure_check_has_just_passed(turn, &[node])
 }
@@ -123,8 +123,10 @@ pub(super) fn reason_to_refuse_check(file: &RoundFile, plan: &RoundPlan, softwar
 /// A warning of a node's drain as the round's plan gives it. One about storage that pitlane cannot judge names the check.
 pub(super) fn describe_drain_warning(warning: &Wait, file: &RoundFile) -> String {
     match (warning, &file.check) {
-        (Wait::StorageCopiesUnknown { .. }, Some(check)) => format!("{warning}; your check {check} has to do that"),
-        (Wait::StorageCopiesUnknown { .. }, None) => {
+        (Wait::Storage(StorageWait::StorageCopiesUnknown { .. }), Some(check)) => {
+            format!("{warning}; your check {check} has to do that")
+        }
+        (Wait::Storage(StorageWait::StorageCopiesUnknown { .. }), None) => {
             format!("{warning}; name a check of your own under the key check (docs/how-to/own-check.md)")
         }
         _ => warning.to_string(),

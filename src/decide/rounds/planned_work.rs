@@ -5,7 +5,7 @@ use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::NodeName;
 use pitlane_model::rounds::{Round, RoundNode, RoundPlan};
 use pitlane_model::time::format_timestamp;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ApprovalWait, CustomerWait, RoundWait, Wait};
 
 use super::round_turn::RoundContext;
 use crate::schedule::{escalate_faults_and_ensure_date_holds, time_until_scheduled_date};
@@ -33,8 +33,10 @@ pub(super) fn ensure_own_maintenance_leaves_time(
     let id = case.id;
     let node = node.clone();
     Err(match case.schedule.pending_date().filter(|date| date.begins > turn.view.now) {
-        Some(date) => Wait::PlannedWorkFirst { round: turn.round_name(), case: id, node, begins: date.begins },
-        None => Wait::OtherCaseFirst { case: id, node },
+        Some(date) => {
+            Wait::Round(RoundWait::PlannedWorkFirst { round: turn.round_name(), case: id, node, begins: date.begins })
+        }
+        None => RoundWait::OtherCaseFirst { case: id, node }.into(),
     })
 }
 
@@ -57,12 +59,14 @@ pub(crate) fn wait_if_overtaken(context: &mut CaseContext) -> Option<Wait> {
     let case = &context.case;
     let mut others = view.state.cases.iter().filter(|_| matches!(case.phase, Phase::Preparing { .. }));
     let newer = others.find(|other| other.node == case.node && other.id > case.id && other.is_working_on_node())?;
-    let earlier = case.wait.clone().filter(|wait| matches!(wait, Wait::Approval { .. } | Wait::SecondPerson { .. }));
+    let earlier = case.wait.clone().filter(|wait| {
+        matches!(wait, Wait::Approval(ApprovalWait::Approval { .. } | ApprovalWait::SecondPerson { .. }))
+    });
     let wait = match case.schedule.pending_date() {
         Some(date) if !time_until_scheduled_date(case, view.now).is_zero() => {
-            earlier.unwrap_or(Wait::Scheduled { begins: date.begins })
+            earlier.unwrap_or(CustomerWait::Scheduled { begins: date.begins }.into())
         }
-        _ => Wait::OtherCaseFirst { case: newer.id, node: newer.node.clone() },
+        _ => Wait::Round(RoundWait::OtherCaseFirst { case: newer.id, node: newer.node.clone() }),
     };
     Some(escalate_faults_and_ensure_date_holds(context).err().unwrap_or(wait))
 }

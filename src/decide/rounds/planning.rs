@@ -16,7 +16,7 @@ use pitlane_model::rules::rounds::{RoundFile, RoundWork};
 use pitlane_model::rules::{DeclaredLocation, Rules};
 use pitlane_model::state::StoredState;
 use pitlane_model::text::words::{format_guest_ids, format_list};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ApprovalWait, BudgetWait, ClusterWait, GuestWait, HaWait, StorageWait, Wait};
 
 use super::round_turn::RoundContext;
 use super::{ceph_order, in_place_update, obstacles, own_check, planned_work, repositories, software_checks, versions};
@@ -223,7 +223,7 @@ fn plan_node_drain(node: &NodeName, file: &RoundFile, view: &DecisionView) -> Re
     let policy = view
         .rules
         .find_policy(&MANUAL_POLICY.into())
-        .ok_or_else(|| Wait::PolicyGone { policy: MANUAL_POLICY.into() })?;
+        .ok_or_else(|| ApprovalWait::PolicyGone { policy: MANUAL_POLICY.into() })?;
     view.node_detail(node)?;
     view.node_survey(node)?;
     let (verdict, planned) = verdict_and_plan(node, None, policy, view);
@@ -231,21 +231,28 @@ fn plan_node_drain(node: &NodeName, file: &RoundFile, view: &DecisionView) -> Re
     let cluster = view.cluster()?;
     let own = find_guest_running_pitlane(node, view)?;
     let counts = |reason: &Wait| match reason {
-        Wait::PitlaneOnNode { .. } => !own.is_some_and(|(id, guest)| can_move_guest_running_pitlane(id, guest, &plan)),
-        Wait::DailyDrainLimit { .. } | Wait::OutsideWindow { .. } | Wait::HaDisarmed => false,
+        Wait::Cluster(ClusterWait::PitlaneOnNode { .. }) => {
+            !own.is_some_and(|(id, guest)| can_move_guest_running_pitlane(id, guest, &plan))
+        }
+        Wait::Budget(BudgetWait::DailyDrainLimit { .. } | BudgetWait::OutsideWindow { .. })
+        | Wait::Ha(HaWait::HaDisarmed) => false,
         _ => true,
     };
     // These reasons never clear by themselves, so the round would wait at this node forever.
-    let (lasting, reasons): (Vec<_>, Vec<_>) = verdict
-        .blocking_reasons()
-        .into_iter()
-        .filter(counts)
-        .partition(|reason| matches!(reason, Wait::NodeServesStorage { .. } | Wait::GuestServesStorage { .. }));
+    let (lasting, reasons): (Vec<_>, Vec<_>) =
+        verdict.blocking_reasons().into_iter().filter(counts).partition(|reason| {
+            matches!(
+                reason,
+                Wait::Storage(StorageWait::NodeServesStorage { .. } | StorageWait::GuestServesStorage { .. })
+            )
+        });
     let reasons = reasons.into_iter().map(|reason| format!("could not be drained now, {reason}"));
     let refusals = lasting.iter().map(|reason| format!("{reason}; {}; or write except: [{node}]", reason.remedy()));
     // The plan's downtime already names these guests.
-    let warnings =
-        plan.warnings.iter().filter(|wait| !matches!(wait, Wait::ContainerRestarts { .. } | Wait::ShutsDown { .. }));
+    let warnings = plan
+        .warnings
+        .iter()
+        .filter(|wait| !matches!(wait, Wait::Guest(GuestWait::ContainerRestarts { .. } | GuestWait::ShutsDown { .. })));
     let starts = |id: &GuestId| {
         cluster.guests.get(id).is_some_and(|guest| !guest.ha && !guest.template)
             && view.guest_detail(*id).is_ok_and(|detail| detail.onboot)
@@ -294,7 +301,7 @@ fn plan_work_common_to_all_nodes(
     )?);
     let needs_drain = |(_, software): &(NodeName, &NodeSoftware)| in_place_update::needs_drain(file, software, view);
     if software_by_node.iter().any(needs_drain) && view.ha_status()?.is_in_use() && !view.ha_status()?.armed {
-        plan.refusals.push(format!("{}; {}", Wait::HaDisarmed, Wait::HaDisarmed.remedy()));
+        plan.refusals.push(format!("{}; {}", Wait::Ha(HaWait::HaDisarmed), Wait::Ha(HaWait::HaDisarmed).remedy()));
     }
     if let Some(new) = find_new_proxmox_release(&plan, software_by_node) {
         plan.warnings.push(format!("running VMs cannot go back from Proxmox {new}, so the first node can be drained only when a second one is done"));

@@ -66,7 +66,7 @@ mod tests {
     use pitlane_model::rounds::RoundNodeState;
     use pitlane_model::rounds::own_check::CheckRun;
     use pitlane_model::seen::UnseenReason;
-    use pitlane_model::wait::{CheckProgress, ReadingSource, RoundWaitReason};
+    use pitlane_model::wait::{AccessWait, CheckProgress, ReadingSource, RoundWait, RoundWaitReason};
     use serde_json::json;
 
     use super::*;
@@ -94,7 +94,8 @@ mod tests {
     fn a_check_that_is_only_due_reads_no_node_in_every_turn() {
         let is_read_in_every_turn = |progress| {
             let reason = RoundWaitReason::OwnCheck { check: "storage".into(), node: "pve1".into(), progress };
-            let mut round = round_with_wait(Some(&Wait::RoundWaiting { round: "december".into(), reason }));
+            let mut round =
+                round_with_wait(Some(&Wait::Round(RoundWait::RoundWaiting { round: "december".into(), reason })));
             let at = round.started_at;
             round.nodes[0].check.newest_run =
                 Some(CheckRun::Requested { job_id: "check-1".into(), sent_at: at, unfinished_at: at });
@@ -105,8 +106,10 @@ mod tests {
 
     #[test]
     fn after_a_stale_observation_only_one_node_is_read() {
-        let stale =
-            Wait::CannotSee { source: ReadingSource::Cluster, why: UnseenReason::Stale { age: Period::secs(20) } };
+        let stale = Wait::Access(AccessWait::CannotSee {
+            source: ReadingSource::Cluster,
+            why: UnseenReason::Stale { age: Period::secs(20) },
+        });
         assert_eq!((count_nodes_read_during_wait(None), count_nodes_read_during_wait(Some(&stale))), (3, 1));
     }
 }

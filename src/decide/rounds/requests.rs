@@ -3,12 +3,12 @@
 use pitlane_model::case::rounds::WorkStage;
 use pitlane_model::case::{CaseCancellation, Phase};
 use pitlane_model::ids::{NodeName, Person, PlanHash};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{JournalEvent, UpdateEvent};
 use pitlane_model::rounds::{Round, RoundDate, RoundEvent, RoundNodeState, RoundRequest, ScheduleOrigin};
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::text::words::{format_list, format_reason_as_suffix};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ApprovalWait, Wait, WorkWait};
 
 use super::planning::draft_round;
 use super::round_set::RoundSet;
@@ -57,7 +57,7 @@ pub(crate) fn apply_round_request<'a>(
                 ));
             }
             turn.round.status.lift_halt();
-            turn.record_event(JournalEvent::RoundResumed {
+            turn.record_event(UpdateEvent::RoundResumed {
                 round: turn.round_name(),
                 by: operator.clone(),
                 reason: reason.clone(),
@@ -66,7 +66,7 @@ pub(crate) fn apply_round_request<'a>(
         RoundRequest::Stop { round, reason } => {
             let turn = rounds.find_by_name(round)?;
             turn.round.status.request_stop(cancel(reason));
-            turn.record_event(JournalEvent::RoundStops {
+            turn.record_event(UpdateEvent::RoundStops {
                 round: turn.round_name(),
                 by: operator.clone(),
                 reason: reason.clone(),
@@ -124,16 +124,19 @@ fn add_round<'a>(start: RoundStart, rounds: &mut RoundSet<'a>, view: &'a Decisio
         .find_policy(&MANUAL_POLICY.into())
         .is_some_and(|policy| view.rules.effective_mode(policy) == AutomationMode::Observe)
     {
-        return Err(format!("{}; pitlane round plan shows what would be done", Wait::ObserveOnly));
+        return Err(format!(
+            "{}; pitlane round plan shows what would be done",
+            Wait::Approval(ApprovalWait::ObserveOnly)
+        ));
     }
     let round = draft_round(file, by.clone(), view.state, view.seen, view.rules)?;
-    let started = JournalEvent::RoundStarted {
+    let started = JournalEvent::Update(UpdateEvent::RoundStarted {
         round: file.round.clone(),
         by,
         work: file.describe_work(),
         nodes: round.nodes.len(),
         begins: date.map(|date| date.begins),
-    };
+    });
     let mut turn = RoundContext::new(view, Round { yes, date, schedule, ..round });
     turn.record_event(started);
     match date {
@@ -217,7 +220,9 @@ fn retry_node(
     if let Some(CaseContext { case, .. }) = case {
         let repeats = matches!(
             case.wait,
-            Some(Wait::WorkFailed { .. } | Wait::UpdateInPlaceFailed { .. } | Wait::RebootIgnored { .. })
+            Some(Wait::Work(
+                WorkWait::WorkFailed { .. } | WorkWait::UpdateInPlaceFailed { .. } | WorkWait::RebootIgnored { .. }
+            ))
         );
         let id = case.id;
         let work = case.work.as_mut().filter(|_| repeats);
@@ -240,7 +245,7 @@ fn retry_node(
             entry.result.rebooted_at = None;
         }
     }
-    turn.record_event(JournalEvent::NodeRetried { round: turn.round_name(), node: node.clone(), by: operator.clone() });
+    turn.record_event(UpdateEvent::NodeRetried { round: turn.round_name(), node: node.clone(), by: operator.clone() });
     clear_halt_for_node(turn, node);
     Ok(())
 }

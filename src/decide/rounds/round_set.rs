@@ -3,7 +3,7 @@
 use pitlane_model::rounds::Round;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::words::format_list;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::ApprovalWait;
 
 use super::round_turn::RoundContext;
 use super::schedules::ScheduleTracker;
@@ -81,7 +81,7 @@ impl<'a> RoundSet<'a> {
     pub(crate) fn hold_rounds_while_paused(&mut self, paused_by: &str) {
         for turn in self.all_mut() {
             preparation::abandon_pass(&mut turn.round);
-            turn.set_wait(Some(Wait::Paused { by: paused_by.to_owned() }));
+            turn.set_wait(Some(ApprovalWait::Paused { by: paused_by.to_owned() }.into()));
         }
         for turn in &mut self.upcoming {
             dates::end_if_stopped_or_missed(turn);

@@ -3,7 +3,7 @@
 use pitlane_model::fault::Fault;
 use pitlane_model::helper_job::{HelperJob, WorkCall};
 use pitlane_model::ids::{NodeName, Person};
-use pitlane_model::journal::{JournalEntry, JournalEvent};
+use pitlane_model::journal::{JournalEntry, JournalEvent, UpdateEvent};
 use pitlane_model::plan::PlanApproval;
 use pitlane_model::record::Record as _;
 use pitlane_model::report::LINES_MAX;
@@ -11,7 +11,7 @@ use pitlane_model::rounds::{Round, RoundEnd, RoundEnding, RoundEvent, RoundNodeS
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::time_after;
 use pitlane_model::timeline::TimelineEntry;
-use pitlane_model::wait::{CheckProgress, RoundWaitReason, Wait};
+use pitlane_model::wait::{CheckProgress, RoundWait, RoundWaitReason, Wait};
 
 use crate::notices;
 use crate::requests::MANUAL_POLICY;
@@ -36,16 +36,16 @@ impl<'a> RoundContext<'a> {
         self.round.name().to_owned()
     }
 
-    pub(crate) fn record_event(&mut self, event: JournalEvent) {
-        self.events.push(event);
+    pub(crate) fn record_event(&mut self, event: impl Into<JournalEvent>) {
+        self.events.push(event.into());
     }
 
     pub(crate) fn note_event(&mut self, what: RoundEvent) {
-        self.record_event(JournalEvent::RoundNoted { round: self.round_name(), what });
+        self.record_event(UpdateEvent::RoundNoted { round: self.round_name(), what });
     }
 
     pub(crate) fn waiting_for(&self, reason: RoundWaitReason) -> Wait {
-        Wait::RoundWaiting { round: self.round_name(), reason }
+        RoundWait::RoundWaiting { round: self.round_name(), reason }.into()
     }
 
     /// Starts a job without a case, once this turn is committed. A node runs each ID once, so it may be sent again.
@@ -62,7 +62,7 @@ impl<'a> RoundContext<'a> {
         let wait = wait.filter(|wait| !self.round.status.has_ended() && !wait.needs_detailed_read());
         if wait.as_ref().map(Wait::deduplication_key) == self.round.wait.as_ref().map(Wait::deduplication_key) {
             // The reason is not journaled again, but its details may have changed.
-            if matches!(wait, Some(Wait::RoundWaiting { .. })) {
+            if matches!(wait, Some(Wait::Round(RoundWait::RoundWaiting { .. }))) {
                 self.round.wait = wait;
             }
             return;
@@ -70,22 +70,23 @@ impl<'a> RoundContext<'a> {
         self.round.wait.clone_from(&wait);
         // A halt has its own entry, and so has the result of a check.
         let has_own_entry = |wait: &Wait| {
-            matches!(wait, Wait::RoundHalted { .. }) || wait.own_check_progress() == Some(&CheckProgress::Running)
+            matches!(wait, Wait::Round(RoundWait::RoundHalted { .. }))
+                || wait.own_check_progress() == Some(&CheckProgress::Running)
         };
         if let Some(wait) = wait.filter(|wait| !has_own_entry(wait)) {
-            self.record_event(JournalEvent::RoundWaits { round: self.round_name(), wait });
+            self.record_event(UpdateEvent::RoundWaits { round: self.round_name(), wait });
         }
     }
 
     /// Halts the round and journals the reason. `node` is the node whose failure causes the halt, if any.
     pub(crate) fn halt_round(&mut self, reason: String, node: Option<NodeName>) {
-        self.record_event(JournalEvent::RoundHalted { round: self.round_name(), why: reason.clone() });
+        self.record_event(UpdateEvent::RoundHalted { round: self.round_name(), why: reason.clone() });
         self.round.status.halt_with_reason(reason, node);
         self.set_wait(None);
     }
 
     pub(crate) fn mark_node_skipped(&mut self, node: &NodeName, reason: String) {
-        self.record_event(JournalEvent::NodeSkipped {
+        self.record_event(UpdateEvent::NodeSkipped {
             round: self.round_name(),
             node: node.clone(),
             why: reason.clone(),
@@ -107,10 +108,12 @@ impl<'a> RoundContext<'a> {
         let nothing_to_do = ending == RoundEnding::Finished && was_idle && !round.has_begun();
         let refusals = round.latest_plan().map(|plan| plan.refusals.join(". Also: "));
         self.record_event(match ending {
-            RoundEnding::Refused => JournalEvent::RoundRefused { round: name, why: refusals.unwrap_or_default() },
+            RoundEnding::Refused => {
+                JournalEvent::Update(UpdateEvent::RoundRefused { round: name, why: refusals.unwrap_or_default() })
+            }
             // The entry that says why has been written.
             RoundEnding::Missed => return,
-            _ => JournalEvent::RoundOver { round: name, done, nodes, nothing_to_do },
+            _ => JournalEvent::Update(UpdateEvent::RoundOver { round: name, done, nodes, nothing_to_do }),
         });
     }
 
@@ -120,7 +123,7 @@ impl<'a> RoundContext<'a> {
         let first_approver = offer.first_approver.clone();
         let hash = offer.plan.approval_hash(&self.round.file);
         let at = self.view.now;
-        self.record_event(JournalEvent::RoundApproved {
+        self.record_event(UpdateEvent::RoundApproved {
             round: self.round_name(),
             by: approver.clone(),
             hash: hash.clone(),
@@ -150,7 +153,7 @@ impl<'a> RoundContext<'a> {
         let Some(offer) = self.round.plan.pending_offer() else { return Ok(()) };
         let hash = offer.plan.approval_hash(&self.round.file);
         let second = offer.first_approver.is_some();
-        Err(Wait::RoundApproval { round: self.round_name(), hash, news: differences, second })
+        Err(RoundWait::RoundApproval { round: self.round_name(), hash, news: differences, second }.into())
     }
 
     pub(crate) fn confirmed_firing_faults(&self) -> impl Iterator<Item = &'a Fault> + use<'a> {
@@ -176,8 +179,8 @@ impl<'a> RoundContext<'a> {
             decision.records.push(self.round.to_write());
         }
         decision.work_calls.append(&mut self.calls);
-        let is_planning =
-            self.round.preparation.pass.is_some() && matches!(self.round.wait, Some(Wait::RoundWaiting { .. }));
+        let is_planning = self.round.preparation.pass.is_some()
+            && matches!(self.round.wait, Some(Wait::Round(RoundWait::RoundWaiting { .. })));
         !self.round.status.has_ended()
             && (self.round.wait.is_none() || is_planning || self.round.is_waiting_for_check())
     }

@@ -8,7 +8,7 @@ use std::time::Duration;
 use pitlane_model::case::rounds::{NodeWork, WorkStage};
 use pitlane_model::case::{ClaimSource, DoneClaim, Phase};
 use pitlane_model::helper_job::HelperJob;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{RepairEvent, WorkEvent};
 use pitlane_model::observed::software::{JobReport, JobState, NodeSoftware, PackageVersions, ceph_restart_reason};
 use pitlane_model::rounds::InPlaceUpdateEvent;
 use pitlane_model::rules::rounds::{RebootMode, RoundWork};
@@ -16,7 +16,7 @@ use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::{age_at, is_within_last};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{DrainWait, Wait, WorkWait};
 
 use super::{in_place_update, overdue};
 use crate::effects::{hold_silence, keep_flags_set_after_handover, release_noout, release_silence};
@@ -59,7 +59,7 @@ pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> 
     }
     let node = context.case.node.clone();
     let note = work.result.describe_result();
-    let busy = Wait::HelperWorking { node: node.clone(), doing: work.describe_activity() };
+    let busy = Wait::Work(WorkWait::HelperWorking { node: node.clone(), doing: work.describe_activity() });
     context.case.work = Some(Box::new(work.clone()));
     if work.stage != WorkStage::Over {
         // In the turn in which this node's work fails, report that failure. In other turns, a second failure in the
@@ -73,9 +73,9 @@ pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> 
     let Phase::HandedOver { handover, cancelled, .. } = context.case.phase.clone() else { return Err(busy) };
     let claim = DoneClaim { by: "pitlane".into(), at: context.view.now, note, source: ClaimSource::Here };
     if !in_place {
-        context.record_event(JournalEvent::NodeBack { node });
+        context.record_event(RepairEvent::NodeBack { node });
     } else if cancelled.is_none() {
-        context.record_event(JournalEvent::InPlaceUpdate { node, step: InPlaceUpdateEvent::HealthChecksBegin });
+        context.record_event(WorkEvent::InPlaceUpdate { node, step: InPlaceUpdateEvent::HealthChecksBegin });
     }
     Ok(Phase::Proving { since: context.view.now, handover, claim, good_since: None, cancelled })
 }
@@ -163,7 +163,7 @@ impl NodeWorker<'_, '_> {
             update.watched_guests = in_place_update::running_guests_with_uptimes(cluster, node);
         }
         self.enter_stage(stage)?;
-        self.turn.record_event(JournalEvent::JobAsked {
+        self.turn.record_event(WorkEvent::JobAsked {
             node: self.turn.case.node.clone(),
             doing: self.work.describe_activity(),
             why: reason,
@@ -184,7 +184,7 @@ impl NodeWorker<'_, '_> {
         } else {
             let guests = self.software.guests.clone().filter(|guests| !guests.is_empty());
             unexpected_guests_wait(context)?
-                .or(guests.map(|guests| Wait::GuestsStartedOnNode { guests }))
+                .or(guests.map(|guests| Wait::Drain(DrainWait::GuestsStartedOnNode { guests })))
                 .map_or(Ok(()), Err)?;
             confirm_safe_to_power_off_now(&context.case, context.view)?;
         }
@@ -216,7 +216,7 @@ impl NodeWorker<'_, '_> {
                 result.job_done = true;
                 result.rebooted_at = None;
                 result.lines = Vec::new();
-                self.turn.record_event(JournalEvent::JobEnded { job: job.name().to_owned() });
+                self.turn.record_event(WorkEvent::JobEnded { job: job.name().to_owned() });
                 return self.enter_stage(WorkStage::Installed);
             }
             // Nothing is installed, so this is no failure to page anybody for. The round asks for a drain instead.
@@ -264,7 +264,10 @@ impl NodeWorker<'_, '_> {
         // Restart the job's time limit with each request, so that it counts from the request that reaches the node.
         self.work.since = now;
         failing.map_or(
-            Err(Wait::HelperWorking { node: self.turn.case.node.clone(), doing: self.work.describe_activity() }),
+            Err(Wait::Work(WorkWait::HelperWorking {
+                node: self.turn.case.node.clone(),
+                doing: self.work.describe_activity(),
+            })),
             Err,
         )
     }
@@ -276,9 +279,9 @@ impl NodeWorker<'_, '_> {
         let node = self.turn.case.node.clone();
         let runs = self.software.kernel.clone();
         let took = whole_seconds(took);
-        self.turn.record_event(JournalEvent::Rebooted { node: node.clone(), kernel: runs.clone(), took });
+        self.turn.record_event(WorkEvent::Rebooted { node: node.clone(), kernel: runs.clone(), took });
         if let Some(expected_kernel) = expected_kernel.filter(|expected_kernel| *expected_kernel != runs) {
-            self.turn.record_event(JournalEvent::OtherKernel { node, runs, expected: expected_kernel });
+            self.turn.record_event(WorkEvent::OtherKernel { node, runs, expected: expected_kernel });
         }
         self.work.result.back_after = Some(took);
         self.work.result.rebooted_at = Some(self.work.since);
@@ -296,7 +299,7 @@ impl NodeWorker<'_, '_> {
         } else {
             let round = self.work.round.clone();
             let node = self.turn.case.node.clone();
-            Err(overdue::record_work_failure(self.work, Wait::BridgesMissing { round, node, bridges }))
+            Err(overdue::record_work_failure(self.work, WorkWait::BridgesMissing { round, node, bridges }.into()))
         }
     }
 
@@ -332,8 +335,8 @@ impl NodeWorker<'_, '_> {
         let round = self.work.round.clone();
         let node = self.turn.case.node.clone();
         match self.work.in_place {
-            Some(_) => Wait::UpdateInPlaceFailed { round, node, why: reason },
-            None => Wait::WorkFailed { round, node, why: reason },
+            Some(_) => WorkWait::UpdateInPlaceFailed { round, node, why: reason }.into(),
+            None => WorkWait::WorkFailed { round, node, why: reason }.into(),
         }
     }
 

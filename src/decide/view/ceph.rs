@@ -12,7 +12,7 @@ use pitlane_model::rules::CephSetup;
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, CephWait, ReadingSource, Wait};
 
 use super::{DecisionView, unread_source_wait};
 
@@ -42,7 +42,7 @@ impl<'a> DecisionView<'a> {
         if ceph.has_quorum() {
             Ok(ceph)
         } else {
-            Err(Wait::CephNoQuorum { have: ceph.quorum.len(), monitors: ceph.monitors.len() })
+            Err(CephWait::CephNoQuorum { have: ceph.quorum.len(), monitors: ceph.monitors.len() }.into())
         }
     }
 
@@ -56,10 +56,12 @@ impl<'a> DecisionView<'a> {
         }
         let ceph = self.ceph_status()?;
         if let Some(hosts) = ceph.split.get(node) {
-            return Err(Wait::HostSplit { node: node.clone(), hosts: hosts.iter().cloned().collect() });
+            return Err(CephWait::HostSplit { node: node.clone(), hosts: hosts.iter().cloned().collect() }.into());
         }
         match ceph.hosts.get(node) {
-            None if !ceph.crush_hosts_without_member().is_empty() => Err(Wait::HostUnknown { node: node.clone() }),
+            None if !ceph.crush_hosts_without_member().is_empty() => {
+                Err(Wait::Ceph(CephWait::HostUnknown { node: node.clone() }))
+            }
             host => Ok(host),
         }
     }
@@ -68,7 +70,7 @@ impl<'a> DecisionView<'a> {
     /// several hosts. One check of the verdict reports that problem, so the other checks need not repeat it.
     pub(crate) fn crush_host_unless_split(&self, node: &NodeName) -> Result<Option<&'a HostName>, Wait> {
         match self.crush_host(node) {
-            Err(Wait::HostSplit { .. }) => Ok(None),
+            Err(Wait::Ceph(CephWait::HostSplit { .. })) => Ok(None),
             host => host,
         }
     }
@@ -120,7 +122,9 @@ impl<'a> DecisionView<'a> {
         if unclean.is_empty() {
             return Ok(());
         }
-        Err(Wait::PgsUnclean { states: format_list(unclean.iter().map(|(state, n)| format!("{n} {state}"))) })
+        Err(Wait::Ceph(CephWait::PgsUnclean {
+            states: format_list(unclean.iter().map(|(state, n)| format!("{n} {state}"))),
+        }))
     }
 
     /// Checks that the placement groups are clean, but tolerates copies that are missing on other hosts. If this node's
@@ -212,7 +216,8 @@ impl<'a> DecisionView<'a> {
 /// Returns the wait for daemons whose machine is unknown.
 pub(crate) fn unknown_daemon_host_wait<T: std::fmt::Display>(kind: &str, names: &[T]) -> Wait {
     let why = format!("it does not say on which host {kind} {} runs", format_list(names));
-    Wait::CannotSee { source: ReadingSource::Ceph, why: UnseenReason::Unknown(PortError::BadResponse(why)) }
+    AccessWait::CannotSee { source: ReadingSource::Ceph, why: UnseenReason::Unknown(PortError::BadResponse(why)) }
+        .into()
 }
 
 /// Whether a placement group in this state is active, lacks a copy, and is not recovering one.
@@ -256,7 +261,10 @@ mod tests {
         assert_eq!(monitors(&[("a", "pve1"), ("b", "192.0.2.12"), ("c", "storage7")]), Ok(2));
         assert_eq!(monitors(&[("a", "pve2"), ("b", "192.0.2.12")]), Ok(0), "whatever c is, it is no majority");
         for unlocated in [&[("a", "pve1")][..], &[("a", "pve1"), ("b", "10.9.9.9")], &[]] {
-            assert!(matches!(monitors(unlocated), Err(Wait::CannotSee { .. })), "{unlocated:?}: never elsewhere");
+            assert!(
+                matches!(monitors(unlocated), Err(Wait::Access(AccessWait::CannotSee { .. }))),
+                "{unlocated:?}: never elsewhere"
+            );
         }
     }
 

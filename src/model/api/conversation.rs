@@ -7,7 +7,7 @@ use crate::case::Case;
 use crate::conversation::{ConversationEntry, ConversationSide, ProblemKind, SHEET_USER, WorkDecision};
 use crate::ids::{CaseId, NodeName, Person};
 use crate::job_note::JobNote;
-use crate::journal::JournalEvent;
+use crate::journal::{DiskEvent, JournalEvent, PersonEvent, RepairEvent};
 use crate::time::Time;
 use crate::wait::Wait;
 
@@ -65,7 +65,7 @@ impl ConversationView {
                 released_call = None;
             }
             if let Some(message) = ConversationMessage::from_event(line.at, event) {
-                if matches!(event, JournalEvent::HelpRequested { .. }) {
+                if matches!(event, JournalEvent::Person(PersonEvent::HelpRequested { .. })) {
                     released_call = Some(messages.len());
                 }
                 messages.push(message);
@@ -102,7 +102,7 @@ impl ConversationMessage {
             open: false,
         };
         match event {
-            JournalEvent::Conversation { by, entry } => match entry {
+            JournalEvent::Person(PersonEvent::Conversation { by, entry }) => match entry {
                 ConversationEntry::Message { number, text, report, photos, .. } => Some(Self {
                     number: Some(*number),
                     report: *report,
@@ -118,20 +118,20 @@ impl ConversationMessage {
                 }),
                 _ => None,
             },
-            JournalEvent::ClaimedDone { by, note } if by.as_str() == SHEET_USER && !note.is_empty() => {
+            JournalEvent::Repair(RepairEvent::ClaimedDone { by, note })
+                if by.as_str() == SHEET_USER && !note.is_empty() =>
+            {
                 Some(from_technician(by, note))
             }
-            JournalEvent::Remark { by, text, .. } | JournalEvent::HelpRequested { by, text, .. }
-                if by.as_str() == SHEET_USER =>
-            {
-                match JobNote::from_event(event)? {
-                    JobNote::StepDone { .. } | JobNote::RightMachine => None,
-                    JobNote::Photos { names } => {
-                        Some(Self { photos: names.split(", ").map(str::to_owned).collect(), ..from_technician(by, "") })
-                    }
-                    JobNote::WrongMachine { .. } | JobNote::FreeText(_) => Some(from_technician(by, text)),
+            JournalEvent::Person(
+                PersonEvent::Remark { by, text, .. } | PersonEvent::HelpRequested { by, text, .. },
+            ) if by.as_str() == SHEET_USER => match JobNote::from_event(event)? {
+                JobNote::StepDone { .. } | JobNote::RightMachine => None,
+                JobNote::Photos { names } => {
+                    Some(Self { photos: names.split(", ").map(str::to_owned).collect(), ..from_technician(by, "") })
                 }
-            }
+                JobNote::WrongMachine { .. } | JobNote::FreeText(_) => Some(from_technician(by, text)),
+            },
             _ => None,
         }
     }
@@ -140,8 +140,10 @@ impl ConversationMessage {
 /// Which side has read the other's messages, and up to which number. An answer counts as reading.
 fn read_mark(event: &JournalEvent) -> Option<(ConversationSide, u32)> {
     match event {
-        JournalEvent::Conversation { entry: ConversationEntry::Read { side, up_to }, .. } => Some((*side, *up_to)),
-        JournalEvent::Conversation { entry: ConversationEntry::Answer { seen, .. }, .. } => {
+        JournalEvent::Person(PersonEvent::Conversation { entry: ConversationEntry::Read { side, up_to }, .. }) => {
+            Some((*side, *up_to))
+        }
+        JournalEvent::Person(PersonEvent::Conversation { entry: ConversationEntry::Answer { seen, .. }, .. }) => {
             Some((ConversationSide::Operator, *seen))
         }
         _ => None,
@@ -151,11 +153,10 @@ fn read_mark(event: &JournalEvent) -> Option<(ConversationSide, u32)> {
 /// Whether the event ends a call that an earlier version stored as text. That version took anybody's note for the answer.
 fn ends_released_call(event: &JournalEvent) -> bool {
     match event {
-        JournalEvent::Remark { by, plain, .. } => !plain && by.as_str() != SHEET_USER,
-        JournalEvent::Conversation { entry: ConversationEntry::Answer { .. }, .. }
-        | JournalEvent::ClaimedDone { .. }
-        | JournalEvent::HandedOver { .. }
-        | JournalEvent::HandedOverInPlace { .. } => true,
+        JournalEvent::Person(PersonEvent::Remark { by, plain, .. }) => !plain && by.as_str() != SHEET_USER,
+        JournalEvent::Person(PersonEvent::Conversation { entry: ConversationEntry::Answer { .. }, .. })
+        | JournalEvent::Repair(RepairEvent::ClaimedDone { .. } | RepairEvent::HandedOver { .. })
+        | JournalEvent::Disk(DiskEvent::HandedOverInPlace { .. }) => true,
         _ => false,
     }
 }

@@ -6,7 +6,7 @@ use crate::conversation::ProblemKind;
 use crate::ids::Person;
 use crate::text::sanitize::join_into_one_line;
 use crate::time::Time;
-use crate::wait::Wait;
+use crate::wait::{RepairWait, Wait};
 
 /// The most characters of a message that the case repeats. The journal has the whole text.
 const EXCERPT_MAX: usize = 200;
@@ -69,13 +69,14 @@ impl ConversationState {
 
     /// Why the work must not be finished and the node must not be given back, if that is so.
     pub fn hold(&self) -> Option<Wait> {
-        self.undecided_report().or_else(|| self.stopped_by.clone().map(|by| Wait::WorkStopped { by }))
+        self.undecided_report()
+            .or_else(|| self.stopped_by.clone().map(|by| Wait::Repair(RepairWait::WorkStopped { by })))
     }
 
     /// The wait for the oldest report on which no operator has decided.
     pub fn undecided_report(&self) -> Option<Wait> {
         let OpenMessage { number, report, excerpt } = self.reports.first()?;
-        Some(Wait::ProblemReported { number: *number, problem: (*report)?, text: excerpt.clone() })
+        Some(RepairWait::ProblemReported { number: *number, problem: (*report)?, text: excerpt.clone() }.into())
     }
 
     /// What the technician wants an answer to: the oldest open report, or else the newest ordinary message.

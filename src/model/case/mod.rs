@@ -27,6 +27,7 @@ use super::rates::DrainTimes;
 use super::rules::Policy;
 use super::time::{Period, Time};
 use super::wait::Wait;
+use crate::wait::ApprovalWait;
 
 /// One maintenance of one node, from the first alarm until nothing is owed.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -318,7 +319,9 @@ impl Case {
     pub fn approvable_plan(&self) -> Option<&PlanHash> {
         match (&self.phase, &self.wait) {
             (Phase::Preparing { shown: Some(plan), approval: None, .. }, _) => Some(plan),
-            (Phase::Preparing { shown: Some(plan), .. }, Some(Wait::SecondPerson { .. })) => Some(plan),
+            (Phase::Preparing { shown: Some(plan), .. }, Some(Wait::Approval(ApprovalWait::SecondPerson { .. }))) => {
+                Some(plan)
+            }
             _ => None,
         }
     }
@@ -326,7 +329,10 @@ impl Case {
     /// Whether a missing approval is what blocks the case. This is false for a case that waits for its date or for
     /// another node, although such a case can already be approved.
     pub fn needs_approval(&self) -> bool {
-        let asks = matches!(self.wait, Some(Wait::Approval { .. } | Wait::SecondPerson { .. }));
+        let asks = matches!(
+            self.wait,
+            Some(Wait::Approval(ApprovalWait::Approval { .. } | ApprovalWait::SecondPerson { .. }))
+        );
         asks && self.approvable_plan().is_some()
     }
 

@@ -11,7 +11,7 @@ use crate::harm::GuestHarm;
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::plan::PlanApproval;
 use crate::time::{Time, age_at, time_after};
-use crate::wait::Wait;
+use crate::wait::{CustomerWait, Wait};
 
 /// The scheduling state of a case. It is empty if the case begins as soon as possible and the cluster has no customers.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -91,7 +91,7 @@ impl Case {
     /// Whether the case's date has passed without the work. The case then does nothing until it gets a new date.
     pub fn has_missed_date(&self) -> bool {
         let date = self.schedule.pending_date().map(|date| date.begins);
-        matches!(self.wait, Some(Wait::DateMissed { begins, .. }) if Some(begins) == date)
+        matches!(self.wait, Some(Wait::Customer(CustomerWait::DateMissed { begins, .. })) if Some(begins) == date)
     }
 
     /// Whether the case may need its node at `time` or earlier. A case without a date may need it at any moment.

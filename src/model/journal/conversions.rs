@@ -1,6 +1,6 @@
 //! Conversions between journal entries and the records that the journal tells about.
 
-use super::{JournalEntry, JournalEvent};
+use super::{JournalEntry, RecoveryEvent};
 use crate::status_page::StatusWithdrawal;
 use crate::time::Time;
 use crate::timeline::TimelineEntry;
@@ -14,6 +14,6 @@ impl From<&JournalEntry> for TimelineEntry {
 impl StatusWithdrawal {
     pub fn to_journal_entry(&self, now: Time) -> JournalEntry {
         let Self { id, incident, by, reason, .. } = self.clone();
-        JournalEntry { at: now, case: None, what: JournalEvent::StatusWithdrawn { id, incident, by, reason } }
+        JournalEntry { at: now, case: None, what: RecoveryEvent::StatusWithdrawn { id, incident, by, reason }.into() }
     }
 }

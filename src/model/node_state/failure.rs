@@ -8,7 +8,7 @@ use crate::recovery::{AutomaticRecoveryStage, NodeAvailability, Outage};
 use crate::text::words::{format_count, format_guest_ids};
 use crate::time::Time;
 use crate::turn_snapshot::TurnSnapshot;
-use crate::wait::Wait;
+use crate::wait::{DrainWait, Wait};
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct NodeFailure {
@@ -107,8 +107,8 @@ impl NodeFailure {
             _ => return None,
         };
         let (cause, guests_down) = match &case.wait {
-            Some(Wait::StrandedGuests { guests }) => (FailureCause::Offline, guests.len()),
-            Some(Wait::StorageLost { .. }) => (FailureCause::StorageLost, 0),
+            Some(Wait::Drain(DrainWait::StrandedGuests { guests })) => (FailureCause::Offline, guests.len()),
+            Some(Wait::Drain(DrainWait::StorageLost { .. })) => (FailureCause::StorageLost, 0),
             _ => (FailureCause::Offline, 0),
         };
         Some(Self {

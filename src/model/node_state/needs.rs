@@ -12,7 +12,7 @@ use crate::ids::{CaseId, CustomerId};
 use crate::state::StoredState;
 use crate::text::words::{format_count, format_list};
 use crate::time::Time;
-use crate::wait::Wait;
+use crate::wait::{CustomerWait, Wait};
 
 /// One thing that an operator has to do. The variants are ordered from the most to the least urgent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -60,7 +60,7 @@ pub(super) fn collect_needs(
     let calls = open.iter().filter(|objection| objection.wants_call).count();
     // These waits only repeat a need that is listed by itself.
     let is_wait_listed = match &case.wait {
-        Some(Wait::CustomersObject { .. }) => !open.is_empty(),
+        Some(Wait::Customer(CustomerWait::CustomersObject { .. })) => !open.is_empty(),
         _ => matches!(case.phase, Phase::Stranded { .. }) && !needs.is_empty(),
     };
     let hold = case.conversation.hold();

@@ -9,11 +9,11 @@ use serde::{Deserialize, Serialize};
 
 use super::period_between;
 use crate::ids::GuestId;
-use crate::journal::{JournalEntry, JournalEvent};
+use crate::journal::{CaseEvent, DrainEvent, JournalEntry, JournalEvent, ReturnEvent};
 use crate::plan::MoveMethod;
 use crate::text::sanitize::sanitize_name;
 use crate::time::{Period, Time};
-use crate::wait::Wait;
+use crate::wait::{GuestWait, Wait};
 
 /// One guest's interruptions, summed over the whole case.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -46,7 +46,7 @@ pub(super) fn collect_guest_impacts(entries: &[JournalEntry], end: Time) -> Vec<
         }
         history.apply_change(change, *at);
     }
-    let is_closed = entries.iter().any(|entry| matches!(entry.what, JournalEvent::Closed { .. }));
+    let is_closed = entries.iter().any(|entry| matches!(entry.what, JournalEvent::Case(CaseEvent::Closed { .. })));
     let over = all.into_values().map(|mut history| {
         // A case closes only when its guests run or were given up, so the last start has worked.
         history.end_interruption(history.start_requested.filter(|_| is_closed).unwrap_or(end));
@@ -153,33 +153,40 @@ fn guest_name_and_impact_change(event: &JournalEvent) -> Option<(GuestId, Option
         _ => ImpactChange::Begins(Interruption::Locked),
     };
     Some(match event {
-        JournalEvent::GuestLeaves { guest, name, how, .. } | JournalEvent::GoesHome { guest, name, how } => {
-            (*guest, Some(name), moving(how))
-        }
-        JournalEvent::HaMoves { guest, name, .. } | JournalEvent::HaBringsHome { guest, name } => {
+        JournalEvent::Drain(DrainEvent::GuestLeaves { guest, name, how, .. })
+        | JournalEvent::Return(ReturnEvent::GoesHome { guest, name, how }) => (*guest, Some(name), moving(how)),
+        JournalEvent::Drain(DrainEvent::HaMoves { guest, name, .. })
+        | JournalEvent::Return(ReturnEvent::HaBringsHome { guest, name }) => {
             (*guest, Some(name), ImpactChange::Begins(Interruption::Locked))
         }
-        JournalEvent::ShutsDown { guest, name, .. } => (*guest, Some(name), ImpactChange::ShutdownRequested),
-        JournalEvent::GuestShutDown { guest, name } => (*guest, Some(name), ImpactChange::SeenShutDown),
-        JournalEvent::StartedAgain { guest, name } | JournalEvent::GuestResumed { guest, name, .. } => {
+        JournalEvent::Drain(DrainEvent::ShutsDown { guest, name, .. }) => {
+            (*guest, Some(name), ImpactChange::ShutdownRequested)
+        }
+        JournalEvent::Drain(DrainEvent::GuestShutDown { guest, name }) => {
+            (*guest, Some(name), ImpactChange::SeenShutDown)
+        }
+        JournalEvent::Return(ReturnEvent::StartedAgain { guest, name })
+        | JournalEvent::Drain(DrainEvent::GuestResumed { guest, name, .. }) => {
             (*guest, Some(name), ImpactChange::StartRequested)
         }
-        JournalEvent::StaysAway { guest, .. } | JournalEvent::StaysDown { guest, .. } => {
+        JournalEvent::Return(ReturnEvent::StaysAway { guest, .. } | ReturnEvent::StaysDown { guest, .. }) => {
             (*guest, None, ImpactChange::StillDown)
         }
-        JournalEvent::GuestUnhealthy { wait: Wait::GuestFrozen { guest, .. } | Wait::GuestDown { guest, .. } } => {
-            (*guest, None, ImpactChange::Begins(Interruption::Off))
-        }
-        JournalEvent::GuestArrived { guest, name, .. } | JournalEvent::GuestBackOnNode { guest, name } => {
-            (*guest, Some(name), ImpactChange::Moved)
-        }
-        JournalEvent::MoveFailed { guest, .. } | JournalEvent::MoveCancelled { guest, .. } => {
+        JournalEvent::Drain(DrainEvent::GuestUnhealthy {
+            wait: Wait::Guest(GuestWait::GuestFrozen { guest, .. } | GuestWait::GuestDown { guest, .. }),
+        }) => (*guest, None, ImpactChange::Begins(Interruption::Off)),
+        JournalEvent::Drain(
+            DrainEvent::GuestArrived { guest, name, .. } | DrainEvent::GuestBackOnNode { guest, name },
+        ) => (*guest, Some(name), ImpactChange::Moved),
+        JournalEvent::Drain(DrainEvent::MoveFailed { guest, .. } | DrainEvent::MoveCancelled { guest, .. }) => {
             (*guest, None, ImpactChange::Moved)
         }
-        JournalEvent::GuestHome { guest, name, .. }
-        | JournalEvent::RunsAgain { guest, name }
-        | JournalEvent::GuestGone { guest, name }
-        | JournalEvent::StoppedByOwner { guest, name, .. } => (*guest, Some(name), ImpactChange::Over),
+        JournalEvent::Return(
+            ReturnEvent::GuestHome { guest, name, .. } | ReturnEvent::StoppedByOwner { guest, name, .. },
+        )
+        | JournalEvent::Drain(DrainEvent::RunsAgain { guest, name } | DrainEvent::GuestGone { guest, name }) => {
+            (*guest, Some(name), ImpactChange::Over)
+        }
         _ => return None,
     })
 }

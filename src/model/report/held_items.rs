@@ -4,7 +4,7 @@ use std::fmt;
 
 use super::HeldItem;
 use crate::ids::HostName;
-use crate::journal::{JournalEntry, JournalEvent};
+use crate::journal::{HoldEvent, JournalEntry, JournalEvent, RepairEvent};
 use crate::observed::LocateTarget;
 
 pub(super) fn collect_held_items(entries: &[JournalEntry]) -> Vec<HeldItem> {
@@ -34,24 +34,24 @@ enum Hold<'a> {
 impl<'a> Hold<'a> {
     fn taken_in_event(event: &'a JournalEvent) -> Option<Self> {
         match event {
-            JournalEvent::MaintenanceAsked { .. } => Some(Self::Maintenance),
-            JournalEvent::NooutAsked { host } => Some(Self::Noout(host)),
-            JournalEvent::WorkOrderAsked { .. } => Some(Self::WorkOrder),
-            JournalEvent::SilenceAsked { .. } => Some(Self::Silence),
-            JournalEvent::LocateAsked { target, .. } => Some(Self::LocateLed(target)),
+            JournalEvent::Hold(HoldEvent::MaintenanceAsked { .. }) => Some(Self::Maintenance),
+            JournalEvent::Hold(HoldEvent::NooutAsked { host }) => Some(Self::Noout(host)),
+            JournalEvent::Repair(RepairEvent::WorkOrderAsked { .. }) => Some(Self::WorkOrder),
+            JournalEvent::Hold(HoldEvent::SilenceAsked { .. }) => Some(Self::Silence),
+            JournalEvent::Hold(HoldEvent::LocateAsked { target, .. }) => Some(Self::LocateLed(target)),
             _ => None,
         }
     }
 
     fn released_in_event(event: &'a JournalEvent) -> Option<Self> {
         match event {
-            JournalEvent::MaintenanceGone { .. } => Some(Self::Maintenance),
-            JournalEvent::NooutGone { host } => Some(Self::Noout(host)),
-            JournalEvent::WorkOrderClosed => Some(Self::WorkOrder),
-            JournalEvent::SilenceGone { .. }
-            | JournalEvent::SilenceLapsed { .. }
-            | JournalEvent::SilenceTakenOver { .. } => Some(Self::Silence),
-            JournalEvent::LocateGone { target, .. } | JournalEvent::LocateLeftAsIs { target, .. } => {
+            JournalEvent::Hold(HoldEvent::MaintenanceGone { .. }) => Some(Self::Maintenance),
+            JournalEvent::Hold(HoldEvent::NooutGone { host }) => Some(Self::Noout(host)),
+            JournalEvent::Repair(RepairEvent::WorkOrderClosed) => Some(Self::WorkOrder),
+            JournalEvent::Hold(
+                HoldEvent::SilenceGone { .. } | HoldEvent::SilenceLapsed { .. } | HoldEvent::SilenceTakenOver { .. },
+            ) => Some(Self::Silence),
+            JournalEvent::Hold(HoldEvent::LocateGone { target, .. } | HoldEvent::LocateLeftAsIs { target, .. }) => {
                 Some(Self::LocateLed(target))
             }
             _ => None,

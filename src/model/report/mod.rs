@@ -29,6 +29,11 @@ use super::rounds::InPlaceUpdateEvent;
 use super::time::{Period, Time, age_at, time_after};
 use super::timeline::TimelineEntry;
 use super::wait::Wait;
+use crate::journal::{
+    CaseEvent, DiskEvent, DrainEvent, NoticeEvent, PersonEvent, PlanEvent, RecoveryEvent, RepairEvent, ReturnEvent,
+    WorkEvent,
+};
+use crate::wait::{CheckWait, RepairWait};
 
 /// The maximum number of lines in a section of a report. Longer sections are truncated.
 pub const LINES_MAX: usize = 500;
@@ -136,7 +141,7 @@ impl CaseReport {
     /// Builds the report from one case's journal entries, oldest first. Unfinished activities are measured until `now`.
     pub fn from_journal(case: CaseId, node: NodeName, entries: &[JournalEntry], now: Time) -> Self {
         let closed = entries.iter().rev().find_map(|entry| match &entry.what {
-            JournalEvent::Closed { ending, .. } => Some((entry.at, ending.to_string())),
+            JournalEvent::Case(CaseEvent::Closed { ending, .. }) => Some((entry.at, ending.to_string())),
             _ => None,
         });
         let end = closed.as_ref().map_or(now, |(at, _)| *at);
@@ -171,14 +176,15 @@ impl CaseReport {
 fn is_off_plan_event(event: &JournalEvent) -> bool {
     matches!(
         event,
-        JournalEvent::LastSafeAbort { .. }
-            | JournalEvent::TimeBoxOverrun { .. }
-            | JournalEvent::ProofBroken { .. }
-            | JournalEvent::NodeDied { .. }
-            | JournalEvent::Cancelled { .. }
-            | JournalEvent::CalledOffHalfway { .. }
-            | JournalEvent::CalledOffProving { .. }
-            | JournalEvent::CalledOffInPlace { .. }
+        JournalEvent::Repair(
+            RepairEvent::LastSafeAbort { .. }
+                | RepairEvent::TimeBoxOverrun { .. }
+                | RepairEvent::ProofBroken { .. }
+                | RepairEvent::Cancelled { .. }
+                | RepairEvent::CalledOffHalfway { .. }
+                | RepairEvent::CalledOffProving { .. }
+        ) | JournalEvent::Case(CaseEvent::NodeDied { .. })
+            | JournalEvent::Disk(DiskEvent::CalledOffInPlace { .. })
     )
 }
 
@@ -203,22 +209,24 @@ fn collect_promised_durations(entries: &[JournalEntry], end: Time, is_case_close
     let mut soaking: Option<(Time, Period)> = None;
     for entry in entries {
         match &entry.what {
-            JournalEvent::DrainTimed { took, .. } => {
+            JournalEvent::Drain(DrainEvent::DrainTimed { took, .. }) => {
                 if let (Some(until), Some(planned)) = (took.until, took.planned) {
                     let promised = Period::secs(planned.secs);
                     let took = period_between(took.since, until);
                     all.push(compare_promised_with_actual_duration("emptying the node", promised, took));
                 }
             }
-            JournalEvent::ProofBegins { soak } => soaking = Some((soaking.map_or(entry.at, |(first, _)| first), *soak)),
-            JournalEvent::Proved { .. } => {
+            JournalEvent::Repair(RepairEvent::ProofBegins { soak }) => {
+                soaking = Some((soaking.map_or(entry.at, |(first, _)| first), *soak))
+            }
+            JournalEvent::Repair(RepairEvent::Proved { .. }) => {
                 if let Some((since, promised)) = soaking.take() {
                     // The actual soak time is longer than promised if the soak was interrupted and restarted.
                     let took = period_between(since, entry.at);
                     all.push(compare_promised_with_actual_duration("verifying the repair", promised, took));
                 }
             }
-            JournalEvent::ProofBroken { .. } => {
+            JournalEvent::Repair(RepairEvent::ProofBroken { .. }) => {
                 if let Some((_, promised)) = soaking.take() {
                     let what = "verifying the repair".to_owned();
                     all.push(PromisedDuration { what, promised, by: None, took: None, kept: Some(false) });
@@ -228,7 +236,9 @@ fn collect_promised_durations(entries: &[JournalEntry], end: Time, is_case_close
         }
     }
     let within = entries.iter().find_map(|entry| match &entry.what {
-        JournalEvent::LastSafeAbort { within, .. } | JournalEvent::TimeBoxOverrun { time_box: within } => Some(*within),
+        JournalEvent::Repair(
+            RepairEvent::LastSafeAbort { within, .. } | RepairEvent::TimeBoxOverrun { time_box: within },
+        ) => Some(*within),
         _ => None,
     });
     if let (Some(promised), Some(since)) =
@@ -237,7 +247,7 @@ fn collect_promised_durations(entries: &[JournalEntry], end: Time, is_case_close
         let took = period_between(since, end);
         let what = "the time limit".to_owned();
         let by = entries.iter().rev().find_map(|entry| match &entry.what {
-            JournalEvent::LastSafeAbort { ends, .. } => Some(*ends),
+            JournalEvent::Repair(RepairEvent::LastSafeAbort { ends, .. }) => Some(*ends),
             _ => None,
         });
         let in_time = by.map_or(took.0 <= promised.0 + promise_tolerance(promised), |by| {
@@ -254,17 +264,19 @@ fn collect_promised_durations(entries: &[JournalEntry], end: Time, is_case_close
 fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSummary> {
     let mut all: Vec<WaitSummary> = Vec::new();
     for (n, entry) in entries.iter().enumerate() {
-        let JournalEvent::Waits { wait } = &entry.what else { continue };
+        let JournalEvent::Case(CaseEvent::Waits { wait }) = &entry.what else { continue };
         let over = entries[n + 1..].iter().find(|later| is_end_of_wait(&later.what)).map_or(end, |later| later.at);
         let reasons: Vec<&Wait> = match wait {
-            Wait::Verdict { reasons } | Wait::NotInPlaceNow { reasons } | Wait::UpdateInPlaceBlocked { reasons } => {
-                reasons.iter().collect()
-            }
+            Wait::Check(
+                CheckWait::Verdict { reasons }
+                | CheckWait::NotInPlaceNow { reasons }
+                | CheckWait::UpdateInPlaceBlocked { reasons },
+            ) => reasons.iter().collect(),
             // Waiting for the technician is the work itself, not a blocker.
-            Wait::Technician | Wait::DisksWithTechnician { .. } => continue,
+            Wait::Repair(RepairWait::Technician | RepairWait::DisksWithTechnician { .. }) => continue,
             other => vec![other],
         };
-        let judged = matches!(wait, Wait::Verdict { .. } | Wait::NotInPlaceNow { .. });
+        let judged = matches!(wait, Wait::Check(CheckWait::Verdict { .. } | CheckWait::NotInPlaceNow { .. }));
         let took = age_at(over, entry.at);
         for reason in reasons {
             let what = reason.to_string();
@@ -293,20 +305,25 @@ fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSummary> {
 fn is_end_of_wait(event: &JournalEvent) -> bool {
     !matches!(
         event,
-        JournalEvent::Remark { .. }
-            | JournalEvent::HelpRequested { .. }
-            | JournalEvent::Conversation { .. }
-            | JournalEvent::VendorNoted { .. }
-            | JournalEvent::Refused { .. }
-            | JournalEvent::Warned { .. }
-            | JournalEvent::WouldNotify { .. }
-            | JournalEvent::FaultJoined { .. }
-            | JournalEvent::TimeBoxOverrun { .. }
-            | JournalEvent::LastSafeAbort { .. }
-            | JournalEvent::WorkOrderWarned { .. }
-            | JournalEvent::ClockJumped { .. }
-            | JournalEvent::MachineClockWrong { .. }
-            | JournalEvent::MachineClockRight
+        JournalEvent::Person(
+            PersonEvent::Remark { .. }
+                | PersonEvent::HelpRequested { .. }
+                | PersonEvent::Conversation { .. }
+                | PersonEvent::Refused { .. }
+        ) | JournalEvent::Recovery(RecoveryEvent::VendorNoted { .. })
+            | JournalEvent::Plan(PlanEvent::Warned { .. })
+            | JournalEvent::Notice(
+                NoticeEvent::WouldNotify { .. }
+                    | NoticeEvent::ClockJumped { .. }
+                    | NoticeEvent::MachineClockWrong { .. }
+                    | NoticeEvent::MachineClockRight
+            )
+            | JournalEvent::Case(CaseEvent::FaultJoined { .. })
+            | JournalEvent::Repair(
+                RepairEvent::TimeBoxOverrun { .. }
+                    | RepairEvent::LastSafeAbort { .. }
+                    | RepairEvent::WorkOrderWarned { .. }
+            )
     )
 }
 
@@ -316,18 +333,18 @@ fn count_guests(entries: &[JournalEntry]) -> GuestCounts {
     let mut restarted = std::collections::BTreeSet::new();
     for JournalEntry { what, .. } in entries {
         match what {
-            JournalEvent::GuestLeaves { guest, how, .. } if how.is_restart() => {
+            JournalEvent::Drain(DrainEvent::GuestLeaves { guest, how, .. }) if how.is_restart() => {
                 restarted.insert(*guest);
             }
-            JournalEvent::GuestArrived { guest, .. } | JournalEvent::MovedByOthers { guest, .. } => {
+            JournalEvent::Drain(DrainEvent::GuestArrived { guest, .. } | DrainEvent::MovedByOthers { guest, .. }) => {
                 moved.insert(*guest);
             }
-            JournalEvent::ShutsDown { .. } => counts.shut_down += 1,
-            JournalEvent::GuestHome { .. } | JournalEvent::StaysDown { .. } => counts.home += 1,
-            JournalEvent::StaysAway { .. } | JournalEvent::LeftThere { .. } => counts.stay += 1,
-            JournalEvent::MoveFailed { .. } => counts.moves_failed += 1,
-            JournalEvent::NodeDied { aboard: on_node, .. } => counts.aboard_when_it_died += on_node,
-            JournalEvent::RecoveryBegun { guests, .. } => {
+            JournalEvent::Drain(DrainEvent::ShutsDown { .. }) => counts.shut_down += 1,
+            JournalEvent::Return(ReturnEvent::GuestHome { .. } | ReturnEvent::StaysDown { .. }) => counts.home += 1,
+            JournalEvent::Return(ReturnEvent::StaysAway { .. } | ReturnEvent::LeftThere { .. }) => counts.stay += 1,
+            JournalEvent::Drain(DrainEvent::MoveFailed { .. }) => counts.moves_failed += 1,
+            JournalEvent::Case(CaseEvent::NodeDied { aboard: on_node, .. }) => counts.aboard_when_it_died += on_node,
+            JournalEvent::Recovery(RecoveryEvent::RecoveryBegun { guests, .. }) => {
                 counts.aboard_when_it_died = counts.aboard_when_it_died.max(*guests)
             }
             _ => {}
@@ -339,23 +356,33 @@ fn count_guests(entries: &[JournalEntry]) -> GuestCounts {
 /// The phase that starts with this event, if any. The start of every phase is recorded in the journal.
 pub fn phase_started_by(event: &JournalEvent) -> Option<PhaseName> {
     Some(match event {
-        JournalEvent::AlarmOpened { .. } => PhaseName::Confirming,
-        JournalEvent::ConfirmedSteady { .. }
-        | JournalEvent::ConfirmedFlapping { .. }
-        | JournalEvent::PersonOpened { .. }
-        | JournalEvent::PlanOutdated { .. } => PhaseName::Preparing,
-        JournalEvent::DrainBegins { .. } | JournalEvent::ServiceBegins { .. } => PhaseName::Draining,
-        JournalEvent::HandedOver { .. }
-        | JournalEvent::HandedOverInPlace { .. }
-        | JournalEvent::CalledOffHalfway { .. }
-        | JournalEvent::ProofBroken { .. }
-        | JournalEvent::HandedToHelper { .. }
-        | JournalEvent::Conversation { entry: crate::conversation::ConversationEntry::DoneWithdrawn, .. }
-        | JournalEvent::WorkResumed => PhaseName::HandedOver,
-        JournalEvent::NodeBack { .. } => PhaseName::Proving,
-        JournalEvent::InPlaceUpdate { step, .. } => return step.started_phase(),
-        JournalEvent::ReturnBegins { .. } | JournalEvent::FalseAlarm { .. } => PhaseName::GivingBack,
-        JournalEvent::NodeDied { .. } | JournalEvent::RecoveryBegun { .. } => PhaseName::Stranded,
+        JournalEvent::Case(CaseEvent::AlarmOpened { .. }) => PhaseName::Confirming,
+        JournalEvent::Case(
+            CaseEvent::ConfirmedSteady { .. } | CaseEvent::ConfirmedFlapping { .. } | CaseEvent::PersonOpened { .. },
+        )
+        | JournalEvent::Drain(DrainEvent::PlanOutdated { .. }) => PhaseName::Preparing,
+        JournalEvent::Drain(DrainEvent::DrainBegins { .. }) | JournalEvent::Disk(DiskEvent::ServiceBegins { .. }) => {
+            PhaseName::Draining
+        }
+        JournalEvent::Repair(
+            RepairEvent::HandedOver { .. }
+            | RepairEvent::CalledOffHalfway { .. }
+            | RepairEvent::ProofBroken { .. }
+            | RepairEvent::WorkResumed,
+        )
+        | JournalEvent::Disk(DiskEvent::HandedOverInPlace { .. })
+        | JournalEvent::Work(WorkEvent::HandedToHelper { .. })
+        | JournalEvent::Person(PersonEvent::Conversation {
+            entry: crate::conversation::ConversationEntry::DoneWithdrawn,
+            ..
+        }) => PhaseName::HandedOver,
+        JournalEvent::Repair(RepairEvent::NodeBack { .. }) => PhaseName::Proving,
+        JournalEvent::Work(WorkEvent::InPlaceUpdate { step, .. }) => return step.started_phase(),
+        JournalEvent::Return(ReturnEvent::ReturnBegins { .. }) | JournalEvent::Case(CaseEvent::FalseAlarm { .. }) => {
+            PhaseName::GivingBack
+        }
+        JournalEvent::Case(CaseEvent::NodeDied { .. })
+        | JournalEvent::Recovery(RecoveryEvent::RecoveryBegun { .. }) => PhaseName::Stranded,
         _ => return None,
     })
 }
@@ -377,8 +404,8 @@ fn phase_spans(entries: &[JournalEntry], end: Time) -> Vec<PhaseSpan> {
 
 fn was_updated_in_place_at(entries: &[JournalEntry], at: Time) -> bool {
     let latest = entries.iter().rev().filter(|entry| entry.at <= at).find_map(|entry| match &entry.what {
-        JournalEvent::InPlaceUpdate { step, .. } => Some(*step != InPlaceUpdateEvent::BecomesDrain),
-        JournalEvent::HandedOver { .. } => Some(false),
+        JournalEvent::Work(WorkEvent::InPlaceUpdate { step, .. }) => Some(*step != InPlaceUpdateEvent::BecomesDrain),
+        JournalEvent::Repair(RepairEvent::HandedOver { .. }) => Some(false),
         _ => None,
     });
     latest.unwrap_or(false)

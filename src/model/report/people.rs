@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::LINES_MAX;
 use crate::api::conversation::ConversationMessage;
 use crate::job_note::JobNote;
-use crate::journal::{JournalEntry, JournalEvent};
+use crate::journal::{CaseEvent, JournalEntry, JournalEvent, PersonEvent, RecoveryEvent, RepairEvent};
 use crate::text::sanitize::join_into_one_line;
 use crate::text::words;
 use crate::time::Time;
@@ -27,11 +27,11 @@ pub(super) fn describe_case_reason(entries: &[JournalEntry]) -> String {
     let mut faults = BTreeSet::new();
     for entry in entries {
         match &entry.what {
-            JournalEvent::PersonOpened { reason, .. } if !reason.trim().is_empty() => {
+            JournalEvent::Case(CaseEvent::PersonOpened { reason, .. }) if !reason.trim().is_empty() => {
                 return join_into_one_line(reason);
             }
-            JournalEvent::RecoveryBegun { cause, .. } => return join_into_one_line(cause),
-            JournalEvent::AlarmOpened { fault, .. } | JournalEvent::FaultJoined { fault } => {
+            JournalEvent::Recovery(RecoveryEvent::RecoveryBegun { cause, .. }) => return join_into_one_line(cause),
+            JournalEvent::Case(CaseEvent::AlarmOpened { fault, .. } | CaseEvent::FaultJoined { fault }) => {
                 faults.insert(join_into_one_line(&format!("{} {}", fault.class, fault.component)).trim().to_owned());
             }
             _ => {}
@@ -43,14 +43,16 @@ pub(super) fn describe_case_reason(entries: &[JournalEntry]) -> String {
 /// The notes that people wrote, without the automatic ones for job sheet steps and photos.
 pub(super) fn written_notes(entries: &[JournalEntry]) -> Vec<WrittenNote> {
     let author_and_text = |entry: &JournalEntry| match &entry.what {
-        JournalEvent::ClaimedDone { by, note } if !note.trim().is_empty() => Some((by.to_string(), note.clone())),
-        JournalEvent::Remark { by, text, .. } | JournalEvent::HelpRequested { by, text, .. } => {
+        JournalEvent::Repair(RepairEvent::ClaimedDone { by, note }) if !note.trim().is_empty() => {
+            Some((by.to_string(), note.clone()))
+        }
+        JournalEvent::Person(PersonEvent::Remark { by, text, .. } | PersonEvent::HelpRequested { by, text, .. }) => {
             match JobNote::from_event(&entry.what)? {
                 JobNote::StepDone { .. } | JobNote::RightMachine | JobNote::Photos { .. } => None,
                 JobNote::WrongMachine { .. } | JobNote::FreeText(_) => Some((by.to_string(), text.clone())),
             }
         }
-        JournalEvent::Conversation { by, .. } => {
+        JournalEvent::Person(PersonEvent::Conversation { by, .. }) => {
             let message = ConversationMessage::from_event(entry.at, &entry.what)?;
             let text = match message.report {
                 Some(problem) => format!("{}{}", problem.label(), words::format_reason_as_suffix(&message.text)),

@@ -1,14 +1,14 @@
 //! The parts of a report that cover an outage and the vendor: the promised and the actual durations.
 
 use super::{PromisedDuration, period_between};
-use crate::journal::{JournalEntry, JournalEvent};
+use crate::journal::{JournalEntry, JournalEvent, RecoveryEvent};
 use crate::recovery::GuestOutcome;
 use crate::time::Time;
 use crate::timeline::TimelineEntry;
 
 pub(super) fn guest_outcomes(entries: &[JournalEntry]) -> Vec<GuestOutcome> {
     let all = entries.iter().filter_map(|entry| match &entry.what {
-        JournalEvent::OutageOver { guests, .. } => Some(guests.clone()),
+        JournalEvent::Recovery(RecoveryEvent::OutageOver { guests, .. }) => Some(guests.clone()),
         _ => None,
     });
     all.flatten().collect()
@@ -17,7 +17,7 @@ pub(super) fn guest_outcomes(entries: &[JournalEntry]) -> Vec<GuestOutcome> {
 pub(super) fn vendor_updates(entries: &[JournalEntry]) -> Vec<TimelineEntry> {
     entries
         .iter()
-        .filter(|entry| matches!(entry.what, JournalEvent::VendorNoted { .. }))
+        .filter(|entry| matches!(entry.what, JournalEvent::Recovery(RecoveryEvent::VendorNoted { .. })))
         .map(TimelineEntry::from)
         .collect()
 }
@@ -41,7 +41,7 @@ pub(super) fn promised_recovery_durations(entries: &[JournalEntry], end: Time) -
 /// deadline.
 fn promised_vendor_delivery(notes: &[JournalEntry], end: Time) -> Option<PromisedDuration> {
     let entries = notes.iter().filter_map(|note| match &note.what {
-        JournalEvent::VendorNoted { entry, .. } => Some((note.at, entry)),
+        JournalEvent::Recovery(RecoveryEvent::VendorNoted { entry, .. }) => Some((note.at, entry)),
         _ => None,
     });
     let opened = entries.clone().next_back()?.1.opened_at?;

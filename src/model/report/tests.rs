@@ -2,16 +2,18 @@ use super::*;
 use crate::case::CaseEnding;
 use crate::fault::FaultKey;
 use crate::ids::{GuestId, Person};
+use crate::journal::{CaseEvent, DrainEvent, HoldEvent, JournalEvent, PersonEvent, RepairEvent, ReturnEvent};
 use crate::plan::MoveMethod;
 use crate::rules::ProofCheck;
 use crate::time::time_after;
+use crate::wait::{CheckWait, ClusterWait, HaWait, Wait};
 
 fn test_time_at_second(secs: u64) -> Time {
     time_after("2026-03-01T10:00:00Z".parse().expect("a time"), Duration::from_secs(secs))
 }
 
-fn journal_entry(secs: u64, event: JournalEvent) -> JournalEntry {
-    JournalEntry { at: test_time_at_second(secs), case: Some(CaseId(1)), what: event }
+fn journal_entry(secs: u64, event: impl Into<JournalEvent>) -> JournalEntry {
+    JournalEntry { at: test_time_at_second(secs), case: Some(CaseId(1)), what: event.into() }
 }
 
 fn test_person() -> Person {
@@ -19,21 +21,21 @@ fn test_person() -> Person {
 }
 
 fn verdict_wait_event(reasons: Vec<Wait>) -> JournalEvent {
-    JournalEvent::Waits { wait: Wait::Verdict { reasons } }
+    CaseEvent::Waits { wait: CheckWait::Verdict { reasons }.into() }.into()
 }
 
 fn simple_case_journal() -> Vec<JournalEntry> {
-    let votes = Wait::QuorumAtRisk { votes_left: 1, votes_total: 3 };
+    let votes = Wait::Cluster(ClusterWait::QuorumAtRisk { votes_left: 1, votes_total: 3 });
     vec![
-        journal_entry(0, JournalEvent::PersonOpened { node: "pve2".into(), by: test_person(), reason: "fan".into() }),
-        journal_entry(10, verdict_wait_event(vec![votes.clone(), Wait::HaDisarmed])),
-        journal_entry(20, JournalEvent::Remark { by: test_person(), text: "on it".into(), plain: true }),
+        journal_entry(0, CaseEvent::PersonOpened { node: "pve2".into(), by: test_person(), reason: "fan".into() }),
+        journal_entry(10, verdict_wait_event(vec![votes.clone(), Wait::Ha(HaWait::HaDisarmed)])),
+        journal_entry(20, PersonEvent::Remark { by: test_person(), text: "on it".into(), plain: true }),
         journal_entry(70, verdict_wait_event(vec![votes])),
-        journal_entry(100, JournalEvent::DrainBegins { node: "pve2".into() }),
-        journal_entry(110, JournalEvent::NooutAsked { host: "pve2".into() }),
+        journal_entry(100, DrainEvent::DrainBegins { node: "pve2".into() }),
+        journal_entry(110, HoldEvent::NooutAsked { host: "pve2".into() }),
         journal_entry(
             120,
-            JournalEvent::GuestLeaves {
+            DrainEvent::GuestLeaves {
                 guest: GuestId(7),
                 name: "c".into(),
                 to: "pve3".into(),
@@ -42,21 +44,21 @@ fn simple_case_journal() -> Vec<JournalEntry> {
         ),
         journal_entry(
             150,
-            JournalEvent::GuestArrived {
+            DrainEvent::GuestArrived {
                 guest: GuestId(7),
                 name: "c".into(),
                 node: "pve3".into(),
                 took: Period::secs(30),
             },
         ),
-        journal_entry(200, JournalEvent::HandedOver { node: "pve2".into() }),
-        journal_entry(300, JournalEvent::NodeBack { node: "pve2".into() }),
-        journal_entry(300, JournalEvent::ProofBegins { soak: Period::secs(60) }),
-        journal_entry(420, JournalEvent::Proved { soak: Period::secs(60) }),
-        journal_entry(420, JournalEvent::ReturnBegins { why: CaseEnding::Returned }),
-        journal_entry(440, JournalEvent::NooutGone { host: "pve2".into() }),
-        journal_entry(450, JournalEvent::GuestHome { guest: GuestId(7), name: "c".into(), took: None }),
-        journal_entry(460, JournalEvent::Closed { ending: CaseEnding::Returned, took: Period::secs(460), stay: 0 }),
+        journal_entry(200, RepairEvent::HandedOver { node: "pve2".into() }),
+        journal_entry(300, RepairEvent::NodeBack { node: "pve2".into() }),
+        journal_entry(300, RepairEvent::ProofBegins { soak: Period::secs(60) }),
+        journal_entry(420, RepairEvent::Proved { soak: Period::secs(60) }),
+        journal_entry(420, ReturnEvent::ReturnBegins { why: CaseEnding::Returned }),
+        journal_entry(440, HoldEvent::NooutGone { host: "pve2".into() }),
+        journal_entry(450, ReturnEvent::GuestHome { guest: GuestId(7), name: "c".into(), took: None }),
+        journal_entry(460, CaseEvent::Closed { ending: CaseEnding::Returned, took: Period::secs(460), stay: 0 }),
     ]
 }
 
@@ -98,27 +100,30 @@ fn troubled_case_journal() -> Vec<JournalEntry> {
     let node = || "pve2".into();
     let name = || "c".to_owned();
     let fault = FaultKey { node: node(), class: "fan".into(), component: "FAN3".into() };
-    let broken = JournalEvent::ProofBroken { check: ProofCheck::SensorsOk, why: "it reads bad".into() };
-    let fails = |guest| JournalEvent::MoveFailed { guest: GuestId(guest), error: "no".into() };
-    let stays = |guest| JournalEvent::StaysAway { guest: GuestId(guest), name: name(), why: "no room".into() };
+    let broken =
+        JournalEvent::Repair(RepairEvent::ProofBroken { check: ProofCheck::SensorsOk, why: "it reads bad".into() });
+    let fails = |guest| JournalEvent::Drain(DrainEvent::MoveFailed { guest: GuestId(guest), error: "no".into() });
+    let stays = |guest| {
+        JournalEvent::Return(ReturnEvent::StaysAway { guest: GuestId(guest), name: name(), why: "no room".into() })
+    };
     let soak = Period::secs(60);
     vec![
-        journal_entry(0, JournalEvent::AlarmOpened { node: node(), fault: fault.clone() }),
-        journal_entry(5, JournalEvent::ConfirmedSteady { fault, spell: Period::secs(5) }),
-        journal_entry(15, JournalEvent::DrainBegins { node: node() }),
+        journal_entry(0, CaseEvent::AlarmOpened { node: node(), fault: fault.clone() }),
+        journal_entry(5, CaseEvent::ConfirmedSteady { fault, spell: Period::secs(5) }),
+        journal_entry(15, DrainEvent::DrainBegins { node: node() }),
         journal_entry(20, fails(7)),
         journal_entry(25, fails(8)),
-        journal_entry(30, JournalEvent::HandedOver { node: node() }),
-        journal_entry(60, JournalEvent::NodeBack { node: node() }),
-        journal_entry(60, JournalEvent::ProofBegins { soak }),
+        journal_entry(30, RepairEvent::HandedOver { node: node() }),
+        journal_entry(60, RepairEvent::NodeBack { node: node() }),
+        journal_entry(60, RepairEvent::ProofBegins { soak }),
         journal_entry(80, broken),
-        journal_entry(120, JournalEvent::NodeBack { node: node() }),
-        journal_entry(150, JournalEvent::WorkResumed),
-        journal_entry(200, JournalEvent::NodeBack { node: node() }),
-        journal_entry(230, JournalEvent::ReturnBegins { why: CaseEnding::Returned }),
+        journal_entry(120, RepairEvent::NodeBack { node: node() }),
+        journal_entry(150, RepairEvent::WorkResumed),
+        journal_entry(200, RepairEvent::NodeBack { node: node() }),
+        journal_entry(230, ReturnEvent::ReturnBegins { why: CaseEnding::Returned }),
         journal_entry(240, stays(7)),
         journal_entry(240, stays(8)),
-        journal_entry(270, JournalEvent::Closed { ending: CaseEnding::Returned, took: Period::secs(270), stay: 2 }),
+        journal_entry(270, CaseEvent::Closed { ending: CaseEnding::Returned, took: Period::secs(270), stay: 2 }),
     ]
 }
 
@@ -161,12 +166,12 @@ fn unpaid_debts_stand_out_in_the_report() {
 #[test]
 fn a_promised_time_is_compared_with_the_end() {
     let mut entries = simple_case_journal();
-    let late = JournalEvent::LastSafeAbort {
+    let late = JournalEvent::Repair(RepairEvent::LastSafeAbort {
         within: Period::secs(600),
         ends: test_time_at_second(400),
         way_back: Period::secs(30),
         choose: false,
-    };
+    });
     entries.insert(9, journal_entry(310, late));
     let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &entries, test_time_at_second(9_999));
     let time_box = report.promises.last().expect("the time box was promised");
@@ -216,22 +221,30 @@ fn an_end_that_the_next_turn_sees_keeps_its_promise() {
 fn interruptions_are_summed_per_guest() {
     let name = || "c".to_owned();
     let node = || "pve3".into();
-    let leaves = |guest, how| JournalEvent::GuestLeaves { guest: GuestId(guest), name: name(), to: node(), how };
-    let arrived =
-        |guest| JournalEvent::GuestArrived { guest: GuestId(guest), name: name(), node: node(), took: Period::secs(1) };
-    let home = |guest| JournalEvent::GuestHome { guest: GuestId(guest), name: name(), took: None };
+    let leaves = |guest, how| {
+        JournalEvent::Drain(DrainEvent::GuestLeaves { guest: GuestId(guest), name: name(), to: node(), how })
+    };
+    let arrived = |guest| {
+        JournalEvent::Drain(DrainEvent::GuestArrived {
+            guest: GuestId(guest),
+            name: name(),
+            node: node(),
+            took: Period::secs(1),
+        })
+    };
+    let home = |guest| JournalEvent::Return(ReturnEvent::GuestHome { guest: GuestId(guest), name: name(), took: None });
     let entries = [
         journal_entry(0, leaves(1, MoveMethod::Live)),
         journal_entry(0, leaves(2, MoveMethod::Restart)),
-        journal_entry(0, JournalEvent::ShutsDown { guest: GuestId(3), name: name(), why: "no target".into() }),
-        journal_entry(20, JournalEvent::GuestShutDown { guest: GuestId(3), name: name() }),
+        journal_entry(0, DrainEvent::ShutsDown { guest: GuestId(3), name: name(), why: "no target".into() }),
+        journal_entry(20, DrainEvent::GuestShutDown { guest: GuestId(3), name: name() }),
         journal_entry(30, arrived(2)),
-        journal_entry(50, JournalEvent::MoveFailed { guest: GuestId(1), error: "no".into() }),
+        journal_entry(50, DrainEvent::MoveFailed { guest: GuestId(1), error: "no".into() }),
         journal_entry(60, leaves(1, MoveMethod::Live)),
         journal_entry(70, arrived(1)),
-        journal_entry(100, JournalEvent::GoesHome { guest: GuestId(1), name: name(), how: MoveMethod::Live }),
+        journal_entry(100, ReturnEvent::GoesHome { guest: GuestId(1), name: name(), how: MoveMethod::Live }),
         journal_entry(105, home(1)),
-        journal_entry(200, JournalEvent::StartedAgain { guest: GuestId(3), name: name() }),
+        journal_entry(200, ReturnEvent::StartedAgain { guest: GuestId(3), name: name() }),
         journal_entry(201, home(3)),
         journal_entry(300, leaves(4, MoveMethod::Offline)),
         journal_entry(310, arrived(4)),
@@ -245,11 +258,11 @@ fn interruptions_are_summed_per_guest() {
 fn a_guest_is_off_from_when_it_is_seen_down_until_it_is_seen_running() {
     let guest = GuestId(3);
     let name = || "c".to_owned();
-    let asked = || JournalEvent::ShutsDown { guest, name: name(), why: "no target".into() };
-    let down = || JournalEvent::GuestShutDown { guest, name: name() };
-    let started = || JournalEvent::StartedAgain { guest, name: name() };
-    let runs = || JournalEvent::RunsAgain { guest, name: name() };
-    let home = || JournalEvent::GuestHome { guest, name: name(), took: None };
+    let asked = || JournalEvent::Drain(DrainEvent::ShutsDown { guest, name: name(), why: "no target".into() });
+    let down = || JournalEvent::Drain(DrainEvent::GuestShutDown { guest, name: name() });
+    let started = || JournalEvent::Return(ReturnEvent::StartedAgain { guest, name: name() });
+    let runs = || JournalEvent::Drain(DrainEvent::RunsAgain { guest, name: name() });
+    let home = || JournalEvent::Return(ReturnEvent::GuestHome { guest, name: name(), took: None });
     for (what, events, expected_secs) in [
         ("its node starts it", vec![(0, asked()), (10, down()), (70, runs()), (200, home())], 60),
         ("an older journal has only its return", vec![(0, asked()), (10, down()), (200, home())], 190),
@@ -267,7 +280,7 @@ fn a_guest_is_off_from_when_it_is_seen_down_until_it_is_seen_running() {
 
 #[test]
 fn what_people_wrote_names_its_author() {
-    let entries = [journal_entry(5, JournalEvent::ClaimedDone { by: "kim".into(), note: "new fan".into() })];
+    let entries = [journal_entry(5, RepairEvent::ClaimedDone { by: "kim".into(), note: "new fan".into() })];
     let report = CaseReport::from_journal(CaseId(1), "pve2".into(), &entries, test_time_at_second(10));
     assert_eq!(report.written, [WrittenNote { at: test_time_at_second(5), text: "new fan".into(), by: "kim".into() }]);
     assert!(report.to_string().contains("2026-03-01T10:00:05Z kim: new fan"));

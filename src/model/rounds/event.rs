@@ -1,4 +1,4 @@
-//! Journal entries about a round's date, preparation and checks. [`JournalEvent::RoundNoted`](crate::journal::JournalEvent)
+//! Journal entries about a round's date, preparation and checks. [`crate::journal::UpdateEvent::RoundNoted`]
 //! wraps them.
 
 use std::fmt;

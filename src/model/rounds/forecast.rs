@@ -11,7 +11,7 @@ use crate::case::{Case, Phase};
 use crate::ids::NodeName;
 use crate::rules::rounds::assumed_duration::ASSUMED_FLAG_TIME;
 use crate::time::{Time, age_at, time_after};
-use crate::wait::Wait;
+use crate::wait::{BudgetWait, CheckWait, Wait};
 
 /// A node that is this late has met something unforeseen. Any end named for it would move with the clock.
 const LATENESS_MAX: Duration = Duration::from_secs(1800);
@@ -235,9 +235,9 @@ impl<'a> Forecast<'a> {
 /// When the reasons that block a verdict will have ended; `None` if that is unknown.
 fn expected_end_of_wait(wait: &Wait, earliest: Time) -> Option<Time> {
     match wait {
-        Wait::Verdict { reasons } if !wait.needs_detailed_read() => {
+        Wait::Check(CheckWait::Verdict { reasons }) if !wait.needs_detailed_read() => {
             reasons.iter().try_fold(earliest, |at, reason| match reason {
-                Wait::OutsideWindow { shut } => Some(shut.opens.as_ref()?.at.max(at)),
+                Wait::Budget(BudgetWait::OutsideWindow { shut }) => Some(shut.opens.as_ref()?.at.max(at)),
                 _ => None,
             })
         }

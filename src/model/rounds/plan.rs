@@ -16,7 +16,7 @@ use crate::rules::rounds::RoundFile;
 use crate::text::hex;
 use crate::text::words::{format_count, format_guest_ids, format_list};
 use crate::time::Period;
-use crate::wait::Wait;
+use crate::wait::{TargetWait, Wait};
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RoundPlan {
@@ -128,7 +128,7 @@ impl PlannedDowntime {
         let hooked = |id| {
             plan.warnings
                 .iter()
-                .any(|wait| matches!(wait, Wait::HookscriptNeeded { guests, .. } if guests.contains(&id)))
+                .any(|wait| matches!(wait, Wait::Target(TargetWait::HookscriptNeeded { guests, .. }) if guests.contains(&id)))
         };
         let kind = |id, fate| match fate {
             GuestFate::KeepsRunning | GuestFate::WasOff => None,

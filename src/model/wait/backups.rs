@@ -1,10 +1,81 @@
-//! The ways in which backups and replication can fail to protect a guest.
+//! Reasons to wait: backups and replication.
 
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-/// Why a guest has no usable backup. Do not rename the variants: their names are stored as part of a wait's subject.
+use super::ResolvedBy;
+use super::reason::{CaseArgument, Reason};
+use crate::ids::GuestId;
+use crate::text::words::format_guest_ids;
+
+/// A reason to wait that concerns backups and replication.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum BackupWait {
+    BackupsUnseen {
+        why: String,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        unanswered: bool,
+    },
+    NoGoodBackup {
+        guests: Vec<GuestId>,
+        lack: BackupProblem,
+    },
+    ReplicationUnseen {
+        why: String,
+    },
+    #[serde(rename = "replication-ill")]
+    ReplicationUnhealthy {
+        guests: Vec<GuestId>,
+        ill: ReplicationProblem,
+    },
+}
+
+impl fmt::Display for BackupWait {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::BackupsUnseen { why, .. } => write!(f, "backups cannot be checked: {why}"),
+            Self::NoGoodBackup { guests, lack } => write!(f, "{} {lack}", format_guest_ids(guests)),
+            Self::ReplicationUnseen { why } => write!(f, "replication cannot be checked: {why}"),
+            Self::ReplicationUnhealthy { guests, ill } => {
+                write!(f, "replication of {} {ill}", format_guest_ids(guests))
+            }
+        }
+    }
+}
+
+impl Reason for BackupWait {
+    fn remedy(&self, _case: CaseArgument) -> String {
+        match self {
+            Self::BackupsUnseen { unanswered, .. } => BackupProblem::unlisted_backups_remedy(*unanswered).to_owned(),
+            Self::NoGoodBackup { lack, .. } => lack.remedy().to_owned(),
+            Self::ReplicationUnseen { .. } => "check pvesr status on the node".to_owned(),
+            Self::ReplicationUnhealthy { .. } => {
+                "see pvesr status on the node; pvesr schedule-now JOB runs it at once".to_owned()
+            }
+        }
+    }
+
+    fn resolved_by(&self) -> ResolvedBy {
+        match self {
+            Self::BackupsUnseen { .. }
+            | Self::NoGoodBackup { .. }
+            | Self::ReplicationUnseen { .. }
+            | Self::ReplicationUnhealthy { .. } => ResolvedBy::Operator,
+        }
+    }
+
+    fn key_suffix(&self) -> Option<String> {
+        match self {
+            Self::NoGoodBackup { guests, lack } => Some(format!("{lack:?}/{guests:?}")),
+            Self::ReplicationUnhealthy { guests, ill } => Some(format!("{ill:?}/{guests:?}")),
+            Self::BackupsUnseen { .. } | Self::ReplicationUnseen { .. } => None,
+        }
+    }
+}
+
+/// Why a guest has no usable backup. Do not rename the variants: their names are stored as part of a wait's key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum BackupProblem {
@@ -19,7 +90,7 @@ pub enum BackupProblem {
 }
 
 /// What is wrong with a guest's replication. Do not rename the variants: their names are stored as part of a wait's
-/// subject.
+/// key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ReplicationProblem {
@@ -41,7 +112,7 @@ impl BackupProblem {
         }
     }
 
-    pub(super) fn remedy(self) -> &'static str {
+    fn remedy(self) -> &'static str {
         match self {
             Self::Missing | Self::Old => "back them up now (vzdump), or accept the risk",
             Self::AtRisk => "back them up to a storage elsewhere (vzdump --storage), or accept the risk",

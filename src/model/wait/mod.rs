@@ -1,118 +1,159 @@
 //! The reasons why something does not continue. A [`Wait`] becomes the status line, the journal entry, the metric label
 //! and a test's expectation.
 //!
-//! To add a reason, add a variant in `reasons.rs`. The compiler then asks for its name, subject, message, remedy and
-//! [`ResolvedBy`], each in the file of that name, and a test asks for a line in `tests/data/waits.txt`.
+//! To add a reason, add a variant in the file of its subject. The compiler then asks, in that file, for its message and
+//! for the methods of [`Reason`], and a test asks for a line in `tests/data/waits.txt`. The stored name, which is also
+//! the metric label, is the variant's name in kebab-case, unless `serde(rename)` gives another.
 
+mod access;
+mod alarms;
+mod approvals;
 mod backups;
+mod budgets;
+mod ceph;
+mod checks;
+mod cluster;
+mod customers;
+mod disks;
 mod down_cause;
-mod message;
-mod message_parts;
-mod name;
+mod drain;
+mod flags;
+mod guests;
+mod ha;
+mod maintenance;
 mod own_check;
 mod precedent;
-mod prevented_harm;
-mod reasons;
-mod remedy;
-mod remedy_parts;
+mod reason;
+mod repair;
 mod resolved_by;
 mod round_reason;
+mod rounds;
+mod shared_texts;
 mod source;
-mod subject;
+mod storage;
+mod targets;
 #[cfg(test)]
 mod tests;
+mod work;
 
-use std::collections::BTreeSet;
+pub use self::access::AccessWait;
+pub use self::alarms::{AlarmWait, FailedNodes};
+pub use self::approvals::ApprovalWait;
+pub use self::backups::{BackupProblem, BackupWait, ReplicationProblem};
+pub use self::budgets::BudgetWait;
+pub use self::ceph::CephWait;
+pub use self::checks::CheckWait;
+pub use self::cluster::ClusterWait;
+pub use self::customers::CustomerWait;
+pub use self::disks::DiskWait;
+pub use self::down_cause::GuestDownCause;
+pub use self::drain::DrainWait;
+pub use self::flags::FlagWait;
+pub use self::guests::{GuestWait, retry_command_with_case_placeholder};
+pub use self::ha::HaWait;
+pub use self::maintenance::MaintenanceWait;
+pub use self::own_check::{CheckFailure, CheckProgress};
+pub use self::precedent::{PrecedentObstacle, PrecedentWait};
+use self::reason::{CaseArgument, Reason};
+pub use self::repair::RepairWait;
+pub(crate) use self::resolved_by::ResolvedBy;
+pub use self::round_reason::RoundWaitReason;
+pub use self::rounds::RoundWait;
+pub use self::source::ReadingSource;
+pub use self::storage::StorageWait;
+pub use self::targets::TargetWait;
+pub use self::work::WorkWait;
+use crate::flat_enum::flat_enum;
+use crate::ids::CaseId;
 
-pub use backups::{BackupProblem, ReplicationProblem};
-pub use down_cause::GuestDownCause;
-pub use own_check::{CheckFailure, CheckProgress};
-pub use precedent::{PrecedentObstacle, PrecedentWait};
-pub use reasons::Wait;
-pub use remedy_parts::retry_command_with_case_placeholder;
-pub(crate) use resolved_by::ResolvedBy;
-pub use round_reason::RoundWaitReason;
-use serde::{Deserialize, Serialize};
-pub use source::ReadingSource;
+flat_enum! {
+    tag = "wait", subjects = Reason;
 
-use crate::ids::NodeName;
-use crate::seen::{PortError, UnseenReason};
+    /// Why a case or a round does not continue, or why a check does not pass.
+    #[derive(Clone, PartialEq)]
+    pub enum Wait {
+        Access(AccessWait),
+        Alarm(AlarmWait),
+        Approval(ApprovalWait),
+        Backup(BackupWait),
+        Budget(BudgetWait),
+        Ceph(CephWait),
+        Check(CheckWait),
+        Cluster(ClusterWait),
+        Customer(CustomerWait),
+        Disk(DiskWait),
+        Drain(DrainWait),
+        Flag(FlagWait),
+        Guest(GuestWait),
+        Ha(HaWait),
+        Maintenance(MaintenanceWait),
+        Repair(RepairWait),
+        Round(RoundWait),
+        Storage(StorageWait),
+        Target(TargetWait),
+        Work(WorkWait),
+    }
+}
 
 impl Wait {
-    /// Whether this wait is a later stage of the failure that `previous_wait` reports. That is so if the nodes that
-    /// were offline are back, and only their OSDs are still down.
-    pub fn is_later_stage_of_same_failure(&self, previous_wait: &Self) -> bool {
-        match (self, previous_wait) {
-            (
-                Self::SecondFailure { of: Some(FailedNodes { nodes, offline: false }), .. },
-                Self::SecondFailure { of: Some(FailedNodes { nodes: were_offline, offline: true }), .. },
-            ) => !nodes.is_empty() && nodes.is_subset(were_offline),
-            _ => false,
+    /// What a person can do. Commands have the placeholder `CASE` where they need a case number.
+    pub fn remedy(&self) -> String {
+        self.inner().remedy(CaseArgument::Placeholder)
+    }
+
+    /// What a person can do about `case`. Commands contain its number, so they can be copied as they are.
+    pub fn remedy_for_case(&self, case: CaseId) -> String {
+        self.inner().remedy(CaseArgument::Number(case))
+    }
+
+    /// Identifies the wait without the measurements that change from turn to turn. Two waits with the same key
+    /// count as one, and get one journal entry.
+    pub fn deduplication_key(&self) -> String {
+        let name = self.name();
+        match self.inner().key_suffix() {
+            Some(suffix) => format!("{name}/{suffix}"),
+            None => name.to_owned(),
         }
+    }
+
+    /// A coarser form of [`Wait::deduplication_key`]. A wait is reported to people again only when this key changes.
+    pub fn notification_key(&self) -> String {
+        self.inner().coarser_key(self.name()).unwrap_or_else(|| self.deduplication_key())
+    }
+
+    /// Whether operators are told that they are needed.
+    pub fn needs_operator_action(&self) -> bool {
+        self.resolved_by() == ResolvedBy::Operator
+    }
+
+    /// Whether pitlane cannot tell when the wait ends, for example because it waits for a person, a backup or another
+    /// node. No end is forecast during such a wait, and the command line prints its remedy.
+    pub fn is_open_ended(&self) -> bool {
+        self.has_advice() && !self.needs_detailed_read()
+    }
+
+    /// Whether the remedy gives advice, as opposed to saying that there is nothing to do.
+    pub fn has_advice(&self) -> bool {
+        self.inner().has_advice()
     }
 
     /// Whether the wait is shown but not journaled, because another entry already reports it or because it ends within
     /// a minute.
     pub fn is_omitted_from_journal(&self) -> bool {
-        use Wait::*;
-        matches!(
-            self,
-            GuestsStillOnNode { .. }
-                | OtherDrainFirst { .. }
-                | Queued { .. }
-                | FirstMoves { .. }
-                | EmptyNotConfirmed { .. }
-                | MaintenancePending
-                | NooutPending { .. }
-                | NooutStillSet { .. }
-                | MaintenanceStillOn
-                | LocateStillOn { .. }
-                | SilenceStillSet { .. }
-                | GuestsNotHome { .. }
-                | GuestMissing { .. }
-                | GuestMoving { .. }
-                | WorkOrderPending
-                | Soaking { .. }
-                | Technician
-                | HelperWorking { .. }
-                | DisksWithTechnician { .. }
-                | MgrOnNode { .. }
-                | Unconfirmed { .. }
-                | ObserveOnly
-                | HandsOffPending
-                | RoundWaiting { reason: RoundWaitReason::OwnCheck { .. }, .. }
-                | CannotSee { why: UnseenReason::Unknown(PortError::NotYet(_)), .. }
-        )
-    }
-
-    /// Whether this warning is caused by somebody else and ends within minutes. Such a warning is in the verdict but
-    /// not in the approved plan. Otherwise every migration by somebody else would invalidate the approval.
-    pub fn is_transient_warning(&self) -> bool {
-        matches!(self, Self::ForeignMoves { .. })
-    }
-
-    /// Whether a reading was too old when it was needed.
-    pub fn is_about_stale_reading(&self) -> bool {
-        matches!(self, Self::CannotSee { why: UnseenReason::Stale { .. }, .. })
+        self.inner().is_omitted_from_journal()
     }
 
     /// Whether data is missing only because it was not requested. The next turn reads it, and should start at once.
     pub fn needs_detailed_read(&self) -> bool {
-        match self {
-            Self::CannotSee { why, .. } => *why == UnseenReason::NotAsked,
-            Self::RoundWaiting { .. } => self.own_check_progress() == Some(&CheckProgress::Due),
-            Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } | Self::UpdateInPlaceBlocked { reasons } => {
-                reasons.iter().any(Self::needs_detailed_read)
-            }
-            _ => false,
-        }
+        self.inner().needs_detailed_read()
     }
-}
 
-/// The other nodes that fail while a case's node is out.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub struct FailedNodes {
-    pub nodes: BTreeSet<NodeName>,
-    /// Whether the nodes are offline. Otherwise only some of their OSDs are down.
-    pub offline: bool,
+    pub(crate) fn resolved_by(&self) -> ResolvedBy {
+        self.inner().resolved_by()
+    }
+
+    /// What would have happened without the check; `None` if there is nothing to add to the message.
+    pub(crate) fn prevented_harm(&self) -> Option<&'static str> {
+        self.inner().prevented_harm()
+    }
 }

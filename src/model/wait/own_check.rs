@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{RoundWaitReason, Wait};
+use super::{RoundWait, RoundWaitReason, Wait};
 use crate::ids::NodeName;
 use crate::text::sanitize::join_into_one_line;
 use crate::time::{Time, format_timestamp};
@@ -67,7 +67,9 @@ impl Wait {
     /// How far the operator's own check has got, if this is the wait for it.
     pub fn own_check_progress(&self) -> Option<&CheckProgress> {
         match self {
-            Self::RoundWaiting { reason: RoundWaitReason::OwnCheck { progress, .. }, .. } => Some(progress),
+            Wait::Round(RoundWait::RoundWaiting { reason: RoundWaitReason::OwnCheck { progress, .. }, .. }) => {
+                Some(progress)
+            }
             _ => None,
         }
     }

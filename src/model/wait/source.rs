@@ -4,10 +4,10 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::remedy_parts::CaseArgument;
+use super::reason::CaseArgument;
 
 /// A system or a kind of data that pitlane reads. Do not rename the variants: their names are stored as part of a
-/// wait's subject.
+/// wait's key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum ReadingSource {
@@ -40,8 +40,8 @@ pub enum ReadingSource {
 }
 
 impl ReadingSource {
-    /// The source's name in a wait's stored subject. The root helper is `Hand`, after its file `pitlane-hand`.
-    pub(super) fn subject_name(self) -> String {
+    /// The source's name in a wait's stored key. The root helper is `Hand`, after its file `pitlane-hand`.
+    pub(super) fn name_in_key(self) -> String {
         if self == Self::Helper { "Hand".to_owned() } else { format!("{self:?}") }
     }
 

@@ -1,11 +1,10 @@
 use std::collections::BTreeSet;
-use std::fmt;
-
-use serde::Deserialize;
-use serde::de::value::MapDeserializer;
 
 use super::resolved_by::ResolvedBy;
-use super::{ReadingSource, Wait, retry_command_with_case_placeholder};
+use super::{
+    AccessWait, BudgetWait, CheckWait, GuestWait, HaWait, ReadingSource, RepairWait, RoundWait, Wait,
+    retry_command_with_case_placeholder,
+};
 use crate::ids::{CaseId, GuestId};
 use crate::seen::UnseenReason;
 
@@ -13,6 +12,7 @@ use crate::seen::UnseenReason;
 const TABLE: &str = include_str!("../../../tests/data/waits.txt");
 
 struct TableRow {
+    stored: &'static str,
     wait: Wait,
     subject: &'static str,
     remedy: &'static str,
@@ -24,35 +24,56 @@ fn parse_wait_table() -> impl Iterator<Item = TableRow> {
         let columns: Vec<&str> = line.split(" | ").collect();
         let [stored, subject, remedy, resolved_by] = columns[..] else { panic!("four columns: {line}") };
         let wait = serde_json::from_str(stored).unwrap_or_else(|why| panic!("{stored}: {why}"));
-        TableRow { wait, subject, remedy, resolved_by }
+        TableRow { stored, wait, subject, remedy, resolved_by }
     })
-}
-
-/// A deserialization error that captures the list of valid tags. serde supplies that list when it reports an unknown
-/// tag.
-#[derive(Debug, thiserror::Error)]
-#[error("expected one of {0:?}")]
-struct ValidTags(&'static [&'static str]);
-
-impl serde::de::Error for ValidTags {
-    fn custom<T: fmt::Display>(message: T) -> Self {
-        panic!("not an unknown tag: {message}")
-    }
-
-    fn unknown_variant(_: &str, expected: &'static [&'static str]) -> Self {
-        Self(expected)
-    }
-}
-
-fn all_stored_wait_names() -> BTreeSet<&'static str> {
-    let unknown = MapDeserializer::<_, ValidTags>::new([("wait", "")].into_iter());
-    Wait::deserialize(unknown).expect_err("no reason has an empty name").0.iter().copied().collect()
 }
 
 #[test]
 fn the_table_names_every_wait() {
     let named: BTreeSet<&str> = parse_wait_table().map(|row| row.wait.name()).collect();
-    assert_eq!(named, all_stored_wait_names());
+    assert_eq!(named, BTreeSet::from_iter(Wait::all_names()));
+}
+
+#[test]
+fn no_two_waits_have_the_same_name() {
+    let mut seen = BTreeSet::new();
+    for name in Wait::all_names() {
+        assert!(seen.insert(name), "{name}");
+    }
+}
+
+#[test]
+fn every_wait_is_written_as_it_is_stored() {
+    // Some lines leave out an optional field, or spell a period differently, to show that this is read.
+    let normalize = |json: &str| {
+        let mut fields: serde_json::Map<_, _> = serde_json::from_str(json).expect("an object");
+        fields.retain(|_, value| !value.is_null());
+        serde_json::to_string(&fields).expect("JSON").replace("30d", "4w2d")
+    };
+    for TableRow { wait, stored, .. } in parse_wait_table() {
+        assert_eq!(normalize(&serde_json::to_string(&wait).expect("JSON")), normalize(stored));
+    }
+}
+
+#[test]
+fn unknown_fields_are_ignored_and_the_name_may_come_last() {
+    let read = |json| serde_json::from_str::<Wait>(json).expect(json);
+    assert_eq!(read(r#"{"new":1,"wait":"technician"}"#), Wait::Repair(RepairWait::Technician));
+    assert_eq!(read(r#"{"new":1,"before":2,"wait":"queued"}"#), Wait::Budget(BudgetWait::Queued { before: 2 }));
+}
+
+#[test]
+fn an_unreadable_wait_says_what_is_wrong() {
+    for (json, expected) in [
+        ("{}", "missing field `wait`"),
+        ("7", "missing field `wait`"),
+        (r#"{"wait":7}"#, "field `wait` is not a string"),
+        (r#"{"wait":"godot"}"#, "unknown variant `godot`"),
+        (r#"{"wait":"queued"}"#, "missing field `before`"),
+        (r#"{"wait":"verdict","reasons":[{"wait":"queued"}]}"#, "missing field `before`"),
+    ] {
+        assert_eq!(serde_json::from_str::<Wait>(json).expect_err(json).to_string(), expected);
+    }
 }
 
 #[test]
@@ -72,16 +93,16 @@ fn every_wait_says_who_resolves_it() {
 
 #[test]
 fn a_verdict_is_resolved_by_the_most_important_of_its_reasons() {
-    let backup = || Wait::BackupRunning { node: "pve2".into() };
-    let budget = Wait::NodesOut { out: vec!["pve3".into()], max: 1 };
-    let unread = Wait::CannotSee { source: ReadingSource::Ceph, why: UnseenReason::NotAsked };
+    let backup = || Wait::Guest(GuestWait::BackupRunning { node: "pve2".into() });
+    let budget = Wait::Budget(BudgetWait::NodesOut { out: vec!["pve3".into()], max: 1 });
+    let unread = Wait::Access(AccessWait::CannotSee { source: ReadingSource::Ceph, why: UnseenReason::NotAsked });
     for (reasons, expected) in [
         (vec![backup()], ResolvedBy::Time),
-        (vec![backup(), Wait::HaDisarmed], ResolvedBy::Operator),
-        (vec![Wait::HaDisarmed, budget], ResolvedBy::OtherCase),
-        (vec![Wait::HaDisarmed, unread], ResolvedBy::Time),
+        (vec![backup(), Wait::Ha(HaWait::HaDisarmed)], ResolvedBy::Operator),
+        (vec![Wait::Ha(HaWait::HaDisarmed), budget], ResolvedBy::OtherCase),
+        (vec![Wait::Ha(HaWait::HaDisarmed), unread], ResolvedBy::Time),
     ] {
-        let verdict = Wait::Verdict { reasons };
+        let verdict = Wait::Check(CheckWait::Verdict { reasons });
         assert_eq!(verdict.resolved_by(), expected, "{verdict}");
     }
 }
@@ -89,13 +110,13 @@ fn a_verdict_is_resolved_by_the_most_important_of_its_reasons() {
 #[test]
 fn the_wording_of_a_remedy_decides_nothing() {
     let help = Some("nothing but a shutdown helps".to_owned());
-    let wait = Wait::Unmovable { guest: GuestId(101), why: "it has a device".to_owned(), help };
+    let wait = Wait::Guest(GuestWait::Unmovable { guest: GuestId(101), why: "it has a device".to_owned(), help });
     assert!(wait.needs_operator_action() && wait.has_advice() && wait.is_open_ended());
 }
 
 #[test]
 fn commands_about_a_case_name_it() {
-    assert_eq!(Wait::Technician.remedy_for_case(CaseId(7)), "pitlane done 7 when the work is done");
+    assert_eq!(Wait::Repair(RepairWait::Technician).remedy_for_case(CaseId(7)), "pitlane done 7 when the work is done");
     for TableRow { wait, remedy, .. } in parse_wait_table() {
         assert_eq!(wait.remedy_for_case(CaseId(7)), remedy.replace("CASE", "7"), "{wait:?}");
     }
@@ -103,7 +124,7 @@ fn commands_about_a_case_name_it() {
 
 #[test]
 fn a_name_that_contains_the_placeholder_stays_intact() {
-    let halted = Wait::RoundHalted { round: "SHOWCASE".to_owned(), why: "a node failed".to_owned() };
+    let halted = Wait::Round(RoundWait::RoundHalted { round: "SHOWCASE".to_owned(), why: "a node failed".to_owned() });
     assert_eq!(
         halted.remedy_for_case(CaseId(7)),
         "pitlane round resume SHOWCASE, or pitlane round stop SHOWCASE --reason WHY"
@@ -111,6 +132,6 @@ fn a_name_that_contains_the_placeholder_stays_intact() {
 
     let guest = GuestId(101);
     let help = Some(format!("stop it on SHOWCASE; {}", retry_command_with_case_placeholder(guest)));
-    let unmovable = Wait::Unmovable { guest, why: "it did not shut down".to_owned(), help };
+    let unmovable = Wait::Guest(GuestWait::Unmovable { guest, why: "it did not shut down".to_owned(), help });
     assert_eq!(unmovable.remedy_for_case(CaseId(7)), "stop it on SHOWCASE; pitlane retry 7 101");
 }

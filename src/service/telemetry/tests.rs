@@ -7,7 +7,7 @@ use pitlane_model::observed::token_expiry::TokenExpiry;
 use pitlane_model::owed::{Debt, Owed};
 use pitlane_model::seen::Seen;
 use pitlane_model::time::{Period, Time};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ApprovalWait, RepairWait, Wait};
 
 use super::*;
 
@@ -51,7 +51,7 @@ fn helper_reading(observed_at: Time) -> Seen<HelperView> {
 fn gauges_are_reset_when_another_instance_leads() {
     let metrics = ServiceMetrics::new().expect("names differ");
     metrics.set_leading(true);
-    let mut snapshot = snapshot_with_case(Wait::Paused { by: "alice".into() });
+    let mut snapshot = snapshot_with_case(Wait::Approval(ApprovalWait::Paused { by: "alice".into() }));
     snapshot.observed.helper = helper_reading(snapshot.turn_at);
     snapshot.observed.pve.first = PortError::Unreachable("no route".into()).into();
     metrics.record_turn(Duration::from_millis(20), &snapshot);
@@ -66,7 +66,7 @@ fn gauges_are_reset_when_another_instance_leads() {
         assert!(text.lines().any(|l| l == line), "{line} is not in\n{text}");
     }
     // Waiting for the technician is normal after the handover, so it does not count as needing a person.
-    let mut repair = snapshot_with_case(Wait::Technician);
+    let mut repair = snapshot_with_case(Wait::Repair(RepairWait::Technician));
     let since = repair.turn_at;
     std::sync::Arc::make_mut(&mut repair.state).cases[0].phase =
         Phase::HandedOver { since, handover: Handover::Died { at: since }, claim: None, cancelled: None };
@@ -83,7 +83,7 @@ fn gauges_are_reset_when_another_instance_leads() {
 #[test]
 fn a_turn_sets_every_gauge_and_removes_stale_series() {
     let metrics = ServiceMetrics::new().expect("names differ");
-    let mut snapshot = snapshot_with_case(Wait::Technician);
+    let mut snapshot = snapshot_with_case(Wait::Repair(RepairWait::Technician));
     metrics.record_turn(Duration::from_millis(20), &snapshot);
     metrics.record_read(ReadingSource::OkToStop, Err(&PortError::TooSlow("after 5 s".into())));
     let text = metrics.encode_text();
@@ -130,7 +130,7 @@ fn every_metric_that_operators_are_shown_exists() {
     let metrics = ServiceMetrics::new().expect("names differ");
     let backups = BackupMetrics::new(&metrics.registry()).expect("names differ");
     backups.count_success();
-    let mut snapshot = snapshot_with_case(Wait::Paused { by: "alice".into() });
+    let mut snapshot = snapshot_with_case(Wait::Approval(ApprovalWait::Paused { by: "alice".into() }));
     snapshot.observed.helper = helper_reading(snapshot.turn_at);
     std::sync::Arc::make_mut(&mut snapshot.state).card_counts.read_at = Some(snapshot.turn_at);
     std::sync::Arc::make_mut(&mut snapshot.state).card_counts.readiness = Some(Default::default());

@@ -9,7 +9,7 @@ use pitlane_model::plan::Plan;
 use pitlane_model::roles::AccessRight;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ApprovalWait, Wait};
 
 use super::case_actions::{may_cancel_case, render_cancel_case_form, render_case_form};
 use super::cases::{case_duration_secs, case_ending_mark_and_label};
@@ -67,7 +67,7 @@ pub(crate) fn render_case_banner(
 /// Returns whether an approval could start the work. It cannot in mode `observe`. An approval given in that mode would
 /// do nothing at first, and would start the work unexpectedly after the mode changes.
 pub(crate) fn approval_can_start_work(case: &Case) -> bool {
-    !matches!(case.wait, Some(Wait::ObserveOnly))
+    !matches!(case.wait, Some(Wait::Approval(ApprovalWait::ObserveOnly)))
 }
 
 /// Returns the question that the operator is asked before approving the case.
@@ -148,7 +148,7 @@ pub(crate) fn banner_mark_title_and_text(
             (StatusMark::Stop, failure.headline(node), text)
         }
         _ if situation.is_some_and(|situation| situation.needs.contains(&OperatorNeed::Approval)) => {
-            let second = matches!(case.wait, Some(Wait::SecondPerson { .. }));
+            let second = matches!(case.wait, Some(Wait::Approval(ApprovalWait::SecondPerson { .. })));
             let forecast = plan.and_then(|plan| plan.forecast.as_ref());
             let text = html! {
                 (planned_work::render_date_and_letters(case, case_view.letters_on_approval))

@@ -3,7 +3,7 @@
 use maud::{Markup, html};
 use pitlane_model::api::views::{JournalLine, PartHistory};
 use pitlane_model::case::Case;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{CaseEvent, JournalEvent};
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::{Time, age_at};
 
@@ -20,7 +20,10 @@ pub(crate) fn render_fault_evidence(case: &Case, journal: &[JournalLine], parts:
     let from = first.min(now - SPAN_MIN);
     let span = age_at(now, from).as_secs().max(1);
     let told = |line: &&JournalLine| {
-        matches!(line.note.what, JournalEvent::ConfirmedSteady { .. } | JournalEvent::ConfirmedFlapping { .. })
+        matches!(
+            line.note.what,
+            JournalEvent::Case(CaseEvent::ConfirmedSteady { .. } | CaseEvent::ConfirmedFlapping { .. })
+        )
     };
     html! {
         section.card data-live="belief" {

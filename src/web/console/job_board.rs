@@ -4,13 +4,13 @@ use maud::{Markup, html};
 use pitlane_model::api::views::{CaseView, JournalLine};
 use pitlane_model::case::{Case, CaseEnding, Handover, Phase};
 use pitlane_model::ids::NodeName;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{JournalEvent, RepairEvent};
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::rules::ProofCheck;
 use pitlane_model::state::ProofCheckStatus;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Period, Time, time_after};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ApprovalWait, Wait};
 
 use super::marks::StatusMark;
 use super::{formatting, words};
@@ -49,7 +49,7 @@ pub(crate) fn choose_job_banner(case_view: &CaseView, context: &BannerContext<'_
             html! { "The state of the server is unknown at the moment. Call the operator before you touch anything." };
         return new_banner(StatusMark::Stop, "DO NOT TOUCH", text);
     }
-    if !at_the_machine && matches!(case_view.case.wait, Some(Wait::Paused { .. })) {
+    if !at_the_machine && matches!(case_view.case.wait, Some(Wait::Approval(ApprovalWait::Paused { .. }))) {
         return new_banner(
             StatusMark::Working,
             "PLEASE WAIT",
@@ -133,7 +133,7 @@ fn technician_may_leave_banner(text: Markup) -> JobBanner {
 /// Returns how long the health checks after the repair must keep passing, according to the journal.
 fn soak_period(journal: &[JournalLine]) -> Option<Period> {
     journal.iter().rev().find_map(|line| match line.note.what {
-        JournalEvent::ProofBegins { soak } => Some(soak),
+        JournalEvent::Repair(RepairEvent::ProofBegins { soak }) => Some(soak),
         _ => None,
     })
 }

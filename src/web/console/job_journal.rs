@@ -7,7 +7,7 @@ use pitlane_model::case::{Case, Handover, Phase, fill_work_order_text};
 use pitlane_model::conversation::{ConversationEntry, ProblemKind, WorkDecision};
 use pitlane_model::fault::recurring::RecurringFault;
 use pitlane_model::job_note::JobNote;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{CaseEvent, DiskEvent, JournalEvent, PersonEvent, RepairEvent};
 
 use super::words;
 use crate::WebState;
@@ -89,7 +89,7 @@ fn keeps_server_running(case: &Case) -> bool {
 /// The parts that failed again after an earlier repair, according to the journal.
 fn recurring_faults(journal: &[JournalLine]) -> Vec<RecurringFault> {
     let again = journal.iter().filter_map(|line| match line.note.what.clone() {
-        JournalEvent::FaultRecurred { fault, times, within, cases, enough: needs_replacement } => {
+        JournalEvent::Case(CaseEvent::FaultRecurred { fault, times, within, cases, enough: needs_replacement }) => {
             Some((fault.clone(), RecurringFault { fault, times, within, cases, needs_replacement }))
         }
         _ => None,
@@ -103,15 +103,16 @@ pub(crate) fn completed_steps(journal: &[JournalLine]) -> BTreeSet<String> {
     let mut done = BTreeSet::new();
     for line in journal {
         match &line.note.what {
-            JournalEvent::HandedOver { .. }
-            | JournalEvent::HandedOverInPlace { .. }
-            | JournalEvent::ProofBroken { .. } => {
+            JournalEvent::Repair(RepairEvent::HandedOver { .. } | RepairEvent::ProofBroken { .. })
+            | JournalEvent::Disk(DiskEvent::HandedOverInPlace { .. }) => {
                 done.clear();
             }
-            JournalEvent::Conversation { entry: ConversationEntry::StepTicked { step }, .. } => {
+            JournalEvent::Person(PersonEvent::Conversation {
+                entry: ConversationEntry::StepTicked { step }, ..
+            }) => {
                 done.extend(stored_and_current_wording(step));
             }
-            note @ JournalEvent::Remark { .. } => {
+            note @ JournalEvent::Person(PersonEvent::Remark { .. }) => {
                 if let Some(JobNote::StepDone { step }) = JobNote::from_event(note) {
                     done.extend(stored_and_current_wording(step));
                 }
@@ -145,8 +146,9 @@ pub(crate) fn needs_serial_check(web_state: &WebState, case_view: &CaseView) -> 
 /// operator resolved the report of a wrong machine.
 pub(crate) fn is_technician_at_right_machine(journal: &[JournalLine]) -> Option<bool> {
     journal.iter().fold(None, |before, line| match &line.note.what {
-        JournalEvent::HandedOver { .. } | JournalEvent::HandedOverInPlace { .. } => None,
-        JournalEvent::Conversation { entry, .. } => match entry {
+        JournalEvent::Repair(RepairEvent::HandedOver { .. })
+        | JournalEvent::Disk(DiskEvent::HandedOverInPlace { .. }) => None,
+        JournalEvent::Person(PersonEvent::Conversation { entry, .. }) => match entry {
             ConversationEntry::SerialChecked { right, .. } => Some(*right),
             ConversationEntry::Message { report: Some(ProblemKind::WrongMachine), .. } => Some(false),
             ConversationEntry::Answer { then: Some(WorkDecision::GoOn), .. } => before.filter(|right| *right),
@@ -174,7 +176,7 @@ mod tests {
         let current: Vec<String> = current.map(|step| words::to_sentence(step, 600)).collect();
         let stored = "The OSD comes back with the same number or a new one; whoever looks after Ceph makes it";
         let entry = ConversationEntry::StepTicked { step: stored.to_owned() };
-        let what = JournalEvent::Conversation { by: "bob".into(), entry };
+        let what = JournalEvent::Person(PersonEvent::Conversation { by: "bob".into(), entry });
         let done = completed_steps(&[(1, JournalEntry { at: Time::UNIX_EPOCH, case: None, what }).into()]);
         assert_eq!(current.iter().filter(|step| done.contains(*step)).count(), 1, "{current:?} {done:?}");
         assert!(done.contains(stored));

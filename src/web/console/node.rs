@@ -13,7 +13,7 @@ use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::verdict::{CheckAnswer, Verdict, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{AccessWait, BudgetWait, Wait};
 use pitlane_ports::random_hex;
 use serde::Deserialize;
 
@@ -212,11 +212,11 @@ fn render_verdict_banner(
 /// another node is out of service, that is shown as the main cause. The other reasons are then collapsed, because they
 /// may go away when that node returns.
 fn render_blocking_reasons(base_path: &str, verdict: &Verdict, last_turn: &TurnSnapshot, now: Time) -> Markup {
-    let unseen = |wait: &Wait| matches!(wait, Wait::CannotSee { .. });
+    let unseen = |wait: &Wait| matches!(wait, Wait::Access(AccessWait::CannotSee { .. }));
     let (out, mut others): (Vec<Wait>, Vec<Wait>) = verdict
         .blocking_reasons()
         .into_iter()
-        .partition(|wait| matches!(wait, Wait::NodesOut { .. } | Wait::DomainOut { .. }));
+        .partition(|wait| matches!(wait, Wait::Budget(BudgetWait::NodesOut { .. } | BudgetWait::DomainOut { .. })));
     others.sort_by_key(unseen);
     let cluster = last_turn.observed.pve.first.last_value();
     let one = |mark: StatusMark, wait: &Wait| {
@@ -237,10 +237,10 @@ fn render_blocking_reasons(base_path: &str, verdict: &Verdict, last_turn: &TurnS
 
 fn render_wait_for_other_node(base_path: &str, wait: &Wait, last_turn: &TurnSnapshot) -> Markup {
     let (names, why) = match wait {
-        Wait::NodesOut { out, max } => {
+        Wait::Budget(BudgetWait::NodesOut { out, max }) => {
             (out.clone(), format!("At most {} may be out at once.", format_count(*max as usize, "node")))
         }
-        Wait::DomainOut { out, domain } => {
+        Wait::Budget(BudgetWait::DomainOut { out, domain }) => {
             (vec![out.clone()], format!("Both belong to {domain}, where one may be out at a time."))
         }
         other => (Vec::new(), other.to_string()),

@@ -12,7 +12,7 @@ use pitlane_model::plan::{
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{CephWait, GuestWait, Wait};
 
 use super::marks::{StatusMark, render_arrow};
 use super::tiles::render_stacked_bar;
@@ -141,11 +141,11 @@ pub(crate) fn render_plan_warnings<'a>(
     let mut others = Vec::new();
     for wait in warnings {
         match wait {
-            Wait::ContainerRestarts { guest } => {
+            Wait::Guest(GuestWait::ContainerRestarts { guest }) => {
                 let pause = RestartPause::for_guest(*guest, plan, &snapshot.state.rates);
                 restart.entry(pause).or_default().push(words::guest_display_name(*guest, cluster));
             }
-            Wait::ShutsDown { guest } => off.push(words::guest_display_name(*guest, cluster)),
+            Wait::Guest(GuestWait::ShutsDown { guest }) => off.push(words::guest_display_name(*guest, cluster)),
             other => others.push(other),
         }
     }
@@ -166,7 +166,7 @@ pub(crate) fn render_plan_warnings<'a>(
                     (one(&verb(&off, "are off until the node is back", "is off until the node is back"), "It cannot move. Its owner should know."))
                 }
                 @for wait in others { @match wait {
-                    Wait::NoSpareCopy { pool, have } => {
+                    Wait::Ceph(CephWait::NoSpareCopy { pool, have }) => {
                         (one(&format!("No redundancy while {node} is out of service"), &format!("Pool {pool} keeps {have} copies. If one more disk fails in that time, its I/O stops.")))
                     }
                     wait => (one(&words::humanize_message(&wait.to_string(), cluster, now), &words::describe_remedy(wait, None))),

@@ -14,7 +14,7 @@ use pitlane_model::rounds::Round;
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{BudgetWait, Wait};
 
 use super::marks::StatusMark;
 use super::{formatting, words};
@@ -147,7 +147,7 @@ fn describe_letters(snapshot: &TurnSnapshot, number: CaseId, is_approved: bool) 
 fn render_round_row(base_path: &str, snapshot: &TurnSnapshot, round: &Round, now: Time) -> Option<(Time, Markup)> {
     let begins = match (round.date, &round.wait) {
         (Some(date), _) if date.begins > now => date.begins,
-        (_, Some(Wait::OutsideWindow { shut })) => shut.opens.as_ref()?.at,
+        (_, Some(Wait::Budget(BudgetWait::OutsideWindow { shut }))) => shut.opens.as_ref()?.at,
         _ => return None,
     };
     let row = html! { tr {

@@ -7,13 +7,13 @@ use pitlane_model::api::views::{JournalLine, OwedView};
 use pitlane_model::case::{Case, CaseOrigin, Worker};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::GuestId;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{CaseEvent, JournalEvent, PersonEvent, RepairEvent};
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::Time;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{CustomerWait, Wait};
 
 use super::commands::render_command_block;
 use super::formatting;
@@ -111,20 +111,18 @@ pub(crate) fn humanize_message(text: &str, cluster: Option<&ClusterSnapshot>, no
 
 /// Formats a journal entry. Text that a person wrote is left unchanged.
 pub(crate) fn format_journal_entry(line: &JournalLine, now: Time) -> String {
-    use JournalEvent::*;
     let persons = matches!(
         line.note.what,
-        Remark { .. }
-            | HelpRequested { .. }
-            | Conversation { .. }
-            | ClaimedDone { .. }
-            | PersonOpened { .. }
-            | PersonJoined { .. }
-            | PartAccepted { .. }
-            | AcceptedWithoutSensor { .. }
-            | Cancelled { .. }
-            | CalledOffHalfway { .. }
-            | CalledOffProving { .. }
+        JournalEvent::Person(
+            PersonEvent::Remark { .. } | PersonEvent::HelpRequested { .. } | PersonEvent::Conversation { .. }
+        ) | JournalEvent::Repair(
+            RepairEvent::ClaimedDone { .. }
+                | RepairEvent::PartAccepted { .. }
+                | RepairEvent::AcceptedWithoutSensor { .. }
+                | RepairEvent::Cancelled { .. }
+                | RepairEvent::CalledOffHalfway { .. }
+                | RepairEvent::CalledOffProving { .. }
+        ) | JournalEvent::Case(CaseEvent::PersonOpened { .. } | CaseEvent::PersonJoined { .. })
     );
     if persons { line.text.clone() } else { formatting::humanize_times_in_log(now, line.at, &line.text) }
 }
@@ -135,10 +133,12 @@ pub(crate) fn describe_remedy(wait: &Wait, case: Option<&Case>) -> String {
         return String::new();
     }
     let remedy = match wait {
-        Wait::CustomersObject { .. } | Wait::CustomersSilent { .. } => {
+        Wait::Customer(CustomerWait::CustomersObject { .. } | CustomerWait::CustomersSilent { .. }) => {
             "call them: the case lists them under “Emails and answers”".to_owned()
         }
-        Wait::WorkNotAnnounced { .. } | Wait::DateMissed { .. } => "choose a date on the page of the case".to_owned(),
+        Wait::Customer(CustomerWait::WorkNotAnnounced { .. } | CustomerWait::DateMissed { .. }) => {
+            "choose a date on the page of the case".to_owned()
+        }
         _ => case.map_or_else(|| wait.remedy(), |case| wait.remedy_for_case(case.id)),
     };
     to_sentence(&remedy, MESSAGE_MAX)

@@ -9,7 +9,7 @@ use pitlane_model::case::{OpenMessage, SheetLink};
 use pitlane_model::conversation::{
     ConversationAction, ConversationEntry, ConversationSide, ProblemKind, SHEET_USER, WorkDecision,
 };
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{JournalEvent, PersonEvent};
 use pitlane_model::request::RequestKind;
 use serde_json::{Value, json};
 
@@ -22,7 +22,7 @@ const ANSWER: &str = "No. Pull PS2 out.";
 const PNG: &[u8] = b"\x89PNG\r\n\x1a\n and pixels";
 
 fn record(fixture: &WebFixture, by: &str, entry: ConversationEntry) {
-    fixture.store.append_to_journal(JournalEvent::Conversation { by: by.into(), entry });
+    fixture.store.append_to_journal(PersonEvent::Conversation { by: by.into(), entry }.into());
 }
 
 fn report_damage(fixture: &WebFixture, text: &str) {
@@ -75,7 +75,11 @@ async fn the_answer_stands_on_the_sheet_and_private_notes_do_not() {
     let (fixture, code) = fixture_with_job_code();
     record(&fixture, SHEET_USER, ConversationEntry::SerialChecked { right: true, typed: String::new() });
     report_damage(&fixture, QUESTION);
-    fixture.store.append_to_journal(JournalEvent::Remark { by: "mara".into(), text: "bill them".into(), plain: true });
+    fixture.store.append_to_journal(JournalEvent::Person(PersonEvent::Remark {
+        by: "mara".into(),
+        text: "bill them".into(),
+        plain: true,
+    }));
     let locked = "Not until the operator allows it";
     let never = ["SAFE TO POWER OFF", "The work is done", "bill them", "mara"];
     assert_shows(&fetch_sheet(&fixture, &code).await, &["WAIT FOR THE ANSWER", QUESTION, locked], &never);
@@ -119,7 +123,11 @@ async fn new_text_is_only_text() {
         let message =
             ConversationEntry::Message { number, text: text.into(), report: None, photos: vec![], notifies: false };
         record(&fixture, SHEET_USER, message);
-        fixture.store.append_to_journal(JournalEvent::Remark { by: "mara".into(), text: text.into(), plain: true });
+        fixture.store.append_to_journal(JournalEvent::Person(PersonEvent::Remark {
+            by: "mara".into(),
+            text: text.into(),
+            plain: true,
+        }));
         let sheet = fetch_sheet(&fixture, &code).await;
         assert_shows(&sheet, &[text, "READ THE SERIAL FIRST"], &["WRONG SERVER", "SAFE TO POWER OFF"]);
     }

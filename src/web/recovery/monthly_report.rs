@@ -6,7 +6,7 @@ use axum::response::{IntoResponse, Response};
 use jiff::tz::TimeZone;
 use pitlane_model::api::recovery::{MonthlyRecoveryReport, MonthlyReportInputs, RecoveryQuery, ReportMonth};
 use pitlane_model::ids::CustomerId;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{JournalEvent, RecoveryEvent};
 use pitlane_model::record::RecordFilter;
 use pitlane_model::recovery::{GuestOutcome, GuestRecoveryInfo, PastRestoreTest};
 use pitlane_model::time::{Period, Time, time_after};
@@ -121,7 +121,7 @@ async fn read_ended_outages(
         let is_last = page.len() < LIST_MAX || page.last().is_some_and(|(_, entry)| entry.at >= until);
         for (sequence, entry) in page {
             after = sequence;
-            if let JournalEvent::OutageOver { guests, .. } = entry.what {
+            if let JournalEvent::Recovery(RecoveryEvent::OutageOver { guests, .. }) = entry.what {
                 outcomes.extend(guests.into_iter().map(|outcome| (Some(entry.at), outcome)));
             }
         }

@@ -17,7 +17,7 @@ use pitlane_model::rounds::{
 use pitlane_model::rules::rounds::{RebootMode, RoundFile, RoundWork};
 use pitlane_model::time::{Period, Time};
 use pitlane_model::timeline::TimelineEntry;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{RoundWait, Wait};
 use serde_json::json;
 
 use crate::console::formatting::{format_time_of_day, format_weekday_and_date};
@@ -84,7 +84,7 @@ fn offered_round(nodes: u32, guests_per_node: u32) -> Round {
     let hash = plan.approval_hash(&round.file);
     round.plan.offer_plan_for_approval(plan);
     let news = "the standing approval does not cover downtime by shutdown".to_owned();
-    round.wait = Some(Wait::RoundApproval { round: "january".into(), hash, news, second: false });
+    round.wait = Some(Wait::Round(RoundWait::RoundApproval { round: "january".into(), hash, news, second: false }));
     round.date = Some(RoundDate { begins: night_after(0), begin_by: night_after(1), is_reached: false });
     round
 }

@@ -4,7 +4,7 @@ use axum::http::StatusCode;
 use pitlane_model::ids::{CaseId, GuestId};
 use pitlane_model::request::RequestKind;
 use pitlane_model::roles::Role;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{CheckWait, HaWait, Wait};
 
 use super::browser::{assert_says, open_page, submit_as, text_between};
 use super::fakes::web_fixture;
@@ -31,7 +31,7 @@ async fn the_title_says_when_a_person_is_needed() {
     let title = async || text_between(&open_page(&fixture, "/cases/7").await, "<title>", "</title>").to_owned();
     assert_eq!(title().await, "pve2: fan · pitlane");
     fixture.set_phase(pitlane_model::case::Phase::new_preparing(super::time_after_noon(0)));
-    fixture.set_wait(Wait::Verdict { reasons: [Wait::HaDisarmed].into_iter().collect() });
+    fixture.set_wait(CheckWait::Verdict { reasons: [Wait::Ha(HaWait::HaDisarmed)].into_iter().collect() }.into());
     assert_eq!(title().await, "pve2 needs you · pve2: fan · pitlane");
 }
 

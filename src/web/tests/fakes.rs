@@ -27,7 +27,7 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::{Period, Time, time_after};
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::verdict::{CheckAnswer, CheckName, Verdict, VerdictCheck};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ClusterWait, Wait};
 use pitlane_ports::{Clock, ConfigPort, LiveQueries};
 use sha2::{Digest, Sha256};
 use store::{FakeWebStore, handed_over_case};
@@ -93,8 +93,8 @@ impl LiveQueries for FakeLiveQueries {
             return Err(PortError::Unreachable("no member answers".into()));
         }
         let reasons = match node.as_str() {
-            "stranger" => vec![Wait::NotAMember { node: node.clone() }],
-            _ => vec![Wait::NodeOffline { node: node.clone() }],
+            "stranger" => vec![Wait::Cluster(ClusterWait::NotAMember { node: node.clone() })],
+            _ => vec![Wait::Cluster(ClusterWait::NodeOffline { node: node.clone() })],
         };
         let check = VerdictCheck {
             name: CheckName::Quorum,

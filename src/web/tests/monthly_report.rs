@@ -4,7 +4,7 @@ use axum::http::{Request, StatusCode, header};
 use base64::Engine as _;
 use pitlane_model::api::recovery::MonthlyRecoveryReport;
 use pitlane_model::ids::GuestId;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::RecoveryEvent;
 use pitlane_model::json::FromJson as _;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{GuestOutcome, LostDisk, PastRestoreTest, RestoreTest, RestoreTestResult};
@@ -56,7 +56,7 @@ async fn fixture_in_february() -> WebFixture {
         vec![outcome(1000, "vm1000", 20), outcome(1001, "had-this-id-before", 5), outcome(1002, "vm1002", 5)];
     let ends = [first_end, vec![outcome(1000, "vm1000", 45)]];
     for guests in ends {
-        fixture.store.append_to_journal(JournalEvent::OutageOver { node: "pve1".into(), guests });
+        fixture.store.append_to_journal(RecoveryEvent::OutageOver { node: "pve1".into(), guests }.into());
     }
     fixture.clock.set_time(time_after_noon(40 * 86_400));
     fixture
@@ -92,7 +92,7 @@ async fn an_outage_is_listed_in_every_month_in_which_its_guest_was_down_with_wha
     let mut without_disk = since_december(1001, 48 * 60);
     without_disk.losses.disks.push(LostDisk { key: "scsi1".into(), bytes: 1 << 30 });
     let guests = vec![since_december(1000, 20), without_disk, GuestOutcome { down: None, ..since_december(1002, 0) }];
-    fixture.store.append_to_journal(JournalEvent::OutageOver { node: "pve1".into(), guests });
+    fixture.store.append_to_journal(RecoveryEvent::OutageOver { node: "pve1".into(), guests }.into());
     fixture.clock.set_time(time_after_noon(40 * 86_400));
     let all = [(1000, "up to 9h"), (1001, "up to 9h, and all of scsi1"), (1002, "not known")];
     for (month, expected) in [("2025-11", &all[..0]), ("2025-12", &all[..]), ("2026-01", &all[1..])] {

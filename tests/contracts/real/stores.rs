@@ -11,7 +11,7 @@ use pitlane::model::alert::labels::Labels;
 use pitlane::model::alert::{AlertEpisode, ListedAlert};
 use pitlane::model::case::{Case, CaseEnding, CaseOrigin, Phase};
 use pitlane::model::ids::{CaseId, Fingerprint, GuestId, Person, RequestId, Upid};
-use pitlane::model::journal::{JournalEntry, JournalEvent};
+use pitlane::model::journal::{DrainEvent, JournalEntry, JournalEvent, PersonEvent};
 use pitlane::model::notice::{ChannelName, Notice, NoticeId, NoticeUrgency};
 use pitlane::model::observed::GuestKind;
 use pitlane::model::owed::Owed;
@@ -293,8 +293,8 @@ fn sample_notice(case: Option<u64>, n: u8) -> Notice {
 
 fn sample_journal_entry(case: Option<u64>, n: u8) -> JournalEntry {
     let what = match n {
-        0 => JournalEvent::DrainBegins { node: "pve1".into() },
-        _ => JournalEvent::Remark { by: "anna".into(), text: format!("remark {n}"), plain: true },
+        0 => JournalEvent::Drain(DrainEvent::DrainBegins { node: "pve1".into() }),
+        _ => JournalEvent::Person(PersonEvent::Remark { by: "anna".into(), text: format!("remark {n}"), plain: true }),
     };
     JournalEntry { at: time_at(u64::from(n)), case: case.map(CaseId), what }
 }

@@ -18,7 +18,7 @@ use pitlane::model::seen::Seen;
 use pitlane::model::state::StoredState;
 use pitlane::model::time::{Period, Time, time_after};
 use pitlane::model::turn_snapshot::TurnSnapshot;
-use pitlane::model::wait::Wait;
+use pitlane::model::wait::{ApprovalWait, BudgetWait, DrainWait, RepairWait, Wait};
 use serde_json::json;
 
 pub const CUSTOMER_WORDS: &str = "Not on the 19th, please.";
@@ -109,7 +109,7 @@ pub fn storage_lost() -> TurnSnapshot {
 
 pub fn recovery_begun() -> TurnSnapshot {
     let mut turn = with_outage(false, OutageResponse::Begun { by: "alice".into() });
-    let wait = Wait::StrandedGuests { guests: vec![GuestId(101), GuestId(102)] };
+    let wait = Wait::Drain(DrainWait::StrandedGuests { guests: vec![GuestId(101), GuestId(102)] });
     add_case(&mut turn, "pve2", "pve2 is offline", Phase::Stranded { since: noon(), cancelled: None }, wait);
     state_of(&mut turn).outages[0].case = Some(CaseId(1));
     turn
@@ -128,7 +128,7 @@ pub fn guests_recovered() -> TurnSnapshot {
     state.outages[0].lines.iter_mut().for_each(|line| line.progress.end_with(RestoreResult::Elsewhere, noon()));
     state.outages[0].over_at = Some(noon());
     state.cases[0].phase = handed_over();
-    state.cases[0].wait = Some(Wait::Technician);
+    state.cases[0].wait = Some(Wait::Repair(RepairWait::Technician));
     turn
 }
 
@@ -140,14 +140,14 @@ pub fn stranded_without_recovery() -> TurnSnapshot {
 
 pub fn with_technician() -> TurnSnapshot {
     let mut turn = quiet();
-    add_case(&mut turn, "pve2", "new fan", handed_over(), Wait::Technician);
+    add_case(&mut turn, "pve2", "new fan", handed_over(), Wait::Repair(RepairWait::Technician));
     turn
 }
 
 /// Two nodes are with technicians, and the one at pve2 has written.
 pub fn technician_wrote(report: Option<ProblemKind>) -> TurnSnapshot {
     let mut turn = with_technician();
-    add_case(&mut turn, "pve1", "new board", handed_over(), Wait::Technician);
+    add_case(&mut turn, "pve1", "new board", handed_over(), Wait::Repair(RepairWait::Technician));
     let message = OpenMessage::new(1, report, "May I switch it on?");
     let conversation = &mut state_of(&mut turn).cases[0].conversation;
     match report {
@@ -180,7 +180,7 @@ fn with_dated_case(phase: Phase, wait: Wait) -> TurnSnapshot {
 pub fn awaiting_approval() -> TurnSnapshot {
     let hash = PlanHash("0123456789abcdef".into());
     let phase = Phase::Preparing { since: noon(), approval: None, shown: Some(hash.clone()), room: [].into() };
-    let mut turn = with_dated_case(phase, Wait::Approval { hash });
+    let mut turn = with_dated_case(phase, Wait::Approval(ApprovalWait::Approval { hash }));
     let drafts = ["bakery", "clinic", "school"].map(letter_to).to_vec();
     turn.display.outlooks.insert(CaseId(1), CustomerOutlook { drafts, ..CustomerOutlook::default() });
     turn
@@ -188,9 +188,9 @@ pub fn awaiting_approval() -> TurnSnapshot {
 
 /// Announced work whose case waits for pve1, which is with the technician. The customer has given these answers.
 pub fn answered_while_another_node_is_out(choices: &[AnswerChoice]) -> TurnSnapshot {
-    let wait = Wait::NodesOut { out: vec!["pve1".into()], max: 1 };
+    let wait = Wait::Budget(BudgetWait::NodesOut { out: vec!["pve1".into()], max: 1 });
     let mut turn = with_dated_case(Phase::new_preparing(noon()), wait);
-    add_case(&mut turn, "pve1", "new board", handed_over(), Wait::Technician);
+    add_case(&mut turn, "pve1", "new board", handed_over(), Wait::Repair(RepairWait::Technician));
     let letter = letter_to("bakery");
     let all =
         choices.iter().map(|choice| CustomerAnswer::for_letter(&letter, *choice, CUSTOMER_WORDS, noon())).collect();

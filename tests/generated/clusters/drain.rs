@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use pitlane::model::ids::{GuestId, NodeName};
 use pitlane::model::verdict::Verdict;
-use pitlane::model::wait::Wait;
+use pitlane::model::wait::{HaWait, TargetWait, Wait};
 use pitlane::ports::LiveQueries as _;
 use pitlane::sim::SimCluster;
 use pitlane::sim::world::SimTaskState;
@@ -65,7 +65,8 @@ async fn drain_and_return(story: &mut TrialStory, verdict: &Verdict) -> Result<(
         }
         // The verdict warned of this: maintenance mode stays on until a person decides about the guest.
         let wait = open.and_then(|case| case.wait.as_ref());
-        if matches!(wait, Some(Wait::HaFailbackCpuMismatch { guest, .. }) if may_stay_away.contains(guest)) {
+        if matches!(wait, Some(Wait::Ha(HaWait::HaFailbackCpuMismatch { guest, .. })) if may_stay_away.contains(guest))
+        {
             return Ok(());
         }
         if story.elapsed_time() > DRAIN_TIMEOUT {
@@ -94,12 +95,14 @@ fn act_on_warnings(story: &mut TrialStory, verdict: &Verdict) -> Result<BTreeSet
     let mut may_stay_away = BTreeSet::new();
     for warning in verdict.warnings() {
         match warning {
-            Wait::HookscriptNeeded { guests, .. } => {
+            Wait::Target(TargetWait::HookscriptNeeded { guests, .. }) => {
                 for guest in guests {
                     story.add_events(&format!("at 1s give {guest} hookscript on {}", nodes.join(" ")))?;
                 }
             }
-            Wait::FailbackCpuMismatch { guests } | Wait::HomeIsOlder { guests, .. } => may_stay_away.extend(guests),
+            Wait::Target(TargetWait::FailbackCpuMismatch { guests } | TargetWait::HomeIsOlder { guests, .. }) => {
+                may_stay_away.extend(guests)
+            }
             _ => {}
         }
     }

@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use pitlane::model::ids::{GuestId, NodeName};
 use pitlane::model::observed::{GuestKind, HaNodeState};
 use pitlane::model::rules::PackingRules;
-use pitlane::model::wait::Wait;
+use pitlane::model::wait::{CephWait, ClusterWait, GuestWait, HaWait, StorageWait, TargetWait, Wait};
 use pitlane::sim::SimCluster;
 use pitlane::sim::world::served_storage::SimStorageProvider;
 use pitlane::sim::world::{GIB, SimGuest};
@@ -26,25 +26,25 @@ const CEPH_STORAGE: &str = "ceph-vm";
 pub fn is_real_obstacle(reason: &Wait, leaving: &NodeName, world: &SimCluster, packing: &PackingRules) -> bool {
     let drain = DrainOracle { world, leaving, packing };
     match reason {
-        Wait::Unmovable { guest, .. } => drain.possible_targets(*guest).is_empty(),
-        Wait::NoTarget { guest, .. } => !drain.has_place_for(*guest),
+        Wait::Guest(GuestWait::Unmovable { guest, .. }) => drain.possible_targets(*guest).is_empty(),
+        Wait::Target(TargetWait::NoTarget { guest, .. }) => !drain.has_place_for(*guest),
         // HA does not check whether a node can run the guest, so every node that it might choose must be suitable.
-        Wait::HaNoCandidate { guest, .. } => {
+        Wait::Ha(HaWait::HaNoCandidate { guest, .. }) => {
             let candidates = drain.ha_candidates(*guest);
             candidates.is_empty() || candidates.iter().any(|node| drain.is_ruled_out(*guest, node))
         }
-        Wait::HaTargetCpuDiffers { guest, node, .. } => {
+        Wait::Target(TargetWait::HaTargetCpuDiffers { guest, node, .. }) => {
             drain.ha_candidates(*guest).contains(node) && world.cpu_feature_lost_on(*guest, node).is_some()
         }
-        Wait::HaOverfills { guest, node, .. } => {
+        Wait::Ha(HaWait::HaOverfills { guest, node, .. }) => {
             drain.ha_candidates(*guest).contains(node) && !drain.has_room(node, &drain.ha_arrivals(node))
         }
-        Wait::QuorumAtRisk { .. } => !keeps_quorum(world, leaving),
-        Wait::NotOkToStop { .. } | Wait::TooFewCopies { .. } => stops_ceph(world, leaving),
-        Wait::NodeServesStorage { storage, .. } => {
+        Wait::Cluster(ClusterWait::QuorumAtRisk { .. }) => !keeps_quorum(world, leaving),
+        Wait::Ceph(CephWait::NotOkToStop { .. } | CephWait::TooFewCopies { .. }) => stops_ceph(world, leaving),
+        Wait::Storage(StorageWait::NodeServesStorage { storage, .. }) => {
             is_used_and_served_by(world, storage, &SimStorageProvider::Node(leaving.clone()))
         }
-        Wait::GuestServesStorage { guest, storage, .. } => {
+        Wait::Storage(StorageWait::GuestServesStorage { guest, storage, .. }) => {
             drain.has_to_stop(*guest) && is_used_and_served_by(world, storage, &SimStorageProvider::Guest(*guest))
         }
         _ => false,

@@ -6,7 +6,7 @@ use std::time::Duration;
 use pitlane::decide::decide;
 use pitlane::model::api::views::VerdictWithPlan;
 use pitlane::model::ids::{CaseId, NodeName, RequestId};
-use pitlane::model::journal::JournalEvent;
+use pitlane::model::journal::{JournalEvent, PersonEvent};
 use pitlane::model::request::{OperatorRequest, RequestKind, RequestReply};
 use pitlane::model::state::StoredState;
 use pitlane::model::time::{format_timestamp, time_after};
@@ -60,7 +60,7 @@ fn current_advice(run: &SequenceRun, judged: &BTreeMap<NodeName, VerdictWithPlan
 async fn take_unchecked_messages(run: &mut SequenceRun<'_>) -> Result<Vec<String>, String> {
     let journal = run.teller.store.read_journal(None, 0, 10_000).await.map_err(|why| why.to_string())?;
     let refusals = journal.into_iter().filter_map(|(_, entry)| match entry.what {
-        JournalEvent::Refused { why, .. } => Some(why),
+        JournalEvent::Person(PersonEvent::Refused { why, .. }) => Some(why),
         _ => None,
     });
     let notices = run.teller.store.recorded_notices().into_iter().map(|notice| notice.body);

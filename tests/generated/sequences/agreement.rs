@@ -8,7 +8,7 @@ use pitlane::model::case::{Case, CaseOrigin, Phase};
 use pitlane::model::ids::{HostName, NodeName};
 use pitlane::model::seen::{PortError, UnseenReason};
 use pitlane::model::verdict::Verdict;
-use pitlane::model::wait::Wait;
+use pitlane::model::wait::{AccessWait, AlarmWait, BudgetWait, CheckWait, FlagWait, MaintenanceWait, Wait};
 use pitlane::ports::LiveQueries as _;
 use pitlane::reconcile::Reconciler;
 
@@ -106,7 +106,12 @@ async fn compare_with_standalone(run: &mut SequenceRun<'_>, judged: &VerdictWith
     let alone = Reconciler::new(world, teller.rules.clone(), Arc::default());
     let alone = alone.assess_node(node).await.map_err(|why| why.to_string())?;
     let of_the_cluster = |verdict: &Verdict| -> BTreeSet<String> {
-        let of_history = |wait: &Wait| matches!(wait, Wait::DailyDrainLimit { .. } | Wait::TooManyAlarms { .. });
+        let of_history = |wait: &Wait| {
+            matches!(
+                wait,
+                Wait::Budget(BudgetWait::DailyDrainLimit { .. }) | Wait::Alarm(AlarmWait::TooManyAlarms { .. })
+            )
+        };
         verdict.blocking_reasons().iter().filter(|wait| !of_history(wait)).map(Wait::deduplication_key).collect()
     };
     let served = of_the_cluster(&judged.for_manual_drain().verdict);
@@ -126,7 +131,13 @@ fn check_nothing_is_wrongly_blamed(run: &mut SequenceRun, verdict: &Verdict) {
         format!("check {}: {blamed:?}", verdict.node)
     });
     if has_owed_flags(run) {
-        let foreign = all().find(|wait| matches!(wait, Wait::ForeignNoout { .. } | Wait::ForeignMaintenance { .. }));
+        let foreign = all().find(|wait| {
+            matches!(
+                wait,
+                Wait::Flag(FlagWait::ForeignNoout { .. })
+                    | Wait::Maintenance(MaintenanceWait::ForeignMaintenance { .. })
+            )
+        });
         run.findings.record_check(SequenceProperty::OwnFlagsAreNotForeign, foreign.is_none(), || {
             format!("check {}: {foreign:?}", verdict.node)
         });
@@ -143,7 +154,10 @@ async fn check_round_plan(run: &mut SequenceRun<'_>) -> Result<(), String> {
     let Ok(Ok(round)) = run.teller.reconciler.plan_round_or_explain_mistake(&file).await else { return Ok(()) };
     let foreign = round.nodes.iter().flat_map(|entry| {
         let host = HostName::from(entry.node.as_str());
-        [Wait::ForeignNoout { host }, Wait::ForeignMaintenance { node: entry.node.clone() }]
+        [
+            Wait::Flag(FlagWait::ForeignNoout { host }),
+            Wait::Maintenance(MaintenanceWait::ForeignMaintenance { node: entry.node.clone() }),
+        ]
     });
     let foreign: Vec<String> = foreign.map(|wait| wait.to_string()).collect();
     let mut warnings = round.latest_plan().into_iter().flat_map(|plan| &plan.warnings);
@@ -159,8 +173,11 @@ fn has_owed_flags(run: &SequenceRun) -> bool {
 
 fn blames_configuration(wait: &Wait) -> bool {
     match wait {
-        Wait::Verdict { reasons } => reasons.iter().any(blames_configuration),
-        _ => matches!(wait, Wait::CannotSee { why: UnseenReason::Unknown(PortError::NotConfigured(_)), .. }),
+        Wait::Check(CheckWait::Verdict { reasons }) => reasons.iter().any(blames_configuration),
+        _ => matches!(
+            wait,
+            Wait::Access(AccessWait::CannotSee { why: UnseenReason::Unknown(PortError::NotConfigured(_)), .. })
+        ),
     }
 }
 

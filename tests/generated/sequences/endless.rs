@@ -7,7 +7,7 @@ use pitlane::model::api::views::NodeDisplayState;
 use pitlane::model::case::Case;
 use pitlane::model::ids::NodeName;
 use pitlane::model::turn_snapshot::TurnSnapshot;
-use pitlane::model::wait::Wait;
+use pitlane::model::wait::{AlarmWait, BudgetWait, CheckWait, CustomerWait, RepairWait, RoundWait, Wait};
 
 use super::SequenceProperty;
 use super::run::SequenceRun;
@@ -29,14 +29,15 @@ pub async fn check_endless_waits(run: &mut SequenceRun<'_>) -> Result<(), String
     }
     let (Some(round), Some(view)) = (&snapshot.state.round, run.round_view()) else { return Ok(()) };
     let blocker = snapshot.state.cases.iter().find(|case| match &round.wait {
-        Some(Wait::OtherCaseFirst { case: first, .. }) => case.id == *first,
+        Some(Wait::Round(RoundWait::OtherCaseFirst { case: first, .. })) => case.id == *first,
         Some(_) => false,
         None => case.belongs_to_round(),
     });
     // Another case's planned work is no acceptable end, because it may leave the cluster half updated for months.
     let blocker = blocker.filter(|case| case.belongs_to_round() || case.schedule.pending_date().is_none());
     let ends = has_known_end(blocker.map_or(round.wait.as_ref(), |case| case.wait.as_ref()));
-    let somebody_works = snapshot.state.cases.iter().any(|case| case.wait == Some(Wait::Technician));
+    let somebody_works =
+        snapshot.state.cases.iter().any(|case| case.wait == Some(Wait::Repair(RepairWait::Technician)));
     let holds = ends || (view.remedy.is_some() && (view.needs_a_person || somebody_works));
     run.findings.record_check(SequenceProperty::EndlessRoundNamesSomebody, holds, || {
         format!("\"{}\" waits: {:?}", view.line, blocker.map_or(&round.wait, |case| &case.wait))
@@ -57,14 +58,14 @@ async fn run_until_stable(run: &mut SequenceRun<'_>) -> Result<(), String> {
 
 fn has_known_end(wait: Option<&Wait>) -> bool {
     match wait {
-        Some(Wait::Verdict { reasons }) => reasons.iter().all(|reason| has_known_end(Some(reason))),
+        Some(Wait::Check(CheckWait::Verdict { reasons })) => reasons.iter().all(|reason| has_known_end(Some(reason))),
         Some(wait) => matches!(
             wait,
-            Wait::Scheduled { .. }
-                | Wait::FirstSoak { .. }
-                | Wait::Soaking { .. }
-                | Wait::Unconfirmed { .. }
-                | Wait::DailyDrainLimit { .. }
+            Wait::Customer(CustomerWait::Scheduled { .. })
+                | Wait::Round(RoundWait::FirstSoak { .. })
+                | Wait::Repair(RepairWait::Soaking { .. })
+                | Wait::Alarm(AlarmWait::Unconfirmed { .. })
+                | Wait::Budget(BudgetWait::DailyDrainLimit { .. })
         ),
         None => false,
     }
@@ -79,11 +80,11 @@ fn names_who_must_act(case: &Case, snapshot: &TurnSnapshot) -> bool {
     };
     match &case.wait {
         _ if case.needs_a_person() => true,
-        Some(Wait::Technician) => true,
-        Some(Wait::Verdict { reasons }) => {
-            reasons.iter().any(|reason| matches!(reason, Wait::NodesOut { out, .. } if out.iter().all(stands_out)))
-        }
-        Some(Wait::NodesOut { out, .. }) => out.iter().all(stands_out),
+        Some(Wait::Repair(RepairWait::Technician)) => true,
+        Some(Wait::Check(CheckWait::Verdict { reasons })) => reasons.iter().any(
+            |reason| matches!(reason, Wait::Budget(BudgetWait::NodesOut { out, .. }) if out.iter().all(stands_out)),
+        ),
+        Some(Wait::Budget(BudgetWait::NodesOut { out, .. })) => out.iter().all(stands_out),
         // A case that shares its round's wait is covered by the check of the round.
         wait => case.belongs_to_round() && snapshot.state.round.as_ref().is_some_and(|round| round.wait == *wait),
     }

@@ -6,7 +6,7 @@ use pitlane::model::case::Case;
 use pitlane::model::case::schedule::WorkDate;
 use pitlane::model::rounds::Round;
 use pitlane::model::time::{Time, age_at};
-use pitlane::model::wait::Wait;
+use pitlane::model::wait::{ApprovalWait, BudgetWait, CheckWait, CustomerWait, RepairWait, RoundWait, Wait};
 
 use super::SequenceProperty;
 use super::run::SequenceRun;
@@ -15,7 +15,7 @@ pub fn check_forecasts(run: &mut SequenceRun) {
     let snapshot = run.turn_snapshot();
     for case in &snapshot.state.cases {
         let home = snapshot.display.time_boxes.get(&case.id).and_then(|time_box| time_box.home);
-        if let (Some(home), Some(Wait::Soaking { until })) = (home, &case.wait) {
+        if let (Some(home), Some(Wait::Repair(RepairWait::Soaking { until }))) = (home, &case.wait) {
             run.findings.record_check(SequenceProperty::ForecastFollowsBlockers, home >= *until, || {
                 format!("case {} is home at {home}, and soaks until {until}", case.id)
             });
@@ -39,7 +39,7 @@ pub fn check_forecasts(run: &mut SequenceRun) {
 /// What the round has to wait for, and until when.
 fn timed_blockers(round: &Round, cases: &[Case], now: Time) -> Vec<(Time, String)> {
     let mut all = Vec::new();
-    if let Some(Wait::FirstSoak { until }) = round.wait {
+    if let Some(Wait::Round(RoundWait::FirstSoak { until })) = round.wait {
         all.push((until, "the first nodes are watched".to_owned()));
     }
     let has_work = |case: &&Case| {
@@ -56,7 +56,7 @@ fn timed_blockers(round: &Round, cases: &[Case], now: Time) -> Vec<(Time, String
         if let Some(date) = case.schedule.pending_date().filter(|date| !may_be_overtaken(date)) {
             all.push((date.begins, format!("case {} of {} waits for its date", case.id, case.node)));
         }
-        if let Some(Wait::Soaking { until }) = case.wait {
+        if let Some(Wait::Repair(RepairWait::Soaking { until })) = case.wait {
             all.push((until, format!("{} soaks", case.node)));
         }
     }
@@ -69,16 +69,23 @@ fn why_end_is_unknown(round: &Round, cases: &[Case]) -> Option<String> {
     let own = cases.iter().find(|case| case.belongs_to_round());
     let waits = round.wait.iter().chain(own.and_then(|case| case.wait.as_ref()));
     let mut waits = waits.flat_map(|wait| match wait {
-        Wait::Verdict { reasons } => reasons.iter().collect(),
+        Wait::Check(CheckWait::Verdict { reasons }) => reasons.iter().collect(),
         other => vec![other],
     });
     let is_open_ended = |wait: &&Wait| match wait {
-        Wait::OtherCaseFirst { case, .. } => cases.iter().any(|other| {
-            let waits_for_a_person = other.needs_a_person() || other.wait == Some(Wait::Technician);
+        Wait::Round(RoundWait::OtherCaseFirst { case, .. }) => cases.iter().any(|other| {
+            let waits_for_a_person = other.needs_a_person() || other.wait == Some(Wait::Repair(RepairWait::Technician));
             other.id == *case && other.schedule.date.is_none() && waits_for_a_person
         }),
-        Wait::NodesOut { out, .. } => out.iter().any(|node| cases.iter().all(|case| &case.node != node)),
-        _ => matches!(wait, Wait::Paused { .. } | Wait::RoundHalted { .. } | Wait::WorkNotAnnounced { .. }),
+        Wait::Budget(BudgetWait::NodesOut { out, .. }) => {
+            out.iter().any(|node| cases.iter().all(|case| &case.node != node))
+        }
+        _ => matches!(
+            wait,
+            Wait::Approval(ApprovalWait::Paused { .. })
+                | Wait::Round(RoundWait::RoundHalted { .. })
+                | Wait::Customer(CustomerWait::WorkNotAnnounced { .. })
+        ),
     };
     waits.find(is_open_ended).map(Wait::to_string)
 }

@@ -14,7 +14,7 @@ use std::path::{Path, PathBuf};
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use pitlane_model::ids::Person;
-use pitlane_model::journal::{JournalEntry, JournalEvent};
+use pitlane_model::journal::{JournalEntry, JournalEvent, PersonEvent};
 use pitlane_model::state::{OperatorPause, TurnDecision};
 use pitlane_model::time::Time;
 use rusqlite::Connection;
@@ -185,11 +185,11 @@ impl PartialCopy {
             "restored from a backup; compare the cluster's state with `pitlane owed`, abort cases that are over, then \
              resume"
                 .to_owned();
-        let what = JournalEvent::Remark {
+        let what = JournalEvent::Person(PersonEvent::Remark {
             plain: true,
             by: Person::from(RESTORE_AUTHOR),
             text: format!("{reason}. The next case is {next}"),
-        };
+        });
         let decision = TurnDecision {
             notes: vec![JournalEntry { at: now, case: None, what }],
             pause: Some(Some(OperatorPause { by: Person::from(RESTORE_AUTHOR), at: now, reason })),

@@ -10,13 +10,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::GuestId;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{DrainEvent, JournalEvent};
 use pitlane_model::observed::Guest;
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ApprovalWait, ClusterWait, DrainWait, HaWait, TargetWait, Wait};
 
 use super::guest_health::restart;
 use super::guest_health::resume_if_frozen;
@@ -70,7 +70,7 @@ pub(crate) fn migrate_canary_and_make_room(context: &mut CaseContext) -> Result<
         return if emptiness::active_guests_on(cluster, &node).is_empty() {
             Ok(())
         } else {
-            Err(Wait::NodeOffline { node })
+            Err(ClusterWait::NodeOffline { node }.into())
         };
     }
     wait_for_moves_of_earlier_plans(context)?;
@@ -92,10 +92,10 @@ pub(crate) fn migrate_canary_and_make_room(context: &mut CaseContext) -> Result<
     let lost = progress.lost_targets.clone().into_iter().next();
     if let Some((guest, why)) = lost {
         let blockers = progress.planned_move(guest).map(|m| (m.to.clone(), why)).into_iter().collect();
-        waits.push(Wait::NoTarget { guest, blockers, help: None });
+        waits.push(TargetWait::NoTarget { guest, blockers, help: None }.into());
     }
     match most_important_wait(waits) {
-        Err(Wait::GuestsStillOnNode { guests }) => Err(Wait::FirstMoves { guests }),
+        Err(Wait::Drain(DrainWait::GuestsStillOnNode { guests })) => Err(DrainWait::FirstMoves { guests }.into()),
         other => other,
     }
 }
@@ -118,12 +118,12 @@ pub(crate) fn check_ha_guests_still_fit(context: &mut CaseContext) -> Result<(),
     let prior = PriorPlan { approved, moves, lost: &lost, failed_at: &failed_at, within };
     let now = replan_drain(&context.case, policy, &context.view_with_new_moves(), &prior)?;
     let refused = now.stuck.iter().chain(&now.unplaced).find_map(|wait| match wait {
-        Wait::HaNoCandidate { guest, .. } | Wait::HaOverfills { guest, .. } => Some(*guest),
-        Wait::NoTarget { guest, .. } if approved.ha.contains_key(guest) => Some(*guest),
+        Wait::Ha(HaWait::HaNoCandidate { guest, .. } | HaWait::HaOverfills { guest, .. }) => Some(*guest),
+        Wait::Target(TargetWait::NoTarget { guest, .. }) if approved.ha.contains_key(guest) => Some(*guest),
         _ => None,
     });
     // `OutsideApproval` causes a new verdict, which says why the guest no longer fits.
-    refused.map_or(Ok(()), |guest| Err(Wait::OutsideApproval { guest }))
+    refused.map_or(Ok(()), |guest| Err(Wait::Approval(ApprovalWait::OutsideApproval { guest })))
 }
 
 /// Waits for moves on other nodes that an earlier plan or an interrupted return started. Nothing new begins until they
@@ -150,7 +150,7 @@ fn wait_for_moves_of_earlier_plans(context: &mut CaseContext) -> Result<(), Wait
         };
         let moving = migration_tasks(id, &guest.node, context.case.phase.since(), context.view)?;
         if moving.is_in_progress(since, None, context.view.now) {
-            return Err(Wait::FirstMoves { guests: vec![id] });
+            return Err(DrainWait::FirstMoves { guests: vec![id] }.into());
         }
         let there = guest.node.clone();
         let settled = if there == debt.home { GuestLocation::OnNode } else { GuestLocation::Away { node: there } };
@@ -182,7 +182,7 @@ fn advance_moves(context: &mut CaseContext, progress: &mut DrainProgress, guests
     let mut waits = Vec::new();
     for (id, guest) in guests {
         if let Err(wait) = evacuate_guest(context, progress, *id, guest) {
-            if !matches!(wait, Wait::GuestsStillOnNode { .. }) {
+            if !matches!(wait, Wait::Drain(DrainWait::GuestsStillOnNode { .. })) {
                 progress.not_ready.insert(*id);
             }
             waits.push(wait);
@@ -205,17 +205,19 @@ fn advance_replanned_moves(
 /// Picks the one wait to display: a specific reason takes priority over guests that are merely still on the node.
 fn most_important_wait(waits: Vec<Wait>) -> Result<(), Wait> {
     let (on_node, mut others): (Vec<Wait>, Vec<Wait>) =
-        waits.into_iter().partition(|wait| matches!(wait, Wait::GuestsStillOnNode { .. }));
+        waits.into_iter().partition(|wait| matches!(wait, Wait::Drain(DrainWait::GuestsStillOnNode { .. })));
     if !others.is_empty() {
         return Err(others.swap_remove(0));
     }
     let mut guests: Vec<GuestId> = on_node
         .into_iter()
-        .flat_map(|wait| if let Wait::GuestsStillOnNode { guests } = wait { guests } else { Vec::new() })
+        .flat_map(
+            |wait| if let Wait::Drain(DrainWait::GuestsStillOnNode { guests }) = wait { guests } else { Vec::new() },
+        )
         .collect();
     guests.sort_unstable();
     guests.dedup();
-    if guests.is_empty() { Ok(()) } else { Err(Wait::GuestsStillOnNode { guests }) }
+    if guests.is_empty() { Ok(()) } else { Err(DrainWait::GuestsStillOnNode { guests }.into()) }
 }
 
 /// Advances the evacuation of one guest that has not left yet.
@@ -227,7 +229,7 @@ fn evacuate_guest(
 ) -> Result<(), Wait> {
     let policy = context.view.case_policy(&context.case)?;
     let agreed = crate::plan::is_reviewed_by_person(Some(&context.case), policy, context.view.rules);
-    let on_node = Wait::GuestsStillOnNode { guests: vec![id] };
+    let on_node = Wait::Drain(DrainWait::GuestsStillOnNode { guests: vec![id] });
     if progress.plan.stops.contains_key(&id) {
         return shut_down_guest(context, &progress.plan, id, guest);
     }
@@ -238,10 +240,10 @@ fn evacuate_guest(
     match guest_migratability(id, guest, policy, agreed, context.view)? {
         Migratability::Stays(_) => Ok(()),
         Migratability::Stuck(refusal) => Err(refusal.into_wait(id)),
-        Migratability::ShutDown(_) => Err(Wait::OutsideApproval { guest: id }),
+        Migratability::ShutDown(_) => Err(ApprovalWait::OutsideApproval { guest: id }.into()),
         // The guest was added to HA after planning. HA maintenance has not begun, so waiting for HA would never end.
         Migratability::Ha if progress.must_move_before_ha_maintenance(id) && !progress.plan.ha.contains_key(&id) => {
-            Err(Wait::OutsideApproval { guest: id })
+            Err(ApprovalWait::OutsideApproval { guest: id }.into())
         }
         Migratability::Ha => {
             record_guest_debt(context, id, guest, &home);
@@ -291,9 +293,11 @@ fn start_migration(
     guest: &Guest,
     method: MoveMethod,
 ) -> Result<(), Wait> {
-    let Some(planned) = progress.planned_move(id).cloned() else { return Err(Wait::OutsideApproval { guest: id }) };
+    let Some(planned) = progress.planned_move(id).cloned() else {
+        return Err(Wait::Approval(ApprovalWait::OutsideApproval { guest: id }));
+    };
     if !progress.plan.allows_move(id, &planned.to, method) {
-        return Err(Wait::OutsideApproval { guest: id });
+        return Err(ApprovalWait::OutsideApproval { guest: id }.into());
     }
     if progress.must_wait_for_earlier_move(context, id) {
         return Ok(());
@@ -333,9 +337,9 @@ fn start_migration(
     }
     progress.record_started_move(&from, &to, &need);
     context.record_event(if from == context.case.node {
-        JournalEvent::GuestLeaves { guest: id, name, to: to.clone(), how: method }
+        JournalEvent::Drain(DrainEvent::GuestLeaves { guest: id, name, to: to.clone(), how: method })
     } else {
-        JournalEvent::MakesRoom { guest: id, name, from, to: to.clone() }
+        JournalEvent::Drain(DrainEvent::MakesRoom { guest: id, name, from, to: to.clone() })
     });
     let since = context.view.now;
     set_guest_location(context, id, GuestLocation::Leaving { to: Some(to), since });

@@ -7,9 +7,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::DrainEvent;
 use pitlane_model::plan::PlannedMigration;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ApprovalWait, TargetWait, Wait};
 
 use super::drain_progress::DrainProgress;
 use crate::plan::{MOVE_FAILED, PriorPlan, TargetScope, replan_drain};
@@ -42,11 +42,11 @@ pub(crate) fn replan_lost_targets(
     if !without.is_empty() {
         let anywhere = replan_drain(&context.case, policy, &view, &prior(TargetScope::Anywhere, &nowhere))?;
         for id in without {
-            let left = |wait: &&Wait| matches!(wait, Wait::NoTarget { guest, .. } if *guest == id);
+            let left = |wait: &&Wait| matches!(wait, Wait::Target(TargetWait::NoTarget { guest, .. }) if *guest == id);
             waits.push(match (planned_target(&anywhere.plan.moves, id), anywhere.unplaced.iter().find(left)) {
-                (Some(_), _) => Wait::OutsideApproval { guest: id },
+                (Some(_), _) => ApprovalWait::OutsideApproval { guest: id }.into(),
                 (None, Some(why)) => why.clone(),
-                (None, None) => Wait::NoTarget { guest: id, blockers: Vec::new(), help: None },
+                (None, None) => TargetWait::NoTarget { guest: id, blockers: Vec::new(), help: None }.into(),
             });
         }
     }
@@ -73,7 +73,7 @@ pub(crate) fn adopt_moves_and_list_retargeted_guests(
         let name = new.name.clone();
         let from = old.to.clone();
         let to = new.to.clone();
-        context.record_event(JournalEvent::Replanned { guest, name, from, to, why });
+        context.record_event(DrainEvent::Replanned { guest, name, from, to, why });
     }
     if !changed.is_empty() {
         // Finished and running moves stay in the list, because other moves name them as predecessors.

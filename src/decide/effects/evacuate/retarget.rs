@@ -10,7 +10,7 @@ use pitlane_model::ids::GuestId;
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::Time;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{HaWait, TargetWait, Wait};
 
 use super::drain_progress::DrainProgress;
 use super::replan::adopt_moves_and_list_retargeted_guests;
@@ -48,7 +48,7 @@ pub(crate) fn retarget_failed_moves(context: &mut CaseContext, progress: &mut Dr
         let Ok(found) = replan_without_failed_targets(context, progress, &guests_to_retarget) else { break };
         let planned: BTreeSet<GuestId> = found.plan.moves.iter().map(|m| m.guest).collect();
         let costs = |wait: &Wait| match wait {
-            Wait::NoTarget { guest, .. } | Wait::HaOverfills { guest, .. } => {
+            Wait::Target(TargetWait::NoTarget { guest, .. }) | Wait::Ha(HaWait::HaOverfills { guest, .. }) => {
                 !guests_to_retarget.contains(guest) && !progress.lost_targets.contains_key(guest)
             }
             _ => false,

@@ -3,14 +3,14 @@
 use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::DrainEvent;
 use pitlane_model::observed::{Guest, PowerState};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::plan::Plan;
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::{Wait, retry_command_with_case_placeholder};
+use pitlane_model::wait::{DrainWait, GuestWait, HaWait, Wait, retry_command_with_case_placeholder};
 
 use crate::effects::guest_health::owner_stops;
 use crate::effects::moves::guest::{migration_tasks, record_guest_debt, set_guest_location};
@@ -24,12 +24,12 @@ pub(super) fn track_guest_move_by_ha(context: &mut CaseContext, id: GuestId, hom
     let debt = context.case.owed.guests.get(&id)?.clone();
     let on_its_way = service.target.is_some() || matches!(service.state.as_str(), "migrate" | "relocate");
     if on_its_way && debt.at == GuestLocation::OnNode {
-        context.record_event(JournalEvent::HaMoves { guest: id, name: debt.name, to: service.target.clone() });
+        context.record_event(DrainEvent::HaMoves { guest: id, name: debt.name, to: service.target.clone() });
         set_guest_location(context, id, GuestLocation::Leaving { to: service.target.clone(), since: now });
         return None;
     }
     if matches!(service.state.as_str(), "error" | "fence") {
-        return Some(Wait::HaGuestInError { guest: id, state: service.state.clone() });
+        return Some(HaWait::HaGuestInError { guest: id, state: service.state.clone() }.into());
     }
     let since = match debt.at {
         GuestLocation::Leaving { since, .. } => since,
@@ -44,7 +44,7 @@ pub(super) fn track_guest_move_by_ha(context: &mut CaseContext, id: GuestId, hom
     let woken = context.last_attempt(&StepKey::Resume(id)).map(|attempt| attempt.at);
     let since = woken.map_or(since, |at| at.max(since));
     // HA retries a stuck guest again and again, so another try does not end the wait.
-    let known = matches!(&context.case.wait, Some(Wait::HaStuck { guest, .. }) if *guest == id);
+    let known = matches!(&context.case.wait, Some(Wait::Ha(HaWait::HaStuck { guest, .. })) if *guest == id);
     let still = !on_its_way && !service.command;
     // Failed tasks show a stuck guest sooner than the time-out does, and give the reason.
     let begun = woken.map_or(context.case.phase.since(), |at| at.max(context.case.phase.since()));
@@ -56,7 +56,7 @@ pub(super) fn track_guest_move_by_ha(context: &mut CaseContext, id: GuestId, hom
         let tries = if times == 1 { "one try".to_owned() } else { format!("{times} tries") };
         format!("{tries} failed, the last one with: {error}")
     });
-    stuck.then_some(Wait::HaStuck { guest: id, why })
+    stuck.then_some(HaWait::HaStuck { guest: id, why }.into())
 }
 
 /// Shuts down a guest that cannot move and that the plan allows to stop.
@@ -65,7 +65,7 @@ pub(super) fn shut_down_guest(context: &mut CaseContext, plan: &Plan, id: GuestI
     let power = detail.live.as_ref().map_or(guest.power, |live| live.power);
     if power == PowerState::Stopped {
         if context.case.owed.guests.get(&id).is_some_and(|debt| debt.at != GuestLocation::ShutDown) {
-            context.record_event(JournalEvent::GuestShutDown { guest: id, name: guest.name.clone() });
+            context.record_event(DrainEvent::GuestShutDown { guest: id, name: guest.name.clone() });
             set_guest_location(context, id, GuestLocation::ShutDown);
         }
         return Ok(());
@@ -82,7 +82,7 @@ pub(super) fn shut_down_guest(context: &mut CaseContext, plan: &Plan, id: GuestI
             retry_command_with_case_placeholder(id)
         );
         let why = format!("it did not shut down when asked {tries} times: {error}");
-        return Err(Wait::Unmovable { guest: id, why, help: Some(help) });
+        return Err(GuestWait::Unmovable { guest: id, why, help: Some(help) }.into());
     }
     record_guest_debt(context, id, guest, &node);
     // Proxmox gives a guest 180 s to shut down, and would refuse a second request within that time.
@@ -93,11 +93,11 @@ pub(super) fn shut_down_guest(context: &mut CaseContext, plan: &Plan, id: GuestI
     );
     if planned && tries == 0 {
         let why = plan.stops.get(&id).cloned().unwrap_or_default();
-        context.record_event(JournalEvent::ShutsDown { guest: id, name: guest.name.clone(), why });
+        context.record_event(DrainEvent::ShutsDown { guest: id, name: guest.name.clone(), why });
     }
     if planned {
         let since = context.view.now;
         set_guest_location(context, id, GuestLocation::Leaving { to: None, since });
     }
-    Err(context.step_failure(&key).unwrap_or(Wait::GuestsStillOnNode { guests: vec![id] }))
+    Err(context.step_failure(&key).unwrap_or(DrainWait::GuestsStillOnNode { guests: vec![id] }.into()))
 }

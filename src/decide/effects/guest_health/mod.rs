@@ -9,7 +9,7 @@ mod stop_cause;
 use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::DrainEvent;
 use pitlane_model::observation::ReadPlan;
 use pitlane_model::observed::{Guest, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation, GuestProblem, UnhealthyGuest};
@@ -17,7 +17,7 @@ use pitlane_model::state::StoredState;
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{GuestWait, Wait};
 use stop_cause::{
     guest_down_wait, has_running_task, is_on_evacuation_target, is_stop_caused_by_case, should_be_running,
 };
@@ -92,7 +92,7 @@ pub(crate) fn observe_guests(context: &mut CaseContext) {
                 let was_moved_back =
                     debt.at == GuestLocation::OnNode && context.last_attempt(&StepKey::MoveBack(id)).is_some();
                 if unhealthy.told || was_moved_back {
-                    context.record_event(JournalEvent::RunsAgain { guest: id, name: debt.name });
+                    context.record_event(DrainEvent::RunsAgain { guest: id, name: debt.name });
                 }
             }
             (GuestHealth::Unhealthy(how), Some(unhealthy)) if unhealthy.how == how && unhealthy.node == guest.node => {
@@ -142,10 +142,10 @@ fn is_listed_as_down(context: &CaseContext, id: GuestId, guest: &Guest, debt: &G
 fn report_unhealthy_guest(context: &mut CaseContext, id: GuestId, guest: &Guest, problem: GuestProblem) {
     let node = guest.node.clone();
     let wait = match problem {
-        GuestProblem::Frozen => Wait::GuestFrozen { guest: id, node },
+        GuestProblem::Frozen => Wait::Guest(GuestWait::GuestFrozen { guest: id, node }),
         GuestProblem::Down | GuestProblem::Off => guest_down_wait(context, id, guest),
     };
-    context.record_event(JournalEvent::GuestUnhealthy { wait });
+    context.record_event(DrainEvent::GuestUnhealthy { wait });
     if let Some(unhealthy) = context.case.owed.unhealthy.get_mut(&id) {
         unhealthy.told = true;
     }
@@ -250,8 +250,8 @@ pub(super) fn resume_if_frozen(context: &mut CaseContext, id: GuestId, guest: &G
     if !locked {
         let wake = StepAction::Start { guest: id, kind: guest.kind, on: on.clone() };
         if context.plan_step_if_due(&StepKey::Resume(id), wake, RESUME_SETTLE_TIME) {
-            context.record_event(JournalEvent::GuestResumed { guest: id, name: guest.name.clone(), node: on.clone() });
+            context.record_event(DrainEvent::GuestResumed { guest: id, name: guest.name.clone(), node: on.clone() });
         }
     }
-    Err(Wait::GuestFrozen { guest: id, node: on })
+    Err(GuestWait::GuestFrozen { guest: id, node: on }.into())
 }

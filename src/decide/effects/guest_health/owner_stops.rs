@@ -7,12 +7,12 @@
 use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::ReturnEvent;
 use pitlane_model::observed::{Guest, NodeDetail, PowerState, PveTask};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{DrainWait, Wait};
 
 use crate::turn::CaseContext;
 
@@ -37,7 +37,7 @@ pub(crate) fn record_owner_stop(
     match was_stopped_by_person(context, id, &guest.node) {
         Some(true) => keep_guest_stopped(context, id, debt, &guest.node),
         Some(false) => {}
-        None => return Err(Wait::GuestsNotHome { guests: vec![id] }),
+        None => return Err(DrainWait::GuestsNotHome { guests: vec![id] }.into()),
     }
     Ok(())
 }
@@ -63,7 +63,7 @@ pub(super) fn track_owner_power_changes(context: &mut CaseContext, id: GuestId, 
 
 fn keep_guest_stopped(context: &mut CaseContext, id: GuestId, debt: &GuestDebt, node: &NodeName) {
     set_power_to_restore(context, id, PowerState::Stopped);
-    context.record_event(JournalEvent::StoppedByOwner { guest: id, name: debt.name.clone(), node: node.clone() });
+    context.record_event(ReturnEvent::StoppedByOwner { guest: id, name: debt.name.clone(), node: node.clone() });
 }
 
 fn set_power_to_restore(context: &mut CaseContext, id: GuestId, power: PowerState) {

@@ -5,14 +5,14 @@ use std::time::Duration;
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::GuestId;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{DrainEvent, ReturnEvent};
 use pitlane_model::observed::{Guest, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{age_at, is_within_last};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{DrainWait, GuestWait, Wait};
 
 use super::stop_cause::{
     guest_down_wait, has_node_rebooted, has_running_task, is_on_evacuation_target, is_stop_caused_by_case,
@@ -39,7 +39,7 @@ pub(crate) fn restart_on_target(context: &mut CaseContext, id: GuestId, guest: &
     if enough || !is_home_online || !matches!(context.case.phase, Phase::Draining { .. }) {
         return;
     }
-    let Wait::GuestDown { why, .. } = guest_down_wait(context, id, guest) else { return };
+    let Wait::Guest(GuestWait::GuestDown { why, .. }) = guest_down_wait(context, id, guest) else { return };
     let name = debt.name.clone();
     let from = guest.node.clone();
     let to = debt.home.clone();
@@ -53,13 +53,7 @@ pub(crate) fn restart_on_target(context: &mut CaseContext, id: GuestId, guest: &
     };
     if context.plan_step_if_due(&key, action, MOVE_SETTLE_TIME) {
         move_retries::forbid_further_moves(context, id, format!("it does not start on {from}: {why}"));
-        context.record_event(JournalEvent::BroughtBack {
-            guest: id,
-            name,
-            from: from.clone(),
-            to,
-            why: why.to_string(),
-        });
+        context.record_event(DrainEvent::BroughtBack { guest: id, name, from: from.clone(), to, why: why.to_string() });
         let since = context.view.now;
         set_guest_location(context, id, GuestLocation::Returning { from, since });
     }
@@ -111,7 +105,7 @@ pub(crate) fn restart_guests_on_home_node(context: &mut CaseContext) -> Result<(
     let guests: Vec<GuestId> =
         here.iter().filter(|(id, guest)| try_restart_on_home_node(context, *id, guest)).map(|(id, _)| *id).collect();
     if !guests.is_empty() {
-        return Err(Wait::FirstMoves { guests });
+        return Err(DrainWait::FirstMoves { guests }.into());
     }
     // A guest whose node died during its move stays locked. It is started after a person has unlocked it.
     let locked = here.iter().find(|(id, guest)| guest.lock.is_some() && was_left_locked(context, *id, guest));
@@ -183,7 +177,7 @@ fn try_request_guest_start(context: &mut CaseContext, id: GuestId, guest: &Guest
             .is_some_and(|last| is_within_last(context.view.now, last.at, START_SETTLE_TIME));
     }
     if context.plan_step_if_due(&key, StepAction::Start { guest: id, kind: guest.kind, on }, START_SETTLE_TIME) {
-        context.record_event(JournalEvent::StartedAgain { guest: id, name: guest.name.clone() });
+        context.record_event(ReturnEvent::StartedAgain { guest: id, name: guest.name.clone() });
     }
     true
 }

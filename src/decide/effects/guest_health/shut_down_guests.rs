@@ -2,7 +2,7 @@
 //! at boot. Reports and pages use this; no step depends on it.
 
 use pitlane_model::case::Phase;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::DrainEvent;
 use pitlane_model::observed::PowerState;
 use pitlane_model::owed::{GuestLocation, Owed};
 
@@ -26,9 +26,9 @@ pub(super) fn track_shut_down_guests(context: &mut CaseContext) {
         let power = if cluster.is_online(&guest.node) { agreed_power } else { Some(PowerState::Stopped) };
         let running_again = &mut context.case.owed.running_again;
         if power == Some(PowerState::Running) && running_again.insert(id) {
-            context.record_event(JournalEvent::RunsAgain { guest: id, name });
+            context.record_event(DrainEvent::RunsAgain { guest: id, name });
         } else if power == Some(PowerState::Stopped) && running_again.remove(&id) {
-            context.record_event(JournalEvent::GuestShutDown { guest: id, name });
+            context.record_event(DrainEvent::GuestShutDown { guest: id, name });
         }
     }
 }

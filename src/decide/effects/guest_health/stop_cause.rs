@@ -6,7 +6,7 @@ use pitlane_model::observed::{Guest, PowerState, PveTask};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::{GuestDownCause, Wait};
+use pitlane_model::wait::{GuestDownCause, GuestWait, Wait};
 
 use super::owner_stops;
 use crate::turn::CaseContext;
@@ -27,7 +27,7 @@ pub(super) fn guest_down_wait(context: &CaseContext, id: GuestId, guest: &Guest)
         (None, Some(end)) => GuestDownCause::StartFailed(end.status.clone()),
         (None, None) => GuestDownCause::NotStarted,
     };
-    Wait::GuestDown { guest: id, kind: guest.kind, node: guest.node.clone(), why }
+    GuestWait::GuestDown { guest: id, kind: guest.kind, node: guest.node.clone(), why }.into()
 }
 
 /// Whether the guest was running when the case found it, and neither pitlane nor its owner has stopped it since.

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use pitlane_model::case::{Handover, Phase};
 use pitlane_model::ids::HostName;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{DrainEvent, HoldEvent, JournalEvent};
 use pitlane_model::observed::maintenance_api::MaintenanceCallObstacle;
 use pitlane_model::on_off::OnOff;
 use pitlane_model::owed::Debt;
@@ -17,7 +17,7 @@ use pitlane_model::seen::PortError;
 use pitlane_model::step::{StepAction, StepOutcome};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Time, age_at, time_after};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{CephWait, FlagWait, HaWait, MaintenanceWait, Wait};
 
 use crate::maintenance_route::{check_no_request_is_under_way, is_request_queued, maintenance_step};
 use crate::nodes_out::check_nodes_out_budget;
@@ -46,7 +46,7 @@ pub(crate) fn fail_over_mgr(context: &mut CaseContext) -> Result<(), Wait> {
     if !context.view.has_ceph() {
         return Ok(());
     }
-    let Some(mgr) = context.view.ceph_status()?.active_mgr.clone() else { return Err(Wait::NoStandbyMgr) };
+    let Some(mgr) = context.view.ceph_status()?.active_mgr.clone() else { return Err(CephWait::NoStandbyMgr.into()) };
     match context.view.would_daemon_stop_with_node(&format!("mgr.{mgr}"), &context.case.node)? {
         Some(false) => return Ok(()),
         // If the manager's host is unknown, fail over only once, or two managers would take turns forever.
@@ -56,9 +56,9 @@ pub(crate) fn fail_over_mgr(context: &mut CaseContext) -> Result<(), Wait> {
     let planned =
         context.plan_step_if_due(&StepKey::FailMgr, StepAction::FailMgr { mgr: mgr.clone() }, CEPH_SETTLE_TIME);
     if planned {
-        context.record_event(JournalEvent::MgrFailover { mgr: mgr.clone() });
+        context.record_event(DrainEvent::MgrFailover { mgr: mgr.clone() });
     }
-    Err(context.step_failure(&StepKey::FailMgr).unwrap_or(Wait::MgrOnNode { mgr }))
+    Err(context.step_failure(&StepKey::FailMgr).unwrap_or(CephWait::MgrOnNode { mgr }.into()))
 }
 
 /// Checks that the budget still allows this node out, before a drain sets a flag for the first time. Flags that are
@@ -85,19 +85,19 @@ pub(crate) fn keep_node_in_ha_maintenance(context: &mut CaseContext) -> Result<(
         context.ensure_not_observe_only()?;
         // A disarmed HA manager takes no commands and moves no guests, so repeating the request would change nothing.
         if !ha.armed {
-            return Err(Wait::HaDisarmed);
+            return Err(HaWait::HaDisarmed.into());
         }
     }
     if context.case.owed.maintenance.is_none() {
         if ha.is_maintenance_requested(&node) {
-            return if ha.is_in_maintenance(&node) { Ok(()) } else { Err(Wait::MaintenancePending) };
+            return if ha.is_in_maintenance(&node) { Ok(()) } else { Err(MaintenanceWait::MaintenancePending.into()) };
         }
         check_no_request_is_under_way(context.view, &node)?;
         check_budget_for_new_flag(context)?;
         // No debt is taken on for a step that cannot be made.
         maintenance_step(context.view, &node, OnOff::On)?;
         context.case.owed.maintenance = Some(new_debt(context, "the node is being drained"));
-        context.record_event(JournalEvent::MaintenanceAsked { node: node.clone() });
+        context.record_event(HoldEvent::MaintenanceAsked { node: node.clone() });
     }
     let ours = context
         .case
@@ -108,14 +108,14 @@ pub(crate) fn keep_node_in_ha_maintenance(context: &mut CaseContext) -> Result<(
     if ha.is_maintenance_requested(&node) {
         if !ours {
             context.case.owed.maintenance = None;
-            context.record_event(JournalEvent::MaintenanceSetByOthers { node: node.clone() });
+            context.record_event(HoldEvent::MaintenanceSetByOthers { node: node.clone() });
         } else if let Some(debt) = &mut context.case.owed.maintenance {
             debt.seen = true;
         }
     } else if context.case.owed.maintenance.as_mut().is_some_and(|debt| std::mem::take(&mut debt.seen))
         && !was_flag_cleared_by_pitlane(context, StepKey::Maintenance)
     {
-        context.record_event(JournalEvent::MaintenanceEndedByOthers { node: node.clone() });
+        context.record_event(HoldEvent::MaintenanceEndedByOthers { node: node.clone() });
     }
     if let Some(debt) = &mut context.case.owed.maintenance {
         debt.unsure |= ours;
@@ -129,7 +129,11 @@ pub(crate) fn keep_node_in_ha_maintenance(context: &mut CaseContext) -> Result<(
     {
         Ok(())
     } else {
-        let pending = if ha.armed { Wait::MaintenancePending } else { Wait::HaDisarmed };
+        let pending = if ha.armed {
+            Wait::Maintenance(MaintenanceWait::MaintenancePending)
+        } else {
+            Wait::Ha(HaWait::HaDisarmed)
+        };
         Err(context.step_failure(&SET_MAINTENANCE).unwrap_or(pending))
     }
 }
@@ -143,7 +147,7 @@ pub(crate) fn hold_noout(context: &mut CaseContext) -> Result<(), Wait> {
     match &mut context.case.owed.noout {
         Some(_) if set && !ours => {
             context.case.owed.noout = None;
-            context.record_event(JournalEvent::NooutSetByOthers { host });
+            context.record_event(HoldEvent::NooutSetByOthers { host });
             return Ok(());
         }
         Some((_, debt)) if set => {
@@ -158,15 +162,15 @@ pub(crate) fn hold_noout(context: &mut CaseContext) -> Result<(), Wait> {
     if context.case.owed.noout.as_mut().is_some_and(|(_, debt)| std::mem::take(&mut debt.seen))
         && !was_flag_cleared_by_pitlane(context, StepKey::Noout)
     {
-        context.record_event(JournalEvent::NooutClearedByOthers { host: host.clone() });
+        context.record_event(HoldEvent::NooutClearedByOthers { host: host.clone() });
     }
     if context.case.owed.noout.is_none() {
         check_budget_for_new_flag(context)?;
         context.case.owed.noout = Some((host.clone(), new_debt(context, "the node's OSDs will be down for the work")));
-        context.record_event(JournalEvent::NooutAsked { host: host.clone() });
+        context.record_event(HoldEvent::NooutAsked { host: host.clone() });
     }
     context.plan_step_if_due(&SET_NOOUT, StepAction::Noout { host: host.clone(), to: OnOff::On }, CEPH_SETTLE_TIME);
-    Err(context.step_failure(&SET_NOOUT).unwrap_or(Wait::NooutPending { host }))
+    Err(context.step_failure(&SET_NOOUT).unwrap_or(FlagWait::NooutPending { host }.into()))
 }
 
 /// Whether pitlane's last step on this flag was to clear it. That happens when giving the node back is interrupted. The
@@ -189,7 +193,10 @@ pub(crate) fn keep_flags_set_after_handover(context: &mut CaseContext) -> Result
     if drained || context.case.owed.maintenance.is_some() {
         match keep_node_in_ha_maintenance(context) {
             // HA gives an offline node no guests, and the request is made when it is back. noout must not wait for that.
-            Err(Wait::NoMaintenanceCall { obstacle: MaintenanceCallObstacle::Offline, .. }) => {}
+            Err(Wait::Maintenance(MaintenanceWait::NoMaintenanceCall {
+                obstacle: MaintenanceCallObstacle::Offline,
+                ..
+            })) => {}
             kept => kept?,
         }
     }
@@ -204,10 +211,10 @@ pub(crate) fn release_noout(context: &mut CaseContext) -> Result<(), Wait> {
     let Some((host, debt)) = context.case.owed.noout.clone() else { return Ok(()) };
     if !context.view.ceph_status()?.has_noout(&host) {
         if may_step_still_take_effect(context, &debt, &SET_NOOUT) {
-            return Err(Wait::NooutStillSet { host });
+            return Err(FlagWait::NooutStillSet { host }.into());
         }
         context.case.owed.noout = None;
-        context.record_event(JournalEvent::NooutGone { host });
+        context.record_event(HoldEvent::NooutGone { host });
         return Ok(());
     }
     if let Some(theirs) = foreign_noout_event(context, &debt, &host) {
@@ -221,9 +228,9 @@ pub(crate) fn release_noout(context: &mut CaseContext) -> Result<(), Wait> {
         CEPH_SETTLE_TIME,
     );
     if planned && !context.was_tried_in_phase(&CLEAR_NOOUT) {
-        context.record_event(JournalEvent::NooutReturned { host: host.clone() });
+        context.record_event(HoldEvent::NooutReturned { host: host.clone() });
     }
-    Err(context.step_failure(&CLEAR_NOOUT).unwrap_or(Wait::NooutStillSet { host }))
+    Err(context.step_failure(&CLEAR_NOOUT).unwrap_or(FlagWait::NooutStillSet { host }.into()))
 }
 
 /// Ends pitlane's HA maintenance, and drops the debt once it is observed to be over.
@@ -233,21 +240,21 @@ pub(crate) fn release_maintenance(context: &mut CaseContext) -> Result<(), Wait>
     let ha = context.view.ha_status()?;
     if ha.is_maintenance_requested(&node) && !may_flag_be_set_by_pitlane(context, &debt, &SET_MAINTENANCE) {
         context.case.owed.maintenance = None;
-        context.record_event(JournalEvent::MaintenanceSetByOthers { node });
+        context.record_event(HoldEvent::MaintenanceSetByOthers { node });
         return Ok(());
     }
     // What is queued decides what remains to be done. It may be pitlane's own request to begin maintenance.
     if ha.armed && is_request_queued(context.view, &node) {
-        return Err(Wait::MaintenanceStillOn);
+        return Err(MaintenanceWait::MaintenanceStillOn.into());
     }
     // An offline node cannot show that maintenance is over, so it is enough that the request is gone.
     let in_effect = ha.is_in_maintenance(&node) && context.view.cluster()?.is_online(&node);
     if !ha.is_maintenance_requested(&node) && !in_effect {
         if may_step_still_take_effect(context, &debt, &SET_MAINTENANCE) {
-            return Err(Wait::MaintenanceStillOn);
+            return Err(MaintenanceWait::MaintenanceStillOn.into());
         }
         context.case.owed.maintenance = None;
-        context.record_event(JournalEvent::MaintenanceGone { node });
+        context.record_event(HoldEvent::MaintenanceGone { node });
         return Ok(());
     }
     // A disarmed HA manager processes no commands, so send the step once, and again when HA is armed.
@@ -255,10 +262,11 @@ pub(crate) fn release_maintenance(context: &mut CaseContext) -> Result<(), Wait>
         let step = maintenance_step(context.view, &node, OnOff::Off)?;
         let planned = context.plan_step_if_due(&END_MAINTENANCE, step, HA_SETTLE_TIME);
         if planned && !context.was_tried_in_phase(&END_MAINTENANCE) {
-            context.record_event(JournalEvent::MaintenanceReturned { node });
+            context.record_event(HoldEvent::MaintenanceReturned { node });
         }
     }
-    let still = if ha.armed { Wait::MaintenanceStillOn } else { Wait::HaDisarmed };
+    let still =
+        if ha.armed { Wait::Maintenance(MaintenanceWait::MaintenanceStillOn) } else { Wait::Ha(HaWait::HaDisarmed) };
     Err(context.step_failure(&END_MAINTENANCE).unwrap_or(still))
 }
 
@@ -281,13 +289,13 @@ fn may_flag_be_set_by_pitlane(context: &CaseContext, debt: &Debt, set_step: &Ste
 /// visible for a while.
 fn foreign_noout_event(context: &CaseContext, debt: &Debt, host: &HostName) -> Option<JournalEvent> {
     if !may_flag_be_set_by_pitlane(context, debt, &SET_NOOUT) {
-        return Some(JournalEvent::NooutSetByOthers { host: host.clone() });
+        return Some(HoldEvent::NooutSetByOthers { host: host.clone() }.into());
     }
     let cleared = debt.seen
         && context.completed_outcome(&CLEAR_NOOUT).is_some()
         && context.was_tried_in_phase(&CLEAR_NOOUT)
         && was_flag_cleared_by_pitlane(context, StepKey::Noout);
-    cleared.then(|| JournalEvent::NooutSetAgain { host: host.clone() })
+    cleared.then(|| JournalEvent::Hold(HoldEvent::NooutSetAgain { host: host.clone() }))
 }
 
 /// Whether a recent step may still take effect although no effect has been observed. For example, the command of a

@@ -6,14 +6,14 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::HoldEvent;
 use pitlane_model::observed::{BmcView, LocateTarget, PartKind};
 use pitlane_model::on_off::OnOff;
 use pitlane_model::seen::UnseenReason;
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::Time;
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, ReadingSource, RepairWait, Wait};
 
 use super::flags::{may_step_take_effect_after, new_debt};
 use crate::part_names::find_disk_serial;
@@ -48,7 +48,7 @@ pub(crate) fn light_locate_leds(context: &mut CaseContext) -> Result<(), Wait> {
                 if fresh {
                     let debt = new_debt(context, "it shows the technician which server it is");
                     context.case.owed.locate.insert(target.clone(), debt);
-                    context.record_event(JournalEvent::LocateAsked { node: node.clone(), target: target.clone() });
+                    context.record_event(HoldEvent::LocateAsked { node: node.clone(), target: target.clone() });
                 }
                 let key = StepKey::Locate(target.clone(), OnOff::On);
                 context.plan_step_if_due(&key, StepAction::Locate { node, target, to: OnOff::On }, LED_SETTLE_TIME);
@@ -76,19 +76,19 @@ pub(crate) fn switch_off_locate_leds(context: &mut CaseContext) -> Result<(), Wa
         let off = StepKey::Locate(target.clone(), OnOff::Off);
         if view.lit.get(&target) == Some(&OnOff::Off) {
             if may_step_take_effect_after(context, &debt, &on, at) {
-                left = Err(Wait::LocateStillOn { node });
+                left = Err(Wait::Repair(RepairWait::LocateStillOn { node }));
                 continue;
             }
             context.case.owed.locate.remove(&target);
-            context.record_event(JournalEvent::LocateGone { node, target });
+            context.record_event(HoldEvent::LocateGone { node, target });
             continue;
         }
         let action = StepAction::Locate { node: node.clone(), target: target.clone(), to: OnOff::Off };
         let planned = context.plan_step_if_due(&off, action, LED_SETTLE_TIME);
         if planned && !context.was_tried_in_phase(&off) {
-            context.record_event(JournalEvent::LocateReturned { node: node.clone(), target });
+            context.record_event(HoldEvent::LocateReturned { node: node.clone(), target });
         }
-        left = Err(context.step_failure(&off).unwrap_or(Wait::LocateStillOn { node }));
+        left = Err(context.step_failure(&off).unwrap_or(RepairWait::LocateStillOn { node }.into()));
     }
     left
 }
@@ -101,14 +101,14 @@ pub(crate) fn try_abandon_locate_leds(context: &mut CaseContext, why: &str) -> b
         let node = context.case.node.clone();
         let target = target.clone();
         let why = why.to_owned();
-        context.record_event(JournalEvent::LocateLeftAsIs { node, target, why });
+        context.record_event(HoldEvent::LocateLeftAsIs { node, target, why });
     }
     !targets.is_empty()
 }
 
 /// The BMC's reading and its time.
 fn bmc_reading<'a>(context: &CaseContext<'a>) -> Result<(&'a BmcView, Time), Wait> {
-    let cannot_see = |why| Wait::CannotSee { source: ReadingSource::Bmc, why };
+    let cannot_see = |why| Wait::Access(AccessWait::CannotSee { source: ReadingSource::Bmc, why });
     let seen = context.view.seen.bmc.get(&context.case.node).ok_or_else(|| cannot_see(UnseenReason::NotAsked))?;
     let view = seen.fresh_value(context.view.now, BMC_READING_AGE_MAX).map_err(cannot_see)?;
     Ok((view, seen.observed_at().unwrap_or(context.view.now)))

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use pitlane_model::alert::silence::{DesiredSilence, ListedSilence, SilenceMark, SilenceRules, SilencesView};
 use pitlane_model::case::Case;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::HoldEvent;
 use pitlane_model::on_off::OnOff;
 use pitlane_model::owed::SilenceDebt;
 use pitlane_model::rules::AutomationMode;
@@ -19,7 +19,7 @@ use pitlane_model::state::StoredState;
 use pitlane_model::step::{StepAction, StepId, StepOutcome};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Time, age_at, time_after};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{RepairWait, Wait};
 
 use super::flags::{may_step_still_take_effect, new_debt};
 use crate::turn::CaseContext;
@@ -48,14 +48,14 @@ pub(crate) fn observe_silence(context: &mut CaseContext) {
         owed.shown_until = Some(ours.ends_at);
     } else if let Some(changed) = view.and_then(|view| was_manually_ended_silence_replaced(context, &owed, view)) {
         owed.left = true;
-        context.record_event(JournalEvent::SilenceTakenOver { node: context.case.node.clone(), changed });
+        context.record_event(HoldEvent::SilenceTakenOver { node: context.case.node.clone(), changed });
     } else if context.view.now >= owed.until {
         let node = context.case.node.clone();
         match owed.shown_until {
             Some(until) if until > context.view.now => {
-                context.record_event(JournalEvent::SilenceCannotBeEnded { node, until })
+                context.record_event(HoldEvent::SilenceCannotBeEnded { node, until })
             }
-            Some(_) => context.record_event(JournalEvent::SilenceLapsed { node }),
+            Some(_) => context.record_event(HoldEvent::SilenceLapsed { node }),
             None => {}
         }
         context.case.owed.silence = None;
@@ -63,7 +63,7 @@ pub(crate) fn observe_silence(context: &mut CaseContext) {
     }
     if let Some(error) = last_silence_error(context, &owed, ours.is_some()).filter(|_| !owed.told) {
         owed.told = true;
-        context.record_event(JournalEvent::SilenceNotSet { node: context.case.node.clone(), error: error.to_string() });
+        context.record_event(HoldEvent::SilenceNotSet { node: context.case.node.clone(), error: error.to_string() });
     }
     context.case.owed.silence = Some(owed);
 }
@@ -121,7 +121,7 @@ fn record_silence_debt(context: &mut CaseContext, rules: &SilenceRules, until: T
     let node = context.case.node.clone();
     let mark = SilenceMark { cluster: rules.cluster.clone(), case: context.case.id, node: node.clone() };
     let SilenceRules { cluster_label, label, alertnames, .. } = rules.clone();
-    context.record_event(JournalEvent::SilenceAsked { node, alertnames: alertnames.clone(), lease: rules.lease });
+    context.record_event(HoldEvent::SilenceAsked { node, alertnames: alertnames.clone(), lease: rules.lease });
     let owed = Box::new(SilenceDebt {
         debt: new_debt(context, "the maintenance itself causes these alerts"),
         silence: DesiredSilence { mark, cluster_label, label, alertnames },
@@ -154,7 +154,7 @@ pub(crate) fn release_silence(context: &mut CaseContext) -> Result<(), Wait> {
         return Ok(());
     }
     let node = context.case.node.clone();
-    let still = Wait::SilenceStillSet { node: node.clone(), until: owed.until };
+    let still = Wait::Repair(RepairWait::SilenceStillSet { node: node.clone(), until: owed.until });
     if silences_after_last_step(context, &owed)
         .is_some_and(|view| view.active_silences(&owed.silence.mark).next().is_none())
     {
@@ -165,14 +165,14 @@ pub(crate) fn release_silence(context: &mut CaseContext) -> Result<(), Wait> {
         }
         context.case.owed.silence = None;
         if owed.debt.seen {
-            context.record_event(JournalEvent::SilenceGone { node });
+            context.record_event(HoldEvent::SilenceGone { node });
         }
         return Ok(());
     }
     let planned =
         context.plan_step_if_due(&END_SILENCE, StepAction::EndSilence { silence: owed.silence }, SILENCE_SETTLE_TIME);
     if planned && !context.was_tried_in_phase(&END_SILENCE) {
-        context.record_event(JournalEvent::SilenceReturned { node });
+        context.record_event(HoldEvent::SilenceReturned { node });
     }
     let is_unknown = matches!(context.view.seen.silences, Seen::Unknown { .. });
     let unseen = context.view.own_silences().err().filter(|_| is_unknown);

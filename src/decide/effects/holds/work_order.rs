@@ -7,7 +7,7 @@ use std::time::Duration;
 use pitlane_model::case::{Case, CaseOrigin, Handover, Phase, SheetLink, Worker, fill_work_order_text};
 use pitlane_model::fault::recurring::ordinal_word;
 use pitlane_model::ids::OsdId;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::RepairEvent;
 use pitlane_model::observed::WorkOrderStatus;
 use pitlane_model::owed::WorkOrderDebt;
 use pitlane_model::seen::{Seen, UnseenReason};
@@ -15,7 +15,7 @@ use pitlane_model::step::{StepAction, StepOutcome, WorkOrder};
 use pitlane_model::step_key::{StepKey, WorkOrderStep};
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Time, age_at, format_in_days};
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, ReadingSource, RepairWait, Wait};
 
 use crate::case_history::recurring_faults;
 use crate::turn::CaseContext;
@@ -47,30 +47,30 @@ pub(crate) fn open_work_order(context: &mut CaseContext) -> Result<(), Wait> {
         });
         context.case.conversation.link.get_or_insert(SheetLink { renewals: 0, since: context.view.now });
         let title = compose_work_order(context)?.title;
-        context.record_event(JournalEvent::WorkOrderAsked { title });
+        context.record_event(RepairEvent::WorkOrderAsked { title });
     }
     if context.completed_outcome(&StepKey::OPEN_WORK_ORDER).is_none() {
         let order = compose_work_order(context)?;
         context.plan_step_if_due(&StepKey::OPEN_WORK_ORDER, StepAction::OpenWorkOrder { order }, NEVER_AGAIN);
-        return Err(context.step_failure(&StepKey::OPEN_WORK_ORDER).unwrap_or(Wait::WorkOrderPending));
+        return Err(context.step_failure(&StepKey::OPEN_WORK_ORDER).unwrap_or(RepairWait::WorkOrderPending.into()));
     }
     let opened = context.completed_outcome(&StepKey::OPEN_WORK_ORDER).cloned();
     if let (Some(debt), Some(StepOutcome::Done { ticket: Some(ticket) })) = (&mut context.case.owed.work_order, opened)
         && debt.ticket.is_none()
     {
         debt.ticket = Some(ticket.clone());
-        context.record_event(JournalEvent::WorkOrderWritten { ticket });
+        context.record_event(RepairEvent::WorkOrderWritten { ticket });
     }
     if !is_work_order_open_for_attempt(context) {
         context.ensure_not_observe_only()?;
         let (key, round) = reopen_step_key_and_attempt_number(context);
         let why = context.case.owed.work_order.as_ref().map_or_else(String::new, |debt| debt.why.clone());
         if !context.was_tried_in_phase(&key) {
-            context.record_event(JournalEvent::WorkOrderReopened { round, why: why.clone() });
+            context.record_event(RepairEvent::WorkOrderReopened { round, why: why.clone() });
         }
         let text = format!("Not done yet: {why}.");
         context.plan_step_if_due(&key, StepAction::ReopenWorkOrder { round, text }, NEVER_AGAIN);
-        return Err(context.step_failure(&key).unwrap_or(Wait::WorkOrderPending));
+        return Err(context.step_failure(&key).unwrap_or(RepairWait::WorkOrderPending.into()));
     }
     note_new_faults_on_work_order(context)
 }
@@ -88,12 +88,12 @@ fn note_new_faults_on_work_order(context: &mut CaseContext) -> Result<(), Wait> 
         if let Some(debt) = &mut context.case.owed.work_order {
             debt.names.insert(fault.clone());
         }
-        context.record_event(JournalEvent::WorkOrderExtended { fault });
+        context.record_event(RepairEvent::WorkOrderExtended { fault });
         return note_new_faults_on_work_order(context);
     }
     context.ensure_not_observe_only()?;
     context.plan_step_if_due(&key, StepAction::Comment { text: format!("Also: {fault}.") }, NEVER_AGAIN);
-    Err(context.step_failure(&key).unwrap_or(Wait::WorkOrderPending))
+    Err(context.step_failure(&key).unwrap_or(RepairWait::WorkOrderPending.into()))
 }
 
 /// Comments on the ticket that the work was cancelled, and how to confirm that nobody works on the machine. Some
@@ -109,7 +109,7 @@ pub(crate) fn note_cancellation_on_work_order(context: &mut CaseContext) -> Resu
         cancelled.by, cancelled.reason, context.case.id
     );
     context.plan_step_if_due(&key, StepAction::Comment { text }, NEVER_AGAIN);
-    Err(context.step_failure(&key).unwrap_or(Wait::WorkOrderPending))
+    Err(context.step_failure(&key).unwrap_or(RepairWait::WorkOrderPending.into()))
 }
 
 /// The ticket's status for the current repair attempt. `None` if the ticket is not opened or reopened yet, or if the
@@ -126,9 +126,10 @@ pub(crate) fn work_order_status(context: &CaseContext) -> Result<Option<WorkOrde
     };
     match context.view.seen.work_orders.get(&context.case.id) {
         Some(Seen::Known { value, at }) => Ok((*at >= began).then_some(value.status)),
-        Some(Seen::Unknown { why }) => {
-            Err(Wait::CannotSee { source: ReadingSource::WorkOrder, why: UnseenReason::Unknown(why.clone()) })
-        }
+        Some(Seen::Unknown { why }) => Err(Wait::Access(AccessWait::CannotSee {
+            source: ReadingSource::WorkOrder,
+            why: UnseenReason::Unknown(why.clone()),
+        })),
         Some(Seen::NotAsked) | None => Ok(None),
     }
 }
@@ -162,7 +163,7 @@ pub(crate) fn close_work_order(context: &mut CaseContext, text: &str) -> Result<
     let key = StepKey::WorkOrder(WorkOrderStep::Close { repair_attempt: round });
     if context.completed_outcome(&key).is_some() {
         context.case.owed.work_order = None;
-        context.record_event(JournalEvent::WorkOrderClosed);
+        context.record_event(RepairEvent::WorkOrderClosed);
         return Ok(());
     }
     if context.failed_attempt_count(&key) >= CLOSING_TRIES
@@ -170,11 +171,11 @@ pub(crate) fn close_work_order(context: &mut CaseContext, text: &str) -> Result<
     {
         let why = context.step_failure(&key).map_or_else(String::new, |wait| wait.to_string());
         let ticket = context.case.owed.work_order.take().and_then(|debt| debt.ticket);
-        context.record_event(JournalEvent::WorkOrderLeftOpen { ticket, why });
+        context.record_event(RepairEvent::WorkOrderLeftOpen { ticket, why });
         return Ok(());
     }
     context.plan_step_if_due(&key, StepAction::CloseWorkOrder { text: text.to_owned() }, NEVER_AGAIN);
-    Err(context.step_failure(&key).unwrap_or(Wait::WorkOrderPending))
+    Err(context.step_failure(&key).unwrap_or(RepairWait::WorkOrderPending.into()))
 }
 
 fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wait> {

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::RepairEvent;
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::{StepKey, WorkOrderStep};
 use pitlane_model::wait::Wait;
@@ -33,7 +33,7 @@ pub(crate) fn warn_on_work_order(context: &mut CaseContext, danger: Option<&Wait
     {
         order.warned += 1;
         order.warning = Some(what.clone());
-        context.record_event(JournalEvent::WorkOrderWarned { what });
+        context.record_event(RepairEvent::WorkOrderWarned { what });
     }
     let Some(order) = &context.case.owed.work_order else { return };
     let Some(what) = order.warning.clone() else { return };

@@ -2,7 +2,7 @@
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::GuestId;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{DrainEvent, JournalEvent};
 use pitlane_model::observed::Guest;
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::time::age_at;
@@ -34,7 +34,7 @@ pub(crate) fn track_migrations(context: &mut CaseContext) -> Result<(), Wait> {
             if matches!(debt.at, GuestLocation::Away { .. } | GuestLocation::Returning { .. }) {
                 // If pitlane itself brought the guest back, that is already in the journal.
                 if !move_retries::failed_moves(context, id).is_some_and(|tries| tries.given_up) {
-                    context.record_event(JournalEvent::GuestBackOnNode { guest: id, name: debt.name });
+                    context.record_event(DrainEvent::GuestBackOnNode { guest: id, name: debt.name });
                 }
                 set_guest_location(context, id, GuestLocation::OnNode);
             }
@@ -95,8 +95,15 @@ fn record_arrival(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &
         let name = debt.name.clone();
         let to = guest.node.clone();
         context.record_event(match &debt.at {
-            GuestLocation::OnNode if !debt.ha => JournalEvent::MovedByOthers { guest: id, name, node: to.clone() },
-            _ => JournalEvent::GuestArrived { guest: id, name, node: to.clone(), took: whole_seconds(took) },
+            GuestLocation::OnNode if !debt.ha => {
+                JournalEvent::Drain(DrainEvent::MovedByOthers { guest: id, name, node: to.clone() })
+            }
+            _ => JournalEvent::Drain(DrainEvent::GuestArrived {
+                guest: id,
+                name,
+                node: to.clone(),
+                took: whole_seconds(took),
+            }),
         });
         set_guest_location(context, id, GuestLocation::Away { node: to });
     }

@@ -3,13 +3,13 @@
 use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{DrainEvent, ReturnEvent};
 use pitlane_model::observed::{Guest, PowerState, PveTask, is_task_time_at_or_after};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Time, age_at, is_within_last};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{GuestWait, Wait};
 
 use crate::faults::whole_seconds;
 use crate::placement::host_processor::is_host_cpu_passed_through;
@@ -97,7 +97,7 @@ pub(crate) fn cancel_migration_if_overdue(context: &mut CaseContext, id: GuestId
     let cancel = StepAction::CancelTask { upid: task.upid.clone(), on: task.node.clone(), guest: id };
     let planned = context.plan_step_if_due(&StepKey::CancelMigration(id), cancel, CANCEL_SETTLE_TIME);
     if planned {
-        context.record_event(JournalEvent::MoveCancelled { guest: id, after: whole_seconds(elapsed) });
+        context.record_event(DrainEvent::MoveCancelled { guest: id, after: whole_seconds(elapsed) });
     }
 }
 
@@ -125,7 +125,7 @@ fn migration_time_limit(context: &CaseContext, id: GuestId, guest: &Guest) -> Du
 pub(crate) fn guest_locked_wait(id: GuestId, guest: &Guest, lock: &str) -> Wait {
     let kind = Some(guest.kind);
     let node = Some(guest.node.clone());
-    Wait::GuestLocked { guest: id, lock: lock.to_owned(), kind, node }
+    GuestWait::GuestLocked { guest: id, lock: lock.to_owned(), kind, node }.into()
 }
 
 /// Whether the guest has no lock. Then it is not in the middle of a migration, so it is on the node where the cluster
@@ -177,11 +177,11 @@ pub(crate) fn leave_guest_on_node(
     node: &NodeName,
     why: &str,
 ) {
-    context.record_event(JournalEvent::LeftThere { guest: id, name: debt.name.clone(), why: why.to_owned() });
+    context.record_event(ReturnEvent::LeftThere { guest: id, name: debt.name.clone(), why: why.to_owned() });
     set_guest_location(context, id, GuestLocation::Stays { node: Some(node.clone()), why: why.to_owned() });
 }
 
 pub(crate) fn give_up_return(context: &mut CaseContext, id: GuestId, debt: &GuestDebt, node: &NodeName, why: &str) {
-    context.record_event(JournalEvent::StaysAway { guest: id, name: debt.name.clone(), why: why.to_owned() });
+    context.record_event(ReturnEvent::StaysAway { guest: id, name: debt.name.clone(), why: why.to_owned() });
     set_guest_location(context, id, GuestLocation::Stays { node: Some(node.clone()), why: why.to_owned() });
 }

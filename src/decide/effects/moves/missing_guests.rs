@@ -7,11 +7,11 @@
 use std::time::Duration;
 
 use pitlane_model::ids::GuestId;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::DrainEvent;
 use pitlane_model::owed::{GuestAbsence, GuestLocation};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::age_at;
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, DrainWait, ReadingSource, Wait};
 
 use super::guest::set_guest_location;
 use crate::turn::CaseContext;
@@ -49,11 +49,11 @@ pub(crate) fn track_missing_guest(context: &mut CaseContext, id: GuestId) -> Res
     };
     debt.missing = Some(missing);
     if missing.looks < MISSING_READS_MIN || age_at(now, missing.since) < MISSING_TIME_MIN {
-        return Err(Wait::GuestMissing { guest: id });
+        return Err(DrainWait::GuestMissing { guest: id }.into());
     }
     let name = debt.name.clone();
     debt.missing = None;
-    context.record_event(JournalEvent::GuestGone { guest: id, name });
+    context.record_event(DrainEvent::GuestGone { guest: id, name });
     set_guest_location(context, id, GuestLocation::Stays { node: None, why: "it no longer exists".to_owned() });
     Ok(())
 }
@@ -66,14 +66,14 @@ fn check_guest_absent(context: &CaseContext, id: GuestId) -> Result<(), Wait> {
     let path = format!("/vms/{id}");
     if !view.fresh_value_or_wait(ReadingSource::Privileges, &view.seen.pve.privileges)?.has_privilege(privilege, &path)
     {
-        return Err(Wait::MissingPrivilege { privilege: privilege.to_owned(), path });
+        return Err(AccessWait::MissingPrivilege { privilege: privilege.to_owned(), path }.into());
     }
     if view.second_member_snapshot(&context.case.node)?.is_some_and(|second| second.guests.contains_key(&id)) {
-        return Err(Wait::GuestMissing { guest: id });
+        return Err(DrainWait::GuestMissing { guest: id }.into());
     }
     match view.seen.pve.guests.get(&id) {
         // The adapter gives this answer only after asking every member for its own guests.
         Some(Seen::Unknown { why: PortError::NotFound(_) }) => Ok(()),
-        _ => Err(view.guest_detail(id).err().unwrap_or(Wait::GuestMissing { guest: id })),
+        _ => Err(view.guest_detail(id).err().unwrap_or(DrainWait::GuestMissing { guest: id }.into())),
     }
 }

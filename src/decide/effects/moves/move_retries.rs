@@ -4,12 +4,12 @@
 use std::time::Duration;
 
 use pitlane_model::ids::GuestId;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::DrainEvent;
 use pitlane_model::owed::FailedMigrations;
 use pitlane_model::step::StepOutcome;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Time, time_after};
-use pitlane_model::wait::{Wait, retry_command_with_case_placeholder};
+use pitlane_model::wait::{DrainWait, GuestWait, Wait, retry_command_with_case_placeholder};
 
 use super::guest::MigrationTasks;
 use crate::turn::CaseContext;
@@ -55,7 +55,7 @@ pub(crate) fn assess_move_and_record_failure(
         None if was_move_accepted(context, key, requested_at) => (now, NOT_LISTED.to_owned()),
         None => return MoveResult::NeverStarted,
     };
-    context.record_event(JournalEvent::MoveFailed { guest: id, error: why.clone() });
+    context.record_event(DrainEvent::MoveFailed { guest: id, error: why.clone() });
     let phase = context.case.phase.since();
     let fresh = FailedMigrations { phase, failed: 0, last: at, why: String::new(), cleared: false, given_up: false };
     let tries = context.case.owed.tries.entry(id).or_insert_with(|| fresh.clone());
@@ -94,10 +94,11 @@ pub(crate) fn may_start_move(context: &mut CaseContext, id: GuestId, stops_guest
     let Some(tries) = failed_moves(context, id).cloned() else { return Ok(true) };
     let report_after = context.view.rules.limits.migration_tries_max;
     let last = if stops_guest { report_after } else { TRIES_MAX.max(report_after) };
-    let fails = |next| Wait::MoveFails { guest: id, tries: tries.failed, error: tries.why.clone(), next };
+    let fails =
+        |next| Wait::Drain(DrainWait::MoveFails { guest: id, tries: tries.failed, error: tries.why.clone(), next });
     if tries.given_up && tries.failed == 0 {
         let help = format!("fix the cause; {} tries at once", retry_command_with_case_placeholder(id));
-        return Err(Wait::Unmovable { guest: id, why: tries.why, help: Some(help) });
+        return Err(GuestWait::Unmovable { guest: id, why: tries.why, help: Some(help) }.into());
     }
     if tries.given_up || tries.failed >= last {
         if !tries.given_up {
@@ -129,7 +130,7 @@ fn give_up_move(context: &mut CaseContext, id: GuestId, tries: &FailedMigrations
         let name = context.case.owed.guests.get(&id).map_or_else(String::new, |debt| debt.name.clone());
         let error = tries.why.clone();
         let tries = tries.failed;
-        context.record_event(JournalEvent::MoveGivenUp { guest: id, name, tries, error });
+        context.record_event(DrainEvent::MoveGivenUp { guest: id, name, tries, error });
     }
 }
 

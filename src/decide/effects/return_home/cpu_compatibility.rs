@@ -10,7 +10,7 @@ use pitlane_model::observed::{Guest, GuestKind, PowerState};
 use pitlane_model::owed::GuestDebt;
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
 use pitlane_model::time::age_at;
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{AccessWait, HaWait, ReadingSource, Wait, WorkWait};
 
 use crate::effects::moves::first_home::original_home;
 use crate::effects::moves::guest::HOME_NODE_TIMEOUT;
@@ -109,7 +109,7 @@ fn unknown_processor_wait(context: &CaseContext, debt: &GuestDebt) -> Wait {
         Some(Seen::Unknown { why }) => why.clone(),
         _ => PortError::NotFound(format!("the CPU is unknown for {}", debt.home)),
     };
-    Wait::CannotSee { source: ReadingSource::Survey, why: UnseenReason::Unknown(why) }
+    AccessWait::CannotSee { source: ReadingSource::Survey, why: UnseenReason::Unknown(why) }.into()
 }
 
 /// Checks that HA maintenance may end, because HA then migrates its guests back live without asking. If one would meet
@@ -142,10 +142,10 @@ pub(crate) fn ensure_ha_failback_is_compatible(context: &CaseContext) -> Result<
         let brings = rules.resources.get(&id).is_some_and(|resource| resource.requested == "started")
             && !is_failback_disabled(id, rules);
         if brings && home_has_older_packages(context, guest, debt) {
-            return Err(Wait::HaFailbackToOlder { guest: id, node: node.clone() });
+            return Err(WorkWait::HaFailbackToOlder { guest: id, node: node.clone() }.into());
         }
         if brings && let Some(why) = why_live_return_is_incompatible(context, id, guest, debt)? {
-            return Err(Wait::HaFailbackCpuMismatch { guest: id, node: node.clone(), why });
+            return Err(HaWait::HaFailbackCpuMismatch { guest: id, node: node.clone(), why }.into());
         }
     }
     Ok(())

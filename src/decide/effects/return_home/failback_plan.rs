@@ -6,13 +6,13 @@ use std::time::Duration;
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::ReturnEvent;
 use pitlane_model::observed::Guest;
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::plan::{MoveMethod, PlannedMigration};
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{DrainWait, Wait};
 
 use super::cpu_compatibility;
 use super::deadlocks::BlockedGuests;
@@ -136,7 +136,7 @@ fn plan_failback(
     let placement = match planner_input::place_guests(&request, &context.view_with_new_moves()) {
         Ok(placement) => placement,
         // A planner error never blocks the return: the guests then return one by one, in the order of their ids.
-        Err(Wait::NoPlan { .. }) => return Ok(known_plan),
+        Err(Wait::Drain(DrainWait::NoPlan { .. })) => return Ok(known_plan),
         Err(wait) => return Err(wait),
     };
     let debts: BTreeMap<GuestId, GuestDebt> = context.case.owed.guests.clone();
@@ -194,7 +194,7 @@ pub(crate) fn try_start_return_migration(
     if !planned {
         return false;
     }
-    context.record_event(JournalEvent::GoesHome { guest: id, name: debt.name.clone(), how: method });
+    context.record_event(ReturnEvent::GoesHome { guest: id, name: debt.name.clone(), how: method });
     let since = context.view.now;
     set_guest_location(context, id, GuestLocation::Returning { from: guest.node.clone(), since });
     true

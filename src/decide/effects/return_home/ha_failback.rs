@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::ReturnEvent;
 use pitlane_model::observed::{Guest, HaNodeState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step_key::StepKey;
@@ -73,7 +73,7 @@ pub(super) fn return_ha_guest(
     let brings = service.is_some_and(|s| [&s.maintenance_node, &s.target].contains(&&Some(debt.home.clone())));
     let GuestLocation::Returning { since, .. } = debt.at else {
         if brings {
-            context.record_event(JournalEvent::HaBringsHome { guest: id, name: debt.name.clone() });
+            context.record_event(ReturnEvent::HaBringsHome { guest: id, name: debt.name.clone() });
         }
         set_guest_location(context, id, GuestLocation::Returning { from: guest.node.clone(), since: now });
         return Ok(());

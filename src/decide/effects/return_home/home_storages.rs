@@ -5,7 +5,7 @@ use pitlane_model::ids::GuestId;
 use pitlane_model::observed::Guest;
 use pitlane_model::owed::GuestDebt;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{TargetWait, Wait};
 
 use crate::effects::moves::guest::HOME_NODE_TIMEOUT;
 use crate::ha::is_failback_disabled;
@@ -62,7 +62,9 @@ fn check_home_storages_active(context: &CaseContext, id: GuestId, guest: &Guest,
     let targets = MigrationTargets::for_failback(id, guest, detail, Some(&context.case.node), context.view)?;
     let Some(home) = targets.node_offer(&debt.home).filter(|home| is_node_reporting(home.row)) else { return Ok(()) };
     match targets.guest_needs().storages.iter().find(|storage| is_storage_down(&home, storage)) {
-        Some(storage) => Err(Wait::StorageNotBack { node: debt.home.clone(), storage: (*storage).to_owned() }),
+        Some(storage) => {
+            Err(Wait::Target(TargetWait::StorageNotBack { node: debt.home.clone(), storage: (*storage).to_owned() }))
+        }
         None => Ok(()),
     }
 }

@@ -11,13 +11,13 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::ReturnEvent;
 use pitlane_model::observed::{Guest, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{age_at, is_within_last};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{DrainWait, Wait};
 
 use super::guest_health::owner_stops;
 use super::guest_health::{is_guest_healthy_or_originally_stopped, resume_if_frozen};
@@ -110,7 +110,7 @@ pub(crate) fn return_guests(context: &mut CaseContext) -> Result<(), Wait> {
     match first_wait {
         Some(wait) => Err(wait),
         None if away.is_empty() => Ok(()),
-        None => Err(Wait::GuestsNotHome { guests: away }),
+        None => Err(DrainWait::GuestsNotHome { guests: away }.into()),
     }
 }
 
@@ -194,7 +194,7 @@ fn complete_return(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: 
         match (debt.ha && guest.ha, ha_failback::why_ha_refuses_to_move_guest(context, id, guest)?) {
             // The guest is on its home node, and HA will not start it until a person intervenes.
             (true, Some(why)) => {
-                context.record_event(JournalEvent::StaysDown { guest: id, name: debt.name.clone(), why });
+                context.record_event(ReturnEvent::StaysDown { guest: id, name: debt.name.clone(), why });
                 set_guest_location(context, id, GuestLocation::Home);
             }
             // HA starts its own guests.
@@ -210,7 +210,7 @@ fn complete_return(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: 
         _ => Some(None),
     };
     if let Some(took) = journal_duration {
-        context.record_event(JournalEvent::GuestHome { guest: id, name: debt.name.clone(), took });
+        context.record_event(ReturnEvent::GuestHome { guest: id, name: debt.name.clone(), took });
     }
     set_guest_location(context, id, GuestLocation::Home);
     Ok(())
@@ -337,7 +337,7 @@ fn start_returned_guest(context: &mut CaseContext, id: GuestId, guest: &Guest, d
     let planned = context.plan_step_if_due(&key, action, START_SETTLE_TIME);
     if planned {
         if tries == 0 {
-            context.record_event(JournalEvent::StartedAgain { guest: id, name: debt.name.clone() });
+            context.record_event(ReturnEvent::StartedAgain { guest: id, name: debt.name.clone() });
         }
         let since = context.view.now;
         set_guest_location(context, id, GuestLocation::Returning { from: guest.node.clone(), since });

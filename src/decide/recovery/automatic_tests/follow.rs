@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::RecoveryEvent;
 use pitlane_model::recovery::{
     CopyMaker, CopyRemoval, NodeRestoreJobs, Postponement, RestoreCallAction, RestoreJob, RestoreJobState,
     RestoreJobStatus, RestoreStep, RestoreTestChange, RestoreTestEvent, RestoreTestLedger, SpentTest, TestCopy,
@@ -166,7 +166,7 @@ impl TestTurn<'_> {
         match outcome {
             TestOutcome::Result(trial) => {
                 self.decision.records.extend(trial.to_writes_with_history());
-                add_journal_entry(self.view, self.decision, JournalEvent::RestoreTried { trial });
+                add_journal_entry(self.view, self.decision, RecoveryEvent::RestoreTried { trial });
             }
             TestOutcome::NoResult { cause, reason } => {
                 if let Some(next) = self.copy_with_another_id(copy).filter(|_| is_id_taken && !has_copied) {
@@ -222,7 +222,7 @@ impl TestTurn<'_> {
 
     pub(super) fn record_change(&mut self, copy: &TestCopy, change: RestoreTestChange) {
         let test = RestoreTestEvent { guest: copy.job.guest, node: copy.job.node.clone(), copy: copy.id, change };
-        add_journal_entry(self.view, self.decision, JournalEvent::RestoreTestChanged { test });
+        add_journal_entry(self.view, self.decision, RecoveryEvent::RestoreTestChanged { test });
     }
 
     pub(super) fn call_script(&mut self, action: RestoreCallAction) {

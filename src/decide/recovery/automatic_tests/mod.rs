@@ -23,7 +23,7 @@ use gate::ClusterActivity;
 pub use hiding::hide_test_copies;
 pub(crate) use hiding::test_copies_on;
 use pitlane_model::ids::{GuestId, Person};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{JournalEvent, RecoveryEvent};
 use pitlane_model::observation::{Observed, ReadPlan};
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{RecoveryRequest, RestoreTestLedger, TestCopy, TestCopyPhase};
@@ -149,7 +149,7 @@ pub(crate) fn advance_restore_tests(view: &DecisionView, decision: &mut TurnDeci
 
 /// Whether this turn records a test. Its guest still looks due, because the result is not stored yet.
 fn has_new_result(decision: &TurnDecision) -> bool {
-    decision.notes.iter().any(|entry| matches!(entry.what, JournalEvent::RestoreTried { .. }))
+    decision.notes.iter().any(|entry| matches!(entry.what, JournalEvent::Recovery(RecoveryEvent::RestoreTried { .. })))
 }
 
 fn start_due_test(turn: &mut TestTurn, tests: &RestoreTestRules, facts: &RecoveryFacts) {

@@ -11,7 +11,7 @@ use pitlane_model::rules::recovery::RestoreTestRules;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
 use pitlane_model::time::Period;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{DrainWait, Wait};
 
 use super::budget::earliest_start;
 use super::choice::next_copy_id;
@@ -160,7 +160,7 @@ fn a_node_with_a_stopped_copy_is_not_empty() {
         |observed: &Observed| confirm_node_is_empty(&"pve2".into(), &DecisionView::new(&state, observed, &rules));
     assert!(emptiness(&observed).is_ok());
     observed.hidden_copies.insert(COPY);
-    assert_eq!(emptiness(&observed).err(), Some(Wait::GuestsStillOnNode { guests: vec![COPY] }));
+    assert_eq!(emptiness(&observed).err(), Some(Wait::Drain(DrainWait::GuestsStillOnNode { guests: vec![COPY] })));
 }
 
 #[test]

@@ -1,6 +1,6 @@
 //! Journal entries and notifications about a recovery that pitlane carries out.
 
-use pitlane_model::journal::{JournalEntry, JournalEvent};
+use pitlane_model::journal::{JournalEntry, JournalEvent, RecoveryEvent};
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{ExecutionEvent, GuestRestore, Outage};
@@ -19,7 +19,7 @@ pub(super) fn record_execution_event(
     decision: &mut TurnDecision,
 ) {
     add_execution_notice(outage, &event, facts, decision);
-    let what = JournalEvent::RecoveryExecution { node: outage.node.clone(), progress: event };
+    let what = JournalEvent::Recovery(RecoveryEvent::RecoveryExecution { node: outage.node.clone(), progress: event });
     decision.notes.push(JournalEntry { at: facts.view.now, case: outage.case, what });
 }
 

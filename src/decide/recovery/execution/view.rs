@@ -11,7 +11,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::recovery::{DataState, GuestRestore, JobFailure, JobPurpose, JobRun, Outage, RestoreStep};
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::{Period, age_at};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ApprovalWait, Wait};
 
 use super::offer::{self, RecoveredBy};
 use super::{jobs, put_back, queue, requests, scripts};
@@ -58,7 +58,7 @@ pub(crate) fn build_approval_view(
 fn why_held_back(outage: &Outage, facts: &RecoveryFacts) -> Option<String> {
     let view = facts.view;
     if let Some(by) = view.name_of_pausing_person_or_file() {
-        Some(Wait::Paused { by }.to_string())
+        Some(Wait::Approval(ApprovalWait::Paused { by }).to_string())
     } else if let Some(why) = scripts::why_script_is_not_used(view) {
         Some(why.to_owned())
     } else if let Err(wait) = view.cluster() {

@@ -6,7 +6,7 @@ use std::time::Duration;
 use pitlane_model::api::recovery::{RecoveryAction, RecoveryInstruction};
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{GuestId, Person};
-use pitlane_model::journal::{JournalEntry, JournalEvent};
+use pitlane_model::journal::{JournalEntry, JournalEvent, RecoveryEvent};
 use pitlane_model::notice::NoticeUrgency::Tell;
 use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, PowerState};
 use pitlane_model::record::Record as _;
@@ -114,7 +114,7 @@ pub(crate) fn advance_failback(
     if let Some(FailbackMigration { job, is_called_off, .. }) = outage.failback.current.as_ref().filter(|_| !is_paused)
         && is_unknown_to_its_node(job, facts.view)
     {
-        let action = if is_called_off {
+        let action = if *is_called_off {
             RestoreCallAction::Cancel { node: job.node.clone(), id: job.id.clone() }
         } else {
             RestoreCallAction::Begin(job.clone())
@@ -340,6 +340,6 @@ fn record_event(outage: &Outage, event: FailbackEvent, facts: &RecoveryFacts, de
         let text = notice_text(Tell, &format!("outage/{}/{subject}", outage.key()), title, does, todo);
         add_recovery_notice(text, Some(node), true, facts.view, decision);
     }
-    let what = JournalEvent::Failback { node: node.clone(), progress: event };
+    let what = JournalEvent::Recovery(RecoveryEvent::Failback { node: node.clone(), progress: event });
     decision.notes.push(JournalEntry { at: facts.view.now, case: outage.case, what });
 }

@@ -13,7 +13,7 @@ use pitlane_model::plan::Plan;
 use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod};
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::{format_list, format_size};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{DrainWait, Wait};
 
 use super::{has_left_data_behind, has_left_home_node};
 use crate::recovery::facts::RecoveryFacts;
@@ -68,7 +68,8 @@ pub(crate) fn old_cloudinit_warnings(plan: &Plan, view: &DecisionView) -> Vec<Wa
             cloudinit_volume_left_at_home(restore, |storage| storages.get(storage).is_none_or(|row| row.shared))?;
         let goes_there = plan.moves.iter().any(|one| one.guest == guest && &one.to == node)
             || plan.ha.get(&guest).is_some_and(|nodes| nodes.contains(node));
-        goes_there.then(|| Wait::OldCloudinitDrive { guest, node: node.clone(), volume: volume.clone() })
+        goes_there
+            .then(|| Wait::Drain(DrainWait::OldCloudinitDrive { guest, node: node.clone(), volume: volume.clone() }))
     };
     let restores =
         view.state.outages.iter().flat_map(|outage| outage.lines.iter().map(move |restore| (outage, restore)));

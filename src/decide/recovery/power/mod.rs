@@ -12,7 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use conditions::PowerConditions;
 pub(super) use instructions::add_power_control;
 use pitlane_model::ids::{CaseId, GuestId, NodeName, Person};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{JournalEvent, RecoveryEvent};
 use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{Outage, PowerOrder, PowerOrderState, power_state_name};
 use pitlane_model::rules::Rules;
@@ -128,5 +128,10 @@ fn apply_two_person_rule(
 
 fn store_and_journal_order(order: PowerOrder, outage: &mut Outage, view: &DecisionView, decision: &mut TurnDecision) {
     outage.power_order = Some(order.clone());
-    record_outage_event(outage, JournalEvent::PowerOrderChanged { order: Box::new(order) }, view, decision);
+    record_outage_event(
+        outage,
+        JournalEvent::Recovery(RecoveryEvent::PowerOrderChanged { order: Box::new(order) }),
+        view,
+        decision,
+    );
 }

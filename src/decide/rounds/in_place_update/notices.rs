@@ -3,11 +3,11 @@
 
 use pitlane_model::case::rounds::NodeWork;
 use pitlane_model::console_page::ConsolePage;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{CaseEvent, JournalEvent, RepairEvent, WorkEvent};
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::rounds::InPlaceUpdateEvent;
 use pitlane_model::text::sanitize::join_into_one_line;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{CheckWait, Wait, WorkWait};
 
 use crate::notices::case_texts::{NoticeText, notice_text};
 use crate::rounds::notices::round_case_notice;
@@ -27,7 +27,9 @@ pub(crate) fn notice_for_round_case(
     let title = |what: String| format!("rolling update {round}: {}", what.trim_end_matches('.'));
     let text = match event {
         _ if work.in_place.is_none() => return round_case_notice(event, context, work, default_notice),
-        JournalEvent::Waits { wait: wait @ (Wait::UpdateInPlaceFailed { .. } | Wait::WorkHangs { .. }) } => {
+        JournalEvent::Case(CaseEvent::Waits {
+            wait: wait @ Wait::Work(WorkWait::UpdateInPlaceFailed { .. } | WorkWait::WorkHangs { .. }),
+        }) => {
             let output: String =
                 work.result.lines.iter().map(|line| format!("\n> {}", join_into_one_line(line))).collect();
             let does = format!(
@@ -36,23 +38,26 @@ pub(crate) fn notice_for_round_case(
             );
             notice_text(Page, wait.name(), title(wait.to_string()), &does, wait.remedy_for_case(case.id))
         }
-        JournalEvent::Waits { wait: wait @ Wait::UpdateInPlaceBlocked { .. } } => notice_text(
-            Tell,
-            wait.name(),
-            format!("rolling update {round} waits: {node} cannot be updated now"),
-            &format!("waits: {wait}."),
-            wait.remedy_for_case(case.id),
-        ),
-        JournalEvent::InPlaceUpdate { step: InPlaceUpdateEvent::GuestStopped { guest, runs_again, .. }, .. } => {
+        JournalEvent::Case(CaseEvent::Waits { wait: wait @ Wait::Check(CheckWait::UpdateInPlaceBlocked { .. }) }) => {
             notice_text(
-                if *runs_again { Tell } else { Page },
-                &format!("guest-stopped/{guest}"),
-                title(event.to_string()),
-                "leaves the guest as it is, because its owner may have done that.",
-                format!("see why in the task log and the journal of {node}, and start the guest if it should run"),
+                Tell,
+                wait.name(),
+                format!("rolling update {round} waits: {node} cannot be updated now"),
+                &format!("waits: {wait}."),
+                wait.remedy_for_case(case.id),
             )
         }
-        JournalEvent::InPlaceUpdate { step: InPlaceUpdateEvent::NodeDown, .. } => notice_text(
+        JournalEvent::Work(WorkEvent::InPlaceUpdate {
+            step: InPlaceUpdateEvent::GuestStopped { guest, runs_again, .. },
+            ..
+        }) => notice_text(
+            if *runs_again { Tell } else { Page },
+            &format!("guest-stopped/{guest}"),
+            title(event.to_string()),
+            "leaves the guest as it is, because its owner may have done that.",
+            format!("see why in the task log and the journal of {node}, and start the guest if it should run"),
+        ),
+        JournalEvent::Work(WorkEvent::InPlaceUpdate { step: InPlaceUpdateEvent::NodeDown, .. }) => notice_text(
             Page,
             "node-down",
             title(event.to_string()),
@@ -60,7 +65,7 @@ pub(crate) fn notice_for_round_case(
             format!("pitlane recovery {node} shows its guests; when it is back, run dpkg --configure -a on it"),
         ),
         // The failed update is reported in the next poll, with the last lines of the installation.
-        JournalEvent::ProofBroken { .. } => return None,
+        JournalEvent::Repair(RepairEvent::ProofBroken { .. }) => return None,
         _ => return round_case_notice(event, context, work, default_notice),
     };
     Some(text.linking_to(ConsolePage::Round(round.clone())))

@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use pitlane_model::case::rounds::{NodeWork, WorkStage};
 use pitlane_model::case::{CaseEnding, Handover, Phase};
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::{RepairEvent, WorkEvent};
 use pitlane_model::rounds::InPlaceUpdateEvent;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::{ReadingSource, Wait};
+use pitlane_model::wait::{CheckWait, ReadingSource, RepairWait, Wait};
 
 use super::stopped_guests::record_stopped_guests;
 use crate::inventory;
@@ -43,7 +43,7 @@ pub(crate) fn ensure_node_may_install(context: &CaseContext) -> Result<(), Wait>
     if reasons.is_empty() {
         reasons = failing_health_checks(context)?;
     }
-    if reasons.is_empty() { Ok(()) } else { Err(Wait::UpdateInPlaceBlocked { reasons }) }
+    if reasons.is_empty() { Ok(()) } else { Err(CheckWait::UpdateInPlaceBlocked { reasons }.into()) }
 }
 
 fn begin_once_healthy(context: &mut CaseContext) -> Result<Phase, Wait> {
@@ -98,9 +98,9 @@ fn install_packages(context: &mut CaseContext, work: NodeWork) -> Result<Phase, 
 fn run_health_checks(context: &mut CaseContext) -> Result<Phase, Wait> {
     let next = run_proving_phase(context);
     match next {
-        Err(Wait::Unproved { check, why }) if are_health_checks_overdue(context) => {
-            context.record_event(JournalEvent::ProofBroken { check, why: why.clone() });
-            return_to_technician(context, &why).ok_or(Wait::Unproved { check, why })
+        Err(Wait::Repair(RepairWait::Unproved { check, why })) if are_health_checks_overdue(context) => {
+            context.record_event(RepairEvent::ProofBroken { check, why: why.clone() });
+            return_to_technician(context, &why).ok_or(RepairWait::Unproved { check, why }.into())
         }
         next => next,
     }
@@ -144,5 +144,5 @@ fn end_early(context: &mut CaseContext, reason: String) -> Phase {
 }
 
 pub(super) fn record_step(context: &mut CaseContext, step: InPlaceUpdateEvent) {
-    context.record_event(JournalEvent::InPlaceUpdate { node: context.case.node.clone(), step });
+    context.record_event(WorkEvent::InPlaceUpdate { node: context.case.node.clone(), step });
 }

@@ -1,7 +1,7 @@
 //! Journal entries and notifications about schedules. A date that has a round is reported by that round.
 
 use pitlane_model::console_page::ConsolePage;
-use pitlane_model::journal::{JournalEntry, JournalEvent};
+use pitlane_model::journal::{JournalEntry, JournalEvent, UpdateEvent};
 use pitlane_model::notice::NoticeUrgency::Tell;
 use pitlane_model::notice::{NoticeId, NoticeRecipients};
 use pitlane_model::rounds::schedule::ScheduleEvent;
@@ -13,7 +13,7 @@ use crate::view::DecisionView;
 
 pub(super) fn report_event(schedule: &str, change: ScheduleEvent, view: &DecisionView, decision: &mut TurnDecision) {
     let advice = subject_and_advice(&change);
-    let what = JournalEvent::UpdateSchedule { schedule: schedule.to_owned(), change };
+    let what = JournalEvent::Update(UpdateEvent::UpdateSchedule { schedule: schedule.to_owned(), change });
     let title = what.to_string().trim_end_matches('.').to_owned();
     decision.notes.push(JournalEntry { at: view.now, case: None, what });
     let Some((subject, does, todo)) = advice else { return };

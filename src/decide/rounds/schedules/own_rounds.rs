@@ -2,7 +2,7 @@
 
 use pitlane_model::case::CaseCancellation;
 use pitlane_model::ids::Person;
-use pitlane_model::journal::JournalEvent;
+use pitlane_model::journal::UpdateEvent;
 use pitlane_model::record::Record as _;
 use pitlane_model::rounds::schedule::{DateOutcome, DateRecord, ScheduleEvent, ScheduleLedger};
 use pitlane_model::rounds::{Round, RoundEnding, RoundEvent, RoundPlanState, RoundPreparation};
@@ -137,7 +137,7 @@ fn follow_changed_keys(turn: &mut RoundContext, file: RoundFile) -> Result<bool,
 fn cancel_round(turn: &mut RoundContext, by: Person, reason: &str) {
     let reason = reason.to_owned();
     turn.round.status.request_stop(CaseCancellation { by: by.clone(), at: turn.view.now, reason: reason.clone() });
-    turn.record_event(JournalEvent::RoundStops { round: turn.round_name(), by, reason });
+    turn.record_event(UpdateEvent::RoundStops { round: turn.round_name(), by, reason });
 }
 
 pub(super) fn record_result_if_ended(ledger: &mut ScheduleLedger, round: &Round) {

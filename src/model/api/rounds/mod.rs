@@ -21,7 +21,7 @@ use crate::text::sanitize::join_into_one_line;
 use crate::text::words::{capitalize_first, format_count, format_list};
 use crate::time::{Time, format_timestamp};
 use crate::timeline::TimelineEntry;
-use crate::wait::{CheckProgress, RoundWaitReason, Wait};
+use crate::wait::{BudgetWait, CheckProgress, RoundWait, RoundWaitReason, Wait};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct RoundView {
@@ -110,11 +110,11 @@ impl RoundView {
         // No end is forecast while the round needs a person, except that a wait for the first approval is forecast as
         // if the approval came now.
         let has_an_end = match round.wait {
-            Some(Wait::RoundApproval { .. }) => !round.plan.was_approved(),
-            Some(Wait::RoundWaiting {
+            Some(Wait::Round(RoundWait::RoundApproval { .. })) => !round.plan.was_approved(),
+            Some(Wait::Round(RoundWait::RoundWaiting {
                 reason: RoundWaitReason::OwnCheck { progress: CheckProgress::Failing { .. }, .. },
                 ..
-            }) => false,
+            })) => false,
             _ => !needs_a_person,
         };
         let known = round.latest_plan().is_some() && !round.status.is_stopping() && has_an_end;
@@ -164,7 +164,7 @@ impl RoundView {
 
 /// Names what keeps the end from being forecast, unless the round already says that it waits for it.
 fn explain_unknown_end(round: &Round, own_case: Option<&Case>, open_cases: &[Case], now: Time) -> Option<String> {
-    if matches!(round.wait, Some(Wait::OtherCaseFirst { .. })) {
+    if matches!(round.wait, Some(Wait::Round(RoundWait::OtherCaseFirst { .. }))) {
         return None;
     }
     if let Some(late) = round.find_overdue_node(now) {
@@ -234,17 +234,17 @@ fn summary_line(round: &Round, case: Option<&Case>, needs_a_person: bool, foreca
         _ if round.status.is_halted() => Some("halted".to_owned()),
         _ if !round.preparation.refusals.is_empty() => Some("its plan is refused so far".to_owned()),
         _ if round.latest_plan().is_none() => Some("is being planned".to_owned()),
-        (_, Some(Wait::RoundApproval { .. })) => Some("waits for an approval".to_owned()),
-        (_, Some(Wait::RoundWaiting { reason: RoundWaitReason::Date { begins }, .. })) => {
+        (_, Some(Wait::Round(RoundWait::RoundApproval { .. }))) => Some("waits for an approval".to_owned()),
+        (_, Some(Wait::Round(RoundWait::RoundWaiting { reason: RoundWaitReason::Date { begins }, .. }))) => {
             Some(format!("begins {}", format_timestamp(*begins)))
         }
-        (_, Some(Wait::OutsideWindow { shut })) => {
+        (_, Some(Wait::Budget(BudgetWait::OutsideWindow { shut }))) => {
             shut.opens.as_ref().map(|opens| format!("next window {}", format_timestamp(opens.at)))
         }
-        (_, Some(Wait::PlannedWorkFirst { node, begins, .. })) => {
+        (_, Some(Wait::Round(RoundWait::PlannedWorkFirst { node, begins, .. }))) => {
             Some(format!("waits for the maintenance of {node} at {}", format_timestamp(*begins)))
         }
-        (_, Some(Wait::OtherCaseFirst { case, node })) if !needs_a_person => {
+        (_, Some(Wait::Round(RoundWait::OtherCaseFirst { case, node }))) if !needs_a_person => {
             Some(format!("waits for case {case} of {node}"))
         }
         _ => needs_a_person.then(|| "needs a person".to_owned()),

@@ -4,7 +4,7 @@ use crate::case::Case;
 use crate::ids::NodeName;
 use crate::rounds::Round;
 use crate::text::words::format_list;
-use crate::wait::Wait;
+use crate::wait::{ApprovalWait, BudgetWait, CheckWait, MaintenanceWait, RepairWait, RoundWait, Wait};
 
 #[derive(Default)]
 pub(super) struct RoundBlocker {
@@ -33,7 +33,7 @@ impl RoundBlocker {
         let Some(wait) = &round.wait else {
             return current_case.and_then(|case| Self::for_nodes_no_case_brings_back(case, cases)).unwrap_or_default();
         };
-        if let Wait::OtherCaseFirst { case, .. } = wait
+        if let Wait::Round(RoundWait::OtherCaseFirst { case, .. }) = wait
             && let Some(first) = cases.iter().find(|first| first.id == *case)
             && let Some(behind) = Self::for_case(first, cases)
         {
@@ -49,14 +49,14 @@ impl RoundBlocker {
         let what = Some(wait.to_string());
         let id = case.id;
         match wait {
-            Wait::ObserveOnly => {
+            Wait::Approval(ApprovalWait::ObserveOnly) => {
                 let remedy = format!("{}; or pitlane abort {id} --reason WHY", wait.remedy());
                 Some(Self { what, remedy: Some(remedy), needs_a_person: true })
             }
             _ if case.needs_a_person() => {
                 Some(Self { what, remedy: Some(wait.remedy_for_case(id)), needs_a_person: true })
             }
-            Wait::Technician | Wait::DisksWithTechnician { .. } => {
+            Wait::Repair(RepairWait::Technician | RepairWait::DisksWithTechnician { .. }) => {
                 Some(Self { what, remedy: Some(wait.remedy_for_case(id)), needs_a_person: false })
             }
             _ => Self::for_awaited_out_of_service_nodes(case, cases),
@@ -87,17 +87,18 @@ impl RoundBlocker {
 
 /// Whether the case needs an operator, or needs a technician because the node failed its health checks.
 pub(super) fn is_case_stuck(case: &Case) -> bool {
-    case.needs_a_person() || case.wait == Some(Wait::Technician)
+    case.needs_a_person() || case.wait == Some(Wait::Repair(RepairWait::Technician))
 }
 
 fn awaited_nodes(case: &Case) -> Vec<&NodeName> {
     let reasons = match &case.wait {
-        Some(Wait::Verdict { reasons } | Wait::NotInPlaceNow { reasons }) => reasons.as_slice(),
+        Some(Wait::Check(CheckWait::Verdict { reasons } | CheckWait::NotInPlaceNow { reasons })) => reasons.as_slice(),
         other => other.as_slice(),
     };
     let out = reasons.iter().find_map(|reason| match reason {
-        Wait::NodesOut { out, .. } | Wait::HelperLimit { out, .. } => Some(out.as_slice()),
-        Wait::DomainOut { out, .. } => Some(std::slice::from_ref(out)),
+        Wait::Budget(BudgetWait::NodesOut { out, .. })
+        | Wait::Maintenance(MaintenanceWait::HelperLimit { out, .. }) => Some(out.as_slice()),
+        Wait::Budget(BudgetWait::DomainOut { out, .. }) => Some(std::slice::from_ref(out)),
         _ => None,
     });
     out.unwrap_or_default().iter().collect()

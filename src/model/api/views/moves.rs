@@ -8,7 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::JournalLine;
 use crate::case::{Case, Phase, PhaseName};
 use crate::ids::{GuestId, NodeName};
-use crate::journal::JournalEvent;
+use crate::journal::{DrainEvent, JournalEvent, ReturnEvent};
 use crate::owed::{GuestDebt, GuestLocation};
 use crate::plan::PlannedMigration;
 use crate::time::{Time, time_after};
@@ -105,27 +105,32 @@ pub fn collect_guest_moves<'a>(
             known.to = to.cloned();
         };
         match &line.note.what {
-            JournalEvent::GuestLeaves { guest, name, to, .. } | JournalEvent::MakesRoom { guest, name, to, .. } => {
+            JournalEvent::Drain(
+                DrainEvent::GuestLeaves { guest, name, to, .. } | DrainEvent::MakesRoom { guest, name, to, .. },
+            ) => {
                 begins(*guest, name, Some(to));
             }
-            JournalEvent::HaMoves { guest, name, to } => begins(*guest, name, to.as_ref()),
-            JournalEvent::GoesHome { guest, name, .. } | JournalEvent::HaBringsHome { guest, name } => {
+            JournalEvent::Drain(DrainEvent::HaMoves { guest, name, to }) => begins(*guest, name, to.as_ref()),
+            JournalEvent::Return(
+                ReturnEvent::GoesHome { guest, name, .. } | ReturnEvent::HaBringsHome { guest, name },
+            ) => {
                 begins(*guest, name, None);
             }
             // HA may start and finish a migration between two observations. Then the journal has only the arrival.
-            JournalEvent::GuestArrived { guest, name, node, .. }
-            | JournalEvent::MovedByOthers { guest, name, node } => {
+            JournalEvent::Drain(
+                DrainEvent::GuestArrived { guest, name, node, .. } | DrainEvent::MovedByOthers { guest, name, node },
+            ) => {
                 let known = all.entry(*guest).or_insert_with(|| GuestMove::new(*guest, name, None));
                 known.to = Some(node.clone());
                 known.ended = Some(line.at);
                 known.failed = false;
             }
-            JournalEvent::GuestHome { guest, name, .. }
+            JournalEvent::Return(ReturnEvent::GuestHome { guest, name, .. })
                 if all.contains_key(guest) || case.owed.guests.get(guest).is_some_and(|debt| debt.ha) =>
             {
                 all.entry(*guest).or_insert_with(|| GuestMove::new(*guest, name, None)).ended = Some(line.at);
             }
-            JournalEvent::MoveFailed { guest, .. } | JournalEvent::MoveCancelled { guest, .. } => {
+            JournalEvent::Drain(DrainEvent::MoveFailed { guest, .. } | DrainEvent::MoveCancelled { guest, .. }) => {
                 if let Some(known) = all.get_mut(guest) {
                     known.ended = Some(line.at);
                     known.failed = true;

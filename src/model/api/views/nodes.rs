@@ -16,7 +16,7 @@ use crate::text::words::format_list;
 use crate::time::Time;
 use crate::turn_snapshot::{LastKnownCluster, TurnSnapshot};
 use crate::verdict::{CheckAnswer, Verdict};
-use crate::wait::Wait;
+use crate::wait::{AccessWait, BudgetWait, Wait};
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub struct NodeSummary {
@@ -112,10 +112,13 @@ pub enum VerdictOutcome {
 impl VerdictOutcome {
     pub fn from_verdict(verdict: &Verdict) -> Self {
         let reasons = verdict.blocking_reasons();
-        let unseen = |wait: &Wait| matches!(wait, Wait::CannotSee { .. });
+        let unseen = |wait: &Wait| matches!(wait, Wait::Access(AccessWait::CannotSee { .. }));
         if verdict.is_clear() {
             Self::Yes
-        } else if reasons.iter().any(|wait| matches!(wait, Wait::NodesOut { .. } | Wait::DomainOut { .. })) {
+        } else if reasons
+            .iter()
+            .any(|wait| matches!(wait, Wait::Budget(BudgetWait::NodesOut { .. } | BudgetWait::DomainOut { .. })))
+        {
             Self::NotNow
         } else if !reasons.is_empty() && reasons.iter().all(unseen)
             || verdict.checks.iter().all(|check| check.answer != CheckAnswer::Block)
@@ -131,9 +134,11 @@ impl From<&Verdict> for LastVerdict {
     fn from(verdict: &Verdict) -> Self {
         let reasons = verdict.blocking_reasons();
         let is_out = |wait: &Wait| match wait {
-            Wait::NodesOut { out, .. } if out.len() > 1 => Some(format!("{} are out", format_list(out))),
-            Wait::NodesOut { out, .. } => Some(format!("{} is out", format_list(out))),
-            Wait::DomainOut { out, .. } => Some(format!("{out} is out")),
+            Wait::Budget(BudgetWait::NodesOut { out, .. }) if out.len() > 1 => {
+                Some(format!("{} are out", format_list(out)))
+            }
+            Wait::Budget(BudgetWait::NodesOut { out, .. }) => Some(format!("{} is out", format_list(out))),
+            Wait::Budget(BudgetWait::DomainOut { out, .. }) => Some(format!("{out} is out")),
             _ => None,
         };
         let first = || reasons.first().map(|wait| join_into_one_line(&wait.to_string()));

@@ -9,7 +9,7 @@ use pitlane_model::rounds::{RoundEnd, RoundEnding, RoundNodeState};
 use pitlane_model::rules::rounds::RoundWork;
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::age_at;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{RoundWait, Wait, WorkWait};
 
 use super::RoundFacts;
 use crate::console::forms::render_form_with_idempotency_key;
@@ -122,8 +122,8 @@ impl RoundFacts<'_> {
                 @if letters > 0 { " " (format_count(letters, "customer")) @if letters == 1 { " gets" } @else { " get" } " an email." }
             }
             @match &self.round.wait {
-                Some(Wait::RoundApproval { news, .. }) if news.is_empty() => {}
-                Some(Wait::RoundApproval { news, .. }) => { p { (words::humanize_message(news, self.cluster(), self.now)) "." } }
+                Some(Wait::Round(RoundWait::RoundApproval { news, .. })) if news.is_empty() => {}
+                Some(Wait::Round(RoundWait::RoundApproval { news, .. })) => { p { (words::humanize_message(news, self.cluster(), self.now)) "." } }
                 _ => { (self.render_wait()) }
             }
             @if let Some(first) = first_approver { p { (first) " has approved it. A second person has to approve it too." } }
@@ -154,7 +154,9 @@ impl RoundFacts<'_> {
         let may_repeat = case.is_none_or(|case| {
             matches!(
                 case.wait,
-                Some(Wait::WorkFailed { .. } | Wait::UpdateInPlaceFailed { .. } | Wait::RebootIgnored { .. })
+                Some(Wait::Work(
+                    WorkWait::WorkFailed { .. } | WorkWait::UpdateInPlaceFailed { .. } | WorkWait::RebootIgnored { .. }
+                ))
             )
         });
         let may_skip = self.round.remaining_nodes().any(|remaining| Some(&remaining.node) == node);

@@ -11,7 +11,7 @@ use pitlane_model::case::rounds::NodeWork;
 use pitlane_model::case::{Case, CaseOrigin, ConversationState, Handover, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{CaseId, GuestId, RequestId};
-use pitlane_model::journal::{JournalEntry, JournalEvent};
+use pitlane_model::journal::{CaseEvent, JournalEntry, JournalEvent, PersonEvent, RepairEvent};
 use pitlane_model::owed::{Debt, FailedMigrations, Owed, WorkOrderDebt};
 use pitlane_model::rates::{DrainForecast, DrainTimes, ForecastBasis};
 use pitlane_model::recovery::{Outage, TestCopy};
@@ -20,7 +20,7 @@ use pitlane_model::seen::PortError;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::step::{StepAttempt, StepId, StepOutcome};
 use pitlane_model::time::Time;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{ApprovalWait, CephWait, RepairWait, Wait};
 use pitlane_ports::{ArchivePort, CommitError, IngestCounts, StorePort};
 
 use super::time_after_noon;
@@ -57,7 +57,9 @@ impl FakeWebStore {
         let untrusted = self.untrusted_text();
         let mut case = Case { phase: phase.unwrap_or(case.phase.clone()), ..case };
         let wait = match &case.phase {
-            Phase::Preparing { shown: Some(hash), .. } => Some(Wait::Approval { hash: hash.clone() }),
+            Phase::Preparing { shown: Some(hash), .. } => {
+                Some(Wait::Approval(ApprovalWait::Approval { hash: hash.clone() }))
+            }
             _ => self.wait.lock().expect("no test panics holding it").clone(),
         };
         if !untrusted.is_empty() {
@@ -68,7 +70,7 @@ impl FakeWebStore {
                 component: untrusted.as_str().into(),
             }]
             .into();
-            case.wait = Some(Wait::CephHealth { code: untrusted.clone(), summary: untrusted });
+            case.wait = Some(Wait::Ceph(CephWait::CephHealth { code: untrusted.clone(), summary: untrusted }));
         }
         case.wait = wait.or(case.wait);
         if let Some(guest) = *self.failed_guest.lock().expect("no test panics holding it") {
@@ -134,7 +136,7 @@ pub(super) fn handed_over_case() -> Case {
             cancelled: None,
         },
         owed: Owed { maintenance: Some(debt), work_order: Some(order), ..Owed::default() },
-        wait: Some(Wait::Technician),
+        wait: Some(RepairWait::Technician.into()),
         overran: false,
         conversation: Default::default(),
         schedule: Default::default(),
@@ -237,7 +239,11 @@ impl ArchivePort for FakeWebStore {
         after: u64,
         _: usize,
     ) -> Result<Vec<(u64, JournalEntry)>, PortError> {
-        let what = JournalEvent::PersonOpened { node: "pve2".into(), by: "alice".into(), reason: "fan".into() };
+        let what = JournalEvent::Case(CaseEvent::PersonOpened {
+            node: "pve2".into(),
+            by: "alice".into(),
+            reason: "fan".into(),
+        });
         let mut all = vec![what];
         let untrusted = self.untrusted_text();
         if !untrusted.is_empty() {
@@ -245,10 +251,14 @@ impl ArchivePort for FakeWebStore {
             let text = untrusted;
             let technician = || pitlane_model::ids::Person::from("technician at the machine");
             all.extend([
-                JournalEvent::PersonOpened { node: "pve2".into(), by: by.clone(), reason: text.clone() },
-                JournalEvent::Remark { by, text: text.clone(), plain: true },
-                JournalEvent::Remark { by: technician(), text: text.clone(), plain: true },
-                JournalEvent::ClaimedDone { by: technician(), note: text },
+                JournalEvent::Case(CaseEvent::PersonOpened {
+                    node: "pve2".into(),
+                    by: by.clone(),
+                    reason: text.clone(),
+                }),
+                JournalEvent::Person(PersonEvent::Remark { by, text: text.clone(), plain: true }),
+                JournalEvent::Person(PersonEvent::Remark { by: technician(), text: text.clone(), plain: true }),
+                JournalEvent::Repair(RepairEvent::ClaimedDone { by: technician(), note: text }),
             ]);
         }
         all.extend(self.later_events.lock().expect("no test panics holding it").clone());

@@ -1,5 +1,7 @@
 //! Tests of committing decisions and loading them again.
 
+use pitlane_model::journal::{DrainEvent, JournalEvent};
+
 use super::*;
 
 fn closed_phase(closed_at: Time) -> Phase {
@@ -113,7 +115,7 @@ async fn a_planned_step_is_owed_until_it_is_recorded_and_counts_its_tries() {
 #[tokio::test]
 async fn closed_cases_are_remembered_for_thirty_days_with_the_time_of_their_drain() {
     let fixture = StoreFixture::new();
-    let drained = journal_entry(1, JournalEvent::DrainBegins { node: "pve1".into() });
+    let drained = journal_entry(1, JournalEvent::Drain(DrainEvent::DrainBegins { node: "pve1".into() }));
     let first = TurnDecision {
         cases: vec![case_with_fan_fault(1, confirming_phase())],
         notes: vec![drained],

@@ -20,7 +20,7 @@ use pitlane_model::alert::{AlertEpisode, AlertEpisodes};
 use pitlane_model::case::{Case, CaseEnding, CaseOrigin, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{CaseId, Fingerprint, NodeName, Person, RequestId, TicketRef};
-use pitlane_model::journal::{JournalEntry, JournalEvent};
+use pitlane_model::journal::{JournalEntry, JournalEvent, PersonEvent};
 use pitlane_model::notice::{ChannelName, NoticeId};
 use pitlane_model::observed::WorkOrderStatus;
 use pitlane_model::owed::{Debt, Owed};
@@ -133,7 +133,7 @@ fn journal_entry(case_id: u64, event: JournalEvent) -> JournalEntry {
 }
 
 fn remark_event(text: &str) -> JournalEvent {
-    JournalEvent::Remark { by: Person::from("anna"), text: text.into(), plain: true }
+    PersonEvent::Remark { by: Person::from("anna"), text: text.into(), plain: true }.into()
 }
 
 fn comment_step(case_id: u64, subject: &str) -> Step {

@@ -1,0 +1,237 @@
+//! Journal events: the drain of a node.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::ids::{GuestId, NodeName, Person, PolicyName};
+use crate::observed::PartSource;
+use crate::plan::MoveMethod;
+use crate::rates::DrainTimes;
+use crate::text::words::{capitalize_first, format_count, format_list};
+use crate::time::Period;
+use crate::wait::Wait;
+
+/// A journal event about the drain of a node.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DrainEvent {
+    PartsListed {
+        sources: Vec<(PartSource, usize)>,
+        blind: Vec<(PartSource, String)>,
+    },
+    /// The case may begin now, because another policy also confirms one of its alarms and that policy's calendar is
+    /// open.
+    BeginsSooner {
+        policy: PolicyName,
+    },
+    DrainBegins {
+        node: NodeName,
+    },
+    #[serde(rename = "mgr-fails")]
+    MgrFailover {
+        mgr: String,
+    },
+    #[serde(rename = "leaves")]
+    GuestLeaves {
+        guest: GuestId,
+        name: String,
+        to: NodeName,
+        how: MoveMethod,
+    },
+    MakesRoom {
+        guest: GuestId,
+        name: String,
+        from: NodeName,
+        to: NodeName,
+    },
+    /// A guest's migration target changed. `why` is `None` if the change follows from a change to another guest's
+    /// target.
+    Replanned {
+        guest: GuestId,
+        name: String,
+        from: NodeName,
+        to: NodeName,
+        why: Option<String>,
+    },
+    HaMoves {
+        guest: GuestId,
+        name: String,
+        to: Option<NodeName>,
+    },
+    ShutsDown {
+        guest: GuestId,
+        name: String,
+        why: String,
+    },
+    #[serde(rename = "is-down")]
+    GuestShutDown {
+        guest: GuestId,
+        name: String,
+    },
+    #[serde(rename = "arrived")]
+    GuestArrived {
+        guest: GuestId,
+        name: String,
+        node: NodeName,
+        took: Period,
+    },
+    MoveFailed {
+        guest: GuestId,
+        error: String,
+    },
+    /// The migration is not tried again until a person asks for it.
+    MoveGivenUp {
+        guest: GuestId,
+        name: String,
+        tries: u32,
+        error: String,
+    },
+    /// A guest is frozen, or is off although it ran before.
+    #[serde(rename = "ill")]
+    GuestUnhealthy {
+        wait: Wait,
+    },
+    #[serde(rename = "woken")]
+    GuestResumed {
+        guest: GuestId,
+        name: String,
+        node: NodeName,
+    },
+    RunsAgain {
+        guest: GuestId,
+        name: String,
+    },
+    /// The guest is moved back, because it cannot start on the node to which it was moved.
+    BroughtBack {
+        guest: GuestId,
+        name: String,
+        from: NodeName,
+        to: NodeName,
+        why: String,
+    },
+    Retried {
+        by: Person,
+        guests: Vec<GuestId>,
+    },
+    MoveCancelled {
+        guest: GuestId,
+        after: Period,
+    },
+    #[serde(rename = "came-back")]
+    GuestBackOnNode {
+        guest: GuestId,
+        name: String,
+    },
+    /// Somebody else migrated the guest before pitlane did.
+    MovedByOthers {
+        guest: GuestId,
+        name: String,
+        node: NodeName,
+    },
+    GuestGone {
+        guest: GuestId,
+        name: String,
+    },
+    #[serde(rename = "outgrown")]
+    PlanOutdated {
+        guest: GuestId,
+    },
+    #[serde(rename = "empty")]
+    NodeEmpty {
+        node: NodeName,
+    },
+    #[serde(rename = "took")]
+    DrainTimed {
+        node: NodeName,
+        took: DrainTimes,
+    },
+}
+
+impl fmt::Display for DrainEvent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::PartsListed { sources, blind } => write!(
+                f,
+                "Inventory before the work: {}{}.",
+                format_list(sources.iter().map(|(source, n)| format!("{} from {source}", format_count(*n, "part")))),
+                describe_unread_sources(blind, sources)
+            ),
+            Self::BeginsSooner { policy } => {
+                write!(
+                    f,
+                    "The policy {policy} also confirms an alert of this case, and allows it to begin at this hour."
+                )
+            }
+            Self::DrainBegins { node } => write!(f, "{node} passed the preflight checks; the drain begins."),
+            Self::MgrFailover { mgr } => write!(f, "Ceph manager {mgr} fails over to another node."),
+            Self::GuestLeaves { guest, name, to, how } => write!(f, "Guest {guest} ({name}) migrates to {to}, {how}."),
+            Self::MakesRoom { guest, name, from, to } => {
+                write!(f, "Guest {guest} ({name}) migrates from {from} to {to}, live, to make room.")
+            }
+            Self::Replanned { guest, name, from, to, why } => write!(
+                f,
+                "Guest {guest} ({name}) will go to {to} instead of {from}{}.",
+                why.as_ref().map_or_else(|| ", to make room for another guest".to_owned(), |why| format!(": {why}"))
+            ),
+            Self::HaMoves { guest, name, to } => write!(
+                f,
+                "HA moves guest {guest} ({name}){}.",
+                to.as_ref().map_or_else(String::new, |to| format!(" to {to}"))
+            ),
+            Self::ShutsDown { guest, name, why } => {
+                write!(f, "Guest {guest} ({name}) is shut down, it cannot move: {why}.")
+            }
+            Self::GuestShutDown { guest, name } => write!(f, "Guest {guest} ({name}) is down."),
+            Self::GuestArrived { guest, name, node, took } => {
+                write!(f, "Guest {guest} ({name}) has arrived on {node} within {took}.")
+            }
+            Self::MoveFailed { guest, error } => write!(f, "Guest {guest} did not move: {error}."),
+            Self::MoveGivenUp { guest, name, tries, error } => {
+                write!(f, "Guest {guest} ({name}) is not retried automatically after {tries} tries: {error}.")
+            }
+            Self::GuestUnhealthy { wait } => write!(f, "{}.", capitalize_first(&wait.to_string())),
+            Self::GuestResumed { guest, name, node } => {
+                write!(f, "Guest {guest} ({name}) is paused on {node} and not locked; it is resumed.")
+            }
+            Self::RunsAgain { guest, name } => write!(f, "Guest {guest} ({name}) runs again."),
+            Self::BroughtBack { guest, name, from, to, why } => {
+                write!(f, "Guest {guest} ({name}) does not start on {from} and goes back to {to}: {why}.")
+            }
+            Self::Retried { by, guests } => {
+                write!(f, "{by} retries {} now.", format_list(guests.iter().map(|id| format!("guest {id}"))))
+            }
+            Self::MoveCancelled { guest, after } => write!(f, "The move of guest {guest} is cancelled after {after}."),
+            Self::GuestBackOnNode { guest, name } => {
+                write!(f, "Guest {guest} ({name}) is on the node again; it has to leave.")
+            }
+            Self::MovedByOthers { guest, name, node } => write!(
+                f,
+                "Guest {guest} ({name}) was moved to {node} by somebody else; it is moved back with the others at \
+                 the end."
+            ),
+            Self::GuestGone { guest, name } => {
+                write!(f, "Guest {guest} ({name}) no longer exists and is skipped.")
+            }
+            Self::PlanOutdated { guest } => {
+                write!(f, "The plan no longer works for guest {guest}; the preflight checks run again.")
+            }
+            Self::NodeEmpty { node } => write!(f, "{node} is empty, confirmed by two polls."),
+            Self::DrainTimed { node, took } => write!(f, "The drain of {node} {took}."),
+        }
+    }
+}
+
+/// Names the sources that could not be read, and then those that were read only in part.
+fn describe_unread_sources(
+    unread_with_reasons: &[(PartSource, String)],
+    part_counts: &[(PartSource, usize)],
+) -> String {
+    let is_partly_read = |source: &PartSource| part_counts.iter().any(|(seen, _)| seen == source);
+    let clause = |amount: &str, partly: bool| {
+        let sources = unread_with_reasons.iter().filter(|(source, _)| is_partly_read(source) == partly);
+        let sources: Vec<String> = sources.map(|(source, why)| format!("{source} ({why})")).collect();
+        if sources.is_empty() { String::new() } else { format!("; {amount} from {}", format_list(sources)) }
+    };
+    clause("nothing", false) + &clause("not everything", true)
+}

@@ -1,0 +1,155 @@
+//! Journal events: red cards, outages and vendors.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::ids::{GuestId, NodeName, Person};
+use crate::recovery::{ExecutionEvent, FailbackEvent, GuestOutcome, RestoreTest, RestoreTestEvent, VendorEntry};
+use crate::text::words::{format_count, format_guest_ids, format_reason_as_suffix};
+use crate::time::Period;
+
+/// A journal event about red cards, outages and vendors.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum RecoveryEvent {
+    RedCard {
+        guests: Vec<GuestId>,
+        finding: String,
+    },
+    RestoreTried {
+        trial: RestoreTest,
+    },
+    RestoreTestChanged {
+        test: RestoreTestEvent,
+    },
+    OutageSeen {
+        node: NodeName,
+        headline: String,
+    },
+    RecoveryBegun {
+        node: NodeName,
+        by: Person,
+        cause: String,
+        guests: usize,
+    },
+    #[serde(rename = "seen-off")]
+    PowerOffAttested {
+        node: NodeName,
+        by: Person,
+        serial: String,
+    },
+    #[serde(rename = "power-order")]
+    PowerOrderChanged {
+        order: Box<crate::recovery::PowerOrder>,
+    },
+    #[serde(rename = "off-proved")]
+    GuestsProvedOff {
+        node: NodeName,
+        witness: String,
+    },
+    #[serde(rename = "off-unproved")]
+    OffProofLost {
+        node: NodeName,
+    },
+    RecoveryExecution {
+        node: NodeName,
+        progress: ExecutionEvent,
+    },
+    /// pitlane moves the guests of an outage back to their original node.
+    #[serde(rename = "Failback")]
+    Failback {
+        node: NodeName,
+        progress: FailbackEvent,
+    },
+    GuestRecovered {
+        guest: GuestId,
+        name: String,
+        node: NodeName,
+        down: Period,
+    },
+    #[serde(rename = "line-marked")]
+    RestoreMarked {
+        guest: GuestId,
+        name: String,
+        by: Person,
+        mark: String,
+        reason: String,
+    },
+    OutageCauseGone {
+        node: NodeName,
+    },
+    OutageOver {
+        node: NodeName,
+        guests: Vec<GuestOutcome>,
+    },
+    OutageClosed {
+        node: NodeName,
+        by: Person,
+        /// The guests that had not moved back to the node.
+        #[serde(default, skip_serializing_if = "Vec::is_empty")]
+        away: Vec<GuestId>,
+    },
+    VendorNoted {
+        by: Person,
+        entry: VendorEntry,
+    },
+    /// A post was withdrawn from the status page, or a whole incident if `id` equals `incident`.
+    StatusWithdrawn {
+        id: String,
+        incident: String,
+        by: Option<Person>,
+        reason: String,
+    },
+}
+
+impl fmt::Display for RecoveryEvent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::RedCard { guests, finding } => {
+                write!(f, "Recovery status red for {}: {finding}.", format_guest_ids(guests))
+            }
+            Self::RestoreTestChanged { test } => write!(f, "{test}."),
+            Self::RestoreTried { trial } => write!(f, "{trial}."),
+            Self::OutageSeen { headline, .. } => write!(f, "{headline}."),
+            Self::RecoveryBegun { by, cause, .. } => write!(f, "{by} begins the recovery: {cause}."),
+            Self::PowerOffAttested { node, by, serial } => {
+                write!(f, "{by} has seen that {node} is off, with serial number {serial}.")
+            }
+            Self::PowerOrderChanged { order } => write!(f, "{order}."),
+            Self::GuestsProvedOff { node, witness } => {
+                write!(f, "The guests do not run on {node}. Evidence: {witness}.")
+            }
+            Self::OffProofLost { node } => {
+                write!(f, "There is no longer any evidence that the guests do not run on {node}.")
+            }
+            Self::Failback { progress, .. } => write!(f, "{progress}"),
+            Self::RecoveryExecution { progress, .. } => write!(f, "{progress}"),
+            Self::GuestRecovered { guest, name, node, down } => {
+                write!(f, "{guest} ({name}) is back on {node} after {down}.")
+            }
+            Self::RestoreMarked { guest, name, by, mark, reason } => {
+                write!(f, "{by} marks {guest} ({name}) as {mark}{}.", format_reason_as_suffix(reason))
+            }
+            Self::OutageCauseGone { node } => write!(f, "{node} works again, so its plan stops."),
+            Self::OutageOver { node, guests } => write!(
+                f,
+                "The outage of {node} is over: {} of {} back.",
+                guests.iter().filter(|guest| guest.down.is_some()).count(),
+                format_count(guests.len(), "guest")
+            ),
+            Self::OutageClosed { node, by, away } if away.is_empty() => {
+                write!(f, "{by} closes the recovery of {node}.")
+            }
+            Self::OutageClosed { node, by, away } => {
+                write!(f, "{by} closes the recovery of {node}. Not moved back: {}.", format_guest_ids(away))
+            }
+            Self::StatusWithdrawn { id, incident, by, reason } => {
+                let who = by.as_ref().map_or("Somebody", |by| by.as_str());
+                let what = if id == incident { "incident" } else { "post" };
+                write!(f, "{who} withdraws {what} {id} from the status page: {reason}")
+            }
+            Self::VendorNoted { by, entry } => write!(f, "{by} notes the {entry}."),
+        }
+    }
+}

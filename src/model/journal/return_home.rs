@@ -1,0 +1,96 @@
+//! Journal events: the return of guests to their node.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use crate::case::CaseEnding;
+use crate::fault::FaultKey;
+use crate::ids::{GuestId, NodeName};
+use crate::plan::MoveMethod;
+use crate::time::Period;
+
+/// A journal event about the return of guests to their node.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum ReturnEvent {
+    ReturnBegins {
+        why: CaseEnding,
+    },
+    ReturnStopped {
+        fault: FaultKey,
+    },
+    GoesHome {
+        guest: GuestId,
+        name: String,
+        how: MoveMethod,
+    },
+    HaBringsHome {
+        guest: GuestId,
+        name: String,
+    },
+    #[serde(rename = "home")]
+    GuestHome {
+        guest: GuestId,
+        name: String,
+        took: Option<Period>,
+    },
+    StartedAgain {
+        guest: GuestId,
+        name: String,
+    },
+    StaysAway {
+        guest: GuestId,
+        name: String,
+        why: String,
+    },
+    /// A guest is left on its current node. Nobody is paged: the reason is already in the journal, or another case
+    /// handles the guest.
+    LeftThere {
+        guest: GuestId,
+        name: String,
+        why: String,
+    },
+    /// Somebody else stopped the guest while it was away from its home node. It returns home stopped.
+    StoppedByOwner {
+        guest: GuestId,
+        name: String,
+        node: NodeName,
+    },
+    StaysDown {
+        guest: GuestId,
+        name: String,
+        why: String,
+    },
+}
+
+impl fmt::Display for ReturnEvent {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::ReturnBegins { why } => write!(f, "Undoing all changes: {why}."),
+            Self::ReturnStopped { fault } => write!(f, "The return to service stops: {fault} fails again."),
+            Self::GoesHome { guest, name, how } => write!(f, "Guest {guest} ({name}) migrates back, {how}."),
+            Self::HaBringsHome { guest, name } => write!(f, "HA moves guest {guest} ({name}) back."),
+            Self::GuestHome { guest, name, took } => write!(
+                f,
+                "Guest {guest} ({name}) is back on its original node{}.",
+                took.map_or_else(|| ", as it was".to_owned(), |took| format!(" within {took}"))
+            ),
+            Self::StartedAgain { guest, name } => {
+                write!(f, "Guest {guest} ({name}) was left stopped; it is started again.")
+            }
+            Self::StaysAway { guest, name, why } => write!(f, "Guest {guest} ({name}) stays where it is: {why}."),
+            Self::LeftThere { guest, name, why } => write!(f, "Guest {guest} ({name}) is left where it is: {why}."),
+            Self::StoppedByOwner { guest, name, node } => {
+                write!(
+                    f,
+                    "Guest {guest} ({name}) was stopped on {node} by somebody else; it is moved back and stays \
+                     stopped."
+                )
+            }
+            Self::StaysDown { guest, name, why } => {
+                write!(f, "Guest {guest} ({name}) is back on its original node and stays down: {why}.")
+            }
+        }
+    }
+}

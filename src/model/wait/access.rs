@@ -1,0 +1,84 @@
+//! Reasons to wait: what pitlane cannot or may not read.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::reason::{CaseArgument, Reason};
+use super::shared_texts::HARM_OF_UNCHECKED_DRAIN;
+use super::{ReadingSource, ResolvedBy, Wait};
+use crate::seen::{PortError, UnseenReason};
+
+/// A reason to wait that concerns what pitlane cannot or may not read.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum AccessWait {
+    MissingPrivilege { privilege: String, path: String },
+    CannotSee { source: ReadingSource, why: UnseenReason },
+}
+
+impl fmt::Display for AccessWait {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::MissingPrivilege { privilege, path } => write!(f, "the API token lacks {privilege} on {path}"),
+            Self::CannotSee { source, .. } if self.needs_detailed_read() => write!(f, "pitlane is reading {source}"),
+            Self::CannotSee { source, why } => write!(f, "cannot read {source}: {why}"),
+        }
+    }
+}
+
+impl Reason for AccessWait {
+    fn remedy(&self, case: CaseArgument) -> String {
+        match self {
+            Self::MissingPrivilege { privilege, path } => format!("give the token a role with {privilege} on {path}"),
+            Self::CannotSee { source, why } => {
+                if why.is_first_read_pending() {
+                    "wait; a slow controller takes minutes".to_owned()
+                } else {
+                    source.remedy(case)
+                }
+            }
+        }
+    }
+
+    fn resolved_by(&self) -> ResolvedBy {
+        match self {
+            Self::CannotSee { why, .. } if *why == UnseenReason::NotAsked || why.is_first_read_pending() => {
+                ResolvedBy::Time
+            }
+            Self::CannotSee { .. } => ResolvedBy::Operator,
+            Self::MissingPrivilege { .. } => ResolvedBy::Operator,
+        }
+    }
+
+    fn key_suffix(&self) -> Option<String> {
+        match self {
+            Self::MissingPrivilege { privilege, path } => Some(format!("{privilege}@{path}")),
+            Self::CannotSee { source, .. } => Some(source.name_in_key()),
+        }
+    }
+
+    fn prevented_harm(&self) -> Option<&'static str> {
+        Some(match self {
+            Self::CannotSee { .. } => HARM_OF_UNCHECKED_DRAIN,
+            Self::MissingPrivilege { .. } => {
+                "guests that the API token cannot list would have been switched off with the node"
+            }
+        })
+    }
+
+    fn is_omitted_from_journal(&self) -> bool {
+        matches!(self, Self::CannotSee { why: UnseenReason::Unknown(PortError::NotYet(_)), .. })
+    }
+
+    fn needs_detailed_read(&self) -> bool {
+        matches!(self, Self::CannotSee { why: UnseenReason::NotAsked, .. })
+    }
+}
+
+impl Wait {
+    /// Whether a reading was too old when it was needed.
+    pub fn is_about_stale_reading(&self) -> bool {
+        matches!(self, Wait::Access(AccessWait::CannotSee { why: UnseenReason::Stale { .. }, .. }))
+    }
+}

@@ -1,0 +1,189 @@
+//! Reasons to wait: alarms and their confirmation.
+
+use std::collections::BTreeSet;
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::reason::{CaseArgument, Reason};
+use super::shared_texts::NOTHING_TO_DO;
+use super::{ResolvedBy, Wait};
+use crate::fault::FaultKey;
+use crate::ids::NodeName;
+use crate::text::words::format_list;
+use crate::time::{Period, Time, format_timestamp};
+
+/// A reason to wait that concerns alarms and their confirmation.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum AlarmWait {
+    AlarmNotListed {
+        fault: FaultKey,
+    },
+    /// The monitor or the plain webhook has ended the alert, and it did not recur often enough to count as flapping.
+    FaultNotReported {
+        fault: FaultKey,
+    },
+    UnknownDomain {
+        domain: String,
+    },
+    Unconfirmed {
+        episodes: u32,
+        needed: u32,
+        steady_for: Period,
+        /// Set while none of the case's alerts fires: from when it can be closed as a false alarm.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        clears_at: Option<Time>,
+    },
+    QuietButUnproved {
+        why: String,
+    },
+    #[serde(rename = "many-alarm")]
+    TooManyAlarms {
+        nodes: BTreeSet<NodeName>,
+        max: u32,
+    },
+    /// Alarms of one class fire on many nodes at once, which points to the room or a power feed.
+    #[serde(rename = "correlated")]
+    CorrelatedAlarms {
+        class: String,
+        nodes: BTreeSet<NodeName>,
+    },
+    /// Something else fails while the node is out. The field `of` names the failed nodes, or is `None` if they cannot
+    /// be identified.
+    SecondFailure {
+        what: String,
+        of: Option<FailedNodes>,
+    },
+}
+
+impl fmt::Display for AlarmWait {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::AlarmNotListed { fault } => {
+                write!(f, "Alertmanager does not list {fault}, so the delivered alert may be stale")
+            }
+            Self::FaultNotReported { fault } => write!(f, "the alert about {fault} is resolved"),
+            Self::UnknownDomain { domain } => write!(
+                f,
+                "the alert comes from the domain {domain}, which is not known to belong to this cluster, so a drain \
+                 needs approval"
+            ),
+            Self::Unconfirmed { episodes, needed, clears_at: Some(clears_at), .. } => write!(
+                f,
+                "the alert has ended ({episodes} of {needed} episodes seen); if it stays quiet and a sensor shows that \
+                 the part is good, the case closes at {}",
+                format_timestamp(*clears_at)
+            ),
+            Self::Unconfirmed { episodes, needed, steady_for, clears_at: None } => {
+                write!(f, "{episodes} of {needed} episodes seen, not yet steady for {steady_for}")
+            }
+            Self::QuietButUnproved { why } => {
+                write!(f, "the alert is resolved, but nothing confirms that the part is healthy: {why}")
+            }
+            Self::TooManyAlarms { nodes, max } => {
+                write!(
+                    f,
+                    "{} have alerts at once (more than {max}): probably cooling, power or a faulty alert rule",
+                    format_list(nodes)
+                )
+            }
+            Self::CorrelatedAlarms { class, nodes } => {
+                write!(f, "{class} on {} at once: probably cooling or power, so no node is drained", format_list(nodes))
+            }
+            Self::SecondFailure { what, .. } => write!(f, "a second failure while the node is out: {what}"),
+        }
+    }
+}
+
+impl Reason for AlarmWait {
+    fn remedy(&self, case: CaseArgument) -> String {
+        match self {
+            Self::AlarmNotListed { fault } => format!(
+                "see whether it still fires, and alertmanager.receiver; pitlane drain {} --when-clear does not need it",
+                fault.node
+            ),
+            Self::FaultNotReported { fault } => format!(
+                "wait until the fault returns or counts as a false alarm; pitlane drain {} --when-clear does not need it",
+                fault.node
+            ),
+            Self::UnknownDomain { .. } => {
+                "check that the alert is about this server; if the domain is yours, add it to mapping.domains"
+                    .to_owned()
+            }
+            Self::QuietButUnproved { .. } => {
+                format!("check the part; pitlane abort {case} --reason WHY if it is healthy")
+            }
+            Self::TooManyAlarms { .. } => "check cooling, power and the alert rule".to_owned(),
+            Self::CorrelatedAlarms { .. } => {
+                "check cooling, power and the alert rule; a person may still drain".to_owned()
+            }
+            Self::SecondFailure { .. } => format!(
+                "look at the other node first; if it was switched off by mistake, switch it on again; pitlane abort \
+                 {case} --reason WHY undoes all changes"
+            ),
+            Self::Unconfirmed { .. } => NOTHING_TO_DO.to_owned(),
+        }
+    }
+
+    fn resolved_by(&self) -> ResolvedBy {
+        match self {
+            Self::Unconfirmed { .. } => ResolvedBy::Itself,
+            Self::AlarmNotListed { .. }
+            | Self::FaultNotReported { .. }
+            | Self::UnknownDomain { .. }
+            | Self::QuietButUnproved { .. }
+            | Self::TooManyAlarms { .. }
+            | Self::CorrelatedAlarms { .. }
+            | Self::SecondFailure { .. } => ResolvedBy::Operator,
+        }
+    }
+
+    fn key_suffix(&self) -> Option<String> {
+        match self {
+            Self::AlarmNotListed { fault } | Self::FaultNotReported { fault } => Some(fault.to_string()),
+            Self::UnknownDomain { domain } => Some(domain.clone()),
+            Self::CorrelatedAlarms { class, .. } => Some(class.clone()),
+            Self::SecondFailure { what, .. } => Some(what.clone()),
+            Self::Unconfirmed { .. } | Self::QuietButUnproved { .. } | Self::TooManyAlarms { .. } => None,
+        }
+    }
+
+    fn prevented_harm(&self) -> Option<&'static str> {
+        Some(match self {
+            Self::TooManyAlarms { .. } | Self::CorrelatedAlarms { .. } => {
+                "guests would have been moved between nodes that all have the same problem"
+            }
+            _ => return None,
+        })
+    }
+
+    fn is_omitted_from_journal(&self) -> bool {
+        matches!(self, Self::Unconfirmed { .. })
+    }
+}
+
+impl Wait {
+    /// Whether this wait is a later stage of the failure that `previous_wait` reports. That is so if the nodes that
+    /// were offline are back, and only their OSDs are still down.
+    pub fn is_later_stage_of_same_failure(&self, previous_wait: &Self) -> bool {
+        match (self, previous_wait) {
+            (
+                Wait::Alarm(AlarmWait::SecondFailure { of: Some(FailedNodes { nodes, offline: false }), .. }),
+                Wait::Alarm(AlarmWait::SecondFailure {
+                    of: Some(FailedNodes { nodes: were_offline, offline: true }),
+                    ..
+                }),
+            ) => !nodes.is_empty() && nodes.is_subset(were_offline),
+            _ => false,
+        }
+    }
+}
+
+/// The other nodes that fail while a case's node is out.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FailedNodes {
+    pub nodes: BTreeSet<NodeName>,
+    /// Whether the nodes are offline. Otherwise only some of their OSDs are down.
+    pub offline: bool,
+}

@@ -1,0 +1,184 @@
+//! Reasons to wait: budgets and calendars.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::ResolvedBy;
+use super::reason::{CaseArgument, Reason};
+use super::shared_texts::HARM_OF_TWO_NODES_OUT;
+use crate::calendar::CalendarClosure;
+use crate::ids::{BudgetName, ClusterName, NodeName};
+use crate::text::words::{format_count, format_list};
+use crate::time::{Period, format_in_days};
+
+/// A reason to wait that concerns budgets and calendars.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum BudgetWait {
+    NodesOut {
+        out: Vec<NodeName>,
+        max: u32,
+    },
+    SharedBudgetSpent {
+        budget: BudgetName,
+        out: Vec<(ClusterName, NodeName)>,
+        max: u32,
+    },
+    DomainOut {
+        domain: String,
+        out: NodeName,
+    },
+    /// Two drains could start in this turn, but each plan assumes that the other node stays in service. This case
+    /// therefore waits for the drain of `first`.
+    #[serde(rename = "one-by-one")]
+    OtherDrainFirst {
+        first: NodeName,
+    },
+    /// The case is not evaluated yet, because no node may leave now. The field `before` counts the cases that have
+    /// waited longer.
+    Queued {
+        before: usize,
+    },
+    #[serde(rename = "drains-today")]
+    DailyDrainLimit {
+        count: u32,
+        max: u32,
+    },
+    /// Alarms have already drained this node as often as is allowed within `within`.
+    #[serde(rename = "attempts-spent")]
+    NodeDrainLimit {
+        node: NodeName,
+        count: u32,
+        max: u32,
+        within: Period,
+    },
+    /// The drain and the return would take longer than the policy's time limit (`time_box`). The policy is set to
+    /// cancel a case that would overrun (`back_out`).
+    TimeBoxTooShort {
+        needs: Period,
+        within: Period,
+    },
+    /// The calendar is closed, or does not stay open for as long as the drain takes.
+    OutsideWindow {
+        #[serde(flatten)]
+        shut: CalendarClosure,
+    },
+    /// The time is uncertain, so the calendar cannot be evaluated.
+    #[serde(rename = "clock-unsure")]
+    ClocksDisagree,
+}
+
+impl fmt::Display for BudgetWait {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::NodesOut { out, max } => write!(f, "already out: {} (at most {max} at once)", format_list(out)),
+            Self::SharedBudgetSpent { budget, out, max } => write!(
+                f,
+                "budget {budget}: already out: {} (at most {max} at once)",
+                format_list(out.iter().map(|(cluster, node)| format!("{node} of {cluster}")))
+            ),
+            Self::DomainOut { domain, out } => write!(f, "{out} of the same failure domain {domain} is out"),
+            Self::OtherDrainFirst { first } => write!(f, "{first} starts first; drains start one at a time"),
+            Self::Queued { before } => write!(f, "{} before it", format_count(*before, "case")),
+            Self::DailyDrainLimit { count, max } => {
+                write!(f, "{} in the last 24 hours (at most {max})", format_count(*count as usize, "drain"))
+            }
+            Self::NodeDrainLimit { node, count, max, within } => write!(
+                f,
+                "alerts took {node} out {count} times within {} (at most {max}), and it fails again",
+                format_in_days(*within)
+            ),
+            Self::TimeBoxTooShort { needs, within } => {
+                write!(f, "the drain and the failback take about {needs}, and the time limit is {within}")
+            }
+            Self::OutsideWindow { shut } => write!(f, "{shut}"),
+            Self::ClocksDisagree => {
+                f.write_str("pitlane's clock differs from the nodes', so it is unknown whether the calendar is open")
+            }
+        }
+    }
+}
+
+impl Reason for BudgetWait {
+    fn remedy(&self, _case: CaseArgument) -> String {
+        match self {
+            Self::NodesOut { .. } => {
+                "wait until it is back, or raise the budget; list nodes that are meant to be off in \
+                 budgets.spare_nodes"
+                    .to_owned()
+            }
+            Self::SharedBudgetSpent { .. } | Self::DomainOut { .. } => {
+                "wait until it is back, or raise the budget".to_owned()
+            }
+            Self::OtherDrainFirst { .. } => "nothing; it is decided at the next poll".to_owned(),
+            Self::Queued { .. } => {
+                "nothing; it is checked when it is next in the queue; pitlane check NODE checks it now".to_owned()
+            }
+            Self::DailyDrainLimit { .. } => "wait, or raise budgets.drains_per_day_max".to_owned(),
+            Self::NodeDrainLimit { node, .. } => format!(
+                "have the part replaced, or pitlane drain {node} --reason …: a person may take it out once more"
+            ),
+            Self::TimeBoxTooShort { .. } => "raise respond.time_box, or set on_overrun: tell in the policy".to_owned(),
+            Self::OutsideWindow { shut } => calendar_remedy(shut),
+            Self::ClocksDisagree => "fix the clock: chronyc tracking, here and on the nodes".to_owned(),
+        }
+    }
+
+    fn resolved_by(&self) -> ResolvedBy {
+        match self {
+            Self::OutsideWindow { shut } => {
+                if shut.opens.is_some() {
+                    ResolvedBy::Itself
+                } else {
+                    ResolvedBy::Operator
+                }
+            }
+            Self::OtherDrainFirst { .. } | Self::Queued { .. } => ResolvedBy::Itself,
+            Self::DailyDrainLimit { .. } => ResolvedBy::Time,
+            Self::NodesOut { .. } | Self::SharedBudgetSpent { .. } | Self::DomainOut { .. } => ResolvedBy::OtherCase,
+            Self::NodeDrainLimit { .. } | Self::TimeBoxTooShort { .. } | Self::ClocksDisagree => ResolvedBy::Operator,
+        }
+    }
+
+    fn key_suffix(&self) -> Option<String> {
+        match self {
+            Self::OutsideWindow { shut } => Some(shut.stable_key()),
+            Self::NodesOut { .. }
+            | Self::SharedBudgetSpent { .. }
+            | Self::DomainOut { .. }
+            | Self::OtherDrainFirst { .. }
+            | Self::Queued { .. }
+            | Self::DailyDrainLimit { .. }
+            | Self::NodeDrainLimit { .. }
+            | Self::TimeBoxTooShort { .. }
+            | Self::ClocksDisagree => None,
+        }
+    }
+
+    fn prevented_harm(&self) -> Option<&'static str> {
+        Some(match self {
+            Self::NodesOut { .. } | Self::DomainOut { .. } | Self::SharedBudgetSpent { .. } => HARM_OF_TWO_NODES_OUT,
+            Self::DailyDrainLimit { .. } | Self::NodeDrainLimit { .. } => {
+                "guests would have been moved again and again for something that moving them does not fix"
+            }
+            Self::OutsideWindow { .. } => {
+                "guests would have been moved at an hour at which nobody is there to look after them"
+            }
+            _ => return None,
+        })
+    }
+
+    fn is_omitted_from_journal(&self) -> bool {
+        matches!(self, Self::OtherDrainFirst { .. } | Self::Queued { .. })
+    }
+}
+
+fn calendar_remedy(closure: &CalendarClosure) -> String {
+    if closure.opens.is_some() {
+        return "nothing; it starts automatically then; to begin sooner, add also_open to the calendar, and pitlane reload"
+            .to_owned();
+    }
+    let which = if closure.needs.is_some() { "a longer window" } else { "a window" };
+    format!("give {} {which} (open, also_open), and pitlane reload", closure.calendar)
+}

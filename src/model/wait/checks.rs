@@ -1,0 +1,88 @@
+//! Reasons to wait: a set of checks that did not pass.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::reason::{CaseArgument, Reason};
+use super::{ResolvedBy, Wait};
+
+/// A reason to wait that concerns a set of checks that did not pass.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum CheckWait {
+    Verdict { reasons: Vec<Wait> },
+    NotInPlaceNow { reasons: Vec<Wait> },
+    UpdateInPlaceBlocked { reasons: Vec<Wait> },
+}
+
+impl fmt::Display for CheckWait {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Verdict { reasons } => write!(f, "cannot be drained now: {}", summarize_reasons(reasons)),
+            Self::NotInPlaceNow { reasons } => {
+                write!(f, "no disk may be taken out now: {}", summarize_reasons(reasons))
+            }
+            Self::UpdateInPlaceBlocked { reasons } => write!(f, "cannot install now: {}", summarize_reasons(reasons)),
+        }
+    }
+}
+
+impl Reason for CheckWait {
+    fn remedy(&self, case: CaseArgument) -> String {
+        self.reasons().first().map(|first| first.inner().remedy(case)).unwrap_or_default()
+    }
+
+    fn resolved_by(&self) -> ResolvedBy {
+        // The next turn's detailed read of the cluster may change every reason, so no operator is called before it.
+        if self.needs_detailed_read() {
+            return ResolvedBy::Time;
+        }
+        self.reasons().iter().map(Wait::resolved_by).max().unwrap_or(ResolvedBy::Itself)
+    }
+
+    fn key_suffix(&self) -> Option<String> {
+        Some(join_deduplication_keys(self.reasons()))
+    }
+
+    fn needs_detailed_read(&self) -> bool {
+        self.reasons().iter().any(Wait::needs_detailed_read)
+    }
+
+    fn has_advice(&self) -> bool {
+        // The remedy is that of the first reason.
+        self.reasons().first().is_some_and(Wait::has_advice)
+    }
+
+    fn coarser_key(&self, _name: &str) -> Option<String> {
+        Some(self.reasons().first().map(Wait::notification_key).unwrap_or_default())
+    }
+}
+
+impl CheckWait {
+    fn reasons(&self) -> &[Wait] {
+        match self {
+            Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } | Self::UpdateInPlaceBlocked { reasons } => {
+                reasons
+            }
+        }
+    }
+}
+
+fn summarize_reasons(reasons: &[Wait]) -> String {
+    let listed: Vec<String> = reasons.iter().take(REASONS_SHOWN).map(Wait::to_string).collect();
+    match reasons.len().saturating_sub(REASONS_SHOWN) {
+        0 => listed.join("; "),
+        more => format!("{}; and {more} more", listed.join("; ")),
+    }
+}
+
+/// How many reasons a summary spells out. The rest are only counted, because most of them follow from the first.
+const REASONS_SHOWN: usize = 3;
+
+fn join_deduplication_keys(reasons: &[Wait]) -> String {
+    let mut subjects: Vec<String> = reasons.iter().map(Wait::deduplication_key).collect();
+    subjects.sort_unstable();
+    subjects.dedup();
+    subjects.join(",")
+}

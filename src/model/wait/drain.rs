@@ -1,0 +1,216 @@
+//! Reasons to wait: the plan and its migrations.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::ResolvedBy;
+use super::reason::{CaseArgument, Reason};
+use super::shared_texts::{ACCEPT_OR_ADD_CAPACITY, HARM_OF_TWO_NODES_OUT, NOTHING_TO_DO};
+use crate::ids::{GuestId, NodeName};
+use crate::text::words::format_guest_ids;
+use crate::time::{Time, format_timestamp};
+
+/// A reason to wait that concerns the plan and its migrations.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum DrainWait {
+    #[serde(rename = "no-spare-for")]
+    NoSpareCapacity {
+        lost: NodeName,
+        guests: Vec<GuestId>,
+    },
+    /// The planner's result failed validation. This is a bug in pitlane, and the plan is never executed.
+    NoPlan {
+        why: String,
+    },
+    /// The policy asks for a canary (one trial migration before the others), and no guest is suitable.
+    NoCanary,
+    #[serde(rename = "guests-aboard")]
+    GuestsStillOnNode {
+        guests: Vec<GuestId>,
+    },
+    /// These guests must finish migrating before any other starts. They are the trial migration (canary), or they make
+    /// room for others.
+    FirstMoves {
+        guests: Vec<GuestId>,
+    },
+    /// The guest's migration has failed `tries` times. `next` is the time of the next automatic attempt.
+    MoveFails {
+        guest: GuestId,
+        tries: u32,
+        error: String,
+        next: Option<Time>,
+    },
+    #[serde(rename = "second-look")]
+    EmptyNotConfirmed {
+        since: Time,
+    },
+    /// The guests were migrated to, or started on, a node that is already handed over.
+    #[serde(rename = "came-aboard")]
+    GuestsStartedOnNode {
+        guests: Vec<GuestId>,
+    },
+    StrandedGuests {
+        guests: Vec<GuestId>,
+    },
+    StorageLost {
+        node: NodeName,
+    },
+    RecoveryOpen {
+        node: NodeName,
+    },
+    /// A recovery left the guest's cloud-init volume on `node`. The token may not list disk images, so it is unknown
+    /// whether the volume was freed.
+    OldCloudinitDrive {
+        guest: GuestId,
+        node: NodeName,
+        volume: String,
+    },
+    GuestsNotHome {
+        guests: Vec<GuestId>,
+    },
+    /// The guest moved to another node while the observation was being made. The next observation will find it.
+    GuestMoving {
+        guest: GuestId,
+    },
+    /// The guest is in no list. One observation is not enough to treat it as deleted.
+    GuestMissing {
+        guest: GuestId,
+    },
+}
+
+impl fmt::Display for DrainWait {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::NoSpareCapacity { lost, guests } => {
+                write!(f, "afterwards a loss of {lost} would leave {} without a place", format_guest_ids(guests))
+            }
+            Self::NoPlan { why } => write!(f, "no plan satisfies all rules: {why}"),
+            Self::NoCanary => f.write_str("there is no canary: no running guest outside of HA moves live"),
+            Self::GuestsStillOnNode { guests } => write!(f, "still on the node: {}", format_guest_ids(guests)),
+            Self::FirstMoves { guests } => {
+                write!(f, "must finish before other guests move: {}", format_guest_ids(guests))
+            }
+            Self::MoveFails { guest, tries, error, next } => write!(
+                f,
+                "guest {guest} did not move in {}: {error}{}",
+                if *tries == 1 { "one try".to_owned() } else { format!("{tries} tries") },
+                next.map_or_else(String::new, |next| format!("; the next one is at {}", format_timestamp(next)))
+            ),
+            Self::EmptyNotConfirmed { since } => {
+                write!(f, "seen empty at {}; waiting for a second poll to confirm it", format_timestamp(*since))
+            }
+            Self::GuestsStartedOnNode { guests } => write!(
+                f,
+                "{} began to run on the node after the hand-over; the machine must not be switched off",
+                format_guest_ids(guests)
+            ),
+            Self::StrandedGuests { guests } => write!(f, "the node failed with {} on it", format_guest_ids(guests)),
+            Self::StorageLost { node } => write!(f, "guests of {node} are down, because their storage is lost"),
+            Self::RecoveryOpen { node } => write!(f, "guests are being brought back to {node}, so no drain is planned"),
+            Self::OldCloudinitDrive { guest, node, volume } => write!(
+                f,
+                "guest {guest} left its cloud-init drive {volume} on {node} in a recovery, and cannot migrate there \
+                 until it is freed"
+            ),
+            Self::GuestsNotHome { guests } => write!(f, "not yet moved back: {}", format_guest_ids(guests)),
+            Self::GuestMoving { guest } => write!(f, "guest {guest} is changing nodes"),
+            Self::GuestMissing { guest } => {
+                write!(f, "guest {guest} is not listed on any node; pitlane checks again before skipping it")
+            }
+        }
+    }
+}
+
+impl Reason for DrainWait {
+    fn remedy(&self, case: CaseArgument) -> String {
+        match self {
+            Self::NoSpareCapacity { .. } => ACCEPT_OR_ADD_CAPACITY.to_owned(),
+            Self::NoPlan { .. } => {
+                "report it, with the file of `pitlane explain`; move guests by hand meanwhile".to_owned()
+            }
+            Self::NoCanary => "accept this when you approve the drain, or set canary: false in the policy".to_owned(),
+            Self::MoveFails { guest, .. } => format!("fix the cause; pitlane retry {case} {guest} tries at once"),
+            Self::GuestsStartedOnNode { .. } => {
+                "move them away or shut them down; pitlane moves only what was planned".to_owned()
+            }
+            Self::StrandedGuests { .. } => {
+                "let HA recover its guests; pitlane recovery has the plan for the others".to_owned()
+            }
+            Self::StorageLost { node } => format!("follow the plan: pitlane recovery {node}"),
+            Self::RecoveryOpen { node } => format!(
+                "follow the plan: pitlane recovery {node}; to drain the node, end it first: pitlane recovery close \
+                 {node}"
+            ),
+            Self::OldCloudinitDrive { node, volume, .. } => {
+                format!("if that is not done yet, as root on {node}: pvesm free {volume}")
+            }
+            Self::GuestsStillOnNode { .. }
+            | Self::FirstMoves { .. }
+            | Self::EmptyNotConfirmed { .. }
+            | Self::GuestsNotHome { .. }
+            | Self::GuestMoving { .. }
+            | Self::GuestMissing { .. } => NOTHING_TO_DO.to_owned(),
+        }
+    }
+
+    fn resolved_by(&self) -> ResolvedBy {
+        match self {
+            Self::GuestsStillOnNode { .. }
+            | Self::FirstMoves { .. }
+            | Self::EmptyNotConfirmed { .. }
+            | Self::GuestsNotHome { .. }
+            | Self::GuestMoving { .. }
+            | Self::GuestMissing { .. } => ResolvedBy::Itself,
+            Self::NoSpareCapacity { .. }
+            | Self::NoPlan { .. }
+            | Self::NoCanary
+            | Self::MoveFails { .. }
+            | Self::GuestsStartedOnNode { .. }
+            | Self::StrandedGuests { .. }
+            | Self::StorageLost { .. }
+            | Self::RecoveryOpen { .. }
+            | Self::OldCloudinitDrive { .. } => ResolvedBy::Operator,
+        }
+    }
+
+    fn key_suffix(&self) -> Option<String> {
+        match self {
+            Self::GuestMoving { guest } | Self::GuestMissing { guest } | Self::MoveFails { guest, .. } => {
+                Some(guest.to_string())
+            }
+            Self::OldCloudinitDrive { guest, node, .. } => Some(format!("{guest}/{node}")),
+            Self::GuestsStillOnNode { guests }
+            | Self::FirstMoves { guests }
+            | Self::GuestsStartedOnNode { guests }
+            | Self::StrandedGuests { guests }
+            | Self::GuestsNotHome { guests } => Some(format!("{guests:?}")),
+            Self::NoSpareCapacity { lost, .. } => Some(lost.to_string()),
+            Self::NoPlan { .. }
+            | Self::NoCanary
+            | Self::EmptyNotConfirmed { .. }
+            | Self::StorageLost { .. }
+            | Self::RecoveryOpen { .. } => None,
+        }
+    }
+
+    fn prevented_harm(&self) -> Option<&'static str> {
+        Some(match self {
+            Self::NoSpareCapacity { .. } => HARM_OF_TWO_NODES_OUT,
+            _ => return None,
+        })
+    }
+
+    fn is_omitted_from_journal(&self) -> bool {
+        matches!(
+            self,
+            Self::GuestsStillOnNode { .. }
+                | Self::FirstMoves { .. }
+                | Self::EmptyNotConfirmed { .. }
+                | Self::GuestsNotHome { .. }
+                | Self::GuestMissing { .. }
+                | Self::GuestMoving { .. }
+        )
+    }
+}

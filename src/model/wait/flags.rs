@@ -1,0 +1,103 @@
+//! Reasons to wait: `noout` and Ceph's other flags.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::ResolvedBy;
+use super::reason::{CaseArgument, Reason};
+use super::shared_texts::{HARM_OF_OVERLAPPING_WORK, NOTHING_TO_DO};
+use crate::ids::{HostName, NodeName};
+
+/// A reason to wait that concerns `noout` and Ceph's other flags.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum FlagWait {
+    ForeignFlag {
+        flag: String,
+    },
+    ForeignNoout {
+        host: HostName,
+    },
+    /// `noout` is set on a running node, and no case owns the flag.
+    NooutForgotten {
+        host: HostName,
+        node: NodeName,
+    },
+    NooutPending {
+        host: HostName,
+    },
+    NooutStillSet {
+        host: HostName,
+    },
+    /// A flag on the node's own OSDs keeps them from being marked down or from coming up again.
+    OsdsPinned {
+        flag: String,
+        place: HostName,
+    },
+}
+
+impl fmt::Display for FlagWait {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::ForeignFlag { flag } => write!(f, "Ceph's flag {flag} is set, not by pitlane"),
+            Self::ForeignNoout { host } => {
+                write!(f, "noout is already set on {host}, not by pitlane; it stays set afterwards")
+            }
+            Self::NooutForgotten { host, node } => {
+                write!(f, "noout is set on {host} although {node} runs, and no case of pitlane holds it")
+            }
+            Self::NooutPending { host } => write!(f, "noout on {host} is not yet set"),
+            Self::NooutStillSet { host } => write!(f, "noout on {host} is not yet cleared"),
+            Self::OsdsPinned { flag, place } => write!(
+                f,
+                "{flag} is set on {place}: its OSDs could not {}",
+                if flag == "noup" { "come up again" } else { "be marked down, and their data would hang" }
+            ),
+        }
+    }
+}
+
+impl Reason for FlagWait {
+    fn remedy(&self, _case: CaseArgument) -> String {
+        match self {
+            Self::ForeignFlag { flag } => format!("ask who set it; ceph osd unset {flag}"),
+            Self::ForeignNoout { host } => format!("ask who set it; ceph osd unset-group noout {host}"),
+            Self::NooutForgotten { host, .. } => format!("if nobody works on it: ceph osd unset-group noout {host}"),
+            Self::OsdsPinned { flag, place } => {
+                format!("ask who set it; ceph osd unset-group {flag} {}", place.bucket_or_device_class_name())
+            }
+            Self::NooutPending { .. } | Self::NooutStillSet { .. } => NOTHING_TO_DO.to_owned(),
+        }
+    }
+
+    fn resolved_by(&self) -> ResolvedBy {
+        match self {
+            Self::NooutPending { .. } | Self::NooutStillSet { .. } => ResolvedBy::Itself,
+            Self::ForeignFlag { .. }
+            | Self::ForeignNoout { .. }
+            | Self::NooutForgotten { .. }
+            | Self::OsdsPinned { .. } => ResolvedBy::Operator,
+        }
+    }
+
+    fn key_suffix(&self) -> Option<String> {
+        match self {
+            Self::ForeignFlag { flag } => Some(flag.clone()),
+            Self::NooutForgotten { host, .. } => Some(host.to_string()),
+            Self::OsdsPinned { flag, place } => Some(format!("{flag}@{place}")),
+            Self::ForeignNoout { .. } | Self::NooutPending { .. } | Self::NooutStillSet { .. } => None,
+        }
+    }
+
+    fn prevented_harm(&self) -> Option<&'static str> {
+        Some(match self {
+            Self::ForeignNoout { .. } | Self::ForeignFlag { .. } => HARM_OF_OVERLAPPING_WORK,
+            _ => return None,
+        })
+    }
+
+    fn is_omitted_from_journal(&self) -> bool {
+        matches!(self, Self::NooutPending { .. } | Self::NooutStillSet { .. })
+    }
+}

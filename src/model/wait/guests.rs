@@ -1,0 +1,221 @@
+//! Reasons to wait: guests that cannot leave their node, or do not run.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::reason::{CaseArgument, Reason};
+use super::{GuestDownCause, ResolvedBy, Wait};
+use crate::ids::{GuestId, NodeName};
+use crate::observed::GuestKind;
+use crate::text::words::format_guest_ids;
+use crate::time::{Time, format_timestamp};
+
+/// A reason to wait that concerns guests that cannot leave their node, or do not run.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum GuestWait {
+    /// The guest cannot migrate. If `help` is set, it replaces the standard remedy; it may contain
+    /// [`retry_command_with_case_placeholder`].
+    Unmovable {
+        guest: GuestId,
+        why: String,
+        help: Option<String>,
+    },
+    /// Proxmox has locked the guest. `kind` and `node` are needed only for the unlock command in the remedy.
+    GuestLocked {
+        guest: GuestId,
+        lock: String,
+        kind: Option<GuestKind>,
+        node: Option<NodeName>,
+    },
+    /// No running task will unlock the guest. `since` is when the guest's last task ended.
+    LockLeftBehind {
+        guest: GuestId,
+        lock: String,
+        kind: GuestKind,
+        node: NodeName,
+        since: Option<Time>,
+    },
+    /// The migration failed at its last step: the guest runs nowhere, and Proxmox keeps it locked.
+    GuestFrozen {
+        guest: GuestId,
+        node: NodeName,
+    },
+    /// The guest is off, although it ran before pitlane moved it or before its node went down.
+    GuestDown {
+        guest: GuestId,
+        kind: GuestKind,
+        node: NodeName,
+        why: GuestDownCause,
+    },
+    BackupRunning {
+        node: NodeName,
+    },
+    ForeignMove {
+        guest: GuestId,
+    },
+    /// Somebody else is migrating guests of other nodes.
+    ForeignMoves {
+        guests: Vec<GuestId>,
+    },
+    MovedHere {
+        guest: GuestId,
+        node: NodeName,
+    },
+    ContainerRestarts {
+        guest: GuestId,
+    },
+    ShutsDown {
+        guest: GuestId,
+    },
+}
+
+impl fmt::Display for GuestWait {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Unmovable { guest, why, .. } => write!(f, "guest {guest} cannot move: {why}"),
+            Self::GuestLocked { guest, lock, .. } => write!(f, "guest {guest} is locked ({lock})"),
+            Self::LockLeftBehind { guest, lock, since, .. } => write!(
+                f,
+                "guest {guest} is locked ({lock}), and no task runs that would unlock it{}",
+                since.map_or_else(String::new, |since| format!(" (the last one ended {})", format_timestamp(since)))
+            ),
+            Self::GuestFrozen { guest, node } => {
+                write!(f, "guest {guest} is paused on {node}: its migration failed in the final step")
+            }
+            Self::GuestDown { guest, node, why, .. } => {
+                write!(f, "guest {guest} ran before and is off on {node}: {why}")
+            }
+            Self::BackupRunning { node } => write!(f, "a backup runs on {node}"),
+            Self::ForeignMove { guest } => write!(f, "somebody else is moving guest {guest}"),
+            Self::ForeignMoves { guests } => {
+                write!(f, "somebody else moves {} on other nodes", format_guest_ids(guests))
+            }
+            Self::MovedHere { guest, node } => write!(f, "guest {guest} is on its way to {node}"),
+            Self::ContainerRestarts { guest } => write!(f, "container {guest} has to restart to move"),
+            Self::ShutsDown { guest } => {
+                write!(f, "guest {guest} cannot move and will be shut down during the maintenance")
+            }
+        }
+    }
+}
+
+impl Reason for GuestWait {
+    fn remedy(&self, case: CaseArgument) -> String {
+        match self {
+            Self::Unmovable { guest, help, .. } => unmovable_guest_remedy(*guest, help.as_deref(), case),
+            Self::GuestLocked { guest, lock, kind, node } => guest_lock_remedy(*guest, lock, *kind, node.as_ref()),
+            Self::LockLeftBehind { guest, kind, node, .. } => format!(
+                "when nobody works on it: {} unlock {guest}, as root on {node}; then pitlane continues",
+                kind.cli_command()
+            ),
+            Self::GuestFrozen { guest, node } => {
+                format!("qm unlock {guest}, as root on {node}; pitlane then resumes it and continues")
+            }
+            Self::GuestDown { guest, kind, node, .. } => format!(
+                "fix the cause, then {} start {guest}, as root on {node}; or pitlane retry {case} {guest}",
+                kind.cli_command()
+            ),
+            Self::BackupRunning { .. } | Self::ForeignMove { .. } => "wait until it is done".to_owned(),
+            Self::ForeignMoves { .. } => {
+                "wait until they are done; if no task runs, a lock was left behind: qm unlock ID as root".to_owned()
+            }
+            Self::MovedHere { .. } => {
+                "wait until it has arrived, and ask whoever moves it to leave this node alone".to_owned()
+            }
+            Self::ContainerRestarts { .. } => {
+                "accept this when you approve the drain, or set containers: restart in the policy".to_owned()
+            }
+            Self::ShutsDown { .. } => {
+                "accept this when you approve the drain, or set immovable: block in the policy".to_owned()
+            }
+        }
+    }
+
+    fn resolved_by(&self) -> ResolvedBy {
+        match self {
+            Self::BackupRunning { .. } | Self::ForeignMove { .. } => ResolvedBy::Time,
+            Self::Unmovable { .. }
+            | Self::GuestLocked { .. }
+            | Self::LockLeftBehind { .. }
+            | Self::GuestFrozen { .. }
+            | Self::GuestDown { .. }
+            | Self::ForeignMoves { .. }
+            | Self::MovedHere { .. }
+            | Self::ContainerRestarts { .. }
+            | Self::ShutsDown { .. } => ResolvedBy::Operator,
+        }
+    }
+
+    fn key_suffix(&self) -> Option<String> {
+        match self {
+            Self::ForeignMove { guest }
+            | Self::ContainerRestarts { guest }
+            | Self::ShutsDown { guest }
+            | Self::Unmovable { guest, .. }
+            | Self::GuestLocked { guest, .. }
+            | Self::LockLeftBehind { guest, .. }
+            | Self::GuestFrozen { guest, .. }
+            | Self::GuestDown { guest, .. }
+            | Self::MovedHere { guest, .. } => Some(guest.to_string()),
+            Self::BackupRunning { node } => Some(node.to_string()),
+            Self::ForeignMoves { .. } => None,
+        }
+    }
+
+    fn prevented_harm(&self) -> Option<&'static str> {
+        Some(match self {
+            Self::Unmovable { .. } | Self::ContainerRestarts { .. } | Self::ShutsDown { .. } => {
+                "a guest would have been stopped, and nobody had agreed to that"
+            }
+            Self::GuestLocked { .. } | Self::BackupRunning { .. } | Self::ForeignMove { .. } => {
+                "somebody else's work on a guest would have been broken off, or the move would have failed at its lock"
+            }
+            _ => return None,
+        })
+    }
+}
+
+impl Wait {
+    /// Whether this warning is caused by somebody else and ends within minutes. Such a warning is in the verdict but
+    /// not in the approved plan. Otherwise every migration by somebody else would invalidate the approval.
+    pub fn is_transient_warning(&self) -> bool {
+        matches!(self, Wait::Guest(GuestWait::ForeignMoves { .. }))
+    }
+}
+
+/// The remedy for a guest that cannot migrate: `help` with the case number filled in, or else the standard remedy. The
+/// placeholder `CASE` is replaced only inside the retry command, so a name that contains `CASE` stays intact.
+fn unmovable_guest_remedy(guest: GuestId, stored_remedy: Option<&str>, case: CaseArgument) -> String {
+    match stored_remedy {
+        Some(stored_remedy) => {
+            stored_remedy.replace(&retry_command_with_case_placeholder(guest), &format_retry_command(case, guest))
+        }
+        None => "detach the device, move the disk to shared storage, or shut the guest down".to_owned(),
+    }
+}
+
+/// The command that retries a guest, for the stored `help` of [`GuestWait::Unmovable`]. The case
+/// number is filled in when the remedy is shown.
+pub fn retry_command_with_case_placeholder(guest: GuestId) -> String {
+    format_retry_command(CaseArgument::Placeholder, guest)
+}
+
+fn format_retry_command(case: CaseArgument, guest: GuestId) -> String {
+    format!("pitlane retry {case} {guest}")
+}
+
+/// The remedy for a locked guest. It suggests unlocking only for a migration's lock, because every other lock is
+/// released when its task ends.
+fn guest_lock_remedy(guest: GuestId, lock: &str, kind: Option<GuestKind>, node: Option<&NodeName>) -> String {
+    if lock != "migrate" {
+        return "wait until it is done".to_owned();
+    }
+    let place = node.map_or_else(|| "its node".to_owned(), NodeName::to_string);
+    let program = kind.unwrap_or(GuestKind::Qemu).cli_command();
+    format!(
+        "only when neither {place} nor another node runs a migration of guest {guest} (task lists): {program} unlock \
+         {guest}, as root on {place}; then pitlane continues"
+    )
+}

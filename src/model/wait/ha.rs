@@ -1,0 +1,204 @@
+//! Reasons to wait: HA's state and where it puts guests.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::ResolvedBy;
+use super::reason::{CaseArgument, Reason};
+use super::shared_texts::HARM_OF_UNFIT_TARGET;
+use crate::ids::{GuestId, NodeName};
+use crate::text::words::{format_guest_ids, format_reason_as_suffix, it_or_them};
+
+/// A reason to wait that concerns HA's state and where it puts guests.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum HaWait {
+    HaDisarmed,
+    HaDead {
+        who: String,
+    },
+    /// HA has no node for the guest. If `help` is set, it replaces the standard remedy.
+    HaNoCandidate {
+        guest: GuestId,
+        why: String,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        help: Option<String>,
+    },
+    /// HA would put the guest on `node`, which has no room for it, because HA chooses the target by its number of
+    /// guests.
+    HaOverfills {
+        guest: GuestId,
+        node: NodeName,
+        why: String,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        help: Option<String>,
+    },
+    HaGuestInError {
+        guest: GuestId,
+        state: String,
+    },
+    /// Failback is off, so HA leaves the guests where maintenance mode puts them.
+    #[serde(rename = "ha-keeps-away")]
+    HaFailbackOff {
+        guests: Vec<GuestId>,
+    },
+    /// The guests have local disks, so HA would fail to start them on another node.
+    HaLocalDisks {
+        guests: Vec<GuestId>,
+    },
+    HaRuleBroken {
+        rule: String,
+        text: String,
+    },
+    HiddenGuests {
+        guests: Vec<GuestId>,
+    },
+    AutoRebalance,
+    /// HA does not move the guest. `why` is the last error of HA's own migration.
+    HaStuck {
+        guest: GuestId,
+        why: Option<String>,
+    },
+    /// HA would live-migrate the guest to an incompatible CPU as soon as maintenance mode ends.
+    #[serde(rename = "ha-brings-home")]
+    HaFailbackCpuMismatch {
+        guest: GuestId,
+        node: NodeName,
+        why: String,
+    },
+}
+
+impl fmt::Display for HaWait {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::HaDisarmed => f.write_str("HA is disarmed"),
+            Self::HaDead { who } => write!(f, "{who} has not reported for more than 30 s"),
+            Self::HaNoCandidate { guest, why, .. } => write!(f, "HA has no place for guest {guest}: {why}"),
+            Self::HaOverfills { guest, node, why, .. } => write!(
+                f,
+                "HA counts guests, not memory: it will put guest {guest} on {node}, which has no room ({why})"
+            ),
+            Self::HaGuestInError { guest, state } => write!(f, "HA shows guest {guest} in state {state}"),
+            Self::HaFailbackOff { guests } => write!(
+                f,
+                "HA leaves {} where maintenance puts {}: failback is off",
+                format_guest_ids(guests),
+                it_or_them(guests)
+            ),
+            Self::HaLocalDisks { guests } => write!(
+                f,
+                "HA cannot start {} elsewhere if the node dies: only this node has {} disks",
+                format_guest_ids(guests),
+                if guests.len() == 1 { "its" } else { "their" }
+            ),
+            Self::HaRuleBroken { rule, text } => write!(f, "HA does not apply rule {rule}: {text}"),
+            Self::HiddenGuests { guests } => {
+                write!(f, "HA manages {}, which the API token cannot list: there may be more", format_guest_ids(guests))
+            }
+            Self::AutoRebalance => f.write_str("HA rebalances guests automatically (ha-auto-rebalance)"),
+            Self::HaStuck { guest, why } => {
+                write!(
+                    f,
+                    "HA does not move guest {guest}{}",
+                    format_reason_as_suffix(why.as_deref().unwrap_or_default())
+                )
+            }
+            Self::HaFailbackCpuMismatch { guest, node, why } => write!(
+                f,
+                "without maintenance HA would bring guest {guest} to {node} at once, live; it has cpu: host, and {why}"
+            ),
+        }
+    }
+}
+
+impl Reason for HaWait {
+    fn remedy(&self, _case: CaseArgument) -> String {
+        match self {
+            Self::HaDisarmed => "ha-manager crm-command arm-ha, or POST /cluster/ha/status/arm-ha".to_owned(),
+            Self::HaDead { .. } => "systemctl status pve-ha-crm pve-ha-lrm on that node".to_owned(),
+            Self::HaNoCandidate { help, .. } => {
+                help.as_deref().unwrap_or("change the HA rule, or make room on an allowed node").to_owned()
+            }
+            Self::HaOverfills { guest, node, help, .. } => format!(
+                "make room on {node}, or give guest {guest} an HA rule with a node that has room, or set the \
+                 datacenter's crs: ha=static{}",
+                help.as_ref().map_or_else(String::new, |help| format!("; or {help}"))
+            ),
+            Self::HaGuestInError { guest, .. } => {
+                format!("ha-manager set {guest} --state disabled, fix it, then --state started")
+            }
+            Self::HaFailbackOff { .. } => {
+                "nothing, if that is meant; else ha-manager set vm:ID --failback 1, or migrate them back afterwards"
+                    .to_owned()
+            }
+            Self::HaLocalDisks { .. } => {
+                "move the disks to shared storage, or replicate them and accept that HA starts the last replica"
+                    .to_owned()
+            }
+            Self::HaRuleBroken { .. } => "change the HA rule, or make room on an allowed node".to_owned(),
+            Self::HiddenGuests { .. } => {
+                "give the token a role with VM.Audit on /vms, also on deeper paths; or take what is gone out of HA"
+                    .to_owned()
+            }
+            Self::AutoRebalance => {
+                "expect guests to move meanwhile; the datacenter's option crs has ha-auto-rebalance".to_owned()
+            }
+            Self::HaStuck { guest, .. } => {
+                format!("fix the cause, and HA continues automatically; the task log of guest {guest} says more")
+            }
+            Self::HaFailbackCpuMismatch { guest, node, .. } => format!(
+                "ha-manager set vm:{guest} --state stopped, and when the case is closed ha-manager migrate \
+                 vm:{guest} {node}, then --state started; or end the maintenance by hand: ha-manager crm-command \
+                 node-maintenance disable {node}"
+            ),
+        }
+    }
+
+    fn resolved_by(&self) -> ResolvedBy {
+        match self {
+            Self::HaFailbackOff { .. } => ResolvedBy::Itself,
+            Self::HaDisarmed
+            | Self::HaDead { .. }
+            | Self::HaNoCandidate { .. }
+            | Self::HaOverfills { .. }
+            | Self::HaGuestInError { .. }
+            | Self::HaLocalDisks { .. }
+            | Self::HaRuleBroken { .. }
+            | Self::HiddenGuests { .. }
+            | Self::AutoRebalance
+            | Self::HaStuck { .. }
+            | Self::HaFailbackCpuMismatch { .. } => ResolvedBy::Operator,
+        }
+    }
+
+    fn key_suffix(&self) -> Option<String> {
+        match self {
+            Self::HaNoCandidate { guest, .. }
+            | Self::HaOverfills { guest, .. }
+            | Self::HaGuestInError { guest, .. }
+            | Self::HaStuck { guest, .. }
+            | Self::HaFailbackCpuMismatch { guest, .. } => Some(guest.to_string()),
+            Self::HaFailbackOff { guests } | Self::HaLocalDisks { guests } | Self::HiddenGuests { guests } => {
+                Some(format!("{guests:?}"))
+            }
+            Self::HaDead { who } => Some(who.clone()),
+            Self::HaRuleBroken { rule, .. } => Some(rule.clone()),
+            Self::HaDisarmed | Self::AutoRebalance => None,
+        }
+    }
+
+    fn prevented_harm(&self) -> Option<&'static str> {
+        Some(match self {
+            Self::HaDisarmed
+            | Self::HaDead { .. }
+            | Self::HaNoCandidate { .. }
+            | Self::HaGuestInError { .. }
+            | Self::HaRuleBroken { .. } => {
+                "HA would not have moved its guests, and they would have been switched off with the node"
+            }
+            Self::HaOverfills { .. } => HARM_OF_UNFIT_TARGET,
+            _ => return None,
+        })
+    }
+}

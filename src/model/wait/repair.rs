@@ -1,0 +1,198 @@
+//! Reasons to wait: the repair and the health checks after it.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::ResolvedBy;
+use super::reason::{CaseArgument, Reason};
+use super::shared_texts::NOTHING_TO_DO;
+use crate::conversation::ProblemKind;
+use crate::ids::{NodeName, OsdId, Person, TicketRef};
+use crate::on_off::OnOff;
+use crate::rules::ProofCheck;
+use crate::step_key::StepKey;
+use crate::text::words::{format_osd_ids, format_reason_as_suffix};
+use crate::time::{Time, format_timestamp};
+
+/// A reason to wait that concerns the repair and the health checks after it.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum RepairWait {
+    Technician,
+    DisksWithTechnician {
+        osds: Vec<OsdId>,
+    },
+    #[serde(rename = "hands-off")]
+    HandsOffPending,
+    /// No operator has decided on the technician's report, which is message `number` of the conversation.
+    ProblemReported {
+        number: u32,
+        problem: ProblemKind,
+        text: String,
+    },
+    WorkStopped {
+        by: Person,
+    },
+    WorkOrderPending,
+    /// A person rejected or cancelled the work order in the ticket system.
+    WorkOrderCancelled {
+        ticket: TicketRef,
+    },
+    Unproved {
+        check: ProofCheck,
+        why: String,
+    },
+    Soaking {
+        until: Time,
+    },
+    LocateStillOn {
+        node: NodeName,
+    },
+    SilenceStillSet {
+        node: NodeName,
+        until: Time,
+    },
+    #[serde(rename = "effect-fails")]
+    StepFails {
+        effect: StepKey,
+        error: String,
+    },
+}
+
+impl fmt::Display for RepairWait {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Technician => f.write_str("the technician has the node"),
+            Self::DisksWithTechnician { osds } => {
+                write!(f, "the technician has {}; the node stays in service", format_osd_ids(osds))
+            }
+            Self::HandsOffPending => f.write_str("aborted; the technician has to stop working on the server first"),
+            Self::ProblemReported { problem, text, .. } => {
+                write!(f, "the technician reports {problem}{}", format_reason_as_suffix(text))
+            }
+            Self::WorkStopped { by } => write!(f, "{by} has stopped the work"),
+            Self::WorkOrderPending => f.write_str("the work order is not yet written"),
+            Self::WorkOrderCancelled { ticket } => write!(
+                f,
+                "work order {ticket} was cancelled in the ticket system; nobody has confirmed that work on the \
+                 server has stopped"
+            ),
+            Self::Unproved { why, .. } => write!(f, "health checks not passed yet: {why}"),
+            Self::Soaking { until } => {
+                write!(f, "all health checks pass; monitored until {}", format_timestamp(*until))
+            }
+            Self::LocateStillOn { node } => write!(f, "the locate LED of {node} is not yet off"),
+            Self::SilenceStillSet { node, until } => write!(
+                f,
+                "the silence for {node} in Alertmanager has not ended yet; it expires at {}",
+                format_timestamp(*until)
+            ),
+            Self::StepFails { effect, error } => write!(f, "{effect} failed: {error}"),
+        }
+    }
+}
+
+impl Reason for RepairWait {
+    fn remedy(&self, case: CaseArgument) -> String {
+        match self {
+            Self::Technician => format!("pitlane done {case} when the work is done"),
+            Self::DisksWithTechnician { .. } => format!("pitlane done {case} when the disk is replaced"),
+            Self::HandsOffPending => format!("pitlane done {case} --hands-off when nobody works on the server"),
+            Self::ProblemReported { .. } => format!("pitlane answer {case} TEXT with --stop or --go-on"),
+            Self::WorkStopped { .. } => format!("pitlane answer {case} TEXT --go-on when the work may go on"),
+            Self::WorkOrderCancelled { .. } => format!(
+                "ask who cancelled it; open it again there, or pitlane abort {case} --reason WHY, or pitlane done \
+                 {case}"
+            ),
+            Self::Unproved { check, .. } => unproved_check_remedy(*check, case),
+            Self::StepFails { effect, .. } => failed_step_remedy(effect, case),
+            Self::WorkOrderPending
+            | Self::Soaking { .. }
+            | Self::LocateStillOn { .. }
+            | Self::SilenceStillSet { .. } => NOTHING_TO_DO.to_owned(),
+        }
+    }
+
+    fn resolved_by(&self) -> ResolvedBy {
+        match self {
+            Self::Unproved { check, .. } => match check {
+                ProofCheck::NodeServices | ProofCheck::TimeSync | ProofCheck::PgsClean => ResolvedBy::Itself,
+                ProofCheck::AlertsClear | ProofCheck::SensorsOk | ProofCheck::OsdsUp | ProofCheck::Inventory => {
+                    ResolvedBy::Operator
+                }
+            },
+            Self::WorkOrderPending
+            | Self::Soaking { .. }
+            | Self::LocateStillOn { .. }
+            | Self::SilenceStillSet { .. } => ResolvedBy::Itself,
+            Self::Technician | Self::DisksWithTechnician { .. } | Self::HandsOffPending => ResolvedBy::Technician,
+            Self::ProblemReported { .. }
+            | Self::WorkStopped { .. }
+            | Self::WorkOrderCancelled { .. }
+            | Self::StepFails { .. } => ResolvedBy::Operator,
+        }
+    }
+
+    fn key_suffix(&self) -> Option<String> {
+        match self {
+            Self::ProblemReported { number, .. } => Some(number.to_string()),
+            Self::DisksWithTechnician { osds } => Some(format!("{osds:?}")),
+            Self::Soaking { until } => Some(until.to_string()),
+            Self::Unproved { check, .. } => Some(check.to_string()),
+            Self::StepFails { effect, .. } => Some(effect.to_string()),
+            Self::Technician
+            | Self::HandsOffPending
+            | Self::WorkStopped { .. }
+            | Self::WorkOrderPending
+            | Self::WorkOrderCancelled { .. }
+            | Self::LocateStillOn { .. }
+            | Self::SilenceStillSet { .. } => None,
+        }
+    }
+
+    fn is_omitted_from_journal(&self) -> bool {
+        matches!(
+            self,
+            Self::LocateStillOn { .. }
+                | Self::SilenceStillSet { .. }
+                | Self::WorkOrderPending
+                | Self::Soaking { .. }
+                | Self::Technician
+                | Self::DisksWithTechnician { .. }
+                | Self::HandsOffPending
+        )
+    }
+}
+
+fn unproved_check_remedy(check: ProofCheck, case: CaseArgument) -> String {
+    match check {
+        ProofCheck::AlertsClear => {
+            "check that no alert of the node fires, and that Alertmanager answers if one is configured".to_owned()
+        }
+        ProofCheck::SensorsOk => format!(
+            "check the part and its sensor; pitlane accept {case} bmc (or sensor) --reason … continues without it"
+        ),
+        ProofCheck::OsdsUp => format!(
+            "ceph osd tree; bring them up, or make new ones; if fewer are meant: pitlane accept {case} osds --reason …"
+        ),
+        ProofCheck::Inventory => format!(
+            "put the part back, or fix the source that lists it; if it is intended: pitlane accept {case} PART (or \
+             bmc) --reason …"
+        ),
+        ProofCheck::NodeServices | ProofCheck::TimeSync | ProofCheck::PgsClean => NOTHING_TO_DO.to_owned(),
+    }
+}
+
+fn failed_step_remedy(step: &StepKey, case: CaseArgument) -> String {
+    match step {
+        StepKey::Silence(OnOff::Off) => "check Alertmanager, or wait until the silence expires".to_owned(),
+        StepKey::WorkOrder(_) => {
+            "check the ticket system; the web UI has the work order, and pitlane retries".to_owned()
+        }
+        StepKey::Locate(_, OnOff::Off) => {
+            format!("see the log; pitlane accept {case} led --reason … leaves the LED as it is")
+        }
+        _ => "see the log; pitlane tries again".to_owned(),
+    }
+}

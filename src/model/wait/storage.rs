@@ -1,0 +1,154 @@
+//! Reasons to wait: storage that the members serve.
+
+use std::fmt;
+
+use serde::{Deserialize, Serialize};
+
+use super::ResolvedBy;
+use super::reason::{CaseArgument, Reason};
+use crate::ids::{GuestId, NodeName};
+use crate::text::words::{format_guest_ids, format_list};
+
+/// A reason to wait that concerns storage that the members serve.
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum StorageWait {
+    /// The node serves a storage that is in use. `disks` and `cd_images` list the running guests, on any node, that
+    /// have a disk or a CD image on it.
+    NodeServesStorage {
+        node: NodeName,
+        storage: String,
+        disks: Vec<GuestId>,
+        cd_images: Vec<GuestId>,
+    },
+    /// The guest that serves the storage would be shut down, or restarted in order to move.
+    GuestServesStorage {
+        guest: GuestId,
+        storage: String,
+        disks: Vec<GuestId>,
+        cd_images: Vec<GuestId>,
+    },
+    /// A storage goes offline during the work. `guest` is the guest that serves it, or `None` if the node itself does.
+    StorageGoesOffline {
+        storage: String,
+        guest: Option<GuestId>,
+    },
+    /// The storage may keep its data on the members, and pitlane cannot see whether the other replicas are complete.
+    /// `kind` is Proxmox's storage type.
+    StorageCopiesUnknown {
+        storage: String,
+        kind: String,
+    },
+    StorageServersHidden,
+    /// The configuration names a storage server that the cluster does not have.
+    StorageServerMissing {
+        storage: String,
+        server: String,
+    },
+}
+
+impl fmt::Display for StorageWait {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::NodeServesStorage { node, storage, disks, cd_images } => write!(
+                f,
+                "{node} serves storage {storage}, which holds {}",
+                describe_storage_contents(disks, cd_images)
+            ),
+            Self::GuestServesStorage { guest, storage, disks, cd_images } => write!(
+                f,
+                "guest {guest} cannot move without stopping, and it serves storage {storage}, which holds {}",
+                describe_storage_contents(disks, cd_images)
+            ),
+            Self::StorageGoesOffline { storage, guest } => write!(
+                f,
+                "storage {storage} goes offline with {}; no running guest has a disk on it, but backups and starts \
+                 that need it fail",
+                guest.map_or("the node".to_owned(), |guest| format!("guest {guest}"))
+            ),
+            Self::StorageCopiesUnknown { storage, kind } => write!(
+                f,
+                "storage {storage} ({kind}) may keep its data on the nodes, and pitlane cannot check whether the \
+                 other copies are complete"
+            ),
+            Self::StorageServersHidden => {
+                f.write_str("the token may not see every storage, so it is unknown whether the node serves one")
+            }
+            Self::StorageServerMissing { storage, server } => write!(
+                f,
+                "the configuration says that {server} serves storage {storage}, and the cluster has no {server}"
+            ),
+        }
+    }
+}
+
+impl Reason for StorageWait {
+    fn remedy(&self, _case: CaseArgument) -> String {
+        match self {
+            Self::NodeServesStorage { disks, cd_images, .. } | Self::GuestServesStorage { disks, cd_images, .. } => {
+                remedy_for_storage_in_use(disks, cd_images).to_owned()
+            }
+            Self::StorageGoesOffline { .. } => "do the work at a time when nothing needs that storage".to_owned(),
+            Self::StorageCopiesUnknown { .. } => {
+                "check it with its own tools before the node leaves; a rolling update does that with a check of your \
+                 own (docs/how-to/own-check.md); if no node holds its data, list it in recovery.served_outside"
+                    .to_owned()
+            }
+            Self::StorageServersHidden => "give the token Datastore.Audit on /storage".to_owned(),
+            Self::StorageServerMissing { .. } => "correct recovery.served_by or recovery.served_by_node".to_owned(),
+        }
+    }
+
+    fn resolved_by(&self) -> ResolvedBy {
+        match self {
+            Self::NodeServesStorage { .. }
+            | Self::GuestServesStorage { .. }
+            | Self::StorageGoesOffline { .. }
+            | Self::StorageCopiesUnknown { .. }
+            | Self::StorageServersHidden
+            | Self::StorageServerMissing { .. } => ResolvedBy::Operator,
+        }
+    }
+
+    fn key_suffix(&self) -> Option<String> {
+        match self {
+            Self::NodeServesStorage { storage, disks, cd_images, .. }
+            | Self::GuestServesStorage { storage, disks, cd_images, .. } => {
+                Some(format!("{storage}/{}", list_storage_users(disks, cd_images)))
+            }
+            Self::StorageGoesOffline { storage, .. }
+            | Self::StorageCopiesUnknown { storage, .. }
+            | Self::StorageServerMissing { storage, .. } => Some(storage.clone()),
+            Self::StorageServersHidden => None,
+        }
+    }
+
+    fn prevented_harm(&self) -> Option<&'static str> {
+        Some(match self {
+            Self::NodeServesStorage { .. } | Self::GuestServesStorage { .. } => {
+                "running guests would have lost their storage"
+            }
+            _ => return None,
+        })
+    }
+}
+
+fn describe_storage_contents(guests_with_disks: &[GuestId], guests_with_cd_images: &[GuestId]) -> String {
+    let parts = [("disks", guests_with_disks), ("CD images", guests_with_cd_images)]
+        .into_iter()
+        .filter(|(_, ids)| !ids.is_empty());
+    let parts: Vec<_> = parts.map(|(what, ids)| format!("{what} of running {}", format_guest_ids(ids))).collect();
+    parts.join(", and ")
+}
+
+fn remedy_for_storage_in_use(guests_with_disks: &[GuestId], guests_with_cd_images: &[GuestId]) -> &'static str {
+    match (guests_with_disks.is_empty(), guests_with_cd_images.is_empty()) {
+        (true, _) => "eject the CD images",
+        (false, true) => "move the disks to another storage, or shut those guests down",
+        (false, false) => "move the disks to another storage and eject the CD images, or shut those guests down",
+    }
+}
+
+fn list_storage_users(guests_with_disks: &[GuestId], guests_with_cd_images: &[GuestId]) -> String {
+    format_list(guests_with_disks.iter().chain(guests_with_cd_images))
+}
