@@ -31,7 +31,8 @@ const LAYERS: [(&str, &[&str]); 11] = [
 const PURE_LAYERS: [&str; 3] = ["model", "planner", "decide"];
 
 /// The libraries that the pure layers may depend on.
-const PURE_CRATES: [&str; 8] = ["serde", "serde_json", "jiff", "regex", "thiserror", "sha2", "schemars", "smol_str"];
+const PURE_CRATES: [&str; 9] =
+    ["serde", "serde_json", "serde_variant", "jiff", "regex", "thiserror", "sha2", "schemars", "smol_str"];
 
 fn repo_root() -> PathBuf {
     PathBuf::from(env!("CARGO_MANIFEST_DIR"))
