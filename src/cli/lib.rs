@@ -79,6 +79,7 @@ pub use discover::{DiscoveredCeph, DiscoveredCluster, DiscoveryError};
 use dispatch::dispatch_command;
 pub use doctor::{examine_demo_setup, examine_setup};
 pub use exit::{CliError, CliExit, CliResult};
+use futures::future::LocalBoxFuture;
 use pitlane_config::StoreLocation;
 use pitlane_model::ids::NodeName;
 use pitlane_model::text::sanitize::sanitize_for_terminal;
@@ -92,12 +93,18 @@ const CASES_MAX: usize = 1_000;
 
 /// Runs a command and returns its exit status. `run`, `demo` and `drain --standalone` are handled by the caller
 /// instead.
-pub async fn run_command(global: &GlobalArgs, command: &CliCommand, backend: &dyn LocalBackend) -> CliExit {
-    let printer = Printer { json: global.json };
-    match dispatch_command(global, command, backend, printer).await {
-        Ok(exit) => exit,
-        Err(error) => report_error(global, &error),
-    }
+pub fn run_command<'a>(
+    global: &'a GlobalArgs,
+    command: &'a CliCommand,
+    backend: &'a dyn LocalBackend,
+) -> LocalBoxFuture<'a, CliExit> {
+    Box::pin(async move {
+        let printer = Printer { json: global.json };
+        match dispatch_command(global, command, backend, printer).await {
+            Ok(exit) => exit,
+            Err(error) => report_error(global, &error),
+        }
+    })
 }
 
 /// Prints the error, and returns its exit status.

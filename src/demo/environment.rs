@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::{Context, anyhow, bail};
 use pitlane_adapters::alertmanager::{self, WebhookIntake, WebhookState};
 use pitlane_adapters::pve::{self, ApiToken, ProxmoxAdapter, TlsTrust};
-use pitlane_adapters::store::{self, SqliteStore};
+use pitlane_adapters::store::{self, SqlStore};
 use pitlane_config::{ClusterConfig, load_cluster_config};
 use pitlane_model::api::views::RefusedConfig;
 use pitlane_model::record::RecordFilter;
@@ -43,7 +43,7 @@ pub(super) struct DemoEnvironment {
     pub dir: PathBuf,
     pub speed: f64,
     pub ports: SimulatedPorts,
-    pub store: SqliteStore,
+    pub store: SqlStore,
     pub reconciler: Arc<Reconciler>,
     pub actors: DemoActors,
     pub address: SocketAddr,

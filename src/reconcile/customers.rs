@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
+use futures::future::BoxFuture;
 use pitlane_model::customers::{Customer, CustomerLetter, CustomerRoute, DeliveryStep, RouteOutcome};
 use pitlane_model::notice::ChannelName;
 use pitlane_model::record::{Record, RecordFilter};
@@ -48,9 +49,11 @@ impl Reconciler {
     ///
     /// # Errors
     /// Fails if the store or the customer list is unavailable. A letter that is not recorded as sent is sent again.
-    pub async fn send_letters_and_report_if_more(&self) -> Result<bool, PortError> {
-        let inputs = self.current_inputs();
-        self.letters.lock().await.send_batch_and_report_if_more(&inputs.ports, &inputs.rules).await
+    pub fn send_letters_and_report_if_more(&self) -> BoxFuture<'_, Result<bool, PortError>> {
+        Box::pin(async move {
+            let inputs = self.current_inputs();
+            self.letters.lock().await.send_batch_and_report_if_more(&inputs.ports, &inputs.rules).await
+        })
     }
 
     /// Sends a batch after each turn, and further ones while letters are pending.

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use futures::future::join_all;
+use futures::future::{BoxFuture, join_all};
 use pitlane_model::notice::{ChannelName, FAILING_AFTER_ATTEMPTS, Notice, UndeliveredNotice, next_retry_time};
 use pitlane_model::seen::PortError;
 use pitlane_model::time::{Time, age_at};
@@ -75,28 +75,30 @@ impl NoticeDelivery {
     ///
     /// # Errors
     /// Fails without sending anything if the outbox cannot be read, or an obsolete downtime cannot be removed from it.
-    pub async fn deliver_due_notices(&self) -> Result<(), PortError> {
-        if !lease::may_start_action(&*self.lease) {
-            return Ok(());
-        }
-        let now = self.clock.now();
-        let mut due: BTreeMap<ChannelName, Vec<UndeliveredNotice>> = BTreeMap::new();
-        let undelivered = self.outbox.list_undelivered().await?;
-        for pending in &undelivered {
-            if pending.is_obsolete_downtime(&undelivered, now) {
-                self.outbox.record_delivery(&pending.notice.id, &pending.channel, now, &Ok(())).await?;
-                continue;
+    pub fn deliver_due_notices(&self) -> BoxFuture<'_, Result<(), PortError>> {
+        Box::pin(async move {
+            if !lease::may_start_action(&*self.lease) {
+                return Ok(());
             }
-            if !is_attempt_due(pending, now) {
-                continue;
+            let now = self.clock.now();
+            let mut due: BTreeMap<ChannelName, Vec<UndeliveredNotice>> = BTreeMap::new();
+            let undelivered = self.outbox.list_undelivered().await?;
+            for pending in &undelivered {
+                if pending.is_obsolete_downtime(&undelivered, now) {
+                    self.outbox.record_delivery(&pending.notice.id, &pending.channel, now, &Ok(())).await?;
+                    continue;
+                }
+                if !is_attempt_due(pending, now) {
+                    continue;
+                }
+                let channel = due.entry(pending.channel.clone()).or_default();
+                if channel.len() < BATCH_MAX {
+                    channel.push(pending.clone());
+                }
             }
-            let channel = due.entry(pending.channel.clone()).or_default();
-            if channel.len() < BATCH_MAX {
-                channel.push(pending.clone());
-            }
-        }
-        join_all(due.into_iter().map(|(channel, pending)| self.deliver_to_channel(channel, pending))).await;
-        Ok(())
+            join_all(due.into_iter().map(|(channel, pending)| self.deliver_to_channel(channel, pending))).await;
+            Ok(())
+        })
     }
 
     /// Sends a notice that cannot be stored, bypassing the outbox. Returns the channels that did not accept it.

@@ -48,6 +48,7 @@ use std::time::{Duration, Instant};
 use async_trait::async_trait;
 use backoff::backoff::Backoff;
 pub use backup_lists::{BackupListLimit, BackupLister};
+use futures::future::BoxFuture;
 use heartbeat::Heartbeat;
 use migration_watch::MigrationWatch;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
@@ -235,29 +236,33 @@ impl Reconciler {
     }
 
     /// Measures the migrations that the last turn saw finish, from their task logs.
-    pub async fn measure_migrations(&self) {
-        let inputs = self.current_inputs();
-        let snapshot = Arc::clone(&self.snapshot.borrow());
-        self.log_reader.lock().await.read_new_logs(&inputs.ports, &snapshot).await;
+    pub fn measure_migrations(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let inputs = self.current_inputs();
+            let snapshot = Arc::clone(&self.snapshot.borrow());
+            self.log_reader.lock().await.read_new_logs(&inputs.ports, &snapshot).await;
+        })
     }
 
     /// Runs turns until `stop`. A running turn is completed. The background tasks for measurements, letters,
     /// recovery info, patch state and hardware monitoring are cancelled.
-    pub async fn run(&self, stop: CancellationToken) {
-        let mut snapshot = self.snapshot.subscribe();
-        let learning = async {
-            while snapshot.changed().await.is_ok() {
-                self.measure_migrations().await;
+    pub fn run(&self, stop: CancellationToken) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let mut snapshot = self.snapshot.subscribe();
+            let learning = async {
+                while snapshot.changed().await.is_ok() {
+                    self.measure_migrations().await;
+                }
+            };
+            tokio::select! {
+                () = self.run_turns(stop) => {}
+                () = learning => {}
+                () = self.run_letter_sender() => {}
+                () = self.maintain_recovery_catalog() => {}
+                () = self.run_monitor() => {}
+                () = self.maintain_patch_state() => {}
             }
-        };
-        tokio::select! {
-            () = self.run_turns(stop) => {}
-            () = learning => {}
-            () = self.run_letter_sender() => {}
-            () = self.maintain_recovery_catalog() => {}
-            () = self.run_monitor() => {}
-            () = self.maintain_patch_state() => {}
-        }
+        })
     }
 
     /// Shows a turn's failure in the front ends. If no turn has succeeded yet, this also loads the stored state for

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::NodeName;
 use pitlane_model::seen::PortError;
@@ -14,31 +15,33 @@ impl Reconciler {
     ///
     /// # Errors
     /// Fails if the store cannot be read, or if there is no policy by which to assess the node.
-    pub async fn assess_node_with_state(
-        &self,
-        node: &NodeName,
-        state: &StoredState,
-    ) -> Result<VerdictWithPlan, PortError> {
-        let inputs = self.current_inputs();
-        let TurnInputs { ports, rules } = &*inputs;
-        let ports = &ports.for_reading();
-        let mut read_plan = pitlane_decide::plan_reads(state);
-        read_plan.nodes.insert(node.clone());
-        read_plan.surveys.insert(node.clone());
-        // Send no API calls through the node that is being assessed. Avoid it instead of the node that the loop would
-        // avoid, so that a three-node cluster still has two members to ask.
-        if !state.cases.iter().any(|case| case.is_holding_node()) {
-            read_plan.avoid = [node.clone()].into();
-        }
-        let before = Arc::clone(&self.snapshot.borrow());
-        let mut observed = observe::observe_all(ports, rules, &read_plan, state, &before.observed).await?;
-        let more = pitlane_decide::guests_that_might_make_room(node, state, &observed, rules);
-        if !more.is_empty() {
-            read_plan.guests.extend(more);
-            observed = observe::observe_all(ports, rules, &read_plan, state, &observed).await?;
-        }
-        observed.hardware = self.monitored_hardware(&inputs, &observed);
-        pitlane_decide::verdict_and_plan_for_node(node, state, &observed, rules)
-            .map_err(|wait| PortError::NotConfigured(wait.to_string()))
+    pub fn assess_node_with_state<'a>(
+        &'a self,
+        node: &'a NodeName,
+        state: &'a StoredState,
+    ) -> BoxFuture<'a, Result<VerdictWithPlan, PortError>> {
+        Box::pin(async move {
+            let inputs = self.current_inputs();
+            let TurnInputs { ports, rules } = &*inputs;
+            let ports = &ports.for_reading();
+            let mut read_plan = pitlane_decide::plan_reads(state);
+            read_plan.nodes.insert(node.clone());
+            read_plan.surveys.insert(node.clone());
+            // Send no API calls through the node that is being assessed. Avoid it instead of the node that the loop would
+            // avoid, so that a three-node cluster still has two members to ask.
+            if !state.cases.iter().any(|case| case.is_holding_node()) {
+                read_plan.avoid = [node.clone()].into();
+            }
+            let before = Arc::clone(&self.snapshot.borrow());
+            let mut observed = observe::observe_all(ports, rules, &read_plan, state, &before.observed).await?;
+            let more = pitlane_decide::guests_that_might_make_room(node, state, &observed, rules);
+            if !more.is_empty() {
+                read_plan.guests.extend(more);
+                observed = observe::observe_all(ports, rules, &read_plan, state, &observed).await?;
+            }
+            observed.hardware = self.monitored_hardware(&inputs, &observed);
+            pitlane_decide::verdict_and_plan_for_node(node, state, &observed, rules)
+                .map_err(|wait| PortError::NotConfigured(wait.to_string()))
+        })
     }
 }

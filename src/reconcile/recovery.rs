@@ -5,6 +5,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use pitlane_decide::recovery::{self, CardCache, CatalogReadPlan, CatalogReadings};
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::observation::{Observed, ReadPlan};
@@ -43,55 +44,58 @@ impl Reconciler {
     ///
     /// # Errors
     /// The store cannot be read or written.
-    pub async fn renew_recovery_catalog(&self) -> Result<(), PortError> {
-        let inputs = self.current_inputs();
-        let snapshot = Arc::clone(&self.snapshot.borrow());
-        let ports = &inputs.ports;
-        let rules = &inputs.rules;
-        let now = snapshot.observed.at;
-        let Some(cluster) =
-            snapshot.observed.pve.first.last_value().filter(|cluster| cluster.quorate && rules.recovery.enabled)
-        else {
-            return Ok(());
-        };
-        let mut last = self.recovery_refresh.lock().await;
-        let listed = guest_list_hash(cluster, &snapshot.state);
-        let due = CatalogReadPlan::is_backup_poll_due(snapshot.state.card_counts.read_at, &snapshot.state, now);
-        let request = recovery::backup_lists_requested_at(&snapshot.state);
-        let is_new = |newest: Option<Time>, served: Option<Time>| newest.is_some() && newest != served;
-        let can_wait =
-            |(at, before): (Time, u64)| is_within_last(now, at, RENEWAL_INTERVAL_MIN) || (before == listed && !due);
-        if !is_new(request, last.request) && last.renewed.is_some_and(can_wait) {
-            return Ok(());
-        }
-        last.renewed = Some((now, listed));
-        last.request = request;
-        let catalog = load_recovery_catalog(&*ports.records).await?;
-        let readings = {
-            let is_overtaken = || is_new(recovery::backup_lists_requested_at(&self.snapshot.borrow().state), request);
-            let due = CatalogReadPlan::new(&catalog, cluster, &snapshot.state, now);
-            let privileges = snapshot.observed.pve.privileges.last_value();
-            read_recovery_info(ports, due, cluster, privileges, &snapshot.state, is_overtaken).await
-        };
-        // Load the state again: an outage may have begun during the reads.
-        let state = self.store_cache.load_state(ports).await?;
-        let rules = rules.clone();
-        let mut cards = std::mem::take(&mut last.cards);
-        let (decision, cards) = run_on_blocking_thread(move || {
-            let seen = &snapshot.observed;
-            (recovery::decide_catalog_update(&catalog, readings, &state, seen, &rules, &mut cards), cards)
-        })
-        .await?;
-        last.cards = cards;
-        if !decision.records.is_empty() {
-            ports.store.commit_decision(&decision, now).await.map_err(|why| PortError::Refused(why.to_string()))?;
-            crate::turn::log_journal_entries(&decision.notes);
-            self.delivery.notify_one();
-            if request.is_some() {
-                self.wake.notify_one();
+    pub fn renew_recovery_catalog(&self) -> BoxFuture<'_, Result<(), PortError>> {
+        Box::pin(async move {
+            let inputs = self.current_inputs();
+            let snapshot = Arc::clone(&self.snapshot.borrow());
+            let ports = &inputs.ports;
+            let rules = &inputs.rules;
+            let now = snapshot.observed.at;
+            let Some(cluster) =
+                snapshot.observed.pve.first.last_value().filter(|cluster| cluster.quorate && rules.recovery.enabled)
+            else {
+                return Ok(());
+            };
+            let mut last = self.recovery_refresh.lock().await;
+            let listed = guest_list_hash(cluster, &snapshot.state);
+            let due = CatalogReadPlan::is_backup_poll_due(snapshot.state.card_counts.read_at, &snapshot.state, now);
+            let request = recovery::backup_lists_requested_at(&snapshot.state);
+            let is_new = |newest: Option<Time>, served: Option<Time>| newest.is_some() && newest != served;
+            let can_wait =
+                |(at, before): (Time, u64)| is_within_last(now, at, RENEWAL_INTERVAL_MIN) || (before == listed && !due);
+            if !is_new(request, last.request) && last.renewed.is_some_and(can_wait) {
+                return Ok(());
             }
-        }
-        Ok(())
+            last.renewed = Some((now, listed));
+            last.request = request;
+            let catalog = load_recovery_catalog(&*ports.records).await?;
+            let readings = {
+                let is_overtaken =
+                    || is_new(recovery::backup_lists_requested_at(&self.snapshot.borrow().state), request);
+                let due = CatalogReadPlan::new(&catalog, cluster, &snapshot.state, now);
+                let privileges = snapshot.observed.pve.privileges.last_value();
+                read_recovery_info(ports, due, cluster, privileges, &snapshot.state, is_overtaken).await
+            };
+            // Load the state again: an outage may have begun during the reads.
+            let state = self.store_cache.load_state(ports).await?;
+            let rules = rules.clone();
+            let mut cards = std::mem::take(&mut last.cards);
+            let (decision, cards) = run_on_blocking_thread(move || {
+                let seen = &snapshot.observed;
+                (recovery::decide_catalog_update(&catalog, readings, &state, seen, &rules, &mut cards), cards)
+            })
+            .await?;
+            last.cards = cards;
+            if !decision.records.is_empty() {
+                ports.store.commit_decision(&decision, now).await.map_err(|why| PortError::Refused(why.to_string()))?;
+                crate::turn::log_journal_entries(&decision.notes);
+                self.delivery.notify_one();
+                if request.is_some() {
+                    self.wake.notify_one();
+                }
+            }
+            Ok(())
+        })
     }
 
     /// Answers a recovery query, from the last turn's observation if that is still fresh.

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Instant;
 
+use futures::future::BoxFuture;
 use pitlane_model::fault::UnmappedAlert;
 use pitlane_model::ids::Fingerprint;
 use pitlane_model::journal::{JournalEntry, JournalEvent, NoticeEvent};
@@ -27,27 +28,29 @@ impl Reconciler {
     ///
     /// # Errors
     /// Fails without acting if the store could not be read or written, or if another process committed first.
-    pub async fn run_turn(&self) -> Result<Period, TurnError> {
-        let began = Instant::now();
-        let inputs = self.current_inputs();
-        let TurnInputs { ports, rules } = &*inputs;
-        ports.meter.record_turn_start();
-        self.correct_clock_if_due().await;
+    pub fn run_turn(&self) -> BoxFuture<'_, Result<Period, TurnError>> {
+        Box::pin(async move {
+            let began = Instant::now();
+            let inputs = self.current_inputs();
+            let TurnInputs { ports, rules } = &*inputs;
+            ports.meter.record_turn_start();
+            self.correct_clock_if_due().await;
 
-        let state = self.store_cache.load_state(ports).await.map_err(TurnError::Load)?;
-        let previous = Arc::clone(&self.snapshot.borrow());
-        let mut observed = self.observe_cluster(&inputs, &state, &previous.observed).await?;
-        let decision = budget_slots::decide_and_claim_slots(ports, rules, &state, &mut observed).await?;
-        commit_decision(ports, &decision, observed.at).await?;
-        log_journal_entries(&decision.notes);
-        log_newly_unmapped_alerts(&decision.display.unplaced, &previous.display.unplaced);
-        self.log_clock_and_visibility_changes(&observed);
-        self.carry_out_decision(&inputs, &observed, &decision).await;
+            let state = self.store_cache.load_state(ports).await.map_err(TurnError::Load)?;
+            let previous = Arc::clone(&self.snapshot.borrow());
+            let mut observed = self.observe_cluster(&inputs, &state, &previous.observed).await?;
+            let decision = budget_slots::decide_and_claim_slots(ports, rules, &state, &mut observed).await?;
+            commit_decision(ports, &decision, observed.at).await?;
+            log_journal_entries(&decision.notes);
+            log_newly_unmapped_alerts(&decision.display.unplaced, &previous.display.unplaced);
+            self.log_clock_and_visibility_changes(&observed);
+            self.carry_out_decision(&inputs, &observed, &decision).await;
 
-        let turn_interval = decision.pace;
-        let state = self.store_cache.load_state(ports).await.unwrap_or(state);
-        self.publish_snapshot(ports, new_snapshot(&inputs, state, observed, decision, &previous), began).await;
-        Ok(turn_interval)
+            let turn_interval = decision.pace;
+            let state = self.store_cache.load_state(ports).await.unwrap_or(state);
+            self.publish_snapshot(ports, new_snapshot(&inputs, state, observed, decision, &previous), began).await;
+            Ok(turn_interval)
+        })
     }
 
     /// Reads everything that the decision about `state` needs. Slow lists are taken from `previous` while they are

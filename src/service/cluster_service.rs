@@ -4,7 +4,7 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use pitlane_adapters::alertmanager;
-use pitlane_adapters::store::{self, PostgresFleet, SqliteStore};
+use pitlane_adapters::store::{self, PostgresFleet, SqlStore};
 use pitlane_cli::CliError;
 use pitlane_config::ClusterConfig;
 use pitlane_model::ids::ClusterName;
@@ -194,7 +194,7 @@ fn open_sqlite_store(
     config: &ClusterConfig,
     process: &ProcessContext,
     error_subject: &str,
-) -> Result<SqliteStore, CliError> {
+) -> Result<SqlStore, CliError> {
     store::validate_state_dir(&config.state).map_err(|e| command_failed_error(error_subject, e))?;
     let store = store::open_store(&config.state, process.clock.clone())
         .map_err(|e| command_failed_error(error_subject, e.full_message()))?;

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use futures::stream::{self, StreamExt as _, TryStreamExt as _};
 use pitlane_adapters::pve::{DetectedCeph, ProxmoxAdapter};
-use pitlane_adapters::store::{self, MemoryStore};
+use pitlane_adapters::store::{self, SqlStore};
 use pitlane_cli::{CliError, CliExit};
 use pitlane_config::{ClusterConfig, StoreLocation};
 use pitlane_model::api::views::VerdictWithPlan;
@@ -42,7 +42,7 @@ pub(crate) async fn compute_verdicts(
     if config.ceph.client.is_none() && config.rules.ceph == CephSetup::Hyperconverged {
         config.rules.ceph = detect_ceph_setup(&config, clock.clone()).await;
     }
-    let memory = StoreHandles::from_memory_store(&MemoryStore::in_memory(clock));
+    let memory = StoreHandles::from_memory_store(&SqlStore::in_memory(clock));
     let ports = build_standalone_ports(&config, memory.clone())?;
     let pve = ports.pve.clone();
     let lister = &BackupLister::from_ports(&ports);

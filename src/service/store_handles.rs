@@ -3,9 +3,7 @@
 
 use std::sync::Arc;
 
-use pitlane_adapters::store::{
-    MemoryStore, PostgresFleet, PostgresOptions, PostgresStore, RetentionPeriods, SqliteStore, StoreError,
-};
+use pitlane_adapters::store::{PostgresFleet, PostgresOptions, RetentionPeriods, SqlStore, StoreError};
 use pitlane_cli::CliError;
 use pitlane_config::{ClientCertificateSettings, ClusterConfig, PostgresSettings};
 use pitlane_model::ids::ClusterName;
@@ -39,9 +37,8 @@ pub(crate) struct StoreHandles {
 
 impl StoreHandles {
     /// Uses one store for all ports.
-    fn from_store<S: StorePort + AlertInbox + NoticeOutbox + ArchivePort + RecordPort + Clone + 'static>(
-        store: &S,
-        board: Arc<dyn TicketPort>,
+    fn from_store(
+        store: &SqlStore,
         shared_budgets: Option<Arc<dyn SharedBudgetPort>>,
         lease: Arc<dyn LeaseCheck>,
     ) -> Self {
@@ -51,25 +48,25 @@ impl StoreHandles {
             outbox: Arc::new(store.clone()),
             archive: Arc::new(store.clone()),
             records: Arc::new(store.clone()),
-            board,
+            board: Arc::new(store.ticket_board()),
             fleet: shared_budgets,
             lease,
         }
     }
 
     /// Wraps an SQLite store, whose file lock serves as the lease.
-    pub(crate) fn from_sqlite(store: &SqliteStore, shared_budgets: Option<Arc<dyn SharedBudgetPort>>) -> Self {
-        Self::from_store(store, Arc::new(store.ticket_board()), shared_budgets, Arc::new(FileLock))
+    pub(crate) fn from_sqlite(store: &SqlStore, shared_budgets: Option<Arc<dyn SharedBudgetPort>>) -> Self {
+        Self::from_store(store, shared_budgets, Arc::new(FileLock))
     }
 
     /// Wraps a PostgreSQL store without a lease, for the command line, which only reads.
-    pub(crate) fn from_postgres_without_lease(store: &PostgresStore) -> Self {
-        Self::from_store(store, Arc::new(store.ticket_board()), None, Arc::new(NoLease))
+    pub(crate) fn from_postgres_without_lease(store: &SqlStore) -> Self {
+        Self::from_store(store, None, Arc::new(NoLease))
     }
 
     /// Wraps an in-memory store, for commands that observe the cluster once.
-    pub(crate) fn from_memory_store(store: &MemoryStore) -> Self {
-        Self::from_store(store, Arc::new(store.ticket_board()), None, Arc::new(FileLock))
+    pub(crate) fn from_memory_store(store: &SqlStore) -> Self {
+        Self::from_store(store, None, Arc::new(FileLock))
     }
 }
 
@@ -112,7 +109,7 @@ impl SharedClusterStore {
         store.set_retention(self.retention);
         let fleet =
             self.in_fleet.then(|| Arc::new(self.database.shared_budgets(lease.clone())) as Arc<dyn SharedBudgetPort>);
-        Ok(StoreHandles::from_store(&store, Arc::new(store.ticket_board()), fleet, lease))
+        Ok(StoreHandles::from_store(&store, fleet, lease))
     }
 }
 
@@ -187,6 +184,6 @@ fn new_lease_holder_id() -> String {
 pub(crate) async fn open_postgres_reader(
     database: &PostgresSettings,
     cluster: &ClusterName,
-) -> Result<PostgresStore, StoreError> {
+) -> Result<SqlStore, StoreError> {
     connect_postgres(database).await?.cluster_store(cluster, Arc::new(NoLease), Arc::new(super::SystemClock))
 }

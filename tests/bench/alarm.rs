@@ -18,7 +18,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use pitlane::adapters::alertmanager::{self, WebhookIntake, WebhookState, WebhookTokens};
-use pitlane::adapters::store::{self, SqliteStore};
+use pitlane::adapters::store::{self, SqlStore};
 use pitlane::config::policy;
 use pitlane::model::case::PhaseName;
 use pitlane::model::rules::{AutomationMode, Budgets, HelperSetup, PackingRules, Rules};
@@ -84,7 +84,7 @@ impl LoopMetrics for LoopEventLog {
 struct AlarmBench {
     ports: SimulatedPorts,
     watch: Arc<LoopEventLog>,
-    store: SqliteStore,
+    store: SqlStore,
     reconciler: Arc<Reconciler>,
     wake: Arc<Notify>,
     dir: PathBuf,
@@ -147,7 +147,7 @@ impl AlarmBench {
     }
 }
 
-fn build_loop_ports(ports: &SimulatedPorts, store: &SqliteStore, watch: &Arc<LoopEventLog>) -> reconcile::Ports {
+fn build_loop_ports(ports: &SimulatedPorts, store: &SqlStore, watch: &Arc<LoopEventLog>) -> reconcile::Ports {
     reconcile::Ports {
         pve: Arc::new(ports.clone()),
         helper: Some(Arc::new(ports.clone())),

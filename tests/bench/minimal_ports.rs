@@ -2,13 +2,13 @@
 
 use std::sync::Arc;
 
-use pitlane::adapters::store::SqliteStore;
+use pitlane::adapters::store::SqlStore;
 use pitlane::ports::FileLock;
 use pitlane::reconcile::Ports;
 use pitlane::service::telemetry::ServiceMetrics;
 use pitlane::sim::SimulatedPorts;
 
-pub fn minimal_ports(ports: &SimulatedPorts, store: &SqliteStore) -> Ports {
+pub fn minimal_ports(ports: &SimulatedPorts, store: &SqlStore) -> Ports {
     Ports {
         pve: Arc::new(ports.clone()),
         helper: None,

@@ -16,7 +16,7 @@ use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
 use http_body_util::BodyExt as _;
 use minimal_ports::minimal_ports;
-use pitlane::adapters::store::{self, SqliteStore};
+use pitlane::adapters::store::{self, SqlStore};
 use pitlane::model::api::access::KnownToken;
 use pitlane::model::case::{Case, CaseEnding, CaseOrigin, Phase};
 use pitlane::model::fault::FaultKey;
@@ -77,7 +77,7 @@ fn closed_case(number: u32, nodes: u32, now: Time) -> Case {
     }
 }
 
-fn build_app(store: &SqliteStore, reconciler: Arc<Reconciler>, clock: Arc<dyn Clock>) -> WebContext {
+fn build_app(store: &SqlStore, reconciler: Arc<Reconciler>, clock: Arc<dyn Clock>) -> WebContext {
     let token =
         KnownToken { name: "bench".into(), role: Role::Operate, sha256: Sha256::digest(TOKEN).into(), clusters: None };
     WebContext {

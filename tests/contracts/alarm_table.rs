@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use pitlane::adapters::alertmanager::parse_delivery;
-use pitlane::adapters::store::MemoryStore;
+use pitlane::adapters::store::SqlStore;
 use pitlane::config::{Mistakes, policy};
 use pitlane::model::alert::silence::{DesiredSilence, SilencesView};
 use pitlane::model::alert::{AlertEpisode, EpisodeKey, ListedAlert};
@@ -171,7 +171,7 @@ async fn describe_decisions(recording: &AlarmRecording, how: AlarmsSetup) -> Str
     let first = recording.deliveries.first().map_or(recording.began, |(at, _)| *at);
     let began = recording.began.min(first);
     let ports = SimulatedPorts::new(SimCluster::builder(9).starting_at(began).build());
-    let store = Arc::new(MemoryStore::in_memory(Arc::new(ports.clone())));
+    let store = Arc::new(SqlStore::in_memory(Arc::new(ports.clone())));
     let rules = scaled_rules(how);
     let api = RecordedAlarmApi { ports: ports.clone(), listed: recording.listed_episodes() };
     let outside = Ports {

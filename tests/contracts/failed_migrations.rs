@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use pitlane::adapters::pve::{ApiToken, ProxmoxAdapter, ProxmoxMember, ProxmoxOptions, TlsTrust};
-use pitlane::adapters::store::MemoryStore;
+use pitlane::adapters::store::SqlStore;
 use pitlane::config::policy::{load_policies, minimal_rules};
 use pitlane::decide::learning;
 use pitlane::model::ids::{GuestId, RequestId};
@@ -38,7 +38,7 @@ impl LoopMetrics for NoMetrics {
 pub struct HttpLoopFixture {
     pub ports: SimulatedPorts,
     api: SimApiServer,
-    pub store: Arc<MemoryStore>,
+    pub store: Arc<SqlStore>,
     pub reconciler: Reconciler,
 }
 
@@ -51,7 +51,7 @@ impl HttpLoopFixture {
             serve_sim_api(ports.shared_cluster(), SimApiOptions { speed: 0.0, tokens, ..SimApiOptions::default() })
                 .await;
         let api = api.expect("loopback has free ports");
-        let store = Arc::new(MemoryStore::in_memory(Arc::new(ports.clone())));
+        let store = Arc::new(SqlStore::in_memory(Arc::new(ports.clone())));
         let outside = Ports {
             pve: Arc::new(pve_client(&api, Arc::new(ports.clone()))),
             helper: Some(Arc::new(ports.clone())),

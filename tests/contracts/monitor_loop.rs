@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use pitlane::adapters::store::MemoryStore;
+use pitlane::adapters::store::SqlStore;
 use pitlane::config::policy::{load_policies, minimal_rules};
 use pitlane::model::ids::NodeName;
 use pitlane::model::monitor::event_log::{LogPage, LogPosition};
@@ -41,7 +41,7 @@ const STORY_SECS: u64 = 330;
 
 struct MonitoredCluster {
     world: SimulatedPorts,
-    store: Arc<MemoryStore>,
+    store: Arc<SqlStore>,
     ports: Ports,
     rules: Rules,
 }
@@ -50,7 +50,7 @@ impl MonitoredCluster {
     /// Three nodes in observe mode, of which the named ones have their BMC watched.
     fn watching(nodes: &[&str]) -> Self {
         let world = SimulatedPorts::new(SimCluster::builder(3).with_bmcs().build());
-        let store = Arc::new(MemoryStore::in_memory(Arc::new(world.clone())));
+        let store = Arc::new(SqlStore::in_memory(Arc::new(world.clone())));
         let ports = Ports {
             pve: Arc::new(world.clone()),
             helper: None,
@@ -118,7 +118,7 @@ impl MonitoredCluster {
 
 /// Fails at one point. Each write has one before it and one after it; a delivery of alerts lies between two writes.
 struct FailingRecords {
-    store: Arc<MemoryStore>,
+    store: Arc<SqlStore>,
     failing_point: usize,
     points_passed: AtomicUsize,
 }

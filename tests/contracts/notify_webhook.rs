@@ -6,7 +6,7 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use pitlane::adapters::notify::{WebhookChannel, WebhookConfig};
-use pitlane::adapters::store::MemoryStore;
+use pitlane::adapters::store::SqlStore;
 use pitlane::model::notice::{ChannelName, Notice, NoticeId, NoticeUrgency};
 use pitlane::model::seen::PortError;
 use pitlane::model::state::TurnDecision;
@@ -133,7 +133,7 @@ async fn a_notice_that_may_have_arrived_is_sent_again_under_the_same_id() {
     ])
     .await;
     let clock = Arc::new(SettableClock(Mutex::new(test_noon())));
-    let store = Arc::new(MemoryStore::in_memory(clock.clone()));
+    let store = Arc::new(SqlStore::in_memory(clock.clone()));
     let decision = TurnDecision { notices: vec![page_notice("case-7/died")], ..TurnDecision::default() };
     store.commit_decision(&decision, test_noon()).await.expect("commits");
     let channels: BTreeMap<ChannelName, Arc<dyn Notifier>> =

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use pitlane::adapters::store::MemoryStore;
+use pitlane::adapters::store::SqlStore;
 use pitlane::config::policy::{load_policies, minimal_rules};
 use pitlane::config::rounds::parse_round_file;
 use pitlane::model::api::patches::{PatchReport, PatchStatus};
@@ -29,7 +29,7 @@ const UPGRADE: &str = "round: march\nwork: upgrade\nsoak: 1m\nfirst: {soak: 1m}\
 
 struct ManagedCluster {
     world: SimulatedPorts,
-    store: Arc<MemoryStore>,
+    store: Arc<SqlStore>,
     ports: Ports,
     rules: Rules,
     reconciler: Reconciler,
@@ -39,7 +39,7 @@ impl ManagedCluster {
     /// Three nodes to which a kernel and OpenSSL are offered, in a fleet of `staging` and `production`.
     fn new(name: &str, fleet: &FleetRecords) -> Self {
         let world = SimulatedPorts::new(SimCluster::builder(3).with_bmcs().with_vm(101, "pve1").build());
-        let store = Arc::new(MemoryStore::in_memory(Arc::new(world.clone())));
+        let store = Arc::new(SqlStore::in_memory(Arc::new(world.clone())));
         let ports = Ports {
             pve: Arc::new(world.clone()),
             helper: Some(Arc::new(world.clone())),

@@ -27,7 +27,7 @@ fn webhook_body(alerts: &[String]) -> String {
     format!(r#"{{"version":"4","status":"firing","alerts":[{}],"truncatedAlerts":0}}"#, alerts.join(","))
 }
 
-async fn count_episodes(store: &store::SqliteStore) -> usize {
+async fn count_episodes(store: &store::SqlStore) -> usize {
     store.load_alert_episodes(Time::UNIX_EPOCH).await.expect("reads").len()
 }
 

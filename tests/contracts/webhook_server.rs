@@ -13,7 +13,7 @@ use axum::Router;
 use pitlane::adapters::alertmanager::{
     IntakeLimits, IntakeOutcome, WebhookIntake, WebhookState, WebhookTokens, webhook_router,
 };
-use pitlane::adapters::store::{self, SqliteStore};
+use pitlane::adapters::store::{self, SqlStore};
 use pitlane::model::api::access::KnownToken;
 use pitlane::model::roles::Role;
 use pitlane::model::time::Time;
@@ -54,7 +54,7 @@ pub async fn serve_on_loopback(app: Router) -> SocketAddr {
 /// A webhook that is served in this process.
 pub struct InProcessWebhook {
     pub address: SocketAddr,
-    pub store: SqliteStore,
+    pub store: SqlStore,
     pub wake: Arc<Notify>,
     pub intake: Arc<WebhookIntake>,
     /// Set when a delivery omitted some alerts.

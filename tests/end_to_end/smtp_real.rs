@@ -242,7 +242,7 @@ async fn nothing_is_sent_to_a_server_without_starttls() {
     assert!(received_mails(&lab).is_empty());
 }
 
-fn new_mailed_tickets(lab: &LabEnvironment, state: &Path, to: &[&str]) -> (MailTickets, store::SqliteStore) {
+fn new_mailed_tickets(lab: &LabEnvironment, state: &Path, to: &[&str]) -> (MailTickets, store::SqlStore) {
     let store = store::open_store(state, Arc::new(RealClock)).expect("a fresh store");
     let post = mail_config(lab, MailTls::None, to);
     let mailed = MailTickets::new(Arc::new(store.ticket_board()), post, "lab", Arc::new(RealClock)).expect("is made");

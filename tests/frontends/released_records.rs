@@ -348,7 +348,7 @@ mod real {
         }
     }
 
-    async fn assert_same_journal(store: &store::PostgresStore, dir: &Path) {
+    async fn assert_same_journal(store: &store::SqlStore, dir: &Path) {
         let lines = store.export_journal_lines(None, 0, 10_000).await.expect("the journal");
         let journal: String = lines.into_iter().map(|(_, line)| line + "\n").collect();
         assert_eq!(journal, fs::read_to_string(dir.join("journal")).expect("unpacked"), "{}", dir.display());

@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
-use pitlane::adapters::store::{PostgresFleet, PostgresOptions, PostgresStore};
+use pitlane::adapters::store::{PostgresFleet, PostgresOptions, SqlStore};
 use pitlane::model::ids::ClusterName;
 use pitlane::ports::{Clock, Lease, LeasePort as _};
 
@@ -89,7 +89,7 @@ pub async fn open_store_as_leader(
     fleet: &PostgresFleet,
     cluster: &ClusterName,
     clock: Arc<dyn Clock>,
-) -> (PostgresStore, Arc<dyn Lease>) {
+) -> (SqlStore, Arc<dyn Lease>) {
     let lease = fleet.leases().try_acquire_lease(cluster).await.expect("answers").expect("is free");
     (fleet.cluster_store(cluster, lease.clone(), clock).expect("has a name"), lease)
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicI64, Ordering};
 
 use pitlane::adapters::status_page;
-use pitlane::adapters::store::MemoryStore;
+use pitlane::adapters::store::SqlStore;
 use pitlane::cli::StatusPageCopy as _;
 use pitlane::config::{CopySettings, PublicSettings, texts};
 use pitlane::model::notice::NotifyRules;
@@ -56,7 +56,7 @@ pub(super) fn add_post(site: &mut StatusPageData, draft: Value, now: Time) -> St
 struct FireFixture {
     dir: tempfile::TempDir,
     clock: Arc<MinuteClock>,
-    store: Arc<MemoryStore>,
+    store: Arc<SqlStore>,
     pitlane: Option<(Arc<StatusPagePublisher>, StatusPageCopier)>,
     history: Vec<String>,
     /// The copy's banner when it was last read.
@@ -68,7 +68,7 @@ impl FireFixture {
         let dir = tempfile::tempdir().expect("a directory");
         let clock = Arc::new(MinuteClock::default());
         fs::create_dir(dir.path().join("web")).expect("writable");
-        let store = Arc::new(MemoryStore::in_memory(clock.clone()));
+        let store = Arc::new(SqlStore::in_memory(clock.clone()));
         let mut fixture = Self { dir, clock, store, pitlane: None, history: Vec::new(), last_banner: String::new() };
         fixture.start_pitlane();
         fixture

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use pitlane::adapters::status_page::{read_status_page_copy, write_changed_files};
-use pitlane::adapters::store::MemoryStore;
+use pitlane::adapters::store::SqlStore;
 use pitlane::model::record::{Record as _, RecordFilter, RecordWrite};
 use pitlane::model::seen::PortError;
 use pitlane::model::status_page::{Level, StatusPageData, StatusWithdrawal, WithdrawalDraft};
@@ -67,7 +67,7 @@ fn a_withdrawn_post_takes_its_earlier_versions_and_leaves_the_incident() {
 async fn a_withdrawal_in_a_copy_reaches_store_and_journal_once_and_no_old_copy_undoes_it() {
     let mut laptop = empty_site();
     let dir = tempfile::tempdir().expect("a directory");
-    let store = Arc::new(MemoryStore::in_memory(Arc::new(FixedClock)));
+    let store = Arc::new(SqlStore::in_memory(Arc::new(FixedClock)));
     let records: Arc<dyn RecordPort> = store.clone();
     let first = add_post(&mut laptop, json!({"say": "known"}), at_minute(0));
     records.write_records(vec![first.to_write()]).await.expect("stored");
@@ -93,7 +93,7 @@ async fn a_withdrawal_in_a_copy_reaches_store_and_journal_once_and_no_old_copy_u
 }
 
 /// A store that fails when a withdrawal is written.
-struct FailingWithdrawals(MemoryStore);
+struct FailingWithdrawals(SqlStore);
 
 #[async_trait]
 impl RecordPort for FailingWithdrawals {
@@ -115,7 +115,7 @@ async fn an_interrupted_merge_does_not_publish_a_post_without_its_withdrawal() {
     let mut laptop = empty_site();
     let post = add_post(&mut laptop, json!({"say": "known"}), at_minute(0));
     let tombstones = withdraw(&mut laptop, &post.id).expect("withdrawn").to_tombstones();
-    let records: &dyn RecordPort = &FailingWithdrawals(MemoryStore::in_memory(Arc::new(FixedClock)));
+    let records: &dyn RecordPort = &FailingWithdrawals(SqlStore::in_memory(Arc::new(FixedClock)));
     records.import_new_status_posts([vec![post], tombstones].concat()).await.expect_err("the store fails");
     assert_eq!(records.read_published_status_posts().await.expect("read"), []);
 }

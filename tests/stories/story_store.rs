@@ -7,7 +7,7 @@ use std::ops::Deref;
 use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-use pitlane::adapters::store::{self, MemoryStore};
+use pitlane::adapters::store::{self, SqlStore};
 use pitlane::model::case::Case;
 use pitlane::model::notice::{Notice, NoticeId};
 use pitlane::ports::{ArchivePort, Lease, NoticeOutbox, RecordPort, StorePort};
@@ -65,7 +65,7 @@ impl StoryStore {
     }
 
     pub fn in_memory(ports: &SimulatedPorts) -> Arc<Self> {
-        let inner = Arc::new(MemoryStore::in_memory(Arc::new(ports.clone())));
+        let inner = Arc::new(SqlStore::in_memory(Arc::new(ports.clone())));
         Arc::new(Self {
             inner,
             committed_notices: Mutex::default(),

@@ -15,6 +15,7 @@ use std::{
 };
 
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
 use pitlane_net::http::HttpCallError;
@@ -28,7 +29,7 @@ use super::{
     classify::error_from_response,
     endpoint::PveEndpoint,
     error::PveError,
-    request::{ApiToken, PveCall},
+    request::{ApiToken, PveCall, UntypedCall},
     transport::{HttpTransport, TransportError},
     wire::ResponseEnvelope,
 };
@@ -143,14 +144,28 @@ impl PveClient {
         call: &PveCall<T>,
         route: &MemberRoute,
     ) -> Result<PveResponse<T>, PveError> {
-        let (via, response) =
-            self.send_with_failover(call, route).await.map_err(|e| wrap_if_outcome_unknown(call, e))?;
-        if !response.status().is_success() {
-            return Err(wrap_if_outcome_unknown(call, error_from_response(&call.to_string(), &response)));
-        }
+        let call = &call.to_untyped();
+        let (via, response) = self.fetch_response(call, route).await?;
         let body = ResponseEnvelope::<T>::from_body(response.body())
             .map_err(|what| wrap_if_outcome_unknown(call, PveError::BadResponse { call: call.to_string(), what }))?;
         Ok(PveResponse { value: body.data, total: body.total, via })
+    }
+
+    /// Returns the member that answered, and its successful response. The future is boxed, so that it does not become
+    /// a part of every caller's type, which is slow to compile.
+    fn fetch_response<'a>(
+        &'a self,
+        call: &'a UntypedCall,
+        route: &'a MemberRoute,
+    ) -> BoxFuture<'a, Result<(String, http::Response<Bytes>), PveError>> {
+        Box::pin(async move {
+            let (via, response) =
+                self.send_with_failover(call, route).await.map_err(|e| wrap_if_outcome_unknown(call, e))?;
+            if !response.status().is_success() {
+                return Err(wrap_if_outcome_unknown(call, error_from_response(&call.to_string(), &response)));
+            }
+            Ok((via, response))
+        })
     }
 
     /// Sends a read that may hang. It takes no call slot, so the caller must limit such reads itself, and its failure
@@ -162,6 +177,7 @@ impl PveClient {
         route: &MemberRoute,
         body_bytes_max: usize,
     ) -> Result<T, PveError> {
+        let call = &call.to_untyped();
         let until = Instant::now() + self.deadline_of_call(call);
         let request = call.to_http(&self.token)?;
         let mut endpoints = self.ordered_endpoints(route);
@@ -195,9 +211,9 @@ impl PveClient {
         *self.observed_member.lock_ignoring_poison() = Some(member.to_string());
     }
 
-    async fn send_with_failover<T>(
+    async fn send_with_failover(
         &self,
-        call: &PveCall<T>,
+        call: &UntypedCall,
         route: &MemberRoute,
     ) -> Result<(String, http::Response<Bytes>), PveError> {
         let until = Instant::now() + self.deadline_of_call(call);
@@ -220,19 +236,19 @@ impl PveClient {
         Err(if attempts.is_empty() { self.no_endpoint_error(call) } else { PveError::Unreachable { call, attempts } })
     }
 
-    fn deadline_of_call<T>(&self, call: &PveCall<T>) -> Duration {
+    fn deadline_of_call(&self, call: &UntypedCall) -> Duration {
         call.deadline.unwrap_or(self.limits.deadline)
     }
 
-    fn too_slow_error<T>(&self, call: &PveCall<T>) -> PveError {
+    fn too_slow_error(&self, call: &UntypedCall) -> PveError {
         PveError::TooSlow { call: call.to_string(), deadline: self.deadline_of_call(call) }
     }
 
     /// Tries one endpoint. The outer error is final; the inner one is a transport error, after which another endpoint
     /// may be tried.
-    async fn send_call_to_endpoint<T>(
+    async fn send_call_to_endpoint(
         &self,
-        call: &PveCall<T>,
+        call: &UntypedCall,
         request: &http::Request<Bytes>,
         endpoint: &PveEndpoint,
         until: Instant,
@@ -248,9 +264,9 @@ impl PveClient {
         self.send_request_until(call, request, endpoint, until).await
     }
 
-    async fn send_request_until<T>(
+    async fn send_request_until(
         &self,
-        call: &PveCall<T>,
+        call: &UntypedCall,
         request: &http::Request<Bytes>,
         endpoint: &PveEndpoint,
         until: Instant,
@@ -299,7 +315,7 @@ impl PveClient {
     }
 }
 
-fn connection_error<T>(call: &PveCall<T>, error: TransportError) -> PveError {
+fn connection_error(call: &UntypedCall, error: TransportError) -> PveError {
     let call = call.to_string();
     match error {
         TransportError { failure: HttpCallError::TooLarge(limit), .. } => PveError::TooLarge { call, limit },
@@ -308,7 +324,7 @@ fn connection_error<T>(call: &PveCall<T>, error: TransportError) -> PveError {
 }
 
 /// Wraps an error in [`PveError::OutcomeUnknown`] if the call changes something and may have been accepted.
-fn wrap_if_outcome_unknown<T>(call: &PveCall<T>, error: PveError) -> PveError {
+fn wrap_if_outcome_unknown(call: &UntypedCall, error: PveError) -> PveError {
     let may_have_been_taken = matches!(
         error,
         PveError::TooSlow { .. }

@@ -31,6 +31,9 @@ pub struct PveCall<T> {
     response_type: PhantomData<fn() -> T>,
 }
 
+/// A call without its response type. The code that sends calls takes this, so that it is compiled once.
+pub(super) type UntypedCall = PveCall<()>;
+
 impl<T> PveCall<T> {
     /// A call that the contacted member answers itself.
     pub fn new(method: Method, segments: &[&str]) -> PveCall<T> {
@@ -54,6 +57,18 @@ impl<T> PveCall<T> {
     pub fn on_node(method: Method, node: &str, segments: &[&str]) -> PveCall<T> {
         let path = [&["nodes", node], segments].concat();
         PveCall { executes_on: Some(node.to_owned()), ..PveCall::new(method, &path) }
+    }
+
+    pub(super) fn to_untyped(&self) -> UntypedCall {
+        PveCall {
+            method: self.method.clone(),
+            path: self.path.clone(),
+            parameters: self.parameters.clone(),
+            executes_on: self.executes_on.clone(),
+            deadline: self.deadline,
+            sends_token: self.sends_token,
+            response_type: PhantomData,
+        }
     }
 
     pub(crate) fn without_token(self) -> PveCall<T> {

@@ -24,7 +24,7 @@ pub(super) const CHANGED_KEYS_MAX: usize = 20_000;
 
 /// A position in a database's log of changed alert rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ChangeCursor {
+pub(crate) struct ChangeCursor {
     pub(super) position: u64,
     /// Identifies the database history to which `position` belongs. The same position can occur again, for example
     /// after the database is restored.
@@ -33,7 +33,7 @@ pub struct ChangeCursor {
 
 /// The alert rows that changed between an earlier transaction and this one.
 #[derive(Default)]
-pub struct EpisodeChanges {
+pub(crate) struct EpisodeChanges {
     /// The keys of all rows that were inserted, updated or deleted, and possibly of other rows too. `None` if the
     /// change log cannot tell which rows changed.
     pub(super) keys: Option<Vec<EpisodeKey>>,
@@ -78,7 +78,7 @@ impl EpisodeCache {
     /// Returns the alerts that are firing or ended after `since`.
     pub(super) async fn load_episodes(
         &self,
-        database: &impl SqlDatabase,
+        database: &dyn SqlDatabase,
         since: Time,
         monotonic_now: Duration,
     ) -> Result<AlertEpisodes, StoreError> {

@@ -36,14 +36,12 @@ mod work_orders;
 pub use error::StoreError;
 pub use hash_chain::JournalHead;
 pub use inspect::InspectionReport;
-pub use postgres::{
-    ImportedCluster, LEASE_DURATION, PostgresBudgets, PostgresFleet, PostgresLeases, PostgresOptions, PostgresStore,
-};
+pub use postgres::{ImportedCluster, LEASE_DURATION, PostgresBudgets, PostgresFleet, PostgresLeases, PostgresOptions};
 pub use pruning::RetentionPeriods;
 pub use sql_store::SqlStore;
 pub use sqlite::{
-    BackupDirectory, BackupStatus, MemoryStore, SqliteFleet, SqliteStore, create_backup,
-    fail_if_unmigrated_sqlite_store_exists, inspect_file, inspect_state_dir, open_store, open_store_read_only,
-    restore_backup_moving_old_store_aside, run_periodic_backups, validate_state_dir,
+    BackupDirectory, BackupStatus, SqliteFleet, create_backup, fail_if_unmigrated_sqlite_store_exists, inspect_file,
+    inspect_state_dir, open_store, open_store_read_only, restore_backup_moving_old_store_aside, run_periodic_backups,
+    validate_state_dir,
 };
 pub use work_orders::{TicketBoard, WorkOrderComment, WorkOrderSheet};

@@ -3,6 +3,9 @@
 //! Each statement has one text for all databases. `?1` is the cluster's name, which [`SqlTransaction`] binds; the
 //! statement's own values begin at `?2`. Each backend translates what its SQL dialect spells differently.
 
+use std::any::Any;
+
+use async_trait::async_trait;
 use pitlane_model::alert::EpisodeKey;
 
 use super::episode_cache::{ChangeCursor, EpisodeChanges};
@@ -10,7 +13,7 @@ use super::error::StoreError;
 
 /// An SQL statement with its parameters. The text is a constant, so external input can only be a parameter.
 #[derive(Clone, Debug)]
-pub struct SqlQuery {
+pub(crate) struct SqlQuery {
     pub text: &'static str,
     pub values: Vec<SqlValue>,
     /// Locks the selected rows until the transaction ends. Has an effect only in databases with concurrent writers.
@@ -37,7 +40,7 @@ impl SqlQuery {
 
 /// The value of a column or a parameter.
 #[derive(Clone, Debug, PartialEq)]
-pub enum SqlValue {
+pub(crate) enum SqlValue {
     Text(String),
     Number(i64),
     Flag(bool),
@@ -47,7 +50,7 @@ pub enum SqlValue {
 
 /// The column type of a NULL, which some databases require.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum NullType {
+pub(crate) enum NullType {
     Text,
     Number,
     Bytes,
@@ -122,7 +125,7 @@ impl From<[u8; 32]> for SqlValue {
 
 /// A result row, with its columns accessed by index.
 #[derive(Clone, Debug, Default, PartialEq)]
-pub struct SqlRow(pub Vec<SqlValue>);
+pub(crate) struct SqlRow(pub Vec<SqlValue>);
 
 impl SqlRow {
     pub(crate) fn get_text(&self, column: usize) -> Result<&str, StoreError> {
@@ -174,7 +177,7 @@ fn column_type_error(column: usize) -> StoreError {
 }
 
 /// An open transaction. It is committed only if the closure that receives it returns `Ok`.
-pub trait SqlTransaction {
+pub(crate) trait SqlTransaction {
     /// Runs the queries and returns their rows in the same order. They see this transaction's earlier writes.
     fn query_batch(&mut self, queries: Vec<SqlQuery>) -> Result<Vec<Vec<SqlRow>>, StoreError>;
 
@@ -213,7 +216,7 @@ pub trait SqlTransaction {
 
 /// The purpose of a transaction, which determines its isolation, its timeout and whether it needs the lease.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TransactionMode {
+pub(crate) enum TransactionMode {
     /// Reads one consistent snapshot.
     Read,
     /// Like `Read`, with a long timeout for operator commands that read everything.
@@ -226,23 +229,34 @@ pub enum TransactionMode {
     Decide,
 }
 
+/// The work of one transaction. It is boxed, like its result, so that a database's code is compiled once and not for
+/// every kind of transaction.
+pub(super) type BoxedWork = Box<dyn Fn(&mut dyn SqlTransaction) -> BoxedResult + Send>;
+pub(super) type BoxedResult = Result<Box<dyn Any + Send>, StoreError>;
+
 /// A database that holds one cluster's rows.
-pub trait SqlDatabase: Send + Sync + 'static {
-    /// Runs `work` in a transaction and returns after the commit or rollback. `work` is rerun after a conflict with
-    /// another transaction, so it must keep no state outside the database.
-    fn run_transaction<T, F>(
-        &self,
-        mode: TransactionMode,
-        operation: &'static str,
-        work: F,
-    ) -> impl Future<Output = Result<T, StoreError>> + Send
-    where
-        T: Send + 'static,
-        F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static;
+#[async_trait]
+pub(super) trait SqlDatabase: Send + Sync + 'static {
+    /// Implements `run_transaction`.
+    async fn run_boxed_work(&self, mode: TransactionMode, operation: &'static str, work: BoxedWork) -> BoxedResult;
 
     /// See [`pitlane_ports::StorePort::read_change_counter`].
-    fn write_count(&self) -> impl Future<Output = Result<Option<u64>, StoreError>> + Send;
+    async fn write_count(&self) -> Result<Option<u64>, StoreError>;
 
     /// Returns `true` if the stored alerts are known to be unchanged since `cursor`. It does not query the database.
     fn is_latest_change(&self, cursor: &ChangeCursor) -> bool;
+}
+
+impl dyn SqlDatabase {
+    /// Runs `work` in a transaction and returns after the commit or rollback. `work` is rerun after a conflict with
+    /// another transaction, so it must keep no state outside the database.
+    pub(super) async fn run_transaction<T: Send + 'static>(
+        &self,
+        mode: TransactionMode,
+        operation: &'static str,
+        work: impl Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
+    ) -> Result<T, StoreError> {
+        let result = self.run_boxed_work(mode, operation, Box::new(move |tx| Ok(Box::new(work(tx)?)))).await?;
+        Ok(*result.downcast().expect("a database returns the result of the work that it was given"))
+    }
 }

@@ -33,38 +33,32 @@ use super::sql::{SqlDatabase, SqlTransaction, TransactionMode};
 use super::work_orders::TicketBoard;
 use super::{episodes, journal, measurements, notices, records, requests, state, steps, unreadable, webhook_alerts};
 
-/// One cluster's store in the database `D`. Cheap to clone.
-pub struct SqlStore<D> {
-    shared: Arc<SqlStoreInner<D>>,
+/// One cluster's store in SQLite, PostgreSQL or memory. Cheap to clone.
+#[derive(Clone)]
+pub struct SqlStore {
+    shared: Arc<SqlStoreInner>,
 }
 
-struct SqlStoreInner<D> {
-    database: Arc<D>,
+struct SqlStoreInner {
+    database: Arc<dyn SqlDatabase>,
     clock: Arc<dyn Clock>,
     episodes: EpisodeCache,
     rates: RatesCache,
     retention: Mutex<RetentionPeriods>,
 }
 
-impl<D> Clone for SqlStore<D> {
-    fn clone(&self) -> Self {
-        Self { shared: Arc::clone(&self.shared) }
-    }
-}
-
-impl<D: SqlDatabase> SqlStore<D> {
-    pub(super) fn new(database: D, clock: Arc<dyn Clock>) -> Self {
+impl SqlStore {
+    pub(super) fn new(database: impl SqlDatabase, clock: Arc<dyn Clock>) -> Self {
         let (episodes, rates, retention) = Default::default();
         Self { shared: Arc::new(SqlStoreInner { database: Arc::new(database), clock, episodes, rates, retention }) }
     }
 
-    #[cfg(test)]
-    pub(super) fn database(&self) -> &D {
-        &self.shared.database
+    pub(super) fn database(&self) -> &dyn SqlDatabase {
+        &*self.shared.database
     }
 
     /// Returns the built-in ticket system, which uses the same database.
-    pub fn ticket_board(&self) -> TicketBoard<D> {
+    pub fn ticket_board(&self) -> TicketBoard {
         TicketBoard { database: Arc::clone(&self.shared.database), clock: Arc::clone(&self.shared.clock) }
     }
 
@@ -83,10 +77,11 @@ impl<D: SqlDatabase> SqlStore<D> {
     /// # Errors
     /// [`StoreError::Journal`] names the first entry that breaks the chain.
     pub async fn verify_journal(&self) -> Result<JournalHead, StoreError> {
-        self.run_transaction(TransactionMode::ReadAll, "verifying the journal", |tx| {
-            journal::verify_chain(tx, |_| Ok(()))
-        })
-        .await
+        self.database()
+            .run_transaction(TransactionMode::ReadAll, "verifying the journal", |tx| {
+                journal::verify_chain(tx, |_| Ok(()))
+            })
+            .await
     }
 
     /// Exports up to `limit` journal entries numbered above `after_seq`, as JSON lines with their hashes. If `case` is
@@ -101,7 +96,7 @@ impl<D: SqlDatabase> SqlStore<D> {
         limit: usize,
     ) -> Result<Vec<(u64, String)>, StoreError> {
         let read = move |tx: &mut dyn SqlTransaction| journal::export_numbered_json_lines(tx, case, after_seq, limit);
-        self.run_transaction(TransactionMode::Read, "reading the journal", read).await
+        self.database().run_transaction(TransactionMode::Read, "reading the journal", read).await
     }
 
     /// Reads and verifies everything that is stored for the cluster, without changing it.
@@ -109,20 +104,7 @@ impl<D: SqlDatabase> SqlStore<D> {
     /// # Errors
     /// The first problem found.
     pub async fn inspect_contents(&self) -> Result<InspectionReport, StoreError> {
-        self.run_transaction(TransactionMode::ReadAll, "inspecting the store", inspect::inspect_store).await
-    }
-
-    async fn run_transaction<T, F>(
-        &self,
-        mode: TransactionMode,
-        operation: &'static str,
-        work: F,
-    ) -> Result<T, StoreError>
-    where
-        T: Send + 'static,
-        F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
-    {
-        self.shared.database.run_transaction(mode, operation, work).await
+        self.database().run_transaction(TransactionMode::ReadAll, "inspecting the store", inspect::inspect_store).await
     }
 
     /// Returns the stored state, and whether pruning is due.
@@ -131,14 +113,14 @@ impl<D: SqlDatabase> SqlStore<D> {
             let (state, meta) = state::load_state(tx, now)?;
             Ok((state, pruning::is_pruning_due(&meta, now)))
         };
-        self.run_transaction(TransactionMode::Read, "loading", load).await
+        self.database().run_transaction(TransactionMode::Read, "loading", load).await
     }
 
     /// Prunes expired rows. A failure is only logged: old rows take space but do not affect decisions.
     async fn prune_expired(&self, now: Time) {
         let keep = *self.shared.retention.lock_ignoring_poison();
         let forget = move |tx: &mut dyn SqlTransaction| pruning::prune_expired(tx, keep, now);
-        match self.run_transaction(TransactionMode::Decide, "pruning old entries", forget).await {
+        match self.database().run_transaction(TransactionMode::Decide, "pruning old entries", forget).await {
             // `Fenced` means that this instance does not hold the lease. Pruning is then left to the instance that
             // does.
             Ok(()) | Err(StoreError::Fenced(_)) => {}
@@ -151,7 +133,10 @@ impl<D: SqlDatabase> SqlStore<D> {
         if let Some(known) = self.shared.rates.cached_rates(now) {
             return known;
         }
-        match self.run_transaction(TransactionMode::Read, "reading measurements", measurements::load_measurements).await
+        match self
+            .database()
+            .run_transaction(TransactionMode::Read, "reading measurements", measurements::load_measurements)
+            .await
         {
             Ok(all) => self.shared.rates.recompute_rates(&all, now),
             Err(error) => {
@@ -163,12 +148,12 @@ impl<D: SqlDatabase> SqlStore<D> {
 }
 
 #[async_trait]
-impl<D: SqlDatabase> StorePort for SqlStore<D> {
+impl StorePort for SqlStore {
     async fn load_state(&self) -> Result<StoredState, PortError> {
         let now = self.shared.clock.now();
         // This call fails while the disk refuses writes. The load then fails too, so the loop makes no decision that it
         // could not save.
-        self.shared.database.write_count().await?;
+        self.database().write_count().await?;
         let (mut state, pruning_due) = self.read_state_and_pruning_due(now).await?;
         if pruning_due {
             self.prune_expired(now).await;
@@ -185,7 +170,7 @@ impl<D: SqlDatabase> StorePort for SqlStore<D> {
     }
 
     async fn read_change_counter(&self) -> Result<Option<u64>, PortError> {
-        Ok(self.shared.database.write_count().await?)
+        Ok(self.database().write_count().await?)
     }
 
     async fn load_alert_episodes(&self, since: Time) -> Result<AlertEpisodes, PortError> {
@@ -209,14 +194,14 @@ impl<D: SqlDatabase> StorePort for SqlStore<D> {
             return Ok(());
         }
         let write = move |tx: &mut dyn SqlTransaction| state::save_decision(tx, &decision, at);
-        Ok(self.run_transaction(TransactionMode::Decide, "committing a decision", write).await?)
+        Ok(self.database().run_transaction(TransactionMode::Decide, "committing a decision", write).await?)
     }
 
     async fn record_step_outcome(&self, step: &StepId, at: Time, outcome: &StepOutcome) -> Result<(), PortError> {
         let step = step.clone();
         let outcome = outcome.clone();
         let write = move |tx: &mut dyn SqlTransaction| steps::record_step_outcome(tx, &step, at, &outcome);
-        Ok(self.run_transaction(TransactionMode::Decide, "recording a step", write).await?)
+        Ok(self.database().run_transaction(TransactionMode::Decide, "recording a step", write).await?)
     }
 
     async fn ingest_alerts(&self, alerts: Vec<AlertEpisode>) -> Result<IngestCounts, PortError> {
@@ -224,7 +209,7 @@ impl<D: SqlDatabase> StorePort for SqlStore<D> {
             return Ok(IngestCounts::default());
         }
         let write = move |tx: &mut dyn SqlTransaction| episodes::ingest_alerts(tx, &alerts);
-        Ok(self.run_transaction(TransactionMode::Ingest, "storing alerts", write).await?)
+        Ok(self.database().run_transaction(TransactionMode::Ingest, "storing alerts", write).await?)
     }
 
     async fn sync_active_alerts(
@@ -239,12 +224,12 @@ impl<D: SqlDatabase> StorePort for SqlStore<D> {
         // Storing the polled alerts requires the lease, so that a former holder's outdated list cannot overwrite a
         // newer one.
         let write = move |tx: &mut dyn SqlTransaction| episodes::sync_active_alerts(tx, &listed, &gone, at);
-        Ok(self.run_transaction(TransactionMode::Decide, "storing what fires", write).await?)
+        Ok(self.database().run_transaction(TransactionMode::Decide, "storing what fires", write).await?)
     }
 
     async fn apply_webhook_report(&self, report: WebhookReport, now: Time) -> Result<ReportEffect, PortError> {
         let write = move |tx: &mut dyn SqlTransaction| webhook_alerts::apply_report(tx, &report, now);
-        Ok(self.run_transaction(TransactionMode::Ingest, "storing a report", write).await?)
+        Ok(self.database().run_transaction(TransactionMode::Ingest, "storing a report", write).await?)
     }
 
     async fn save_unreadable_alert_delivery(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError> {
@@ -253,7 +238,7 @@ impl<D: SqlDatabase> StorePort for SqlStore<D> {
         let why = why.to_owned();
         let write =
             move |tx: &mut dyn SqlTransaction| unreadable::save_unreadable_delivery(tx, &stored, size, &why, at);
-        Ok(self.run_transaction(TransactionMode::Ingest, "storing an unreadable delivery", write).await?)
+        Ok(self.database().run_transaction(TransactionMode::Ingest, "storing an unreadable delivery", write).await?)
     }
 
     async fn save_measurements(&self, measured: Vec<MeasuredMigration>) -> Result<(), PortError> {
@@ -261,32 +246,38 @@ impl<D: SqlDatabase> StorePort for SqlStore<D> {
             return Ok(());
         }
         let write = move |tx: &mut dyn SqlTransaction| measurements::save_measurements(tx, &measured);
-        let stored = self.run_transaction(TransactionMode::Ingest, "keeping measurements", write).await;
+        let stored = self.database().run_transaction(TransactionMode::Ingest, "keeping measurements", write).await;
         self.shared.rates.invalidate();
         Ok(stored?)
     }
 
     async fn load_measurements(&self) -> Result<Vec<MeasuredMigration>, PortError> {
-        Ok(self.run_transaction(TransactionMode::Read, "reading measurements", measurements::load_measurements).await?)
+        Ok(self
+            .database()
+            .run_transaction(TransactionMode::Read, "reading measurements", measurements::load_measurements)
+            .await?)
     }
 
     async fn submit_request(&self, request: &OperatorRequest) -> Result<(), PortError> {
         let request = request.clone();
         let write = move |tx: &mut dyn SqlTransaction| requests::save_request(tx, &request);
-        Ok(self.run_transaction(TransactionMode::Ingest, "storing a request", write).await?)
+        Ok(self.database().run_transaction(TransactionMode::Ingest, "storing a request", write).await?)
     }
 
     async fn find_reply(&self, id: &RequestId) -> Result<Option<RequestReply>, PortError> {
         let id = id.clone();
         let read = move |tx: &mut dyn SqlTransaction| requests::load_reply(tx, &id);
-        Ok(self.run_transaction(TransactionMode::Read, "reading a reply", read).await?)
+        Ok(self.database().run_transaction(TransactionMode::Read, "reading a reply", read).await?)
     }
 }
 
 #[async_trait]
-impl<D: SqlDatabase> NoticeOutbox for SqlStore<D> {
+impl NoticeOutbox for SqlStore {
     async fn list_undelivered(&self) -> Result<Vec<UndeliveredNotice>, PortError> {
-        Ok(self.run_transaction(TransactionMode::Read, "reading the outbox", notices::load_undelivered_notices).await?)
+        Ok(self
+            .database()
+            .run_transaction(TransactionMode::Read, "reading the outbox", notices::load_undelivered_notices)
+            .await?)
     }
 
     async fn record_delivery(
@@ -300,45 +291,54 @@ impl<D: SqlDatabase> NoticeOutbox for SqlStore<D> {
         let channel = channel.clone();
         let sent = sent.clone();
         let write = move |tx: &mut dyn SqlTransaction| notices::record_delivery_attempt(tx, &id, &channel, at, &sent);
-        Ok(self.run_transaction(TransactionMode::Decide, "recording a delivery", write).await?)
+        Ok(self.database().run_transaction(TransactionMode::Decide, "recording a delivery", write).await?)
     }
 }
 
 #[async_trait]
-impl<D: SqlDatabase> RecordPort for SqlStore<D> {
+impl RecordPort for SqlStore {
     async fn read_records_as_json(&self, kind: &'static str, select: RecordFilter) -> Result<Vec<String>, PortError> {
         let read = move |tx: &mut dyn SqlTransaction| records::load_documents(tx, kind, &select);
-        Ok(self.run_transaction(TransactionMode::Read, "reading records", read).await?)
+        Ok(self.database().run_transaction(TransactionMode::Read, "reading records", read).await?)
     }
 
     async fn write_records(&self, writes: Vec<RecordWrite>) -> Result<(), PortError> {
         let write = move |tx: &mut dyn SqlTransaction| records::save_records(tx, &writes);
-        Ok(self.run_transaction(TransactionMode::Ingest, "writing records", write).await?)
+        Ok(self.database().run_transaction(TransactionMode::Ingest, "writing records", write).await?)
     }
 
     async fn compare_and_write_record(&self, expected: Option<String>, write: RecordWrite) -> Result<bool, PortError> {
         let write =
             move |tx: &mut dyn SqlTransaction| records::compare_and_save_record(tx, expected.as_deref(), &write);
-        Ok(self.run_transaction(TransactionMode::Ingest, "replacing a record", write).await?)
+        Ok(self.database().run_transaction(TransactionMode::Ingest, "replacing a record", write).await?)
     }
 }
 
 #[async_trait]
-impl<D: SqlDatabase> ArchivePort for SqlStore<D> {
+impl ArchivePort for SqlStore {
     async fn list_cases(&self, limit: usize) -> Result<Vec<Case>, PortError> {
-        Ok(self.run_transaction(TransactionMode::Read, "listing cases", move |tx| state::list_cases(tx, limit)).await?)
+        Ok(self
+            .database()
+            .run_transaction(TransactionMode::Read, "listing cases", move |tx| state::list_cases(tx, limit))
+            .await?)
     }
 
     async fn list_outages(&self) -> Result<Vec<Outage>, PortError> {
-        Ok(self.run_transaction(TransactionMode::Read, "listing outages", state::list_outages).await?)
+        Ok(self.database().run_transaction(TransactionMode::Read, "listing outages", state::list_outages).await?)
     }
 
     async fn list_test_copies(&self) -> Result<Vec<TestCopy>, PortError> {
-        Ok(self.run_transaction(TransactionMode::Read, "listing test copies", state::list_test_copies).await?)
+        Ok(self
+            .database()
+            .run_transaction(TransactionMode::Read, "listing test copies", state::list_test_copies)
+            .await?)
     }
 
     async fn find_case(&self, id: CaseId) -> Result<Option<Case>, PortError> {
-        Ok(self.run_transaction(TransactionMode::Read, "reading a case", move |tx| state::load_case(tx, id)).await?)
+        Ok(self
+            .database()
+            .run_transaction(TransactionMode::Read, "reading a case", move |tx| state::load_case(tx, id))
+            .await?)
     }
 
     async fn read_journal(
@@ -348,11 +348,14 @@ impl<D: SqlDatabase> ArchivePort for SqlStore<D> {
         limit: usize,
     ) -> Result<Vec<(u64, JournalEntry)>, PortError> {
         let read = move |tx: &mut dyn SqlTransaction| journal::read_numbered_journal_entries(tx, case, after, limit);
-        Ok(self.run_transaction(TransactionMode::Read, "reading the journal", read).await?)
+        Ok(self.database().run_transaction(TransactionMode::Read, "reading the journal", read).await?)
     }
 
     async fn last_journal_sequence(&self) -> Result<u64, PortError> {
-        Ok(self.run_transaction(TransactionMode::Read, "reading the journal's end", journal::read_last_seq).await?)
+        Ok(self
+            .database()
+            .run_transaction(TransactionMode::Read, "reading the journal's end", journal::read_last_seq)
+            .await?)
     }
 
     async fn verify_and_summarize_journal(&self) -> Result<String, PortError> {
@@ -380,11 +383,11 @@ impl<D: SqlDatabase> ArchivePort for SqlStore<D> {
     async fn read_attempt_log(&self, case: CaseId) -> Result<BTreeMap<StepId, StepAttempt>, PortError> {
         let read =
             move |tx: &mut dyn SqlTransaction| steps::parse_attempts(&tx.query_rows(steps::case_steps_query(case))?);
-        Ok(self.run_transaction(TransactionMode::Read, "reading the ledger", read).await?)
+        Ok(self.database().run_transaction(TransactionMode::Read, "reading the ledger", read).await?)
     }
 
     async fn list_unreadable_deliveries(&self, newest: usize) -> Result<UnreadableDeliveries, PortError> {
         let read = move |tx: &mut dyn SqlTransaction| unreadable::load_unreadable_deliveries(tx, newest);
-        Ok(self.run_transaction(TransactionMode::Read, "listing unreadable deliveries", read).await?)
+        Ok(self.database().run_transaction(TransactionMode::Read, "listing unreadable deliveries", read).await?)
     }
 }

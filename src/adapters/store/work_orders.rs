@@ -39,12 +39,12 @@ pub struct WorkOrderComment {
 }
 
 /// The built-in implementation of the ticket port. Created by [`SqlStore`](super::SqlStore).
-pub struct TicketBoard<D> {
-    pub(super) database: Arc<D>,
+pub struct TicketBoard {
+    pub(super) database: Arc<dyn SqlDatabase>,
     pub(super) clock: Arc<dyn Clock>,
 }
 
-impl<D: SqlDatabase> TicketBoard<D> {
+impl TicketBoard {
     /// Lists up to `limit` work orders, newest first.
     ///
     /// # Errors
@@ -86,7 +86,7 @@ impl<D: SqlDatabase> TicketBoard<D> {
 }
 
 #[async_trait]
-impl<D: SqlDatabase> TicketPort for TicketBoard<D> {
+impl TicketPort for TicketBoard {
     async fn open_work_order(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, PortError> {
         let key = key.clone();
         let order = order.clone();

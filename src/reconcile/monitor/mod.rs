@@ -9,6 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard, Weak};
 use std::time::Duration;
 
 use futures::StreamExt as _;
+use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use pitlane_decide::monitor::{ClusterMonitor, MonitorRead, MonitorTime};
 use pitlane_model::ids::NodeName;
@@ -50,17 +51,19 @@ struct MonitorState {
 impl Reconciler {
     /// Runs the monitor's reads that are due by the cluster's clock, one after another, and stores their results. It
     /// serves simulated time, in which no background task runs.
-    pub async fn run_due_monitor_reads(&self) {
-        let inputs = self.current_inputs();
-        if !is_monitor_wired(&inputs) || self.store_monitor_changes().await.is_err() {
-            return;
-        }
-        self.follow_last_turn(&inputs);
-        while let Some(read) = self.start_next_monitor_read(&inputs.ports) {
-            self.run_monitor_read(Arc::clone(&inputs), read).await;
-        }
-        // After a failure the changes are kept for the next call.
-        drop(self.store_monitor_changes().await);
+    pub fn run_due_monitor_reads(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            let inputs = self.current_inputs();
+            if !is_monitor_wired(&inputs) || self.store_monitor_changes().await.is_err() {
+                return;
+            }
+            self.follow_last_turn(&inputs);
+            while let Some(read) = self.start_next_monitor_read(&inputs.ports) {
+                self.run_monitor_read(Arc::clone(&inputs), read).await;
+            }
+            // After a failure the changes are kept for the next call.
+            drop(self.store_monitor_changes().await);
+        })
     }
 
     /// Monitors the hardware for as long as turns run.

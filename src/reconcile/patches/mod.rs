@@ -9,6 +9,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::StreamExt as _;
+use futures::future::BoxFuture;
 use pitlane_decide::patches::SoftwareReading;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::ClusterSnapshot;
@@ -53,10 +54,12 @@ enum PatchTask {
 impl Reconciler {
     /// Reads and stores the patch state that is due by the cluster's clock. It serves simulated time, in which no
     /// background task runs.
-    pub async fn refresh_patch_state(&self) {
-        for task in [PatchTask::AdoptTurnReadings, PatchTask::ReadSoftware, PatchTask::ReadFirmware] {
-            self.run_patch_task(task).await;
-        }
+    pub fn refresh_patch_state(&self) -> BoxFuture<'_, ()> {
+        Box::pin(async move {
+            for task in [PatchTask::AdoptTurnReadings, PatchTask::ReadSoftware, PatchTask::ReadFirmware] {
+                self.run_patch_task(task).await;
+            }
+        })
     }
 
     /// Refreshes the patch state after each turn, for as long as turns run. A slow task delays neither of the others.

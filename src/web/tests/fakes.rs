@@ -301,7 +301,7 @@ pub(crate) fn web_fixture() -> WebFixture {
         cluster: None,
         store: store.clone(),
         archive: store.clone(),
-        records: Arc::new(pitlane_adapters::store::MemoryStore::in_memory(clock.clone())),
+        records: Arc::new(pitlane_adapters::store::SqlStore::in_memory(clock.clone())),
         last_turn,
         mailing: tokio::sync::watch::channel(None).1,
         live_queries: Arc::new(FakeLiveQueries),

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use pitlane::adapters::store::MemoryStore;
+use pitlane::adapters::store::SqlStore;
 use pitlane::decide::recovery::{CardCache, CatalogReadings, decide_catalog_update};
 use pitlane::model::ids::GuestId;
 use pitlane::model::observation::Observed;
@@ -33,7 +33,7 @@ pub async fn measure_cards(nodes: u32, guests: u32) {
     reconciler.run_turn().await.expect("a turn");
     let seen = reconciler.subscribe_snapshots().borrow().observed.clone();
     let catalog = generate_catalog(seen.pve.first.last_value().expect("the cluster is seen"), seen.at);
-    let store = MemoryStore::in_memory(clock);
+    let store = SqlStore::in_memory(clock);
     let records = catalog.guests.values().map(|guest| guest.to_write()).chain([catalog.cluster.to_write()]);
     store.write_records(records.collect()).await.expect("the catalog is stored");
 

@@ -12,7 +12,7 @@ use http::{Request, Response};
 use pitlane::adapters::pve::{
     ApiToken, HttpTransport, ProxmoxAdapter, ProxmoxMember, ProxmoxOptions, PveEndpoint, TlsTrust, TransportError,
 };
-use pitlane::adapters::store::{self, MemoryStore};
+use pitlane::adapters::store::{self, SqlStore};
 use pitlane::model::time::Time;
 use pitlane::ports::{Clock, RecordPort, StorePort, TicketPort};
 use pitlane::reconcile::{Ports, Reconciler};
@@ -111,7 +111,7 @@ pub fn build_reconciler(
             (Arc::new(store.clone()), Arc::new(store), Arc::new(board))
         }
         None => {
-            let store = Arc::new(MemoryStore::in_memory(clock.clone()));
+            let store = Arc::new(SqlStore::in_memory(clock.clone()));
             (store.clone(), store, Arc::new(SimulatedPorts::new(pitlane::sim::SimCluster::builder(1).build())))
         }
     };

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::SeqCst};
 use std::time::Duration;
 
-use pitlane::adapters::store::{self, PostgresStore};
+use pitlane::adapters::store::{self, SqlStore};
 use pitlane::model::alert::labels::Labels;
 use pitlane::model::alert::{AlertEpisode, ListedAlert};
 use pitlane::model::ids::ClusterName;
@@ -83,7 +83,7 @@ impl CacheFixture {
         let first = database.connect_instance(LONG_LEASE).await;
         let second = database.connect_instance(LONG_LEASE).await;
         let (leader, _lease) = open_store_as_leader(&first, cluster, clock.clone()).await;
-        let other: PostgresStore = second.cluster_store(cluster, Arc::new(NoLease), clock.clone()).expect("has a name");
+        let other: SqlStore = second.cluster_store(cluster, Arc::new(NoLease), clock.clone()).expect("has a name");
         let counted = leader.clone();
         let rows_read = Box::new(move || counted.episode_rows_read());
         Self {

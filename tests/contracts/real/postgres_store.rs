@@ -6,7 +6,7 @@ mod leases;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use pitlane::adapters::store::{PostgresFleet, PostgresStore, StoreError};
+use pitlane::adapters::store::{PostgresFleet, SqlStore, StoreError};
 use pitlane::model::alert::AlertEpisode;
 use pitlane::model::alert::labels::Labels;
 use pitlane::model::ids::{CaseId, ClusterName, Fingerprint, Person, RequestId};
@@ -326,7 +326,7 @@ async fn dropped_connections_are_reopened_and_commits_stay_atomic() {
 async fn a_row_that_somebody_changed_is_refused_and_named() {
     let database = shared_database();
     let fleet = database.connect_instance(LONG_LEASE).await;
-    let changed = async |statement: &str| -> PostgresStore {
+    let changed = async |statement: &str| -> SqlStore {
         let cluster = unique_cluster_name();
         let (store, lease) = open_store_as_leader(&fleet, &cluster, fixed_clock()).await;
         std::mem::forget(lease);

@@ -136,7 +136,7 @@ async fn check_stores_agree(operations: &[StoreOperation], fleet: &PostgresFleet
 /// Checks that importing the SQLite file into PostgreSQL keeps all data, and that the file cannot be used afterwards.
 async fn check_import_into_postgres(
     fleet: &PostgresFleet,
-    disk: store::SqliteStore,
+    disk: store::SqlStore,
     dir: &Path,
     head: store::JournalHead,
 ) -> Result<(), TestCaseError> {

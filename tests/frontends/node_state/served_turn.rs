@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use async_trait::async_trait;
-use pitlane::adapters::store::MemoryStore;
+use pitlane::adapters::store::SqlStore;
 use pitlane::config::policy::minimal_rules;
 use pitlane::config::texts::shipped_texts;
 use pitlane::model::api::access::KnownToken;
@@ -73,7 +73,7 @@ impl LiveQueries for FixedWorld {
 }
 
 pub struct ServedTurn {
-    pub store: Arc<MemoryStore>,
+    pub store: Arc<SqlStore>,
     url: String,
     client: reqwest::Client,
     server: tokio::task::JoinHandle<()>,
@@ -87,7 +87,7 @@ impl ServedTurn {
 
     pub async fn start_with_sheet_right(turn: TurnSnapshot, serial: Option<&str>, may_confirm_power_off: bool) -> Self {
         let world = Arc::new(FixedWorld);
-        let store = Arc::new(MemoryStore::in_memory(world.clone()));
+        let store = Arc::new(SqlStore::in_memory(world.clone()));
         let decision = TurnDecision { cases: turn.state.cases.clone(), ..TurnDecision::default() };
         store.commit_decision(&decision, noon()).await.expect("the cases are stored");
         let metrics = ServiceMetrics::new().expect("metrics");

@@ -13,7 +13,7 @@ use super::cluster::ClusterDatabase;
 use super::conn::{BEGIN_READ, PostgresConnection, TransactionError};
 use super::pool::{ConnectionPool, TRANSACTION_DEADLINE, attempt};
 use crate::store::budget_slots;
-use crate::store::sql::{SqlDatabase as _, SqlTransaction, TransactionMode, query};
+use crate::store::sql::{SqlDatabase, SqlTransaction, TransactionMode, query};
 
 /// The shared budgets in PostgreSQL. Created by [`PostgresFleet`](super::PostgresFleet).
 #[derive(Clone)]
@@ -23,8 +23,12 @@ pub struct PostgresBudgets {
 }
 
 impl PostgresBudgets {
-    fn cluster_database(&self, cluster: &ClusterName) -> ClusterDatabase {
-        ClusterDatabase { pool: Arc::clone(&self.pool), name: cluster.clone(), lease: Arc::clone(&self.lease) }
+    fn cluster_database(&self, cluster: &ClusterName) -> Box<dyn SqlDatabase> {
+        Box::new(ClusterDatabase {
+            pool: Arc::clone(&self.pool),
+            name: cluster.clone(),
+            lease: Arc::clone(&self.lease),
+        })
     }
 }
 

@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use async_trait::async_trait;
 use pitlane_model::alert::EpisodeKey;
 use pitlane_model::ids::ClusterName;
 use pitlane_ports::{FencingToken, LeaseCheck};
@@ -17,31 +18,21 @@ use super::conn::{
 };
 use super::lease::fencing_query;
 use super::pool::{BULK_DEADLINE, ConnectionPool, TRANSACTION_DEADLINE};
-use crate::store::SqlStore;
 use crate::store::episode_cache::{ChangeCursor, EpisodeChanges};
 use crate::store::error::StoreError;
-use crate::store::sql::{SqlDatabase, SqlQuery, SqlRow, SqlTransaction, SqlValue, TransactionMode};
+use crate::store::sql::{
+    BoxedResult, BoxedWork, SqlDatabase, SqlQuery, SqlRow, SqlTransaction, SqlValue, TransactionMode,
+};
 
-/// One cluster's store. Created by [`PostgresFleet`](super::PostgresFleet).
-pub type PostgresStore = SqlStore<ClusterDatabase>;
-
-pub struct ClusterDatabase {
+pub(super) struct ClusterDatabase {
     pub(super) pool: Arc<ConnectionPool>,
     pub(super) name: ClusterName,
     pub(super) lease: Arc<dyn LeaseCheck>,
 }
 
+#[async_trait]
 impl SqlDatabase for ClusterDatabase {
-    async fn run_transaction<T, F>(
-        &self,
-        access: TransactionMode,
-        doing: &'static str,
-        work: F,
-    ) -> Result<T, StoreError>
-    where
-        T: Send + 'static,
-        F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
-    {
+    async fn run_boxed_work(&self, access: TransactionMode, doing: &'static str, work: BoxedWork) -> BoxedResult {
         let (mode, limit) = match access {
             TransactionMode::Read => (BEGIN_READ, TRANSACTION_DEADLINE),
             TransactionMode::ReadAll => (BEGIN_LONG_READ, BULK_DEADLINE),

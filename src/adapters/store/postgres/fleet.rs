@@ -9,7 +9,7 @@ use pitlane_model::seen::PortError;
 use pitlane_ports::{Clock, LeaseCheck, WakeSignals};
 
 use super::budgets::PostgresBudgets;
-use super::cluster::{ClusterDatabase, PostgresStore};
+use super::cluster::ClusterDatabase;
 use super::lease::PostgresLeases;
 use super::pool::{ConnectionPool, TRANSACTION_DEADLINE, attempt};
 use super::settings::{ConnectOptions, PostgresOptions, build_connect_options};
@@ -60,7 +60,7 @@ impl PostgresFleet {
         cluster: &ClusterName,
         lease: Arc<dyn LeaseCheck>,
         clock: Arc<dyn Clock>,
-    ) -> Result<PostgresStore, StoreError> {
+    ) -> Result<SqlStore, StoreError> {
         if cluster.0.is_empty() {
             let why = "a cluster in PostgreSQL needs a name; give it one with the key cluster";
             return Err(StoreError::Address(why.to_owned()));

@@ -16,7 +16,7 @@ use super::fleet::PostgresFleet;
 use crate::store::error::StoreError;
 use crate::store::inspect::{self, InspectionReport};
 use crate::store::meta::MetaTable;
-use crate::store::sql::{SqlDatabase as _, SqlQuery, SqlTransaction, TransactionMode, query};
+use crate::store::sql::{SqlDatabase, SqlQuery, SqlTransaction, TransactionMode, query};
 use crate::store::sqlite::StateExport;
 
 /// The result of importing a cluster into PostgreSQL.
@@ -93,7 +93,8 @@ impl PostgresFleet {
             )
         };
         let export = Arc::new(tokio::task::spawn_blocking(read).await.map_err(|_| StoreError::ThreadEnded)??);
-        let here = ClusterDatabase { pool: Arc::clone(&self.pool), name: cluster.clone(), lease: Arc::new(NoLease) };
+        let here: &dyn SqlDatabase =
+            &ClusterDatabase { pool: Arc::clone(&self.pool), name: cluster.clone(), lease: Arc::new(NoLease) };
         let from = Arc::clone(&export);
         let name = cluster.clone();
         let work = move |tx: &mut dyn SqlTransaction| import_rows(tx, &from, &name, &destination);

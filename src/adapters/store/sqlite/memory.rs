@@ -3,6 +3,7 @@
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex};
 
+use async_trait::async_trait;
 use pitlane_model::locks::MutexExt;
 use pitlane_ports::Clock;
 use rusqlite::Connection;
@@ -13,18 +14,17 @@ use super::error::{StoreError, map_sqlite_error};
 use super::transaction::SqliteTransaction;
 use crate::store::SqlStore;
 use crate::store::episode_cache::ChangeCursor;
-use crate::store::sql::{SqlDatabase, SqlTransaction, TransactionMode};
+use crate::store::sql::{BoxedResult, BoxedWork, SqlDatabase, TransactionMode};
 
-/// A store whose data is lost when its last clone is dropped.
-pub type MemoryStore = SqlStore<InMemoryDatabase>;
-
-pub struct InMemoryDatabase {
+struct InMemoryDatabase {
     conn: Mutex<Connection>,
     write_count: AtomicU64,
     change_log: EpisodeChangeLog,
 }
 
-impl MemoryStore {
+impl SqlStore {
+    /// A store whose data is lost when its last clone is dropped.
+    ///
     /// # Panics
     /// If SQLite cannot create an in-memory database.
     pub fn in_memory(clock: Arc<dyn Clock>) -> Self {
@@ -34,17 +34,9 @@ impl MemoryStore {
     }
 }
 
+#[async_trait]
 impl SqlDatabase for InMemoryDatabase {
-    async fn run_transaction<T, F>(
-        &self,
-        access: TransactionMode,
-        doing: &'static str,
-        work: F,
-    ) -> Result<T, StoreError>
-    where
-        T: Send + 'static,
-        F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
-    {
+    async fn run_boxed_work(&self, access: TransactionMode, doing: &'static str, work: BoxedWork) -> BoxedResult {
         let conn = self.conn.lock_ignoring_poison();
         // Dropping `tx` rolls it back if the work fails.
         let tx = conn.unchecked_transaction().map_err(map_sqlite_error(doing))?;

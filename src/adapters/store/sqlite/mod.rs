@@ -30,6 +30,7 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
+use async_trait::async_trait;
 pub use backup::{create_backup, restore_backup_moving_old_store_aside};
 pub use backup_directory::BackupDirectory;
 pub use backup_schedule::{BackupStatus, run_periodic_backups};
@@ -37,14 +38,13 @@ pub use budget_slots::SqliteFleet;
 pub(super) use export::StateExport;
 pub use export::fail_if_unmigrated_sqlite_store_exists;
 pub use inspect::{inspect_file, inspect_state_dir};
-pub use memory::MemoryStore;
 use pitlane_ports::Clock;
 pub use state_dir::validate_state_dir;
 
 use super::SqlStore;
 use super::episode_cache::ChangeCursor;
 use super::error::{self, StoreError};
-use super::sql::{SqlDatabase, SqlTransaction, TransactionMode};
+use super::sql::{BoxedResult, BoxedWork, SqlDatabase, TransactionMode};
 
 /// The timeout of one read, including the wait for a free connection.
 const READ_TIMEOUT: Duration = Duration::from_secs(10);
@@ -52,10 +52,7 @@ const READ_TIMEOUT: Duration = Duration::from_secs(10);
 /// The timeout of operator commands that read everything, which may be millions of entries.
 const BULK_READ_TIMEOUT: Duration = Duration::from_secs(300);
 
-/// The SQLite store, writable or read-only. A writable one locks the state directory until its last clone is dropped.
-pub type SqliteStore = SqlStore<SqliteDatabase>;
-
-pub struct SqliteDatabase {
+struct SqliteDatabase {
     /// The handle to the writing thread; `None` if the store was opened read-only. A store can be opened read-only
     /// while the service runs.
     writer: Option<writer::WriterHandle>,
@@ -63,12 +60,12 @@ pub struct SqliteDatabase {
 }
 
 /// Opens the store in the state directory for writing, and creates both if necessary. Blocks briefly, so call it during
-/// startup.
+/// startup. The directory stays locked until the last clone of the store is dropped.
 ///
 /// # Errors
 /// The directory is unusable or locked by another pitlane, or the file is corrupt or has a newer schema. The message
 /// names the file and says what to do.
-pub fn open_store(dir: &Path, clock: Arc<dyn Clock>) -> Result<SqliteStore, StoreError> {
+pub fn open_store(dir: &Path, clock: Arc<dyn Clock>) -> Result<SqlStore, StoreError> {
     let writable = open::open_database_for_writing(dir)?;
     let change_log = Arc::new(change_log::EpisodeChangeLog::default());
     let readers = reader::ReaderPool::open(dir, Some(Arc::clone(&change_log)))?;
@@ -86,28 +83,16 @@ pub fn open_store(dir: &Path, clock: Arc<dyn Clock>) -> Result<SqliteStore, Stor
 ///
 /// # Errors
 /// The database is missing or corrupt, or has another schema version.
-pub fn open_store_read_only(
-    dir: &Path,
-    clock: Arc<dyn Clock>,
-    check_integrity: bool,
-) -> Result<SqliteStore, StoreError> {
+pub fn open_store_read_only(dir: &Path, clock: Arc<dyn Clock>, check_integrity: bool) -> Result<SqlStore, StoreError> {
     if check_integrity {
         open::check_store_readable_and_intact(dir)?;
     }
     Ok(SqlStore::new(SqliteDatabase { writer: None, readers: reader::ReaderPool::open(dir, None)? }, clock))
 }
 
+#[async_trait]
 impl SqlDatabase for SqliteDatabase {
-    async fn run_transaction<T, F>(
-        &self,
-        access: TransactionMode,
-        doing: &'static str,
-        work: F,
-    ) -> Result<T, StoreError>
-    where
-        T: Send + 'static,
-        F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
-    {
+    async fn run_boxed_work(&self, access: TransactionMode, doing: &'static str, work: BoxedWork) -> BoxedResult {
         match (access, &self.writer) {
             (TransactionMode::Read, _) => self.readers.run_read(doing, READ_TIMEOUT, work).await,
             (TransactionMode::ReadAll, _) => self.readers.run_read(doing, BULK_READ_TIMEOUT, work).await,

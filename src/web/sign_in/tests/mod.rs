@@ -14,7 +14,7 @@ use axum::http::{Request, StatusCode, header};
 use axum::response::Response;
 use fake_provider::FakeProvider;
 use futures::FutureExt;
-use pitlane_adapters::store::MemoryStore;
+use pitlane_adapters::store::SqlStore;
 use pitlane_model::people::{ListedPerson, People};
 use pitlane_model::record::Record;
 use pitlane_model::roles::Role;
@@ -37,7 +37,7 @@ pub(crate) fn service_with_session_per_role(clock: Arc<dyn Clock>) -> Arc<SignIn
         expires_at: time_after(clock.now(), Duration::from_secs(100 * 365 * 24 * 3600)),
         ended: None,
     };
-    let store = MemoryStore::in_memory(clock.clone());
+    let store = SqlStore::in_memory(clock.clone());
     let written = store.write_records(Role::ALL.map(|role| session(role).to_write()).into()).now_or_never();
     written.expect("a store in memory never waits").expect("writable");
     SignInService::for_tokens_only(Arc::new(store), clock)
@@ -52,7 +52,7 @@ struct SignInFixture {
 impl SignInFixture {
     fn new() -> Self {
         let mut fixture = Self { web: web_fixture(), provider: Arc::default() };
-        let store = MemoryStore::in_memory(fixture.web.clock.clone());
+        let store = SqlStore::in_memory(fixture.web.clock.clone());
         fixture.use_store(Arc::new(store));
         fixture
     }

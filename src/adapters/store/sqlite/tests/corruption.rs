@@ -54,7 +54,7 @@ fn closed_phase(closed_at: Time) -> Phase {
 }
 
 /// Loads everything that decisions read. Migration rates are left out: they serve only forecasts and have no checksum.
-async fn load_decision_inputs(store: &SqliteStore) -> Result<(StoredState, AlertEpisodes), PortError> {
+async fn load_decision_inputs(store: &SqlStore) -> Result<(StoredState, AlertEpisodes), PortError> {
     let state = store.load_state().await?;
     Ok((StoredState { rates: MigrationRates::default(), ..state }, store.load_alert_episodes(Time::UNIX_EPOCH).await?))
 }

@@ -60,7 +60,7 @@ const DAY: u64 = 24 * 3600;
 struct StoreFixture {
     dir: TempDir,
     clock: Arc<ManualClock>,
-    store: Option<SqliteStore>,
+    store: Option<SqlStore>,
 }
 
 impl StoreFixture {
@@ -79,7 +79,7 @@ impl StoreFixture {
         self.store = Some(open_store(self.dir.path(), self.clock.clone()).expect("opens"));
     }
 
-    fn store(&self) -> &SqliteStore {
+    fn store(&self) -> &SqlStore {
         self.store.as_ref().expect("open")
     }
 
