@@ -15,6 +15,7 @@ pub use pitlane_model as model;
 pub use pitlane_net as net;
 pub use pitlane_planner as planner;
 pub use pitlane_ports as ports;
+pub use pitlane_readers as readers;
 pub use pitlane_reconcile as reconcile;
 pub use pitlane_sim as sim;
 pub use pitlane_web as web;

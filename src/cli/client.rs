@@ -5,9 +5,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use pitlane_config::{ServiceAddress, read_secret, validate_cluster_name};
-use pitlane_model::json::{FromJson, ToJson};
+use pitlane_model::json::ToJson;
 use pitlane_net::http::{self, HttpAuth, HttpCallError, HttpClientSettings};
 use pitlane_net::tls::TlsTrust;
+use pitlane_readers::FromJson;
 use reqwest::header::CONTENT_TYPE;
 use reqwest::{Method, StatusCode, Url};
 

@@ -9,7 +9,7 @@ use clap_complete::CompleteEnv;
 use clap_complete::engine::CompletionCandidate;
 use clap_complete::env::Shells;
 use pitlane_model::api::views::{CaseListEntry, ServiceStatus};
-use pitlane_model::json::FromJson;
+use pitlane_readers::FromJson;
 
 use super::args::{CliArgs, GlobalArgs};
 use super::client::ServiceClient;

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use pitlane_config::{ReadTextError, read_piped_text, read_text_limited};
-use pitlane_model::json::FromJson;
+use pitlane_readers::FromJson;
 
 use super::exit::{CliError, CliExit};
 

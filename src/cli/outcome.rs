@@ -8,13 +8,13 @@ use pitlane_model::api::rounds::RoundView;
 use pitlane_model::api::views::{CaseView, ServiceStatus};
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{CaseId, NodeName};
-use pitlane_model::json::FromJson;
 use pitlane_model::node_state::NodeFailure;
 use pitlane_model::request::RequestKind;
 use pitlane_model::text::words::format_guest_ids;
 use pitlane_model::time::is_within_last;
 use pitlane_model::turn_snapshot::SAFE_FOR;
 use pitlane_model::wait::{RepairWait, Wait};
+use pitlane_readers::FromJson;
 
 use super::client::ServiceClient;
 use super::exit::CliError;

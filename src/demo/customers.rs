@@ -9,10 +9,11 @@ use pitlane_model::api::demo::{DemoMail, DemoMails};
 use pitlane_model::calendar::NamedTimeZone;
 use pitlane_model::customers::{Customer, CustomerList, CustomerRoute, LetterMessage, Letterhead, RouteOutcome};
 use pitlane_model::ids::{CustomerId, GuestId};
-use pitlane_model::json::{FromJson, ToJson};
+use pitlane_model::json::ToJson;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::settings::provider::HostingProvider;
 use pitlane_ports::{CustomerChannel, LetterPorts, RecordPort};
+use pitlane_readers::FromJson;
 
 use super::files::replace_file;
 

@@ -17,6 +17,7 @@ use crate::api::views::{
 };
 use crate::case::Case;
 use crate::customers::{AnswerHistory, AnswerLink, CustomerLetter, CustomerRoute, LinkOpened, RoundOwnerHints};
+use crate::impl_to_json;
 use crate::journal::{JournalEntry, JournalEvent};
 use crate::monitor::record::{LogReadTimes, MonitorRecord};
 use crate::notice::Notice;
@@ -40,19 +41,11 @@ use crate::status_page::{
 use crate::step::{StepOutcome, WorkOrder};
 use crate::verdict::Verdict;
 use crate::webhook::{WebhookAlert, WebhookAlertList};
-use crate::{impl_from_json, impl_to_json};
 
-macro_rules! impl_from_and_to_json {
-    ($($document:ty),+ $(,)?) => {
-        impl_from_json!($($document),+);
-        impl_to_json!($($document),+);
-    };
-}
-
-impl_from_and_to_json!(Value, usize);
+impl_to_json!(Value, usize);
 
 // Types that the store keeps in database tables of their own.
-impl_from_and_to_json!(
+impl_to_json!(
     Case,
     Labels,
     MeasuredMigration,
@@ -66,7 +59,7 @@ impl_from_and_to_json!(
 );
 
 // Types that the store keeps as generic records, by kind and key.
-impl_from_and_to_json!(
+impl_to_json!(
     AnswerHistory,
     AnswerLink,
     CardCounts,
@@ -96,13 +89,13 @@ impl_from_and_to_json!(
 );
 
 // The static copy of the status page stores this type in its state file.
-impl_from_and_to_json!(StatusPageData);
+impl_to_json!(StatusPageData);
 
 // Bodies of API requests.
-impl_from_and_to_json!(PostDraft, RecordedAnswer, RequestKind, RoundFile, ShiftDraft, WithdrawalDraft);
+impl_to_json!(PostDraft, RecordedAnswer, RequestKind, RoundFile, ShiftDraft, WithdrawalDraft);
 
 // Bodies of API responses.
-impl_from_and_to_json!(
+impl_to_json!(
     ConversationView,
     StoredPhoto,
     ActiveConfig,
@@ -129,11 +122,8 @@ impl_from_and_to_json!(
     VerdictWithPlan,
 );
 
-// Lists in API responses. Reading needs an implementation for the `Vec`; writing needs one only for the item type.
-impl_from_json!(Vec<CaseListEntry>, Vec<ClusterSummary>, Vec<OwedView>, Vec<RoundView>, Vec<StatusPost>);
-impl_from_json!(Vec<ConversationView>, Vec<NodeSummary>);
+// Items of lists in API responses.
 impl_to_json!(CaseListEntry, ClusterSummary, JournalLine, NodeSummary, OwedView, PartHistory);
-impl_from_json!(Vec<ScheduleView>);
 impl_to_json!(ScheduleView);
 
 // Types that are only printed as JSON and never read back.

@@ -45,14 +45,6 @@ macro_rules! flat_enum {
                 }
             }
 
-            fn from_flat_object(object: serde_json::Value) -> serde_json::Result<Self> {
-                let variant = $crate::flat_enum::StoredVariant::new($tag, object)?;
-                $(if variant.belongs_to::<$inner>() {
-                    return variant.read().map(Self::$subject);
-                })+
-                Err(variant.unknown_name_error())
-            }
-
             fn to_flat_object(&self) -> serde_json::Result<serde_json::Value> {
                 match self {
                     $(Self::$subject(inner) => $crate::flat_enum::write_variant($tag, inner),)+
@@ -90,7 +82,11 @@ macro_rules! flat_enum {
         impl<'de> serde::Deserialize<'de> for $outer {
             fn deserialize<D: serde::Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
                 let object = serde::Deserialize::deserialize(deserializer)?;
-                Self::from_flat_object(object).map_err(serde::de::Error::custom)
+                let variant = $crate::flat_enum::StoredVariant::new($tag, object).map_err(serde::de::Error::custom)?;
+                $(if variant.belongs_to::<$inner>() {
+                    return variant.read().map(Self::$subject).map_err(serde::de::Error::custom);
+                })+
+                Err(serde::de::Error::custom(variant.unknown_name_error()))
             }
         }
     };

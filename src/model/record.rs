@@ -7,9 +7,9 @@
 use serde::{Deserialize, Serialize};
 
 use super::ids::CaseId;
-use super::json::{FromJson, ToJson};
+use super::json::ToJson;
 
-pub trait Record: FromJson + ToJson {
+pub trait Record: ToJson {
     /// The kind under which documents are stored. It must never change.
     const KIND: &'static str;
 

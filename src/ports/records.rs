@@ -3,6 +3,7 @@
 use async_trait::async_trait;
 use pitlane_model::record::{Record, RecordFilter, RecordWrite};
 use pitlane_model::seen::PortError;
+use pitlane_readers::FromJson;
 
 /// Access to stored records. Every instance may read and write them, with or without the lease.
 #[async_trait]
@@ -23,7 +24,7 @@ impl dyn RecordPort + '_ {
     ///
     /// # Errors
     /// Fails if the store or one of the documents cannot be read.
-    pub async fn read_records<R: Record>(&self, filter: RecordFilter) -> Result<Vec<R>, PortError> {
+    pub async fn read_records<R: Record + FromJson>(&self, filter: RecordFilter) -> Result<Vec<R>, PortError> {
         let unreadable = |why| PortError::BadResponse(format!("a stored {} cannot be read: {why}", R::KIND));
         let documents = self.read_records_as_json(R::KIND, filter).await?;
         documents.iter().map(|doc| R::from_json(doc.as_bytes()).map_err(unreadable)).collect()
@@ -33,7 +34,7 @@ impl dyn RecordPort + '_ {
     ///
     /// # Errors
     /// See [`Self::read_records`].
-    pub async fn find_record<R: Record>(&self, key: String) -> Result<Option<R>, PortError> {
+    pub async fn find_record<R: Record + FromJson>(&self, key: String) -> Result<Option<R>, PortError> {
         Ok(self.read_records(RecordFilter::Key(key)).await?.pop())
     }
 }

@@ -10,9 +10,9 @@ use maud::{Markup, html};
 use pitlane_model::api::demo::{
     BROKEN_DISK_NODE, BROKEN_FAN_NODE, DemoMails, DemoOutcome, DemoScenario, KILLED_NODE, MAINTENANCE_NODE,
 };
-use pitlane_model::json::FromJson;
 use pitlane_model::roles::AccessRight::{Operate, View};
 use pitlane_ports::DemoPort;
+use pitlane_readers::FromJson;
 use serde::Deserialize;
 
 use crate::access_table::RouteAccess::{Api, Page};

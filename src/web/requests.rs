@@ -9,7 +9,7 @@ use axum::extract::rejection::BytesRejection;
 use axum::http::{HeaderMap, StatusCode};
 use pitlane_model::api::views::{ActiveConfig, RequestReceipt, RequestStatus};
 use pitlane_model::ids::{PlanHash, RequestId};
-use pitlane_model::json::{FromJson, ToJson};
+use pitlane_model::json::ToJson;
 use pitlane_model::request::{OperatorRequest, RequestKind, RequestReply};
 use pitlane_model::roles::AccessRight;
 use pitlane_model::rounds::RoundRequest;
@@ -17,6 +17,7 @@ use pitlane_model::rules::rounds::schedule::validate_schedule_name;
 use pitlane_model::rules::rounds::validate_round_name;
 use pitlane_model::text::hex;
 use pitlane_ports::{ConfigPort, random_hex};
+use pitlane_readers::FromJson;
 use serde_json::json;
 use sha2::{Digest, Sha256};
 

@@ -29,6 +29,7 @@ use pitlane::model::time::Time;
 use pitlane::model::turn_snapshot::TurnSnapshot;
 use pitlane::model::webhook::WebhookAlert;
 use pitlane::ports::{ArchivePort, FileLock, LetterPorts, RecordPort, StorePort};
+use pitlane::readers::FromJson;
 use pitlane::reconcile::{self, Reconciler};
 use pitlane::service::telemetry::ServiceMetrics;
 use pitlane::sim::world::{InjectedFailure, PortCall};
@@ -175,7 +176,7 @@ async fn read_all_records(store: &dyn RecordPort, lost: &mut Vec<String>) -> Str
 
 /// Checks that each record of kind `R` parses and loses no field when it is serialized again. Returns the kind and its
 /// count, if there are any.
-async fn read_records<R: Record>(store: &dyn RecordPort, lost: &mut Vec<String>) -> Option<String> {
+async fn read_records<R: Record + FromJson>(store: &dyn RecordPort, lost: &mut Vec<String>) -> Option<String> {
     let documents = store.read_records_as_json(R::KIND, RecordFilter::All).await.expect(R::KIND);
     for document in &documents {
         let record = R::from_json(document.as_bytes()).expect(R::KIND);

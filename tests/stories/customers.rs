@@ -28,6 +28,7 @@ use pitlane::model::settings::provider::HostingProvider;
 use pitlane::model::status_page::maintenance::{MaintenanceUpdate, PublicMaintenance};
 use pitlane::model::time::Period;
 use pitlane::ports::{CustomerChannel, CustomerSource, LetterPorts, RecordPort};
+use pitlane::readers::FromJson;
 use pitlane::sim::world::SimClusterBuilder;
 use serde::de::DeserializeOwned;
 
@@ -332,11 +333,11 @@ impl StoryRunner {
         Ok(())
     }
 
-    pub async fn read_case_records<R: Record>(&self) -> Result<Vec<R>, String> {
+    pub async fn read_case_records<R: Record + FromJson>(&self) -> Result<Vec<R>, String> {
         self.read_stored_records(RecordFilter::OfCase(CASE)).await
     }
 
-    async fn read_stored_records<R: Record>(&self, filter: RecordFilter) -> Result<Vec<R>, String> {
+    async fn read_stored_records<R: Record + FromJson>(&self, filter: RecordFilter) -> Result<Vec<R>, String> {
         let records: &dyn RecordPort = &*self.store.inner;
         records.read_records(filter).await.map_err(|why| why.to_string())
     }

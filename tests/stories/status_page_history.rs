@@ -1,10 +1,11 @@
 //! Tests that the status page shows only the history that was observed, and promises only what belongs to its headline.
 
 use pitlane::decide::decide_reminders;
-use pitlane::model::json::{FromJson as _, ToJson as _};
+use pitlane::model::json::ToJson as _;
 use pitlane::model::notice::NotifyRules;
 use pitlane::model::status_page::{DayObservation, StatusPageData, StatusPost};
 use pitlane::model::time::Time;
+use pitlane::readers::FromJson as _;
 use pitlane::web::status_page::render_site_files;
 use serde_json::{Value, json};
 

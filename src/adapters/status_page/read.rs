@@ -4,9 +4,9 @@ use std::fs;
 use std::io::ErrorKind;
 use std::path::Path;
 
-use pitlane_model::json::FromJson;
 use pitlane_model::status_page::{POSTS_DIR, STATE_FILE, StatusPageData, StatusPost};
 use pitlane_model::text::translations::is_language_code;
+use pitlane_readers::FromJson;
 
 const STATE_BYTES_MAX: u64 = 32 << 20;
 const POST_BYTES_MAX: u64 = 64 << 10;

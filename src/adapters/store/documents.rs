@@ -2,8 +2,9 @@
 
 use std::time::Duration;
 
-use pitlane_model::json::{FromJson, ToJson};
+use pitlane_model::json::ToJson;
 use pitlane_model::time::Time;
+use pitlane_readers::FromJson;
 
 use super::error::StoreError;
 

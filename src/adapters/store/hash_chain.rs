@@ -7,8 +7,9 @@
 //! If a retention period is configured, the oldest entries are deleted first. The hash of the last deleted entry is
 //! kept, so that the rest can still be verified.
 
+use pitlane_model::impl_to_json;
 use pitlane_model::journal::JournalEntry;
-use pitlane_model::{impl_from_json, impl_to_json};
+use pitlane_readers::impl_from_json;
 use serde::de::IgnoredAny;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};

@@ -8,7 +8,6 @@ use std::collections::BTreeMap;
 
 use pitlane_model::customers::{AnswerHistory, CustomerLetter};
 use pitlane_model::journal::JournalEntry;
-use pitlane_model::json::FromJson;
 use pitlane_model::notice::Notice;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::GuestRecoveryInfo;
@@ -17,6 +16,7 @@ use pitlane_model::rounds::Round;
 use pitlane_model::status_page::StatusPost;
 use pitlane_model::step::StepOutcome;
 use pitlane_model::time::Time;
+use pitlane_readers::FromJson;
 use serde::Serialize;
 
 use super::documents::from_json;

@@ -8,6 +8,7 @@ use pitlane_model::record::{Record, RecordFilter, RecordWrite};
 use pitlane_model::rounds::Round;
 use pitlane_model::status_page::maintenance::PublicMaintenance;
 use pitlane_model::time::{Time, age_at};
+use pitlane_readers::FromJson;
 
 use super::checksum::{RowChecksum, checksum_columns};
 use super::documents::from_json;
@@ -134,7 +135,7 @@ pub(crate) fn pending_records_query(kind: &str) -> SqlQuery {
 }
 
 /// Parses the rows of kind `R` and skips all others.
-pub(crate) fn parse_records<R: Record>(rows: &[SqlRow]) -> Result<Vec<R>, StoreError> {
+pub(crate) fn parse_records<R: Record + FromJson>(rows: &[SqlRow]) -> Result<Vec<R>, StoreError> {
     let mut all = Vec::new();
     for row in rows {
         if row.get_text(0)? == R::KIND {

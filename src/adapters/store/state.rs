@@ -7,7 +7,6 @@ use pitlane_model::case::{self, Case, Phase};
 use pitlane_model::customers::RoundOwnerHints;
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::CaseId;
-use pitlane_model::impl_from_json;
 use pitlane_model::patches::ClusterPatchState;
 use pitlane_model::rates::MigrationRates;
 use pitlane_model::record::{Record as _, RecordFilter};
@@ -16,6 +15,7 @@ use pitlane_model::rounds::Round;
 use pitlane_model::rounds::schedule::ScheduleLedger;
 use pitlane_model::state::{ARCHIVED_AGE_MAX, ARCHIVED_COUNT_MAX, ArchivedCase, ClosedCase, StoredState, TurnDecision};
 use pitlane_model::time::Time;
+use pitlane_readers::impl_from_json;
 use serde::Deserialize;
 
 use super::documents::{DECISION_HISTORY, from_json, parse_timestamp, timestamp_before, to_json};

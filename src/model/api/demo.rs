@@ -82,5 +82,4 @@ pub struct DemoMails {
     pub mails: Vec<DemoMail>,
 }
 
-crate::impl_from_json!(DemoScenario, DemoOutcome, DemoMails);
 crate::impl_to_json!(DemoScenario, DemoOutcome, DemoMails);

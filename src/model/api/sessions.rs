@@ -30,5 +30,4 @@ pub enum SessionSelector {
     Person(String),
 }
 
-crate::impl_from_json!(SessionSelector, Vec<SessionSummary>);
 crate::impl_to_json!(SessionSelector, SessionSummary);

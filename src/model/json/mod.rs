@@ -1,8 +1,8 @@
-//! The one way into and out of JSON for pitlane's own types.
+//! The one way from pitlane's own types into JSON. The crate `pitlane-readers` is the way back.
 //!
-//! serde compiles a type's reader and writer again for every format variant (`from_str`, `from_slice`, `to_value`,
-//! pretty printing) and in every crate that calls one. The methods of [`FromJson`] and [`ToJson`] are not generic, so
-//! each is compiled once, in the crate of its type. `../documents.rs` lists the types of this crate that have them.
+//! serde compiles a type's writer again for every format variant (`to_string`, `to_value`, pretty printing) and in
+//! every crate that calls one. [`ToJson::to_json`] is not generic, so it is compiled once, in the crate of its type.
+//! `documents.rs` lists the types of this crate that have it.
 
 mod indent;
 pub mod pairs;
@@ -10,15 +10,6 @@ pub mod pairs;
 pub use indent::indent_json;
 pub use serde_json::Error as JsonError;
 use serde_json::Value;
-
-/// A type that is read from JSON. Implement it with [`impl_from_json`](crate::impl_from_json).
-pub trait FromJson: Sized {
-    /// Parses a JSON document.
-    ///
-    /// # Errors
-    /// The text is not JSON, or does not match the type. The error has the line and column.
-    fn from_json(json: &[u8]) -> Result<Self, JsonError>;
-}
 
 /// A type that is written as JSON. Implement it with [`impl_to_json`](crate::impl_to_json).
 pub trait ToJson {
@@ -30,7 +21,7 @@ pub trait ToJson {
 
     /// Returns the value for use inside `json!`, or null if it cannot be written.
     fn to_json_value(&self) -> Value {
-        self.to_json().and_then(|json| Value::from_json(json.as_bytes())).unwrap_or_default()
+        self.to_json().and_then(|json| json.parse()).unwrap_or_default()
     }
 }
 
@@ -58,18 +49,6 @@ impl<T: ToJson> ToJson for Vec<T> {
     fn to_json(&self) -> Result<String, JsonError> {
         self.as_slice().to_json()
     }
-}
-
-/// Implements [`FromJson`] for types that implement `Deserialize`.
-#[macro_export]
-macro_rules! impl_from_json {
-    ($($document:ty),+ $(,)?) => {$(
-        impl $crate::json::FromJson for $document {
-            fn from_json(json: &[u8]) -> Result<Self, $crate::json::JsonError> {
-                ::serde_json::from_slice(json)
-            }
-        }
-    )+};
 }
 
 /// Implements [`ToJson`] for types that implement `Serialize`.

@@ -10,12 +10,12 @@ use std::time::Duration;
 use pitlane_decide::monitor::ended_episode;
 use pitlane_model::alert::{AlertEpisode, EpisodeKey};
 use pitlane_model::ids::NodeName;
-use pitlane_model::json::FromJson as _;
 use pitlane_model::monitor::labels::AlertOrigin;
 use pitlane_model::monitor::record::{LogReadTimes, MonitorRecord};
 use pitlane_model::record::{Record, RecordFilter};
 use pitlane_model::seen::PortError;
 use pitlane_model::time::{Time, age_at, is_within_last};
+use pitlane_readers::FromJson as _;
 use tracing::{info, warn};
 
 use crate::{Ports, Reconciler, TurnInputs, lease};

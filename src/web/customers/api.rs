@@ -14,13 +14,13 @@ use pitlane_model::customers::{
     LetterOccasion, LinkOpened, RouteOutcome, has_worse_harm,
 };
 use pitlane_model::ids::{CaseId, CustomerId};
-use pitlane_model::json::FromJson;
 use pitlane_model::record::{Record, RecordFilter};
 use pitlane_model::roles::AccessRight::{Approve, Operate};
 use pitlane_model::rounds::Round;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::seen::PortError;
 use pitlane_ports::{LetterPorts, random_hex};
+use pitlane_readers::FromJson;
 
 use super::subject::{LetterSubject, announcement_number_or_error};
 use crate::access_table::RouteAccess::Api;

@@ -2,12 +2,13 @@
 
 use std::time::Duration;
 
+use pitlane_model::impl_to_json;
 use pitlane_model::people::AccountProvider;
 use pitlane_model::record::Record;
 use pitlane_model::text::hex;
 use pitlane_model::time::Time;
-use pitlane_model::{impl_from_json, impl_to_json};
 use pitlane_ports::SignedInUser;
+use pitlane_readers::impl_from_json;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
 

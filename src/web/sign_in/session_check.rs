@@ -5,7 +5,6 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use pitlane_model::ids::Person;
-use pitlane_model::json::FromJson;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::people::AccountProvider;
 use pitlane_model::record::{Record, RecordFilter};
@@ -13,6 +12,7 @@ use pitlane_model::roles::AccessRight;
 use pitlane_model::seen::PortError;
 use pitlane_model::time::{Time, age_at};
 use pitlane_ports::{SignInRefusal, SignedInUser};
+use pitlane_readers::FromJson;
 use tokio::time::{Instant, timeout, timeout_at};
 
 use super::SignInService;

@@ -9,9 +9,9 @@ use axum::http::HeaderMap;
 use axum::response::Redirect;
 use maud::{Markup, html};
 use pitlane_model::api::sessions::{SessionSelector, SessionSummary};
-use pitlane_model::json::FromJson;
 use pitlane_model::people::PersonMatch;
 use pitlane_model::roles::AccessRight::{Operate, View};
+use pitlane_readers::FromJson;
 use serde::Deserialize;
 
 use super::cookies::session_secret;

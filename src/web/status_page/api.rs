@@ -6,7 +6,6 @@ use axum::extract::State;
 use axum::extract::rejection::BytesRejection;
 use axum::http::HeaderMap;
 use pitlane_model::api::status_page::StatusPageView;
-use pitlane_model::json::FromJson;
 use pitlane_model::record::{Record, RecordFilter};
 use pitlane_model::status_page::{
     ID_BYTES, OperatorShift, PostDraft, ShiftDraft, StatusPageSettings, StatusPost, StatusWithdrawal, WithdrawalDraft,
@@ -15,6 +14,7 @@ use pitlane_model::status_page::{
 use pitlane_model::text::hex;
 use pitlane_model::text::words::format_list;
 use pitlane_ports::random_hex;
+use pitlane_readers::FromJson;
 use serde::Serialize;
 use serde_json::{Value, json};
 use sha2::{Digest, Sha256};
@@ -182,7 +182,11 @@ pub(crate) async fn hand_over_shift(
     }
 }
 
-async fn store_status_record<R: Record>(web_state: &WebState, caller: &Caller, record: R) -> Result<R, HttpRefusal> {
+async fn store_status_record<R: Record + FromJson>(
+    web_state: &WebState,
+    caller: &Caller,
+    record: R,
+) -> Result<R, HttpRefusal> {
     let write = record.to_write();
     web_state.records.write_records(vec![write]).await?;
     web_state.status_page.changed.notify_one();

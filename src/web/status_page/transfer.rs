@@ -8,12 +8,12 @@ use axum::response::Response;
 use flate2::Compression;
 use flate2::write::GzEncoder;
 use maud::{Markup, html};
-use pitlane_model::json::FromJson;
 use pitlane_model::roles::AccessRight::{Operate, View};
 use pitlane_model::seen::PortError;
 use pitlane_model::status_page::{POSTS_DIR, STATE_FILE, StatusPageData, StatusPageFiles, StatusPost};
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
+use pitlane_readers::FromJson;
 
 use super::{api, render_site_files};
 use crate::WebState;

@@ -5,11 +5,11 @@ use base64::Engine as _;
 use pitlane_model::api::recovery::MonthlyRecoveryReport;
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::RecoveryEvent;
-use pitlane_model::json::FromJson as _;
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{GuestOutcome, LostDisk, PastRestoreTest, RestoreTest, RestoreTestResult};
 use pitlane_model::roles::Role;
 use pitlane_model::time::{Period, Time};
+use pitlane_readers::FromJson as _;
 use sha2::{Digest, Sha256};
 
 use super::body_text;

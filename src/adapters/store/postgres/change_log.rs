@@ -35,7 +35,7 @@ struct ChangeLogEntry {
     keys: Option<Vec<EpisodeKey>>,
 }
 
-pitlane_model::impl_from_json!(ChangeLogEntry);
+pitlane_readers::impl_from_json!(ChangeLogEntry);
 pitlane_model::impl_to_json!(ChangeLogEntry);
 
 impl Record for ChangeLogEntry {

@@ -8,11 +8,11 @@ use async_trait::async_trait;
 use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
 use pitlane_model::api::sessions::SessionSummary;
-use pitlane_model::json::FromJson;
 use pitlane_model::record::{Record, RecordFilter, RecordWrite};
 use pitlane_model::roles::Role;
 use pitlane_model::seen::PortError;
 use pitlane_ports::RecordPort;
+use pitlane_readers::FromJson;
 
 use super::{SignInFixture, assert_refused};
 use crate::sign_in::SignInService;
