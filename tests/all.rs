@@ -1,4 +1,4 @@
-//! All integration tests, in one binary so that it is linked only once.
+//! The integration tests, apart from the stories' histories, in one binary so that it is linked only once.
 //!
 //! `cargo test --test all stories::` runs one kind. `tests/run --list` shows the tier of each.
 
@@ -9,7 +9,5 @@ mod frontends;
 mod fuzz;
 mod generated;
 mod leases;
-#[path = "lab/postgres.rs"]
-mod postgres;
 mod stories;
 mod tidy;

@@ -9,6 +9,7 @@ mod alerts;
 #[allow(dead_code)]
 #[path = "intake/load.rs"]
 mod load;
+mod own_cpu_time;
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -17,6 +18,7 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
+use own_cpu_time::cpu_seconds;
 use pitlane::adapters::alertmanager::{self, WebhookIntake, WebhookState, WebhookTokens};
 use pitlane::adapters::store::{self, SqlStore};
 use pitlane::config::policy;
@@ -285,13 +287,6 @@ async fn measure_first_call_latency(nodes: u32, guests: u32) {
         &format!("end of look to first call answered, {nodes} nodes, {} guests", nodes * guests),
         durations,
     );
-}
-
-/// Returns the CPU seconds that all threads of this process have used.
-fn cpu_seconds() -> f64 {
-    let stat = std::fs::read_to_string("/proc/self/stat").expect("Linux");
-    let fields = stat.rsplit(") ").next().expect("a name in brackets").split(' ');
-    fields.skip(11).take(2).map(|field| field.parse::<f64>().expect("a count")).sum::<f64>() / 100.0
 }
 
 /// Measures a storm in which every node alarms at once: first with budgets that forbid any drain, then with budgets

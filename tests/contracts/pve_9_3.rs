@@ -15,8 +15,8 @@ use serde_json::json;
 
 use crate::contracts::sim_views::tls_client;
 use crate::contracts::sim_world::ApiLab;
-use crate::stories::script::parse_story_script;
-use crate::stories::setup::build_cluster_and_rules;
+use pitlane_stories::script::parse_story_script;
+use pitlane_stories::setup::build_cluster_and_rules;
 
 type ClusterChange = fn(&mut SimCluster);
 

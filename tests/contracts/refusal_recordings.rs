@@ -11,7 +11,7 @@ use pitlane::ports::PvePort;
 use serde_json::{Value, json};
 
 use crate::contracts::pve_scripted::{ScriptedReply, healthy_cluster, recorded_reply, scripted_adapter};
-use crate::stories::{script, setup::build_cluster_and_rules};
+use pitlane_stories::{script, setup::build_cluster_and_rules};
 
 fn recorded_data(name: &str) -> Value {
     let ScriptedReply::Data(data) = recorded_reply(&format!("../refusals/{name}")) else {

@@ -6,7 +6,7 @@ use pitlane::sim::SimCluster;
 use pitlane::sim::world::ha::SimHaServiceState;
 use pitlane::sim::world::{GIB, SimActor, SimMigrateCall};
 
-use crate::stories::{script, setup::build_cluster_and_rules};
+use pitlane_stories::{script, setup::build_cluster_and_rules};
 
 const GUEST: GuestId = GuestId(101);
 

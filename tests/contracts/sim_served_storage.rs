@@ -12,8 +12,8 @@ use pitlane::sim::world::SimActor;
 
 use crate::contracts::sim_views::tls_client;
 use crate::contracts::sim_world::ApiLab;
-use crate::stories::script;
-use crate::stories::setup::build_cluster_and_rules;
+use pitlane_stories::script;
+use pitlane_stories::setup::build_cluster_and_rules;
 
 /// pve1 serves `san` and the LVM on it, and the container 100 on pve2 serves `files`.
 fn cluster_with_served_storages() -> SimCluster {

@@ -17,8 +17,8 @@ use pitlane::sim::{SimCluster, SimulatedPorts};
 use serde_json::{Value, json};
 
 use crate::contracts::sim_world::{ApiLab, SECRET, recorded_cluster};
-use crate::stories::script;
-use crate::stories::setup::build_cluster_and_rules;
+use pitlane_stories::script;
+use pitlane_stories::setup::build_cluster_and_rules;
 
 /// pitlane's client with the members' certificates pinned. It tries `pve2` first, because `pve1` is the node under
 /// maintenance.

@@ -12,7 +12,7 @@ use tokio_postgres::NoTls;
 use crate::end_to_end::host_failures::{assert_no_new_actions, start_mock_pager};
 use crate::end_to_end::proxy::{FaultProxy, ProxyMode};
 use crate::end_to_end::site::{MANUAL_POLICY, QUICK_CONFIG, TestSite, small_cluster};
-use crate::postgres::{TestDatabase, shared_database, unique_cluster_name};
+use pitlane_stories::postgres::{TestDatabase, shared_database, unique_cluster_name};
 
 /// Enough for a drain or a return in a small cluster on two busy cores, including one change of leader.
 const LONG_TIMEOUT: Duration = Duration::from_secs(240);

@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use crate::end_to_end::site::{MANUAL_POLICY, QUICK_CONFIG, TestSite, small_cluster};
 use crate::frontends::sign_in::{get_session_page, sign_in_with_token};
-use crate::postgres::{TestDatabase, shared_database, unique_cluster_name};
+use pitlane_stories::postgres::{TestDatabase, shared_database, unique_cluster_name};
 
 /// Enough for a drain or a return in a small cluster on two busy cores, including one change of leader.
 const LONG_TIMEOUT: Duration = Duration::from_secs(240);

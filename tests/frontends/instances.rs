@@ -13,7 +13,7 @@ use serde_json::Value;
 
 use super::run_pitlane;
 use super::test_service::{TestService, create_config_dir};
-use crate::postgres::{TestDatabase, shared_database, unique_cluster_name};
+use pitlane_stories::postgres::{TestDatabase, shared_database, unique_cluster_name};
 
 /// The shortest lease that the configuration allows.
 const LEASE: &str = "6s";

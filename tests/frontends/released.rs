@@ -12,7 +12,7 @@ use pitlane::ports::RecordPort;
 
 use super::run_pitlane;
 use crate::end_to_end::lab::RealClock;
-use crate::postgres::{LONG_LEASE, TestDatabase, open_store_as_leader, shared_database, unique_cluster_name};
+use pitlane_stories::postgres::{LONG_LEASE, TestDatabase, open_store_as_leader, shared_database, unique_cluster_name};
 
 pub fn released_data_path(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/data/released").join(name)

@@ -42,7 +42,7 @@ use tower::ServiceExt as _;
 
 use super::released::{released_data_path, restore_dump, unpack_released_states};
 use crate::end_to_end::lab::RealClock;
-use crate::postgres::open_store_as_leader;
+use pitlane_stories::postgres::open_store_as_leader;
 
 const TOKEN: &str = "operator";
 
@@ -339,7 +339,7 @@ mod real {
     async fn the_listed_records_of_a_database_load_without_loss() {
         let all = unpack_released_states();
         // Keeps the server running from one dump to the next.
-        let _server = crate::postgres::shared_database();
+        let _server = pitlane_stories::postgres::shared_database();
         for name in STATES_WITH_MOCKS {
             let dir = all.path().join(name);
             let restored = restore_dump(&format!("{name}.sql")).await;

@@ -13,12 +13,12 @@ import subprocess
 import threading
 import time
 
-# Name, test programs (a package's unit tests, or "all") and their arguments. Slow stages only get the mutants that nothing else noticed.
+# Name, test programs (by package or target) and their arguments. Slow stages only get the mutants that nothing else noticed.
 STAGES = [
     ("units of the planner", ["pitlane-planner"], []),
     ("units", ["pitlane-model", "pitlane-decide"], []),
-    ("stories", ["all"], ["--exact", "stories::stories"]),
-    ("other simulations", ["all"], ["stories::", "--skip", "stories::stories", "--skip", "stories::crash::"]),
+    ("stories", ["stories"], []),
+    ("other simulations", ["all"], ["stories::", "--skip", "stories::crash::"]),
     ("front ends and loop", ["pitlane-cli", "pitlane-web", "pitlane-reconcile", "pitlane-config", "pitlane-sim", "pitlane"], []),
     ("crashes", ["all"], ["stories::crash::"]),
 ]

@@ -5,8 +5,8 @@ use std::process::Command;
 
 use pitlane::model::ids::GuestId;
 
-use crate::stories::crash_injection::CrashInjector;
-use crate::stories::harness::StoryRunner;
+use pitlane_stories::crash_injection::CrashInjector;
+use pitlane_stories::harness::StoryRunner;
 
 /// VM 101 was created on 4 January at 20:00 UTC.
 const SETTING: &str =
@@ -19,7 +19,7 @@ const OTHER_GUEST_CONFIG: &str = "name: payroll\nsmbios1: uuid=9f553843-0ff2-469
 /// Runs the guest's recovery commands up to the first one that changes anything, and returns their output. Each backup
 /// is given as its name below `pbs:backup/`, its size and its guest configuration.
 async fn run_backup_search(setting: &str, guest: u32, backups: &[(&str, u64, &str)]) -> String {
-    let script = crate::stories::script::parse_story_script(&format!("{SETTING}{setting}{NODE_DEATH_EVENTS}"))
+    let script = pitlane_stories::script::parse_story_script(&format!("{SETTING}{setting}{NODE_DEATH_EVENTS}"))
         .expect("a script");
     let mut teller = StoryRunner::new(&script, CrashInjector::never_crashing()).expect("a setting");
     teller.run_until(&script.until).await.expect("a story");

@@ -6,9 +6,9 @@ mod restores;
 
 use std::sync::Arc;
 
-use crate::stories::crash_injection::CrashInjector;
-use crate::stories::harness::StoryRunner;
-use crate::stories::script::{self, StoryScript};
+use pitlane_stories::crash_injection::CrashInjector;
+use pitlane_stories::harness::StoryRunner;
+use pitlane_stories::script::{self, StoryScript};
 
 /// Every build crashes at every write and call. A debug build only samples the seeds and the pairs of crashes;
 /// `tests/run all_crashes` tries all of them in a release build.
@@ -191,7 +191,7 @@ fn check_crashes_at_every_point(text: &str) {
 /// Tries those single crashes and pairs that `is_selected` accepts.
 fn check_selected_crashes(text: &str, is_selected: fn(&[usize]) -> bool) {
     let script = parse_script(text);
-    let _database = crate::stories::story_store::database_if_selected();
+    let _database = pitlane_stories::story_store::database_if_selected();
     let (expected, boundaries) =
         play_to_end_state(&script, CrashInjector::never_crashing(), None).expect("the story ends without deaths");
     assert!(boundaries > 20, "only {boundaries} boundaries: the story is too short to say anything");
@@ -202,7 +202,7 @@ fn check_selected_crashes(text: &str, is_selected: fn(&[usize]) -> bool) {
         .flat_map(|first| (first + 1..boundaries).step_by(second_stride).map(move |second| vec![first, second]));
     let crash_points = keep_own_part(singles.chain(pairs).filter(|points| is_selected(points)));
     let run_count = crash_points.len();
-    let failures = crate::stories::check_in_parallel(&crash_points, |crash_points| {
+    let failures = pitlane_stories::check_in_parallel(&crash_points, |crash_points| {
         match play_to_end_state(&script, CrashInjector::crashing_at(crash_points.clone()), None) {
             Ok((end, _)) if end == expected => None,
             Ok((end, _)) => Some(format!("death at {crash_points:?} leaves\n{end}")),
@@ -253,7 +253,7 @@ fn random_crashes_in_a_round_run_nothing_twice() {
 fn check_random_crashes(text: &str) {
     let seeds: u64 = number_from_env("PITLANE_SEEDS").unwrap_or(DEFAULT_SEED_COUNT);
     let script = parse_script(text);
-    let _database = crate::stories::story_store::database_if_selected();
+    let _database = pitlane_stories::story_store::database_if_selected();
     let (expected, boundaries) =
         play_to_end_state(&script, CrashInjector::never_crashing(), None).expect("the story ends without deaths");
     let run_seed = |seed: u64| {
@@ -267,7 +267,7 @@ fn check_random_crashes(text: &str) {
             Err(why) => Some(format!("seed {seed}, death at {crash_points:?}: {why}")),
         }
     };
-    let failures = crate::stories::check_in_parallel(&keep_own_part(0..seeds), |seed| run_seed(*seed));
+    let failures = pitlane_stories::check_in_parallel(&keep_own_part(0..seeds), |seed| run_seed(*seed));
     assert!(
         failures.is_empty(),
         "{} of {seeds} wrong, expected\n{expected}\n{}",

@@ -9,10 +9,10 @@ use pitlane::sim::world::SeededRng;
 use super::{
     DEFAULT_SEED_COUNT, check_selected_crashes, keep_own_part, number_from_env, parse_script, play_to_end_state,
 };
-use crate::stories::check_in_parallel;
-use crate::stories::crash_injection::CrashInjector;
-use crate::stories::harness::StoryRunner;
-use crate::stories::script::{StoryEnd, StoryScript};
+use pitlane_stories::check_in_parallel;
+use pitlane_stories::crash_injection::CrashInjector;
+use pitlane_stories::harness::StoryRunner;
+use pitlane_stories::script::{StoryEnd, StoryScript};
 
 const RESTORE_TESTS_SCRIPT: &str = include_str!("crash-restore-tests.script");
 const APPROVED_RECOVERY_SCRIPT: &str = include_str!("crash-approved-recovery.script");
@@ -61,7 +61,7 @@ fn check_end_state_and_crashes(text: &str, expected: &[&str]) {
 fn random_crashes_with_failing_calls_harm_no_guest_and_leave_no_copy() {
     let scripts = [RESTORE_TESTS_SCRIPT, APPROVED_RECOVERY_SCRIPT, DEAD_STORAGE_SCRIPT, FAILBACK_SCRIPT];
     let seeds = number_from_env("PITLANE_SEEDS").unwrap_or(DEFAULT_SEED_COUNT).div_ceil(scripts.len() as u64);
-    let _database = crate::stories::story_store::database_if_selected();
+    let _database = pitlane_stories::story_store::database_if_selected();
     let runs = keep_own_part((0..seeds).flat_map(|seed| scripts.map(|text| (seed, text))));
     let failures = check_in_parallel(&runs, |(seed, text)| {
         let failure = play_with_random_failures(&parse_script(text), *seed).err()?;

@@ -8,9 +8,9 @@ use pitlane::model::ids::CaseId;
 use pitlane::model::step::StepOutcome;
 use pitlane::sim::world::SimActor;
 
-use crate::stories::crash_injection::CrashInjector;
-use crate::stories::harness::StoryRunner;
-use crate::stories::script::{self, StoryEnd};
+use pitlane_stories::crash_injection::CrashInjector;
+use pitlane_stories::harness::StoryRunner;
+use pitlane_stories::script::{self, StoryEnd};
 
 const FULL_CASE_SCRIPT: &str = include_str!("crash.script");
 

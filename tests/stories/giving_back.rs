@@ -10,10 +10,10 @@ use pitlane::model::request::{OperatorRequest, RequestKind};
 use pitlane::model::state::StoredState;
 
 use crate::stories::crash::{FULL_CASE_SCRIPT, IN_PLACE_SCRIPT, MAKE_ROOM_SCRIPT};
-use crate::stories::crash_injection::CrashInjector;
-use crate::stories::events::exhaust_budgets;
-use crate::stories::harness::StoryRunner;
-use crate::stories::script::{self, StoryEnd, StoryScript};
+use pitlane_stories::crash_injection::CrashInjector;
+use pitlane_stories::events::exhaust_budgets;
+use pitlane_stories::harness::StoryRunner;
+use pitlane_stories::script::{self, StoryEnd, StoryScript};
 
 /// A debug build tries only a sample of the moments.
 const MOMENT_STRIDE: usize = if cfg!(debug_assertions) { 7 } else { 1 };

@@ -5,9 +5,9 @@ use pitlane::model::rates::{DrainTimes, ForecastBasis};
 use pitlane::model::time::age_at;
 use pitlane::sim::world::{InjectedFailure, PortCall};
 
-use crate::stories::crash_injection::CrashInjector;
-use crate::stories::harness::StoryRunner;
-use crate::stories::script;
+use pitlane_stories::crash_injection::CrashInjector;
+use pitlane_stories::harness::StoryRunner;
+use pitlane_stories::script;
 
 const TWO_DRAINS_SCRIPT: &str = include_str!("the-second-drain-knows-the-network/script");
 

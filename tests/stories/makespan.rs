@@ -12,9 +12,9 @@ use pitlane::model::time::{Time, age_at};
 use pitlane::ports::LiveQueries;
 use pitlane::sim::world::SeededRng;
 
-use crate::stories::crash_injection::CrashInjector;
-use crate::stories::harness::StoryRunner;
-use crate::stories::script::{self, StoryEnd};
+use pitlane_stories::crash_injection::CrashInjector;
+use pitlane_stories::harness::StoryRunner;
+use pitlane_stories::script::{self, StoryEnd};
 
 /// Ten gigabits per second in bytes per second: the network speed of every simulated node.
 const TEN_GIGABIT: u64 = 1_250_000_000;

@@ -12,9 +12,9 @@ use pitlane::model::rules::PackingRules;
 use pitlane::model::seen::Seen;
 use pitlane::sim::world::SeededRng;
 
-use crate::stories::crash_injection::CrashInjector;
-use crate::stories::harness::StoryRunner;
-use crate::stories::script::{self, StoryEnd};
+use pitlane_stories::crash_injection::CrashInjector;
+use pitlane_stories::harness::StoryRunner;
+use pitlane_stories::script::{self, StoryEnd};
 
 /// A script with two nodes to drain, and three that have room for their guests and for one more.
 fn two_drains_script(seed: u64) -> String {

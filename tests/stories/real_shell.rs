@@ -12,8 +12,8 @@ use std::process::Command;
 use pitlane::model::ids::GuestId;
 use serde_json::Value;
 
-use crate::stories::crash_injection::CrashInjector;
-use crate::stories::harness::StoryRunner;
+use pitlane_stories::crash_injection::CrashInjector;
+use pitlane_stories::harness::StoryRunner;
 
 const REPO_ROOT: &str = env!("CARGO_MANIFEST_DIR");
 const SETUP_LINES: &str = "nodes 3\nbegins 2026-01-05T08:00:00Z\nrecovery\nsize pve3 gib 512\nvm 140 on pve2\nvm 141 on pve2 disk 8\ndisk 141 gib 8\nreplica 141 on pve3\n\
@@ -23,7 +23,7 @@ const STORAGE_LOSS_EVENTS: &str = "at 1m recovery begin pve2 local-lvm\nuntil 2m
 
 /// Plays the story and returns the printed command blocks, keyed by guest ID, or by `trial` for the restore test.
 async fn command_blocks(story: &str) -> BTreeMap<String, String> {
-    let script = crate::stories::script::parse_story_script(&format!("{SETUP_LINES}{story}")).expect("a script");
+    let script = pitlane_stories::script::parse_story_script(&format!("{SETUP_LINES}{story}")).expect("a script");
     let mut runner = StoryRunner::new(&script, CrashInjector::never_crashing()).expect("a setting");
     runner.run_until(&script.until).await.expect("a story");
     let trial = runner.recovery_view(None).await.expect("cards").trial.expect("a trial");
@@ -222,7 +222,7 @@ fn every_option_in_the_stories_is_in_proxmoxs_schema() {
         serde_json::from_str(&fs::read_to_string(format!("{REPO_ROOT}/tests/data/pve/schema.json")).expect("a schema"))
             .expect("JSON");
     let stories =
-        crate::stories::story_folders().into_iter().filter(|folder| folder.to_string_lossy().contains("/recovery-"));
+        pitlane_stories::story_folders().into_iter().filter(|folder| folder.to_string_lossy().contains("/recovery-"));
     let printed: String =
         stories.map(|folder| fs::read_to_string(folder.join("history")).expect("a history")).collect();
     assert!(printed.lines().all(|line| !line.contains("force") || line.contains("pvesr delete")));

@@ -5,10 +5,10 @@ use std::time::Duration;
 use pitlane::model::api::rounds::RoundView;
 use pitlane::model::time::{Time, age_at};
 
-use super::check_in_parallel;
-use super::crash_injection::CrashInjector;
-use super::harness::StoryRunner;
-use super::script::{StoryEnd, parse_story_script};
+use pitlane_stories::check_in_parallel;
+use pitlane_stories::crash_injection::CrashInjector;
+use pitlane_stories::harness::StoryRunner;
+use pitlane_stories::script::{StoryEnd, parse_story_script};
 
 /// Installing and booting take as long as the forecast assumes.
 const CLUSTER: &str = "

@@ -16,11 +16,11 @@ use pitlane::reconcile::Reconciler;
 use pitlane::sim::SimulatedPorts;
 use tokio_util::sync::CancellationToken;
 
-use crate::stories::crash_injection::CrashInjector;
-use crate::stories::harness::build_ports;
-use crate::stories::script;
-use crate::stories::setup::build_cluster_and_rules;
-use crate::stories::story_store::StoryStore;
+use pitlane_stories::crash_injection::CrashInjector;
+use pitlane_stories::harness::build_ports;
+use pitlane_stories::script;
+use pitlane_stories::setup::build_cluster_and_rules;
+use pitlane_stories::story_store::StoryStore;
 
 /// Counts the loop's metric events, each of which feeds the watchdog in the real service.
 #[derive(Default)]

@@ -14,18 +14,20 @@ use std::path::{Path, PathBuf};
 const MAX_LINES: usize = 500;
 
 /// The crates of ours that each layer may depend on. The compiler keeps the code to its manifest; this keeps the manifests.
-const LAYERS: [(&str, &[&str]); 11] = [
+const LAYERS: [(&str, &[&str]); 13] = [
     ("model", &[]),
     ("planner", &[]),
     ("decide", &["model", "planner"]),
-    ("ports", &["model"]),
-    ("reconcile", &["model", "decide", "ports"]),
+    ("readers", &["model"]),
+    ("ports", &["model", "readers"]),
+    ("reconcile", &["model", "readers", "decide", "ports"]),
     ("net", &["model"]),
-    ("adapters", &["model", "ports", "net"]),
+    ("adapters", &["model", "readers", "ports", "net"]),
     ("sim", &["model", "ports"]),
     ("config", &["model", "planner"]),
-    ("web", &["model", "ports"]),
-    ("cli", &["model", "planner", "ports", "decide", "config", "net"]),
+    ("web", &["model", "readers", "ports"]),
+    ("cli", &["model", "readers", "planner", "ports", "decide", "config", "net"]),
+    ("stories", &["model", "readers", "ports", "reconcile", "adapters", "sim", "config", "cli"]),
 ];
 
 const PURE_LAYERS: [&str; 3] = ["model", "planner", "decide"];

@@ -13,7 +13,7 @@ use pitlane::ports::{Clock, NoLease, StorePort, random_hex};
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
-use crate::postgres::{LONG_LEASE, TestDatabase, open_store_as_leader, shared_database, unique_cluster_name};
+use pitlane_stories::postgres::{LONG_LEASE, TestDatabase, open_store_as_leader, shared_database, unique_cluster_name};
 
 const DAY: u64 = 24 * 3600;
 

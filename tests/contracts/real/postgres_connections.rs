@@ -11,7 +11,7 @@ use tokio::process::Command;
 use tokio_postgres::config::Host;
 
 use crate::end_to_end::site::free_port;
-use crate::postgres::{LONG_LEASE, shared_database, unique_cluster_name};
+use pitlane_stories::postgres::{LONG_LEASE, shared_database, unique_cluster_name};
 
 fn settings_with_url(url: String) -> PostgresOptions {
     PostgresOptions {

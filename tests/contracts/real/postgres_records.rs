@@ -5,7 +5,7 @@ use pitlane::model::record::{RecordFilter, RecordWrite};
 use pitlane::ports::{NoLease, RecordPort};
 
 use super::postgres_store::fixed_clock;
-use crate::postgres::{LONG_LEASE, shared_database, unique_cluster_name};
+use pitlane_stories::postgres::{LONG_LEASE, shared_database, unique_cluster_name};
 
 fn write_of(doc: String) -> RecordWrite {
     RecordWrite { kind: "test".to_owned(), key: "one".to_owned(), case: None, pending: false, doc: Some(doc) }

@@ -11,7 +11,7 @@ use pitlane::model::time::Time;
 use pitlane::ports::{Clock as _, StorePort as _};
 
 use super::postgres_store::{FixedStoreClock, decision_with_remarks, fixed_clock};
-use crate::postgres::{LONG_LEASE, open_store_as_leader, shared_database, unique_cluster_name};
+use pitlane_stories::postgres::{LONG_LEASE, open_store_as_leader, shared_database, unique_cluster_name};
 
 #[tokio::test]
 async fn old_entries_are_pruned_if_configured_and_the_hash_chain_stays_valid() {

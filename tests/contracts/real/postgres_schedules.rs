@@ -10,10 +10,10 @@ use pitlane::model::time::Time;
 use pitlane::ports::{FencingToken, Lease, LeaseCheck, LeasePort as _, RecordPort};
 use pitlane::reconcile::{Ports, Reconciler};
 
-use crate::postgres::{LONG_LEASE, TestDatabase, shared_database, unique_cluster_name};
-use crate::stories::crash_injection::CrashInjector;
-use crate::stories::harness::{StoryRunner, build_ports};
-use crate::stories::script::parse_story_script;
+use pitlane_stories::crash_injection::CrashInjector;
+use pitlane_stories::harness::{StoryRunner, build_ports};
+use pitlane_stories::postgres::{LONG_LEASE, TestDatabase, shared_database, unique_cluster_name};
+use pitlane_stories::script::parse_story_script;
 
 const CLUSTER: &str = r#"
 nodes 3

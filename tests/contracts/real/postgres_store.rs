@@ -23,7 +23,7 @@ use pitlane::ports::{
     SharedBudgetPort, SlotClaimResult, StorePort, TicketPort, WakeSignals,
 };
 
-use crate::postgres::{LONG_LEASE, TestDatabase, open_store_as_leader, shared_database, unique_cluster_name};
+use pitlane_stories::postgres::{LONG_LEASE, TestDatabase, open_store_as_leader, shared_database, unique_cluster_name};
 
 pub struct FixedStoreClock;
 

@@ -26,7 +26,7 @@ use pitlane::ports::{ArchivePort, Clock, CommitError, NoticeOutbox, StorePort};
 use proptest::prelude::*;
 use proptest::test_runner::TestRunner;
 
-use crate::postgres::{LONG_LEASE, open_store_as_leader, shared_database, unique_cluster_name};
+use pitlane_stories::postgres::{LONG_LEASE, open_store_as_leader, shared_database, unique_cluster_name};
 
 /// An operation on a store. Ids come from small ranges, so that operations often touch the same records.
 #[derive(Clone, Debug)]

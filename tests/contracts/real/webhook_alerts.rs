@@ -12,7 +12,7 @@ use pitlane::model::webhook::{
 use pitlane::ports::{Clock, NoLease, RecordPort, StorePort};
 
 use super::postgres_store::{FixedStoreClock, fixed_clock};
-use crate::postgres::{LONG_LEASE, shared_database, unique_cluster_name};
+use pitlane_stories::postgres::{LONG_LEASE, shared_database, unique_cluster_name};
 
 fn bad_report(id: &str, severity: ReportedSeverity) -> WebhookReport {
     let host = "pve1".into();

@@ -19,7 +19,7 @@ use super::LEASE;
 use super::namespaces::{DATABASE_ADDRESS, MachineNetwork};
 use crate::end_to_end::helper_labs::{HelperLabs, set_up_simulated_ceph};
 use crate::end_to_end::site::{MANUAL_POLICY, QUICK_CONFIG, TestSite};
-use crate::postgres::{TestDatabase, unique_cluster_name};
+use pitlane_stories::postgres::{TestDatabase, unique_cluster_name};
 
 /// Needed because a stopped instance accepts connections but never responds.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(3);

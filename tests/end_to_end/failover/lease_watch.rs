@@ -9,7 +9,7 @@ use tokio_postgres::NoTls;
 
 use super::LEASE;
 use super::instance_group::InstanceGroup;
-use crate::postgres::TestDatabase;
+use pitlane_stories::postgres::TestDatabase;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 /// A poll reads one row and waits for no lock. If it takes this long, the test machine is overloaded, so the poll is

@@ -27,7 +27,7 @@ use tokio::task::JoinSet;
 use tokio_postgres::NoTls;
 
 use crate::end_to_end::site::EVENT_TIMEOUT;
-use crate::postgres::{TestDatabase, shared_database};
+use pitlane_stories::postgres::{TestDatabase, shared_database};
 
 const DEFAULT_SEED_COUNT: u64 = 6;
 /// Seeds can run in parallel, because they mostly wait.

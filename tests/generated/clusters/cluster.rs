@@ -7,7 +7,7 @@ use pitlane::sim::world::SeededRng;
 use pitlane::sim::world::served_storage::SimStorageProvider;
 
 use super::features::FEATURES;
-use crate::stories::{script, setup::build_cluster_and_rules};
+use pitlane_stories::{script, setup::build_cluster_and_rules};
 
 /// How often a feature is drawn again when its lines do not fit the cluster.
 const DRAWS_PER_FEATURE: usize = 3;

@@ -9,9 +9,9 @@ use pitlane::model::time::age_at;
 use pitlane::sim::SimCluster;
 
 use super::cluster::GeneratedCluster;
-use crate::stories::crash_injection::CrashInjector;
-use crate::stories::harness::StoryRunner;
-use crate::stories::script::{self, StoryEnd};
+use pitlane_stories::crash_injection::CrashInjector;
+use pitlane_stories::harness::StoryRunner;
+use pitlane_stories::script::{self, StoryEnd};
 
 pub type TrialFn = fn(&GeneratedCluster) -> Result<TrialOutcome, TrialFailure>;
 

@@ -13,7 +13,7 @@ use pitlane::model::time::{format_timestamp, time_after};
 
 use super::SequenceProperty;
 use super::run::SequenceRun;
-use crate::stories::operator::{is_subcommand, parse_command_line};
+use pitlane_stories::operator::{is_subcommand, parse_command_line};
 
 /// Checks all suggested commands. Returns those that submit a request and would currently be accepted.
 pub async fn check_advice(

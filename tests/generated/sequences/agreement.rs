@@ -14,8 +14,8 @@ use pitlane::reconcile::Reconciler;
 
 use super::SequenceProperty;
 use super::run::SequenceRun;
-use crate::stories::harness::build_ports;
-use crate::stories::story_store::StoryStore;
+use pitlane_stories::harness::build_ports;
+use pitlane_stories::story_store::StoryStore;
 
 /// Requests a verdict for every node, then runs a turn at the same instant and compares the results.
 pub async fn check_agreement(run: &mut SequenceRun<'_>) -> Result<BTreeMap<NodeName, VerdictWithPlan>, String> {

@@ -15,7 +15,7 @@ mod run;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Mutex;
 
-use crate::stories::check_in_parallel;
+use pitlane_stories::check_in_parallel;
 
 const DEFAULT_SEED_COUNT: u64 = 16;
 

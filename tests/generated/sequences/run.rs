@@ -11,9 +11,9 @@ use pitlane::model::turn_snapshot::TurnSnapshot;
 use pitlane::sim::world::SeededRng;
 
 use super::{SequenceFindings, advice, agreement, endless, events, forecasts};
-use crate::stories::crash_injection::CrashInjector;
-use crate::stories::harness::StoryRunner;
-use crate::stories::script::{self, StoryEnd};
+use pitlane_stories::crash_injection::CrashInjector;
+use pitlane_stories::harness::StoryRunner;
+use pitlane_stories::script::{self, StoryEnd};
 
 const EVENTS_PER_SEQUENCE: usize = 9;
 /// Possible delays between events, chosen to fall within a drain, after it, and after a node's update.

@@ -1,0 +1,498 @@
+//! Simulates a crash of pitlane at a chosen crash point. There is one before and one after every commit and every
+//! effect.
+//!
+//! At the crash point the turn's future never completes and is dropped. A new loop then starts with only what was
+//! stored.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::{Arc, Mutex};
+
+use async_trait::async_trait;
+use pitlane_model::alert::silence::{DesiredSilence, SilencesView};
+use pitlane_model::alert::{AlertEpisode, AlertEpisodes, EpisodeKey, ListedAlert};
+use pitlane_model::fault::FaultKey;
+use pitlane_model::helper_job::HelperJob;
+use pitlane_model::ids::{CaseId, GuestId, HostName, NodeName, RequestId, TicketRef, Upid};
+use pitlane_model::monitor::record::MonitorRecord;
+use pitlane_model::notice::Notice;
+use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
+use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
+use pitlane_model::observed::software::NodeSoftware;
+use pitlane_model::observed::token_expiry::TokenExpiry;
+use pitlane_model::observed::{
+    AlarmsView, BackupJob, BmcView, CephView, Guest, GuestKind, GuestSetup, HelperView, LocateTarget, NodeSurvey,
+    OkToStop, PartInventory, PveTask, PveView, ReplicationJob, SensorReading, TaskLog, WorkOrderView,
+};
+use pitlane_model::on_off::OnOff;
+use pitlane_model::patches::ListedPackages;
+use pitlane_model::rates::MeasuredMigration;
+use pitlane_model::record::{Record, RecordFilter, RecordWrite};
+use pitlane_model::recovery::{PowerCallOutcome, PowerReading};
+use pitlane_model::request::{OperatorRequest, RequestReply};
+use pitlane_model::rules::SensorQuery;
+use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::state::{StoredState, TurnDecision};
+use pitlane_model::step::{StepId, StepOutcome, WorkOrder};
+use pitlane_model::time::Time;
+use pitlane_ports::{
+    AlarmPort, BmcPort, CephPort, CommitError, HelperPort, IngestCounts, MaintenanceCallError, MigrationRequest,
+    Notifier, PvePort, RecordPort, SensorPort, SilenceSelector, StorePort, TicketPort,
+};
+use pitlane_sim::SimulatedPorts;
+use tokio::sync::Notify;
+
+use crate::story_store::StoryStore;
+
+/// Counts crash points, and crashes the process at the chosen ones.
+#[derive(Debug, Default)]
+pub struct CrashInjector {
+    points_passed: AtomicUsize,
+    crash_points: BTreeSet<usize>,
+    crashed: Notify,
+    /// Simulated seconds that pass during each commit, as with a hanging disk or a suspended machine.
+    pub commit_stall_secs: AtomicU64,
+    /// The ticket that each recorded step has opened, across all restarts.
+    opened_tickets: Mutex<BTreeMap<StepId, TicketRef>>,
+}
+
+impl CrashInjector {
+    pub fn never_crashing() -> Arc<Self> {
+        Arc::default()
+    }
+
+    /// Crashes at these crash points, which are numbered from 0 across all restarts.
+    pub fn crashing_at(crash_points: impl IntoIterator<Item = usize>) -> Arc<Self> {
+        Arc::new(Self { crash_points: crash_points.into_iter().collect(), ..Self::default() })
+    }
+
+    pub fn planned_crashes(&self) -> usize {
+        self.crash_points.len()
+    }
+
+    /// How many crash points have been passed so far.
+    pub fn points_passed(&self) -> usize {
+        self.points_passed.load(Ordering::SeqCst)
+    }
+
+    /// Completes when a crash is injected.
+    pub async fn wait_for_crash(&self) {
+        self.crashed.notified().await;
+    }
+
+    async fn pass_crash_point(&self) {
+        let boundary = self.points_passed.fetch_add(1, Ordering::SeqCst);
+        if self.crash_points.contains(&boundary) {
+            self.crashed.notify_one();
+            std::future::pending::<()>().await;
+        }
+    }
+}
+
+/// Implements all ports, with a crash point before and after every call that changes something.
+pub struct CrashingPorts {
+    pub ports: SimulatedPorts,
+    store: Arc<StoryStore>,
+    crashes: Arc<CrashInjector>,
+    /// The tickets that the loop has reported to the ticket port since the last restart.
+    known_tickets: Mutex<BTreeMap<CaseId, TicketRef>>,
+}
+
+impl CrashingPorts {
+    pub fn new(ports: SimulatedPorts, store: Arc<StoryStore>, crashes: Arc<CrashInjector>) -> Self {
+        Self { ports, store, crashes, known_tickets: Mutex::default() }
+    }
+
+    pub async fn with_crash_points<T>(&self, effect: impl Future<Output = T>) -> T {
+        self.crashes.pass_crash_point().await;
+        let done = effect.await;
+        self.crashes.pass_crash_point().await;
+        done
+    }
+}
+
+#[async_trait]
+impl PvePort for CrashingPorts {
+    async fn observe_cluster(
+        &self,
+        nodes: &BTreeSet<NodeName>,
+        guests: &BTreeSet<GuestId>,
+        avoid: &BTreeSet<NodeName>,
+    ) -> PveView {
+        PvePort::observe_cluster(&self.ports, nodes, guests, avoid).await
+    }
+
+    async fn read_member_clock_offsets_secs(
+        &self,
+        avoid: &BTreeSet<NodeName>,
+        within: std::time::Duration,
+    ) -> Vec<i64> {
+        self.ports.read_member_clock_offsets_secs(avoid, within).await
+    }
+
+    async fn read_inventory(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> Seen<PartInventory> {
+        PvePort::read_inventory(&self.ports, node, avoid).await
+    }
+
+    async fn survey_node(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
+        PvePort::survey_node(&self.ports, node, avoid).await
+    }
+
+    async fn survey_node_with_long_timeout(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NodeSurvey {
+        self.ports.survey_node_with_long_timeout(node, avoid).await
+    }
+
+    async fn read_guest_setup(
+        &self,
+        id: GuestId,
+        guest: &Guest,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<GuestSetup, PortError> {
+        self.ports.read_guest_setup(id, guest, avoid).await
+    }
+
+    async fn read_replication_jobs(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<Vec<ReplicationJob>, PortError> {
+        self.ports.read_replication_jobs(node, avoid).await
+    }
+
+    async fn read_inactive_storages(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<BTreeSet<String>, PortError> {
+        self.ports.read_inactive_storages(node, avoid).await
+    }
+
+    async fn read_ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<pitlane_model::observed::HaRules, PortError> {
+        self.ports.read_ha_rules(avoid).await
+    }
+
+    async fn read_backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, PortError> {
+        self.ports.read_backup_jobs(avoid).await
+    }
+
+    async fn read_cluster_layout(&self, avoid: &BTreeSet<NodeName>) -> Result<ClusterLayout, PortError> {
+        self.ports.read_cluster_layout(avoid).await
+    }
+
+    async fn read_interface_addresses(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<AddressSet, PortError> {
+        self.ports.read_interface_addresses(node, avoid).await
+    }
+
+    async fn read_package_versions(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<ListedPackages, PortError> {
+        self.ports.read_package_versions(node, avoid).await
+    }
+
+    async fn read_migrating_guests(
+        &self,
+        node: &NodeName,
+        avoid: &BTreeSet<NodeName>,
+    ) -> Result<BTreeSet<GuestId>, PortError> {
+        self.ports.read_migrating_guests(node, avoid).await
+    }
+
+    async fn read_running_tasks(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<PveTask>, PortError> {
+        self.ports.read_running_tasks(avoid).await
+    }
+
+    async fn read_token_expiry(&self, avoid: &BTreeSet<NodeName>) -> Result<Option<TokenExpiry>, PortError> {
+        self.ports.read_token_expiry(avoid).await
+    }
+
+    async fn read_maintenance_call_support(&self, node: &NodeName) -> Result<MaintenanceCallSupport, PortError> {
+        self.ports.read_maintenance_call_support(node).await
+    }
+
+    async fn read_maintenance_requests(&self, avoid: &BTreeSet<NodeName>) -> Result<MaintenanceRequests, PortError> {
+        self.ports.read_maintenance_requests(avoid).await
+    }
+
+    async fn set_ha_maintenance(&self, node: &NodeName, to: OnOff) -> Result<(), MaintenanceCallError> {
+        self.with_crash_points(self.ports.set_ha_maintenance(node, to)).await
+    }
+
+    async fn migrate(&self, order: &MigrationRequest) -> Result<Upid, PortError> {
+        self.with_crash_points(self.ports.migrate(order)).await
+    }
+
+    async fn cancel_task(&self, on: &NodeName, task: &Upid, avoid: &NodeName) -> Result<(), PortError> {
+        self.with_crash_points(self.ports.cancel_task(on, task, avoid)).await
+    }
+
+    async fn read_task_log(&self, task: &Upid, avoid: &BTreeSet<NodeName>) -> Result<TaskLog, PortError> {
+        self.ports.read_task_log(task, avoid).await
+    }
+
+    async fn start_guest(
+        &self,
+        guest: GuestId,
+        kind: GuestKind,
+        on: &NodeName,
+        avoid: &NodeName,
+    ) -> Result<(), PortError> {
+        self.with_crash_points(self.ports.start_guest(guest, kind, on, avoid)).await
+    }
+
+    async fn shut_down_guest(
+        &self,
+        guest: GuestId,
+        kind: GuestKind,
+        on: &NodeName,
+        avoid: &NodeName,
+    ) -> Result<(), PortError> {
+        self.with_crash_points(self.ports.shut_down_guest(guest, kind, on, avoid)).await
+    }
+}
+
+#[async_trait]
+impl HelperPort for CrashingPorts {
+    async fn read_helper_status(&self, avoid: &BTreeSet<NodeName>) -> Seen<HelperView> {
+        self.ports.read_helper_status(avoid).await
+    }
+
+    async fn list_backups(
+        &self,
+        storage: &str,
+        nodes: &[NodeName],
+        timeout: std::time::Duration,
+    ) -> Result<Vec<pitlane_model::observed::GuestBackup>, PortError> {
+        self.ports.list_backups(storage, nodes, timeout).await
+    }
+
+    async fn read_software(&self, node: &NodeName) -> Result<NodeSoftware, PortError> {
+        self.ports.read_software(node).await
+    }
+
+    async fn begin_job(&self, node: &NodeName, id: &str, job: &HelperJob) -> Result<(), PortError> {
+        self.with_crash_points(self.ports.begin_job(node, id, job)).await
+    }
+
+    async fn set_maintenance(&self, node: &NodeName, to: OnOff) -> Result<(), PortError> {
+        self.with_crash_points(self.ports.set_maintenance(node, to)).await
+    }
+
+    async fn set_noout(&self, host: &HostName, to: OnOff, avoid: &NodeName) -> Result<(), PortError> {
+        self.with_crash_points(HelperPort::set_noout(&self.ports, host, to, avoid)).await
+    }
+
+    async fn fail_mgr(&self, mgr: &str, avoid: &NodeName) -> Result<(), PortError> {
+        self.with_crash_points(HelperPort::fail_mgr(&self.ports, mgr, avoid)).await
+    }
+}
+
+#[async_trait]
+impl CephPort for CrashingPorts {
+    async fn check_osds_ok_to_stop(
+        &self,
+        osds: &BTreeSet<pitlane_model::ids::OsdId>,
+        view: &CephView,
+    ) -> Seen<OkToStop> {
+        CephPort::check_osds_ok_to_stop(&self.ports, osds, view).await
+    }
+
+    async fn observe_ceph(&self) -> Seen<CephView> {
+        CephPort::observe_ceph(&self.ports).await
+    }
+
+    async fn check_host_ok_to_stop(&self, host: &HostName, view: &CephView) -> Seen<OkToStop> {
+        self.ports.check_host_ok_to_stop(host, view).await
+    }
+
+    async fn set_noout(&self, host: &HostName, to: OnOff) -> Result<(), PortError> {
+        self.with_crash_points(CephPort::set_noout(&self.ports, host, to)).await
+    }
+
+    async fn fail_mgr(&self, mgr: &str) -> Result<(), PortError> {
+        self.with_crash_points(CephPort::fail_mgr(&self.ports, mgr)).await
+    }
+}
+
+#[async_trait]
+impl SensorPort for CrashingPorts {
+    async fn read_sensor(&self, fault: &FaultKey, query: &SensorQuery) -> Seen<SensorReading> {
+        self.ports.read_sensor(fault, query).await
+    }
+}
+
+#[async_trait]
+impl AlarmPort for CrashingPorts {
+    async fn poll_alerts(&self) -> Seen<AlarmsView> {
+        self.ports.poll_alerts().await
+    }
+
+    async fn list_silences(&self) -> Seen<SilencesView> {
+        self.ports.list_silences().await
+    }
+
+    async fn set_silence(&self, silence: &DesiredSilence, until: Time) -> Result<(), PortError> {
+        self.with_crash_points(self.ports.set_silence(silence, until)).await
+    }
+
+    async fn end_silence(&self, which: &SilenceSelector) -> Result<(), PortError> {
+        self.with_crash_points(self.ports.end_silence(which)).await
+    }
+}
+
+#[async_trait]
+impl BmcPort for CrashingPorts {
+    async fn observe_bmc(&self, node: &NodeName) -> Seen<BmcView> {
+        BmcPort::observe_bmc(&self.ports, node).await
+    }
+
+    async fn read_inventory(&self, node: &NodeName) -> Seen<PartInventory> {
+        BmcPort::read_inventory(&self.ports, node).await
+    }
+
+    async fn set_locate_led(&self, node: &NodeName, target: &LocateTarget, to: OnOff) -> Result<(), PortError> {
+        self.with_crash_points(self.ports.set_locate_led(node, target, to)).await
+    }
+
+    async fn observe_power(&self, node: &NodeName, serial: &str) -> Seen<PowerReading> {
+        self.ports.observe_power(node, serial).await
+    }
+
+    async fn switch_power(&self, node: &NodeName, serial: &str, to: OnOff) -> PowerCallOutcome {
+        self.with_crash_points(self.ports.switch_power(node, serial, to)).await
+    }
+}
+
+#[async_trait]
+impl TicketPort for CrashingPorts {
+    async fn open_work_order(&self, key: &StepId, case: CaseId, order: &WorkOrder) -> Result<TicketRef, PortError> {
+        self.with_crash_points(self.ports.open_work_order(key, case, order)).await
+    }
+
+    async fn reopen_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
+        self.with_crash_points(self.ports.reopen_work_order(key, case, text)).await
+    }
+
+    async fn add_comment(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
+        self.with_crash_points(self.ports.add_comment(key, case, text)).await
+    }
+
+    async fn close_work_order(&self, key: &StepId, case: CaseId, text: &str) -> Result<(), PortError> {
+        self.with_crash_points(self.ports.close_work_order(key, case, text)).await
+    }
+
+    async fn register_known_ticket(&self, case: CaseId, ticket: &TicketRef) {
+        self.known_tickets.lock().expect("unhurt").insert(case, ticket.clone());
+    }
+
+    async fn observe_work_order(&self, case: CaseId) -> Seen<WorkOrderView> {
+        let opened =
+            self.crashes.opened_tickets.lock().expect("unhurt").get(&StepId::new(case, &"work-order".into())).cloned();
+        let remembered = self.known_tickets.lock().expect("unhurt").get(&case).cloned();
+        assert_eq!(remembered, opened, "the ticket system must be reminded of case {case}'s ticket");
+        TicketPort::observe_work_order(&self.ports, case).await
+    }
+}
+
+#[async_trait]
+impl Notifier for CrashingPorts {
+    async fn send_notice(&self, notice: &Notice) -> Result<(), PortError> {
+        self.with_crash_points(self.ports.send_notice(notice)).await
+    }
+}
+
+#[async_trait]
+impl StorePort for CrashingPorts {
+    async fn load_state(&self) -> Result<StoredState, PortError> {
+        self.store.load_state().await
+    }
+
+    async fn load_state_read_only(&self) -> Result<StoredState, PortError> {
+        self.store.load_state_read_only().await
+    }
+
+    async fn read_change_counter(&self) -> Result<Option<u64>, PortError> {
+        self.store.read_change_counter().await
+    }
+
+    async fn load_alert_episodes(&self, since: Time) -> Result<AlertEpisodes, PortError> {
+        self.store.load_alert_episodes(since).await
+    }
+
+    async fn commit_decision(&self, decision: &TurnDecision, at: Time) -> Result<(), CommitError> {
+        let writing = async {
+            let written = self.store.commit_decision(decision, at).await;
+            if written.is_ok() {
+                self.store.record_notices(&decision.notices);
+            }
+            written
+        };
+        let written = self.with_crash_points(writing).await;
+        self.ports.advance_secs(self.crashes.commit_stall_secs.load(Ordering::SeqCst));
+        written
+    }
+
+    async fn record_step_outcome(&self, step: &StepId, at: Time, outcome: &StepOutcome) -> Result<(), PortError> {
+        self.store.record_step_outcome(step, at, outcome).await?;
+        if let StepOutcome::Done { ticket: Some(ticket) } = outcome {
+            self.crashes.opened_tickets.lock().expect("unhurt").insert(step.clone(), ticket.clone());
+        }
+        Ok(())
+    }
+
+    async fn ingest_alerts(&self, episodes: Vec<AlertEpisode>) -> Result<IngestCounts, PortError> {
+        self.with_crash_points(self.store.ingest_alerts(episodes)).await
+    }
+
+    async fn sync_active_alerts(
+        &self,
+        listed: Vec<ListedAlert>,
+        gone: Vec<EpisodeKey>,
+        at: Time,
+    ) -> Result<IngestCounts, PortError> {
+        self.with_crash_points(self.store.sync_active_alerts(listed, gone, at)).await
+    }
+
+    async fn save_unreadable_alert_delivery(&self, body: &[u8], why: &str, at: Time) -> Result<(), PortError> {
+        self.store.save_unreadable_alert_delivery(body, why, at).await
+    }
+
+    async fn save_measurements(&self, measured: Vec<MeasuredMigration>) -> Result<(), PortError> {
+        self.with_crash_points(self.store.save_measurements(measured)).await
+    }
+
+    async fn load_measurements(&self) -> Result<Vec<MeasuredMigration>, PortError> {
+        self.store.load_measurements().await
+    }
+
+    async fn submit_request(&self, request: &OperatorRequest) -> Result<(), PortError> {
+        self.store.submit_request(request).await
+    }
+
+    async fn find_reply(&self, id: &RequestId) -> Result<Option<RequestReply>, PortError> {
+        self.store.find_reply(id).await
+    }
+}
+
+#[async_trait]
+impl RecordPort for CrashingPorts {
+    async fn read_records_as_json(&self, kind: &'static str, select: RecordFilter) -> Result<Vec<String>, PortError> {
+        self.store.read_records_as_json(kind, select).await
+    }
+
+    async fn write_records(&self, writes: Vec<RecordWrite>) -> Result<(), PortError> {
+        self.with_crash_points(self.store.write_records(writes)).await
+    }
+
+    async fn compare_and_write_record(&self, expected: Option<String>, write: RecordWrite) -> Result<bool, PortError> {
+        if write.kind == MonitorRecord::KIND {
+            return self.with_crash_points(self.store.compare_and_write_record(expected, write)).await;
+        }
+        self.store.compare_and_write_record(expected, write).await
+    }
+}

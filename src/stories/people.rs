@@ -1,0 +1,169 @@
+//! Script events in which people act: operators who request and approve, and technicians who follow their page.
+
+use std::time::Duration;
+
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::conversation::{ConversationAction, ConversationSide, WorkDecision};
+use pitlane_model::ids::{CaseId, Person, PlanHash, RequestId};
+use pitlane_model::request::{OperatorRequest, RequestKind};
+use pitlane_model::time::{Period, age_at, time_after};
+use pitlane_ports::Clock as _;
+
+use crate::harness::StoryRunner;
+use crate::script::{EventTime, ScriptEvent};
+use crate::setup::parse_number;
+
+impl StoryRunner {
+    /// The technician opens the machine only if its page says that this is safe. Otherwise the event is retried every
+    /// ten seconds, for up to ten minutes.
+    pub(super) fn open_machine_when_safe(&mut self, node: &str) -> Result<(), String> {
+        match self.power_off_status(node)? {
+            Ok(()) => self.ports.lock_cluster().technician_opens_node(&node.into()),
+            Err(why) if self.technician_retries == 0 => return Err(format!("not shown as safe: {why}")),
+            Err(_) => {
+                self.technician_retries -= 1;
+                let when = EventTime::At(age_at(self.now(), self.began) + Duration::from_secs(10));
+                let words = ["technician", "opens", node].map(str::to_owned).to_vec();
+                self.events.push(ScriptEvent { when, words });
+            }
+        }
+        Ok(())
+    }
+
+    /// Approves any plan that awaits approval, and repeats every ten seconds until the node is handed over.
+    pub(super) async fn approve_pending_plans(&mut self) -> Result<(), String> {
+        let open = self.newest_open_case().await?;
+        match open.as_ref().map(|case| &case.phase) {
+            Some(Phase::Preparing { shown: Some(_), approval: None, .. }) => self.submit_request(&["approve"]).await?,
+            Some(Phase::HandedOver { .. } | Phase::Proving { .. } | Phase::GivingBack { .. }) => {
+                return Ok(());
+            }
+            _ => {}
+        }
+        let when = EventTime::At(age_at(self.now(), self.began) + Duration::from_secs(10));
+        self.events.push(ScriptEvent { when, words: ["approver", "looks"].map(str::to_owned).to_vec() });
+        Ok(())
+    }
+
+    /// The technician pulls a disk of a running node only if its page says that this is safe, and otherwise retries in
+    /// ten seconds.
+    pub(super) fn pull_disk_when_safe(&mut self, osd: &str, node: &str) -> Result<(), String> {
+        match self.disk_pull_status(node)? {
+            Ok(()) => {
+                let id = pitlane_model::ids::OsdId(parse_number(osd)? as u32);
+                self.ports.lock_cluster().technician_pulls_disk(id);
+            }
+            Err(why) if self.technician_retries == 0 => return Err(format!("not to be taken out: {why}")),
+            Err(_) => {
+                self.technician_retries -= 1;
+                let when = EventTime::At(age_at(self.now(), self.began) + Duration::from_secs(10));
+                let words = ["technician", "pulls", osd, "of", node].map(str::to_owned).to_vec();
+                self.events.push(ScriptEvent { when, words });
+            }
+        }
+        Ok(())
+    }
+
+    pub(super) async fn submit_request(&mut self, words: &[&str]) -> Result<(), String> {
+        let (person, words) = match words {
+            ["by", name, rest @ ..] => (Some(*name), rest),
+            rest => (None, rest),
+        };
+        let (open, words) = match words {
+            ["case", id, rest @ ..] => (self.find_case(CaseId(parse_number(id)?)).await?, rest),
+            rest => (self.newest_open_case().await?, rest),
+        };
+        let case = || open.as_ref().map(|case| case.id).unwrap_or(CaseId(0));
+        let kind = match words {
+            ["drain", node] => RequestKind::Drain { node: (*node).into(), reason: "new firmware".into(), yes: false },
+            ["drain", node, "yes"] => {
+                RequestKind::Drain { node: (*node).into(), reason: "new firmware".into(), yes: true }
+            }
+            ["plan", node, "in", ahead, "for", lasts, yes @ ..] => {
+                let span = |text: &str| text.parse::<Period>().map_err(|why| why.to_string());
+                let at = time_after(self.now(), span(ahead)?.0);
+                let lasts = Some(span(lasts)?);
+                let yes = !yes.is_empty();
+                RequestKind::Schedule { node: (*node).into(), reason: "new firmware".into(), yes, at, lasts }
+            }
+            [how @ ("proceed" | "emergency"), reason] => {
+                RequestKind::Proceed { case: case(), reason: (*reason).to_owned(), emergency: *how == "emergency" }
+            }
+            ["approve"] => RequestKind::Approve { case: case(), hash: pending_plan_hash(open.as_ref())? },
+            ["approve", hash] => RequestKind::Approve { case: case(), hash: PlanHash((*hash).to_owned()) },
+            ["abort", reason] => RequestKind::Abort { case: case(), reason: (*reason).to_owned() },
+            ["done"] => RequestKind::Done { case: case(), note: String::new(), hands_off: false },
+            ["done", note] => RequestKind::Done { case: case(), note: (*note).to_owned(), hands_off: false },
+            ["hands-off"] => RequestKind::Done { case: case(), note: String::new(), hands_off: true },
+            ["note", text] => RequestKind::Note { case: case(), text: (*text).to_owned(), call: false },
+            ["call", text] => RequestKind::Note { case: case(), text: (*text).to_owned(), call: true },
+            ["retire", reason] => RequestKind::Retire { case: case(), reason: (*reason).to_owned() },
+            ["accept", part, reason] => {
+                RequestKind::Accept { case: case(), part: (*part).to_owned(), reason: (*reason).to_owned() }
+            }
+            ["heal"] => RequestKind::Heal { case: case() },
+            ["retry"] => RequestKind::Retry { case: case(), guest: None },
+            ["retry", guest] => RequestKind::Retry {
+                case: case(),
+                guest: Some(pitlane_model::ids::GuestId(parse_number(guest)? as u32)),
+            },
+            ["pause", reason] => RequestKind::Pause { reason: (*reason).to_owned() },
+            ["resume"] => RequestKind::Resume,
+            other => RequestKind::Conversation { case: case(), action: parse_conversation_action(other)? },
+        };
+        let technician = match &kind {
+            RequestKind::Conversation { action, .. } => !action.is_by_operator(),
+            other => matches!(other, RequestKind::Done { .. }),
+        };
+        let by = Person::from(person.unwrap_or(if technician { "technician" } else { "operator" }));
+        self.request_count += 1;
+        let request = OperatorRequest {
+            id: RequestId(format!("ask-{}", self.request_count)),
+            by,
+            at: self.ports.now(),
+            ask: kind,
+        };
+        match &request.ask {
+            RequestKind::Pause { .. } => self.ports.lock_cluster().kill_switch = true,
+            RequestKind::Resume => self.ports.lock_cluster().kill_switch = false,
+            _ => {}
+        }
+        self.store.submit_request(&request).await.map_err(|t| t.to_string())
+    }
+
+    pub(super) async fn find_case(&self, id: CaseId) -> Result<Option<Case>, String> {
+        let cases = self.store.list_cases(100).await.map_err(|t| t.to_string())?;
+        Ok(cases.into_iter().find(|case| case.id == id))
+    }
+
+    async fn newest_open_case(&self) -> Result<Option<Case>, String> {
+        let cases = self.store.list_cases(100).await.map_err(|t| t.to_string())?;
+        Ok(cases.into_iter().filter(Case::is_open).max_by_key(|case| case.id))
+    }
+}
+
+/// Parses `say TEXT`, `report PROBLEM TEXT`, `answer TEXT`, `stop TEXT`, `go-on TEXT [seen N]`, `read N` or `new-link`.
+fn parse_conversation_action(words: &[&str]) -> Result<ConversationAction, String> {
+    let say = |text: &str, report| ConversationAction::Say { text: text.to_owned(), report, photos: Vec::new() };
+    let answer = |text: &str, then, seen| ConversationAction::Answer { text: text.to_owned(), then, seen };
+    Ok(match *words {
+        ["say", text] => say(text, None),
+        ["report", problem, text] => say(text, Some(problem.parse()?)),
+        ["answer", text] => answer(text, None, None),
+        ["stop", text] => answer(text, Some(WorkDecision::Stop), None),
+        ["go-on", text] => answer(text, Some(WorkDecision::GoOn), None),
+        ["go-on", text, "seen", seen] => answer(text, Some(WorkDecision::GoOn), Some(parse_number(seen)? as u32)),
+        ["read", up_to] => {
+            ConversationAction::Read { side: ConversationSide::Technician, up_to: parse_number(up_to)? as u32 }
+        }
+        ["new-link"] => ConversationAction::NewLink,
+        _ => return Err("nobody can ask that".to_owned()),
+    })
+}
+
+fn pending_plan_hash(case: Option<&Case>) -> Result<PlanHash, String> {
+    match case.map(|case| &case.phase) {
+        Some(Phase::Preparing { shown: Some(hash), .. }) => Ok(hash.clone()),
+        _ => Err("no plan is shown".to_owned()),
+    }
+}

@@ -1,0 +1,135 @@
+//! Script events that add what pitlane displays to the story's history: pages, verdicts, reports and work orders.
+
+use pitlane_model::ids::{CaseId, NodeName};
+use pitlane_ports::Clock as _;
+
+use crate::harness::StoryRunner;
+
+impl StoryRunner {
+    /// Adds to the history whether the node's page shows it as safe to power off.
+    pub(super) fn remark_power_off_status(&mut self, node: &str) -> Result<(), String> {
+        let says = match self.power_off_status(node)? {
+            Ok(()) => "safe to power off".to_owned(),
+            Err(why) => format!("not safe to power off: {why}"),
+        };
+        self.remarks.push((self.now(), format!("(the page of {node}: {says})")));
+        Ok(())
+    }
+
+    /// Adds to the history what the API, the pages and the metrics derive a node's state from.
+    pub(super) fn remark_node_state(&mut self, node: &str) -> Result<(), String> {
+        let nodes = self.reconciler.subscribe_snapshots().borrow().node_summaries(|_| None);
+        let summary = nodes.iter().find(|summary| summary.name.as_str() == node).ok_or("no such node")?;
+        let condition = summary.situation.condition.name();
+        let actor = summary.situation.actor;
+        let text = format!("(the state of {node}: {condition}, out: {}, next to act: {actor})", summary.out);
+        self.remarks.push((self.now(), text));
+        Ok(())
+    }
+
+    pub(super) fn power_off_status(&self, node: &str) -> Result<Result<(), String>, String> {
+        let snapshot = self.reconciler.subscribe_snapshots().borrow().clone();
+        let node = NodeName::from(node);
+        let case = snapshot.state.cases.iter().find(|case| case.node == node).ok_or("no case for that node")?;
+        Ok(snapshot.power_off_clearance_time_or_refusal(case.id, self.ports.now()).map(|_| ()))
+    }
+
+    /// Adds each open case's wait reason and remedy to the history.
+    pub(super) async fn remark_case_waits(&mut self) -> Result<(), String> {
+        let now = self.now();
+        for case in self.store.list_cases(100).await.map_err(|t| t.to_string())?.iter().filter(|c| c.is_open()) {
+            if let Some(wait) = &case.wait {
+                self.remarks.push((now, format!("(status of case {}: {wait}; to do: {})", case.id, wait.remedy())));
+            }
+        }
+        Ok(())
+    }
+
+    /// Adds each check of the node's latest verdict to the history.
+    pub(super) fn remark_verdict(&mut self, node: &str) -> Result<(), String> {
+        let snapshot = self.reconciler.subscribe_snapshots().borrow().clone();
+        let verdict = snapshot.display.verdicts.get(&NodeName::from(node)).ok_or("no verdict is shown")?;
+        let now = self.now();
+        self.remarks.extend(
+            verdict
+                .checks
+                .iter()
+                .map(|check| (now, format!("(verdict: {} {}: {})", check.name, check.answer, check.reading))),
+        );
+        Ok(())
+    }
+
+    /// Adds the backup, replication and restore state of each guest of the node to the history.
+    pub(super) fn remark_cards(&mut self, node: &str) -> Result<(), String> {
+        let snapshot = self.reconciler.subscribe_snapshots().borrow().clone();
+        let verdict = snapshot.display.verdicts.get(&NodeName::from(node)).ok_or("no verdict is shown")?;
+        let now = self.now();
+        self.remarks.extend(verdict.cards.iter().map(|card| {
+            let guest = card.guest;
+            let backup = &card.backup;
+            let copies = card.describe_replication();
+            (now, format!("(card of {guest}: backup {backup}; replication {copies}; restore {})", card.restore))
+        }));
+        Ok(())
+    }
+
+    pub(super) fn disk_pull_status(&self, node: &str) -> Result<Result<(), String>, String> {
+        let snapshot = self.reconciler.subscribe_snapshots().borrow().clone();
+        let node = NodeName::from(node);
+        let case = snapshot.state.cases.iter().find(|case| case.node == node).ok_or("no case for that node")?;
+        Ok(snapshot
+            .disk_pull_clearance_time_or_refusal(case.id, self.ports.now())
+            .unwrap_or(Err("no disk is served".to_owned()))
+            .map(|_| ()))
+    }
+
+    pub(super) fn remark_disk_pull_status(&mut self, node: &str) -> Result<(), String> {
+        let says = match self.disk_pull_status(node)? {
+            Ok(()) => "the disk may be taken out".to_owned(),
+            Err(why) => format!("do not take the disk out: {why}"),
+        };
+        self.remarks.push((self.now(), format!("(the page of {node}: {says})")));
+        Ok(())
+    }
+
+    /// Adds the case's report to the history, without the section that repeats the journal.
+    pub(super) async fn remark_report(&mut self, id: CaseId) -> Result<(), String> {
+        let now = self.now();
+        let case = self.find_case(id).await?.ok_or("no such case")?;
+        let entries = self.store.read_journal(Some(id), 0, 10_000).await.map_err(|t| t.to_string())?;
+        let entries: Vec<_> = entries.into_iter().map(|(_, entry)| entry).collect();
+        let report = pitlane_model::report::CaseReport::from_journal(id, case.node, &entries, now).to_string();
+        let head = report.split("## What happened").next().unwrap_or_default();
+        let lines = head.lines().filter(|line| !line.is_empty());
+        // Number the lines, because remarks with the same time are sorted alphabetically.
+        let line = |(n, line): (usize, &str)| (now, format!("(report {n:02}: {line})"));
+        self.remarks.extend(lines.enumerate().map(line));
+        Ok(())
+    }
+
+    /// Adds each open case's time box, as of the last turn, to the history.
+    pub(super) fn remark_time_boxes(&mut self) -> Result<(), String> {
+        let now = self.now();
+        let snapshot = self.reconciler.subscribe_snapshots().borrow().clone();
+        let boxes = &snapshot.display.time_boxes;
+        self.remarks
+            .extend(boxes.iter().map(|(case, reported)| (now, format!("(time box of case {case}: {reported})"))));
+        Ok(())
+    }
+
+    /// Adds the text of the newest work order to the history.
+    pub(super) fn remark_work_order(&mut self) -> Result<(), String> {
+        let now = self.now();
+        let world = self.ports.lock_cluster();
+        let order = world.board.orders.values().next_back().ok_or("no work order was written")?;
+        let text: Vec<&str> = std::iter::once(order.asked.title.as_str())
+            .chain(order.asked.body.lines())
+            .chain(order.comments.iter().map(String::as_str))
+            .filter(|line| !line.is_empty())
+            .collect();
+        let text = format!("(the work order says: {})", text.join(" | "));
+        drop(world);
+        self.remarks.push((now, text));
+        Ok(())
+    }
+}

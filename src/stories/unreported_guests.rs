@@ -1,0 +1,62 @@
+//! An invariant checked in every story: no guest of an open case is down or frozen for minutes without a notice that
+//! names it.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use pitlane_model::case::Case;
+use pitlane_model::ids::GuestId;
+use pitlane_model::notice::Notice;
+use pitlane_model::observed::PowerState;
+use pitlane_model::owed::{GuestDebt, GuestLocation};
+use pitlane_model::time::{Time, age_at};
+use pitlane_sim::SimCluster;
+use pitlane_sim::world::{SimActor, SimRunState};
+
+use crate::story_store::StoryStore;
+
+/// Enough for a start, its retries, and one failed poll in between.
+const MAX_UNREPORTED_DOWNTIME: Duration = Duration::from_secs(240);
+
+/// The time since which each guest has been unexpectedly down.
+#[derive(Default)]
+pub struct DowntimeWatch(BTreeMap<GuestId, Time>);
+
+impl DowntimeWatch {
+    /// Updates the downtimes. Call it after each turn.
+    ///
+    /// # Errors
+    /// If a guest has been down for too long and no notice names it.
+    pub fn check_after_turn(&mut self, world: &SimCluster, cases: &[Case], store: &StoryStore) -> Result<(), String> {
+        let owed = cases.iter().filter(|case| case.is_open()).flat_map(|case| &case.owed.guests);
+        let down_guests: Vec<GuestId> =
+            owed.filter(|(id, debt)| is_unexpectedly_down(world, **id, debt)).map(|(id, _)| *id).collect();
+        self.0.retain(|id, _| down_guests.contains(id));
+        for id in down_guests {
+            let since = *self.0.entry(id).or_insert(world.now);
+            let named =
+                |notice: &Notice| notice.title.contains(&id.to_string()) || notice.body.contains(&id.to_string());
+            if age_at(world.now, since) > MAX_UNREPORTED_DOWNTIME && !store.recorded_notices().iter().any(named) {
+                let guest = &world.guests[&id];
+                return Err(format!(
+                    "guest {id} is {:?} on {} since {since}, and nobody was told",
+                    guest.run, guest.node
+                ));
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Whether the guest is down although it ran before, its node is up, and neither its owner nor an approved plan stopped
+/// it.
+fn is_unexpectedly_down(world: &SimCluster, id: GuestId, debt: &GuestDebt) -> bool {
+    let Some(guest) = world.guests.get(&id) else { return false };
+    let lives = world.nodes.get(&guest.node).is_some_and(|node| node.is_powered());
+    let planned = matches!(debt.at, GuestLocation::ShutDown | GuestLocation::Leaving { to: None, .. });
+    let wanted = world.ha.resources.get(&id).is_none_or(|resource| resource.requested == "started");
+    let stopped = world.tasks.iter().any(|task| task.guest == Some(id) && task.by == SimActor::Human);
+    let moves = world.running_migration(id).is_some();
+    let down = guest.run == SimRunState::Postmigrate || guest.run == SimRunState::Stopped && !stopped;
+    down && lives && debt.was == PowerState::Running && !debt.is_settled() && !planned && wanted && !moves
+}

@@ -1,0 +1,76 @@
+//! Story tests: each plays an incident from a script and compares the history that pitlane writes, word for word.
+//!
+//! Each folder here is one story, with a three-line `README.md`, a `script` and the expected `history`.
+//! `PITLANE_BLESS=1` rewrites the histories; review the diff as you would an incident report. `PITLANE_STORE=sqlite` or
+//! `PITLANE_STORE=postgres` uses a real store and must give the same histories. `STORY=TEXT` runs only the stories
+//! whose name contains the text.
+
+use std::cmp::Reverse;
+use std::fs;
+use std::path::{Path, PathBuf};
+use std::time::Instant;
+
+use pitlane_stories::harness::{PlayedStory, play_story};
+use pitlane_stories::script::parse_story_script;
+use pitlane_stories::{check_in_parallel, story_folders, story_store};
+
+#[test]
+fn every_story_has_its_expected_history() {
+    let only = std::env::var("STORY").unwrap_or_default();
+    let _database = story_store::database_if_selected();
+    let mut selected: Vec<PathBuf> =
+        story_folders().into_iter().filter(|folder| story_name(folder).contains(&only)).collect();
+    assert!(!selected.is_empty(), "no story's name contains {only}");
+    // A long story that starts last would leave the other cores idle.
+    selected.sort_by_cached_key(|folder| Reverse(recorded_minutes(folder)));
+    let failures = check_in_parallel(&selected, |folder| history_diff(folder));
+    assert!(
+        failures.is_empty(),
+        "{} of {} stories are told differently:\n{}",
+        failures.len(),
+        selected.len(),
+        failures.join("\n")
+    );
+}
+
+fn read_file(path: &Path) -> String {
+    fs::read_to_string(path).unwrap_or_else(|why| panic!("{}: {why}", path.display()))
+}
+
+fn story_name(folder: &Path) -> String {
+    folder.file_name().unwrap_or_default().to_string_lossy().into_owned()
+}
+
+/// The simulated time of the history's last entry. A history with dates, which only the longest stories have, and one
+/// that is not yet recorded count as endless.
+fn recorded_minutes(folder: &Path) -> u64 {
+    let history = fs::read_to_string(folder.join("history")).unwrap_or_default();
+    let minutes = history.lines().filter_map(|line| {
+        let mut fields = line.split(':').map(|field| field.parse::<u64>().ok());
+        Some(fields.next()?? * 60 + fields.next()??)
+    });
+    minutes.max().unwrap_or(u64::MAX)
+}
+
+/// Plays the story. Returns a failure message if it fails or its history differs from the expected one.
+fn history_diff(folder: &Path) -> Option<String> {
+    let name = story_name(folder);
+    assert_eq!(read_file(&folder.join("README.md")).trim_end().lines().count(), 3, "{name}: a README has three lines");
+    let script = parse_story_script(&read_file(&folder.join("script"))).unwrap_or_else(|why| panic!("{name}: {why}"));
+    let began = Instant::now();
+    let PlayedStory { history, turns, simulated } = match play_story(&script) {
+        Ok(played) => played,
+        Err(why) => return Some(format!("{name}: {why}")),
+    };
+    let hours = simulated.as_secs_f64() / 3600.0;
+    println!("{:7.3} s {turns:6} turns {hours:7.1} h  {name}", began.elapsed().as_secs_f64());
+    let file = folder.join("history");
+    if std::env::var_os("PITLANE_BLESS").is_some() {
+        fs::write(&file, &history).expect("the history is writable");
+    } else if read_file(&file) != history {
+        let actual_file = std::env::temp_dir().join(format!("{name}.history"));
+        fs::write(&actual_file, &history).expect("the temporary folder is writable");
+        return Some(format!("{name}: diff {} {}", file.display(), actual_file.display()));
+    }
+    None
+}
