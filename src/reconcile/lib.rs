@@ -166,7 +166,6 @@ impl Reconciler {
     pub fn new(ports: Ports, rules: Rules, wake: Arc<Notify>) -> Self {
         let inputs = watch::Sender::new(Arc::new(TurnInputs { ports, rules }));
         let snapshot = watch::Sender::new(Arc::new(TurnSnapshot::before_first_turn()));
-        let (quick_look, log_reader, reasons, heartbeat, store_cache, backup_failure) = Default::default();
         let spread = TurnOffset::default();
         Self {
             spread,
@@ -179,12 +178,12 @@ impl Reconciler {
             monitor: Default::default(),
             patches: Default::default(),
             fleet_records: FleetRecords::default(),
-            quick_look,
-            log_reader,
-            reasons,
-            heartbeat,
-            store_cache,
-            backup_failure,
+            quick_look: Default::default(),
+            log_reader: Default::default(),
+            reasons: Default::default(),
+            heartbeat: Default::default(),
+            store_cache: Default::default(),
+            backup_failure: Default::default(),
             power_reports: Mutex::default(),
         }
     }

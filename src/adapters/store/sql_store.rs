@@ -49,8 +49,15 @@ struct SqlStoreInner {
 
 impl SqlStore {
     pub(super) fn new(database: impl SqlDatabase, clock: Arc<dyn Clock>) -> Self {
-        let (episodes, rates, retention) = Default::default();
-        Self { shared: Arc::new(SqlStoreInner { database: Arc::new(database), clock, episodes, rates, retention }) }
+        Self {
+            shared: Arc::new(SqlStoreInner {
+                database: Arc::new(database),
+                clock,
+                episodes: Default::default(),
+                rates: Default::default(),
+                retention: Default::default(),
+            }),
+        }
     }
 
     pub(super) fn database(&self) -> &dyn SqlDatabase {

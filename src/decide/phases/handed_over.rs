@@ -70,6 +70,7 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
     if drained {
         hold_silence(context);
     } else {
+        // The work does not wait for the silence to end. It stays owed, and the next turn tries again.
         drop(release_silence(context));
     }
     let claim = match read_technician_done_report(context) {

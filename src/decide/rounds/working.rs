@@ -53,6 +53,7 @@ pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> 
     // A node that keeps its guests is never silenced: its alerts are about production.
     let in_place = work.in_place.is_some();
     if work.is_stuck() || in_place {
+        // The work does not wait for the silence to end. It stays owed, and the next turn tries again.
         drop(release_silence(context));
     } else {
         hold_silence(context);

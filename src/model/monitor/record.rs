@@ -145,8 +145,15 @@ pub struct LogReadTimes {
 
 impl MonitorRecord {
     pub fn empty(node: NodeName) -> Self {
-        let (parts, alerts, outbox) = Default::default();
-        Self { node, parts, alerts, bmc: None, is_bmc_silent: false, log: None, outbox }
+        Self {
+            node,
+            parts: Default::default(),
+            alerts: Default::default(),
+            bmc: None,
+            is_bmc_silent: false,
+            log: None,
+            outbox: Default::default(),
+        }
     }
 
     pub fn is_empty(&self) -> bool {

@@ -60,8 +60,14 @@ pub struct ListedPackages {
 
 impl NodePackages {
     pub fn empty_for(node: NodeName) -> Self {
-        let (pending, installed, replaced, replaced_kernels) = Default::default();
-        Self { node, pending, installed, kernel: None, replaced, replaced_kernels }
+        Self {
+            node,
+            pending: Default::default(),
+            installed: Default::default(),
+            kernel: None,
+            replaced: Default::default(),
+            replaced_kernels: Default::default(),
+        }
     }
 }
 

@@ -29,8 +29,14 @@ impl SqlStore {
     /// If SQLite cannot create an in-memory database.
     pub fn in_memory(clock: Arc<dyn Clock>) -> Self {
         let conn = connect::open_in_memory().expect("SQLite works in memory");
-        let (write_count, change_log) = Default::default();
-        Self::new(InMemoryDatabase { conn: Mutex::new(conn), write_count, change_log }, clock)
+        Self::new(
+            InMemoryDatabase {
+                conn: Mutex::new(conn),
+                write_count: Default::default(),
+                change_log: Default::default(),
+            },
+            clock,
+        )
     }
 }
 

@@ -278,7 +278,7 @@ fn evacuate_guest(
             if move_retries::may_start_move(context, id, how.is_restart())? {
                 start_migration(context, progress, id, guest, how)?;
             } else {
-                drop(progress.not_ready.insert(id));
+                progress.not_ready.insert(id);
             }
             Err(on_node)
         }

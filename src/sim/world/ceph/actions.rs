@@ -146,7 +146,11 @@ impl SimCluster {
     /// Stops or restarts a monitor daemon while its host keeps running.
     pub fn set_mon_stopped(&mut self, mon: &str, stopped: bool) {
         if let Some(ceph) = &mut self.ceph {
-            if stopped { drop(ceph.stopped_mons.insert(mon.to_owned())) } else { drop(ceph.stopped_mons.remove(mon)) }
+            if stopped {
+                ceph.stopped_mons.insert(mon.to_owned());
+            } else {
+                ceph.stopped_mons.remove(mon);
+            }
         }
         self.mark_changed();
     }
