@@ -9,13 +9,13 @@ use pitlane_model::time::{Time, age_at};
 use pitlane_ports::{Clock, CorrectedClock};
 use pitlane_sim::SimulatedPorts;
 
-pub struct ProcessClock {
+pub(crate) struct ProcessClock {
     ports: SimulatedPorts,
     corrected: CorrectedClock,
 }
 
 impl ProcessClock {
-    pub fn new(ports: &SimulatedPorts) -> Arc<Self> {
+    pub(crate) fn new(ports: &SimulatedPorts) -> Arc<Self> {
         let corrected = CorrectedClock::new(Arc::new(MachineClock(ports.clone())));
         Arc::new(Self { ports: ports.clone(), corrected })
     }

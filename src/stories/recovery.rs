@@ -268,7 +268,7 @@ impl StoryRunner {
                     .await
                     .map_err(|why| why.to_string())?;
                 posts.sort_by_key(|post| post.order);
-                let settings = super::status_page_fire::empty_site().settings;
+                let settings = crate::setup::example_page_settings();
                 let lines = posts.iter().map(|post| match *what {
                     "posts" => format!("{} {}, end: {}\n", post.at, post.progress.name(), format_list(post.ends)),
                     _ => {

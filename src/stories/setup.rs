@@ -3,6 +3,7 @@
 use std::sync::LazyLock;
 
 use pitlane_config::policy::minimal_rules;
+use pitlane_config::{PublicSettings, texts};
 use pitlane_model::alert::silence::SilenceRules;
 use pitlane_model::ids::GuestId;
 use pitlane_model::notice::ChannelHost;
@@ -11,9 +12,11 @@ use pitlane_model::rules::{
     AlarmsSetup, AttemptLimit, AutomationMode, CephSetup, ContainerPolicy, CorrelationRule, CorrelationScope,
     FaultResponse, HelperSetup, ImmovablePolicy, NPlusOne, OnOverrun, Policy, RecurrenceRule, Rules,
 };
+use pitlane_model::status_page::StatusPageSettings;
 use pitlane_model::time::Period;
 use pitlane_sim::SimCluster;
 use pitlane_sim::world::{GIB, SimBmc, SimClusterBuilder};
+use serde_json::json;
 
 use crate::script::StoryScript;
 
@@ -52,6 +55,13 @@ fn shipped_policies_in_act_mode() -> Vec<Policy> {
         policy.respond.mode = AutomationMode::Act;
     }
     policies
+}
+
+pub fn example_page_settings() -> StatusPageSettings {
+    let public =
+        json!({"provider": "Example Hosting", "url": "https://status.example.org", "mail": "help@example.org"});
+    let public: PublicSettings = serde_json::from_value(public).expect("settings");
+    public.to_page_settings(&texts::shipped_texts())
 }
 
 fn apply_setup_line(

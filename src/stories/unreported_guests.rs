@@ -20,14 +20,19 @@ const MAX_UNREPORTED_DOWNTIME: Duration = Duration::from_secs(240);
 
 /// The time since which each guest has been unexpectedly down.
 #[derive(Default)]
-pub struct DowntimeWatch(BTreeMap<GuestId, Time>);
+pub(crate) struct DowntimeWatch(BTreeMap<GuestId, Time>);
 
 impl DowntimeWatch {
     /// Updates the downtimes. Call it after each turn.
     ///
     /// # Errors
     /// If a guest has been down for too long and no notice names it.
-    pub fn check_after_turn(&mut self, world: &SimCluster, cases: &[Case], store: &StoryStore) -> Result<(), String> {
+    pub(crate) fn check_after_turn(
+        &mut self,
+        world: &SimCluster,
+        cases: &[Case],
+        store: &StoryStore,
+    ) -> Result<(), String> {
         let owed = cases.iter().filter(|case| case.is_open()).flat_map(|case| &case.owed.guests);
         let down_guests: Vec<GuestId> =
             owed.filter(|(id, debt)| is_unexpectedly_down(world, **id, debt)).map(|(id, _)| *id).collect();

@@ -11,7 +11,7 @@ use std::sync::atomic::{AtomicI64, Ordering};
 use pitlane::adapters::status_page;
 use pitlane::adapters::store::SqlStore;
 use pitlane::cli::StatusPageCopy as _;
-use pitlane::config::{CopySettings, PublicSettings, texts};
+use pitlane::config::CopySettings;
 use pitlane::model::notice::NotifyRules;
 use pitlane::model::record::Record as _;
 use pitlane::model::status_page::maintenance::EtaStatus;
@@ -20,6 +20,7 @@ use pitlane::model::time::{Period, Time};
 use pitlane::ports::{Clock, NoticeOutbox as _, RecordPort as _, random_hex};
 use pitlane::service::status_page::{LeaderHandles, LocalStatusPageCopy, StatusPageCopier, StatusPagePublisher};
 use pitlane::web::status_page::{StatusPageState, render_site_files};
+use pitlane_stories::setup::example_page_settings;
 use serde_json::{Value, json};
 
 /// A clock that counts minutes since 10 March 2027, 00:00 UTC.
@@ -37,10 +38,7 @@ pub(super) fn at_minute(n: i64) -> Time {
 }
 
 pub(super) fn empty_site() -> StatusPageData {
-    let public =
-        json!({"provider": "Example Hosting", "url": "https://status.example.org", "mail": "help@example.org"});
-    let public: PublicSettings = serde_json::from_value(public).expect("settings");
-    StatusPageData::new(public.to_page_settings(&texts::shipped_texts()), Vec::new(), Vec::new(), &[], at_minute(0))
+    StatusPageData::new(example_page_settings(), Vec::new(), Vec::new(), &[], at_minute(0))
 }
 
 fn post_from_draft(site: &StatusPageData, draft: Value, now: Time) -> Result<StatusPost, Vec<String>> {
