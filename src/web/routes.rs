@@ -1,13 +1,16 @@
 //! Builds a router and its access table together, so that no route can be added without saying who may use it.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use axum::Router;
-use axum::extract::DefaultBodyLimit;
+use axum::extract::{DefaultBodyLimit, Request};
 use axum::handler::Handler;
 use axum::http::StatusCode;
 use axum::middleware::from_fn_with_state;
+use axum::response::Response;
 use axum::routing::{get, post};
+use futures::future::BoxFuture;
 use tower_http::timeout::TimeoutLayer;
 
 use super::access_table::{AccessEntry, AccessGate, RouteAccess, RouteGuard, enforce_access};
@@ -28,9 +31,9 @@ impl<S: Clone + Send + Sync + 'static> Routes<S> {
         mut self,
         path: &'static str,
         access: RouteAccess,
-        handler: impl Handler<T, S>,
+        handler: impl Handler<T, S, Future = ResponseFuture>,
     ) -> Self {
-        self.router = self.router.route(path, get(handler));
+        self.router = self.router.route(path, get(BoxedHandler::new(handler)));
         self.table.push(AccessEntry { method: "GET", path, access });
         self
     }
@@ -39,9 +42,9 @@ impl<S: Clone + Send + Sync + 'static> Routes<S> {
         mut self,
         path: &'static str,
         access: RouteAccess,
-        handler: impl Handler<T, S>,
+        handler: impl Handler<T, S, Future = ResponseFuture>,
     ) -> Self {
-        self.router = self.router.route(path, post(handler));
+        self.router = self.router.route(path, post(BoxedHandler::new(handler)));
         self.table.push(AccessEntry { method: "POST", path, access });
         self
     }
@@ -78,5 +81,26 @@ impl<S: Clone + Send + Sync + 'static> Routes<S> {
     pub(crate) fn into_guarded_router(self, state: S, gate: AccessGate, webhooks: Router) -> Router {
         let guard = from_fn_with_state(RouteGuard { gate, table: self.table.into() }, enforce_access);
         self.router.layer(guard.clone()).with_state(state).merge(webhooks.layer(guard))
+    }
+}
+
+type ResponseFuture = BoxFuture<'static, Response>;
+
+/// Gives all handlers one type. axum compiles a dozen functions for each type of handler, and for each of them the
+/// compiler proves again that the whole model is `Send`.
+#[derive(Clone)]
+struct BoxedHandler<S>(Arc<dyn Fn(Request, S) -> ResponseFuture + Send + Sync>);
+
+impl<S> BoxedHandler<S> {
+    fn new<T>(handler: impl Handler<T, S, Future = ResponseFuture>) -> Self {
+        Self(Arc::new(move |request, state| handler.clone().call(request, state)))
+    }
+}
+
+impl<S: Clone + 'static> Handler<(), S> for BoxedHandler<S> {
+    type Future = ResponseFuture;
+
+    fn call(self, request: Request, state: S) -> ResponseFuture {
+        (self.0)(request, state)
     }
 }
