@@ -311,7 +311,8 @@ impl Reconciler {
                     retry_backoff.next_backoff().unwrap_or(TURN_PAUSE_MIN)
                 }
             };
-            tokio::time::sleep(gap.record_turn_and_compute_pause(began, Instant::now())).await;
+            let known_alerts = self.snapshot.borrow().observed.episodes.len();
+            tokio::time::sleep(gap.record_turn_and_compute_pause(began, Instant::now(), known_alerts)).await;
             tokio::select! {
                 () = self.sleep_until_next_turn(pause) => {}
                 () = self.wake.notified() => {}

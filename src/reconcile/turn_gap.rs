@@ -13,23 +13,37 @@ const BURST_TURNS_MAX: f64 = 10.0;
 /// After a slow turn, the loop pauses for as long as the turn took, up to this limit. That leaves half of the CPU time
 /// for receiving alerts.
 const PAUSE_MAX: Duration = Duration::from_secs(1);
+/// If the known alerts grow by this many between two turns, the loop pauses for [`PAUSE_MAX`]. Every turn polls Proxmox
+/// and goes through all alerts, which in a flood would cost more than receiving them. One broken server raises fewer.
+const FLOOD_ALERTS_MIN: usize = 50;
 
 /// A token bucket for turns: a few may follow each other quickly, and further ones are spaced out.
 pub(crate) struct TurnGap {
     tokens: f64,
     at: Instant,
+    /// How many alerts the previous turn knew, if there was one.
+    known_alerts: Option<usize>,
 }
 
 impl TurnGap {
     pub(crate) fn starting_at(now: Instant) -> Self {
-        Self { tokens: BURST_TURNS_MAX, at: now }
+        Self { tokens: BURST_TURNS_MAX, at: now, known_alerts: None }
     }
 
     /// How long to wait after a turn that ran from `turn_began` until `now`.
-    pub(crate) fn record_turn_and_compute_pause(&mut self, turn_began: Instant, now: Instant) -> Duration {
+    pub(crate) fn record_turn_and_compute_pause(
+        &mut self,
+        turn_began: Instant,
+        now: Instant,
+        known_alerts: usize,
+    ) -> Duration {
         let since = now.saturating_duration_since(self.at).as_secs_f64();
         self.tokens = (self.tokens + since / TURNS_APART.as_secs_f64()).min(BURST_TURNS_MAX);
         self.at = now;
+        let known_before = self.known_alerts.replace(known_alerts);
+        if known_before.is_some_and(|before| known_alerts >= before + FLOOD_ALERTS_MIN) {
+            return PAUSE_MAX;
+        }
         let took = now.saturating_duration_since(turn_began);
         if took > TURNS_APART {
             return took.min(PAUSE_MAX);
@@ -51,7 +65,7 @@ mod tests {
         let began = Instant::now();
         let mut apart = TurnGap::starting_at(began);
         let rests = |apart: &mut TurnGap, now: Instant| -> Vec<Duration> {
-            (0..12).map(|_| apart.record_turn_and_compute_pause(now, now)).collect()
+            (0..12).map(|_| apart.record_turn_and_compute_pause(now, now, 0)).collect()
         };
         let storm = rests(&mut apart, began);
         assert!(storm[..10].iter().all(|rest| *rest == BURST_GAP), "{storm:?}");
@@ -61,11 +75,20 @@ mod tests {
     }
 
     #[test]
+    fn turns_are_far_apart_only_while_alerts_flood_in() {
+        let now = Instant::now();
+        let mut apart = TurnGap::starting_at(now);
+        let pauses =
+            [1000, 1049, 1099, 9000, 9001, 0].map(|known| apart.record_turn_and_compute_pause(now, now, known));
+        assert_eq!(pauses, [BURST_GAP, BURST_GAP, PAUSE_MAX, PAUSE_MAX, BURST_GAP, BURST_GAP]);
+    }
+
+    #[test]
     fn a_long_turn_is_followed_by_an_equal_pause() {
         let began = Instant::now();
         let mut apart = TurnGap::starting_at(began);
         let after = |millis| began + Duration::from_millis(millis);
-        assert_eq!(apart.record_turn_and_compute_pause(began, after(700)), Duration::from_millis(700));
-        assert_eq!(apart.record_turn_and_compute_pause(began, after(11_000)), PAUSE_MAX);
+        assert_eq!(apart.record_turn_and_compute_pause(began, after(700), 0), Duration::from_millis(700));
+        assert_eq!(apart.record_turn_and_compute_pause(began, after(11_000), 0), PAUSE_MAX);
     }
 }
