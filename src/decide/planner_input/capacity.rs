@@ -155,8 +155,8 @@ pub(crate) fn return_capacity_or_refusal(
     }
     room.memory.raise_size_limit_to(memory);
     let more_cpus = (cpus - room.cpus_max).max(0);
-    room.cpus_max = room.cpus_max + more_cpus;
-    room.cpus = room.cpus + more_cpus;
+    room.cpus_max += more_cpus;
+    room.cpus += more_cpus;
     Ok(Ok(room))
 }
 

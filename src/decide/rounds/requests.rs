@@ -231,7 +231,7 @@ fn retry_node(
         // A script that succeeded is not run again just because its reboot failed.
         let job_is_done = matches!(work.stage, WorkStage::Rebooting { .. } | WorkStage::Failed { at_reboot: true, .. });
         work.stage = if job_is_done { WorkStage::Installed } else { WorkStage::NotBegun };
-        work.attempt = work.attempt + 1;
+        work.attempt += 1;
         work.reported = false;
         case.wait = None;
         work.result.lines.clear();

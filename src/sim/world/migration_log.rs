@@ -204,7 +204,7 @@ impl std::fmt::Display for PveByteSize {
             if value < 1024.0 {
                 break;
             }
-            value = value / 1024.0;
+            value /= 1024.0;
             unit = larger;
         }
         write!(f, "{value:.1} {unit}")

@@ -144,8 +144,8 @@ async fn two_instances_ingest_the_same_deliveries_concurrently() {
     let mut known = 0;
     for one in running {
         let count = one.await.expect("ends").expect("is stored");
-        new = new + count.new;
-        known = known + count.known;
+        new += count.new;
+        known += count.known;
     }
     let stored = first.load_alert_episodes(Time::MIN).await.expect("reads").len();
     assert_eq!((new, new + known), (stored, 40 * 20), "each is new once");

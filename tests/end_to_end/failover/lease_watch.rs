@@ -42,7 +42,7 @@ pub async fn measure_leaderless_time(group: Arc<InstanceGroup>, database: Arc<Te
             since = None;
         } else if began.elapsed() > POLL_INTERVAL + LATE_POLL_THRESHOLD {
             since = None;
-            late_polls = late_polls + 1;
+            late_polls += 1;
         } else {
             longest = longest.max(since.get_or_insert_with(Instant::now).elapsed());
         }

@@ -70,7 +70,7 @@ impl TestTurn<'_> {
             return;
         }
         if status.is_some() || removal.attempts == 0 {
-            removal.attempts = removal.attempts + 1;
+            removal.attempts += 1;
             removal.attempted_at = Some(now);
         }
         self.call_script(RestoreCallAction::Begin(removal_job(copy, removal.attempts)));

@@ -251,7 +251,7 @@ impl SimCluster {
             if matches!(progress?, StepProgress::Running) {
                 return Ok(StepProgress::Running);
             }
-            job.status.steps_done = job.status.steps_done + 1;
+            job.status.steps_done += 1;
             job.step_began = self.now;
         }
         Ok(StepProgress::Done)
