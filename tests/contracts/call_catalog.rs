@@ -200,6 +200,7 @@ fn only_listed_files_run_programs() {
         "src/build.rs",        // asks git for the commit; it is not part of the program
         "src/cli/init/mod.rs", // once during setup, with the operator's own login
         "src/cli/init/ssh_keys.rs",
+        "src/stories/postgres.rs", // starts the tests' database; it is not part of the program
     ];
     let strange: Vec<_> = runners.difference(&string_set(&wanted)).cloned().collect();
     assert!(strange.is_empty(), "these run programs beside the list: {strange:?}");

@@ -7,7 +7,7 @@ use std::process::Command;
 use pitlane::config::{Mistakes, policy};
 use serde_json::{Value, json};
 
-use super::promtool::{prometheus_docs_dir, run_promtool};
+use super::promtool::{prometheus_assets_dir, run_promtool};
 
 /// For each metric, another series that the rule or sensor compares it with, and that series' values for a broken and a
 /// good part.
@@ -108,11 +108,12 @@ impl ExporterRow {
 
 #[test]
 fn each_exporter_raises_an_alert_that_names_the_part_and_then_tells_whether_it_is_good() {
-    let page = std::fs::read_to_string(prometheus_docs_dir().join("../integrations/exporters.md")).expect("the page");
+    let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/integrations/exporters.md"))
+        .expect("the page");
     let rows: Vec<ExporterRow> = page.lines().filter_map(ExporterRow::parse).collect();
     assert!(rows.len() > 20, "only {} lines", rows.len());
 
-    let rules = std::fs::read_to_string(prometheus_docs_dir().join("hardware.rules.yaml")).expect("the rules");
+    let rules = std::fs::read_to_string(prometheus_assets_dir().join("hardware.rules.yaml")).expect("the rules");
     let mut file: Value = serde_saphyr::from_str(&rules).expect("YAML");
     let rules = file["groups"][0]["rules"].as_array_mut().expect("rules");
     for rule in rules.iter_mut() {

@@ -6,7 +6,7 @@ use std::process::Command;
 use pitlane::config::{Mistakes, policy, shipped};
 use serde_json::Value;
 
-pub(super) fn prometheus_docs_dir() -> PathBuf {
+pub(super) fn prometheus_assets_dir() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("src/assets/prometheus")
 }
 
@@ -21,8 +21,8 @@ pub(super) fn run_promtool(dir: &Path, args: &[&str]) {
 #[test]
 fn the_rules_that_operators_copy_are_right_and_do_what_they_say() {
     for name in ["hardware", "maintenance", "pitlane"] {
-        run_promtool(&prometheus_docs_dir(), &["check", "rules", &format!("{name}.rules.yaml")]);
-        run_promtool(&prometheus_docs_dir(), &["test", "rules", &format!("{name}.test.yaml")]);
+        run_promtool(&prometheus_assets_dir(), &["check", "rules", &format!("{name}.rules.yaml")]);
+        run_promtool(&prometheus_assets_dir(), &["test", "rules", &format!("{name}.test.yaml")]);
     }
 }
 
@@ -51,8 +51,8 @@ fn prometheus_understands_every_shipped_sensor() {
 
 #[test]
 fn prometheus_accepts_the_job_that_reads_our_metrics() {
-    let page =
-        std::fs::read_to_string(prometheus_docs_dir().join("../integrations/alertmanager.md")).expect("it is there");
+    let page = std::fs::read_to_string(concat!(env!("CARGO_MANIFEST_DIR"), "/docs/integrations/alertmanager.md"))
+        .expect("it is there");
     let job = &page[page.find("scrape_configs:").expect("the manual shows it")..];
     let dir = tempfile::tempdir().expect("a directory");
     std::fs::write(dir.path().join("job.yaml"), &job[..job.find("```").expect("its end")]).expect("writable");
@@ -61,7 +61,7 @@ fn prometheus_accepts_the_job_that_reads_our_metrics() {
 
 #[test]
 fn prometheus_understands_every_query_of_the_dashboard() {
-    let text = std::fs::read_to_string(prometheus_docs_dir().join("../grafana/pitlane.json")).expect("it is there");
+    let text = std::fs::read_to_string(prometheus_assets_dir().join("../grafana/pitlane.json")).expect("it is there");
     let dashboard: Value = serde_json::from_str(&text).expect("JSON");
     let panels = dashboard["panels"].as_array().expect("panels").iter();
     let targets = panels.flat_map(|panel| panel["targets"].as_array().expect("queries"));
@@ -184,7 +184,8 @@ fn memory_reads_good_once_a_reboot_has_reset_the_count_of_corrected_errors() {
 /// Without a rule, no alert would ever be raised for a policy's class.
 #[test]
 fn every_shipped_class_has_its_rule() {
-    let text = std::fs::read_to_string(prometheus_docs_dir().join("hardware.rules.yaml")).expect("the rules are there");
+    let text =
+        std::fs::read_to_string(prometheus_assets_dir().join("hardware.rules.yaml")).expect("the rules are there");
     for (path, policy) in shipped::POLICIES {
         let classes: Vec<&str> = policy.match_indices("alarm_class").map(|(at, _)| &policy[at..]).collect();
         let raised = classes.iter().any(|rest| {
