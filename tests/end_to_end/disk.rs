@@ -60,6 +60,11 @@ impl LoopDisk {
     /// Unmounts, checks and remounts the disk. No process may be using it.
     pub fn repair_file_system(&self) {
         run_checked("umount", &[path_str(&self.mount_point)]);
+        // A mount namespace that another test made meanwhile keeps the broken file system mounted, and mounting the same
+        // file would reuse it. A copy gets a loop device of its own.
+        let copy = self.image.with_extension("copy");
+        fs::copy(&self.image, &copy).expect("ours");
+        fs::rename(&copy, &self.image).expect("ours");
         // Exit code 1 means that errors were corrected.
         let checked = Command::new("e2fsck").args(["-p", path_str(&self.image)]).status().expect("e2fsprogs is there");
         assert!(checked.code().is_some_and(|code| code <= 1), "{checked}");
