@@ -42,7 +42,7 @@ pub(crate) async fn compute_verdicts(
     if config.ceph.client.is_none() && config.rules.ceph == CephSetup::Hyperconverged {
         config.rules.ceph = detect_ceph_setup(&config, clock.clone()).await;
     }
-    let memory = StoreHandles::from_memory_store(&SqlStore::in_memory(clock));
+    let memory = StoreHandles::from_sqlite(&SqlStore::in_memory(clock), None);
     let ports = build_standalone_ports(&config, memory.clone())?;
     let pve = ports.pve.clone();
     let lister = &BackupLister::from_ports(&ports);

@@ -63,11 +63,6 @@ impl StoreHandles {
     pub(crate) fn from_postgres_without_lease(store: &SqlStore) -> Self {
         Self::from_store(store, None, Arc::new(NoLease))
     }
-
-    /// Wraps an in-memory store, for commands that observe the cluster once.
-    pub(crate) fn from_memory_store(store: &SqlStore) -> Self {
-        Self::from_store(store, None, Arc::new(FileLock))
-    }
 }
 
 /// The configured retention of closed cases and journal entries.

@@ -234,6 +234,12 @@ pub(crate) enum TransactionMode {
 pub(super) type BoxedWork = Box<dyn Fn(&mut dyn SqlTransaction) -> BoxedResult + Send>;
 pub(super) type BoxedResult = Result<Box<dyn Any + Send>, StoreError>;
 
+pub(super) fn box_work<T: Send + 'static>(
+    work: impl Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
+) -> BoxedWork {
+    Box::new(move |tx| Ok(Box::new(work(tx)?)))
+}
+
 /// A database that holds one cluster's rows.
 #[async_trait]
 pub(super) trait SqlDatabase: Send + Sync + 'static {
@@ -256,7 +262,7 @@ impl dyn SqlDatabase {
         operation: &'static str,
         work: impl Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
     ) -> Result<T, StoreError> {
-        let result = self.run_boxed_work(mode, operation, Box::new(move |tx| Ok(Box::new(work(tx)?)))).await?;
+        let result = self.run_boxed_work(mode, operation, box_work(work)).await?;
         Ok(*result.downcast().expect("a database returns the result of the work that it was given"))
     }
 }

@@ -13,7 +13,7 @@ use super::change_log::EpisodeChangeLog;
 use super::error::{StoreError, map_sqlite_error};
 use super::open;
 use super::transaction::SqliteTransaction;
-use crate::store::sql::SqlTransaction;
+use crate::store::sql::{BoxedResult, BoxedWork};
 
 /// The number of concurrent readers: the loop and one front end. More would only compete for the same disk.
 const READERS: usize = 2;
@@ -39,16 +39,7 @@ impl ReaderPool {
     }
 
     /// Runs `work` on one snapshot, on a blocking thread. Fails with [`StoreError::Timeout`] after `limit`.
-    pub(super) async fn run_read<T, F>(
-        &self,
-        operation: &'static str,
-        timeout: Duration,
-        work: F,
-    ) -> Result<T, StoreError>
-    where
-        T: Send + 'static,
-        F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
-    {
+    pub(super) async fn run_read(&self, operation: &'static str, timeout: Duration, work: BoxedWork) -> BoxedResult {
         let idle = Arc::clone(&self.idle);
         let free = Arc::clone(&self.free);
         let change_log = self.change_log.clone();
@@ -74,12 +65,12 @@ fn take_idle_connection(idle_connections: &Mutex<Vec<Connection>>) -> Option<Con
     idle_connections.lock_ignoring_poison().pop()
 }
 
-fn read_in_snapshot<T>(
+fn read_in_snapshot(
     conn: &Connection,
     change_log: Option<&EpisodeChangeLog>,
     operation: &'static str,
-    work: impl Fn(&mut dyn SqlTransaction) -> Result<T, StoreError>,
-) -> Result<T, StoreError> {
+    work: BoxedWork,
+) -> BoxedResult {
     let tx = conn.unchecked_transaction().map_err(map_sqlite_error(operation))?;
     work(&mut SqliteTransaction::new(&tx, operation).with_change_log(change_log))
 }

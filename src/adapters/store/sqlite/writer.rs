@@ -18,7 +18,7 @@ use super::error::{StoreError, describe_commit_error};
 use super::open::WriteConnection;
 use super::transaction::SqliteTransaction;
 use crate::store::meta::MetaTable;
-use crate::store::sql::SqlTransaction;
+use crate::store::sql::{BoxedResult, BoxedWork, SqlTransaction, box_work};
 
 /// The capacity of the write queue. When it is full, a further write waits and fails after [`DEADLINE`].
 const WAITING_MAX: usize = 1024;
@@ -42,7 +42,7 @@ pub(super) struct WriterHandle {
     failing: Arc<AtomicBool>,
     /// The number of commits so far. Failed ones count too, because they may have taken effect.
     commit_count: Arc<AtomicU64>,
-    jobs: Option<mpsc::Sender<Box<dyn WriteJob>>>,
+    jobs: Option<mpsc::Sender<QueuedWrite>>,
     thread: Option<JoinHandle<()>>,
 }
 
@@ -78,20 +78,16 @@ impl WriterHandle {
                     meta.set(PROBE_KEY, value.clone());
                     meta.save_changes(tx)
                 };
-                self.run_write("trying whether the disk takes writes again", attempt).await?;
+                self.run_write("trying whether the disk takes writes again", box_work(attempt)).await?;
             }
         }
         Ok(self.commit_count.load(Ordering::SeqCst))
     }
 
     /// Runs `work` inside a transaction on the writer's thread, and returns when that is committed.
-    pub(super) async fn run_write<T, F>(&self, operation: &'static str, work: F) -> Result<T, StoreError>
-    where
-        T: Send + 'static,
-        F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send + 'static,
-    {
+    pub(super) async fn run_write(&self, operation: &'static str, work: BoxedWork) -> BoxedResult {
         let (reply, answer) = oneshot::channel();
-        let job = Box::new(QueuedWrite { operation, work, result: None, reply });
+        let job = QueuedWrite { operation, work, result: None, reply };
         let write = async {
             let jobs = self.jobs.as_ref().ok_or(StoreError::ThreadEnded)?;
             jobs.send(job).await.map_err(|_| StoreError::ThreadEnded)?;
@@ -113,25 +109,15 @@ impl Drop for WriterHandle {
     }
 }
 
-trait WriteJob: Send {
-    /// Runs the work; may be called again after a rollback. Returns `false` if it failed and must be rolled back.
-    fn try_run_in_transaction(&mut self, conn: &Connection, change_log: &EpisodeChangeLog) -> bool;
-    /// Sends the result to the caller, once the transaction has committed or failed.
-    fn send_result(self: Box<Self>, commit_result: Result<(), &str>);
-}
-
-struct QueuedWrite<T, F> {
+struct QueuedWrite {
     operation: &'static str,
-    work: F,
-    result: Option<Result<T, StoreError>>,
-    reply: oneshot::Sender<Result<T, StoreError>>,
+    work: BoxedWork,
+    result: Option<BoxedResult>,
+    reply: oneshot::Sender<BoxedResult>,
 }
 
-impl<T, F> WriteJob for QueuedWrite<T, F>
-where
-    T: Send,
-    F: Fn(&mut dyn SqlTransaction) -> Result<T, StoreError> + Send,
-{
+impl QueuedWrite {
+    /// Runs the work; may be called again after a rollback. Returns `false` if it failed and must be rolled back.
     fn try_run_in_transaction(&mut self, conn: &Connection, change_log: &EpisodeChangeLog) -> bool {
         let result = (self.work)(&mut SqliteTransaction::new(conn, self.operation).with_change_log(Some(change_log)));
         let succeeded = result.is_ok();
@@ -139,7 +125,8 @@ where
         succeeded
     }
 
-    fn send_result(self: Box<Self>, committed: Result<(), &str>) {
+    /// Sends the result to the caller, once the transaction has committed or failed.
+    fn send_result(self, committed: Result<(), &str>) {
         let lost = |why: &str| Err(StoreError::Uncommitted(why.to_owned()));
         let outcome = match (committed, self.result) {
             (Ok(()), Some(result)) => result,
@@ -156,7 +143,7 @@ where
 fn run_writer_loop(
     connection: &WriteConnection,
     change_log: &EpisodeChangeLog,
-    mut queue: mpsc::Receiver<Box<dyn WriteJob>>,
+    mut queue: mpsc::Receiver<QueuedWrite>,
     last_commit_failed: &AtomicBool,
     commit_count: &AtomicU64,
 ) {
@@ -185,7 +172,7 @@ fn run_writer_loop(
 fn commit_jobs_returning_commit_number(
     conn: &Connection,
     change_log: &EpisodeChangeLog,
-    group: &mut [Box<dyn WriteJob>],
+    group: &mut [QueuedWrite],
 ) -> Result<u64, String> {
     execute_statement(conn, "BEGIN IMMEDIATE")?;
     // Try without savepoints first, because they make SQLite copy every changed page. Jobs rarely fail; if one does,
