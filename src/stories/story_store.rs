@@ -5,10 +5,11 @@
 use std::collections::BTreeMap;
 use std::ops::Deref;
 use std::path::Path;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use pitlane_adapters::store::{self, SqlStore};
 use pitlane_model::case::Case;
+use pitlane_model::locks::MutexExt;
 use pitlane_model::notice::{Notice, NoticeId};
 use pitlane_model::seen::PortError;
 use pitlane_ports::{ArchivePort, Lease, NoticeOutbox, RecordPort, StorePort};
@@ -64,24 +65,22 @@ impl StoryStore {
             }
             other => panic!("PITLANE_STORE={other}: write sqlite or postgres, or leave it away for memory"),
         };
-        Arc::new(Self {
+        Arc::new(Self::from_backend(inner, backend))
+    }
+
+    pub fn in_memory(ports: &SimulatedPorts) -> Arc<Self> {
+        let inner = Arc::new(SqlStore::in_memory(Arc::new(ports.clone())));
+        Arc::new(Self::from_backend(inner, StoreBackend::Memory))
+    }
+
+    fn from_backend(inner: Arc<dyn FullStore>, backend: StoreBackend) -> Self {
+        Self {
             inner,
             committed_notices: Mutex::default(),
             case_cache: Mutex::default(),
             outbox_empty_at: Mutex::default(),
             backend,
-        })
-    }
-
-    pub fn in_memory(ports: &SimulatedPorts) -> Arc<Self> {
-        let inner = Arc::new(SqlStore::in_memory(Arc::new(ports.clone())));
-        Arc::new(Self {
-            inner,
-            committed_notices: Mutex::default(),
-            case_cache: Mutex::default(),
-            outbox_empty_at: Mutex::default(),
-            backend: StoreBackend::Memory,
-        })
+        }
     }
 
     pub fn is_in_file(&self) -> bool {
@@ -97,50 +96,44 @@ impl StoryStore {
             Arc::into_inner(old).expect("nothing of the old process is left");
         // Dropping the store releases its file lock.
         drop(inner);
-        Arc::new(Self {
-            inner: open_sqlite_store(&dir, ports),
-            committed_notices: committed,
-            case_cache: Mutex::default(),
-            outbox_empty_at: Mutex::default(),
-            backend,
-        })
+        Arc::new(Self { committed_notices: committed, ..Self::from_backend(open_sqlite_store(&dir, ports), backend) })
     }
 
     /// The cases, cached until the next write. This is called in every turn, and reading takes longer than the turn
     /// itself.
     pub async fn cached_cases(&self) -> Result<Arc<[Case]>, String> {
         let written = self.read_change_counter().await.map_err(|why| why.to_string())?;
-        let known = self.case_cache.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let known = self.case_cache.lock_ignoring_poison().clone();
         if let Some((_, cases)) = known.filter(|(at, _)| Some(*at) == written) {
             return Ok(cases);
         }
         let cases: Arc<[Case]> = self.inner.list_cases(100).await.map_err(|why| why.to_string())?.into();
-        *self.case_cache.lock().unwrap_or_else(PoisonError::into_inner) = written.map(|at| (at, cases.clone()));
+        *self.case_cache.lock_ignoring_poison() = written.map(|at| (at, cases.clone()));
         Ok(cases)
     }
 
     /// Whether the outbox holds anything. An empty one is not read again until the next write.
     pub async fn has_undelivered_notices(&self) -> Result<bool, PortError> {
         let written = self.read_change_counter().await?;
-        if written.is_some() && written == *self.outbox_empty_at.lock().unwrap_or_else(PoisonError::into_inner) {
+        if written.is_some() && written == *self.outbox_empty_at.lock_ignoring_poison() {
             return Ok(false);
         }
         if !self.list_undelivered().await?.is_empty() {
             return Ok(true);
         }
-        *self.outbox_empty_at.lock().unwrap_or_else(PoisonError::into_inner) = written;
+        *self.outbox_empty_at.lock_ignoring_poison() = written;
         Ok(false)
     }
 
     pub fn record_notices(&self, notices: &[Notice]) {
-        let mut committed = self.committed_notices.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut committed = self.committed_notices.lock_ignoring_poison();
         for notice in notices {
             committed.entry(notice.id.clone()).or_insert_with(|| notice.clone());
         }
     }
 
     pub fn recorded_notices(&self) -> Vec<Notice> {
-        self.committed_notices.lock().unwrap_or_else(PoisonError::into_inner).values().cloned().collect()
+        self.committed_notices.lock_ignoring_poison().values().cloned().collect()
     }
 }
 
