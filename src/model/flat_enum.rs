@@ -39,7 +39,7 @@ macro_rules! flat_enum {
                 [$($crate::flat_enum::variant_names::<$inner>()),+].concat()
             }
 
-            fn inner(&self) -> &dyn $subject_trait {
+            fn as_subject(&self) -> &dyn $subject_trait {
                 match self {
                     $(Self::$subject(inner) => inner,)+
                 }
@@ -60,7 +60,7 @@ macro_rules! flat_enum {
 
         impl std::fmt::Display for $outer {
             fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-                std::fmt::Display::fmt(self.inner(), f)
+                std::fmt::Display::fmt(self.as_subject(), f)
             }
         }
 

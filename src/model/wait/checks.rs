@@ -30,7 +30,7 @@ impl fmt::Display for CheckWait {
 
 impl Reason for CheckWait {
     fn remedy(&self, case: CaseArgument) -> String {
-        self.reasons().first().map(|first| first.inner().remedy(case)).unwrap_or_default()
+        self.reasons().first().map(|first| first.as_subject().remedy(case)).unwrap_or_default()
     }
 
     fn resolved_by(&self) -> ResolvedBy {

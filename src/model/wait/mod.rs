@@ -98,19 +98,19 @@ flat_enum! {
 impl Wait {
     /// What a person can do. Commands have the placeholder `CASE` where they need a case number.
     pub fn remedy(&self) -> String {
-        self.inner().remedy(CaseArgument::Placeholder)
+        self.as_subject().remedy(CaseArgument::Placeholder)
     }
 
     /// What a person can do about `case`. Commands contain its number, so they can be copied as they are.
     pub fn remedy_for_case(&self, case: CaseId) -> String {
-        self.inner().remedy(CaseArgument::Number(case))
+        self.as_subject().remedy(CaseArgument::Number(case))
     }
 
     /// Identifies the wait without the measurements that change from turn to turn. Two waits with the same key
     /// count as one, and get one journal entry.
     pub fn deduplication_key(&self) -> String {
         let name = self.name();
-        match self.inner().key_suffix() {
+        match self.as_subject().key_suffix() {
             Some(suffix) => format!("{name}/{suffix}"),
             None => name.to_owned(),
         }
@@ -118,7 +118,7 @@ impl Wait {
 
     /// A coarser form of [`Wait::deduplication_key`]. A wait is reported to people again only when this key changes.
     pub fn notification_key(&self) -> String {
-        self.inner().coarser_key(self.name()).unwrap_or_else(|| self.deduplication_key())
+        self.as_subject().coarser_key(self.name()).unwrap_or_else(|| self.deduplication_key())
     }
 
     /// Whether operators are told that they are needed.
@@ -134,26 +134,26 @@ impl Wait {
 
     /// Whether the remedy gives advice, as opposed to saying that there is nothing to do.
     pub fn has_advice(&self) -> bool {
-        self.inner().has_advice()
+        self.as_subject().has_advice()
     }
 
     /// Whether the wait is shown but not journaled, because another entry already reports it or because it ends within
     /// a minute.
     pub fn is_omitted_from_journal(&self) -> bool {
-        self.inner().is_omitted_from_journal()
+        self.as_subject().is_omitted_from_journal()
     }
 
     /// Whether data is missing only because it was not requested. The next turn reads it, and should start at once.
     pub fn needs_detailed_read(&self) -> bool {
-        self.inner().needs_detailed_read()
+        self.as_subject().needs_detailed_read()
     }
 
     pub(crate) fn resolved_by(&self) -> ResolvedBy {
-        self.inner().resolved_by()
+        self.as_subject().resolved_by()
     }
 
     /// What would have happened without the check; `None` if there is nothing to add to the message.
     pub(crate) fn prevented_harm(&self) -> Option<&'static str> {
-        self.inner().prevented_harm()
+        self.as_subject().prevented_harm()
     }
 }
