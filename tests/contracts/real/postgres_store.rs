@@ -6,7 +6,7 @@ mod leases;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use pitlane::adapters::store::{PostgresFleet, SqlStore, StoreError};
+use pitlane::adapters::store::{PostgresFleet, PostgresOptions, SqlStore, StoreError};
 use pitlane::model::alert::AlertEpisode;
 use pitlane::model::alert::labels::Labels;
 use pitlane::model::ids::{CaseId, ClusterName, Fingerprint, Person, RequestId};
@@ -240,16 +240,21 @@ async fn concurrent_claims_are_granted_up_to_the_number_of_budget_slots() {
     assert_eq!(fleet.shared_budgets(lease.clone()).claim_slot(next, 3).await, Ok(SlotClaimResult::Granted));
 }
 
+/// An empty database on the shared server, for a test that would disturb the others.
+async fn create_own_database(server: &TestDatabase) -> PostgresOptions {
+    let name = unique_cluster_name().0.replace('-', "_");
+    execute_sql(server, &format!("CREATE DATABASE {name}")).await;
+    let (address, _) = server.url().rsplit_once('/').expect("an address");
+    PostgresOptions { url: format!("{address}/{name}"), ..server.instance_settings(LONG_LEASE) }
+}
+
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn concurrent_starts_create_the_schema_once_and_respect_a_newer_one() {
     let up = shared_database();
-    let name = unique_cluster_name().0.replace('-', "_");
-    execute_sql(&up, &format!("CREATE DATABASE {name}")).await;
-    let mut settings = up.instance_settings(LONG_LEASE);
-    settings.url = up.url().rsplit_once('/').map(|(front, _)| format!("{front}/{name}")).expect("an address");
+    let settings = create_own_database(&up).await;
     let mut running = Vec::new();
     for life in 0..6 {
-        let settings = pitlane::adapters::store::PostgresOptions { holder: format!("life-{life}"), ..settings.clone() };
+        let settings = PostgresOptions { holder: format!("life-{life}"), ..settings.clone() };
         running.push(tokio::spawn(async move { PostgresFleet::connect(&settings).await }));
     }
     let mut fleets = Vec::new();
@@ -279,9 +284,7 @@ async fn concurrent_starts_create_the_schema_once_and_respect_a_newer_one() {
 async fn dropped_connections_are_reopened_and_commits_stay_atomic() {
     let database = shared_database();
     let cluster = unique_cluster_name();
-    let mut settings = database.instance_settings(LONG_LEASE);
-    // Meant to set this test's connections apart from those of other tests.
-    settings.url = format!("{}?options=-c%20pitlane.test%3D1", settings.url);
+    let settings = create_own_database(&database).await;
     let fleet = PostgresFleet::connect(&settings).await.expect("connects");
     let (store, _lease) = open_store_as_leader(&fleet, &cluster, fixed_clock()).await;
     let writing = {
@@ -307,11 +310,11 @@ async fn dropped_connections_are_reopened_and_commits_stay_atomic() {
             (kept, unknown)
         })
     };
-    let (client, connection) = tokio_postgres::connect(database.url(), tokio_postgres::NoTls).await.expect("connects");
+    let (client, connection) = tokio_postgres::connect(&settings.url, tokio_postgres::NoTls).await.expect("connects");
     tokio::spawn(connection);
     while !writing.is_finished() {
         let cut = "SELECT pg_terminate_backend(l.pid) FROM pg_locks AS l JOIN pg_stat_activity AS a ON a.pid = l.pid
-            WHERE a.application_name = 'pitlane' AND a.query LIKE '%journal%' AND a.pid <> pg_backend_pid()";
+            WHERE a.datname = current_database() AND a.query LIKE '%journal%' AND a.pid <> pg_backend_pid()";
         client.batch_execute(cut).await.expect("is the lab's owner");
         tokio::time::sleep(Duration::from_millis(3)).await;
     }
