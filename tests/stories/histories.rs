@@ -3,7 +3,7 @@
 //! Each folder here is one story, with a three-line `README.md`, a `script` and the expected `history`.
 //! `PITLANE_BLESS=1` rewrites the histories; review the diff as you would an incident report. `PITLANE_STORE=sqlite` or
 //! `PITLANE_STORE=postgres` uses a real store and must give the same histories. `STORY=TEXT` runs only the stories
-//! whose name contains the text.
+//! whose name contains the text; commas separate several texts.
 
 use std::cmp::Reverse;
 use std::fs;
@@ -18,9 +18,7 @@ use pitlane_stories::{check_in_parallel, story_folders, story_store};
 fn every_story_has_its_expected_history() {
     let only = std::env::var("STORY").unwrap_or_default();
     let _database = story_store::database_if_selected();
-    let mut selected: Vec<PathBuf> =
-        story_folders().into_iter().filter(|folder| story_name(folder).contains(&only)).collect();
-    assert!(!selected.is_empty(), "no story's name contains {only}");
+    let mut selected = selected_stories(&only);
     // A long story that starts last would leave the other cores idle.
     selected.sort_by_cached_key(|folder| Reverse(recorded_minutes(folder)));
     let failures = check_in_parallel(&selected, |folder| history_diff(folder));
@@ -31,6 +29,18 @@ fn every_story_has_its_expected_history() {
         selected.len(),
         failures.join("\n")
     );
+}
+
+/// The stories whose name contains one of the comma-separated parts, or all if there is no part. Each part must match.
+fn selected_stories(only: &str) -> Vec<PathBuf> {
+    let parts: Vec<&str> = only.split(',').map(str::trim).filter(|part| !part.is_empty()).collect();
+    let mut folders = story_folders();
+    assert!(!folders.is_empty(), "there are no stories");
+    for part in &parts {
+        assert!(folders.iter().any(|folder| story_name(folder).contains(part)), "no story's name contains {part}");
+    }
+    folders.retain(|folder| parts.is_empty() || parts.iter().any(|part| story_name(folder).contains(part)));
+    folders
 }
 
 fn read_file(path: &Path) -> String {
