@@ -26,6 +26,7 @@ impl StoryRunner {
             let (due, later): (Vec<ScriptEvent>, Vec<ScriptEvent>) = self.events.iter().cloned().partition(is_due);
             self.events = later;
             for event in due {
+                self.observations.record_event(now, &event.words);
                 if is_approval_event(&event.words) {
                     self.ports.lock_cluster().record_recovery_approval();
                 }

@@ -21,6 +21,7 @@ use pitlane_reconcile::delivery::NoticeDelivery;
 use pitlane_reconcile::{Ports, Reconciler, TurnError};
 use pitlane_sim::SimulatedPorts;
 
+use crate::claims::{StoryFact, StoryObservations, audit_closed_story};
 use crate::crash_injection::{CrashInjector, CrashingPorts};
 use crate::script::{EventTime, ScriptEvent, StoryEnd, StoryScript};
 use crate::setup::build_cluster_and_rules;
@@ -51,6 +52,7 @@ pub struct StoryRunner {
     pub customers: customers::MockCustomers,
     delivered_notices: BTreeSet<NoticeId>,
     pub began: Time,
+    pub(crate) observations: StoryObservations,
     pub events: Vec<ScriptEvent>,
     /// When each phase was entered. Keys are `handed-over`, `handed-over-2` for the second time, and the same with a
     /// prefix such as `case-1:`.
@@ -83,6 +85,9 @@ pub struct StoryRunner {
 /// A story that was played to its end.
 pub struct PlayedStory {
     pub history: String,
+    pub facts: Vec<StoryFact>,
+    /// The false claims, and the findings of the final audit.
+    pub failures: Vec<String>,
     pub turns: u64,
     pub simulated: Duration,
 }
@@ -95,7 +100,12 @@ pub fn play_story(script: &StoryScript) -> Result<PlayedStory, String> {
         let ran = ran.and_then(|()| restore_script::check_that_no_copy_is_left(script, &runner.ports.lock_cluster()));
         let history = runner.render_history().await?;
         ran.map_err(|why| format!("{why}\n{history}"))?;
-        Ok(PlayedStory { history, turns: runner.turns, simulated: age_at(runner.now(), runner.began) })
+        let facts = runner.collect_facts().await?;
+        let mut failures: Vec<String> = script.claims.iter().filter_map(|claim| claim.check(&facts).err()).collect();
+        if matches!(script.until, StoryEnd::Closed) {
+            failures.extend(audit_closed_story(&runner.ports.lock_cluster(), &script.claims));
+        }
+        Ok(PlayedStory { history, facts, failures, turns: runner.turns, simulated: age_at(runner.now(), runner.began) })
     })
 }
 
@@ -123,6 +133,7 @@ impl StoryRunner {
             customers,
             delivered_notices: BTreeSet::new(),
             began,
+            observations: StoryObservations::new(began),
             events: script.events.clone(),
             phase_entry_times: BTreeMap::new(),
             last_phases: BTreeMap::new(),
@@ -256,6 +267,7 @@ impl StoryRunner {
                 self.phase_entry_times.extend(free.map(|entry| (entry, now)));
             }
         }
+        self.observations.record_changed_waits(now, &cases);
         Ok(pace)
     }
 
@@ -271,6 +283,7 @@ impl StoryRunner {
         for notice in self.store.recorded_notices() {
             if heard.contains(&notice.id) && self.delivered_notices.insert(notice.id.clone()) {
                 crate::notice_contents::assert_linked_and_explained(&notice);
+                self.observations.record_delivery(now, &notice);
                 let to: Vec<&str> = notice.to.iter().map(|channel| channel.0.as_str()).collect();
                 let text = format!("({} to {}: {})", notice.urgency.name(), to.join(", "), notice.title);
                 self.remarks.push((self.now(), text));

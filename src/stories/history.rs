@@ -10,8 +10,8 @@ use crate::harness::{MAX_STORY_DURATION, StoryRunner};
 use crate::restore_script;
 
 impl StoryRunner {
-    /// The story's history: the journal and the remarks in time order, followed by the final state.
-    pub async fn render_history(&self) -> Result<String, String> {
+    /// The journal and the remarks, sorted by time and then by the number that each line has for that purpose.
+    pub(crate) async fn history_lines(&self) -> Result<Vec<(Time, u64, String)>, String> {
         let mut lines: Vec<(Time, u64, String)> = Vec::new();
         for (seq, entry) in self.store.read_journal(None, 0, 10_000).await.map_err(|t| t.to_string())? {
             let who = entry.case.map_or_else(|| "      ".to_owned(), |case| format!("case {case}"));
@@ -22,6 +22,12 @@ impl StoryRunner {
         let jobs = self.ports.lock_cluster().restore_script.history.clone();
         lines.extend(jobs.into_iter().map(|(at, text)| (at, 0, format!("({text})"))));
         lines.sort();
+        Ok(lines)
+    }
+
+    /// The story's history: the journal and the remarks in time order, followed by the final state.
+    pub async fn render_history(&self) -> Result<String, String> {
+        let lines = self.history_lines().await?;
         let mut text = String::new();
         let has_dates = age_at(self.now(), self.began) > MAX_STORY_DURATION;
         for (at, _, line) in lines {

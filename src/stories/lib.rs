@@ -5,6 +5,7 @@ mod alarm_events;
 mod backup_commands;
 mod calendar_commands;
 mod ceph_commands;
+pub mod claims;
 mod clock;
 mod cluster_needs_commands;
 pub mod crash_injection;

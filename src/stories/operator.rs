@@ -40,6 +40,7 @@ impl StoryRunner {
 
     pub async fn remark_check_result(&mut self, node: &str) -> Result<(), String> {
         let VerdictWithPlan { verdict, plan, .. } = self.request_verdict(&node.into()).await?;
+        self.observations.record_verdict(self.now(), node, &verdict);
         let plan =
             plan.map_or_else(|| "no plan".to_owned(), |plan| format!("plan {}", plan.approval_hash().short_form()));
         let warnings: String = verdict.warnings().map(|warning| format!("; warning: {warning}")).collect();

@@ -8,7 +8,9 @@ use crate::harness::StoryRunner;
 impl StoryRunner {
     /// Adds to the history whether the node's page shows it as safe to power off.
     pub(super) fn remark_power_off_status(&mut self, node: &str) -> Result<(), String> {
-        let says = match self.power_off_status(node)? {
+        let status = self.power_off_status(node)?;
+        self.observations.record_clearance(self.now(), node, status.is_ok());
+        let says = match status {
             Ok(()) => "safe to power off".to_owned(),
             Err(why) => format!("not safe to power off: {why}"),
         };
@@ -84,7 +86,9 @@ impl StoryRunner {
     }
 
     pub(super) fn remark_disk_pull_status(&mut self, node: &str) -> Result<(), String> {
-        let says = match self.disk_pull_status(node)? {
+        let status = self.disk_pull_status(node)?;
+        self.observations.record_clearance(self.now(), node, status.is_ok());
+        let says = match status {
             Ok(()) => "the disk may be taken out".to_owned(),
             Err(why) => format!("do not take the disk out: {why}"),
         };

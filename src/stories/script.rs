@@ -8,10 +8,13 @@
 //! - `at 10m alarm pve2 FAN3`: an alarm starts to fire.
 //! - `after handed-over 5m …`: an event that long after the phase was first entered.
 //! - `until closed`; also `until 2h`.
+//! - `expect guest 101 runs on pve2`: a claim, see [`crate::claims`].
 
 use std::time::Duration;
 
 use pitlane_model::time::Period;
+
+use crate::claims::{StoryClaim, parse_claim};
 
 #[derive(Clone, Debug, Default)]
 pub struct StoryScript {
@@ -19,6 +22,7 @@ pub struct StoryScript {
     pub setup_lines: Vec<Vec<String>>,
     pub events: Vec<ScriptEvent>,
     pub until: StoryEnd,
+    pub claims: Vec<StoryClaim>,
 }
 
 #[derive(Clone, Debug)]
@@ -65,6 +69,7 @@ pub fn parse_story_script(text: &str) -> Result<StoryScript, String> {
                     _ => StoryEnd::At(parse_duration(words.get(1)).ok_or_else(|| wrong("until when?"))?),
                 };
             }
+            Some("expect") => script.claims.push(parse_claim(line, &words[1..]).map_err(|why| wrong(&why))?),
             Some(_) => script.setup_lines.push(words),
         }
     }

@@ -3,7 +3,10 @@
 //! Each folder here is one story, with a three-line `README.md`, a `script` and the expected `history`.
 //! `PITLANE_BLESS=1` rewrites the histories; review the diff as you would an incident report. `PITLANE_STORE=sqlite` or
 //! `PITLANE_STORE=postgres` uses a real store and must give the same histories. `STORY=TEXT` runs only the stories
-//! whose name contains the text; commas separate several texts.
+//! whose name contains the text; commas separate several texts. `PITLANE_FACTS=1` prints the facts that `expect` lines
+//! can refer to.
+
+mod claim_forms;
 
 use std::cmp::Reverse;
 use std::fs;
@@ -68,12 +71,20 @@ fn history_diff(folder: &Path) -> Option<String> {
     assert_eq!(read_file(&folder.join("README.md")).trim_end().lines().count(), 3, "{name}: a README has three lines");
     let script = parse_story_script(&read_file(&folder.join("script"))).unwrap_or_else(|why| panic!("{name}: {why}"));
     let began = Instant::now();
-    let PlayedStory { history, turns, simulated } = match play_story(&script) {
+    let PlayedStory { history, facts, failures, turns, simulated } = match play_story(&script) {
         Ok(played) => played,
         Err(why) => return Some(format!("{name}: {why}")),
     };
     let hours = simulated.as_secs_f64() / 3600.0;
     println!("{:7.3} s {turns:6} turns {hours:7.1} h  {name}", began.elapsed().as_secs_f64());
+    if std::env::var_os("PITLANE_FACTS").is_some() {
+        for fact in &facts {
+            println!("{name}: {fact}");
+        }
+    }
+    if !failures.is_empty() {
+        return Some(format!("{name}: {}\n{history}", failures.join("\n")));
+    }
     let file = folder.join("history");
     if std::env::var_os("PITLANE_BLESS").is_some() {
         fs::write(&file, &history).expect("the history is writable");

@@ -1,0 +1,177 @@
+//! Collects a story's facts from the simulated cluster, from the store, and from what the harness saw on the way.
+
+use std::collections::BTreeMap;
+
+use pitlane_model::case::Case;
+use pitlane_model::ids::{CaseId, RequestId};
+use pitlane_model::journal::{CaseEvent, JournalEvent, PlanEvent, UpdateEvent};
+use pitlane_model::notice::{Notice, NoticeUrgency};
+use pitlane_model::request::RequestReply;
+use pitlane_model::time::{Time, age_at};
+use pitlane_model::verdict::Verdict;
+use pitlane_model::wait::Wait;
+use pitlane_sim::SimCluster;
+use pitlane_sim::world::SimActor;
+use serde_json::{Value, json};
+
+use super::facts::{FactKind, StoryFact, flatten_fields};
+use crate::harness::StoryRunner;
+
+/// The facts so far. The harness records those that cannot be read at the end of the story.
+#[derive(Clone)]
+pub(crate) struct StoryObservations {
+    began: Time,
+    facts: Vec<StoryFact>,
+    last_waits: BTreeMap<CaseId, Option<Wait>>,
+}
+
+impl StoryObservations {
+    pub(crate) fn new(began: Time) -> Self {
+        Self { began, facts: Vec::new(), last_waits: BTreeMap::new() }
+    }
+
+    pub(crate) fn record_event(&mut self, at: Time, words: &[String]) {
+        self.record_with_text(at, FactKind::Event, &Value::Null, words.join(" "));
+    }
+
+    pub(crate) fn record_delivery(&mut self, at: Time, notice: &Notice) {
+        let kind = match notice.urgency {
+            NoticeUrgency::Page => FactKind::Paged,
+            NoticeUrgency::Tell => FactKind::Told,
+        };
+        let fields = json!({"case": notice.case, "node": notice.node, "resolves": !notice.ends.is_empty()});
+        self.record_with_text(at, kind, &fields, notice.id.to_string());
+    }
+
+    pub(crate) fn record_changed_waits(&mut self, at: Time, cases: &[Case]) {
+        for case in cases {
+            if self.last_waits.get(&case.id) == Some(&case.wait) {
+                continue;
+            }
+            self.last_waits.insert(case.id, case.wait.clone());
+            if let Some(wait) = &case.wait {
+                self.record(at, FactKind::Waits, &json!({"case": case.id, "wait": wait}));
+            }
+        }
+    }
+
+    pub(crate) fn record_verdict(&mut self, at: Time, node: &str, verdict: &Verdict) {
+        let answer = if verdict.is_clear() { "yes" } else { "no" };
+        self.record(at, FactKind::Shown, &json!({"answer": answer, "node": node, "wait": verdict.blocking_reasons()}));
+        for warning in verdict.warnings() {
+            self.record(at, FactKind::Warned, &json!(warning));
+        }
+    }
+
+    /// Records whether a page allowed the technician to switch the node off, or to pull its disk.
+    pub(crate) fn record_clearance(&mut self, at: Time, node: &str, is_safe: bool) {
+        let answer = if is_safe { "safe" } else { "unsafe" };
+        self.record(at, FactKind::Shown, &json!({"answer": answer, "node": node}));
+    }
+
+    fn record(&mut self, at: Time, kind: FactKind, fields: &Value) {
+        self.record_with_text(at, kind, fields, String::new());
+    }
+
+    fn record_with_text(&mut self, at: Time, kind: FactKind, fields: &Value, text: String) {
+        self.facts.push(StoryFact { at: age_at(at, self.began), kind, fields: flatten_fields("", fields), text });
+    }
+
+    fn record_journal_entry(&mut self, at: Time, case: Option<CaseId>, event: &JournalEvent) {
+        let fields = json!({"case": case, "event": event});
+        self.record(at, FactKind::Journal, &fields);
+        match event {
+            JournalEvent::Case(CaseEvent::Waits { .. }) | JournalEvent::Update(UpdateEvent::RoundWaits { .. }) => {
+                self.record(at, FactKind::Waits, &fields);
+            }
+            JournalEvent::Plan(PlanEvent::Warned { .. }) => self.record(at, FactKind::Warned, &fields),
+            _ => {}
+        }
+    }
+
+    fn record_actions(&mut self, world: &SimCluster) {
+        for effect in world.effects.iter().filter(|effect| effect.by == SimActor::Pitlane) {
+            self.record(effect.at, FactKind::Did, &json!({"action": effect.kind, "on": effect.subject}));
+        }
+        for task in &world.tasks {
+            // Only the saved form of a task shows where it migrates to.
+            if let Some(target) = json!(task).pointer("/work/Moving/call/target") {
+                let fields = json!({"guest": task.guest, "from": task.node, "to": target});
+                self.record(task.started, FactKind::Migrate, &fields);
+            }
+        }
+    }
+
+    fn record_final_cluster(&mut self, world: &SimCluster) {
+        for node in world.nodes.keys() {
+            self.record(world.now, FactKind::Node, &json!({"node": node}));
+        }
+        for (id, guest) in &world.guests {
+            let state = format!("{:?}", guest.run).to_lowercase();
+            let changed = world.origin.contains_key(id) && !world.is_in_initial_state(*id);
+            let fields = json!({"guest": id, "node": guest.node, "state": state, "changed": changed});
+            self.record(world.now, FactKind::Guest, &fields);
+        }
+        for id in world.origin.keys().filter(|id| !world.guests.contains_key(id)) {
+            self.record(world.now, FactKind::Guest, &json!({"guest": id, "changed": true}));
+        }
+        let mut record_flag = |flag: &str, node: String| {
+            self.record(world.now, FactKind::Held, &json!({"flag": flag, "node": node}));
+        };
+        for node in world.ha.maintenance_by.keys() {
+            record_flag("maintenance", node.to_string());
+        }
+        for host in world.ceph.iter().flat_map(|ceph| ceph.host_noout.keys()) {
+            record_flag("noout", host.to_string());
+        }
+        for (node, machine) in &world.machines {
+            if machine.bmc.iter().any(|bmc| !bmc.lit.is_empty()) {
+                record_flag("locate", node.to_string());
+            }
+        }
+        for silence in world.silences.values().filter(|silence| silence.ends_at > world.now) {
+            record_flag("silence", silence.silenced_node().to_string());
+        }
+    }
+}
+
+impl StoryRunner {
+    /// All facts of the story, in the order of time.
+    pub(crate) async fn collect_facts(&self) -> Result<Vec<StoryFact>, String> {
+        let now = self.now();
+        let mut seen = self.observations.clone();
+        for (seq, entry) in self.store.read_journal(None, 0, 10_000).await.map_err(|why| why.to_string())? {
+            let at = self.entry_times.get(&seq).copied().unwrap_or(entry.at);
+            seen.record_journal_entry(at, entry.case, &entry.what);
+        }
+        for (at, _, line) in self.history_lines().await? {
+            seen.record_with_text(at, FactKind::Says, &Value::Null, line);
+        }
+        seen.record_actions(&self.ports.lock_cluster());
+        seen.record_final_cluster(&self.ports.lock_cluster());
+        for channel in &self.rules.notify.page {
+            seen.record(now, FactKind::Channel, &json!({"name": channel}));
+        }
+        for case in self.store.cached_cases().await?.iter() {
+            let wait = if case.is_open() { case.wait.as_ref() } else { None };
+            let phase = case.phase.name().to_string();
+            seen.record(now, FactKind::Case, &json!({"id": case.id, "phase": phase, "wait": wait}));
+        }
+        for (index, round) in self.rounds_oldest_first().await?.iter().enumerate() {
+            let state = round.status.round_end().map_or_else(|| json!("open"), |end| json!(end.how));
+            seen.record(now, FactKind::Round, &json!({"number": index + 1, "state": state}));
+        }
+        for number in 1..=self.request_count {
+            for id in [format!("ask-{number}"), format!("recovery-{number:03}")] {
+                let reply = match self.store.find_reply(&RequestId(id)).await.map_err(|why| why.to_string())? {
+                    Some(RequestReply::Accepted { .. }) => "accepted",
+                    Some(RequestReply::Refused { .. }) => "refused",
+                    None => continue,
+                };
+                seen.record(now, FactKind::Request, &json!({"number": number, "reply": reply}));
+            }
+        }
+        seen.facts.sort_by_key(|fact| fact.at);
+        Ok(seen.facts)
+    }
+}
