@@ -283,6 +283,13 @@ fn split_rows_by_check(page: &str) -> impl Iterator<Item = (&str, &str)> {
 }
 
 #[test]
+fn every_story_states_its_claim() {
+    let mut stories = pitlane_stories::story_folders();
+    stories.retain(|folder| !read_file(&folder.join("script")).lines().any(|line| line.starts_with("expect ")));
+    assert!(stories.is_empty(), "these stories need an `expect` line, see docs/development/tests.md: {stories:#?}");
+}
+
+#[test]
 fn the_top_level_stays_small() {
     let known: BTreeSet<&str> = [
         "Cargo.toml",
