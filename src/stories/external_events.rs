@@ -91,6 +91,7 @@ pub(crate) fn apply_external_event(world: &mut SimCluster, words: &[&str]) -> Re
         ["cut", node] => world.partition_node(&(*node).into(), PartitionKind::Network),
         // Only Corosync's network is cut, so a running migration reaches its end without quorum.
         ["cut", node, "corosync"] => world.partition_node(&(*node).into(), PartitionKind::Corosync),
+        ["cut", node, "silent"] => world.partition_node(&(*node).into(), PartitionKind::Silent),
         ["uncut", node] => world.heal_partition(&(*node).into()),
         ["human", "maintenance", to, node] => world.human_sets_maintenance(&(*node).into(), switch(to)),
         ["human", "noout", to, host] => world.human_sets_noout(&HostName::from(*host), switch(to)),

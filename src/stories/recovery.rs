@@ -143,6 +143,7 @@ impl StoryRunner {
                 storages: storages.iter().map(|name| (*name).into()).collect(),
             }),
             ["off", node, serial] => {
+                self.ports.lock_cluster().record_power_off_confirmation(&(*node).into());
                 RequestKind::Recovery(RecoveryRequest::Off { node: (*node).into(), serial: (*serial).into() })
             }
             ["test", guest] => RequestKind::Recovery(RecoveryRequest::Test { guest: parse_guest_id(guest)? }),

@@ -108,13 +108,13 @@ impl SimApi {
 
     /// Returns whether the member has power. Returns true after the simulation has panicked, so that clients can
     /// receive the panic message.
-    pub(super) fn is_powered(&self, member: &NodeName) -> bool {
-        self.shared.read_cluster(|world| world.nodes.get(member).is_some_and(|node| node.is_powered())).unwrap_or(true)
+    pub(super) fn is_reachable(&self, member: &NodeName) -> bool {
+        self.shared.read_cluster(|world| world.nodes.get(member).is_some_and(|node| node.is_reachable())).unwrap_or(true)
     }
 
     pub(crate) async fn wait_for_power_loss(&self, member: &NodeName) {
         let mut ticks = self.ticks.clone();
-        while self.is_powered(member) {
+        while self.is_reachable(member) {
             if ticks.changed().await.is_err() {
                 return std::future::pending().await;
             }
@@ -246,7 +246,7 @@ fn executing_node(
 }
 
 fn is_machine_reachable(world: &SimCluster, called_member: &NodeName, node: &NodeName) -> bool {
-    world.nodes.get(node).is_some_and(|found| found.is_powered()) && world.can_exchange_data(called_member, node)
+    world.nodes.get(node).is_some_and(|found| found.is_reachable()) && world.can_exchange_data(called_member, node)
 }
 
 /// Merges the path parameters with those of the query and body. A conflicting value for a path parameter is an error.

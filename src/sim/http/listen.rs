@@ -56,7 +56,7 @@ pub(super) async fn accept_connections(
             continue;
         };
         let Ok(place) = Arc::clone(&slots).try_acquire_owned() else { continue };
-        if !api.is_powered(&member) {
+        if !api.is_reachable(&member) {
             continue;
         }
         let api = Arc::clone(&api);
@@ -139,7 +139,7 @@ async fn respond_if_powered(
     last_on_connection: LastOnConnection,
 ) -> Result<Response<Full<Bytes>>, PoweredOff> {
     let request = super::request::parse_request(request).await;
-    if !api.is_powered(member) {
+    if !api.is_reachable(member) {
         return Err(PoweredOff);
     }
     let answer = match request {
@@ -147,7 +147,7 @@ async fn respond_if_powered(
         Err(refusal) => refusal,
     };
     tokio::time::sleep(api.real_duration(answer.delay)).await;
-    if api.is_powered(member) {
+    if api.is_reachable(member) {
         Ok(answer.into_http_response(api.error_text_placement, last_on_connection))
     } else {
         Err(PoweredOff)

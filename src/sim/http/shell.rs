@@ -50,7 +50,7 @@ impl ShellOutput {
 
 /// Runs one command as root on `member`. It counts as an action of pitlane, so an unsafe command panics.
 pub(super) fn run_command(world: &mut SimCluster, member: &NodeName, tool: &str, args: &[&str]) -> ShellOutput {
-    if !world.nodes.get(member).is_some_and(|node| node.is_powered()) {
+    if !world.nodes.get(member).is_some_and(|node| node.is_reachable()) {
         return ShellOutput::never_exiting();
     }
     match tool {

@@ -20,7 +20,7 @@ impl SimCluster {
             return Err(PortError::NotConfigured(format!("the root helper is not installed on {helper_member}")));
         }
         match self.nodes.get(helper_member) {
-            Some(node) if node.is_powered() => Ok(()),
+            Some(node) if node.is_reachable() => Ok(()),
             _ => Err(PortError::Unreachable(format!("{helper_member}: no route to host"))),
         }
     }

@@ -73,7 +73,7 @@ pub enum SimNodeState {
     },
 }
 
-/// How a node is disconnected from the other members. pitlane can still reach it.
+/// How a node is disconnected from the other members. Its guests go on running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub enum PartitionKind {
     /// All networks between the members are down, so running migrations stall.
@@ -81,6 +81,8 @@ pub enum PartitionKind {
     /// Only corosync's network is down. Data still flows, so a running migration finishes copying and then lacks the
     /// quorum to move the guest's configuration.
     Corosync,
+    /// Corosync's and the management network are down, so neither the API nor SSH answers. Storages are still reached.
+    Silent,
 }
 
 /// About how many seconds pass until a dead node is listed as `offline`.
@@ -99,6 +101,11 @@ impl SimNode {
     /// Returns whether the machine is running, even if it is shutting down.
     pub fn is_powered(&self) -> bool {
         matches!(self.state, SimNodeState::Up | SimNodeState::ShuttingDown { .. })
+    }
+
+    /// Returns whether pitlane can connect to the machine.
+    pub fn is_reachable(&self) -> bool {
+        self.is_powered() && self.cut != Some(PartitionKind::Silent)
     }
 
     /// Returns whether the node really is in the cluster's main partition.
@@ -177,7 +184,7 @@ impl SimCluster {
     /// Returns whether data can flow between the two members.
     pub(crate) fn can_exchange_data(&self, a: &NodeName, b: &NodeName) -> bool {
         let reachable =
-            |n: &NodeName| self.nodes.get(n).is_some_and(|n| n.is_powered() && n.cut != Some(PartitionKind::Network));
+            |n: &NodeName| self.nodes.get(n).is_some_and(|n| n.is_reachable() && n.cut != Some(PartitionKind::Network));
         a == b || (reachable(a) && reachable(b))
     }
 
@@ -188,7 +195,7 @@ impl SimCluster {
     pub(crate) fn require_reachable_member(&self, member: &NodeName) -> Result<&SimNode, SimRefusal> {
         self.nodes
             .get(member)
-            .filter(|n| n.is_service_running("pveproxy") && n.answers_from <= self.now)
+            .filter(|n| n.is_reachable() && n.is_service_running("pveproxy") && n.answers_from <= self.now)
             .ok_or_else(SimRefusal::no_route)
     }
 

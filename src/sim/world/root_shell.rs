@@ -47,7 +47,11 @@ pub fn run_shell_command(
         ["mv", from, _] if from.contains(".parked") => return Ok(unpark_guest(guest, &node_in(from), world)),
         ["mv", from, _] if at(from).is_none() || !world.has_quorum(host) => return Ok(false),
         ["mv", from, _] if at(from).is_some_and(SimGuest::is_active) => {
-            return Err(format!("{guest} still runs: {line}"));
+            if !world.is_mistaken_for_off(&node_in(from)) {
+                return Err(format!("{guest} still runs: {line}"));
+            }
+            world.detach_running_process(guest);
+            return run_shell_command(line, guest, host, world);
         }
         ["mv", ..] if world.cluster_snapshot(host).guests[&guest].ha => {
             return Err(format!("{guest} is HA's: {line}"));

@@ -311,8 +311,8 @@ impl SimCluster {
     }
 
     fn require_restore_script_on(&self, node: &NodeName) -> Result<(), PortError> {
-        let is_powered = self.nodes.get(node).is_some_and(|node| node.is_powered());
-        if !is_powered || self.restore_script.unreachable.contains(node) {
+        let is_reachable = self.nodes.get(node).is_some_and(|node| node.is_reachable());
+        if !is_reachable || self.restore_script.unreachable.contains(node) {
             return Err(PortError::Unreachable(format!("{node}: no route to host")));
         }
         if !self.restore_script.installed.contains(node) {

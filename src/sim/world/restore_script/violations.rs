@@ -1,7 +1,8 @@
 //! The safety rules for restores. They look only at what happens to the cluster, not at the script's checks, and panic
 //! if:
 //!
-//! 1. A guest starts while another copy of it runs, even on a node that is only cut off.
+//! 1. A guest starts while another copy of it runs, even on a node that is only cut off. The exception is a silent
+//!    node that a person has wrongly confirmed as off, which pitlane cannot know.
 //! 2. A test copy starts with a network, a hook script, a device or a shared folder.
 //! 3. A job removes a guest or a volume that is not a test copy's.
 //! 4. A guest is restored twice after one approval.
@@ -26,6 +27,8 @@ pub struct SimRestoreWatch {
     pub restores: Vec<(GuestId, bool)>,
     /// Guests whose process kept running on a node when their configuration file was taken from it, and since when.
     detached_processes: BTreeMap<GuestId, (NodeName, Time)>,
+    /// The nodes that were running when a person last confirmed them as off.
+    wrongly_confirmed_off: BTreeSet<NodeName>,
 }
 
 pub(super) struct GuestsBeforeStep {
@@ -60,18 +63,43 @@ impl SimCluster {
 
     /// Separates a guest's process from its configuration file, which is about to leave the node. The process goes on
     /// until the node loses power.
-    pub(super) fn detach_running_process(&mut self, id: GuestId) {
+    pub(in crate::world) fn detach_running_process(&mut self, id: GuestId) {
         if let Some(guest) = self.guests.get_mut(&id).filter(|guest| guest.is_active()) {
             guest.run = SimRunState::Stopped;
             self.restore_script.watch.detached_processes.insert(id, (guest.node.clone(), self.now));
         }
     }
 
+    /// A person tells pitlane that the node is off, whether or not it is.
+    pub fn record_power_off_confirmation(&mut self, name: &NodeName) {
+        let wrongly_confirmed = &mut self.restore_script.watch.wrongly_confirmed_off;
+        if self.nodes.get(name).is_some_and(|node| node.is_powered()) {
+            wrongly_confirmed.insert(name.clone());
+        } else {
+            wrongly_confirmed.remove(name);
+        }
+    }
+
+    /// Whether a person has wrongly confirmed the node as off, and no answer of the node contradicts that.
+    pub fn is_mistaken_for_off(&self, name: &NodeName) -> bool {
+        let is_silent = self.nodes.get(name).is_some_and(|node| !node.is_reachable());
+        is_silent && self.restore_script.watch.wrongly_confirmed_off.contains(name)
+    }
+
+    /// Returns each guest that runs twice, with the node of the process that Proxmox does not list.
+    pub fn guests_running_twice(&self) -> BTreeMap<GuestId, NodeName> {
+        let active = self.guests.iter().filter(|(_, guest)| guest.is_active());
+        active.filter_map(|(id, _)| Some((*id, self.node_of_detached_process(*id)?.clone()))).collect()
+    }
+
+    fn node_of_detached_process(&self, id: GuestId) -> Option<&NodeName> {
+        let (name, since) = self.restore_script.watch.detached_processes.get(&id)?;
+        let node = self.nodes.get(name)?;
+        (node.is_powered() && node.since <= *since).then_some(name)
+    }
+
     pub(in crate::world) fn assert_guest_start_is_safe(&mut self, id: GuestId) {
-        let still_runs = |(name, since): &&(NodeName, Time)| {
-            self.nodes.get(name).is_some_and(|node| node.is_powered() && node.since <= *since)
-        };
-        if let Some((node, _)) = self.restore_script.watch.detached_processes.get(&id).filter(still_runs).cloned() {
+        if let Some(node) = self.node_of_detached_process(id).filter(|node| !self.is_mistaken_for_off(node)).cloned() {
             self.panic_if_safety_violated(true, || format!("guest {id} starts while it still runs on {node}"));
         }
         let settings = self.guests.get(&id).map(SimGuest::unsafe_copy_settings).unwrap_or_default();
