@@ -113,8 +113,7 @@ pub(crate) async fn dispatch_command(
             request::run_undrain(&client()?, case, reason, wait, printer).await
         }
         CliCommand::Abort { case, reason, wait } => {
-            let what = |case| RequestKind::Abort { case, reason: reason.clone() };
-            request::submit_request_for_open_case(&client()?, case, what, Some(wait), printer).await
+            crate::cancel::cancel_case(&client()?, case, reason, wait, printer).await
         }
         CliCommand::Done { case, note, hands_off, wait } => {
             let what = |case| RequestKind::Done { case, note: note.clone(), hands_off: *hands_off };

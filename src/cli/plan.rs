@@ -1,6 +1,7 @@
 //! `pitlane plan` and `pitlane drain --dry-run`: what a drain would do.
 
 use pitlane_model::api::views::{CaseView, VerdictWithPlan};
+use pitlane_model::wait::{ApprovalWait, Wait};
 
 use super::client::ServiceClient;
 use super::exit::{CliError, CliExit, CliResult};
@@ -47,6 +48,9 @@ fn format_next_command(judged: &VerdictWithPlan, case: Option<&CaseView>) -> Str
     };
     let hash = plan.approval_hash();
     match case.map(|view| &view.case) {
+        Some(case) if case.wait == Some(Wait::Approval(ApprovalWait::ObserveOnly)) => {
+            format!("Nothing can be approved in mode observe. See the case: pitlane show {}\n", case.id)
+        }
         Some(case) if case.approvable_plan() == Some(&hash) => {
             format!("Approve it: pitlane approve {} --plan {}\n", case.id, hash.short_form())
         }

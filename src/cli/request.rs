@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use pitlane_model::api::views::{CaseView, RequestReceipt, RequestStatus, ServiceStatus, VerdictWithPlan};
-use pitlane_model::case::{Phase, PhaseName};
+use pitlane_model::case::{CaseOrigin, Phase, PhaseName};
 use pitlane_model::ids::{CaseId, NodeName, PlanHash};
 use pitlane_model::request::{REQUEST_VALID_FOR, RequestKind, RequestReply};
 use pitlane_model::rounds::RoundRequest;
@@ -20,7 +20,7 @@ use super::case_ref::CaseRef;
 use super::client::{ServiceCallError, ServiceClient};
 use super::exit::{CliError, CliExit, CliResult};
 use super::follow::{WaitDeadline, WaitGoal, follow_case, follow_case_without_ctrl_c_handler};
-use super::{outcome, verdict};
+use super::{cancel, outcome, verdict};
 
 /// How long to wait for a reply. It comes from the next turn, which may be delayed by a slow read.
 const REPLY_TIMEOUT: Duration = Duration::from_secs(60);
@@ -165,8 +165,7 @@ pub(crate) async fn run_undrain(
         );
         return Err(CliError::new(CliExit::Refused, text));
     }
-    let what = |case| RequestKind::Abort { case, reason: reason.to_owned() };
-    submit_request_for_open_case(client, &CaseRef::Case(id), what, Some(wait), printer).await
+    cancel::cancel_case(client, &CaseRef::Case(id), reason, wait, printer).await
 }
 
 /// Approves a plan. The user may give a prefix of the plan's hash. The full hash is then looked up in the case, so that
@@ -243,6 +242,11 @@ pub(crate) async fn request_drain(client: &ServiceClient, args: &DrainArgs, prin
             "Mode observe: nothing will be touched, also with --yes; the case only shows what would be done.",
         );
     }
+    if args.standalone {
+        for other in status.cases.iter().filter(|case| case.node != node) {
+            printer.print_hint(&format!("Case {} of {} is open too: {}.", other.id, other.node, other.text));
+        }
+    }
     let watched = async |case, wait_deadline: &WaitDeadline| {
         if args.standalone {
             follow_case_without_ctrl_c_handler(client, case, WaitGoal::Drained, wait_deadline, printer).await
@@ -275,7 +279,13 @@ pub(crate) async fn request_drain(client: &ServiceClient, args: &DrainArgs, prin
         }
         other => other?,
     };
-    match (case, wait_deadline) {
+    // The request is accepted, so a failure to read its case must not fail the command.
+    if let Some(case) = case.filter(|_| args.yes)
+        && let Ok(view) = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await
+    {
+        warn_if_yes_was_ignored(&view, printer);
+    }
+    let result = match (case, wait_deadline) {
         (Some(case), Some(_)) if observes => {
             let text = format!("case {case} is open and waits: {}", Wait::Approval(ApprovalWait::ObserveOnly));
             Err(CliError::new(
@@ -285,7 +295,37 @@ pub(crate) async fn request_drain(client: &ServiceClient, args: &DrainArgs, prin
         }
         (Some(case), Some(wait_deadline)) => watched(case, &wait_deadline).await,
         _ => Ok(CliExit::Done),
+    };
+    let is_new = |id: &CaseId| status.cases.iter().all(|open| open.id != *id);
+    if let Some(case) = case.filter(is_new)
+        && args.standalone
+    {
+        close_case_if_trial(client, case, observes).await?;
     }
+    result
+}
+
+/// Says that `--yes` approved nothing, if the case does not hold it. The cluster or the case's policy then observes.
+pub(crate) fn warn_if_yes_was_ignored(view: &CaseView, printer: Printer) {
+    if matches!(view.case.origin, CaseOrigin::Person { yes: false, .. }) {
+        printer.print_hint("In mode observe, --yes approves nothing. After a change of mode, approve the plan again.");
+    }
+}
+
+/// Closes the case of a standalone drain in mode observe, because no service would show it to anybody.
+///
+/// # Errors
+/// It was a trial, so the node is not drained.
+async fn close_case_if_trial(client: &ServiceClient, case: CaseId, observes: bool) -> Result<(), CliError> {
+    let wait = Wait::Approval(ApprovalWait::ObserveOnly);
+    let view: CaseView = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
+    if !observes && view.case.wait.as_ref() != Some(&wait) {
+        return Ok(());
+    }
+    let abort = RequestKind::Abort { case, reason: "it was a trial in mode observe".to_owned() };
+    submit_and_await_acceptance(client, &abort, None).await?;
+    let text = format!("case {case} was a trial and is cancelled: {wait}; {}", wait.remedy_for_case(case));
+    Err(CliError::new(CliExit::Waiting, text))
 }
 
 /// Awaits the future, limited by the command's deadline if it has one.

@@ -115,6 +115,9 @@ pub(crate) async fn schedule_drain(
     request::print_acceptance(case, printer);
     let Some(case) = case else { return Ok(CliExit::Done) };
     let view: CaseView = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
+    if args.yes {
+        request::warn_if_yes_was_ignored(&view, printer);
+    }
     let end_time = view.case.schedule.date.map(|date| date.ends);
     printer.print_summary(&describe_planned_time(client, start_time, end_time).await);
     if args.wait.wait {

@@ -217,12 +217,14 @@ fn format_incomplete_alert_list_warning(why: &str) -> String {
     format!("Not all alerts are known: {}.\n", join_into_one_line(why))
 }
 
+pub(crate) fn format_firing_faults(status: &ServiceStatus) -> String {
+    let firing = status.faults.iter().filter(|fault| fault.is_firing());
+    firing.map(|fault| format!("{}.\n", fault.describe_failure())).collect()
+}
+
 /// Lists firing faults, alerts that map to no node, and the number of unreadable deliveries.
 fn format_alert_lines(status: &ServiceStatus) -> String {
-    let mut out = String::new();
-    for fault in status.faults.iter().filter(|fault| fault.is_firing()) {
-        out.push_str(&format!("{}.\n", fault.describe_failure()));
-    }
+    let mut out = format_firing_faults(status);
     for alert in &status.unplaced {
         out.push_str(&format!("{alert}.\n"));
     }

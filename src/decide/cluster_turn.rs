@@ -10,6 +10,7 @@ use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::time::Period;
 use pitlane_model::wait::{ApprovalWait, CustomerWait, Wait};
 
+use crate::approval::cases::withdraw_approval_from_trial;
 use crate::display_state::fill_display_state;
 use crate::recovery::{self, OutageTracker};
 use crate::rounds::{self, RoundSet};
@@ -49,8 +50,11 @@ impl<'a> ClusterTurn<'a> {
     /// Applies or refuses each request of an operator, oldest first.
     pub(crate) fn apply_requests(&mut self) {
         let Self { view, cases, next_case, rounds, outages, decision } = self;
+        cases.iter_mut().for_each(withdraw_approval_from_trial);
         for request in &view.state.requests {
             requests::apply_request(request, cases, rounds, outages, next_case, view, decision);
+            // A drain with `--yes` is accepted in mode observe, but its yes is never stored.
+            cases.iter_mut().for_each(withdraw_approval_from_trial);
         }
     }
 
@@ -99,12 +103,12 @@ impl<'a> ClusterTurn<'a> {
 
     /// Advances the cases, oldest first. Each case takes into account the drain and the migrations that earlier cases
     /// begin in this turn.
-    pub(crate) fn advance_cases(&mut self) {
+    pub(crate) fn advance_cases(&mut self, may_advance: impl Fn(&Case) -> bool) {
         let paused_by = self.name_of_pause_requester();
         let mut starting_node = None;
         let mut queue_position = 0;
         let mut new_moves = BTreeMap::new();
-        for context in &mut self.cases {
+        for context in self.cases.iter_mut().filter(|context| may_advance(&context.case)) {
             context.new_moves = new_moves;
             effects::observe_guests(context);
             effects::observe_arrivals(context, paused_by.is_some());
@@ -188,7 +192,7 @@ fn open_alarm_case<'a>(id: CaseId, fault: &Fault, view: &'a DecisionView<'a>) ->
 }
 
 /// Whether the case was aborted or found to be a false alarm. Such a case ends even if further faults appear. When it
-/// closes, the faults that it contains are suppressed.
+/// closes, the faults that it contains open no new case.
 fn is_cancelled(case: &Case) -> bool {
     matches!(
         &case.phase,

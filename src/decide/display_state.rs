@@ -12,6 +12,7 @@ use crate::{phases, time_box};
 
 pub(crate) fn fill_display_state(contexts: &[CaseContext], view: &DecisionView, decision: &mut TurnDecision) {
     decision.display.faults = view.derived.faults.clone();
+    decision.display.faults.extend(view.derived.firing_faults_of_closed_cases().cloned());
     decision.display.repaired = view.derived.repaired.clone();
     decision.display.unplaced = view.derived.unplaced.first.clone();
     decision.display.unplaced_more = view.derived.unplaced.more.clone();

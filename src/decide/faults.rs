@@ -27,7 +27,7 @@ use super::resolve::{self, ResolverCluster};
 pub(crate) struct DerivedFaults {
     /// Faults that no closed case has dealt with.
     pub faults: Vec<Fault>,
-    /// Faults that closed cases have dealt with, for display only.
+    /// Faults that closed cases have dealt with. They open no new case, but count for as long as they fire.
     pub repaired: Vec<Fault>,
     /// All faults whose policy detects alarm storms, including those of closed cases.
     pub correlatable: Vec<Fault>,
@@ -36,6 +36,21 @@ pub(crate) struct DerivedFaults {
     pub unplaced: UnplacedAlerts,
     /// Why the list of faults may be incomplete.
     pub unseen: Option<Wait>,
+}
+
+impl DerivedFaults {
+    /// Every fault that fires, whatever became of its case.
+    pub(crate) fn firing_faults(&self) -> impl Iterator<Item = &Fault> {
+        self.faults.iter().filter(|fault| fault.is_firing()).chain(self.firing_faults_of_closed_cases())
+    }
+
+    /// The faults that still fire although their case is closed, unless a newer alert reports them too.
+    pub(crate) fn firing_faults_of_closed_cases(&self) -> impl Iterator<Item = &Fault> {
+        self.repaired.iter().filter(|fault| fault.is_firing()).filter(|fault| {
+            let newer = self.faults.binary_search_by(|newer| newer.key.cmp(&fault.key));
+            !newer.is_ok_and(|index| self.faults[index].is_firing())
+        })
+    }
 }
 
 /// The most alerts without a node that are listed individually. A wrong alert rule can produce a hundred thousand.

@@ -3,6 +3,7 @@
 //! [`decide`] is called once per turn. It never fails and never acts. It waits for whatever it cannot observe, and
 //! returns the steps to take, together with their debts and journal entries.
 
+mod approval;
 mod case_history;
 mod clock;
 pub mod cluster_needs;
@@ -44,7 +45,6 @@ mod residents;
 mod resolve;
 mod rounds;
 mod schedule;
-mod second_person;
 mod shared_budgets;
 mod status_page;
 mod time_box;
@@ -57,6 +57,7 @@ use cluster_turn::ClusterTurn;
 pub use faults::{fault_confirmation, map_alert_to_fault};
 pub use on_request::{guests_that_might_make_room, verdict_and_plan_for_node};
 use pitlane_model::case::Case;
+use pitlane_model::ids::NodeName;
 use pitlane_model::observation::{Observed, ReadPlan};
 use pitlane_model::rules::Rules;
 use pitlane_model::state::{StoredState, TurnDecision};
@@ -86,8 +87,18 @@ pub fn decide(state: &StoredState, observed: &Observed, rules: &Rules) -> TurnDe
     turn.open_cases_for_faults();
     turn.advance_outages();
     turn.advance_rounds();
-    turn.advance_cases();
+    turn.advance_cases(|_| true);
     turn.announce_rounds();
+    turn.into_decision()
+}
+
+/// Decides a turn of `drain --standalone`. Work that has begun goes on, but no case other than that of `node` starts.
+pub fn decide_standalone(node: &NodeName, state: &StoredState, observed: &Observed, rules: &Rules) -> TurnDecision {
+    let view = DecisionView::new(state, observed, rules);
+    let mut turn = ClusterTurn::from_view(&view);
+    turn.apply_requests();
+    turn.advance_outages();
+    turn.advance_cases(|case| case.is_holding_node() || (&case.node == node && !case.belongs_to_round()));
     turn.into_decision()
 }
 

@@ -28,7 +28,7 @@ use super::recovery::{self, OutageTracker};
 use super::rounds::{self, RoundSet};
 use super::turn::CaseContext;
 use super::view::DecisionView;
-use super::{in_place, phases, second_person};
+use super::{approval, in_place, phases};
 
 /// The name of the policy for drains that an operator requests.
 pub(super) const MANUAL_POLICY: &str = "manual";
@@ -49,8 +49,13 @@ pub(super) fn apply_request<'a>(
             .and_then(|()| request_drain(request, node, reason, *yes, contexts, next_case_id, view)),
         RequestKind::Schedule { node, reason, yes, at, lasts } => {
             dates::validate_work_date(*at, *lasts, find_case_of_node(node, contexts), view).and_then(|date| {
-                // Rescheduled work keeps its reason and its approval.
+                // Rescheduled work keeps its reason.
                 let moved = find_case_of_node(node, contexts).is_some_and(|case| case.schedule.date.is_some() && !yes);
+                if let Some(context) = find_context_of_node(node, contexts)
+                    && context.case.schedule.date.is_some_and(|old| old != date)
+                {
+                    approval::cases::withdraw_approval_of_old_date(context);
+                }
                 if !moved {
                     request_drain(request, node, reason, *yes, contexts, next_case_id, view)?;
                 }
@@ -243,7 +248,7 @@ fn apply_request_to_case(
     let id = context.case.id;
     match &request.ask {
         RequestKind::Approve { hash, .. } => {
-            second_person::approve_plan(context, PlanApproval { by, at, hash: hash.clone(), second: None })
+            approval::cases::approve_plan(context, PlanApproval { by, at, hash: hash.clone(), second: None })
         }
         RequestKind::Abort { reason, .. } => abort_case(context, CaseCancellation { by, at, reason: reason.clone() }),
         RequestKind::Done { .. } if let Some(NodeWork { round, .. }) = context.case.active_helper_work() => {

@@ -20,7 +20,7 @@ use pitlane_model::observation::Observed;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::{AlarmsView, ClusterSnapshot, GuestDetail, HaRules, HaView, NodeDetail, NodeSurvey};
 use pitlane_model::rates::MigrationRates;
-use pitlane_model::rules::{AlarmsSetup, Policy, Rules};
+use pitlane_model::rules::{AlarmsSetup, FaultResponse, Policy, Rules};
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
 use pitlane_model::state::StoredState;
 use pitlane_model::time::{Period, Time, age_at};
@@ -191,6 +191,20 @@ impl<'a> DecisionView<'a> {
         }
     }
 
+    /// Returns every firing fault, including those whose case was cancelled.
+    pub(crate) fn firing_faults(&self) -> Result<impl Iterator<Item = &Fault>, Wait> {
+        self.all_faults()?;
+        Ok(self.derived.firing_faults())
+    }
+
+    /// Returns the node's firing faults whose policy drains, including those whose case was cancelled.
+    pub(crate) fn firing_drain_faults(&self, node: &NodeName) -> Result<Vec<&Fault>, Wait> {
+        let drains = |fault: &Fault| {
+            self.rules.find_policy(&fault.policy).is_none_or(|policy| policy.respond.action == FaultResponse::Drain)
+        };
+        Ok(self.firing_faults()?.filter(|fault| &fault.key.node == node && drains(fault)).collect())
+    }
+
     pub(crate) fn find_fault(&self, key: &FaultKey) -> Result<Option<&Fault>, Wait> {
         // Faults are sorted by key, so a binary search can be used. That matters because a case may have a hundred
         // thousand faults.
@@ -206,7 +220,7 @@ impl<'a> DecisionView<'a> {
 
     /// Returns all firing faults that keep the case's node from returning to service.
     pub(crate) fn blocking_faults(&self, case: &Case) -> Result<Vec<&Fault>, Wait> {
-        Ok(self.all_faults()?.iter().filter(|fault| fault.is_firing() && self.may_fault_block(case, fault)).collect())
+        Ok(self.firing_faults()?.filter(|fault| self.may_fault_block(case, fault)).collect())
     }
 
     /// Returns a fault that would have blocked the node's return after `since`, had a turn seen it firing. A stop from a

@@ -41,9 +41,13 @@ pub(super) async fn decide_and_claim_slots(
     rules: &Rules,
     state: &StoredState,
     observed: &mut Observed,
+    standalone: Option<&crate::StandaloneDrain>,
 ) -> Result<TurnDecision, TurnError> {
     for _ in 0..DECISIONS_MAX {
-        let decision = pitlane_decide::decide(state, observed, rules);
+        let decision = match standalone {
+            Some(drain) => pitlane_decide::decide_standalone(&drain.node, state, observed, rules),
+            None => pitlane_decide::decide(state, observed, rules),
+        };
         match claim_slots_or_return_current(ports, rules, state, observed, &decision).await {
             None => return Ok(decision),
             Some(now) => observed.places = now,

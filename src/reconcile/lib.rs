@@ -32,6 +32,7 @@ mod rounds;
 mod silences;
 mod sleep;
 mod stagger;
+mod standalone;
 mod storage_readings;
 mod store_cache;
 pub mod store_outage_alerts;
@@ -51,6 +52,7 @@ pub use backup_lists::{BackupListLimit, BackupLister};
 use futures::future::BoxFuture;
 use heartbeat::Heartbeat;
 use migration_watch::MigrationWatch;
+pub use monitor::read_monitor_once;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::NodeName;
@@ -70,6 +72,7 @@ use pitlane_ports::{
 pub use precedents::FleetRecords;
 pub use recovery::load_recovery_catalog;
 pub use stagger::TurnOffset;
+pub use standalone::StandaloneDrain;
 use store_cache::StoreCache;
 use tokio::sync::{Notify, watch};
 use tokio_util::sync::CancellationToken;
@@ -135,6 +138,7 @@ pub struct Reconciler {
     /// Locked while the recovery info is refreshed. A turn never takes this lock.
     recovery_refresh: tokio::sync::Mutex<recovery::LastRenewal>,
     monitor: monitor::HardwareMonitor,
+    standalone: Option<StandaloneDrain>,
     patches: patches::PatchTracker,
     fleet_records: FleetRecords,
     /// The reasons why Proxmox tasks failed.
@@ -176,6 +180,7 @@ impl Reconciler {
             letters: Default::default(),
             recovery_refresh: Default::default(),
             monitor: Default::default(),
+            standalone: None,
             patches: Default::default(),
             fleet_records: FleetRecords::default(),
             quick_look: Default::default(),

@@ -39,7 +39,9 @@ impl Reconciler {
             let state = self.store_cache.load_state(ports).await.map_err(TurnError::Load)?;
             let previous = Arc::clone(&self.snapshot.borrow());
             let mut observed = self.observe_cluster(&inputs, &state, &previous.observed).await?;
-            let decision = budget_slots::decide_and_claim_slots(ports, rules, &state, &mut observed).await?;
+            let decision =
+                budget_slots::decide_and_claim_slots(ports, rules, &state, &mut observed, self.standalone.as_ref())
+                    .await?;
             commit_decision(ports, &decision, observed.at).await?;
             log_journal_entries(&decision.notes);
             log_newly_unmapped_alerts(&decision.display.unplaced, &previous.display.unplaced);
@@ -72,6 +74,7 @@ impl Reconciler {
         let mut observed = observed.map_err(TurnError::Load)?;
         observed.pve.token = token;
         observed.precedents = precedents;
+        self.add_standalone_alerts(&mut observed);
         observed.hardware = self.monitored_hardware(inputs, &observed);
         observed.power_calls = self.power_reports.lock_ignoring_poison().clone();
         observed.backup_fails = self.backup_failure.lock_ignoring_poison().clone();

@@ -32,6 +32,7 @@ pub(crate) struct ProcessContext {
     pub reload: Arc<ReloadHandle>,
     /// `None` if there is no configuration file to reload.
     pub configuration: Option<Arc<dyn ConfigPort>>,
+    pub standalone: Option<pitlane_reconcile::StandaloneDrain>,
     /// Whether the process serves a fleet of clusters.
     pub in_fleet: bool,
     /// The records of the fleet's clusters, for the rounds that wait for another cluster.
@@ -117,6 +118,7 @@ impl ClusterService {
             rate_limiter: process.rate_limiter.clone(),
             status_page: Arc::default(),
             configuration: process.configuration.clone(),
+            standalone: process.standalone.clone(),
         };
         let adapters = wiring::build_adapters(config, &context)?;
         if let Some(ticket_system) = adapters.ticket_system() {

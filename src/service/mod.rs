@@ -102,7 +102,7 @@ pub(crate) async fn run_service(global: &GlobalArgs) -> CliResult {
         tracing::warn!("{hint}");
     }
     let listen = service.process_wide_config().http.listen;
-    let running = RunningService::start_service(service, listen, Some(global.config.clone())).await?;
+    let running = RunningService::start_service(service, listen, Some(global.config.clone()), None).await?;
     tracing::info!("pitlane {} serves {}", env!("CARGO_PKG_VERSION"), running.address);
     let looking = async {
         running.wait_for_first_turns().await;
@@ -140,9 +140,12 @@ pub(crate) async fn run_standalone_drain(global: &GlobalArgs, args: &DrainArgs) 
             "this cluster shares budgets with others, so it is drained by their service: drain without --standalone",
         ));
     }
+    let alerts = standalone::read_hardware_alerts(&config).await?;
+    let only = pitlane_reconcile::StandaloneDrain { node: args.node.as_str().into(), alerts };
     let listen = SocketAddr::from(([127, 0, 0, 1], 0));
     let mut stop = StopSignals::install_handlers()?;
-    let running = RunningService::start_service(ServiceConfig::Single(Box::new(config)), listen, None).await?;
+    let running =
+        RunningService::start_service(ServiceConfig::Single(Box::new(config)), listen, None, Some(only)).await?;
     let url = Some(format!("http://{}", running.address));
     let here = GlobalArgs { url, token: Some(token), cluster: None, ..global.clone() };
     let mut args = args.clone();
@@ -208,6 +211,7 @@ pub(crate) struct ClusterContext {
     pub rate_limiter: Arc<pitlane_web::RateLimiter>,
     pub status_page: Arc<pitlane_web::status_page::StatusPageState>,
     pub configuration: Option<Arc<dyn ConfigPort>>,
+    pub standalone: Option<pitlane_reconcile::StandaloneDrain>,
 }
 
 impl ClusterContext {

@@ -55,6 +55,7 @@ impl RunningService {
         service: ServiceConfig,
         listen: SocketAddr,
         config_path: Option<PathBuf>,
+        standalone: Option<pitlane_reconcile::StandaloneDrain>,
     ) -> Result<Self, CliError> {
         let clock: Arc<dyn Clock> = Arc::new(SystemClock);
         let process_config = service.process_wide_config();
@@ -69,6 +70,7 @@ impl RunningService {
             rate_limiter: Arc::default(),
             configuration: config_path.is_some().then(|| reload.clone() as Arc<dyn ConfigPort>),
             reload,
+            standalone,
             in_fleet: matches!(service, ServiceConfig::Fleet { .. }),
             sqlite_budgets: None,
             database: None,

@@ -10,6 +10,7 @@ use pitlane_adapters::pve::{DetectedCeph, ProxmoxAdapter};
 use pitlane_adapters::store::{self, SqlStore};
 use pitlane_cli::{CliError, CliExit};
 use pitlane_config::{ClusterConfig, StoreLocation};
+use pitlane_model::alert::AlertEpisode;
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::NodeName;
 use pitlane_model::rules::CephSetup;
@@ -17,11 +18,11 @@ use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
 use pitlane_model::text::words::format_list;
 use pitlane_ports::{Clock, StorePort};
-use pitlane_reconcile::{BackupLister, Ports, Reconciler};
+use pitlane_reconcile::{BackupLister, Ports, Reconciler, read_monitor_once};
 
 use super::store_handles::{self, StoreHandles};
 use super::telemetry::ServiceMetrics;
-use super::{ClusterContext, SystemClock, command_failed_error, systemd, wiring};
+use super::{ClusterContext, SystemClock, checks, command_failed_error, systemd, wiring};
 
 /// How many nodes are checked concurrently: the work is mostly waiting, but the members should not be overloaded.
 const CONCURRENT_NODES: usize = 4;
@@ -71,6 +72,9 @@ pub(crate) async fn compute_verdicts(
     let state = &stored.ok().flatten().unwrap_or_default();
     let reconciler = &reconciler;
     let is_seen = view.first.last_value().is_some();
+    if is_seen {
+        memory.inbox.ingest_alerts(read_hardware_alerts(&config).await?).await.map_err(|why| unseen(&why))?;
+    }
     let mut checks = Vec::new();
     let privileges = view.privileges.last_value();
     for node in &nodes {
@@ -86,6 +90,34 @@ pub(crate) async fn compute_verdicts(
     // This command does not query Alertmanager. So return only the verdict for a drain that an operator requests, and
     // not one for an alarm.
     Ok(judged.iter().map(|one| VerdictWithPlan { in_place: None, ..one.for_manual_drain().clone() }).collect())
+}
+
+/// Reads the hardware monitor's sources once, if it is configured, and returns the alerts that fire.
+///
+/// # Errors
+/// The configuration is invalid, or the cluster's members cannot be read.
+pub(super) async fn read_hardware_alerts(config: &ClusterConfig) -> Result<Vec<AlertEpisode>, CliError> {
+    let rules = &config.rules.monitor;
+    let Some(proxmox) = &config.proxmox else { return Ok(Vec::new()) };
+    if !rules.is_enabled() {
+        return Ok(Vec::new());
+    }
+    let clock: Arc<dyn Clock> = Arc::new(SystemClock);
+    let pve = ProxmoxAdapter::with_https(wiring::proxmox_settings(proxmox)?, clock.clone());
+    let pve = Arc::new(pve.map_err(|e| command_failed_error("proxmox", e))?);
+    let (bmcs, _removed_at_the_end) = checks::build_temporary_adapter(&config.bmc.nodes, clock.clone())
+        .map_err(|e| command_failed_error("bmc", e))?;
+    let memory = StoreHandles::from_sqlite(&SqlStore::in_memory(clock), None);
+    let ports = Ports {
+        pve: pve.clone(),
+        disk_monitor: Some(pve),
+        bmc_monitor: Some(Arc::new(bmcs)),
+        ..build_standalone_ports(config, memory)?
+    };
+    let nobody = Default::default();
+    let view = ports.pve.observe_cluster(&nobody, &Default::default(), &nobody).await;
+    let unseen = || CliError::new(CliExit::Unseen, "the cluster cannot be read; pitlane doctor says why");
+    Ok(read_monitor_once(&ports, rules, view.first.last_value().ok_or_else(unseen)?).await)
 }
 
 /// Loads the service's state, and copies its firing alerts into `memory_store`. Returns `None` if there is no store or
@@ -129,6 +161,7 @@ pub(super) fn build_standalone_ports(config: &ClusterConfig, stored: StoreHandle
         status_page: Arc::default(),
         rate_limiter: Arc::default(),
         configuration: None,
+        standalone: None,
     };
     Ok(wiring::build_adapters(&config, &context)?.ports_with_store(&context.stored))
 }

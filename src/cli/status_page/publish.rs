@@ -1,14 +1,11 @@
 //! `post`, `shift` and `news withdraw`: the commands that change what customers read, with their previews and questions.
 //! A time in a quoted post reads as it does on the status page.
 
-use std::io::{BufRead as _, IsTerminal as _, Write as _};
-
 use pitlane_model::api::status_page::StatusPageView;
 use pitlane_model::ids::Person;
 use pitlane_model::status_page::{
     ID_BYTES, OperatorShift, PostDraft, ShiftDraft, StatusPageData, StatusPost, StatusWithdrawal, WithdrawalDraft,
 };
-use pitlane_model::text::sanitize::sanitize_for_terminal;
 use pitlane_model::time::Time;
 use pitlane_ports::random_hex;
 
@@ -16,6 +13,7 @@ use super::args::PublishOptions;
 use super::times::OperatorTimes;
 use super::{NEWS_PATH, StatusPageCopy, read_static_copy};
 use crate::client::ServiceClient;
+use crate::question::{ask_yes_or_no, is_interactive};
 use crate::{CliError, CliExit, GlobalArgs, Printer};
 
 pub(crate) const DRY_RUN_END: &str = "Nothing was changed. To do it, repeat the command without --dry-run.\n";
@@ -189,20 +187,12 @@ async fn connect_and_read_page(global: &GlobalArgs) -> Result<(ServiceClient, St
     Ok((client, view))
 }
 
-/// Scripts are never asked, so a question needs a terminal for both the question and the answer.
 fn may_ask(options: PublishOptions) -> bool {
-    !options.yes && std::io::stdin().is_terminal() && std::io::stderr().is_terminal()
+    !options.yes && is_interactive()
 }
 
 fn ask_on_terminal(preview: &str, question: &str, options: PublishOptions) -> Result<(), CliError> {
-    if !may_ask(options) {
-        return Ok(());
-    }
-    let preview = crate::screen::wrap_to_terminal(preview.trim_end(), |_| false);
-    let _ = write!(std::io::stderr(), "{}\n{question} [y/N] ", sanitize_for_terminal(&preview));
-    let mut answer = String::new();
-    let read = std::io::stdin().lock().read_line(&mut answer);
-    if read.is_ok() && matches!(answer.trim().to_ascii_lowercase().as_str(), "y" | "yes") {
+    if !may_ask(options) || ask_yes_or_no(preview, question) {
         return Ok(());
     }
     Err(CliError::new(CliExit::Refused, "the status page was not changed; --yes skips this question"))

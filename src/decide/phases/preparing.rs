@@ -17,6 +17,7 @@ use pitlane_model::wait::{AccessWait, AlarmWait, ApprovalWait, BudgetWait, Check
 
 use super::confirming::dismiss_false_alarm;
 use super::presence::detect_node_death;
+use crate::approval::cases::{approval_given_in_advance, ensure_fully_approved};
 use crate::case_history::recurring_faults;
 use crate::effects::restart_guests_on_home_node;
 use crate::plan::PlanWithProblems;
@@ -26,7 +27,7 @@ use crate::preflight::{
 use crate::resolve::unknown_domain;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
-use crate::{customers, inventory, queue, rounds, schedule, second_person, time_box};
+use crate::{customers, inventory, queue, rounds, schedule, time_box};
 
 pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
     if matches!(context.case.origin, CaseOrigin::Alarm { .. })
@@ -84,7 +85,7 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
         return Err(ApprovalWait::ObserveOnly.into());
     }
     if !needs_no_approval {
-        second_person::ensure_fully_approved(policy, &context.case, approval.as_ref(), &plan)?;
+        ensure_fully_approved(context, approval.as_ref(), &plan)?;
     }
     context.approved = true;
     schedule::store_approved_effects(context, &plan, approval.as_ref());
@@ -228,7 +229,7 @@ fn resolve_approval(context: &mut CaseContext, plan: &Plan) -> Option<PlanApprov
         *approval = None;
         context.record_event(PlanEvent::ApprovalVoid { hash: given.hash });
     }
-    second_person::approval_given_in_advance(&context.case, now, &plan.approval_hash())
+    approval_given_in_advance(&context.case, now, &plan.approval_hash())
         .or_else(|| rounds::approval_from_round(&context.case, plan, context.view))
 }
 

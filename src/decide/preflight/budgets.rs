@@ -96,7 +96,7 @@ fn count_drains_in_last_day(case: Option<&Case>, view: &DecisionView) -> u32 {
 /// Silent BMCs do not count: one switch of the management network silences them all, and no server is the worse for it.
 fn nodes_with_firing_faults(view: &DecisionView) -> Result<BTreeSet<NodeName>, Wait> {
     let is_counted = |episode: &AlertEpisode| episode.is_firing() && !is_about_silent_bmc(&episode.labels);
-    let faults = view.all_faults()?.iter().filter(|fault| fault.episodes.iter().any(is_counted));
+    let faults = view.firing_faults()?.filter(|fault| fault.episodes.iter().any(is_counted));
     Ok(faults.map(|fault| fault.key.node.clone()).collect())
 }
 

@@ -17,7 +17,7 @@ fn evaluate_other_nodes_faults(context: &CheckContext) -> Result<CheckResult, Wa
     let drains = |fault: &&pitlane_model::fault::Fault| {
         context.view.rules.find_policy(&fault.policy).is_some_and(|policy| policy.respond.action.needs_case())
     };
-    let faults = context.view.all_faults()?.iter().filter(|fault| fault.is_firing() && &fault.key.node != context.node);
+    let faults = context.view.firing_faults()?.filter(|fault| &fault.key.node != context.node);
     let faulty: BTreeSet<_> = faults.filter(drains).map(|fault| (&fault.key.node, &fault.key.class)).collect();
     let nodes: BTreeSet<_> = faulty.iter().map(|(node, _)| node).collect();
     let mut result = CheckResult::new(format!("{} beside it with a fault", format_count(nodes.len(), "node")));

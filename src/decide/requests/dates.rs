@@ -7,6 +7,7 @@ use pitlane_model::journal::CustomerEvent;
 use pitlane_model::time::{Period, Time, age_at, format_in_days, format_timestamp, time_after};
 use pitlane_model::wait::{CustomerWait, Wait};
 
+use crate::approval::cases::withdraw_approval_of_old_date;
 use crate::on_request::policy_of_manual_drain;
 use crate::schedule::confirming_policy;
 use crate::turn::CaseContext;
@@ -121,6 +122,9 @@ pub(super) fn proceed_without_waiting(
     }
     if reason.trim().is_empty() {
         return Err(format!("customers may ask why; pitlane proceed {id} --reason TEXT"));
+    }
+    if is_emergency && context.case.schedule.pending_date().is_some() {
+        withdraw_approval_of_old_date(context);
     }
     let schedule = &mut context.case.schedule;
     let reason = reason.to_owned();

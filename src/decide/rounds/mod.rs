@@ -134,7 +134,7 @@ fn make_first_plan(turn: &mut RoundContext) -> Result<(), Wait> {
     }
     planning::plan_round(turn)?;
     if turn.round.yes && !turn.round.status.has_ended() {
-        turn.record_approval(turn.round.by.clone());
+        turn.record_approval_given_in_advance();
     }
     Ok(())
 }

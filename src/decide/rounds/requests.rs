@@ -15,7 +15,6 @@ use super::round_set::RoundSet;
 use super::round_turn::RoundContext;
 use super::{dates, preparation};
 use crate::requests::{MANUAL_POLICY, abort_case};
-use crate::second_person::ensure_other_person;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -171,15 +170,7 @@ fn approve_round(turn: &mut RoundContext, operator: &Person, hash: &PlanHash) ->
         .approval_hash(&round.file)
         .verify_starts_with(&hash.0)
         .map_err(|why| format!("rolling update {name}: {why}"))?;
-    if let Some(first) = &offer.first_approver {
-        // A schedule is no person, so nobody can be mistaken for it.
-        let starter = round.schedule.is_none().then_some(&round.by);
-        let involved = std::iter::once(first).chain(starter);
-        ensure_other_person(&turn.view.rules.people, operator, involved, "started it or approved first")
-            .map_err(|why| format!("rolling update {name}: {why}"))?;
-    }
-    turn.record_approval(operator.clone());
-    Ok(())
+    turn.record_approval(operator).map_err(|why| format!("rolling update {name}: {why}"))
 }
 
 fn skip_node(

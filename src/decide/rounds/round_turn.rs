@@ -13,8 +13,8 @@ use pitlane_model::time::time_after;
 use pitlane_model::timeline::TimelineEntry;
 use pitlane_model::wait::{CheckProgress, RoundWait, RoundWaitReason, Wait};
 
+use crate::approval::{ApprovalRefusal, ApprovalRule, Approvers};
 use crate::notices;
-use crate::requests::MANUAL_POLICY;
 use crate::schedule::confirming_policy;
 use crate::view::DecisionView;
 
@@ -117,10 +117,20 @@ impl<'a> RoundContext<'a> {
         });
     }
 
+    /// Applies the `--yes` with which the round was started to the offered plan.
+    pub(crate) fn record_approval_given_in_advance(&mut self) {
+        let starter = self.round.by.clone();
+        if self.record_approval(&starter).is_err() {
+            // The plan stays on offer, and waits for a new yes.
+            self.round.yes = false;
+        }
+    }
+
     /// Records one person's approval of the offered plan.
-    pub(crate) fn record_approval(&mut self, approver: Person) {
-        let Some(offer) = self.round.plan.pending_offer() else { return };
-        let first_approver = offer.first_approver.clone();
+    pub(crate) fn record_approval(&mut self, approver: &Person) -> Result<(), ApprovalRefusal> {
+        let Some(offer) = self.round.plan.pending_offer() else { return Ok(()) };
+        let rule = ApprovalRule::for_round(&self.round, self.view);
+        let approvers = rule.approve(offer.first_approver.as_ref(), approver)?;
         let hash = offer.plan.approval_hash(&self.round.file);
         let at = self.view.now;
         self.record_event(UpdateEvent::RoundApproved {
@@ -128,20 +138,18 @@ impl<'a> RoundContext<'a> {
             by: approver.clone(),
             hash: hash.clone(),
         });
-        let wants_two =
-            self.view.rules.find_policy(&MANUAL_POLICY.into()).is_some_and(|policy| policy.respond.second_person);
-        let approval = match first_approver {
-            None if wants_two => {
-                self.round.plan.record_first_approver(approver);
-                return;
+        let approval = match approvers {
+            Approvers::FirstOfTwo(first) => {
+                self.round.plan.record_first_approver(first);
+                return Ok(());
             }
-            None => PlanApproval { by: approver, at, hash, second: None },
-            Some(first) => PlanApproval { by: first, at, hash, second: Some(approver) },
+            Approvers::Complete { by, second } => PlanApproval { by, at, hash, second },
         };
         if !self.round.plan.was_approved() {
             self.round.known_faults = self.confirmed_firing_faults().map(|fault| fault.key.clone()).collect();
         }
         self.round.plan.approve_offer(approval);
+        Ok(())
     }
 
     /// Checks that no offered plan is waiting for approval. `differences` describes how the offer differs from the
@@ -158,7 +166,7 @@ impl<'a> RoundContext<'a> {
 
     pub(crate) fn confirmed_firing_faults(&self) -> impl Iterator<Item = &'a Fault> + use<'a> {
         let view = self.view;
-        view.derived.faults.iter().filter(move |fault| fault.is_firing() && confirming_policy(fault, view).is_some())
+        view.derived.firing_faults().filter(move |fault| confirming_policy(fault, view).is_some())
     }
 
     /// Writes the events recorded so far to the journal, and sends their notices.

@@ -12,6 +12,7 @@ use futures::StreamExt as _;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use pitlane_decide::monitor::{ClusterMonitor, MonitorRead, MonitorTime};
+use pitlane_model::alert::AlertEpisode;
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::monitor::rules::MonitorRules;
@@ -165,6 +166,25 @@ impl Reconciler {
         let members = observed.pve.first.last_value().into_iter().flat_map(|seen| seen.nodes.keys());
         self.monitor.lock_state().cluster.hardware_of_members(&effective_rules(inputs), members)
     }
+}
+
+/// Reads every source of the monitor once and returns the alerts that fire. Nothing is stored, because without the service
+/// nothing would end them.
+pub async fn read_monitor_once(ports: &Ports, rules: &MonitorRules, members: &ClusterSnapshot) -> Vec<AlertEpisode> {
+    // The monitor's time stands still, so that no source is due a second time.
+    let time = monitor_time(ports);
+    let mut monitor = ClusterMonitor::default();
+    monitor.follow_cluster(rules, members, &Default::default(), time);
+    let mut running = FuturesUnordered::new();
+    loop {
+        while let Some(read) = monitor.start_next_read(time) {
+            running.push(async move { (reads::read_with_deadline(ports, &read.target).await, read) });
+        }
+        let Some((answer, read)) = running.next().await else { break };
+        monitor.finish_read(read, answer, time);
+    }
+    let records = members.nodes.keys().filter_map(|node| monitor.record_of(node));
+    records.flat_map(|record| record.alerts.values()).flat_map(|alert| &alert.firing).cloned().collect()
 }
 
 impl HardwareMonitor {

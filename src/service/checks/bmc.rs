@@ -62,7 +62,7 @@ pub(crate) async fn test_power_accounts(
     Ok(join_all(rules.power_nodes.iter().cloned().map(test)).await.into_iter().collect())
 }
 
-fn build_temporary_adapter(
+pub(crate) fn build_temporary_adapter(
     settings: &BTreeMap<NodeName, BmcNode>,
     clock: Arc<dyn Clock>,
 ) -> Result<(BmcAdapter, TemporaryDir), PortError> {
@@ -89,7 +89,7 @@ async fn test_one_login(bmcs: &BmcAdapter, node: &NodeName, reads_sensors: bool)
 }
 
 /// Removes the directory, which holds passwords, also if the test is cancelled.
-struct TemporaryDir(std::path::PathBuf);
+pub(crate) struct TemporaryDir(std::path::PathBuf);
 
 impl Drop for TemporaryDir {
     fn drop(&mut self) {

@@ -1,6 +1,6 @@
 //! Operators' requests to approve, retry and stop a recovery that pitlane carries out.
 
-use pitlane_model::ids::{CaseId, GuestId, NodeName, Person, PlanHash};
+use pitlane_model::ids::{CaseId, GuestId, Person, PlanHash};
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{
     ExecutionEvent, GuestExecution, GuestRestore, JobPurpose, JobRun, Outage, RecoveryApproval, RestorePlan,
@@ -11,16 +11,15 @@ use pitlane_model::text::words::format_guest_ids;
 
 use super::notices::record_execution_event;
 use super::{offer, scripts};
+use crate::approval::{ApprovalRule, Approvers};
 use crate::recovery::facts::RecoveryFacts;
-use crate::requests::MANUAL_POLICY;
-use crate::second_person::ensure_other_person;
 use crate::view::DecisionView;
 
 /// An approval that fits the plan. It is recorded after the recovery has been begun.
 pub(crate) struct CheckedApproval {
     hash: PlanHash,
     plans: Vec<(GuestId, RestorePlan)>,
-    first_approver: Option<Person>,
+    approvers: Approvers,
 }
 
 /// Compares the hash with the stored plan, which is the one that the operator saw. If this turn plans a guest
@@ -43,36 +42,29 @@ pub(crate) fn check_approval(
     }
     let hash = shown.approval_hash(&guests);
     hash.verify_starts_with(hash_prefix.as_str()).map_err(|why| format!("{why}: pitlane recovery {node}"))?;
-    let first_approver = first_approver_of(&hash, outage).filter(|_| needs_second_person(node, facts.view)).cloned();
-    ensure_other_person(&facts.view.rules.people, approver, &first_approver, "approved first")?;
+    let rule = ApprovalRule::for_recovery(node, facts.view);
+    let approvers = rule.approve(first_approver_of(&hash, outage), approver).map_err(|why| why.to_string())?;
     let plans = guests.iter().map(|restore| (restore.recovery_info.guest, restore.restore_plan.clone())).collect();
-    Ok(CheckedApproval { hash, plans, first_approver })
+    Ok(CheckedApproval { hash, plans, approvers })
 }
 
 pub(super) fn first_approver_of<'o>(hash: &PlanHash, outage: &'o Outage) -> Option<&'o Person> {
     outage.execution.first_approval.as_ref().filter(|(_, approved)| approved == hash).map(|(by, _)| by)
 }
 
-/// The policy `manual` governs what people ask for. The policy of the node's case can demand a second person too.
-pub(crate) fn needs_second_person(node: &NodeName, view: &DecisionView) -> bool {
-    let cases = view.state.cases.iter().filter(|case| &case.node == node);
-    let mut policies =
-        cases.filter_map(|case| view.case_policy(case).ok()).chain(view.rules.find_policy(&MANUAL_POLICY.into()));
-    policies.any(|policy| policy.respond.second_person)
-}
-
 pub(crate) fn record_approval(
     outage: &mut Outage,
-    CheckedApproval { hash, plans, first_approver }: CheckedApproval,
+    CheckedApproval { hash, plans, approvers }: CheckedApproval,
     approver: &Person,
     facts: &RecoveryFacts,
     decision: &mut TurnDecision,
 ) {
     let by = approver.clone();
-    if first_approver.is_none() && needs_second_person(&outage.node, facts.view) {
+    let Approvers::Complete { by: first, second } = approvers else {
         outage.execution.first_approval = Some((by.clone(), hash.clone()));
         return record_execution_event(outage, ExecutionEvent::FirstApproval { by, hash }, facts, decision);
-    }
+    };
+    let first_approver = second.is_some().then(|| first.clone());
     for restore in &mut outage.lines {
         if let Some((_, plan)) = plans.iter().find(|(guest, _)| *guest == restore.recovery_info.guest) {
             restore.execution.withdraw_approval();
@@ -81,12 +73,7 @@ pub(crate) fn record_approval(
         }
     }
     outage.execution.first_approval = None;
-    outage.execution.approvals.push(RecoveryApproval {
-        by: first_approver.clone().unwrap_or_else(|| by.clone()),
-        second: first_approver.as_ref().map(|_| by.clone()),
-        at: facts.view.now,
-        hash: hash.clone(),
-    });
+    outage.execution.approvals.push(RecoveryApproval { by: first, second, at: facts.view.now, hash: hash.clone() });
     let guests = plans.into_iter().map(|(guest, _)| guest).collect();
     record_execution_event(
         outage,

@@ -20,10 +20,9 @@ use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::time::{Period, time_after};
 pub(super) use progress::advance_power_order;
 
-use super::execution::requests::needs_second_person;
 use super::facts::RecoveryFacts;
 use super::outages::record_outage_event;
-use crate::second_person::ensure_other_person;
+use crate::approval::{ApprovalRule, Approvers};
 use crate::view::DecisionView;
 
 /// How long after an order its command may still be sent. That is enough for a restart or a takeover. Later, somebody
@@ -96,17 +95,15 @@ pub(super) fn accept_power_request(
             power_state_name(request.to)
         ));
     }
-    if needs_second_person(node, view) {
-        apply_two_person_rule(&mut order, outage.power_order.as_ref(), view)?;
-    }
+    apply_approval_rule(&mut order, outage.power_order.as_ref(), view)?;
     // An unreported outage is dropped when its cause ends, and the order would vanish with it.
     outage.response.mark_reported();
     store_and_journal_order(order, outage, view, decision);
     Ok(outage.case)
 }
 
-/// Makes `order` either the first of two, or the second to a matching `earlier` one.
-fn apply_two_person_rule(
+/// If two people are required, makes `order` either the first, or the second to a matching `earlier` one.
+fn apply_approval_rule(
     order: &mut PowerOrder,
     earlier: Option<&PowerOrder>,
     view: &DecisionView,
@@ -116,12 +113,17 @@ fn apply_two_person_rule(
             && (earlier.to, &earlier.may_stop) == (order.to, &order.may_stop)
             && view.now < earlier.deadline
     };
-    if let Some(first) = earlier.filter(is_first_of_two) {
-        ensure_other_person(&view.rules.people, &order.by, [&first.by], "gave the first order")?;
-        order.second = Some(std::mem::replace(&mut order.by, first.by.clone()));
-    } else {
-        order.state = PowerOrderState::NeedsSecondPerson;
-        order.deadline = time_after(order.at, SECOND_PERSON_WITHIN.0);
+    let first = earlier.filter(is_first_of_two).map(|first| &first.by);
+    let rule = ApprovalRule::for_power_order(&order.node, view);
+    match rule.approve(first, &order.by).map_err(|why| why.to_string())? {
+        Approvers::FirstOfTwo(_) => {
+            order.state = PowerOrderState::NeedsSecondPerson;
+            order.deadline = time_after(order.at, SECOND_PERSON_WITHIN.0);
+        }
+        Approvers::Complete { by, second } => {
+            order.by = by;
+            order.second = second;
+        }
     }
     Ok(())
 }

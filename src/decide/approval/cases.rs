@@ -1,0 +1,110 @@
+//! How the approval of a case's plan is stored, and when it lapses.
+
+use pitlane_model::case::{Case, CaseOrigin, Phase};
+use pitlane_model::journal::PlanEvent;
+use pitlane_model::plan::{Plan, PlanApproval};
+use pitlane_model::wait::{ApprovalWait, Wait};
+
+use super::{ApprovalRule, Approvers};
+use crate::turn::CaseContext;
+
+/// Records a person's approval of the plan that was shown.
+///
+/// # Errors
+/// The approval is for another plan, there is no plan, the mode is observe, or a different person must approve.
+pub(crate) fn approve_plan(context: &mut CaseContext, new_approval: PlanApproval) -> Result<(), String> {
+    let id = context.case.id;
+    let Phase::Preparing { approval, shown, .. } = &context.case.phase else {
+        return Err(format!("case {id} is {}; there is nothing to approve", context.case.phase_label()));
+    };
+    let Some(shown) = shown else {
+        return Err(format!("case {id} has no plan to approve yet; pitlane show {id} says why"));
+    };
+    shown.verify_starts_with(&new_approval.hash.0).map_err(|why| format!("case {id}: {why}"))?;
+    let hash = shown.clone();
+    let first = approval.clone().or_else(|| approval_given_in_advance(&context.case, new_approval.at, &hash));
+    let rule = ApprovalRule::for_case(&context.case, context.view);
+    let first = first.filter(|first| rule.needs_second_person && first.hash == hash);
+    if let Some(PlanApproval { second: Some(second), by, .. }) = &first {
+        return Err(format!("case {id}: {by} and {second} have approved that plan already"));
+    }
+    let approvers = rule.approve(first.as_ref().map(|first| &first.by), &new_approval.by);
+    let (by, second) = match approvers.map_err(|why| format!("case {id}: {why}"))? {
+        Approvers::FirstOfTwo(by) => (by, None),
+        Approvers::Complete { by, second } => (by, second),
+    };
+    let entry = match second.clone() {
+        Some(second) => PlanEvent::SecondApproval { by: second, first: by.clone(), hash: hash.clone() },
+        None => PlanEvent::Approved { by: by.clone(), hash: hash.clone() },
+    };
+    let at = first.map_or(new_approval.at, |first| first.at);
+    if let Phase::Preparing { approval, .. } = &mut context.case.phase {
+        *approval = Some(PlanApproval { by, at, hash, second });
+    }
+    context.record_event(entry);
+    Ok(())
+}
+
+/// Returns the approval implied by a request with `--yes`. For scheduled work, that covers only the first plan.
+pub(crate) fn approval_given_in_advance(
+    case: &Case,
+    approved_at: pitlane_model::time::Time,
+    hash: &pitlane_model::ids::PlanHash,
+) -> Option<PlanApproval> {
+    match &case.origin {
+        CaseOrigin::Person { by, yes: true, .. } if case.schedule.approved.is_none() => {
+            Some(PlanApproval { by: by.clone(), at: approved_at, hash: hash.clone(), second: None })
+        }
+        _ => None,
+    }
+}
+
+/// Checks that the plan has all the approvals that the policy requires.
+pub(crate) fn ensure_fully_approved(
+    context: &CaseContext,
+    approval: Option<&PlanApproval>,
+    plan: &Plan,
+) -> Result<(), Wait> {
+    let hash = plan.approval_hash();
+    let rule = ApprovalRule::for_case(&context.case, context.view);
+    match approval {
+        None => Err(ApprovalWait::Approval { hash }.into()),
+        Some(first) if rule.needs_second_person && first.second.is_none() => {
+            Err(ApprovalWait::SecondPerson { hash, besides: rule.excluded_approvers(&first.by) }.into())
+        }
+        Some(_) => Ok(()),
+    }
+}
+
+/// Withdraws the yes of a case that waits in mode observe, or did so in the last turn. What was approved for a date
+/// stays: that is stored only outside mode observe, and customers have been told.
+pub(crate) fn withdraw_approval_from_trial(context: &mut CaseContext) {
+    if !matches!(context.case.phase, Phase::Preparing { .. }) {
+        return;
+    }
+    if ApprovalRule::for_case(&context.case, context.view).is_observing {
+        withdraw_approval(&mut context.case);
+    } else if context.case.wait == Some(Wait::Approval(ApprovalWait::ObserveOnly)) {
+        withdraw_approval(&mut context.case);
+        // The trial is over, so the next yes counts.
+        context.case.wait = None;
+    }
+}
+
+/// Withdraws what two people have to approve when one person moves its date or declares an emergency. Where one
+/// approval is enough, that order is itself the yes to the new time.
+pub(crate) fn withdraw_approval_of_old_date(context: &mut CaseContext) {
+    if ApprovalRule::for_case(&context.case, context.view).needs_second_person {
+        withdraw_approval(&mut context.case);
+        context.case.schedule.approved = None;
+    }
+}
+
+fn withdraw_approval(case: &mut Case) {
+    if let CaseOrigin::Person { yes, .. } = &mut case.origin {
+        *yes = false;
+    }
+    if let Phase::Preparing { approval, .. } = &mut case.phase {
+        *approval = None;
+    }
+}
