@@ -1216,6 +1216,7 @@ components:
         lasts: {$ref: "#/components/schemas/Span"}
         emergency: {type: boolean}
         hash: {type: string, minLength: 12}
+        timing: {type: string, description: "Sent by the web UI with an approval, which is refused if the date or the emergency has changed since"}
         note: {type: string, maxLength: 4000}
         hands_off: {type: boolean}
         text: {type: string, maxLength: 4000}

@@ -211,7 +211,13 @@ pub(crate) async fn approve_plan(
             return Err(CliError::new(CliExit::Refused, text));
         }
     };
-    request_and_await_reply(client, &RequestKind::Approve { case, hash }, wait_deadline.as_ref(), printer).await?;
+    request_and_await_reply(
+        client,
+        &RequestKind::Approve { case, hash, timing: None },
+        wait_deadline.as_ref(),
+        printer,
+    )
+    .await?;
     match wait_deadline {
         Some(wait_deadline) => follow_case(client, case, WaitGoal::Drained, &wait_deadline, printer).await,
         None => Ok(CliExit::Done),

@@ -186,7 +186,7 @@ pub(crate) async fn run_round_command(
             printer.print_result(&report, || report.to_string());
             return Ok(CliExit::Done);
         }
-        RoundCommand::Approve { round, plan } => RoundRequest::Approve { round, hash: PlanHash(plan) },
+        RoundCommand::Approve { round, plan } => RoundRequest::Approve { round, hash: PlanHash(plan), timing: None },
         RoundCommand::Pause { round, reason } => RoundRequest::Pause { round, reason },
         RoundCommand::Resume { round, reason } => RoundRequest::Resume { round, reason },
         RoundCommand::Stop { round, reason } => RoundRequest::Stop { round, reason },

@@ -7,6 +7,7 @@ mod retry;
 
 use pitlane_model::case::parts::AcceptedDifference;
 use pitlane_model::case::rounds::NodeWork;
+use pitlane_model::case::schedule::ShownTiming;
 use pitlane_model::case::{
     Case, CaseCancellation, CaseEnding, CaseOrigin, ClaimSource, DoneClaim, Handover, Phase, Worker,
 };
@@ -247,7 +248,9 @@ fn apply_request_to_case(
     let at = request.at;
     let id = context.case.id;
     match &request.ask {
-        RequestKind::Approve { hash, .. } => {
+        RequestKind::Approve { hash, timing, .. } => {
+            approval::ensure_same_timing(timing.as_ref(), &ShownTiming::of_case(&context.case))
+                .map_err(|why| format!("case {id}: {why}"))?;
             approval::cases::approve_plan(context, PlanApproval { by, at, hash: hash.clone(), second: None })
         }
         RequestKind::Abort { reason, .. } => abort_case(context, CaseCancellation { by, at, reason: reason.clone() }),

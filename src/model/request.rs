@@ -7,6 +7,7 @@ use super::ids::{CaseId, GuestId, NodeName, Person, PlanHash, RequestId};
 use super::recovery::{RecoveryRequest, VendorEntry};
 use super::rounds::RoundRequest;
 use super::time::{Period, Time};
+use crate::case::schedule::ShownTiming;
 
 /// How long a request that [expires](RequestKind::has_expiry) may wait for a turn. This is enough for a restart or for
 /// another instance to take over.
@@ -50,6 +51,9 @@ pub enum RequestKind {
     Approve {
         case: CaseId,
         hash: PlanHash,
+        /// The timing that the approver saw. If it is given, the approval counts for no other.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        timing: Option<ShownTiming>,
     },
     Abort {
         case: CaseId,

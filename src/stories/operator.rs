@@ -86,7 +86,7 @@ impl StoryRunner {
             }
             CliCommand::Approve { case, plan, .. } => {
                 let plan = plan.ok_or("--plan is missing")?;
-                RequestKind::Approve { case: self.resolve_case(case)?, hash: PlanHash(plan) }
+                RequestKind::Approve { case: self.resolve_case(case)?, hash: PlanHash(plan), timing: None }
             }
             CliCommand::Abort { case, reason, .. } => RequestKind::Abort { case: self.resolve_case(case)?, reason },
             CliCommand::Done { case, note, hands_off, .. } => {
@@ -126,7 +126,7 @@ impl StoryRunner {
 
 fn round_request(command: RoundCommand) -> Option<RoundRequest> {
     Some(match command {
-        RoundCommand::Approve { round, plan } => RoundRequest::Approve { round, hash: PlanHash(plan) },
+        RoundCommand::Approve { round, plan } => RoundRequest::Approve { round, hash: PlanHash(plan), timing: None },
         RoundCommand::Pause { round, reason } => RoundRequest::Pause { round, reason },
         RoundCommand::Resume { round, reason } => RoundRequest::Resume { round, reason },
         RoundCommand::Stop { round, reason } => RoundRequest::Stop { round, reason },

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use pitlane_model::case::schedule::ShownTiming;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::conversation::{ConversationAction, ConversationSide, WorkDecision};
 use pitlane_model::ids::{CaseId, Person, PlanHash, RequestId};
@@ -89,8 +90,15 @@ impl StoryRunner {
             [how @ ("proceed" | "emergency"), reason] => {
                 RequestKind::Proceed { case: case(), reason: (*reason).to_owned(), emergency: *how == "emergency" }
             }
-            ["approve"] => RequestKind::Approve { case: case(), hash: pending_plan_hash(open.as_ref())? },
-            ["approve", hash] => RequestKind::Approve { case: case(), hash: PlanHash((*hash).to_owned()) },
+            ["approve"] => RequestKind::Approve { case: case(), hash: pending_plan_hash(open.as_ref())?, timing: None },
+            ["approve", "as", shown] => RequestKind::Approve {
+                case: case(),
+                hash: pending_plan_hash(open.as_ref())?,
+                timing: Some(ShownTiming((*shown).to_owned())),
+            },
+            ["approve", hash] => {
+                RequestKind::Approve { case: case(), hash: PlanHash((*hash).to_owned()), timing: None }
+            }
             ["abort", reason] => RequestKind::Abort { case: case(), reason: (*reason).to_owned() },
             ["done"] => RequestKind::Done { case: case(), note: String::new(), hands_off: false },
             ["done", note] => RequestKind::Done { case: case(), note: (*note).to_owned(), hands_off: false },

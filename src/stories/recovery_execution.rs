@@ -56,6 +56,9 @@ impl StoryRunner {
                 (RecoveryRequest::Approve { node: (*node).into(), plan }, rest.last().copied())
             }
             ["retry", guest] => (RecoveryRequest::Retry { guest: parse_guest_id(guest)? }, None),
+            ["failback", node, "by", person] => {
+                (RecoveryRequest::Failback { node: (*node).into(), guests: Vec::new() }, Some(*person))
+            }
             ["failback", node, guests @ ..] => {
                 let guests = guests.iter().map(|guest| parse_guest_id(guest)).collect::<Result<_, _>>()?;
                 (RecoveryRequest::Failback { node: (*node).into(), guests }, None)

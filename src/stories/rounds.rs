@@ -157,7 +157,7 @@ impl StoryRunner {
             ["replan"] => RoundRequest::Replan { round },
             ["approve"] => {
                 let hash = self.round_view(&named.ok_or("no round")?).to_approve.ok_or("no plan waits")?;
-                RoundRequest::Approve { round, hash }
+                RoundRequest::Approve { round, hash, timing: None }
             }
             ["pause"] => RoundRequest::Pause { round, reason },
             ["resume"] => RoundRequest::Resume { round, reason },

@@ -132,6 +132,12 @@ pub(crate) async fn wait_for_reply(web_state: &WebState, receipt: &RequestReceip
 
 fn validate_request(kind: &RequestKind) -> Result<(), HttpRefusal> {
     let text: &str = match kind {
+        RequestKind::Approve { timing: Some(timing), .. }
+        | RequestKind::Round(RoundRequest::Approve { timing: Some(timing), .. })
+            if timing.0.len() > TEXT_MAX =>
+        {
+            return Err(HttpRefusal::Malformed("the timing is too long".to_owned()));
+        }
         RequestKind::Round(kind) => validate_names_and_return_free_text(kind)?,
         RequestKind::Recovery(kind) => &kind.user_texts().join(" "),
         RequestKind::Conversation { action, .. } => action.free_text(),
@@ -170,7 +176,7 @@ fn validate_names_and_return_free_text(kind: &RoundRequest) -> Result<&str, Http
             let nodes = file.listed_nodes().iter().chain(&file.except).chain(&file.order);
             (&file.round, nodes.collect(), file.when.as_ref().map_or("", |name| name.as_str()))
         }
-        RoundRequest::Approve { round, hash } => {
+        RoundRequest::Approve { round, hash, .. } => {
             PlanHash::validate_prefix_length(&hash.0).map_err(HttpRefusal::Malformed)?;
             (round, Vec::new(), &hash.0)
         }

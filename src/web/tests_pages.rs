@@ -115,7 +115,7 @@ async fn every_request_kind_has_a_form_and_is_in_the_openapi_file() {
     let reason = "why".to_owned();
     let all = [
         RequestKind::Drain { node: "pve1".into(), reason: reason.clone(), yes: false },
-        RequestKind::Approve { case, hash: PlanHash("0123456789ab".into()) },
+        RequestKind::Approve { case, hash: PlanHash("0123456789ab".into()), timing: None },
         RequestKind::Abort { case, reason: reason.clone() },
         RequestKind::Done { case, note: reason.clone(), hands_off: false },
         RequestKind::Note { case, text: reason.clone(), call: false },

@@ -27,6 +27,7 @@ mod same_answer;
 mod secrets;
 mod service;
 pub mod sign_in;
+mod standalone;
 mod store;
 mod stored_request;
 mod tables;

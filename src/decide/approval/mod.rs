@@ -1,5 +1,5 @@
-//! Decides whether a person's yes counts, for drains, rolling updates, recoveries and power orders. Each of them stores
-//! the result in its own record.
+//! Decides whether a person's yes counts, for drains, rolling updates, recoveries, failbacks and power orders. Each
+//! of them stores the result in its own record.
 //!
 //! Nothing can be approved in mode observe. If a policy requires two people, the second can be neither the requester nor
 //! the first approver. A login that might belong to one of them counts as theirs.
@@ -9,20 +9,25 @@ pub(crate) mod cases;
 use std::collections::BTreeSet;
 use std::fmt;
 
+use pitlane_model::case::schedule::ShownTiming;
 use pitlane_model::case::{Case, CaseOrigin};
 use pitlane_model::ids::{NodeName, Person};
 use pitlane_model::people::{People, PersonMatch};
 use pitlane_model::rounds::Round;
 use pitlane_model::rules::{AutomationMode, Policy};
+use pitlane_model::time::Period;
 
 use crate::requests::MANUAL_POLICY;
 use crate::view::DecisionView;
+
+/// How long a power order or a failback waits for its second person.
+pub(crate) const SECOND_PERSON_WITHIN: Period = Period::mins(10);
 
 /// Who has to approve one piece of work.
 pub(crate) struct ApprovalRule<'a> {
     people: &'a People,
     is_observing: bool,
-    needs_second_person: bool,
+    pub needs_second_person: bool,
     requester: Option<Person>,
     /// What the people who may not approve second have done, for the refusal.
     involvement: &'static str,
@@ -36,6 +41,7 @@ pub(crate) enum Approvers {
 
 pub(crate) enum ApprovalRefusal {
     Observing,
+    TimingChanged,
     SamePerson { approver: Person, involvement: &'static str },
     PossiblySamePerson { approver: Person, other: Person, involvement: &'static str },
 }
@@ -65,7 +71,8 @@ impl<'a> ApprovalRule<'a> {
         rule
     }
 
-    pub(crate) fn for_power_order(node: &NodeName, view: &DecisionView<'a>) -> Self {
+    /// The rule for a power order or a failback.
+    pub(crate) fn for_order(node: &NodeName, view: &DecisionView<'a>) -> Self {
         Self { involvement: "gave the first order", ..Self::for_recovery(node, view) }
     }
 
@@ -116,6 +123,11 @@ impl<'a> ApprovalRule<'a> {
     }
 }
 
+/// Checks that the work would still begin when the approver thinks, if the request says what they saw.
+pub(crate) fn ensure_same_timing(shown: Option<&ShownTiming>, current: &ShownTiming) -> Result<(), ApprovalRefusal> {
+    if shown.is_some_and(|shown| shown != current) { Err(ApprovalRefusal::TimingChanged) } else { Ok(()) }
+}
+
 impl fmt::Display for ApprovalRefusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -123,6 +135,7 @@ impl fmt::Display for ApprovalRefusal {
                 "nothing can be approved in mode observe; set mode: approve in the configuration and the policy, \
                  reload, and approve again",
             ),
+            Self::TimingChanged => f.write_str("the time of the work has changed; look at it again before you approve"),
             Self::SamePerson { approver, involvement } => {
                 write!(f, "a second person has to approve, and {approver} {involvement}")
             }

@@ -17,7 +17,7 @@ fn a_removed_policy_requires_two_people_for_recovery_and_power() {
         let node = case.node.clone();
         let state = StoredState { cases: vec![case], ..StoredState::default() };
         let view = DecisionView::new(&state, &seen, &rules);
-        for rule in [ApprovalRule::for_recovery(&node, &view), ApprovalRule::for_power_order(&node, &view)] {
+        for rule in [ApprovalRule::for_recovery(&node, &view), ApprovalRule::for_order(&node, &view)] {
             assert_eq!(matches!(rule.approve(None, &"alice".into()), Ok(Approvers::FirstOfTwo(_))), needs_two);
         }
     }

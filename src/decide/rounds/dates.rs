@@ -2,13 +2,14 @@
 
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::Person;
-use pitlane_model::rounds::{Round, RoundDate, RoundEnding, RoundEvent};
+use pitlane_model::rounds::{Round, RoundDate, RoundEnding, RoundEvent, RoundPlanState};
 use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::time::{Time, age_at, format_in_days, format_timestamp};
 use pitlane_model::wait::{BudgetWait, RoundWait, RoundWaitReason, Wait};
 
 use super::round_turn::RoundContext;
 use super::{gate, preparation, standing_approval};
+use crate::approval::ApprovalRule;
 use crate::clock::is_time_unknown;
 use crate::requests::MAX_LEAD_TIME;
 use crate::time_box::is_clock_trusted;
@@ -157,10 +158,25 @@ pub(super) fn reschedule_round(
         ));
     }
     let date = validate_round_date(&turn.round.file, begins, turn.view)?;
+    if turn.round.is_upcoming() && turn.round.date.is_some_and(|old| old.begins != begins) {
+        withdraw_approval_of_old_date(turn);
+    }
     turn.round.date = Some(RoundDate { is_reached: !turn.round.is_upcoming(), ..date });
     turn.round.preparation.obstacle = None;
     turn.note_event(RoundEvent::Rescheduled { by: operator.clone(), begins });
     Ok(())
+}
+
+/// One person cannot move what two have to approve. A standing approval covers any date.
+fn withdraw_approval_of_old_date(turn: &mut RoundContext) {
+    let round = &mut turn.round;
+    if ApprovalRule::for_round(round, turn.view).needs_second_person
+        && !standing_approval::is_approved_by_schedule(round)
+        && let Some(plan) = round.latest_plan().cloned()
+    {
+        round.plan = RoundPlanState::Planning;
+        round.plan.offer_plan_for_approval(plan);
+    }
 }
 
 /// # Errors

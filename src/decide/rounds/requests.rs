@@ -1,6 +1,7 @@
 //! Applies operators' requests about a round.
 
 use pitlane_model::case::rounds::WorkStage;
+use pitlane_model::case::schedule::ShownTiming;
 use pitlane_model::case::{CaseCancellation, Phase};
 use pitlane_model::ids::{NodeName, Person, PlanHash};
 use pitlane_model::journal::{JournalEvent, UpdateEvent};
@@ -14,6 +15,7 @@ use super::planning::draft_round;
 use super::round_set::RoundSet;
 use super::round_turn::RoundContext;
 use super::{dates, preparation};
+use crate::approval::ensure_same_timing;
 use crate::requests::{MANUAL_POLICY, abort_case};
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
@@ -44,7 +46,12 @@ pub(crate) fn apply_round_request<'a>(
         RoundRequest::SaveSchedule { schedule } => rounds.schedules.save_schedule(schedule, operator, view)?,
         RoundRequest::RemoveSchedule { name } => rounds.schedules.remove_schedule(name, operator, view)?,
         RoundRequest::Replan { round } => replan_round(rounds.find_by_name(round)?, operator)?,
-        RoundRequest::Approve { round, hash } => approve_round(rounds.find_by_name(round)?, operator, hash)?,
+        RoundRequest::Approve { round, hash, timing } => {
+            let turn = rounds.find_by_name(round)?;
+            ensure_same_timing(timing.as_ref(), &ShownTiming::of_round(turn.round.date))
+                .map_err(|why| format!("rolling update {round}: {why}"))?;
+            approve_round(turn, operator, hash)?;
+        }
         RoundRequest::Pause { round, reason } => rounds
             .find_by_name(round)?
             .halt_round(format!("paused by {operator}{}", format_reason_as_suffix(reason)), None),

@@ -10,6 +10,7 @@ use crate::fault::FaultKey;
 use crate::harm::GuestHarm;
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::plan::PlanApproval;
+use crate::rounds::RoundDate;
 use crate::time::{Time, age_at, time_after};
 use crate::wait::{CustomerWait, Wait};
 
@@ -49,6 +50,24 @@ pub struct ApprovedEffect {
     pub harm: BTreeMap<GuestId, GuestHarm>,
     /// The names of the approved warnings.
     pub warnings: BTreeSet<String>,
+}
+
+/// Identifies when work would begin, which a plan's hash does not cover. It is only compared, never parsed.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct ShownTiming(pub String);
+
+impl ShownTiming {
+    pub fn of_case(case: &Case) -> Self {
+        Self(match case.schedule.pending_date() {
+            Some(date) => format!("{}-{}", date.begins.as_second(), date.ends.as_second()),
+            None if case.schedule.emergency => "emergency".to_owned(),
+            None => "undated".to_owned(),
+        })
+    }
+
+    pub fn of_round(date: Option<RoundDate>) -> Self {
+        Self(date.map_or_else(|| "undated".to_owned(), |date| date.begins.as_second().to_string()))
+    }
 }
 
 impl WorkSchedule {

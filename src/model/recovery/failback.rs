@@ -22,6 +22,16 @@ pub struct Failback {
     pub jobs_issued: u32,
     /// Why a guest's last migration failed.
     pub failures: BTreeMap<GuestId, String>,
+    /// The order that waits for a second person.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub first_order: Option<FailbackOrder>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FailbackOrder {
+    pub by: Person,
+    pub at: Time,
+    pub guests: Vec<GuestId>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

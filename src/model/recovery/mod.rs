@@ -30,7 +30,7 @@ pub use execution::{
     RecoveryApproval,
 };
 pub use execution_event::ExecutionEvent;
-pub use failback::{Failback, FailbackEvent, FailbackMigration};
+pub use failback::{Failback, FailbackEvent, FailbackMigration, FailbackOrder};
 pub use finding::{CardColour, CardCounts, FindingKind, ReadinessCounts, RecoveryFinding};
 pub use history::{GuestHistory, KnownGuest};
 pub use losses::{LostDisk, RecoveryLosses};

@@ -44,6 +44,7 @@ use super::rules::rounds::{RoundFile, StandingApproval};
 use super::time::Time;
 use super::timeline::TimelineEntry;
 use super::wait::Wait;
+use crate::case::schedule::ShownTiming;
 
 /// A rolling update. This record is written only during a turn. Of a cluster's unfinished rounds, all but one at most are
 /// [upcoming](Self::is_upcoming).
@@ -131,6 +132,9 @@ pub enum RoundRequest {
     Approve {
         round: String,
         hash: PlanHash,
+        /// The timing that the approver saw. If it is given, the approval counts for no other.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        timing: Option<ShownTiming>,
     },
     Pause {
         round: String,

@@ -3,6 +3,7 @@
 
 use maud::{Markup, html};
 use pitlane_model::api::views::CaseView;
+use pitlane_model::case::schedule::ShownTiming;
 use pitlane_model::case::{Case, CaseEnding, Phase, Worker};
 use pitlane_model::node_state::{NodeSituation, OperatorNeed};
 use pitlane_model::plan::Plan;
@@ -48,6 +49,7 @@ pub(crate) fn render_case_banner(
             @if let Some(hash) = approves {
                 (render_case_form(base_path, case.id, "approve", "row", html! {
                     input type="hidden" name="plan" value=(hash);
+                    input type="hidden" name="timing" value=(ShownTiming::of_case(case).0);
                     button.btn.main { @if case.schedule.pending_date().is_some() { "Approve and announce it" } @else if case.needs_approval() { "Approve and begin now" } @else { "Approve; it begins when the checks pass" } }
                 }))
             } @else if case.pending_cancellation().is_some() && case.active_helper_work().is_none() && caller.role.has_right(AccessRight::Report) {

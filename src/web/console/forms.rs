@@ -5,6 +5,7 @@ use axum::extract::State;
 use axum::response::Redirect;
 use jiff::tz::TimeZone;
 use maud::{Markup, html};
+use pitlane_model::case::schedule::ShownTiming;
 use pitlane_model::ids::{CaseId, GuestId, PlanHash};
 use pitlane_model::request::{RequestKind, RequestReply};
 use pitlane_model::typed_time::{TimeDirection, read_duration, read_time};
@@ -25,6 +26,7 @@ pub(crate) struct RequestForm {
     /// An idempotency key that is generated with the page, so that sending the form twice stores one request.
     key: String,
     plan: String,
+    timing: Option<String>,
     text: String,
     node: String,
     part: String,
@@ -46,7 +48,7 @@ pub(crate) async fn submit_case_form(
     let case = CaseId(case);
     let text = fields.text;
     let kind = match kind.as_str() {
-        "approve" => RequestKind::Approve { case, hash: PlanHash(fields.plan) },
+        "approve" => RequestKind::Approve { case, hash: PlanHash(fields.plan), timing: fields.timing.map(ShownTiming) },
         "abort" => RequestKind::Abort { case, reason: text },
         "done" => RequestKind::Done { case, note: text, hands_off: fields.hands_off.is_some() },
         "note" => RequestKind::Note { case, text, call: fields.call.is_some() },

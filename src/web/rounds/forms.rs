@@ -3,6 +3,7 @@
 use axum::Form;
 use axum::extract::State;
 use axum::response::Redirect;
+use pitlane_model::case::schedule::ShownTiming;
 use pitlane_model::ids::{NodeName, PlanHash};
 use pitlane_model::request::RequestKind;
 use pitlane_model::rounds::RoundRequest;
@@ -20,6 +21,7 @@ use crate::extract::Path;
 pub(crate) struct RoundForm {
     key: String,
     plan: String,
+    timing: Option<String>,
     text: String,
     node: String,
     at: String,
@@ -35,7 +37,9 @@ pub(crate) async fn submit_round_action(
     let reason = fields.text;
     let node = NodeName::from(fields.node);
     let kind = match kind.as_str() {
-        "approve" => RoundRequest::Approve { round, hash: PlanHash(fields.plan) },
+        "approve" => {
+            RoundRequest::Approve { round, hash: PlanHash(fields.plan), timing: fields.timing.map(ShownTiming) }
+        }
         "pause" => RoundRequest::Pause { round, reason },
         "resume" => RoundRequest::Resume { round, reason },
         "stop" => RoundRequest::Stop { round, reason },

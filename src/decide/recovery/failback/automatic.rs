@@ -11,14 +11,15 @@ use pitlane_model::notice::NoticeUrgency::Tell;
 use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, PowerState};
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{
-    FailbackEvent, FailbackMigration, Outage, RestoreCallAction, RestoreJob, RestoreJobState,
+    FailbackEvent, FailbackMigration, FailbackOrder, Outage, RestoreCallAction, RestoreJob, RestoreJobState,
 };
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_guest_ids;
-use pitlane_model::time::age_at;
+use pitlane_model::time::{age_at, is_within_last};
 
 use super::migration::ReturningGuest;
+use crate::approval::{ApprovalRule, Approvers, SECOND_PERSON_WITHIN};
 use crate::notices::case_texts::notice_text;
 use crate::recovery::capacity::RecoveryCapacity;
 use crate::recovery::execution::scripts::{
@@ -59,10 +60,33 @@ pub(crate) fn order_failback(
             "there is no guest that pitlane can move back; pitlane recovery {node} shows what is left"
         ));
     }
+    approve_order(outage, FailbackOrder { by: by.clone(), at: facts.view.now, guests: guests.clone() }, facts)?;
     outage.failback.failures.retain(|guest, _| !guests.contains(guest));
     outage.failback.waiting.clone_from(&guests);
     record_event(outage, FailbackEvent::Ordered { by: by.clone(), guests }, facts, decision);
     Ok(())
+}
+
+/// Succeeds if enough people have given this order. The first of two is stored, although its request starts nothing.
+fn approve_order(outage: &mut Outage, order: FailbackOrder, facts: &RecoveryFacts) -> Result<(), String> {
+    let is_same = |first: &&FailbackOrder| {
+        first.guests == order.guests && is_within_last(order.at, first.at, SECOND_PERSON_WITHIN.0)
+    };
+    let first = outage.failback.first_order.as_ref().filter(is_same).map(|first| &first.by);
+    let rule = ApprovalRule::for_order(&outage.node, facts.view);
+    match rule.approve(first, &order.by).map_err(|why| why.to_string())? {
+        Approvers::FirstOfTwo(by) => {
+            outage.failback.first_order = Some(order);
+            Err(format!(
+                "the failback needs two people; it begins if somebody other than {by} gives the same order within \
+                 {SECOND_PERSON_WITHIN}"
+            ))
+        }
+        Approvers::Complete { .. } => {
+            outage.failback.first_order = None;
+            Ok(())
+        }
+    }
 }
 
 pub(crate) fn stop_failback(

@@ -22,13 +22,12 @@ pub(super) use progress::advance_power_order;
 
 use super::facts::RecoveryFacts;
 use super::outages::record_outage_event;
-use crate::approval::{ApprovalRule, Approvers};
+use crate::approval::{ApprovalRule, Approvers, SECOND_PERSON_WITHIN};
 use crate::view::DecisionView;
 
 /// How long after an order its command may still be sent. That is enough for a restart or a takeover. Later, somebody
 /// may have dealt with the server in another way.
 const SEND_WITHIN: Period = Period::mins(3);
-const SECOND_PERSON_WITHIN: Period = Period::mins(10);
 
 /// An operator's request to switch a node.
 pub(super) struct PowerRequest<'r> {
@@ -114,7 +113,7 @@ fn apply_approval_rule(
             && view.now < earlier.deadline
     };
     let first = earlier.filter(is_first_of_two).map(|first| &first.by);
-    let rule = ApprovalRule::for_power_order(&order.node, view);
+    let rule = ApprovalRule::for_order(&order.node, view);
     match rule.approve(first, &order.by).map_err(|why| why.to_string())? {
         Approvers::FirstOfTwo(_) => {
             order.state = PowerOrderState::NeedsSecondPerson;

@@ -2,6 +2,7 @@
 
 use maud::{Markup, html};
 use pitlane_model::api::rounds::NodeProgressState;
+use pitlane_model::case::schedule::ShownTiming;
 use pitlane_model::customers::ContactStatus;
 use pitlane_model::ids::{NodeName, PlanHash};
 use pitlane_model::roles::AccessRight;
@@ -135,7 +136,10 @@ impl RoundFacts<'_> {
             _ => format!("Approve and send {}", format_count(letters, "email")),
         };
         let form = html! { @if self.has_right(AccessRight::Approve) {
-            (render_form_with_idempotency_key(&self.form_action("approve"), html! { input type="hidden" name="plan" value=(hash); button.btn.main.wide { (button) } }))
+            (render_form_with_idempotency_key(&self.form_action("approve"), html! {
+                input type="hidden" name="plan" value=(hash);
+                input type="hidden" name="timing" value=(ShownTiming::of_round(self.round.date).0);
+                button.btn.main.wide { (button) } }))
         } };
         RoundBanner::with_forms(StatusMark::ActionNeeded, &title, text, form, format!("approve {hash} {letters}"))
     }

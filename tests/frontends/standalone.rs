@@ -1,0 +1,50 @@
+//! Commands without the service start only what they name, and know the faults that the monitor finds.
+
+use pitlane::model::ids::NodeName;
+
+use crate::end_to_end::site::{EVENT_TIMEOUT, MANUAL_POLICY, QUICK_CONFIG, TestSite, small_cluster};
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_trial_leaves_no_case_for_a_later_command_to_start() {
+    let site = TestSite::new(small_cluster(1), 1.0).await;
+    site.write_file("policies/manual.yaml", MANUAL_POLICY);
+    site.write_config(&format!("mode: observe\n{QUICK_CONFIG}ceph: {{setup: none}}\n"));
+    let trial = site.run_cli("alice", &["drain", "pve2", "--standalone", "--yes"]).await;
+    assert!(trial.err.contains("--yes approves nothing") && trial.err.contains("is cancelled"), "{trial:?}");
+
+    site.write_config(&format!("mode: approve\n{QUICK_CONFIG}ceph: {{setup: none}}\n"));
+    let later = site.run_cli("alice", &["drain", "pve1", "--standalone", "--timeout", "8s"]).await;
+    assert!(later.out.contains("a person has to approve") && !later.err.contains("is open too"), "{later:?}");
+    assert!(site.displaced_guests().is_empty());
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_fault_is_named_without_the_service_and_after_its_case_is_cancelled() {
+    let mut world = small_cluster(1);
+    let faulty = NodeName::from("pve3");
+    world.add_disk(&faulty, "WORN", "/dev/sdy");
+    world.change_smart_data(&faulty, "sdy", |smart| smart.has_failed = true).expect("a disk");
+    let mut site = TestSite::new(world, 1.0).await;
+    site.write_file("policies/manual.yaml", MANUAL_POLICY);
+    site.write_file("policies/disk.yaml", include_str!("../../policies/disk.yaml"));
+    site.write_config(&format!("mode: approve\n{QUICK_CONFIG}ceph: {{setup: none}}\nmonitor: {{proxmox: true}}\n"));
+    let verdict = site.run_cli("alice", &["check", "pve2", "--standalone"]).await;
+    assert!(verdict.out.contains("pve3 has a fault"), "{verdict:?}");
+
+    site.start_service().await;
+    site.wait_for_phase(1, "confirming", EVENT_TIMEOUT).await;
+    let is_listed = |text: &String| text.contains("WORN");
+    site.wait_until(
+        "the fault is listed",
+        EVENT_TIMEOUT,
+        async || site.run_cli("alice", &["alerts"]).await.out,
+        is_listed,
+    )
+    .await;
+    let cancelled = site.run_cli("alice", &["undrain", "pve3", "--wait"]).await;
+    assert!(cancelled.code == 0 && is_listed(&cancelled.err), "{cancelled:?}");
+    for command in ["alerts", "status", "nodes"] {
+        let output = site.run_cli("alice", &[command]).await;
+        assert!(is_listed(&output.out), "{output:?}");
+    }
+}
