@@ -20,7 +20,7 @@ use super::{Printer, input, text, verdict};
 pub(crate) fn run_explain_command(recorded_turn_file: &Path, node: Option<&str>, printer: Printer) -> CliResult {
     let want = "it must be {\"state\": …, \"observed\": …, \"rules\": …}, as GET /api/v1/observed gives it";
     let recorded: RecordedTurn = input::read_json(recorded_turn_file, want)?;
-    let decision = decide(&recorded.state, &recorded.observed, &recorded.rules);
+    let decision = decide(&recorded.state, &recorded.observed, &recorded.rules).decision;
     let nodes: BTreeSet<NodeName> = match node {
         Some(node) => [super::parse_node_name(node)?].into(),
         None => recorded.state.cases.iter().map(|case| case.node.clone()).collect(),

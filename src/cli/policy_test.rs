@@ -206,7 +206,7 @@ fn evaluate_test(test: &PolicyTestCase, start_time: Time, test_file: &PolicyTest
         second: Seen::known(members.clone(), now),
         ..PveView::default()
     };
-    let decision = decide(&StoredState::default(), &observed, rules);
+    let decision = decide(&StoredState::default(), &observed, rules).decision;
     let mut actual = ActualResult::default();
     for alert in &test.alerts {
         match map_alert_to_fault(&alert.labels.clone().into(), ResolverCluster { members: &members, ceph: None }, rules)

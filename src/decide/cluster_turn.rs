@@ -10,8 +10,10 @@ use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::time::Period;
 use pitlane_model::wait::{ApprovalWait, CustomerWait, Wait};
 
+use crate::DecidedTurn;
 use crate::approval::cases::withdraw_approval_from_trial;
 use crate::display_state::fill_display_state;
+use crate::gate::ClearedActions;
 use crate::recovery::{self, OutageTracker};
 use crate::rounds::{self, RoundSet};
 use crate::turn::CaseContext;
@@ -32,6 +34,7 @@ pub(crate) struct ClusterTurn<'a> {
     rounds: RoundSet<'a>,
     outages: OutageTracker<'a>,
     decision: TurnDecision,
+    actions: ClearedActions,
 }
 
 impl<'a> ClusterTurn<'a> {
@@ -44,12 +47,13 @@ impl<'a> ClusterTurn<'a> {
             rounds: RoundSet::from_view(view),
             outages: OutageTracker::from_observation(view, &mut decision),
             decision,
+            actions: ClearedActions::default(),
         }
     }
 
     /// Applies or refuses each request of an operator, oldest first.
     pub(crate) fn apply_requests(&mut self) {
-        let Self { view, cases, next_case, rounds, outages, decision } = self;
+        let Self { view, cases, next_case, rounds, outages, decision, .. } = self;
         cases.iter_mut().for_each(withdraw_approval_from_trial);
         for request in &view.state.requests {
             requests::apply_request(request, cases, rounds, outages, next_case, view, decision);
@@ -85,12 +89,11 @@ impl<'a> ClusterTurn<'a> {
     }
 
     pub(crate) fn advance_outages(&mut self) {
-        let is_paused = self.name_of_pause_requester().is_some();
-        self.outages.advance_outages(&mut self.cases, is_paused, &mut self.decision);
+        self.outages.advance_outages(&mut self.cases, &mut self.actions, &mut self.decision);
     }
 
     pub(crate) fn advance_rounds(&mut self) {
-        let paused_by = self.name_of_pause_requester();
+        let paused_by = self.view.name_of_pausing_person_or_file();
         rounds::advance_schedules(&mut self.rounds, paused_by.as_deref(), self.view, &mut self.decision);
         match paused_by {
             Some(by) => self.rounds.hold_rounds_while_paused(&by),
@@ -104,7 +107,7 @@ impl<'a> ClusterTurn<'a> {
     /// Advances the cases, oldest first. Each case takes into account the drain and the migrations that earlier cases
     /// begin in this turn.
     pub(crate) fn advance_cases(&mut self, may_advance: impl Fn(&Case) -> bool) {
-        let paused_by = self.name_of_pause_requester();
+        let paused_by = self.view.name_of_pausing_person_or_file();
         let mut starting_node = None;
         let mut queue_position = 0;
         let mut new_moves = BTreeMap::new();
@@ -133,9 +136,7 @@ impl<'a> ClusterTurn<'a> {
             }
             new_moves = std::mem::take(&mut context.new_moves);
         }
-        if paused_by.is_none() {
-            self.decision.leaked = effects::leaked_silences(self.view, &self.cases);
-        }
+        self.actions.end_leaked_silences(effects::leaked_silences(self.view, &self.cases), self.view);
     }
 
     /// Tells customers and the status page about each round.
@@ -146,17 +147,18 @@ impl<'a> ClusterTurn<'a> {
     }
 
     /// Collects what is to be stored, sent, done and shown, and chooses the time until the next turn.
-    pub(crate) fn into_decision(self) -> TurnDecision {
-        let Self { view, cases, mut rounds, outages, mut decision, .. } = self;
+    pub(crate) fn into_decision(self) -> DecidedTurn {
+        let Self { view, cases, mut rounds, outages, mut decision, mut actions, .. } = self;
         fill_display_state(&cases, view, &mut decision);
         for context in cases {
-            collect_case_changes(context, view.state, &mut decision);
+            collect_case_changes(context, view.state, &mut actions, &mut decision);
         }
         rounds::save_schedule_ledger(&mut rounds, view, &mut decision);
-        let round_is_busy = rounds.finish_turn_and_report_if_busy(&mut decision);
+        let round_is_busy = rounds.finish_turn_and_report_if_busy(&mut actions, &mut decision);
         let is_switching_power = outages.has_running_power_order();
         let guests_are_down = outages.finish_turn_and_report_if_busy(&mut decision);
-        let test_pace = recovery::advance_restore_tests(view, &mut decision);
+        let test_pace = recovery::advance_restore_tests(view, &mut actions, &mut decision);
+        actions.record_in(&mut decision);
         notices::add_fault_notices(view, &mut decision);
         notices::add_self_health_notices(view, &mut decision);
         decision.places = shared_budgets::wanted_budget_slots(&decision, view);
@@ -167,16 +169,7 @@ impl<'a> ClusterTurn<'a> {
         if is_switching_power {
             decision.pace = decision.pace.min(POWER_ORDER_TURN_INTERVAL);
         }
-        decision
-    }
-
-    /// Who has paused pitlane, if anybody. A pause that is requested or lifted in this turn already counts.
-    fn name_of_pause_requester(&self) -> Option<String> {
-        match &self.decision.pause {
-            Some(Some(pause)) => Some(pause.by.to_string()),
-            Some(None) if !self.view.seen.kill_file => None,
-            _ => self.view.name_of_pausing_person_or_file(),
-        }
+        DecidedTurn { decision, actions }
     }
 }
 
@@ -232,7 +225,12 @@ fn advance_case(context: &mut CaseContext) {
 }
 
 /// Adds the case's notices, journal entries and steps to the decision, and the case itself if it has changed.
-fn collect_case_changes(context: CaseContext, state: &StoredState, decision: &mut TurnDecision) {
+fn collect_case_changes(
+    context: CaseContext,
+    state: &StoredState,
+    actions: &mut ClearedActions,
+    decision: &mut TurnDecision,
+) {
     notices::add_case_notices(&context, decision);
     if let Some(entry) = recovery::vendor::current_vendor_entry(&context) {
         crate::recovery::notices::add_vendor_notices(entry, &context, decision);
@@ -243,7 +241,7 @@ fn collect_case_changes(context: CaseContext, state: &StoredState, decision: &mu
         decision.cases.push(case);
     }
     decision.notes.extend(journal);
-    decision.steps.extend(steps);
+    actions.steps.extend(steps);
 }
 
 /// The time until the next turn: zero if the cluster is about to change or a new phase needs a detailed read, otherwise

@@ -259,7 +259,7 @@ mod tests {
         let mut rules = Rules { ceph: CephSetup::Hyperconverged, ..test_rules() };
         rules.policies[0].matchers = vec!["alertname=\"Broken\"".parse().expect("a matcher")];
         let summary = |seen: &Observed| {
-            let show = decide(&Default::default(), seen, &rules).display;
+            let show = decide(&Default::default(), seen, &rules).decision.display;
             let left: Vec<String> = show.unplaced.iter().map(ToString::to_string).collect();
             (show.faults.len(), left, show.alerts_unseen.len())
         };

@@ -17,6 +17,7 @@ mod emptiness;
 mod faults;
 #[cfg(test)]
 mod fixture;
+mod gate;
 mod ha;
 mod in_place;
 mod inventory;
@@ -55,6 +56,7 @@ use std::time::Duration;
 
 use cluster_turn::ClusterTurn;
 pub use faults::{fault_confirmation, map_alert_to_fault};
+pub use gate::{Cleared, ClearedActions};
 pub use on_request::{guests_that_might_make_room, verdict_and_plan_for_node};
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
@@ -79,8 +81,14 @@ pub fn plan_reads(state: &StoredState) -> ReadPlan {
     reads
 }
 
+/// What is to be stored and shown, and what is to be done once it is stored.
+pub struct DecidedTurn {
+    pub decision: TurnDecision,
+    pub actions: ClearedActions,
+}
+
 /// Decides what to do next, from the stored state, the observation and the rules.
-pub fn decide(state: &StoredState, observed: &Observed, rules: &Rules) -> TurnDecision {
+pub fn decide(state: &StoredState, observed: &Observed, rules: &Rules) -> DecidedTurn {
     let view = DecisionView::new(state, observed, rules);
     let mut turn = ClusterTurn::from_view(&view);
     turn.apply_requests();
@@ -93,7 +101,7 @@ pub fn decide(state: &StoredState, observed: &Observed, rules: &Rules) -> TurnDe
 }
 
 /// Decides a turn of `drain --standalone`. Work that has begun goes on, but no case other than that of `node` starts.
-pub fn decide_standalone(node: &NodeName, state: &StoredState, observed: &Observed, rules: &Rules) -> TurnDecision {
+pub fn decide_standalone(node: &NodeName, state: &StoredState, observed: &Observed, rules: &Rules) -> DecidedTurn {
     let view = DecisionView::new(state, observed, rules);
     let mut turn = ClusterTurn::from_view(&view);
     turn.apply_requests();

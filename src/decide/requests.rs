@@ -2,7 +2,7 @@
 
 mod conversation;
 mod dates;
-mod expiry;
+pub(crate) mod expiry;
 mod retry;
 
 use pitlane_model::case::parts::AcceptedDifference;
@@ -45,7 +45,7 @@ pub(super) fn apply_request<'a>(
     decision: &mut TurnDecision,
 ) {
     let reply = match &request.ask {
-        _ if let Some(why) = expiry::refusal_message_if_expired(request, view) => Err(why),
+        _ if let Some(why) = expiry::refusal_message_if_expired(request, view.seen) => Err(why),
         RequestKind::Drain { node, reason, yes } => dates::ensure_not_scheduled(find_case_of_node(node, contexts))
             .and_then(|()| request_drain(request, node, reason, *yes, contexts, next_case_id, view)),
         RequestKind::Schedule { node, reason, yes, at, lasts } => {

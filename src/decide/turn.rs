@@ -9,20 +9,22 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::{CaseEvent, JournalEntry, JournalEvent};
 use pitlane_model::notice::next_retry_time;
 use pitlane_model::plan::Plan;
-use pitlane_model::rules::AutomationMode;
 use pitlane_model::step::{Step, StepAction, StepAttempt, StepId, StepOutcome};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{age_at, time_after};
 use pitlane_model::verdict::Verdict;
-use pitlane_model::wait::{AlarmWait, ApprovalWait, GuestWait, RepairWait, Wait};
+use pitlane_model::wait::{AlarmWait, GuestWait, RepairWait, Wait};
 
+use super::gate::{self, Cleared};
 use super::view::DecisionView;
 
 pub(super) struct CaseContext<'a> {
     pub view: &'a DecisionView<'a>,
     pub case: Case,
     pub journal: Vec<JournalEntry>,
-    pub steps: Vec<Step>,
+    pub steps: Vec<Cleared<Step>>,
+    /// The steps that the gate has refused in this turn.
+    refusals: Vec<(StepKey, Wait)>,
     /// A node whose drain begins in this turn. The observations do not show that yet, so no other drain may begin.
     pub starting_node: Option<NodeName>,
     /// The migrations that begin in this turn, including those of earlier cases. See
@@ -50,6 +52,7 @@ impl<'a> CaseContext<'a> {
             case,
             journal,
             steps,
+            refusals: Vec::new(),
             starting_node: None,
             new_moves,
             queue_position: 0,
@@ -79,19 +82,34 @@ impl<'a> CaseContext<'a> {
         self.journal.push(JournalEntry { at: self.view.now, case: Some(self.case.id), what: event.into() });
     }
 
-    /// Plans a step, unless it was done or tried a moment ago, and returns whether it was planned. `settle_time` is how
-    /// long its effect takes to become visible.
+    /// Plans a step, unless it was done or tried a moment ago or the gate refuses it, and returns whether it was
+    /// planned. `settle_time` is how long its effect takes to become visible.
     pub(crate) fn plan_step_if_due(&mut self, key: &StepKey, action: StepAction, settle_time: Duration) -> bool {
         let id = StepId::new(self.case.id, key);
-        let due = self.is_step_due(&id, settle_time);
-        if due {
-            if let StepAction::Migrate { guest, from, to, .. } = &action {
-                self.new_moves.insert(*guest, (from.clone(), to.clone()));
-            }
-            let not_after = time_after(self.view.now, self.view.rules.limits.step_for.0);
-            self.steps.push(Step { id, case: self.case.id, node: self.case.node.clone(), action, not_after });
+        if !self.is_step_due(&id, settle_time) {
+            return false;
         }
-        due
+        let not_after = time_after(self.view.now, self.view.rules.limits.step_for.0);
+        let step = Step { id, case: self.case.id, node: self.case.node.clone(), action, not_after };
+        match gate::clear_step(step, key, &self.case, self.view) {
+            Ok(step) => {
+                if let StepAction::Migrate { guest, from, to, .. } = &step.action {
+                    self.new_moves.insert(*guest, (from.clone(), to.clone()));
+                }
+                self.steps.push(step);
+                true
+            }
+            Err(refusal) => {
+                self.refusals.push((key.clone(), refusal));
+                false
+            }
+        }
+    }
+
+    /// Fails with the gate's reason if it has refused the step in this turn.
+    pub(crate) fn ensure_not_refused(&self, key: &StepKey) -> Result<(), Wait> {
+        let refused = self.refusals.iter().find(|(refused, _)| refused == key);
+        refused.map_or(Ok(()), |(_, refusal)| Err(refusal.clone()))
     }
 
     fn is_step_due(&self, id: &StepId, settle_time: Duration) -> bool {
@@ -117,12 +135,7 @@ impl<'a> CaseContext<'a> {
     /// Fails if the mode was changed to `observe` while the case is open. The case may then take on no new debts.
     /// Undoing its earlier changes is always allowed.
     pub(crate) fn ensure_not_observe_only(&self) -> Result<(), Wait> {
-        let policy = self.view.case_policy(&self.case)?;
-        if self.view.rules.effective_mode(policy) == AutomationMode::Observe {
-            Err(ApprovalWait::ObserveOnly.into())
-        } else {
-            Ok(())
-        }
+        gate::mode::ensure_policy_acts(&self.case.policy, self.view.rules)
     }
 
     pub(crate) fn last_attempt(&self, key: &StepKey) -> Option<&'a StepAttempt> {
@@ -156,8 +169,11 @@ impl<'a> CaseContext<'a> {
         matches!(attempt.outcome, StepOutcome::Done { .. }).then_some(&attempt.outcome)
     }
 
-    /// Returns a wait with the error, for the status line, if the step's last attempt failed.
+    /// Returns a wait for the status line if the gate has refused the step, or its last attempt failed.
     pub(crate) fn step_failure(&self, key: &StepKey) -> Option<Wait> {
+        if let Err(refusal) = self.ensure_not_refused(key) {
+            return Some(refusal);
+        }
         match &self.last_attempt(key)?.outcome {
             StepOutcome::Failed { trouble: error } => {
                 Some(RepairWait::StepFails { effect: key.clone(), error: error.to_string() }.into())

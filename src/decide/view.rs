@@ -18,7 +18,9 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::monitor::labels::AlertOrigin;
 use pitlane_model::observation::Observed;
 use pitlane_model::observed::software::NodeSoftware;
-use pitlane_model::observed::{AlarmsView, ClusterSnapshot, GuestDetail, HaRules, HaView, NodeDetail, NodeSurvey};
+use pitlane_model::observed::{
+    AlarmsView, ClusterSnapshot, Guest, GuestDetail, HaRules, HaView, NodeDetail, NodeSurvey,
+};
 use pitlane_model::rates::MigrationRates;
 use pitlane_model::rules::{AlarmsSetup, FaultResponse, Policy, Rules};
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
@@ -112,6 +114,11 @@ impl<'a> DecisionView<'a> {
         }
     }
 
+    pub(crate) fn listed_guest(&self, guest: GuestId) -> Result<&'a Guest, Wait> {
+        // A migration takes the guest out of the list for a moment.
+        self.cluster()?.guests.get(&guest).ok_or_else(|| DrainWait::GuestMoving { guest }.into())
+    }
+
     pub(crate) fn guest_detail(&self, guest: GuestId) -> Result<&'a GuestDetail, Wait> {
         match self.seen.pve.guests.get(&guest) {
             Some(Seen::Unknown { why: PortError::NotYet(_) }) => Err(DrainWait::GuestMoving { guest }.into()),
@@ -197,12 +204,9 @@ impl<'a> DecisionView<'a> {
         Ok(self.derived.firing_faults())
     }
 
-    /// Returns the node's firing faults whose policy drains, including those whose case was cancelled.
-    pub(crate) fn firing_drain_faults(&self, node: &NodeName) -> Result<Vec<&Fault>, Wait> {
-        let drains = |fault: &Fault| {
-            self.rules.find_policy(&fault.policy).is_none_or(|policy| policy.respond.action == FaultResponse::Drain)
-        };
-        Ok(self.firing_faults()?.filter(|fault| &fault.key.node == node && drains(fault)).collect())
+    /// A fault whose policy is gone counts as one that drains.
+    pub(crate) fn does_fault_drain(&self, fault: &Fault) -> bool {
+        self.rules.find_policy(&fault.policy).is_none_or(|policy| policy.respond.action == FaultResponse::Drain)
     }
 
     pub(crate) fn find_fault(&self, key: &FaultKey) -> Result<Option<&Fault>, Wait> {
@@ -272,10 +276,7 @@ impl<'a> DecisionView<'a> {
 
     /// Returns the person or file that has paused pitlane, if it is paused.
     pub(crate) fn name_of_pausing_person_or_file(&self) -> Option<String> {
-        if self.seen.kill_file {
-            return Some("the kill file".to_owned());
-        }
-        self.state.paused.as_ref().map(|pause| pause.by.to_string())
+        crate::gate::pause::paused_by(self.state, self.seen)
     }
 }
 

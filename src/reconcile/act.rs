@@ -1,9 +1,9 @@
 //! Executes the steps of a committed decision. A failed step does not fail the turn. The next observation shows what
 //! remains to be done, and the record of earlier attempts determines when the step is retried.
 
-use std::collections::BTreeSet;
 use std::time::Duration;
 
+use pitlane_decide::Cleared;
 use pitlane_model::seen::PortError;
 use pitlane_model::step::{Step, StepAction, StepOutcome};
 use pitlane_model::time::Time;
@@ -17,7 +17,7 @@ use super::{Ports, lease};
 const ACTION_TIMEOUT: Duration = Duration::from_secs(75);
 
 /// Executes the steps one at a time, in order.
-pub(crate) async fn execute_steps(ports: &Ports, steps: &[Step]) {
+pub(crate) async fn execute_steps(ports: &Ports, steps: &[Cleared<Step>]) {
     for step in steps {
         let span = info_span!("step", case.id = %step.case, step.id = %step.id);
         let outcome = execute_step(ports, step).instrument(span).await;
@@ -34,13 +34,13 @@ pub(crate) async fn execute_steps(ports: &Ports, steps: &[Step]) {
 
 /// Ends silences that pitlane created but that no case has recorded as a debt. If ending one fails, it is tried again
 /// when the silence is next observed.
-pub(crate) async fn end_leaked_silences(ports: &Ports, silence_ids: &BTreeSet<String>) {
+pub(crate) async fn end_leaked_silences(ports: &Ports, silence_ids: &[Cleared<String>]) {
     let Some(alarms) = &ports.alarms else { return };
-    for id in silence_ids {
+    for id in silence_ids.iter().map(|id| id.as_str()) {
         if super::observe::has_kill_file(ports).await || !lease::may_start_action(&*ports.lease) {
             return;
         }
-        let which = SilenceSelector::Id(id.clone());
+        let which = SilenceSelector::Id(id.to_owned());
         match lease::run_within_lease(&*ports.lease, ACTION_TIMEOUT, alarms.end_silence(&which)).await {
             Ok(Ok(())) => info!(silence.id = %id, "pitlane's silence {id} belonged to no case and was expired"),
             Ok(Err(error)) => {
@@ -53,7 +53,7 @@ pub(crate) async fn end_leaked_silences(ports: &Ports, silence_ids: &BTreeSet<St
     }
 }
 
-async fn execute_step(ports: &Ports, step: &Step) -> StepOutcome {
+async fn execute_step(ports: &Ports, step: &Cleared<Step>) -> StepOutcome {
     match run_if_allowed(ports, step.not_after, perform_step_action(ports, step)).await {
         None => StepOutcome::Expired,
         Some(Ok(ticket)) => StepOutcome::Done { ticket },
@@ -76,7 +76,10 @@ pub(crate) async fn run_if_allowed<T>(
     Some(lease::run_within_lease(&*ports.lease, ACTION_TIMEOUT, action).await.flatten())
 }
 
-async fn perform_step_action(ports: &Ports, step: &Step) -> Result<Option<pitlane_model::ids::TicketRef>, PortError> {
+async fn perform_step_action(
+    ports: &Ports,
+    step: &Cleared<Step>,
+) -> Result<Option<pitlane_model::ids::TicketRef>, PortError> {
     let no_helper = || PortError::NotConfigured("the root helper is not configured".to_owned());
     let no_alertmanager = || PortError::NotConfigured("no Alertmanager is configured".to_owned());
     let avoid = &step.node;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use futures::future::join_all;
+use pitlane_decide::Cleared;
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
 use pitlane_model::recovery::{PowerCall, PowerCallOutcome, PowerCallReport, PowerReading};
@@ -31,7 +32,7 @@ pub(super) async fn read_power_states(
 
 impl Reconciler {
     /// Makes the calls, and keeps their outcomes for the next turn. A call is never repeated.
-    pub(crate) async fn make_power_calls(&self, ports: &Ports, calls: &[PowerCall]) {
+    pub(crate) async fn make_power_calls(&self, ports: &Ports, calls: &[Cleared<PowerCall>]) {
         for call in calls {
             let report = PowerCallReport { sent_at: call.sent_at, outcome: make_power_call(ports, call).await };
             self.power_reports.lock_ignoring_poison().insert(call.node.clone(), report);

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use futures::future::join_all;
+use pitlane_decide::Cleared;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observation::ReadPlan;
 use pitlane_model::recovery::{NodeRestoreJobs, RestoreCall, RestoreCallAction};
@@ -28,7 +29,7 @@ async fn read_jobs_of(node: &NodeName, ports: &Ports) -> Seen<NodeRestoreJobs> {
 
 /// Makes the calls of a committed decision, in order. If one fails, the next turn sees that the node does not report the
 /// job, and sends it again.
-pub(crate) async fn make_restore_calls(ports: &Ports, calls: &[RestoreCall]) {
+pub(crate) async fn make_restore_calls(ports: &Ports, calls: &[Cleared<RestoreCall>]) {
     for call in calls {
         if let Some(Err(error)) = act::run_if_allowed(ports, call.not_after, make_call(ports, &call.action)).await {
             match &call.action {

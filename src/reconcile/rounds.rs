@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use futures::future::join_all;
+use pitlane_decide::Cleared;
 use pitlane_model::helper_job::WorkCall;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observation::{Observed, ReadPlan};
@@ -59,7 +60,7 @@ async fn read_node_software(ports: &Ports, node: &NodeName) -> Seen<NodeSoftware
 
 /// Makes the calls of a committed decision. If one fails, the next turn sees that the node does not list the job, and
 /// sends it again.
-pub(crate) async fn make_work_calls(ports: &Ports, calls: &[WorkCall]) {
+pub(crate) async fn make_work_calls(ports: &Ports, calls: &[Cleared<WorkCall>]) {
     join_all(calls.iter().map(|call| make_work_call(ports, call))).await;
 }
 

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Instant;
 
 use futures::future::BoxFuture;
+use pitlane_decide::{ClearedActions, DecidedTurn};
 use pitlane_model::fault::UnmappedAlert;
 use pitlane_model::ids::Fingerprint;
 use pitlane_model::journal::{JournalEntry, JournalEvent, NoticeEvent};
@@ -39,14 +40,14 @@ impl Reconciler {
             let state = self.store_cache.load_state(ports).await.map_err(TurnError::Load)?;
             let previous = Arc::clone(&self.snapshot.borrow());
             let mut observed = self.observe_cluster(&inputs, &state, &previous.observed).await?;
-            let decision =
+            let DecidedTurn { decision, actions } =
                 budget_slots::decide_and_claim_slots(ports, rules, &state, &mut observed, self.standalone.as_ref())
                     .await?;
             commit_decision(ports, &decision, observed.at).await?;
             log_journal_entries(&decision.notes);
             log_newly_unmapped_alerts(&decision.display.unplaced, &previous.display.unplaced);
             self.log_clock_and_visibility_changes(&observed);
-            self.carry_out_decision(&inputs, &observed, &decision).await;
+            self.carry_out_decision(&inputs, &observed, &decision, &actions).await;
 
             let turn_interval = decision.pace;
             let state = self.store_cache.load_state(ports).await.unwrap_or(state);
@@ -83,17 +84,23 @@ impl Reconciler {
     }
 
     /// Acts on a decision. Call it only after the decision is committed, so that every debt is stored before its step.
-    async fn carry_out_decision(&self, inputs: &TurnInputs, observed: &Observed, decision: &TurnDecision) {
+    async fn carry_out_decision(
+        &self,
+        inputs: &TurnInputs,
+        observed: &Observed,
+        decision: &TurnDecision,
+        actions: &ClearedActions,
+    ) {
         let TurnInputs { ports, rules } = inputs;
         budget_slots::release_unused_slots(ports, rules, observed, decision).await;
         if !decision.notices.is_empty() {
             self.delivery.notify_one();
         }
-        self.make_power_calls(ports, &decision.power_calls).await;
-        act::execute_steps(ports, &decision.steps).await;
-        crate::restore_jobs::make_restore_calls(ports, &decision.restore_calls).await;
-        crate::rounds::make_work_calls(ports, &decision.work_calls).await;
-        act::end_leaked_silences(ports, &decision.leaked).await;
+        self.make_power_calls(ports, &actions.power_calls).await;
+        act::execute_steps(ports, &actions.steps).await;
+        crate::restore_jobs::make_restore_calls(ports, &actions.restore_calls).await;
+        crate::rounds::make_work_calls(ports, &actions.work_calls).await;
+        act::end_leaked_silences(ports, &actions.leaked_silences).await;
     }
 
     /// Hands the turn's result to the metrics, the poll between turns and the front ends.

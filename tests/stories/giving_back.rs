@@ -67,8 +67,8 @@ fn no_budget_changes_a_turn_that_gives_back() {
                 let state = StoredState { cases, ..(*snapshot.state).clone() };
                 let mut without = runner.rules.clone();
                 exhaust_budgets(&mut without);
-                let free = decide(&state, &snapshot.observed, &runner.rules);
-                let bound = decide(&state, &snapshot.observed, &without);
+                let free = decide(&state, &snapshot.observed, &runner.rules).decision;
+                let bound = decide(&state, &snapshot.observed, &without).decision;
                 assert_eq!((free.steps, free.cases, free.notes), (bound.steps, bound.cases, bound.notes));
                 compared += 1;
             }

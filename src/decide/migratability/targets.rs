@@ -1,5 +1,5 @@
 //! Nodes that a guest must not migrate to: those that Proxmox names, those that cannot run it (`decide::placement`), and those that
-//! its replication or a rolling update rules out.
+//! a fault, its replication or a rolling update rules out.
 
 use std::collections::BTreeMap;
 
@@ -10,6 +10,8 @@ use pitlane_model::observed::{ClusterSnapshot, Guest, GuestDetail, NodeStatus, N
 use pitlane_model::wait::Wait;
 
 use super::{MigrationObstacle, replicas};
+use crate::gate::old_disks::find_disabled_replication_to;
+use crate::gate::target_fault::find_faulty_targets;
 use crate::placement::{self, ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
 use crate::view::DecisionView;
 
@@ -23,6 +25,7 @@ pub(crate) struct MigrationTargets<'a> {
     /// The rolling update for which a node is drained, and that node.
     round: Option<(&'a NodeWork, &'a NodeName)>,
     moved_by_ha: bool,
+    faulty: BTreeMap<NodeName, MigrationObstacle>,
 }
 
 impl<'a> MigrationTargets<'a> {
@@ -42,7 +45,8 @@ impl<'a> MigrationTargets<'a> {
             Worker::Technician => None,
             Worker::Helper(work) => Some((work, &case.node)),
         });
-        Ok(Self { round, ..Self::new(id, guest, detail, view.node_survey(leaving_node).ok(), view)? })
+        let faulty = find_faulty_targets(Some(leaving_node), view)?;
+        Ok(Self { round, faulty, ..Self::new(id, guest, detail, view.node_survey(leaving_node).ok(), view)? })
     }
 
     /// Creates the check for a migration back to the home node. If `case_node` is given, the check uses the facts about
@@ -60,6 +64,9 @@ impl<'a> MigrationTargets<'a> {
     ) -> Result<Self, Wait> {
         let mut targets = Self::new(id, guest, detail, case_node.and_then(|node| view.node_survey(node).ok()), view)?;
         targets.needs.compares_host_processor = false;
+        if case_node.is_some() {
+            targets.faulty = find_faulty_targets(case_node, view)?;
+        }
         Ok(targets)
     }
 
@@ -75,7 +82,7 @@ impl<'a> MigrationTargets<'a> {
         let cluster = view.cluster()?;
         let source = NodeOffer::from_survey(&row.node, cluster.nodes.get(&row.node).unwrap_or(&NO_MEMBER), survey);
         let needs = GuestNeeds::for_migration(id, row, detail, source);
-        Ok(Self { needs, row, detail, cluster, survey, round: None, moved_by_ha: false })
+        Ok(Self { needs, row, detail, cluster, survey, round: None, moved_by_ha: false, faulty: BTreeMap::new() })
     }
 
     /// Adapts the check to a migration by HA. HA can move a replicated guest even to a node without its replica, unless
@@ -90,6 +97,11 @@ impl<'a> MigrationTargets<'a> {
     pub(crate) fn with_ha_restart(mut self) -> Self {
         self.needs.arrival = ArrivalMethod::StartByHa;
         self.with_ha_migration()
+    }
+
+    pub(crate) fn without_storages(mut self) -> Self {
+        self.needs.storages.clear();
+        self
     }
 
     pub(crate) fn guest_needs(&self) -> &GuestNeeds<'a> {
@@ -107,14 +119,23 @@ impl<'a> MigrationTargets<'a> {
         others.filter_map(|node| self.refusal_by_node(node).map(|why| (node.clone(), why))).collect()
     }
 
+    /// Returns what any of the gate's rules has against this guest on the node.
     pub(crate) fn refusal_by_node(&self, node: &NodeName) -> Option<MigrationObstacle> {
+        let fault = self.faulty.get(node).cloned();
+        fault.or_else(|| find_disabled_replication_to(node, self.detail)).or_else(|| self.why_node_is_unfit(node))
+    }
+
+    /// Returns why the migration would fail, or the guest would not run on the node.
+    pub(crate) fn why_node_is_unfit(&self, node: &NodeName) -> Option<MigrationObstacle> {
         if let Some(why) = self.detail.refused.get(node).cloned().or_else(|| self.why_replication_excludes_node(node)) {
             return Some(MigrationObstacle::new(why, ""));
         }
-        match placement::find_unmet_requirement(&self.needs, &self.node_offer(node)?) {
-            Some(unmet) => Some(MigrationObstacle::new(format!("it {}", unmet.reason), unmet.remedy)),
-            None => self.package_mismatch_during_round(node),
-        }
+        self.unmet_requirement_of(node).or_else(|| self.package_mismatch_during_round(node))
+    }
+
+    pub(crate) fn unmet_requirement_of(&self, node: &NodeName) -> Option<MigrationObstacle> {
+        let unmet = placement::find_unmet_requirement(&self.needs, &self.node_offer(node)?)?;
+        Some(MigrationObstacle::new(format!("it {}", unmet.reason), unmet.remedy))
     }
 
     /// Returns the requirements that cannot be verified on the node. `snippets_everywhere` means that, by the policy,

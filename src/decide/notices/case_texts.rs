@@ -2,7 +2,7 @@
 //!
 //! This module decides nothing: the journal records what has already happened.
 
-use pitlane_model::case::Case;
+use pitlane_model::case::{Case, Phase};
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::ids::HostName;
 use pitlane_model::journal::{
@@ -123,6 +123,10 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case) -> Option<Noti
             },
             wait.remedy_for_case(id),
         ),
+        // In a return, the notice that the guest stays follows in a moment, and says what to do.
+        JournalEvent::Drain(DrainEvent::BroughtBack { .. }) if matches!(case.phase, Phase::GivingBack { .. }) => {
+            return None;
+        }
         JournalEvent::Drain(DrainEvent::BroughtBack { guest, from, to, why, .. }) => notice_text(
             Page,
             &format!("brought-back-{guest}"),

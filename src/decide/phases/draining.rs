@@ -9,7 +9,6 @@ use pitlane_model::time::age_at;
 use pitlane_model::wait::{AlarmWait, ApprovalWait, CephWait, DiskWait, DrainWait, RepairWait, Wait};
 
 use super::presence::detect_node_death;
-use super::second_failure;
 use crate::cluster_needs::{obstacle_to_power_off, served_storage};
 use crate::effects::{
     check_ha_guests_still_fit, evacuate_guests, fail_over_mgr, hold_noout, hold_silence, keep_node_in_ha_maintenance,
@@ -17,6 +16,7 @@ use crate::effects::{
     warn_on_work_order,
 };
 use crate::emptiness;
+use crate::gate::second_failure;
 use crate::turn::CaseContext;
 
 pub(super) fn run_draining_phase(context: &mut CaseContext) -> Result<Phase, Wait> {

@@ -16,13 +16,13 @@ use pitlane_model::wait::{
 };
 
 use super::presence::{self, detect_node_death};
-use super::second_failure;
 use crate::cluster_needs::obstacle_to_power_off;
 use crate::effects::{
     hold_silence, keep_flags_set_after_handover, light_locate_leds, note_cancellation_on_work_order, open_work_order,
     release_noout, release_silence, warn_on_work_order, work_order_status,
 };
 use crate::emptiness;
+use crate::gate::second_failure;
 use crate::in_place::find_disks_to_service;
 use crate::plan::needs_ha_maintenance;
 use crate::turn::CaseContext;

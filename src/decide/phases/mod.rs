@@ -7,7 +7,6 @@ pub(crate) mod handed_over;
 mod preparing;
 pub(crate) mod presence;
 mod proving;
-pub(crate) mod second_failure;
 mod storages_back;
 mod stranded;
 pub(crate) mod work_hold;

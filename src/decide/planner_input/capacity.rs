@@ -9,9 +9,11 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{Guest, GuestDetail, HaNodeState, PowerState, StorageStatus, storage_name_of_volume};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::plan::MoveMethod;
+use pitlane_model::recovery::GuestRecoveryInfo;
 use pitlane_model::rules::PackingRules;
 use pitlane_model::wait::Wait;
 
+use crate::gate::target_in_service::why_node_is_out_of_service;
 use crate::placement::memory::{self, MemoryDemand, MemoryRoom};
 use crate::view::DecisionView;
 
@@ -169,11 +171,8 @@ fn free_capacity_or_refusal(
     let ha = view.ha_status()?;
     let packing = &view.rules.packing;
     let Some(row) = cluster.nodes.get(node) else { return Ok(Err("not a cluster node".to_owned())) };
-    if !row.online {
-        return Ok(Err("offline".to_owned()));
-    }
-    if ha.is_maintenance_requested(node) {
-        return Ok(Err("in maintenance".to_owned()));
+    if let Some(why) = why_node_is_out_of_service(node, view)? {
+        return Ok(Err(why.to_owned()));
     }
     if ha.nodes.get(node).is_some_and(|n| n.state != HaNodeState::Online) {
         return Ok(Err("not online for HA".to_owned()));
@@ -196,7 +195,29 @@ fn free_capacity_or_refusal(
             room.reserve_disk_space(&disk_bytes_by_storage(detail));
         }
     }
+    for guest in guests_coming_from_outages(node, view) {
+        if cluster.guests.get(&guest.guest).is_none_or(|row| &row.node != node || row.power == PowerState::Stopped) {
+            room.memory.reserve_memory(MemoryDemand::for_arrival(guest.kind, guest.memory, 0, packing));
+        }
+    }
     Ok(Ok(room))
+}
+
+/// The guests that an approved recovery or a failback is about to start on the node.
+fn guests_coming_from_outages<'a>(node: &NodeName, view: &DecisionView<'a>) -> Vec<&'a GuestRecoveryInfo> {
+    let mut coming = Vec::new();
+    for outage in &view.state.outages {
+        let returning = outage.failback.current.as_ref().map(|migration| migration.job.guest);
+        for restore in outage.lines.iter().filter(|restore| restore.recovery_info.runs) {
+            let approved_target = restore.execution.approved.as_ref().and_then(|plan| plan.target.as_ref());
+            let is_recovered_here = restore.progress.is_open() && approved_target == Some(node);
+            let returns_here = &outage.node == node && returning == Some(restore.recovery_info.guest);
+            if is_recovered_here || returns_here {
+                coming.push(&restore.recovery_info);
+            }
+        }
+    }
+    coming
 }
 
 /// Deducts a guest's memory. A guest that a drain brings here may still grow to its planned size, as a restarted

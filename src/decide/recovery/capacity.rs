@@ -2,17 +2,21 @@
 //! a guest can start on a node. vCPUs may be overcommitted without limit, because a slow guest is better than a stopped
 //! one.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::PowerState;
 use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, RestoreMethod, RestorePlan};
 use pitlane_model::text::words::format_size;
 
 use super::facts::RecoveryFacts;
 use super::ha_restarts::HaRestarts;
+use crate::gate::target_fault::find_faulty_targets;
+use crate::gate::target_in_service::is_taken_out_by_case;
 use crate::placement::memory::{self, MemoryDemand, MemoryRoom};
 use crate::placement::{self, ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
+use crate::planner_input::{arrival_memory_demand, targets_of_moving_guests};
 use crate::requests::MANUAL_POLICY;
 
 #[derive(Clone)]
@@ -20,6 +24,8 @@ pub(crate) struct RecoveryCapacity<'a> {
     facts: &'a RecoveryFacts<'a>,
     /// The free memory of each node that can take guests.
     memory: BTreeMap<&'a NodeName, MemoryRoom>,
+    /// The nodes that get a guest only if no other fits.
+    faulty: BTreeSet<NodeName>,
     /// Bytes reserved for planned restores, by storage and, for a local storage, by node.
     reserved_bytes: BTreeMap<(String, Option<NodeName>), u64>,
     /// Maps a node and a Proxmox device mapping to a guest that occupies a whole device of that mapping on that node.
@@ -31,13 +37,9 @@ impl<'a> RecoveryCapacity<'a> {
     pub(crate) fn new(facts: &'a RecoveryFacts<'a>) -> Self {
         let view = facts.view;
         let packing = &facts.view.rules.packing;
+        // A plan is also shown while HA cannot be read. The gate sends no job then.
         let held = |node: &NodeName| {
-            view.state.cases.iter().any(|case| {
-                &case.node == node
-                    && case.is_holding_node()
-                    && case.in_place.is_none()
-                    && !case.owed.is_settled_except_work_order()
-            }) || view.ha_status().is_ok_and(|ha| ha.is_maintenance_requested(node))
+            is_taken_out_by_case(node, view) || view.ha_status().is_ok_and(|ha| ha.is_maintenance_requested(node))
         };
         let open = facts.nodes.iter().filter(|(node, row)| row.online && !held(node));
         let memory: BTreeMap<_, _> = open
@@ -46,7 +48,10 @@ impl<'a> RecoveryCapacity<'a> {
             })
             .collect();
         let ha = Rc::new(HaRestarts::new(memory.keys().copied().collect(), facts));
-        let mut rooms = Self { facts, memory, reserved_bytes: BTreeMap::new(), device_users: BTreeMap::new(), ha };
+        // A guest that is down does not wait for faults that cannot be read.
+        let faulty = find_faulty_targets(None, view).unwrap_or_default().into_keys().collect();
+        let mut rooms =
+            Self { facts, memory, faulty, reserved_bytes: BTreeMap::new(), device_users: BTreeMap::new(), ha };
         for recovery_info in facts.guests.values().filter(|recovery_info| recovery_info.runs) {
             if let Some(room) = rooms.memory.get_mut(&recovery_info.node) {
                 room.deduct_resident_guest(memory::bytes_counted_against_memory_limit(
@@ -57,25 +62,38 @@ impl<'a> RecoveryCapacity<'a> {
             }
             rooms.reserve_devices(recovery_info, &recovery_info.node);
         }
+        for (id, node) in targets_of_moving_guests(view) {
+            if let (Some(room), Ok(guest)) = (rooms.memory.get_mut(&node), view.listed_guest(id))
+                && guest.power == PowerState::Running
+                // A guest whose source has died does not arrive; its recovery reserves room for it.
+                && facts.nodes.get(&guest.node).is_some_and(|source| source.online)
+            {
+                room.reserve_memory(arrival_memory_demand(guest, packing));
+            }
+        }
         rooms
     }
 
-    /// Returns the other nodes that can take guests, those with the most unassigned memory first. Actual memory use is
-    /// ignored, because the targets would otherwise change with every poll.
+    pub(crate) fn has_fault(&self, node: &NodeName) -> bool {
+        self.faulty.contains(node)
+    }
+
+    /// Returns the other nodes that can take guests, those with the most unassigned memory first and faulty ones last.
+    /// Actual memory use is ignored, because the targets would otherwise change with every poll.
     pub(crate) fn other_nodes_by_free_memory(&self, node: &NodeName) -> Vec<&'a NodeName> {
-        let mut others: Vec<_> = self.other_nodes_with_negated_free_bytes(node).collect();
+        let mut others: Vec<_> = self.other_nodes_with_rank(node).collect();
         others.sort();
         others.into_iter().map(|(_, other)| other).collect()
     }
 
     /// Returns the first of [`Self::other_nodes_by_free_memory`] without sorting.
     pub(crate) fn other_node_with_most_free_memory(&self, node: &NodeName) -> Option<&'a NodeName> {
-        self.other_nodes_with_negated_free_bytes(node).min().map(|(_, other)| other)
+        self.other_nodes_with_rank(node).min().map(|(_, other)| other)
     }
 
-    fn other_nodes_with_negated_free_bytes(&self, node: &NodeName) -> impl Iterator<Item = (i128, &'a NodeName)> {
+    fn other_nodes_with_rank(&self, node: &NodeName) -> impl Iterator<Item = ((bool, i128), &'a NodeName)> {
         let others = self.memory.iter().filter(move |(other, _)| **other != node);
-        others.map(|(other, room)| (-room.bytes_under_size_limit(), *other))
+        others.map(|(other, room)| ((self.has_fault(other), -room.bytes_under_size_limit()), *other))
     }
 
     /// The memory that the node can give to one more guest; negative if it is too full already.
@@ -103,6 +121,7 @@ impl<'a> RecoveryCapacity<'a> {
     ) -> bool {
         restore_plan.target.as_ref().is_none_or(|node| {
             self.is_in_service(node)
+                && !self.has_better_target(recovery_info, restore_plan, node)
                 && match &restore_plan.way {
                     RestoreMethod::Move => {
                         self.can_reach_disks(&recovery_info.without_disks(&restore_plan.without), node)
@@ -111,6 +130,21 @@ impl<'a> RecoveryCapacity<'a> {
                     _ => true,
                 }
         })
+    }
+
+    /// Whether the target has a fault or has filled up, while the guest would start on a sound node.
+    fn has_better_target(&self, guest: &GuestRecoveryInfo, plan: &RestorePlan, target: &NodeName) -> bool {
+        let has_filled_up = plan.obstacle.is_none() && self.memory_obstacle(guest, target).is_some();
+        if !self.has_fault(target) && !has_filled_up {
+            return false;
+        }
+        let needs = match plan.way {
+            RestoreMethod::Move => self.guest_needs(guest, ArrivalMethod::StartByHand),
+            RestoreMethod::Restore { .. } => self.guest_needs_after_restore(guest),
+            _ => return false,
+        };
+        let mut others = self.other_nodes_by_free_memory(&guest.node).into_iter();
+        others.any(|node| !self.has_fault(node) && self.start_obstacle(guest, &needs, node).is_none())
     }
 
     /// The storage's free bytes after reservations, or `None` if the node cannot use it.
@@ -224,10 +258,9 @@ impl<'a> RecoveryCapacity<'a> {
     pub(crate) fn expected_ha_target(&self, recovery_info: &GuestRecoveryInfo) -> Option<NodeName> {
         self.ha.predicted_node(recovery_info).cloned().or_else(|| {
             let candidates = self.ha.allowed_nodes_or_reason(recovery_info).ok()?;
-            self.other_nodes_by_free_memory(&recovery_info.node)
-                .into_iter()
-                .find(|node| candidates.contains(node))
-                .cloned()
+            let allowed = self.other_nodes_with_rank(&recovery_info.node).filter(|(_, node)| candidates.contains(node));
+            // HA knows nothing of faults.
+            allowed.min_by_key(|((_, fullness), node)| (*fullness, *node)).map(|(_, node)| node.clone())
         })
     }
 

@@ -59,7 +59,7 @@ pub use outages::needs_recovery_catalog;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::observation::{Observed, ReadPlan};
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::RecoveryCatalog;
+use pitlane_model::recovery::{PowerOrderState, RecoveryCatalog};
 use pitlane_model::rules::Rules;
 use pitlane_model::state::{StoredState, TurnDecision};
 pub use power::plan_power_reads;
@@ -73,6 +73,13 @@ pub fn plan_outage_reads(state: &StoredState, read_plan: &mut ReadPlan) {
         if outage.lines.iter().any(|restore| restore.progress.is_open()) {
             read_plan.bmc.insert(outage.node.clone());
             read_plan.inventory.insert(outage.node.clone());
+        }
+    }
+    for outage in &state.outages {
+        failback::automatic::plan_failback_reads(outage, state, read_plan);
+        // Only a detailed read asks a second member whether the node is offline.
+        if outage.power_order.as_ref().is_some_and(|order| order.state == PowerOrderState::Accepted) {
+            read_plan.nodes.insert(outage.node.clone());
         }
     }
     execution::plan_script_reads(state, read_plan);

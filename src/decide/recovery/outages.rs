@@ -19,6 +19,7 @@ use super::capacity::RecoveryCapacity;
 use super::catalog::inactive_storages;
 use super::facts::RecoveryFacts;
 use super::{announcements, backup_reading, execution, failback, notices, owners, plan, power_off_evidence, progress};
+use crate::gate::ClearedActions;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -89,7 +90,7 @@ impl<'a> OutageTracker<'a> {
     pub(crate) fn advance_outages(
         &mut self,
         contexts: &mut [CaseContext],
-        is_paused: bool,
+        actions: &mut ClearedActions,
         decision: &mut TurnDecision,
     ) {
         for outage in self.outages.iter_mut().filter(|outage| !outage.only_failback_remains()) {
@@ -118,7 +119,7 @@ impl<'a> OutageTracker<'a> {
             }
         }
         for outage in &mut self.outages {
-            super::power::advance_power_order(outage, self.facts.as_ref(), self.view, decision);
+            super::power::advance_power_order(outage, actions, self.facts.as_ref(), self.view, decision);
         }
         let (Some(facts), Ok(cluster)) = (&self.facts, self.view.cluster()) else { return };
         let mut capacity = RecoveryCapacity::new(facts);
@@ -146,9 +147,9 @@ impl<'a> OutageTracker<'a> {
                 notices::notify_replication_reversal(outage, restore, self.view, decision);
             }
         }
-        execution::run_approved_recoveries(&mut self.outages, is_paused, facts, decision);
+        execution::run_approved_recoveries(&mut self.outages, actions, facts, decision);
         for outage in &mut self.outages {
-            failback::automatic::advance_failback(outage, is_paused, facts, decision);
+            failback::automatic::advance_failback(outage, actions, facts, decision);
         }
         self.outages.retain(|outage| !is_outage_finished(outage, cluster, facts));
     }

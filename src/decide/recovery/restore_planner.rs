@@ -89,7 +89,8 @@ impl RestorePlanner<'_> {
         let is_sure = |node: &&&NodeName| self.capacity.possible_start_obstacles(&needs, node).is_empty();
         // A node that lacks only memory still counts, because an operator can free some.
         let is_fit = |node: &&&NodeName| self.capacity.unmet_requirement(&needs, node).is_none();
-        let best = able.iter().filter(can_start).find(is_sure).or_else(|| able.iter().find(can_start));
+        let is_sound = |node: &&&NodeName| !self.capacity.has_fault(node);
+        let best = able.iter().filter(is_sound).filter(can_start).find(is_sure).or_else(|| able.iter().find(can_start));
         match best.or_else(|| able.iter().find(is_fit)).or(able.first()) {
             Some(node) => self.with_target_and_start_obstacles(
                 node,

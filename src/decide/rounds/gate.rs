@@ -7,15 +7,14 @@ use pitlane_model::journal::UpdateEvent;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::plan::{Plan, PlanApproval};
 use pitlane_model::rounds::{PlannedDowntime, Round};
-use pitlane_model::rules::AutomationMode;
 use pitlane_model::rules::rounds::StopOn;
 use pitlane_model::time::time_after;
-use pitlane_model::wait::{ApprovalWait, BudgetWait, ReadingSource, RoundWait, Wait};
+use pitlane_model::wait::{BudgetWait, ReadingSource, RoundWait, Wait};
 
 use super::round_turn::RoundContext;
 use super::{ceph_order, in_place_update, software_checks, standing_approval, versions};
+use crate::gate::mode::ensure_orders_act;
 use crate::preflight::next_opening_and_wait;
-use crate::requests::MANUAL_POLICY;
 use crate::time_box::is_clock_trusted;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
@@ -49,7 +48,7 @@ pub(crate) fn ensure_no_other_case_has_priority(
 pub(crate) fn ensure_node_may_begin_now(turn: &RoundContext, node: &NodeName, case: Option<&Case>) -> Result<(), Wait> {
     let round = &turn.round;
     let view = turn.view;
-    ensure_mode_allows_work(view)?;
+    ensure_orders_act(view.rules)?;
     if let Some(until) = round.first_soak_end().filter(|until| *until > view.now) {
         return Err(RoundWait::FirstSoak { until }.into());
     }
@@ -65,18 +64,6 @@ pub(crate) fn ensure_node_may_begin_now(turn: &RoundContext, node: &NodeName, ca
         // The members' clocks are read only once the case is open.
         None if case.is_some() && !is_clock_trusted(view) => Err(BudgetWait::ClocksDisagree.into()),
         None => Ok(()),
-    }
-}
-
-pub(crate) fn ensure_mode_allows_work(view: &DecisionView) -> Result<(), Wait> {
-    let policy = view
-        .rules
-        .find_policy(&MANUAL_POLICY.into())
-        .ok_or_else(|| ApprovalWait::PolicyGone { policy: MANUAL_POLICY.into() })?;
-    if view.rules.effective_mode(policy) == AutomationMode::Observe {
-        Err(ApprovalWait::ObserveOnly.into())
-    } else {
-        Ok(())
     }
 }
 

@@ -19,8 +19,9 @@ use pitlane_model::state::StoredState;
 use pitlane_model::time::{Period, Time, age_at, format_timestamp, is_within_last, time_after};
 use pitlane_model::wait::{CheckFailure, CheckProgress, RoundWait, RoundWaitReason, StorageWait, Wait};
 
-use super::gate::{ensure_mode_allows_work, ensure_not_halted};
+use super::gate::ensure_not_halted;
 use super::round_turn::RoundContext;
+use crate::gate::mode::ensure_orders_act;
 use crate::turn::CaseContext;
 
 /// How long a pass counts. A run may take as long, so the passes of two nodes always overlap at some time.
@@ -158,7 +159,7 @@ fn store_check_state(turn: &mut RoundContext, node: &NodeName, state: NodeCheck)
 /// Advances the check on all `nodes` at once. Of several waits it returns one that has a failure to tell.
 fn ensure_check_has_just_passed(turn: &mut RoundContext, nodes: &[NodeName]) -> Result<(), Wait> {
     let Some(check) = turn.round.file.check.clone() else { return Ok(()) };
-    ensure_mode_allows_work(turn.view)?;
+    ensure_orders_act(turn.view.rules)?;
     let hash = turn.round.plan.approved_plan().and_then(|approved| approved.plan.check.clone()).unwrap_or_default();
     let mut waits = Vec::new();
     for node in nodes {

@@ -11,8 +11,9 @@ use pitlane_model::text::words::{format_list, format_reason_as_suffix};
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{RoundWaitReason, Wait};
 
+use super::preparation;
 use super::round_turn::RoundContext;
-use super::{gate, preparation};
+use crate::gate::mode::ensure_orders_act;
 
 /// How long the nodes may take without any of them finishing. A refresh takes seconds, but may have to wait for
 /// Proxmox's own, and apt tries a silent mirror for minutes.
@@ -28,7 +29,7 @@ pub(super) fn refresh_package_lists(turn: &mut RoundContext) -> Result<(), Wait>
     let view = turn.view;
     let nodes = Vec::from_iter(turn.round.preparation.refreshing_nodes().cloned());
     let Some(mut pass) = turn.round.preparation.pass.clone().filter(|_| !nodes.is_empty()) else { return Ok(()) };
-    if let Err(wait) = gate::ensure_mode_allows_work(view) {
+    if let Err(wait) = ensure_orders_act(view.rules) {
         preparation::abandon_pass(&mut turn.round);
         return Err(wait);
     }

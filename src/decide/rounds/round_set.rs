@@ -8,6 +8,7 @@ use pitlane_model::wait::ApprovalWait;
 use super::round_turn::RoundContext;
 use super::schedules::ScheduleTracker;
 use super::{advance_round, dates, preparation};
+use crate::gate::ClearedActions;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -89,8 +90,12 @@ impl<'a> RoundSet<'a> {
     }
 
     /// Adds the rounds' changes to the decision. Returns `true` if the next turn should come soon.
-    pub(crate) fn finish_turn_and_report_if_busy(self, decision: &mut TurnDecision) -> bool {
+    pub(crate) fn finish_turn_and_report_if_busy(
+        self,
+        actions: &mut ClearedActions,
+        decision: &mut TurnDecision,
+    ) -> bool {
         let all = self.running.into_iter().chain(self.upcoming);
-        all.fold(false, |is_busy, turn| turn.finish_turn_and_report_if_busy(decision) | is_busy)
+        all.fold(false, |is_busy, turn| turn.finish_turn_and_report_if_busy(actions, decision) | is_busy)
     }
 }

@@ -14,6 +14,7 @@ use pitlane_model::timeline::TimelineEntry;
 use pitlane_model::wait::{CheckProgress, RoundWait, RoundWaitReason, Wait};
 
 use crate::approval::{ApprovalRefusal, ApprovalRule, Approvers};
+use crate::gate::{Cleared, ClearedActions, clear_work_call};
 use crate::notices;
 use crate::schedule::confirming_policy;
 use crate::view::DecisionView;
@@ -24,7 +25,7 @@ pub(crate) struct RoundContext<'a> {
     /// The round's schedule has other keys, which the round takes over once its open case is closed.
     pub has_outdated_keys: bool,
     events: Vec<JournalEvent>,
-    calls: Vec<WorkCall>,
+    calls: Vec<Cleared<WorkCall>>,
 }
 
 impl<'a> RoundContext<'a> {
@@ -51,7 +52,9 @@ impl<'a> RoundContext<'a> {
     /// Starts a job without a case, once this turn is committed. A node runs each ID once, so it may be sent again.
     pub(crate) fn send_job(&mut self, node: &NodeName, id: &str, job: HelperJob) {
         let not_after = time_after(self.view.now, self.view.rules.limits.step_for.0);
-        self.calls.push(WorkCall { node: node.clone(), id: id.to_owned(), job, not_after });
+        let call = WorkCall { node: node.clone(), id: id.to_owned(), job, not_after };
+        // A refused job is not listed by its node, so a later turn sends it again.
+        self.calls.extend(clear_work_call(call, self.view));
     }
 
     /// Stores what the round waits for, and writes a journal entry if the reason is new.
@@ -181,12 +184,16 @@ impl<'a> RoundContext<'a> {
     }
 
     /// Adds the round's changes to the decision. Returns `true` if the next turn should come soon.
-    pub(crate) fn finish_turn_and_report_if_busy(mut self, decision: &mut TurnDecision) -> bool {
+    pub(crate) fn finish_turn_and_report_if_busy(
+        mut self,
+        actions: &mut ClearedActions,
+        decision: &mut TurnDecision,
+    ) -> bool {
         self.flush_events(decision);
         if !self.view.state.unfinished_rounds().any(|stored| *stored == self.round) {
             decision.records.push(self.round.to_write());
         }
-        decision.work_calls.append(&mut self.calls);
+        actions.work_calls.append(&mut self.calls);
         let is_planning = self.round.preparation.pass.is_some()
             && matches!(self.round.wait, Some(Wait::Round(RoundWait::RoundWaiting { .. })));
         !self.round.status.has_ended()

@@ -21,8 +21,9 @@ use pitlane_model::wait::{DrainWait, Wait, WorkWait};
 use super::{in_place_update, overdue};
 use crate::effects::{hold_silence, keep_flags_set_after_handover, release_noout, release_silence};
 use crate::faults::whole_seconds;
+use crate::gate::second_failure;
 use crate::phases::handed_over::{confirm_safe_to_power_off_now, unexpected_guests_wait};
-use crate::phases::{presence, second_failure};
+use crate::phases::presence;
 use crate::rounds::{outdated_osds_reason, wait_if_proxmox_services_restart};
 use crate::turn::CaseContext;
 
@@ -195,7 +196,7 @@ impl NodeWorker<'_, '_> {
             StepAction::BeginJob { node: context.case.node.clone(), id, job: job.clone() },
             JOB_SETTLE_TIME,
         );
-        Ok(())
+        context.ensure_not_refused(&key)
     }
 
     fn watch_job(&mut self, job: &HelperJob, installs: PackageVersions) -> Result<(), Wait> {

@@ -52,7 +52,8 @@ impl Reason for BackupWait {
             Self::NoGoodBackup { lack, .. } => lack.remedy().to_owned(),
             Self::ReplicationUnseen { .. } => "check pvesr status on the node".to_owned(),
             Self::ReplicationUnhealthy { .. } => {
-                "see pvesr status on the node; pvesr schedule-now JOB runs it at once".to_owned()
+                "see pvesr status on the node; a job that a recovery disabled would overwrite the old disks if it ran"
+                    .to_owned()
             }
         }
     }

@@ -94,7 +94,7 @@ fn dry_run_request(run: &SequenceRun, kind: RequestKind) -> Result<(), String> {
     let id = RequestId::from("advised");
     let request = OperatorRequest { id: id.clone(), by: "colleague".into(), at: run.teller.now(), ask: kind };
     let state = StoredState { requests: vec![request], ..StoredState::clone(&snapshot.state) };
-    match decide(&state, &snapshot.observed, &run.teller.rules).replies.remove(&id) {
+    match decide(&state, &snapshot.observed, &run.teller.rules).decision.replies.remove(&id) {
         Some(RequestReply::Accepted { .. }) => Ok(()),
         Some(RequestReply::Refused { why }) => Err(why),
         None => Err("no reply".to_owned()),

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use pitlane_model::case::Phase;
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::{DrainEvent, JournalEvent};
-use pitlane_model::observed::Guest;
+use pitlane_model::observed::{Guest, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::step::StepAction;
@@ -26,6 +26,7 @@ use super::moves::guest::{
 };
 use super::moves::move_retries::{self, MoveResult};
 use crate::emptiness;
+use crate::gate::target_fault::find_faulty_targets;
 use crate::migratability::{Migratability, MigrationTargets, guest_migratability};
 use crate::plan::{PriorPlan, TargetScope, replan_drain};
 use crate::planner_input::resources_needed_on_target;
@@ -91,6 +92,11 @@ pub(crate) fn migrate_canary_and_make_room(context: &mut CaseContext) -> Result<
     waits.extend(advance_replanned_moves(context, &mut progress, &first, &again));
     let lost = progress.lost_targets.clone().into_iter().next();
     if let Some((guest, why)) = lost {
+        // A fault does not pass by itself, so a new plan is made.
+        let faulty = find_faulty_targets(Some(&node), context.view)?;
+        if progress.planned_move(guest).is_some_and(|planned| faulty.contains_key(&planned.to)) {
+            return Err(ApprovalWait::OutsideApproval { guest }.into());
+        }
         let blockers = progress.planned_move(guest).map(|m| (m.to.clone(), why)).into_iter().collect();
         waits.push(TargetWait::NoTarget { guest, blockers, help: None }.into());
     }
@@ -171,6 +177,10 @@ pub(crate) fn record_guest_homes(context: &mut CaseContext) -> Result<(), Wait> 
         let home = planned.and_then(|m| m.from.as_ref()).unwrap_or(&node);
         let ours = planned.is_some() || plan.ha.contains_key(id) || plan.stops.contains_key(id);
         if ours && &guest.node == home {
+            // The return restores the power state, so it must not be guessed.
+            if guest.power == PowerState::Unknown && !context.case.owed.guests.contains_key(id) {
+                context.view.guest_detail(*id)?;
+            }
             record_guest_debt(context, *id, guest, home);
         }
     }

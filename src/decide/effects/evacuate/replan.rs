@@ -12,6 +12,7 @@ use pitlane_model::plan::PlannedMigration;
 use pitlane_model::wait::{ApprovalWait, TargetWait, Wait};
 
 use super::drain_progress::DrainProgress;
+use crate::gate::target_fault::find_faulty_targets;
 use crate::plan::{MOVE_FAILED, PriorPlan, TargetScope, replan_drain};
 use crate::turn::CaseContext;
 
@@ -63,11 +64,14 @@ pub(crate) fn adopt_moves_and_list_retargeted_guests(
     moves: Vec<PlannedMigration>,
 ) -> BTreeSet<GuestId> {
     let mut changed = BTreeSet::new();
+    // The planner has just read the faults, so they are known.
+    let faulty = find_faulty_targets(Some(&context.case.node), context.view).unwrap_or_default();
     for new in &moves {
         let Some(old) = progress.planned_move(new.guest).filter(|old| old.to != new.to) else { continue };
         changed.insert(new.guest);
         let failed = progress.failed_at.get(&new.guest).is_some_and(|nodes| nodes.contains(&old.to));
         let why = progress.lost_targets.get(&new.guest).or(progress.closed.get(&old.to)).cloned();
+        let why = why.or_else(|| faulty.get(&old.to).map(|fault| fault.why.clone()));
         let why = why.or(failed.then(|| MOVE_FAILED.to_owned()));
         let guest = new.guest;
         let name = new.name.clone();

@@ -170,6 +170,8 @@ fn assess_health(context: &CaseContext, id: GuestId, guest: &Guest, debt: &Guest
         {
             GuestHealth::Unclear
         }
+        // Only HA's rules say whether its owner wants it stopped.
+        (_, PowerState::Stopped) if debt.ha && guest.ha && view.ha_rules().is_err() => GuestHealth::Unclear,
         (_, PowerState::Stopped) if !should_be_running(context, id, guest, debt) => GuestHealth::StoppedOnPurpose,
         (_, PowerState::Stopped)
             if is_recorded_as_down(context, id) || is_stop_caused_by_case(context, id, guest, debt) =>

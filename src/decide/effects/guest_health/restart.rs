@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use pitlane_model::case::Phase;
-use pitlane_model::ids::GuestId;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::{DrainEvent, ReturnEvent};
 use pitlane_model::observed::{Guest, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
@@ -20,9 +20,10 @@ use super::stop_cause::{
 };
 use crate::effects::moves::guest::{MOVE_SETTLE_TIME, is_unlocked, set_guest_location};
 use crate::effects::moves::move_retries;
+use crate::gate::target_in_service::is_taken_out_by_case;
 use crate::turn::CaseContext;
 
-const START_SETTLE_TIME: Duration = Duration::from_secs(30);
+pub(crate) const START_SETTLE_TIME: Duration = Duration::from_secs(30);
 
 /// Starts a guest that arrived stopped. After a few failed starts, moves it back to its home node.
 pub(crate) fn restart_on_target(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
@@ -33,16 +34,26 @@ pub(crate) fn restart_on_target(context: &mut CaseContext, id: GuestId, guest: &
     {
         return;
     }
-    let is_home_online = context.view.cluster().is_ok_and(|cluster| cluster.is_online(&debt.home));
-    let key = StepKey::MoveBack(id);
-    let enough = context.attempt_count(&key) >= context.view.rules.limits.migration_tries_max;
-    if enough || !is_home_online || !matches!(context.case.phase, Phase::Draining { .. }) {
-        return;
+    let is_draining = matches!(context.case.phase, Phase::Draining { .. });
+    if is_draining && may_move_back(context, id, &debt.home) && try_move_back(context, id, guest, &debt.home) {
+        let since = context.view.now;
+        set_guest_location(context, id, GuestLocation::Returning { from: guest.node.clone(), since });
     }
-    let Wait::Guest(GuestWait::GuestDown { why, .. }) = guest_down_wait(context, id, guest) else { return };
-    let name = debt.name.clone();
+}
+
+pub(crate) fn may_move_back(context: &CaseContext, id: GuestId, to: &NodeName) -> bool {
+    let has_tries_left = context.attempt_count(&StepKey::MoveBack(id)) < context.view.rules.limits.migration_tries_max;
+    // Another case may have handed the node to a technician since the guest left it.
+    let is_taken_out = to != &context.case.node && is_taken_out_by_case(to, context.view);
+    has_tries_left && !is_taken_out && context.view.cluster().is_ok_and(|cluster| cluster.is_online(to))
+}
+
+/// Migrates a guest that does not start to the node on which it ran. Returns `true` if that begins in this turn.
+pub(crate) fn try_move_back(context: &mut CaseContext, id: GuestId, guest: &Guest, to: &NodeName) -> bool {
+    let Wait::Guest(GuestWait::GuestDown { why, .. }) = guest_down_wait(context, id, guest) else { return false };
+    let name = guest.name.clone();
     let from = guest.node.clone();
-    let to = debt.home.clone();
+    let to = to.clone();
     let action = StepAction::Migrate {
         guest: id,
         name: name.clone(),
@@ -51,12 +62,12 @@ pub(crate) fn restart_on_target(context: &mut CaseContext, id: GuestId, guest: &
         to: to.clone(),
         how: MoveMethod::Offline,
     };
-    if context.plan_step_if_due(&key, action, MOVE_SETTLE_TIME) {
+    let is_planned = context.plan_step_if_due(&StepKey::MoveBack(id), action, MOVE_SETTLE_TIME);
+    if is_planned {
         move_retries::forbid_further_moves(context, id, format!("it does not start on {from}: {why}"));
-        context.record_event(DrainEvent::BroughtBack { guest: id, name, from: from.clone(), to, why: why.to_string() });
-        let since = context.view.now;
-        set_guest_location(context, id, GuestLocation::Returning { from, since });
+        context.record_event(DrainEvent::BroughtBack { guest: id, name, from, to, why: why.to_string() });
     }
+    is_planned
 }
 
 /// Restarts guests that are known to be down on their target node, for example because that node went down. It is for
@@ -67,7 +78,6 @@ pub(crate) fn restart_evacuated_guests(context: &mut CaseContext) {
     for id in down {
         if let (Some(debt), Some(guest)) = (context.case.owed.guests.get(&id).cloned(), cluster.guests.get(&id))
             && is_on_evacuation_target(context, guest, &debt)
-            && context.ensure_not_observe_only().is_ok()
         {
             restart_on_target(context, id, guest, &debt);
         }
@@ -105,6 +115,7 @@ pub(crate) fn restart_guests_on_home_node(context: &mut CaseContext) -> Result<(
     let guests: Vec<GuestId> =
         here.iter().filter(|(id, guest)| try_restart_on_home_node(context, *id, guest)).map(|(id, _)| *id).collect();
     if !guests.is_empty() {
+        context.ensure_not_observe_only()?;
         return Err(DrainWait::FirstMoves { guests }.into());
     }
     // A guest whose node died during its move stays locked. It is started after a person has unlocked it.
@@ -168,7 +179,7 @@ fn needs_restart(context: &CaseContext, id: GuestId, guest: &Guest, debt: &Guest
 }
 
 /// Requests a start. Returns `true` if one was just requested or will be retried.
-fn try_request_guest_start(context: &mut CaseContext, id: GuestId, guest: &Guest) -> bool {
+pub(crate) fn try_request_guest_start(context: &mut CaseContext, id: GuestId, guest: &Guest) -> bool {
     let on = guest.node.clone();
     let key = StepKey::Restart(id, on.clone());
     if context.attempt_count(&key) >= context.view.rules.limits.migration_tries_max {
@@ -185,6 +196,5 @@ fn try_request_guest_start(context: &mut CaseContext, id: GuestId, guest: &Guest
 fn has_restart_tries_left(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
     let left = |key: &StepKey| context.attempt_count(key) < context.view.rules.limits.migration_tries_max;
     let starts = left(&StepKey::Restart(id, guest.node.clone()));
-    let is_home_online = context.view.cluster().is_ok_and(|cluster| cluster.is_online(&debt.home));
-    starts || guest.node != debt.home && is_home_online && left(&StepKey::MoveBack(id))
+    starts || guest.node != debt.home && may_move_back(context, id, &debt.home)
 }

@@ -91,7 +91,9 @@ pub(crate) fn migration_tasks<'a>(
 /// retry or report it.
 pub(crate) fn cancel_migration_if_overdue(context: &mut CaseContext, id: GuestId, guest: &Guest, task: &PveTask) {
     let elapsed = age_at(context.view.now, task.started);
-    if elapsed <= migration_time_limit(context, id, guest) {
+    // Without the size of its disks, nobody knows how long the guest needs.
+    let Ok(limit) = migration_time_limit(context, id, guest) else { return };
+    if elapsed <= limit {
         return;
     }
     let cancel = StepAction::CancelTask { upid: task.upid.clone(), on: task.node.clone(), guest: id };
@@ -104,21 +106,21 @@ pub(crate) fn cancel_migration_if_overdue(context: &mut CaseContext, id: GuestId
 /// How long this guest's migration may take. The policy's limit applies if there is one. Otherwise the limit is several
 /// times the duration expected for the guest's size. It is never less than twice that duration, so that a large guest
 /// can finish.
-fn migration_time_limit(context: &CaseContext, id: GuestId, guest: &Guest) -> Duration {
+fn migration_time_limit(context: &CaseContext, id: GuestId, guest: &Guest) -> Result<Duration, Wait> {
     if let Ok(policy) = context.view.case_policy(&context.case)
         && let Some(within) = policy.respond.move_within
     {
-        return within.0;
+        return Ok(within.0);
     }
     let packing = &context.view.rules.packing;
     let rates = context.view.migration_rates();
     let share = rates.network_bytes_per_sec(&guest.node, packing.configured_network_bytes_per_sec(&guest.node))
         / u64::from(packing.slots_out.max(1));
     let rate = rates.stream.value.min(share).max(1);
-    let disks: u64 = context.view.guest_detail(id).map_or(0, |detail| detail.bytes_to_copy());
+    let disks: u64 = context.view.guest_detail(id)?.bytes_to_copy();
     let needs = Duration::from_secs(guest.memory_used / rate + disks / rate.min(rates.disk.value).max(1));
     let generous = MOVE_TIMEOUT_MIN + needs.saturating_mul(4);
-    generous.min(context.view.rules.limits.migration_max.0.max(needs.saturating_mul(2)))
+    Ok(generous.min(context.view.rules.limits.migration_max.0.max(needs.saturating_mul(2))))
 }
 
 /// The wait for a guest that is locked without a running task, which a person has to investigate.

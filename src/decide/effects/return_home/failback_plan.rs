@@ -111,7 +111,7 @@ fn plan_failback(
         let Some(guest) = cluster.guests.get(&id) else { continue };
         let open = rooms.get(&debt.home).is_some_and(Result::is_ok);
         let there = guest.node != debt.home && is_guest_recorded_away_on(debt, &guest.node);
-        if (debt.ha && guest.ha) || !open || !there {
+        if (debt.ha && guest.ha) || !open || !there || super::starts::is_taken_back(context, id) {
             continue;
         }
         // Skip a guest that cannot be observed, so that it does not hold up the others.

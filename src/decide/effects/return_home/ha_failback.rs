@@ -120,7 +120,7 @@ pub(super) fn return_ha_guest(
         return Ok(());
     }
     try_start_return_migration(context, id, guest, debt, how, within);
-    Ok(())
+    context.ensure_not_refused(&StepKey::Return(id))
 }
 
 /// Whether HA will move the guest away from `current_node` in its next cycle. HA does so if the guest once left another

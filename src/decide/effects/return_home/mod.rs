@@ -6,6 +6,7 @@ mod deadlocks;
 mod failback_plan;
 mod ha_failback;
 pub(super) mod home_storages;
+mod starts;
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -14,7 +15,6 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::ReturnEvent;
 use pitlane_model::observed::{Guest, PowerState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
-use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{age_at, is_within_last};
 use pitlane_model::wait::{DrainWait, Wait};
@@ -36,7 +36,6 @@ use home_storages::wait_for_storages;
 
 /// How long a requested shutdown may still take effect. Proxmox gives a guest three minutes to shut down.
 const SHUTDOWN_MAX: Duration = Duration::from_secs(200);
-const START_SETTLE_TIME: Duration = Duration::from_secs(30);
 
 /// Returns every owed guest to its home node, in the planner's order. `Ok` means that each guest is back, or the
 /// journal says why not.
@@ -62,7 +61,9 @@ pub(crate) fn return_guests(context: &mut CaseContext) -> Result<(), Wait> {
     // Collect the owed guests again, because the new plan may leave some where they are. Those must not be journaled a
     // second time.
     owed = context.case.owed.guests_to_return().map(|(id, debt)| (id, debt.clone())).collect();
-    owed.sort_by_key(|(id, _)| (progress.position_in_plan(*id), *id));
+    owed.sort_by_key(|(id, debt)| {
+        (starts::would_be_first_restart_at_home(context, debt), progress.position_in_plan(*id), *id)
+    });
     for (id, debt) in owed {
         let Some(guest) = cluster.guests.get(&id) else {
             first_wait = first_wait.or(missing_guests::track_missing_guest(context, id).err());
@@ -71,25 +72,28 @@ pub(crate) fn return_guests(context: &mut CaseContext) -> Result<(), Wait> {
         missing_guests::reset_missing_count(context, id);
         cpu_compatibility::record_return_conditions(context, id);
         let gone = [&debt.home, &guest.node].into_iter().find(|node| is_node_lost(context, node));
-        let done = if let Some(gone) = gone.filter(|_| !debt.ha) {
-            let why = format!("{gone} is not a cluster node that answers");
-            give_up_return(context, id, &debt, &guest.node, &why);
-            Ok(())
-        } else if guest.node == debt.home {
-            Ok(())
-        } else if let Some(case) = first_home::other_case_returning_guest(context, id, &debt) {
-            leave_guest_on_node(context, id, &debt, &guest.node, &format!("case {case} moves it back"));
-            Ok(())
-        } else if !is_guest_recorded_away_on(&debt, &guest.node) {
-            // Recording the new node makes the next turn read it in detail.
-            set_guest_location(context, id, GuestLocation::Away { node: guest.node.clone() });
-            Ok(())
-        } else if debt.ha && guest.ha {
-            ha_failback::return_ha_guest(context, id, guest, &debt)
-        } else {
-            owner_stops::record_owner_stop(context, id, guest, &debt)
-                .and_then(|()| return_non_ha_guest(context, id, guest, &debt, &mut progress))
-        };
+        let done =
+            if guest.node != debt.home && !is_node_lost(context, &guest.node) && starts::is_taken_back(context, id) {
+                starts::start_guest_that_was_taken_back(context, id, guest, &debt)
+            } else if let Some(gone) = gone.filter(|_| !debt.ha) {
+                let why = format!("{gone} is not a cluster node that answers");
+                give_up_return(context, id, &debt, &guest.node, &why);
+                Ok(())
+            } else if guest.node == debt.home {
+                Ok(())
+            } else if let Some(case) = first_home::other_case_returning_guest(context, id, &debt) {
+                leave_guest_on_node(context, id, &debt, &guest.node, &format!("case {case} moves it back"));
+                Ok(())
+            } else if !is_guest_recorded_away_on(&debt, &guest.node) {
+                // Recording the new node makes the next turn read it in detail.
+                set_guest_location(context, id, GuestLocation::Away { node: guest.node.clone() });
+                Ok(())
+            } else if debt.ha && guest.ha {
+                ha_failback::return_ha_guest(context, id, guest, &debt)
+            } else {
+                owner_stops::record_owner_stop(context, id, guest, &debt)
+                    .and_then(|()| return_non_ha_guest(context, id, guest, &debt, &mut progress))
+            };
         if done.is_err() {
             progress.not_ready.insert(id);
         }
@@ -199,7 +203,7 @@ fn complete_return(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: 
             }
             // HA starts its own guests.
             (true, None) => {}
-            (false, _) => start_returned_guest(context, id, guest, debt),
+            (false, _) => starts::start_returned_guest(context, id, guest, debt)?,
         }
         return Ok(());
     }
@@ -278,7 +282,7 @@ fn return_non_ha_guest(
         give_up_return(context, id, debt, &guest.node, &why);
         return Ok(());
     }
-    if !move_retries::may_start_move(context, id, false)? {
+    if !move_retries::may_start_move(context, id, false)? || starts::must_wait_for_first_vm(context, debt) {
         progress.not_ready.insert(id);
         return Ok(());
     }
@@ -323,23 +327,5 @@ fn return_non_ha_guest(
     {
         progress.record_started_move(&guest.node, &node, &need);
     }
-    Ok(())
-}
-
-fn start_returned_guest(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
-    let key = StepKey::Start(id);
-    let tries = context.attempt_count(&key);
-    if tries >= context.view.rules.limits.migration_tries_max * 2 {
-        give_up_return(context, id, debt, &guest.node, "it does not start; read its task log");
-        return;
-    }
-    let action = StepAction::Start { guest: id, kind: guest.kind, on: guest.node.clone() };
-    let planned = context.plan_step_if_due(&key, action, START_SETTLE_TIME);
-    if planned {
-        if tries == 0 {
-            context.record_event(ReturnEvent::StartedAgain { guest: id, name: debt.name.clone() });
-        }
-        let since = context.view.now;
-        set_guest_location(context, id, GuestLocation::Returning { from: guest.node.clone(), since });
-    }
+    context.ensure_not_refused(&key)
 }

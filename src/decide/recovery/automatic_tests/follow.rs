@@ -4,19 +4,19 @@ use std::time::Duration;
 
 use pitlane_model::journal::RecoveryEvent;
 use pitlane_model::recovery::{
-    CopyMaker, CopyRemoval, NodeRestoreJobs, Postponement, RestoreCallAction, RestoreJob, RestoreJobState,
-    RestoreJobStatus, RestoreStep, RestoreTestChange, RestoreTestEvent, RestoreTestLedger, SpentTest, TestCopy,
-    TestCopyPhase,
+    CopyMaker, CopyRemoval, NodeRestoreJobs, Postponement, RestoreJob, RestoreJobState, RestoreJobStatus, RestoreStep,
+    RestoreTestChange, RestoreTestEvent, RestoreTestLedger, SpentTest, TestCopy, TestCopyPhase,
 };
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::{Period, age_at, time_after};
+use pitlane_model::wait::Wait;
 
 use super::choice::{next_copy_id, test_job_id};
 use super::gate::ClusterActivity;
 use super::outcome::{NoResultCause, TestOutcome, judge_job};
 use super::{budget, hiding, notices, test_rules_if_enabled};
+use crate::gate::{ClearedActions, ScriptPurpose};
 use crate::notices::add_journal_entry;
-use crate::recovery::execution::scripts::add_script_call;
 use crate::view::DecisionView;
 
 /// How long a planned test waits for the first answer of its node's script.
@@ -41,6 +41,7 @@ pub(super) struct TestTurn<'t> {
     pub ledger: RestoreTestLedger,
     pub activity: &'t ClusterActivity<'t>,
     pub view: &'t DecisionView<'t>,
+    pub actions: &'t mut ClearedActions,
     pub decision: &'t mut TurnDecision,
 }
 
@@ -88,12 +89,15 @@ impl TestTurn<'_> {
             self.record_missing_result(copy, NoResultCause::Node, reason);
             return false;
         }
+        if let Err(refusal) = self.begin_job(&copy.job) {
+            self.record_missing_result(copy, NoResultCause::Interrupted, refusal.to_string());
+            return false;
+        }
         copy.phase = TestCopyPhase::Sent;
         let from = copy.from.clone();
         let to = copy.to.clone();
         let by = copy.requested_by.clone();
         self.record_change(copy, RestoreTestChange::Started { from, to, by });
-        self.call_script(RestoreCallAction::Begin(copy.job.clone()));
         true
     }
 
@@ -105,14 +109,17 @@ impl TestTurn<'_> {
                 && (copy.phase == TestCopyPhase::Planned || self.follow_removal_returning_is_owed(copy, report));
         }
         if let Some(reason) = self.reason_to_cancel(copy).filter(|_| copy.phase == TestCopyPhase::Sent) {
-            self.record_change(copy, RestoreTestChange::Cancelling { reason: reason.clone() });
-            copy.phase = TestCopyPhase::Cancelling { since: self.view.now, reason };
+            self.start_cancelling(copy, reason);
         }
         match (&copy.phase, report) {
             (TestCopyPhase::Cancelling { .. }, Some(_)) => {
-                self.call_script(RestoreCallAction::Cancel { node: copy.job.node.clone(), id: copy.job.id.clone() });
+                self.actions.cancel_restore_job(&copy.job, self.view);
             }
-            (_, Some(_)) if status.is_none() => self.call_script(RestoreCallAction::Begin(copy.job.clone())),
+            (_, Some(_)) if status.is_none() => {
+                if let Err(refusal) = self.begin_job(&copy.job) {
+                    self.start_cancelling(copy, refusal.to_string());
+                }
+            }
             (_, None) if self.is_gone_without_report(copy) => {
                 let reason = format!("the result could not be read from {}", copy.job.node);
                 self.ledger.retired_ids.insert(copy.id);
@@ -123,6 +130,11 @@ impl TestTurn<'_> {
             _ => {}
         }
         true
+    }
+
+    fn start_cancelling(&mut self, copy: &mut TestCopy, reason: String) {
+        self.record_change(copy, RestoreTestChange::Cancelling { reason: reason.clone() });
+        copy.phase = TestCopyPhase::Cancelling { since: self.view.now, reason };
     }
 
     fn reason_to_cancel(&self, copy: &TestCopy) -> Option<String> {
@@ -225,7 +237,7 @@ impl TestTurn<'_> {
         add_journal_entry(self.view, self.decision, RecoveryEvent::RestoreTestChanged { test });
     }
 
-    pub(super) fn call_script(&mut self, action: RestoreCallAction) {
-        add_script_call(action, self.view, self.decision);
+    pub(super) fn begin_job(&mut self, job: &RestoreJob) -> Result<(), Wait> {
+        self.actions.begin_restore_job(job, ScriptPurpose::RestoreTest, self.view)
     }
 }

@@ -4,10 +4,12 @@ use std::time::Duration;
 
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::observation::Observed;
-use pitlane_model::rules::{AutomationMode, Rules};
+use pitlane_model::rules::Rules;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::time::{Time, age_at, format_timestamp, time_after};
 
+use crate::gate::mode::ensure_orders_act;
+use crate::gate::pause::paused_by;
 use crate::view::DecisionView;
 
 /// No test runs in this time before planned maintenance, so that its copy is gone when the drain is planned.
@@ -23,30 +25,23 @@ pub(super) struct ClusterActivity<'a> {
     pub rules: &'a Rules,
     /// The cases that this turn has opened or changed.
     changed_cases: Vec<Case>,
-    is_paused: bool,
 }
 
 impl<'a> ClusterActivity<'a> {
     pub(super) fn from_state(state: &'a StoredState, observed: &'a Observed, rules: &'a Rules) -> Self {
-        let is_paused = observed.kill_file || state.paused.is_some();
-        Self { state, observed, rules, changed_cases: Vec::new(), is_paused }
+        Self { state, observed, rules, changed_cases: Vec::new() }
     }
 
     pub(super) fn after_decision(view: &DecisionView<'a>, decision: &TurnDecision) -> Self {
-        let pause = decision.pause.as_ref().unwrap_or(&view.state.paused);
-        Self {
-            changed_cases: decision.cases.clone(),
-            is_paused: view.seen.kill_file || pause.is_some(),
-            ..Self::from_state(view.state, view.seen, view.rules)
-        }
+        Self { changed_cases: decision.cases.clone(), ..Self::from_state(view.state, view.seen, view.rules) }
     }
 
     /// Why no job may be sent to a node, not even one that removes a copy.
     pub(super) fn reason_not_to_act(&self) -> Option<String> {
-        if self.is_paused {
+        if paused_by(self.state, self.observed).is_some() {
             return Some("pitlane is paused".to_owned());
         }
-        (self.rules.mode == AutomationMode::Observe).then(|| "pitlane is in mode observe".to_owned())
+        ensure_orders_act(self.rules).is_err().then(|| "pitlane is in mode observe".to_owned())
     }
 
     /// Why no test may run in the next `duration`, as a clause.

@@ -35,6 +35,7 @@ use pitlane_model::time::{Period, age_at, is_within_last};
 pub(super) use schedule::describe_schedule;
 
 use super::facts::RecoveryFacts;
+use crate::gate::ClearedActions;
 use crate::view::DecisionView;
 
 /// How long a search that found nothing to test is not repeated.
@@ -114,14 +115,18 @@ fn accepted_test_request<'s>(state: &'s StoredState, decision: &TurnDecision) ->
 
 /// Follows the running test, and starts the next one. Call it after the cases are in the decision, so that a drain that
 /// begins in this turn counts. Returns the longest time until the next turn, if a test needs one soon.
-pub(crate) fn advance_restore_tests(view: &DecisionView, decision: &mut TurnDecision) -> Option<Period> {
+pub(crate) fn advance_restore_tests(
+    view: &DecisionView,
+    actions: &mut ClearedActions,
+    decision: &mut TurnDecision,
+) -> Option<Period> {
     let stored = &view.state.test_ledger;
     let tests = test_rules_if_enabled(view.rules);
     if tests.is_none() && stored.enabled_since.is_none() && stored.copies.is_empty() {
         return None;
     }
     let activity = ClusterActivity::after_decision(view, decision);
-    let mut turn = TestTurn { ledger: stored.clone(), activity: &activity, view, decision };
+    let mut turn = TestTurn { ledger: stored.clone(), activity: &activity, view, actions, decision };
     turn.ledger.enabled_since = tests.and(stored.enabled_since.or(Some(view.now)));
     turn.follow_copies();
     if let (Some(tests), Some(catalog)) = (tests, view.seen.recovery_catalog.last_value()) {

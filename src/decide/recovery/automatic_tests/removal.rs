@@ -3,8 +3,7 @@
 use std::time::Duration;
 
 use pitlane_model::recovery::{
-    CopyRemoval, NodeRestoreJobs, RestoreCallAction, RestoreJob, RestoreJobState, RestoreStep, RestoreTestChange,
-    TestCopy, TestCopyPhase,
+    CopyRemoval, NodeRestoreJobs, RestoreJob, RestoreJobState, RestoreStep, RestoreTestChange, TestCopy, TestCopyPhase,
 };
 use pitlane_model::time::{Time, age_at, is_within_last};
 
@@ -73,7 +72,9 @@ impl TestTurn<'_> {
             removal.attempts += 1;
             removal.attempted_at = Some(now);
         }
-        self.call_script(RestoreCallAction::Begin(removal_job(copy, removal.attempts)));
+        if let Err(refusal) = self.begin_job(&removal_job(copy, removal.attempts)) {
+            removal.failure = Some(refusal.to_string());
+        }
     }
 
     /// Whether the copy counts as gone although the script cannot be asked, as when its key was taken away.

@@ -59,6 +59,7 @@ impl SharedInputs {
 #[derive(PartialEq, Hash)]
 struct NodeTraits<'a> {
     is_in_service: bool,
+    has_fault: bool,
     threads: Option<u32>,
     machine: Option<&'a NodeCapabilities>,
     /// The storages that the node lists, and whether each is inactive.
@@ -74,6 +75,7 @@ impl<'a> NodeTraits<'a> {
         let configured = facts.cluster.stores.iter().filter(|(_, store)| store.shared && store.is_available_on(node));
         Self {
             is_in_service: capacity.is_in_service(node),
+            has_fault: capacity.has_fault(node),
             threads: row.and_then(|row| row.capacity).map(|capacity| capacity.cores),
             machine: facts.cluster.machines.get(node),
             listed_storages: listed.map(|(name, storage)| (name.as_str(), storage.inactive)).collect(),

@@ -21,6 +21,7 @@ pub(super) use put_back::{can_put_back, is_leftover_of_other_outage};
 
 use super::facts::RecoveryFacts;
 use super::power_off_evidence::may_run_recovery_commands;
+use crate::gate::ClearedActions;
 
 /// Reads the script wherever it is or will be needed, so that the turn that accepts an approval can start the jobs.
 pub(super) fn plan_script_reads(state: &StoredState, read_plan: &mut ReadPlan) {
@@ -45,13 +46,13 @@ pub(super) fn has_work_left(outage: &Outage) -> bool {
 /// Follows the jobs of all outages, and begins those that are due. Call it after the plans are complete.
 pub(super) fn run_approved_recoveries(
     outages: &mut [Outage],
-    is_paused: bool,
+    actions: &mut ClearedActions,
     facts: &RecoveryFacts,
     decision: &mut TurnDecision,
 ) {
     let view = facts.view;
     let Ok(cluster) = view.ensure_guests_visible().and(view.cluster()) else { return };
-    let may_act = !is_paused && scripts::why_script_is_not_used(view).is_none();
+    let may_act = view.name_of_pausing_person_or_file().is_none() && scripts::why_script_is_not_used(view).is_none();
     for outage in outages.iter_mut() {
         for index in 0..outage.lines.len() {
             tracking::track_guest(outage, index, cluster, facts, decision);
@@ -73,9 +74,9 @@ pub(super) fn run_approved_recoveries(
     }
     for outage in outages {
         if may_act {
-            tracking::send_unreported_jobs(outage, view, decision);
+            tracking::send_unreported_jobs(outage, view, actions);
         }
-        scripts::report_silent_scripts(outage, cluster, facts, decision);
+        scripts::report_silent_scripts(outage, cluster, actions, facts, decision);
         let stage = find_stage(outage, may_act, facts);
         decision.display.automatic_recoveries.extend(stage.map(|stage| (outage.node.clone(), stage)));
     }

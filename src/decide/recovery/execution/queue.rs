@@ -87,6 +87,8 @@ impl RecoveryQueue<'_> {
             Some("its configuration file to be put back".to_owned())
         } else if let Some(node) = nodes.find(|node| scripts::read_jobs_of(node, view).is_err()) {
             Some(format!("pitlane-restore on {node} to answer"))
+        } else if view.cluster().is_ok() && view.ha_status().is_err() {
+            Some("HA's status, which says whether its target is in maintenance".to_owned())
         } else if let Some(server) = servers.next() {
             Some(format!("guest {}, which serves its storage", server.recovery_info.guest))
         } else {

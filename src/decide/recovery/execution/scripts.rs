@@ -6,33 +6,27 @@ use std::time::Duration;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::recovery::{
-    ExecutionEvent, JobRun, NodeRestoreJobs, Outage, RestoreCall, RestoreCallAction, RestoreJob, RestoreJobStatus,
+    ExecutionEvent, JobRun, NodeRestoreJobs, Outage, RestoreCallAction, RestoreJob, RestoreJobStatus,
 };
-use pitlane_model::rules::AutomationMode;
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::state::TurnDecision;
-use pitlane_model::time::{Time, age_at, time_after};
+use pitlane_model::time::{Time, age_at};
 
 use super::{jobs, notices};
+use crate::gate::ClearedActions;
+use crate::gate::mode::ensure_orders_act;
 use crate::recovery::facts::RecoveryFacts;
-use crate::requests::MANUAL_POLICY;
 use crate::view::DecisionView;
 
 /// How long a script may be silent before operators are paged and offered the printed commands instead.
 const SILENCE_MAX: Duration = Duration::from_secs(60);
 pub(crate) const JOB_NOT_ACCEPTED: &str = "it lists its jobs, but accepts no new one; pitlane's log has the cause";
 
-/// The policy `manual` governs what people ask for, and can lower the mode.
-pub(crate) fn are_orders_only_observed(view: &DecisionView) -> bool {
-    let policy = view.rules.find_policy(&MANUAL_POLICY.into());
-    policy.map_or(view.rules.mode, |policy| view.rules.effective_mode(policy)) == AutomationMode::Observe
-}
-
 /// Why pitlane only prints commands, if it does.
 pub(crate) fn why_script_is_not_used(view: &DecisionView) -> Option<&'static str> {
     if !view.rules.recovery.has_restore_key {
         Some("pitlane has no key for pitlane-restore; set hand.restore_key, or paste the plan's commands")
-    } else if are_orders_only_observed(view) {
+    } else if ensure_orders_act(view.rules).is_err() {
         Some("pitlane changes nothing in mode observe; set another mode, or paste the plan's commands")
     } else {
         None
@@ -49,12 +43,6 @@ pub(crate) fn is_unknown_to_its_node(job: &RestoreJob, view: &DecisionView) -> b
     read_jobs_of(&job.node, view).is_ok_and(|reading| !reading.jobs.contains_key(&job.id))
 }
 
-/// Adds a call of the script to the decision, with the deadline that every step has.
-pub(crate) fn add_script_call(action: RestoreCallAction, view: &DecisionView, decision: &mut TurnDecision) {
-    let not_after = time_after(view.now, view.rules.limits.step_for.0);
-    decision.restore_calls.push(RestoreCall { action, not_after });
-}
-
 pub(crate) fn reported_status<'a>(run: &JobRun, view: &DecisionView<'a>) -> Option<&'a RestoreJobStatus> {
     read_jobs_of(&run.current.node, view).ok()?.jobs.get(&run.current.id)
 }
@@ -69,11 +57,11 @@ pub(super) fn has_been_silent_for_long(node: &NodeName, outage: &Outage, now: Ti
 
 /// Whether this turn sends the node a job that an earlier turn has stored. A node with a full disk lists its jobs, but
 /// cannot start one.
-fn is_job_sent_again(node: &NodeName, view: &DecisionView, decision: &TurnDecision) -> bool {
+fn is_job_sent_again(node: &NodeName, view: &DecisionView, actions: &ClearedActions) -> bool {
     let lines = view.state.outages.iter().flat_map(|outage| &outage.lines);
     let stored = lines.filter_map(|restore| restore.execution.run.as_ref()).map(|run| &run.current);
     stored.filter(|job| &job.node == node).any(|job| {
-        decision.restore_calls.iter().any(|call| matches!(&call.action, RestoreCallAction::Begin(sent) if sent == job))
+        actions.restore_calls.iter().any(|call| matches!(&call.action, RestoreCallAction::Begin(sent) if sent == job))
     })
 }
 
@@ -81,6 +69,7 @@ fn is_job_sent_again(node: &NodeName, view: &DecisionView, decision: &TurnDecisi
 pub(super) fn report_silent_scripts(
     outage: &mut Outage,
     cluster: &ClusterSnapshot,
+    actions: &ClearedActions,
     facts: &RecoveryFacts,
     decision: &mut TurnDecision,
 ) {
@@ -93,7 +82,7 @@ pub(super) fn report_silent_scripts(
         }
     }
     let why_silent = |node: &NodeName| match read_jobs_of(node, view) {
-        Ok(_) => is_job_sent_again(node, view, decision).then(|| JOB_NOT_ACCEPTED.to_owned()),
+        Ok(_) => is_job_sent_again(node, view, actions).then(|| JOB_NOT_ACCEPTED.to_owned()),
         Err(why) => Some(why.to_string()),
     };
     let silent: BTreeMap<_, _> =

@@ -4,14 +4,15 @@ use std::time::Duration;
 
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::recovery::{
-    ExecutionEvent, GuestRestore, JobFailure, JobPurpose, JobRun, Outage, RestoreCallAction, RestoreJobState,
-    RestoreJobStatus, RestoreRefusal, RestoreStep,
+    ExecutionEvent, GuestRestore, JobFailure, JobPurpose, JobRun, Outage, RestoreJobState, RestoreJobStatus,
+    RestoreRefusal, RestoreStep,
 };
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::time::{Time, age_at, time_after};
 
 use super::{notices, put_back, scripts};
+use crate::gate::{ClearedActions, ScriptPurpose, is_target_ruled_out};
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::power_off_evidence::may_run_recovery_commands;
 use crate::view::DecisionView;
@@ -237,20 +238,24 @@ fn fail_if_started_guest_stopped(restore: &mut GuestRestore, now: Time) -> Optio
 
 /// Sends each stored job that its node does not report. One that must not begin any more is cancelled instead, because
 /// an earlier call may still arrive.
-pub(super) fn send_unreported_jobs(outage: &Outage, view: &DecisionView, decision: &mut TurnDecision) {
+pub(super) fn send_unreported_jobs(outage: &Outage, view: &DecisionView, actions: &mut ClearedActions) {
     for restore in &outage.lines {
         let Some(JobRun { purpose, current: job, .. }) = &restore.execution.run else { continue };
         if !scripts::is_unknown_to_its_node(job, view) {
             continue;
         }
         let is_needed = restore.progress.is_open() && outage.affects_guest(&restore.recovery_info);
-        let action = match purpose {
-            JobPurpose::Recover if !is_needed => {
-                RestoreCallAction::Cancel { node: job.node.clone(), id: job.id.clone() }
-            }
+        let mut begin = |purpose| actions.begin_restore_job(job, purpose, view);
+        let must_cancel = match purpose {
+            JobPurpose::Recover if !is_needed => true,
             JobPurpose::Recover if !may_run_recovery_commands(outage, view) => continue,
-            JobPurpose::Recover | JobPurpose::PutFileBack => RestoreCallAction::Begin(job.clone()),
+            JobPurpose::Recover => begin(ScriptPurpose::Recover).is_err_and(|refusal| is_target_ruled_out(&refusal)),
+            JobPurpose::PutFileBack => {
+                begin(ScriptPurpose::PutBack).is_err_and(|refusal| is_target_ruled_out(&refusal))
+            }
         };
-        scripts::add_script_call(action, view, decision);
+        if must_cancel {
+            actions.cancel_restore_job(job, view);
+        }
     }
 }

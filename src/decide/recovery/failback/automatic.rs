@@ -8,28 +8,45 @@ use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{GuestId, Person};
 use pitlane_model::journal::{JournalEntry, JournalEvent, RecoveryEvent};
 use pitlane_model::notice::NoticeUrgency::Tell;
+use pitlane_model::observation::ReadPlan;
 use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, PowerState};
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{
-    FailbackEvent, FailbackMigration, FailbackOrder, Outage, RestoreCallAction, RestoreJob, RestoreJobState,
+    FailbackEvent, FailbackMigration, FailbackOrder, Outage, RecoveryRequest, RestoreJob, RestoreJobState,
 };
-use pitlane_model::state::TurnDecision;
+use pitlane_model::request::RequestKind;
+use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_guest_ids;
 use pitlane_model::time::{age_at, is_within_last};
 
 use super::migration::ReturningGuest;
 use crate::approval::{ApprovalRule, Approvers, SECOND_PERSON_WITHIN};
+use crate::gate::{self, ActionKind, ClearedActions, Intent, ScriptPurpose};
 use crate::notices::case_texts::notice_text;
 use crate::recovery::capacity::RecoveryCapacity;
 use crate::recovery::execution::scripts::{
-    JOB_NOT_ACCEPTED, add_script_call, is_unknown_to_its_node, read_jobs_of, why_script_is_not_used,
+    JOB_NOT_ACCEPTED, is_unknown_to_its_node, read_jobs_of, why_script_is_not_used,
 };
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::notices::add_recovery_notice;
 
 /// How long the node of a migration may be silent before the failback is given up.
 const SILENCE_MAX: Duration = Duration::from_secs(300);
+
+/// Reads what the gate needs to know about the guests and their node, from the turn that answers the order.
+pub(crate) fn plan_failback_reads(outage: &Outage, state: &StoredState, read_plan: &mut ReadPlan) {
+    let is_requested = state.requests.iter().any(|request| {
+        matches!(&request.ask, RequestKind::Recovery(RecoveryRequest::Failback { node, .. }) if node == &outage.node)
+    });
+    if is_requested {
+        read_plan.guests.extend(outage.lines.iter().map(|restore| restore.recovery_info.guest));
+    }
+    if is_requested || outage.failback.is_running() {
+        read_plan.guests.extend(outage.failback.ordered_guests());
+        read_plan.surveys.insert(outage.node.clone());
+    }
+}
 
 /// Accepts the order to move `named_guests` back, or all that pitlane can move if none is named.
 pub(crate) fn order_failback(
@@ -117,11 +134,12 @@ fn call_off_failback(outage: &mut Outage, why: String, facts: &RecoveryFacts, de
 /// Follows the running migration, and begins the next one.
 pub(crate) fn advance_failback(
     outage: &mut Outage,
-    is_paused: bool,
+    actions: &mut ClearedActions,
     facts: &RecoveryFacts,
     decision: &mut TurnDecision,
 ) {
     let view = facts.view;
+    let is_paused = view.name_of_pausing_person_or_file().is_some();
     let Ok(cluster) = view.ensure_guests_visible().and(view.cluster()) else { return };
     if !outage.failback.is_running() {
         return;
@@ -138,12 +156,14 @@ pub(crate) fn advance_failback(
     if let Some(FailbackMigration { job, is_called_off, .. }) = outage.failback.current.as_ref().filter(|_| !is_paused)
         && is_unknown_to_its_node(job, facts.view)
     {
-        let action = if *is_called_off {
-            RestoreCallAction::Cancel { node: job.node.clone(), id: job.id.clone() }
-        } else {
-            RestoreCallAction::Begin(job.clone())
-        };
-        add_script_call(action, view, decision);
+        // An earlier call may still arrive, so a job that must not begin any more is cancelled.
+        let must_cancel = *is_called_off
+            || actions
+                .begin_restore_job(job, ScriptPurpose::Failback, view)
+                .is_err_and(|refusal| gate::is_target_ruled_out(&refusal));
+        if must_cancel {
+            actions.cancel_restore_job(job, view);
+        }
     }
 }
 
@@ -261,8 +281,10 @@ fn store_next_migration(
     let is_unlocked = |guest: &GuestId| cluster.guests.get(guest).is_none_or(|row| row.lock.is_none());
     let index = outage.failback.waiting.iter().position(is_unlocked).unwrap_or_default();
     let Some(guest) = outage.failback.waiting.get(index).copied() else { return };
+    let clearance = gate::check_intent(&Intent::for_guest(ActionKind::Failback, guest, &outage.node), facts.view);
     outage.failback.waiting.remove(index);
-    match plan_migration(guest, outage, cluster, facts) {
+    let planned = plan_migration(guest, outage, cluster, facts);
+    match planned.and_then(|job| clearance.map(|()| job).map_err(|refusal| refusal.to_string())) {
         Ok(job) => {
             outage.failback.jobs_issued += 1;
             outage.failback.current = Some(FailbackMigration { job, silent_since: None, is_called_off: false });

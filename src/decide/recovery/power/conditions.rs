@@ -9,7 +9,6 @@ use pitlane_model::observed::{ClusterSnapshot, PowerState};
 use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{GuestRestore, Outage, PowerReading, RestoreResult, format_power_command};
 use pitlane_model::rules::DeclaredLocation;
-use pitlane_model::state::TurnDecision;
 use pitlane_model::text::words::{format_guest_ids, format_list};
 use pitlane_model::wait::Wait;
 
@@ -17,8 +16,8 @@ use super::configured_serial;
 use crate::cluster_needs::ceph;
 use crate::cluster_needs::quorum::votes_left_without_node;
 use crate::cluster_needs::storage_servers::StorageServer;
+use crate::gate::mode::ensure_orders_act;
 use crate::own_guest::find_guest_running_pitlane;
-use crate::recovery::execution::scripts::are_orders_only_observed;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::power_off_evidence::fresh_power_reading;
 
@@ -27,7 +26,6 @@ pub(super) struct PowerConditions<'a> {
     /// The node's newest outage.
     outage: Option<&'a Outage>,
     facts: &'a RecoveryFacts<'a>,
-    paused_by: Option<String>,
 }
 
 pub(super) fn describe_missing_outage(node: &NodeName) -> String {
@@ -43,16 +41,7 @@ pub(super) fn describe_other_machine(node: &NodeName) -> String {
 
 impl<'a> PowerConditions<'a> {
     pub(super) fn new(node: &'a NodeName, outage: Option<&'a Outage>, facts: &'a RecoveryFacts<'a>) -> Self {
-        Self { node, outage, facts, paused_by: facts.view.name_of_pausing_person_or_file() }
-    }
-
-    /// Takes into account a pause that was requested or lifted in this turn.
-    pub(super) fn with_pause_of_this_turn(self, decision: &TurnDecision) -> Self {
-        match &decision.pause {
-            Some(Some(pause)) => Self { paused_by: Some(pause.by.to_string()), ..self },
-            Some(None) if !self.facts.view.seen.kill_file => Self { paused_by: None, ..self },
-            _ => self,
-        }
+        Self { node, outage, facts }
     }
 
     pub(super) fn ensure_no_order_is_running(&self) -> Result<(), String> {
@@ -156,9 +145,9 @@ impl<'a> PowerConditions<'a> {
             ))
         } else if fresh_power_reading(node, view) == Ok(PowerReading::OtherMachine) {
             Err(describe_other_machine(node))
-        } else if are_orders_only_observed(view) {
+        } else if ensure_orders_act(view.rules).is_err() {
             Err("the mode is observe, so pitlane changes nothing; set mode: approve".to_owned())
-        } else if let Some(by) = &self.paused_by {
+        } else if let Some(by) = view.name_of_pausing_person_or_file() {
             Err(format!("pitlane is paused by {by}; resume it first"))
         } else {
             Ok(())

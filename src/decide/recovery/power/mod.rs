@@ -70,7 +70,7 @@ pub(super) fn accept_power_request(
     let view = facts.view;
     let node = request.node;
     let outage = outages.iter_mut().rfind(|outage| &outage.node == node);
-    let conditions = PowerConditions::new(node, outage.as_deref(), facts).with_pause_of_this_turn(decision);
+    let conditions = PowerConditions::new(node, outage.as_deref(), facts);
     conditions.ensure_no_order_is_running()?;
     let may_stop = conditions.ensure_allowed(request.to, request.may_stop.as_ref())?;
     let outage = outage.ok_or_else(|| conditions::describe_missing_outage(node))?;

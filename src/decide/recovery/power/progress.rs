@@ -10,6 +10,7 @@ use pitlane_model::time::{Period, Time, time_after};
 
 use super::conditions::{PowerConditions, describe_other_machine};
 use super::{configured_serial, store_and_journal_order};
+use crate::gate::ClearedActions;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::power_off_evidence::fresh_power_reading;
 use crate::view::DecisionView;
@@ -22,6 +23,7 @@ const CONFIRM_WITHIN: Period = Period::mins(2);
 /// `facts` is `None` if the recovery catalog was not read in this turn. The order then waits, until its deadline.
 pub(in crate::recovery) fn advance_power_order(
     outage: &mut Outage,
+    actions: &mut ClearedActions,
     facts: Option<&RecoveryFacts>,
     view: &DecisionView,
     decision: &mut TurnDecision,
@@ -32,7 +34,7 @@ pub(in crate::recovery) fn advance_power_order(
             Err("no second person gave the same order in time, so nothing was sent".to_owned())
         }
         PowerOrderState::Accepted => {
-            state_after_acceptance(&order, outage, facts, view, decision).map_err(|why| why + "; nothing was sent")
+            send_command_if_allowed(&order, outage, facts, view, actions).map_err(|why| why + "; nothing was sent")
         }
         PowerOrderState::Sent { sent_at } => state_after_sending(&order, sent_at, view),
         _ => return,
@@ -44,13 +46,6 @@ pub(in crate::recovery) fn advance_power_order(
     };
     if let PowerOrderState::Sent { sent_at } = order.state {
         order.deadline = time_after(sent_at, CONFIRM_WITHIN.0);
-        decision.power_calls.push(PowerCall {
-            node: order.node.clone(),
-            to: order.to,
-            serial: configured_serial(&order.node, view.rules).unwrap_or_default().to_owned(),
-            sent_at,
-            not_after: time_after(sent_at, CALL_WITHIN.0),
-        });
         if order.to == OnOff::On {
             // What a person saw, or the watchdog did, says nothing about a server that boots again.
             outage.availability.restart_offline_period(view.now);
@@ -64,15 +59,16 @@ fn is_overdue(order: &PowerOrder, view: &DecisionView) -> bool {
     view.now >= order.deadline || view.now < order.at
 }
 
-/// Returns `Sent` if the command may be sent in this turn, and `None` while the order waits.
-fn state_after_acceptance(
+/// Returns `Sent` if the command is sent in this turn, and `None` while the order waits.
+fn send_command_if_allowed(
     order: &PowerOrder,
     outage: &Outage,
     facts: Option<&RecoveryFacts>,
     view: &DecisionView,
-    decision: &TurnDecision,
+    actions: &mut ClearedActions,
 ) -> Result<Option<PowerOrderState>, String> {
-    let cluster = view.cluster();
+    // One member alone may have lost sight of a node that the others still see.
+    let cluster = view.second_member_snapshot(&order.node);
     let reading = fresh_power_reading(&order.node, view);
     if is_overdue(order, view) {
         return Err(match (cluster, reading) {
@@ -83,10 +79,21 @@ fn state_after_acceptance(
     }
     let is_stored = view.state.outages.iter().any(|stored| stored.power_order.as_ref() == Some(order));
     let Some(facts) = facts.filter(|_| is_stored && cluster.is_ok()) else { return Ok(None) };
-    let conditions = PowerConditions::new(&order.node, Some(outage), facts).with_pause_of_this_turn(decision);
+    let conditions = PowerConditions::new(&order.node, Some(outage), facts);
     conditions.ensure_allowed(order.to, order.may_stop.as_ref())?;
     // The command is sent only once, so it is not spent on a BMC that does not answer.
-    Ok(reading.is_ok().then_some(PowerOrderState::Sent { sent_at: view.now }))
+    if reading.is_err() {
+        return Ok(None);
+    }
+    let call = PowerCall {
+        node: order.node.clone(),
+        to: order.to,
+        serial: configured_serial(&order.node, view.rules).unwrap_or_default().to_owned(),
+        sent_at: view.now,
+        not_after: time_after(view.now, CALL_WITHIN.0),
+    };
+    actions.switch_power(call, view).map_err(|refusal| refusal.to_string())?;
+    Ok(Some(PowerOrderState::Sent { sent_at: view.now }))
 }
 
 fn state_after_sending(

@@ -18,8 +18,8 @@ impl RestorePlanner<'_> {
         for node in nodes.filter(|node| self.can_reach_backup(node, backup_storage)) {
             let Some(storage) = self.best_restore_storage(node) else { continue };
             let cannot_start = self.capacity.start_obstacle(self.recovery_info, &needs, node).is_some();
-            let drawbacks = (cannot_start, !self.has_disk_on(storage));
-            if drawbacks == (false, false) {
+            let drawbacks = (cannot_start, self.capacity.has_fault(node), !self.has_disk_on(storage));
+            if drawbacks == (false, false, false) {
                 return Some((node, storage));
             }
             if best.is_none_or(|(fewest, _)| drawbacks < fewest) {

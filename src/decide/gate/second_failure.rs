@@ -2,15 +2,56 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::case::Case;
+use pitlane_model::case::{Case, Handover, Phase};
 use pitlane_model::ids::OsdId;
 use pitlane_model::observed::Osd;
 use pitlane_model::text::words::{format_list, format_osds_with_is_or_are};
-use pitlane_model::wait::{AlarmWait, FailedNodes, Wait};
+use pitlane_model::wait::{AlarmWait, FailedNodes, ReadingSource, Wait};
 
+use super::{ActionKind, Intent, RuleScope};
 use crate::cluster_needs::spare_nodes::is_off_on_purpose;
 use crate::in_place;
-use crate::view::DecisionView;
+use crate::view::{DecisionView, unread_source_wait};
+
+pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
+    use ActionKind::*;
+    match kind {
+        Evacuate | Shutdown | NodeJob => RuleScope::Checked(ensure_no_second_failure),
+        HaEvacuate | Hold => {
+            RuleScope::Exempt("a node that is out must stay protected; a drain stops before it gets this far")
+        }
+        MoveBack | Restart | Return | HaReturn | UndoStop | Recover | PutBack | Failback | Power => {
+            RuleScope::Exempt("it brings guests or nodes back")
+        }
+        RestoreTest => RuleScope::Exempt("tests give way to the first failure already"),
+        Chore | Release | CallOff => RuleScope::Unrelated,
+    }
+}
+
+fn ensure_no_second_failure(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    // Only a case has a verdict that lets a node be emptied or restarted.
+    let case = intent.case.ok_or_else(|| unread_source_wait(ReadingSource::Node))?;
+    find_second_failure(case, view)?.map_or(Ok(()), Err)
+}
+
+/// Whether the node of `other` has died, and the verdict of `case` did not count on that.
+fn has_died_unforeseen(other: &Case, case: &Case) -> bool {
+    let died_at = match &other.phase {
+        Phase::Stranded { since, .. } => *since,
+        Phase::HandedOver { handover: Handover::Died { at }, .. }
+        | Phase::Proving { handover: Handover::Died { at }, .. }
+        | Phase::GivingBack { handover: Some(Handover::Died { at }), .. } => *at,
+        Phase::Confirming { .. }
+        | Phase::Preparing { .. }
+        | Phase::Draining { .. }
+        | Phase::HandedOver { .. }
+        | Phase::Proving { .. }
+        | Phase::GivingBack { .. }
+        | Phase::Closed { .. } => return false,
+    };
+    let drain_began = case.took.map_or(case.phase.since(), |took| took.since.min(case.phase.since()));
+    died_at >= drain_began
+}
 
 /// Another failure in the cluster, if there is one.
 ///
@@ -19,7 +60,10 @@ use crate::view::DecisionView;
 pub(crate) fn find_second_failure(case: &Case, view: &DecisionView) -> Result<Option<Wait>, Wait> {
     let cluster = view.cluster()?;
     // A node that another case holds is no failure; the budget allowed it.
-    let held_nodes = view.nodes_held_by_other_cases(&case.node);
+    let mut held_nodes = view.nodes_held_by_other_cases(&case.node);
+    for dead in view.state.cases.iter().filter(|other| has_died_unforeseen(other, case)) {
+        held_nodes.remove(&dead.node);
+    }
     let offline: Vec<_> = cluster
         .nodes
         .iter()

@@ -1,0 +1,101 @@
+//! Starts guests that are home and stopped. One that does not start there is taken back to where it ran.
+
+use pitlane_model::ids::GuestId;
+use pitlane_model::journal::ReturnEvent;
+use pitlane_model::observed::{Guest, GuestKind, PowerState};
+use pitlane_model::owed::{GuestDebt, GuestLocation};
+use pitlane_model::step::StepAction;
+use pitlane_model::step_key::StepKey;
+use pitlane_model::time::is_within_last;
+use pitlane_model::wait::Wait;
+
+use crate::effects::guest_health::restart::{START_SETTLE_TIME, may_move_back, try_move_back, try_request_guest_start};
+use crate::effects::moves::guest::{give_up_return, set_guest_location};
+use crate::effects::moves::move_retries;
+use crate::turn::CaseContext;
+
+const DOES_NOT_START: &str = "it does not start; read its task log";
+
+pub(super) fn start_returned_guest(
+    context: &mut CaseContext,
+    id: GuestId,
+    guest: &Guest,
+    debt: &GuestDebt,
+) -> Result<(), Wait> {
+    let key = StepKey::Start(id);
+    let now = context.view.now;
+    if context.last_attempt(&key).is_some_and(|last| is_within_last(now, last.at, START_SETTLE_TIME))
+        && context.completed_outcome(&key).is_some()
+    {
+        return Ok(());
+    }
+    let from = match &debt.at {
+        GuestLocation::Returning { from, .. } => from,
+        _ => &guest.node,
+    };
+    let tries = context.attempt_count(&key);
+    let tries_max = context.view.rules.limits.migration_tries_max;
+    if tries >= tries_max && from != &guest.node && may_move_back(context, id, from) {
+        try_move_back(context, id, guest, from);
+        return context.ensure_not_refused(&StepKey::MoveBack(id));
+    }
+    if tries >= tries_max * 2 {
+        give_up_return(context, id, debt, &guest.node, DOES_NOT_START);
+        return Ok(());
+    }
+    let action = StepAction::Start { guest: id, kind: guest.kind, on: guest.node.clone() };
+    if context.plan_step_if_due(&key, action, START_SETTLE_TIME) {
+        if tries == 0 {
+            context.record_event(ReturnEvent::StartedAgain { guest: id, name: debt.name.clone() });
+        }
+        set_guest_location(context, id, GuestLocation::Returning { from: from.clone(), since: now });
+    }
+    context.ensure_not_refused(&key)
+}
+
+/// Whether this return has sent the guest back because it does not start at home.
+pub(super) fn is_taken_back(context: &CaseContext, id: GuestId) -> bool {
+    context.was_tried_in_phase(&StepKey::MoveBack(id))
+}
+
+/// The guest stays owed until it runs, or no start is left to try.
+pub(super) fn start_guest_that_was_taken_back(
+    context: &mut CaseContext,
+    id: GuestId,
+    guest: &Guest,
+    debt: &GuestDebt,
+) -> Result<(), Wait> {
+    if context.view.guest_detail(id)?.current_power(guest.power) == PowerState::Running {
+        let why = move_retries::failed_moves(context, id).map(|tries| tries.why.clone());
+        let why = why.unwrap_or_else(|| format!("it does not start on {}", debt.home));
+        give_up_return(context, id, debt, &guest.node, &why);
+    } else if guest.lock.is_none() && !try_request_guest_start(context, id, guest) {
+        give_up_return(context, id, debt, &guest.node, DOES_NOT_START);
+    }
+    Ok(())
+}
+
+/// Whether this is a running container, and no VM has shown yet that guests run on its home node.
+pub(super) fn would_be_first_restart_at_home(context: &CaseContext, debt: &GuestDebt) -> bool {
+    debt.kind == GuestKind::Lxc
+        && debt.was == PowerState::Running
+        && !running_vms_of_same_home(context, debt).any(|(_, vm)| vm.at == GuestLocation::Home)
+}
+
+/// A VM goes home before any container, because it goes on running if its migration fails.
+pub(super) fn must_wait_for_first_vm(context: &CaseContext, debt: &GuestDebt) -> bool {
+    let is_being_tried = |(id, vm): (&GuestId, &GuestDebt)| match vm.at {
+        GuestLocation::Returning { .. } => true,
+        GuestLocation::Away { .. } => move_retries::failed_moves(context, *id).is_some(),
+        _ => false,
+    };
+    would_be_first_restart_at_home(context, debt) && running_vms_of_same_home(context, debt).any(is_being_tried)
+}
+
+fn running_vms_of_same_home<'a>(
+    context: &'a CaseContext,
+    debt: &'a GuestDebt,
+) -> impl Iterator<Item = (&'a GuestId, &'a GuestDebt)> {
+    let guests = context.case.owed.guests.iter();
+    guests.filter(|(_, vm)| vm.kind == GuestKind::Qemu && vm.was == PowerState::Running && vm.home == debt.home)
+}

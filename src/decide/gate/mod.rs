@@ -1,0 +1,164 @@
+//! The gate that every action passes in the turn that sends it. The loop executes only [`Cleared`] values, and only
+//! this module can make one.
+//!
+//! Each rule is one file, which says for every [`ActionKind`] whether it is checked. Planners call the same functions
+//! to choose, so a refusal here means that something has changed since the plan.
+
+#![deny(clippy::wildcard_enum_match_arm)]
+
+mod intent;
+mod locks;
+pub(crate) mod mode;
+pub(crate) mod old_disks;
+pub(crate) mod pause;
+mod quorum;
+mod requirements;
+pub(crate) mod second_failure;
+pub(crate) mod target_fault;
+pub(crate) mod target_in_service;
+#[cfg(test)]
+mod tests;
+
+use std::ops::Deref;
+
+pub(crate) use intent::{ActionKind, Intent, ScriptPurpose};
+use pitlane_model::case::Case;
+use pitlane_model::helper_job::WorkCall;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::recovery::{PowerCall, RestoreCall, RestoreCallAction, RestoreJob};
+use pitlane_model::state::TurnDecision;
+use pitlane_model::step::Step;
+use pitlane_model::step_key::StepKey;
+use pitlane_model::time::time_after;
+use pitlane_model::wait::{TargetWait, Wait};
+
+use crate::migratability::MigrationObstacle;
+use crate::view::DecisionView;
+
+/// The rules with their names, in the order in which they are asked.
+const RULES: [(&str, Rule); 9] = [
+    ("pause", pause::rule_for),
+    ("mode", mode::rule_for),
+    ("quorum", quorum::rule_for),
+    ("second failure", second_failure::rule_for),
+    ("target in service", target_in_service::rule_for),
+    ("target's fault", target_fault::rule_for),
+    ("locks", locks::rule_for),
+    ("old disks", old_disks::rule_for),
+    ("requirements", requirements::rule_for),
+];
+
+type Rule = fn(ActionKind) -> RuleScope;
+
+/// What one rule says about one kind of action.
+enum RuleScope {
+    Checked(fn(&Intent, &DecisionView) -> Result<(), Wait>),
+    /// The rule could apply, and does not for this reason.
+    Exempt(#[cfg_attr(not(test), expect(dead_code, reason = "only the manual shows it"))] &'static str),
+    /// The action has nothing that the rule is about, such as a target.
+    Unrelated,
+}
+
+/// Asks every rule about an action, without clearing it.
+pub(crate) fn check_intent(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    RULES.iter().try_for_each(|(_, rule)| match rule(intent.kind) {
+        RuleScope::Checked(check) => check(intent, view),
+        RuleScope::Exempt(_) | RuleScope::Unrelated => Ok(()),
+    })
+}
+
+/// Whether the refusal rules the target out, so that waiting for another turn would not help.
+pub(crate) fn is_target_ruled_out(refusal: &Wait) -> bool {
+    matches!(refusal, Wait::Target(TargetWait::NoTarget { .. }))
+}
+
+fn refuse_target(guest: GuestId, node: &NodeName, obstacle: Option<MigrationObstacle>) -> Result<(), Wait> {
+    let Some(obstacle) = obstacle else { return Ok(()) };
+    let help = obstacle.specific_remedy();
+    Err(TargetWait::NoTarget { guest, blockers: vec![(node.clone(), obstacle.why)], help }.into())
+}
+
+/// An action that has passed every rule.
+#[derive(Debug)]
+pub struct Cleared<A>(A);
+
+impl<A> Deref for Cleared<A> {
+    type Target = A;
+
+    fn deref(&self) -> &A {
+        &self.0
+    }
+}
+
+fn clear<A>(action: A, intent: &Intent, view: &DecisionView) -> Result<Cleared<A>, Wait> {
+    check_intent(intent, view)?;
+    Ok(Cleared(action))
+}
+
+pub(crate) fn clear_step(step: Step, key: &StepKey, case: &Case, view: &DecisionView) -> Result<Cleared<Step>, Wait> {
+    let intent = Intent::of_step(&step.action, key, case, view)?;
+    clear(step, &intent, view)
+}
+
+pub(crate) fn clear_work_call(call: WorkCall, view: &DecisionView) -> Result<Cleared<WorkCall>, Wait> {
+    let intent = Intent::new(ActionKind::of_helper_job(&call.job));
+    clear(call, &intent, view)
+}
+
+/// Everything that one turn does to other systems, apart from notices.
+#[derive(Debug, Default)]
+pub struct ClearedActions {
+    pub power_calls: Vec<Cleared<PowerCall>>,
+    pub steps: Vec<Cleared<Step>>,
+    pub restore_calls: Vec<Cleared<RestoreCall>>,
+    pub work_calls: Vec<Cleared<WorkCall>>,
+    /// The IDs of the silences to end.
+    pub leaked_silences: Vec<Cleared<String>>,
+}
+
+impl ClearedActions {
+    pub(crate) fn begin_restore_job(
+        &mut self,
+        job: &RestoreJob,
+        purpose: ScriptPurpose,
+        view: &DecisionView,
+    ) -> Result<(), Wait> {
+        let call = restore_call(RestoreCallAction::Begin(job.clone()), view);
+        self.restore_calls.push(clear(call, &Intent::of_restore_job(job, purpose), view)?);
+        Ok(())
+    }
+
+    /// Callers repeat this until the node reports the job's end.
+    pub(crate) fn cancel_restore_job(&mut self, job: &RestoreJob, view: &DecisionView) {
+        let call = restore_call(RestoreCallAction::Cancel { node: job.node.clone(), id: job.id.clone() }, view);
+        self.restore_calls.extend(clear(call, &Intent::new(ActionKind::CallOff), view));
+    }
+
+    pub(crate) fn switch_power(&mut self, call: PowerCall, view: &DecisionView) -> Result<(), Wait> {
+        self.power_calls.push(clear(call, &Intent::new(ActionKind::Power), view)?);
+        Ok(())
+    }
+
+    /// A silence that may not be ended in this turn is found again in a later one.
+    pub(crate) fn end_leaked_silences(&mut self, ids: impl IntoIterator<Item = String>, view: &DecisionView) {
+        let intent = Intent::new(ActionKind::Release);
+        self.leaked_silences.extend(ids.into_iter().flat_map(|id| clear(id, &intent, view)));
+    }
+
+    /// Lists the actions in the decision, for the store and for `pitlane explain`.
+    pub(crate) fn record_in(&self, decision: &mut TurnDecision) {
+        decision.power_calls = copy_actions(&self.power_calls).collect();
+        decision.steps = copy_actions(&self.steps).collect();
+        decision.restore_calls = copy_actions(&self.restore_calls).collect();
+        decision.work_calls = copy_actions(&self.work_calls).collect();
+        decision.leaked = copy_actions(&self.leaked_silences).collect();
+    }
+}
+
+fn restore_call(action: RestoreCallAction, view: &DecisionView) -> RestoreCall {
+    RestoreCall { action, not_after: time_after(view.now, view.rules.limits.step_for.0) }
+}
+
+fn copy_actions<A: Clone>(actions: &[Cleared<A>]) -> impl Iterator<Item = A> {
+    actions.iter().map(|action| action.0.clone())
+}

@@ -1,0 +1,70 @@
+//! A guest migrates only to a node that offers what it needs. `placement` has the single requirements.
+
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{GuestKind, PowerState};
+use pitlane_model::seen::{PortError, Seen, UnseenReason};
+use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
+
+use super::{ActionKind, Intent, RuleScope, refuse_target};
+use crate::migratability::{MigrationObstacle, MigrationTargets};
+use crate::view::DecisionView;
+
+pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
+    use ActionKind::*;
+    match kind {
+        Evacuate | HaEvacuate | Return | Failback => RuleScope::Checked(ensure_targets_fit),
+        HaReturn => RuleScope::Exempt("the return compares processors and storages before it ends maintenance"),
+        Recover | RestoreTest => {
+            RuleScope::Exempt("the guest may be unreadable, so the plan compares its saved configuration")
+        }
+        MoveBack => RuleScope::Exempt("the guest is down, and ran there a moment ago"),
+        Restart | UndoStop | PutBack => RuleScope::Exempt("the guest is on that node already"),
+        Shutdown | NodeJob | Power | Hold | Chore | Release | CallOff => RuleScope::Unrelated,
+    }
+}
+
+fn ensure_targets_fit(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    for (guest, node) in &intent.guests {
+        refuse_target(*guest, node, find_obstacle(intent, *guest, node, view)?)?;
+    }
+    Ok(())
+}
+
+fn find_obstacle(
+    intent: &Intent,
+    id: GuestId,
+    node: &NodeName,
+    view: &DecisionView,
+) -> Result<Option<MigrationObstacle>, Wait> {
+    let guest = view.listed_guest(id)?;
+    let detail = view.guest_detail(id)?;
+    let surveyed = intent.case.map_or(node, |case| &case.node);
+    // A VM that cannot start on its target goes on running. A container has been stopped by then.
+    if guest.kind == GuestKind::Lxc && detail.current_power(guest.power) != PowerState::Stopped {
+        ensure_offer_is_known(node, surveyed, view)?;
+    }
+    if intent.kind == ActionKind::Return {
+        return Ok(MigrationTargets::for_failback(id, guest, detail, Some(surveyed), view)?.why_node_is_unfit(node));
+    }
+    let targets = MigrationTargets::for_drain(id, guest, detail, surveyed, view)?;
+    Ok(if intent.kind == ActionKind::HaEvacuate {
+        targets.with_ha_migration().why_node_is_unfit(node)
+    } else if intent.kind == ActionKind::Failback {
+        // The job maps the storages that the node lacks to others.
+        targets.without_storages().unmet_requirement_of(node)
+    } else {
+        targets.why_node_is_unfit(node)
+    })
+}
+
+fn ensure_offer_is_known(node: &NodeName, surveyed: &NodeName, view: &DecisionView) -> Result<(), Wait> {
+    let source = ReadingSource::Survey;
+    let why = match view.node_survey(surveyed)?.machines.get(node) {
+        Some(Seen::Known { .. }) => return Ok(()),
+        Some(Seen::Unknown { why }) => why.clone(),
+        Some(Seen::NotAsked) | None => {
+            PortError::NotYet(format!("the bridges and processor of {node} have not been read"))
+        }
+    };
+    Err(AccessWait::CannotSee { source, why: UnseenReason::Unknown(why) }.into())
+}

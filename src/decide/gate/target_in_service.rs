@@ -1,0 +1,49 @@
+//! A guest goes only to a node that is online, and that neither a case nor a person has taken out of service.
+
+use pitlane_model::case::Case;
+use pitlane_model::ids::NodeName;
+use pitlane_model::wait::Wait;
+
+use super::{ActionKind, Intent, RuleScope, refuse_target};
+use crate::migratability::MigrationObstacle;
+use crate::view::DecisionView;
+
+pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
+    use ActionKind::*;
+    match kind {
+        Evacuate | Return | Recover | Failback | RestoreTest => RuleScope::Checked(ensure_targets_in_service),
+        HaEvacuate | HaReturn => RuleScope::Exempt("HA itself avoids nodes that are offline or in maintenance"),
+        MoveBack => RuleScope::Exempt("the guest is down, and ran there a moment ago"),
+        Restart | UndoStop | PutBack => RuleScope::Exempt("the guest is on that node already"),
+        Shutdown | NodeJob | Power | Hold | Chore | Release | CallOff => RuleScope::Unrelated,
+    }
+}
+
+fn ensure_targets_in_service(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    for (guest, node) in &intent.guests {
+        // A case holds its node until its guests are back.
+        let is_own_node = intent.case.is_some_and(|case| &case.node == node);
+        let why = if !is_own_node && is_taken_out_by_case(node, view) {
+            Some("in maintenance")
+        } else {
+            why_node_is_out_of_service(node, view)?
+        };
+        refuse_target(*guest, node, why.map(|why| MigrationObstacle::new(why, "")))?;
+    }
+    Ok(())
+}
+
+/// What Proxmox reports against sending guests to the node.
+pub(crate) fn why_node_is_out_of_service(node: &NodeName, view: &DecisionView) -> Result<Option<&'static str>, Wait> {
+    if !view.cluster()?.is_online(node) {
+        return Ok(Some("offline"));
+    }
+    Ok(view.ha_status()?.is_maintenance_requested(node).then_some("in maintenance"))
+}
+
+/// A node whose disk is replaced while it runs stays in service.
+pub(crate) fn is_taken_out_by_case(node: &NodeName, view: &DecisionView) -> bool {
+    let takes_out =
+        |case: &Case| case.is_holding_node() && case.in_place.is_none() && !case.owed.is_settled_except_work_order();
+    view.state.cases.iter().any(|case| &case.node == node && takes_out(case))
+}
