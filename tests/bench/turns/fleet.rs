@@ -78,6 +78,8 @@ impl HttpTransport for GeneratedTransport {
             "/cluster/resources" => self.cluster.resources_body(self.clock.turn_number()),
             "/cluster/ha/status/manager_status" => self.cluster.ha_status_body(self.clock.now().as_second()),
             "/access/permissions" => GeneratedCluster::permissions_body(),
+            // The token's expiry, which is read once an hour.
+            "/access/users/pitlane%40pve" => r#"{"data":{"expire":0,"tokens":{}}}"#.to_owned(),
             other => {
                 self.counters.unexpected_paths.lock().expect("nobody panics while holding it").push(other.to_owned());
                 String::new()
