@@ -24,7 +24,8 @@ use crate::notice::Notice;
 use crate::patches::{ClusterPatchState, NodePackages};
 use crate::rates::MeasuredMigration;
 use crate::recovery::{
-    CardCounts, ClusterSetup, GuestRecoveryInfo, Outage, PastRestoreTest, RestoreTest, RestoreTestLedger, VendorCase,
+    CardCounts, ClusterSetup, GuestRecoveryInfo, GuestTakeover, Outage, PastRestoreTest, RestoreTest,
+    RestoreTestLedger, VendorCase,
 };
 use crate::report::{CaseReport, CaseReportList, RoundReport};
 use crate::request::{OperatorRequest, RequestKind, RequestReply};
@@ -67,6 +68,7 @@ impl_to_json!(
     ClusterSetup,
     CustomerLetter,
     GuestRecoveryInfo,
+    GuestTakeover,
     LinkOpened,
     LogReadTimes,
     MonitorRecord,

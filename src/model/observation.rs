@@ -66,6 +66,9 @@ pub struct Observed {
     /// The power state of the failed nodes that have a power account.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub power: BTreeMap<NodeName, Seen<crate::recovery::PowerReading>>,
+    /// The failed nodes that answered when they were asked themselves, each with the address that answered.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub answering_nodes: BTreeMap<NodeName, String>,
     /// How the last power command that this process made for each node ended.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub power_calls: BTreeMap<NodeName, crate::recovery::PowerCallReport>,
@@ -166,6 +169,7 @@ impl Observed {
             restore_jobs: BTreeMap::new(),
             hidden_copies: BTreeSet::new(),
             power: BTreeMap::new(),
+            answering_nodes: BTreeMap::new(),
             power_calls: BTreeMap::new(),
             surveys: BTreeMap::new(),
             storage: StorageReadings::default(),

@@ -17,8 +17,8 @@ use super::plan::Plan;
 use super::rates::MigrationRates;
 use super::record::{Record as _, RecordWrite};
 use super::recovery::{
-    AutomaticRecoveryStage, CardCounts, Outage, PowerCall, RestoreCall, RestoreTest, RestoreTestLedger, VendorCase,
-    VendorEntry,
+    AutomaticRecoveryStage, CardCounts, GuestTakeover, Outage, PowerCall, RestoreCall, RestoreTest, RestoreTestLedger,
+    VendorCase, VendorEntry,
 };
 use super::request::{OperatorRequest, RequestReply};
 use super::rounds::Round;
@@ -79,6 +79,8 @@ pub struct StoredState {
     /// The outages, oldest first. They are not serialized because they name customers.
     #[serde(skip)]
     pub outages: Vec<Outage>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub takeovers: Vec<GuestTakeover>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub trials: Vec<RestoreTest>,
     #[serde(default, skip_serializing_if = "RestoreTestLedger::is_unused")]

@@ -16,6 +16,8 @@ use pitlane_model::seen::{PortError, Seen};
 pub trait HelperPort: Send + Sync {
     /// Reads the helper's status from a member that is not in `avoid`.
     async fn read_helper_status(&self, avoided_nodes: &BTreeSet<NodeName>) -> Seen<HelperView>;
+    /// Asks the node's SSH server for a sign of life, and returns the address that answered. The caller limits the time.
+    async fn probe_node_ssh(&self, node: &NodeName) -> Option<String>;
     async fn set_maintenance(&self, node: &NodeName, state: OnOff) -> Result<(), PortError>;
     async fn set_noout(&self, host: &HostName, state: OnOff, avoided_node: &NodeName) -> Result<(), PortError>;
     async fn fail_mgr(&self, mgr: &str, avoided_node: &NodeName) -> Result<(), PortError>;

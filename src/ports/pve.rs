@@ -40,6 +40,9 @@ pub trait PvePort: Send + Sync {
     /// seconds its clock is ahead of pitlane's.
     async fn read_member_clock_offsets_secs(&self, avoid: &BTreeSet<NodeName>, timeout: Duration) -> Vec<i64>;
 
+    /// Asks the node's own API for a sign of life, and returns the address that answered. The caller limits the time.
+    async fn probe_node_api(&self, node: &NodeName) -> Option<String>;
+
     /// The last certificate check of each member with a pinned certificate. This makes no API call and does not wait.
     fn certificate_pins(&self) -> BTreeMap<NodeName, PinState> {
         BTreeMap::new()

@@ -22,7 +22,8 @@ use pitlane_model::notice::Notice;
 use pitlane_model::patches::{ClusterPatchState, NodePackages};
 use pitlane_model::rates::MeasuredMigration;
 use pitlane_model::recovery::{
-    CardCounts, ClusterSetup, GuestRecoveryInfo, Outage, PastRestoreTest, RestoreTest, RestoreTestLedger, VendorCase,
+    CardCounts, ClusterSetup, GuestRecoveryInfo, GuestTakeover, Outage, PastRestoreTest, RestoreTest,
+    RestoreTestLedger, VendorCase,
 };
 use pitlane_model::report::{CaseReport, CaseReportList, RoundReport};
 use pitlane_model::request::{OperatorRequest, RequestKind, RequestReply};
@@ -66,6 +67,7 @@ impl_from_json!(
     ClusterSetup,
     CustomerLetter,
     GuestRecoveryInfo,
+    GuestTakeover,
     LinkOpened,
     LogReadTimes,
     MonitorRecord,

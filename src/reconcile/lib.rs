@@ -20,6 +20,7 @@ mod maintenance;
 mod measure;
 mod migration_watch;
 mod monitor;
+mod node_probes;
 mod observe;
 mod on_request;
 mod patches;

@@ -71,6 +71,7 @@ pub(crate) async fn observe_all(
         running_tasks,
         restore_jobs,
         power,
+        answering_nodes,
         kill_file,
     ) = tokio::join!(
         alarms::read_alerts(ports, rules, previous, since),
@@ -105,6 +106,7 @@ pub(crate) async fn observe_all(
         rounds::read_running_tasks(ports, read_plan),
         super::restore_jobs::read_restore_jobs(ports, read_plan),
         super::power::read_power_states(ports, rules, state),
+        super::node_probes::find_answering_nodes(ports, state, previous),
         has_kill_file(ports),
     );
     let (alarms, mut episodes) = poll?;
@@ -134,6 +136,7 @@ pub(crate) async fn observe_all(
         inventory,
         bmc,
         power,
+        answering_nodes,
         power_calls: BTreeMap::new(),
         hardware: BTreeMap::new(),
         restore_jobs,

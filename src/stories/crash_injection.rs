@@ -122,6 +122,10 @@ impl PvePort for CrashingPorts {
         PvePort::observe_cluster(&self.ports, nodes, guests, avoid).await
     }
 
+    async fn probe_node_api(&self, node: &NodeName) -> Option<String> {
+        self.ports.probe_node_api(node).await
+    }
+
     async fn read_member_clock_offsets_secs(
         &self,
         avoid: &BTreeSet<NodeName>,
@@ -260,6 +264,10 @@ impl PvePort for CrashingPorts {
 impl HelperPort for CrashingPorts {
     async fn read_helper_status(&self, avoid: &BTreeSet<NodeName>) -> Seen<HelperView> {
         self.ports.read_helper_status(avoid).await
+    }
+
+    async fn probe_node_ssh(&self, node: &NodeName) -> Option<String> {
+        self.ports.probe_node_ssh(node).await
     }
 
     async fn list_backups(

@@ -17,7 +17,7 @@ pub(crate) fn assert_linked_and_explained(notice: &Notice) {
         ("round", _) => format!("/rounds/{}", parts[1]),
         ("schedule", _) => "/schedules".to_owned(),
         ("fault", _) => format!("/nodes/{node}"),
-        ("outage" | "old-disks", _) => format!("/recovery/{node}"),
+        ("outage" | "old-disks" | "never-off", _) => format!("/recovery/{node}"),
         ("red-cards" | "trial" | "restore-test" | "test-copy", _) => "/recovery".to_owned(),
         ("storm" | "blind" | "clock" | "backup" | "token" | "channel", _) => "/".to_owned(),
         _ => panic!("{id} is a new kind of notice; say here to which page it links"),

@@ -12,6 +12,7 @@
 //!   ones.
 //! - `at 1m recovery go-home 101`: runs the failback commands that name this guest.
 //! - `at 1m storage local-lvm dies on pve2`; also `works`.
+//! - `at 1m bmc unread for 30s`: the first reading of each BMC takes that long, as after a restart.
 
 use pitlane_model::api::recovery::{RecoveryPlan, RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::OwedView;
@@ -27,7 +28,7 @@ use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Period, time_after};
 use pitlane_ports::{LiveQueries as _, RecordPort};
 use pitlane_sim::SimCluster;
-use pitlane_sim::world::GIB;
+use pitlane_sim::world::{GIB, InjectedFailure, PortCall};
 
 use crate::harness::StoryRunner;
 use crate::setup::parse_number;
@@ -108,6 +109,12 @@ pub(crate) fn apply_recovery_command(world: &mut SimCluster, words: &[&str]) -> 
                 .for_each(|storage| storage.inactive = *how == "dies");
         }
         ["bmc", node, "power-switch", how] => crate::power::set_power_switch(world, node, how)?,
+        ["bmc", "unread", "for", span] => {
+            let until = time_after(world.now, parse_period(span)?.0);
+            for call in [PortCall::BmcLook, PortCall::BmcInventory] {
+                world.inject_failure_until(call, InjectedFailure::FirstReadPending, until);
+            }
+        }
         ["bmc", node, "service-tag", tag] => {
             let bmc = world.machines.get_mut(&NodeName::from(*node)).and_then(|machine| machine.bmc.as_mut());
             bmc.ok_or("no BMC")?.parts.system_serials.insert((*tag).into());

@@ -18,7 +18,8 @@ use pitlane::model::monitor::record::{LogReadTimes, MonitorRecord};
 use pitlane::model::patches::{ClusterPatchState, NodePackages};
 use pitlane::model::record::{Record, RecordFilter};
 use pitlane::model::recovery::{
-    CardCounts, ClusterSetup, GuestRecoveryInfo, Outage, PastRestoreTest, RestoreTest, RestoreTestLedger, VendorCase,
+    CardCounts, ClusterSetup, GuestRecoveryInfo, GuestTakeover, Outage, PastRestoreTest, RestoreTest,
+    RestoreTestLedger, VendorCase,
 };
 use pitlane::model::roles::Role;
 use pitlane::model::rounds::Round;
@@ -148,6 +149,7 @@ async fn read_all_records(store: &dyn RecordPort, lost: &mut Vec<String>) -> Str
         read_records::<CardCounts>(store, lost).await,
         read_records::<ClusterSetup>(store, lost).await,
         count_records(store, "finished-sign-in").await,
+        read_records::<GuestTakeover>(store, lost).await,
         read_records::<CustomerLetter>(store, lost).await,
         read_records::<LinkOpened>(store, lost).await,
         read_records::<PublicMaintenance>(store, lost).await,

@@ -205,6 +205,13 @@ impl HelperPort for SshHelper {
         }
     }
 
+    async fn probe_node_ssh(&self, node: &NodeName) -> Option<String> {
+        let member = self.config.members.iter().find(|member| &member.node == node)?;
+        let output =
+            self.config.run_over_ssh(member, &HelperVerb::Show.to_args(), self.config.call_timeout).await.ok()?;
+        ssh::has_server_answered(&output).then(|| format!("{} (SSH, port {})", member.address, member.port))
+    }
+
     async fn list_backups(
         &self,
         storage: &str,

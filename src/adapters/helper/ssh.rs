@@ -99,6 +99,12 @@ impl HelperConfig {
     }
 }
 
+/// Whether the member ran the command or refused the key. Either happens only after its host key was verified. ssh
+/// reserves the exit code 255 for its own errors.
+pub(super) fn has_server_answered(output: &ChildOutput) -> bool {
+    (0..255).contains(&output.rc) || output.stderr.contains("Permission denied (")
+}
+
 /// Applies the helper's own rule for names before sending one, because a name with a space would become two arguments
 /// on the member.
 pub(crate) fn is_safe_as_argument(name: &str) -> bool {

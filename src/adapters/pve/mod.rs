@@ -34,6 +34,7 @@ mod observe_details;
 mod package_versions;
 mod pins;
 mod port_error;
+mod probe;
 mod proxmox;
 pub mod request;
 mod requirements;

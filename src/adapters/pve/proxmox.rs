@@ -171,6 +171,10 @@ impl PvePort for ProxmoxAdapter {
         self.discovery.as_ref().map(MemberDiscovery::exclusion_reasons_by_member).unwrap_or_default()
     }
 
+    async fn probe_node_api(&self, node: &NodeName) -> Option<String> {
+        super::probe::probe_node(&self.client, node).await
+    }
+
     async fn read_member_clock_offsets_secs(&self, avoid: &BTreeSet<NodeName>, within: Duration) -> Vec<i64> {
         super::clocks::read_clock_offsets_secs(self, avoid, within).await
     }

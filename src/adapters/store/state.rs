@@ -10,7 +10,7 @@ use pitlane_model::ids::CaseId;
 use pitlane_model::patches::ClusterPatchState;
 use pitlane_model::rates::MigrationRates;
 use pitlane_model::record::{Record as _, RecordFilter};
-use pitlane_model::recovery::{CardCounts, Outage, RestoreTest, RestoreTestLedger, TestCopy};
+use pitlane_model::recovery::{CardCounts, GuestTakeover, Outage, RestoreTest, RestoreTestLedger, TestCopy};
 use pitlane_model::rounds::Round;
 use pitlane_model::rounds::schedule::ScheduleLedger;
 use pitlane_model::state::{ARCHIVED_AGE_MAX, ARCHIVED_COUNT_MAX, ArchivedCase, ClosedCase, StoredState, TurnDecision};
@@ -75,6 +75,7 @@ pub(super) fn load_state(tx: &mut dyn SqlTransaction, now: Time) -> Result<(Stor
         records::pending_records_query(Round::KIND),
         records::records_of_kinds_query([
             Outage::KIND,
+            GuestTakeover::KIND,
             RestoreTest::KIND,
             RestoreTestLedger::KIND,
             CardCounts::KIND,
@@ -110,6 +111,7 @@ pub(super) fn load_state(tx: &mut dyn SqlTransaction, now: Time) -> Result<(Stor
         upcoming_rounds,
         schedules: records::parse_records(recovery)?.pop().unwrap_or_default(),
         outages: records::parse_records(recovery)?,
+        takeovers: records::parse_records(recovery)?,
         trials: records::parse_records(recovery)?,
         test_ledger: records::parse_records(recovery)?.pop().unwrap_or_default(),
         card_counts: records::parse_records(recovery)?.pop().unwrap_or_default(),

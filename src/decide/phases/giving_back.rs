@@ -49,6 +49,7 @@ pub(super) fn run_giving_back_phase(context: &mut CaseContext) -> Result<Phase, 
             release_noout(context)?;
         }
         presence::check_node_back(context)?;
+        crate::recovery::ensure_rebooted_since_takeover(&context.case.node, context.view)?;
         ensure_ha_failback_is_compatible(context)?;
         wait_for_ha_storages(context)?;
     }

@@ -72,6 +72,7 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
         Ok(()) | Err(Wait::Approval(ApprovalWait::ObserveOnly)) => {}
         Err(wait) => return Err(wait),
     }
+    crate::recovery::ensure_rebooted_since_takeover(&node, context.view)?;
     let policy = context.view.case_policy(&context.case)?;
     let Phase::Proving { cancelled, good_since, .. } = &context.case.phase else {
         return Err(ClusterWait::NodeNotBack.into());
@@ -291,6 +292,7 @@ fn run_proof_check(check: ProofCheck, context: &CaseContext) -> Result<(), Proof
             })?
         }
         ProofCheck::NodeServices => {
+            crate::recovery::ensure_rebooted_since_takeover(&case.node, view)?;
             let services = &view.node_detail(&case.node)?.services;
             let down: Vec<_> = REQUIRED_SERVICES.iter().filter(|name| services.get(**name) != Some(&true)).collect();
             if !down.is_empty() {

@@ -167,6 +167,9 @@ fn free_capacity_or_refusal(
     residents: Option<&NodeGuests>,
     view: &DecisionView,
 ) -> Result<Result<NodeRoom, String>, Wait> {
+    if crate::recovery::ensure_rebooted_since_takeover(node, view).is_err() {
+        return Ok(Err("not known to have rebooted since its guests were recovered".to_owned()));
+    }
     let cluster = view.cluster()?;
     let ha = view.ha_status()?;
     let packing = &view.rules.packing;

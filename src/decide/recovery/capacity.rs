@@ -42,6 +42,7 @@ impl<'a> RecoveryCapacity<'a> {
             is_taken_out_by_case(node, view) || view.ha_status().is_ok_and(|ha| ha.is_maintenance_requested(node))
         };
         let open = facts.nodes.iter().filter(|(node, row)| row.online && !held(node));
+        let open = open.filter(|(node, _)| super::ensure_rebooted_since_takeover(node, view).is_ok());
         let memory: BTreeMap<_, _> = open
             .filter_map(|(node, row)| {
                 Some((node, MemoryRoom::new(row.capacity?, view.seen.memory_use.get(node), packing)))

@@ -94,6 +94,10 @@ pub(crate) fn failback_advice(
     cluster: &ClusterSnapshot,
     facts: &RecoveryFacts,
 ) -> Vec<RecoveryInstruction> {
+    if let Err(wait) = super::ensure_rebooted_since_takeover(&outage.node, facts.view) {
+        let text = format!("Move no guest back to {} yet: {wait}; {}.", outage.node, wait.remedy());
+        return vec![RecoveryInstruction::new(text, [])];
+    }
     let listed =
         outage.lines.iter().filter_map(|restore| Some((restore, cluster.guests.get(&restore.recovery_info.guest)?)));
     let (on_node, away): (Vec<_>, Vec<_>) = listed.partition(|(_, row)| row.node == outage.node);

@@ -78,6 +78,13 @@ pub(crate) fn lost_quorum_advice(facts: &RecoveryFacts) -> Option<RecoveryInstru
         })
     };
     let member = &cluster.member;
+    if let Some(answer) = missing.iter().find_map(|node| super::ensure_node_is_silent(node, view).err()) {
+        let text = format!(
+            "{member} has no quorum, so no guest can start. {answer}. Do not lower the expected votes; {}.",
+            answer.remedy()
+        );
+        return Some(RecoveryInstruction::new(text, []));
+    }
     let unconfirmed: Vec<_> = missing.iter().filter(|node| !is_seen_off(node)).collect();
     Some(if unconfirmed.is_empty() {
         let text = format!(

@@ -24,7 +24,7 @@ use crate::view::DecisionView;
 const FINDINGS_MAX: usize = 20;
 /// A notice whose subject ends with this word reports the end of an outage. It resolves the outage's alerts in the
 /// paging service.
-const OVER_SUBJECT: &str = "over";
+pub(super) const OVER_SUBJECT: &str = "over";
 
 pub(super) fn add_recovery_notice(
     text: NoticeText,
@@ -154,7 +154,10 @@ pub(crate) fn add_outage_notice(
         ),
         _ => return,
     };
-    let title = event.to_string().trim_end_matches('.').to_owned();
+    let title = match (event, super::ensure_node_is_silent(node, view)) {
+        (JournalEvent::Recovery(RecoveryEvent::OffProofLost { .. }), Err(answer)) => answer.to_string(),
+        _ => event.to_string().trim_end_matches('.').to_owned(),
+    };
     add_recovery_notice(
         notice_text(urgency, &format!("outage/{}/{subject}", outage.key()), title, &does, todo),
         Some(node),

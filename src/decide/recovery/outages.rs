@@ -82,6 +82,8 @@ impl<'a> OutageTracker<'a> {
             });
         }
         super::lost_quorum::expire_power_off_confirmations(&mut outages, view);
+        super::node_answers::drop_refuted_confirmations(&mut outages, view);
+        super::never_off::track_takeovers(view, decision);
         Self { view, facts, outages }
     }
 
@@ -243,6 +245,9 @@ fn track_power_off_proof(outage: &mut Outage, view: &DecisionView, decision: &mu
         outage.availability.clear_power_off_confirmation();
     }
     let proof = power_off_evidence::name_of_source_proving_power_off(outage, view);
+    if proof.is_none() && power_off_evidence::is_awaiting_first_bmc_reading(&node, view) {
+        return;
+    }
     let NodeAvailability::Offline { proof_journaled, .. } = &mut outage.availability else { return };
     let changed = *proof_journaled != proof.is_some();
     *proof_journaled = proof.is_some();

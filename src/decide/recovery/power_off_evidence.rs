@@ -1,4 +1,5 @@
-//! Collects evidence that the guests of an offline node are not running. Proof from one source is enough.
+//! Collects evidence that the guests of an offline node are not running. Proof from one source is enough, unless
+//! the node itself answers.
 
 use std::time::Duration;
 
@@ -7,10 +8,11 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::observed::LrmMode;
 use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{Outage, PowerReading};
-use pitlane_model::seen::UnseenReason;
+use pitlane_model::seen::{PortError, Seen, UnseenReason};
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::age_at;
 
+use super::ensure_node_is_silent;
 use crate::view::DecisionView;
 
 /// How long to wait until the watchdog has certainly reset a node. The reset comes about 70 s after the watchdog's last
@@ -36,14 +38,20 @@ pub(crate) fn collect_power_off_evidence(outage: &Outage, view: &DecisionView) -
     ];
     let is_being_switched_on =
         outage.power_order.as_ref().is_some_and(|order| order.to == OnOff::On && order.is_running());
-    all.map(|(name, said)| {
-        let said = match said {
-            Ok(_) if is_being_switched_on => Err("the server is being switched on".to_owned()),
-            said => said,
-        };
-        NodeOffEvidence { witness: name.to_owned(), proves: said.is_ok(), says: said.unwrap_or_else(|why| why) }
-    })
-    .into()
+    let answer = ensure_node_is_silent(&outage.node, view).err();
+    let own_answer = answer.as_ref().map(|wait| ("the node", Err(wait.to_string())));
+    own_answer
+        .into_iter()
+        .chain(all)
+        .map(|(name, said)| {
+            let said = match said {
+                Ok(_) if is_being_switched_on => Err("the server is being switched on".to_owned()),
+                Ok(_) if answer.is_some() => Err("it does not count while the node answers".to_owned()),
+                said => said,
+            };
+            NodeOffEvidence { witness: name.to_owned(), proves: said.is_ok(), says: said.unwrap_or_else(|why| why) }
+        })
+        .collect()
 }
 
 /// Returns the name of the first source that proves that the node is off.
@@ -60,6 +68,25 @@ pub(crate) fn may_run_recovery_commands(outage: &Outage, view: &DecisionView) ->
     } else {
         outage.is_cause_present() && outage.response.was_begun() && view.cluster().is_ok()
     }
+}
+
+/// Whether the BMC is still being read for the first time since a restart or reload, and nothing says that the node is
+/// on. That is no evidence, but no news either. The read of a silent BMC ends with an error.
+pub(super) fn is_awaiting_first_bmc_reading(node: &NodeName, view: &DecisionView) -> bool {
+    if ensure_node_is_silent(node, view).is_err() {
+        return false;
+    }
+    if let Some(power) = view.seen.power.get(node) {
+        return is_being_read(power);
+    }
+    let Some(bmc) = view.seen.bmc.get(node) else { return false };
+    let says_off = bmc.last_value().is_some_and(|reading| reading.power == Some(OnOff::Off));
+    let is_serial_being_read = view.seen.inventory.get(node).is_some_and(|parts| is_being_read(&parts.bmc));
+    is_being_read(bmc) || (says_off && is_serial_being_read)
+}
+
+fn is_being_read<T>(reading: &Seen<T>) -> bool {
+    matches!(reading, Seen::Unknown { why: PortError::NotYet(_) })
 }
 
 fn watchdog_evidence(outage: &Outage, view: &DecisionView) -> EvidenceResult {

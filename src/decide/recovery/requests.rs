@@ -269,6 +269,10 @@ impl RecoveryRequestHandler<'_> {
         } else if power_off_evidence::verified_power_state_or_reason(node, view) == Ok(OnOff::On) {
             return Err(format!("the BMC of {node} says that its power is on; switch it off first"));
         }
+        let is_listed_online = view.seen.pve.first.last_value().is_some_and(|cluster| cluster.is_online(node));
+        if !is_listed_online {
+            super::ensure_node_is_silent(node, view).map_err(|wait| format!("{wait}; {}", wait.remedy()))?;
+        }
         lost_quorum::open_outage_without_quorum(node, self.outages, self.facts);
         let at = self.current_outage_index(node).filter(|at| self.outages[*at].is_node_offline());
         let outage = &mut self.outages[at.ok_or_else(|| {

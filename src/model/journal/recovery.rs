@@ -52,6 +52,13 @@ pub enum RecoveryEvent {
     OffProofLost {
         node: NodeName,
     },
+    RejoinedWithoutReboot {
+        node: NodeName,
+        guests: Vec<GuestId>,
+    },
+    RebootedAfterRejoin {
+        node: NodeName,
+    },
     RecoveryExecution {
         node: NodeName,
         progress: ExecutionEvent,
@@ -123,6 +130,10 @@ impl fmt::Display for RecoveryEvent {
             Self::OffProofLost { node } => {
                 write!(f, "There is no longer any evidence that the guests do not run on {node}.")
             }
+            Self::RejoinedWithoutReboot { node, guests } => {
+                write!(f, "{node} is back and was never off: {} may run twice.", format_guest_ids(guests))
+            }
+            Self::RebootedAfterRejoin { node } => write!(f, "{node} has rebooted, so no guest runs twice."),
             Self::Failback { progress, .. } => write!(f, "{progress}"),
             Self::RecoveryExecution { progress, .. } => write!(f, "{progress}"),
             Self::GuestRecovered { guest, name, node, down } => {

@@ -19,6 +19,7 @@ mod restore_plan;
 mod restore_progress;
 mod restore_step;
 mod stored_outage;
+mod takeover;
 mod test_events;
 mod test_ledger;
 mod test_result;
@@ -48,6 +49,7 @@ pub use restore_job::{
 pub use restore_plan::{DataState, RestoreMethod, RestorePlan, StartDoubt};
 pub use restore_progress::RestoreProgress;
 pub use restore_step::{BackupSearch, DiskEntry, MigrationMode, RestoreStep};
+pub use takeover::GuestTakeover;
 pub use test_events::{RestoreTestChange, RestoreTestEvent};
 pub use test_ledger::{CopyMaker, CopyRemoval, Postponement, RestoreTestLedger, SpentTest, TestCopy, TestCopyPhase};
 pub use test_result::{AutomaticTestDetails, PastRestoreTest, RestoreTest, RestoreTestResult};

@@ -7,8 +7,9 @@ use serde::{Deserialize, Serialize};
 use super::ResolvedBy;
 use super::reason::{CaseArgument, Reason};
 use super::shared_texts::{ACCEPT_OR_ADD_CAPACITY, HARM_OF_TWO_NODES_OUT, HARM_OF_UNCHECKED_DRAIN};
-use crate::ids::NodeName;
+use crate::ids::{GuestId, NodeName};
 use crate::notice::ChannelName;
+use crate::text::words::format_guest_ids;
 
 /// A reason to wait that concerns cluster members, quorum and where pitlane runs.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -39,6 +40,16 @@ pub enum ClusterWait {
         node: NodeName,
     },
     NodeNotBack,
+    /// The cluster lists the node as offline, but the node itself answers.
+    NodeAnswers {
+        node: NodeName,
+        address: String,
+    },
+    /// These guests were taken from the node while it was offline, and it has rejoined without a reboot.
+    NodeNeverOff {
+        node: NodeName,
+        guests: Vec<GuestId>,
+    },
     /// The node was removed from the cluster, or renamed, while it was out.
     NoMemberAnyMore {
         node: NodeName,
@@ -86,6 +97,14 @@ impl fmt::Display for ClusterWait {
             }
             Self::NotAMember { node } => write!(f, "{node} is not a member of this cluster"),
             Self::NodeOffline { node } => write!(f, "{node} is offline"),
+            Self::NodeAnswers { node, address } => write!(f, "{node} is not off: it answers at {address}"),
+            Self::NodeNeverOff { node, guests } => {
+                write!(
+                    f,
+                    "the uptime of {node} shows that it was never off, so {} may run twice",
+                    format_guest_ids(guests)
+                )
+            }
             Self::NodeNotBack => f.write_str("the node has to come back online"),
             Self::NoMemberAnyMore { node } => {
                 write!(f, "{node} is no longer a cluster member: removed, or reinstalled under another name")
@@ -117,6 +136,8 @@ impl Reason for ClusterWait {
             Self::TwoNodesOnly => "bring another node online".to_owned(),
             Self::NotAMember { .. } => "write the name as /cluster/status spells it".to_owned(),
             Self::NodeOffline { node } => format!("a node that is down cannot be drained; see pitlane recovery {node}"),
+            Self::NodeAnswers { node, .. } => format!("switch {node} off, or repair its cluster network"),
+            Self::NodeNeverOff { node, .. } => format!("reboot {node} at once, then check the disks of these guests"),
             Self::NodeNotBack => "switch the node on".to_owned(),
             Self::NoMemberAnyMore { node } => format!(
                 "join it to the cluster again as {node}; or pitlane retire {case} --reason WHY undoes pitlane's \
@@ -143,6 +164,8 @@ impl Reason for ClusterWait {
             | Self::NotAMember { .. }
             | Self::NodeOffline { .. }
             | Self::NodeNotBack
+            | Self::NodeAnswers { .. }
+            | Self::NodeNeverOff { .. }
             | Self::NoMemberAnyMore { .. }
             | Self::OtherNodeHasFault { .. }
             | Self::OwnLocationUnset
@@ -153,7 +176,9 @@ impl Reason for ClusterWait {
     fn key_suffix(&self) -> Option<String> {
         match self {
             Self::ChannelOnNode { channel, .. } => Some(channel.to_string()),
-            Self::NodeOffline { node } => Some(node.to_string()),
+            Self::NodeOffline { node } | Self::NodeAnswers { node, .. } | Self::NodeNeverOff { node, .. } => {
+                Some(node.to_string())
+            }
             Self::NoQuorum { member } => Some(member.to_string()),
             Self::OtherNodeHasFault { node, class } => Some(format!("{node}/{class}")),
             Self::QuorumAtRisk { .. }

@@ -56,6 +56,12 @@ impl HelperPort for SimulatedPorts {
         result_to_seen(shown)
     }
 
+    async fn probe_node_ssh(&self, node: &NodeName) -> Option<String> {
+        let world = self.lock_cluster();
+        let member = world.nodes.get(node)?;
+        member.is_reachable().then(|| format!("{} (SSH, port 22)", member.address))
+    }
+
     async fn list_backups(
         &self,
         storage: &str,

@@ -73,6 +73,12 @@ impl PvePort for SimulatedPorts {
         view
     }
 
+    async fn probe_node_api(&self, node: &NodeName) -> Option<String> {
+        let world = self.lock_cluster();
+        let member = world.require_reachable_member(node).ok()?;
+        Some(format!("https://{}:8006", member.address))
+    }
+
     async fn read_member_clock_offsets_secs(
         &self,
         avoid: &BTreeSet<NodeName>,

@@ -108,6 +108,8 @@ pub enum InjectedFailure {
     AnswerLost,
     /// The guest moved to another node after pitlane read the resource list, and before pitlane asked about the guest.
     GuestMoved,
+    /// The first read in the background has not finished, as after a restart of pitlane.
+    FirstReadPending,
 }
 
 impl InjectedFailure {
@@ -117,6 +119,7 @@ impl InjectedFailure {
             Self::Refused(text) => PortError::Refused(text.clone()),
             Self::BadResponse => PortError::BadResponse("an answer that is no JSON".to_owned()),
             Self::GuestMoved => PortError::NotYet("the guest has just left its node".to_owned()),
+            Self::FirstReadPending => PortError::NotYet("it is being read".to_owned()),
             Self::Slow | Self::AnswerLost => PortError::TooSlow("no answer in time".to_owned()),
         }
     }

@@ -136,7 +136,8 @@ impl SimNode {
     }
 
     pub(crate) fn uptime_secs(&self, now: Time) -> u64 {
-        if self.is_powered() { age_at(now, self.since).as_secs() } else { 0 }
+        // A running node never reports zero, which stands for missing statistics.
+        if self.is_powered() { age_at(now, self.since).as_secs().max(1) } else { 0 }
     }
 }
 
@@ -268,6 +269,11 @@ impl SimCluster {
 
     /// Disconnects a node from the other members.
     pub fn partition_node(&mut self, name: &NodeName, kind: PartitionKind) {
+        // A node that is cut off already does not come back into view when another network fails.
+        if let Some(cut) = self.nodes.get_mut(name).and_then(|node| node.cut.as_mut()) {
+            *cut = kind;
+            return self.mark_changed();
+        }
         let now = self.now;
         self.freeze_cluster_files(name);
         if let Some(node) = self.nodes.get_mut(name) {

@@ -93,6 +93,9 @@ pub(super) fn ensure_approvable(outage: &Outage, facts: &RecoveryFacts) -> Resul
         return Err(why.to_owned());
     }
     view.cluster().map_err(|wait| wait.to_string())?;
+    if outage.is_node_offline() {
+        crate::recovery::ensure_node_is_silent(node, view).map_err(|wait| format!("{wait}; {}", wait.remedy()))?;
+    }
     if !outage.is_cause_present() {
         Err(format!("{node} works again, so its guests stay there"))
     } else if outage.is_node_offline() && name_of_source_proving_power_off(outage, view).is_none() {

@@ -224,6 +224,8 @@ fn why_no_guest_may_move(outage: &Outage, cluster: &ClusterSnapshot, facts: &Rec
         Some("the recovery is closed".to_owned())
     } else if !cluster.is_online(node) {
         Some(format!("{node} is offline"))
+    } else if let Err(wait) = crate::recovery::ensure_rebooted_since_takeover(node, facts.view) {
+        Some(format!("{wait}; {}", wait.remedy()))
     } else if let Some(case) = state.cases.iter().find(|case| &case.node == node && keeps_guests_away(case)) {
         Some(format!("case {} of {node} is open, and pitlane status shows what it waits for", case.id))
     } else if let Some(case) = state.cases.iter().find(|case| case.is_holding_node()) {

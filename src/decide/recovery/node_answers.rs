@@ -1,0 +1,46 @@
+//! A node that answers by any way is not off, whatever a person, a BMC or HA's watchdog says.
+
+use std::collections::BTreeSet;
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::observation::Observed;
+use pitlane_model::recovery::{Outage, RecoveryRequest};
+use pitlane_model::request::RequestKind;
+use pitlane_model::state::StoredState;
+use pitlane_model::wait::{ClusterWait, Wait};
+
+use crate::view::DecisionView;
+
+/// Checks that a failed node has not answered in this turn. Silence alone does not prove that it is off.
+pub(crate) fn ensure_node_is_silent(node: &NodeName, view: &DecisionView) -> Result<(), Wait> {
+    match view.seen.answering_nodes.get(node) {
+        Some(address) => Err(ClusterWait::NodeAnswers { node: node.clone(), address: address.clone() }.into()),
+        None => Ok(()),
+    }
+}
+
+/// Returns the nodes to ask for a sign of life: all for which the next turn may rely on their being off.
+pub fn plan_node_probes<'a>(state: &'a StoredState, previous: &Observed) -> BTreeSet<&'a NodeName> {
+    let had_quorum = previous.pve.first.last_value().is_some_and(|cluster| cluster.quorate);
+    // A request can reopen the recovery of a guest.
+    let has_request = state.requests.iter().any(|request| matches!(request.ask, RequestKind::Recovery(_)));
+    let needs_probe = |outage: &&Outage| {
+        let may_be_off = outage.is_node_offline() || (outage.is_cause_present() && outage.power_order.is_some());
+        let has_open_guest = outage.lines.iter().any(|restore| restore.progress.is_open());
+        may_be_off && (has_open_guest || has_request || !had_quorum)
+    };
+    let being_confirmed = state.requests.iter().filter_map(|request| match &request.ask {
+        RequestKind::Recovery(RecoveryRequest::Off { node, .. }) => Some(node),
+        _ => None,
+    });
+    state.outages.iter().filter(needs_probe).map(|outage| &outage.node).chain(being_confirmed).collect()
+}
+
+/// Drops the power-off confirmation of each node that answers, so that it does not count again if the node falls silent.
+pub(super) fn drop_refuted_confirmations(outages: &mut [Outage], view: &DecisionView) {
+    for outage in outages {
+        if ensure_node_is_silent(&outage.node, view).is_err() {
+            outage.availability.clear_power_off_confirmation();
+        }
+    }
+}
