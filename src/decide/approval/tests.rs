@@ -28,6 +28,6 @@ fn a_stored_yes_from_a_trial_lapses_although_the_mode_has_changed_since() {
     let mut case = case_in_phase(Phase::new_preparing(secs_after_noon(0)));
     case.wait = Some(ApprovalWait::ObserveOnly.into());
     let state = StoredState { cases: vec![case], ..StoredState::default() };
-    let decision = crate::decide(&state, &observed_cluster(), &test_rules());
+    let decision = crate::decide(&state, &observed_cluster(), &test_rules()).decision;
     assert!(matches!(decision.cases[0].origin, CaseOrigin::Person { yes: false, .. }));
 }

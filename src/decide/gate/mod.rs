@@ -16,6 +16,7 @@ mod requirements;
 pub(crate) mod second_failure;
 pub(crate) mod target_fault;
 pub(crate) mod target_in_service;
+mod target_rebooted;
 #[cfg(test)]
 mod tests;
 
@@ -36,13 +37,14 @@ use crate::migratability::MigrationObstacle;
 use crate::view::DecisionView;
 
 /// The rules with their names, in the order in which they are asked.
-const RULES: [(&str, Rule); 9] = [
+const RULES: [(&str, Rule); 10] = [
     ("pause", pause::rule_for),
     ("mode", mode::rule_for),
     ("quorum", quorum::rule_for),
     ("second failure", second_failure::rule_for),
     ("target in service", target_in_service::rule_for),
     ("target's fault", target_fault::rule_for),
+    ("target rebooted", target_rebooted::rule_for),
     ("locks", locks::rule_for),
     ("old disks", old_disks::rule_for),
     ("requirements", requirements::rule_for),

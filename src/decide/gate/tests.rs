@@ -4,9 +4,11 @@ use std::fmt::Write as _;
 
 use pitlane_model::observation::Observed;
 use pitlane_model::observed::{GuestDetail, GuestKind, ReplicationJob};
+use pitlane_model::recovery::GuestTakeover;
 use pitlane_model::rules::{AutomationMode, Rules};
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
+use pitlane_model::wait::ClusterWait;
 
 use super::ActionKind::*;
 use super::*;
@@ -101,6 +103,23 @@ fn each_trouble_alone_is_refused_with_its_reason() {
         let refusal = check_with(kind, trouble).expect_err(reason).to_string();
         assert!(refusal.contains(reason), "{kind:?}: {refusal}");
     }
+}
+
+#[test]
+fn a_node_that_was_never_off_gets_no_guest() {
+    let node = NodeName::from("pve2");
+    let offline_since = secs_after_noon(NOW - 600);
+    let takeover = GuestTakeover {
+        node: node.clone(),
+        guests: [GUEST].into(),
+        offline_since,
+        rejoined_at: None,
+        paged_uptime_secs: None,
+    };
+    let state = StoredState { takeovers: vec![takeover], ..StoredState::default() };
+    let intent = Intent::for_guest(HaReturn, GUEST, &node);
+    let refusal = check_intent(&intent, &DecisionView::new(&state, &observed_cluster(), &test_rules()));
+    assert_eq!(refusal, Err(ClusterWait::NodeNeverOff { node, guests: vec![GUEST] }.into()));
 }
 
 fn change_guest(seen: &mut Observed, change: fn(&mut pitlane_model::observed::Guest)) {
