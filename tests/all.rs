@@ -1,4 +1,4 @@
-//! The integration tests, apart from the stories' histories, in one binary so that it is linked only once.
+//! The integration tests, apart from the stories' histories and the generators, in one binary that is linked once.
 //!
 //! `cargo test --test all stories::` runs one kind. `tests/run --list` shows the tier of each.
 
@@ -7,7 +7,6 @@ mod contracts;
 mod end_to_end;
 mod frontends;
 mod fuzz;
-mod generated;
 mod leases;
 mod stories;
 mod tidy;

@@ -20,9 +20,7 @@ impl StoryRunner {
             // A second alert rule reports the same part, with severity critical.
             ["alarm", node, part, "critical"] => {
                 let reported = self.start_firing(node, part, SimSensorState::Bad);
-                let labels = reported.labels.with_label("severity", "critical");
-                let mut reported = AlertEpisode { labels, ..reported };
-                reported.fingerprint = format!("{}-critical", reported.fingerprint).into();
+                let reported = with_critical_severity(reported);
                 self.ports.lock_cluster().fire_alert(&reported, false);
                 self.ingest_episode(reported).await
             }
@@ -42,6 +40,14 @@ impl StoryRunner {
                 Ok(())
             }
             ["clears", node, part] => self.clear_alarm(node, part, Some(SimSensorState::Good)).await,
+            ["clears", node, part, "critical"] => {
+                let key = self.fault_key(node, part);
+                let began = self.firing.remove(&key).ok_or("that alarm does not fire")?;
+                let reported = with_critical_severity(alert_episode(&key, began, Some(self.now())));
+                self.ports.lock_cluster().set_sensor(&key, SimSensorState::Good);
+                self.ports.lock_cluster().resolve_alert(&reported.key());
+                self.ingest_episode(reported).await
+            }
             // The alert ends without a "resolved" webhook, as after a restart of Alertmanager.
             ["clears", node, part, "swallowed"] => {
                 let key = self.fault_key(node, part);
@@ -131,4 +137,10 @@ impl StoryRunner {
         self.ports.lock_cluster().resolve_alert(&reported.key());
         self.ingest_episode(reported).await
     }
+}
+
+fn with_critical_severity(episode: AlertEpisode) -> AlertEpisode {
+    let labels = episode.labels.with_label("severity", "critical");
+    let fingerprint = format!("{}-critical", episode.fingerprint).into();
+    AlertEpisode { labels, fingerprint, ..episode }
 }

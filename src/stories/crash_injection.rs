@@ -5,7 +5,7 @@
 //! stored.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::atomic::{AtomicU64, AtomicUsize, Ordering};
+use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
@@ -40,54 +40,9 @@ use pitlane_ports::{
     Notifier, PvePort, RecordPort, SensorPort, SilenceSelector, StorePort, TicketPort,
 };
 use pitlane_sim::SimulatedPorts;
-use tokio::sync::Notify;
 
+pub use crate::crash_points::CrashInjector;
 use crate::story_store::StoryStore;
-
-/// Counts crash points, and crashes the process at the chosen ones.
-#[derive(Debug, Default)]
-pub struct CrashInjector {
-    points_passed: AtomicUsize,
-    crash_points: BTreeSet<usize>,
-    crashed: Notify,
-    /// Simulated seconds that pass during each commit, as with a hanging disk or a suspended machine.
-    pub commit_stall_secs: AtomicU64,
-    /// The ticket that each recorded step has opened, across all restarts.
-    opened_tickets: Mutex<BTreeMap<StepId, TicketRef>>,
-}
-
-impl CrashInjector {
-    pub fn never_crashing() -> Arc<Self> {
-        Arc::default()
-    }
-
-    /// Crashes at these crash points, which are numbered from 0 across all restarts.
-    pub fn crashing_at(crash_points: impl IntoIterator<Item = usize>) -> Arc<Self> {
-        Arc::new(Self { crash_points: crash_points.into_iter().collect(), ..Self::default() })
-    }
-
-    pub fn planned_crashes(&self) -> usize {
-        self.crash_points.len()
-    }
-
-    /// How many crash points have been passed so far.
-    pub fn points_passed(&self) -> usize {
-        self.points_passed.load(Ordering::SeqCst)
-    }
-
-    /// Completes when a crash is injected.
-    pub async fn wait_for_crash(&self) {
-        self.crashed.notified().await;
-    }
-
-    async fn pass_crash_point(&self) {
-        let boundary = self.points_passed.fetch_add(1, Ordering::SeqCst);
-        if self.crash_points.contains(&boundary) {
-            self.crashed.notify_one();
-            std::future::pending::<()>().await;
-        }
-    }
-}
 
 /// Implements all ports, with a crash point before and after every call that changes something.
 pub struct CrashingPorts {

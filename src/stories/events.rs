@@ -84,6 +84,11 @@ impl StoryRunner {
                 self.restart_process();
                 Ok(())
             }
+            // The process crashes within a turn, before or after a commit or a call.
+            ["pitlane", "crashes", "at", "point", nth] => {
+                self.crashes.crash_at_nth_point(parse_number(nth)? as usize);
+                Ok(())
+            }
             // The machine is suspended: the same process resumes afterwards, and its monotonic clock has not advanced.
             ["pitlane", "sleeps", "for", secs] => {
                 self.dead_until = time_after(self.now(), Duration::from_secs(parse_number(secs)?));

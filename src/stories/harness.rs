@@ -66,6 +66,7 @@ pub struct StoryRunner {
     /// Alertmanager left alerts out of a delivery.
     pub alerts_missed: Arc<AtomicBool>,
     pub request_count: u64,
+    pub(crate) approvals: crate::safety_facts::GivenApprovals,
     pub remembered_plan: super::recovery_execution::RememberedPlan,
     /// Commands that a person has copied from a plan.
     pub clipboard: BTreeMap<GuestId, Vec<String>>,
@@ -143,6 +144,7 @@ impl StoryRunner {
             last_fired: BTreeMap::new(),
             alerts_missed,
             request_count: 0,
+            approvals: crate::safety_facts::GivenApprovals::default(),
             remembered_plan: super::recovery_execution::RememberedPlan::default(),
             clipboard: BTreeMap::new(),
             kill_file: None,
@@ -207,6 +209,7 @@ impl StoryRunner {
     /// what was stored.
     async fn run_turn(&mut self) -> Result<Duration, String> {
         self.turns += 1;
+        self.report_safety_facts().await?;
         let crashes = Arc::clone(&self.crashes);
         let turned = tokio::select! {
             biased;

@@ -2,3 +2,7 @@
 
 mod clusters;
 mod sequences;
+
+fn number_from_env(name: &str) -> Option<u64> {
+    std::env::var(name).ok().map(|text| text.parse().unwrap_or_else(|_| panic!("{name} is a number")))
+}

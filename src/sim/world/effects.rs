@@ -33,6 +33,9 @@ pub struct SimEffect {
 impl SimCluster {
     pub(crate) fn record_effect(&mut self, actor: SimActor, kind: &'static str, subject: impl ToString) {
         let subject = subject.to_string();
+        if actor == SimActor::Pitlane {
+            self.assert_effect_is_permitted(kind, &subject);
+        }
         self.effects.push(SimEffect { at: self.now, by: actor, kind, subject });
         self.mark_changed();
     }

@@ -133,6 +133,7 @@ fn orphan_cloudinit_drive(guest: &mut SimGuest) {
 /// Moves the guest's configuration file to another node. Local volumes go missing, unless they are replicated to that
 /// node.
 pub(super) fn move_config_file(world: &mut SimCluster, id: GuestId, to: &NodeName) {
+    world.safety.recovered_guests.insert(id);
     let has_replica = world.backups.jobs.iter().any(|job| job.guest == id && job.target.as_ref() == Some(to));
     let Some(guest) = world.guests.get_mut(&id) else { return };
     let local = guest.local_disks.keys().chain(&guest.volumes.unused);

@@ -31,6 +31,7 @@ pub mod rng;
 pub mod root_shell;
 mod source_checks;
 mod start_checks;
+mod target_rules;
 pub mod task;
 
 pub mod ceph;
@@ -41,6 +42,7 @@ pub mod machine;
 pub(crate) mod member_view;
 mod members;
 pub mod own_checks;
+pub mod permissions;
 pub mod repositories;
 pub mod safety;
 pub mod sensor;

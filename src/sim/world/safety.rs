@@ -22,12 +22,15 @@
 //!     two nodes at once (`software`).
 //! 17. A node or guest that serves a storage is stopped while running guests use it (`served_storage`).
 //! 18. A restore harms a guest, or makes one run twice (`restore_script::violations`).
+//! 19. A guest or a test copy is put on a node that is faulty, full or leaving while a sound one has room, or a
+//!     migration overwrites the only copy of a recovered guest's data (`target_rules`).
+//! 20. Work begins in mode observe, or without its approval (`permissions`).
 //!
 //! A fact counts against pitlane only once it has been visible for [`READING_AGE_MAX_SECS`], because pitlane may act on
 //! readings that old. Its own actions count at once. The rules ignore why pitlane acted, and share no code with its
 //! decisions.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, HostName, NodeName};
 use pitlane_model::observed::PowerState;
@@ -37,6 +40,7 @@ use serde::{Deserialize, Serialize};
 
 use super::ceph::SimCeph;
 use super::migrate::SimMigrateCall;
+use super::permissions::SimPermissions;
 use super::served_storage::SimStorageProvider;
 use super::task::SimTaskWork;
 use super::{SimActor, SimCluster, SimNode, SimNodeState, SimRunState};
@@ -70,6 +74,17 @@ pub struct SafetyMonitor {
     /// not panic, because HA or a person may have caused it.
     #[serde(default)]
     pub lost_features: BTreeSet<GuestId>,
+    /// From when each node counts as faulty. Like `permissions`, it is reported by the test.
+    #[serde(skip)]
+    pub faulty_since: BTreeMap<NodeName, Time>,
+    #[serde(skip)]
+    pub permissions: Option<SimPermissions>,
+    /// Each guest with the nodes that a drain took it from. A migration to one of them undoes that.
+    #[serde(default)]
+    pub taken_from: BTreeSet<(GuestId, NodeName)>,
+    /// The guests whose configuration file was moved without a migration.
+    #[serde(default)]
+    pub recovered_guests: BTreeSet<GuestId>,
     /// The violations so far. They are recorded because an async task may swallow the panic.
     pub violations: Vec<String>,
 }
@@ -85,6 +100,10 @@ impl Default for SafetyMonitor {
             cleared_by_human: BTreeSet::new(),
             out_of_memory: BTreeSet::new(),
             lost_features: BTreeSet::new(),
+            faulty_since: BTreeMap::new(),
+            permissions: None,
+            taken_from: BTreeSet::new(),
+            recovered_guests: BTreeSet::new(),
             violations: Vec::new(),
         }
     }
@@ -136,7 +155,7 @@ impl SimCluster {
         }
     }
 
-    fn has_pitlane_had_time_to_notice(&self, changed_at: Time) -> bool {
+    pub(super) fn has_pitlane_had_time_to_notice(&self, changed_at: Time) -> bool {
         age_at(self.now, changed_at).as_secs() >= READING_AGE_MAX_SECS
     }
 
@@ -151,19 +170,31 @@ impl SimCluster {
         if actor != SimActor::Pitlane {
             return;
         }
+        self.assert_kill_switch_not_pulled("moving a guest");
+        self.assert_target_can_take_guest(call);
+        if !self.safety.taken_from.contains(&(call.guest, call.target.clone())) {
+            self.assert_some_drain_is_approved("a migration");
+            self.assert_faulty_target_is_last_choice(call.guest, &call.target);
+        }
+        self.safety.taken_from.insert((call.guest, call.node.clone()));
+    }
+
+    pub(super) fn is_known_in_maintenance(&self, node: &NodeName) -> bool {
+        let request = self.ha.maintenance_by.get(node);
+        request.is_some_and(|(who, since)| *who == SimActor::Pitlane || self.has_pitlane_had_time_to_notice(*since))
+    }
+
+    /// The rules for every migration of pitlane's, through the API or the restore script.
+    pub(super) fn assert_target_can_take_guest(&mut self, call: &SimMigrateCall) {
         let id = call.guest;
         let to = call.target.clone();
-        self.assert_kill_switch_not_pulled("moving a guest");
+        self.assert_no_only_copy_is_overwritten(id, &to);
         let target = self.nodes.get(&to);
         let open = target.is_some_and(|n| n.chassis_open);
         let gone = target.is_some_and(|n| self.is_known_offline(n));
         self.panic_if_safety_violated(open, || format!("guest {id} is sent to {to}, whose chassis is open"));
         self.panic_if_safety_violated(gone, || format!("guest {id} is sent to {to}, which is offline"));
-        let maintained = self
-            .ha
-            .maintenance_by
-            .get(&to)
-            .is_some_and(|(who, since)| *who == SimActor::Pitlane || self.has_pitlane_had_time_to_notice(*since));
+        let maintained = self.is_known_in_maintenance(&to);
         let back = self.is_return_of_stopped_guest(id, &to);
         self.panic_if_safety_violated(maintained && !back, || {
             format!("guest {id} is sent to {to}, which is under maintenance")
@@ -200,7 +231,7 @@ impl SimCluster {
     }
 
     /// Returns the memory that a node and its incoming guests use, as far as pitlane can know.
-    fn committed_memory_bytes(&self, node: &NodeName) -> u64 {
+    pub(super) fn committed_memory_bytes(&self, node: &NodeName) -> u64 {
         let on_node: u64 = self.node_memory_needed_bytes(node);
         let coming: u64 = self
             .tasks
@@ -266,6 +297,7 @@ impl SimCluster {
             });
             let by_ha = self.guests_running_on(node).map(|(id, _)| *id).filter(|id| self.ha.is_managed(*id)).collect();
             self.assert_no_used_storage_provider_restarts(&by_ha);
+            self.safety.taken_from.extend(by_ha.into_iter().map(|id| (id, node.clone())));
         } else {
             self.panic_if_safety_violated(owner == Some(SimActor::Human), || {
                 format!("maintenance of {node} is taken back, and a human had set it")

@@ -1,10 +1,10 @@
 //! Generates a cluster from a seed, in the form of a story script's setup lines.
 
-use pitlane::model::ids::NodeName;
-use pitlane::model::rules::Rules;
-use pitlane::sim::SimCluster;
-use pitlane::sim::world::SeededRng;
-use pitlane::sim::world::served_storage::SimStorageProvider;
+use pitlane_model::ids::NodeName;
+use pitlane_model::rules::Rules;
+use pitlane_sim::SimCluster;
+use pitlane_sim::world::SeededRng;
+use pitlane_sim::world::served_storage::SimStorageProvider;
 
 use super::features::FEATURES;
 use pitlane_stories::{script, setup::build_cluster_and_rules};
@@ -13,7 +13,7 @@ use pitlane_stories::{script, setup::build_cluster_and_rules};
 const DRAWS_PER_FEATURE: usize = 3;
 
 #[derive(Clone, Debug)]
-pub struct GeneratedCluster {
+pub(crate) struct GeneratedCluster {
     /// Lines that every trial needs.
     header: String,
     /// The script lines for guests and features, which minimization may remove.
@@ -23,7 +23,7 @@ pub struct GeneratedCluster {
 }
 
 /// Random choices among the nodes and guests of one cluster.
-pub struct ClusterRng {
+pub(crate) struct ClusterRng {
     rng: SeededRng,
     pub nodes: Vec<String>,
     pub subject: String,
@@ -32,14 +32,14 @@ pub struct ClusterRng {
 }
 
 #[derive(Clone, Copy)]
-pub struct GuestDraft {
+pub(crate) struct GuestDraft {
     pub id: u32,
     pub is_vm: bool,
     pub has_ha: bool,
 }
 
 impl GeneratedCluster {
-    pub fn from_seed(seed: u64) -> Self {
+    pub(crate) fn from_seed(seed: u64) -> Self {
         let mut rng =
             ClusterRng { rng: SeededRng::new(seed), nodes: Vec::new(), subject: String::new(), guests: Vec::new() };
         let count = rng.pick_one(&[2, 3, 3, 3, 3, 4, 4, 5, 6, 7, 8]);
@@ -72,18 +72,20 @@ impl GeneratedCluster {
         cluster
     }
 
-    pub fn to_script(&self) -> String {
+    pub(crate) fn to_script(&self) -> String {
         format!("{}{}\n", self.header, self.lines.join("\n"))
     }
 
     /// This cluster without one script line, or `None` if the result could not exist.
-    pub fn without_line(&self, line: usize) -> Option<Self> {
+    pub(crate) fn without_line(&self, line: usize) -> Option<Self> {
         let mut smaller = self.clone();
         smaller.lines.remove(line);
-        smaller.build_simulation().is_ok_and(|(world, rules)| could_exist(&world, &rules)).then_some(smaller)
+        // The builder panics if a line names something that the removed line defined.
+        let built = std::panic::catch_unwind(|| smaller.build_simulation()).ok()?;
+        built.is_ok_and(|(world, rules)| could_exist(&world, &rules)).then_some(smaller)
     }
 
-    fn with_lines(&self, lines: &str) -> Option<Self> {
+    pub(crate) fn with_lines(&self, lines: &str) -> Option<Self> {
         let mut larger = self.clone();
         larger.lines.extend(lines.lines().map(str::to_owned));
         let (world, rules) = larger.build_simulation().unwrap_or_else(|why| panic!("{why}\n{}", larger.to_script()));
@@ -123,30 +125,30 @@ fn could_exist(world: &SimCluster, rules: &Rules) -> bool {
 }
 
 impl ClusterRng {
-    pub fn pick_one<T: Clone>(&mut self, among: &[T]) -> T {
+    pub(crate) fn pick_one<T: Clone>(&mut self, among: &[T]) -> T {
         among[self.rng.next_below(among.len() as u64) as usize].clone()
     }
 
-    pub fn roll_percent(&mut self, share: u8) -> bool {
+    pub(crate) fn roll_percent(&mut self, share: u8) -> bool {
         self.rng.random_bool_with_percent_chance(share)
     }
 
     /// Picks a guest on the `subject` node that satisfies the predicate.
-    pub fn pick_guest_where(&mut self, is_wanted: impl Fn(&GuestDraft) -> bool) -> Option<u32> {
+    pub(crate) fn pick_guest_where(&mut self, is_wanted: impl Fn(&GuestDraft) -> bool) -> Option<u32> {
         let ids: Vec<u32> = self.guests.iter().filter(|guest| is_wanted(guest)).map(|guest| guest.id).collect();
         (!ids.is_empty()).then(|| self.pick_one(&ids))
     }
 
-    pub fn pick_guest(&mut self) -> Option<u32> {
+    pub(crate) fn pick_guest(&mut self) -> Option<u32> {
         self.pick_guest_where(|_| true)
     }
 
-    pub fn pick_vm(&mut self) -> Option<u32> {
+    pub(crate) fn pick_vm(&mut self) -> Option<u32> {
         self.pick_guest_where(|guest| guest.is_vm)
     }
 
     /// Picks a random subset of the nodes other than `subject`; it may be empty.
-    pub fn pick_other_nodes(&mut self) -> Vec<String> {
+    pub(crate) fn pick_other_nodes(&mut self) -> Vec<String> {
         let percent = self.pick_one(&[30, 60, 100]);
         let mut nodes = self.nodes.clone();
         nodes.retain(|node| *node != self.subject && self.roll_percent(percent));
@@ -154,13 +156,13 @@ impl ClusterRng {
     }
 
     /// The `subject` node and a random subset of the others, separated by spaces.
-    pub fn subject_and_others(&mut self) -> String {
+    pub(crate) fn subject_and_others(&mut self) -> String {
         let others = self.pick_other_nodes();
         std::iter::once(self.subject.clone()).chain(others).collect::<Vec<_>>().join(" ")
     }
 
     /// Concatenates the script lines that `lines` returns for a random subset of the other nodes.
-    pub fn lines_for_other_nodes(&mut self, lines: impl Fn(&mut Self, &str) -> String) -> String {
+    pub(crate) fn lines_for_other_nodes(&mut self, lines: impl Fn(&mut Self, &str) -> String) -> String {
         self.pick_other_nodes().iter().map(|node| lines(self, node) + "\n").collect()
     }
 }

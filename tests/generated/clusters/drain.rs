@@ -3,12 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use pitlane::model::ids::{GuestId, NodeName};
-use pitlane::model::verdict::Verdict;
-use pitlane::model::wait::{HaWait, TargetWait, Wait};
-use pitlane::ports::LiveQueries as _;
-use pitlane::sim::SimCluster;
-use pitlane::sim::world::SimTaskState;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::verdict::Verdict;
+use pitlane_model::wait::{HaWait, TargetWait, Wait};
+use pitlane_ports::LiveQueries as _;
+use pitlane_sim::SimCluster;
+use pitlane_sim::world::SimTaskState;
 
 use super::cluster::GeneratedCluster;
 use super::obstacles::{dependent_guests, is_real_obstacle};
@@ -17,7 +17,7 @@ use super::trial::{self, PropertyViolation, TrialFailure, TrialFailureKind, Tria
 /// Several times as long as the largest generated drain and its return take.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(20 * 60);
 
-pub fn try_drain(cluster: &GeneratedCluster) -> Result<TrialOutcome, TrialFailure> {
+pub(crate) fn try_drain(cluster: &GeneratedCluster) -> Result<TrialOutcome, TrialFailure> {
     let node = &cluster.subject;
     trial::run_trial(cluster.to_script(), async |story| {
         story.run_for(0).await?;

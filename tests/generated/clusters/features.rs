@@ -6,7 +6,7 @@ use super::cluster::ClusterRng;
 type FeatureGenerator = fn(&mut ClusterRng) -> Option<String>;
 
 /// Changing this list or its order changes the cluster that each seed generates.
-pub const FEATURES: &[FeatureGenerator] = &[
+pub(crate) const FEATURES: &[FeatureGenerator] = &[
     shared_storage_down,
     local_storage_down,
     storage_of_some_nodes,

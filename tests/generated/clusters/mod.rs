@@ -9,7 +9,7 @@
 //! `PITLANE_CLUSTERS=5000` sets the number of seeds and `PITLANE_CLUSTERS_FROM` the first one. A failure prints its
 //! seed and a minimized story script.
 
-mod cluster;
+pub(crate) mod cluster;
 mod drain;
 mod features;
 mod node_failure;
@@ -19,6 +19,7 @@ mod trial;
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use crate::number_from_env;
 use cluster::GeneratedCluster;
 use trial::{TrialFailure, TrialFn, TrialOutcome};
 
@@ -40,10 +41,6 @@ fn a_guest_with_a_green_card_comes_back() {
     let outcomes = try_seeds(node_failure::try_node_death);
     assert_share(&outcomes, TrialOutcome::Recovered, 40);
     assert_share(&outcomes, TrialOutcome::NoGreenCard, 5);
-}
-
-fn number_from_env(name: &str) -> Option<u64> {
-    std::env::var(name).ok().map(|text| text.parse().unwrap_or_else(|_| panic!("{name} is a number")))
 }
 
 /// Runs the trial on the cluster of each seed, on all cores, and fails if any breaks a property.

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use pitlane::model::api::recovery::GuestRestoreState;
-use pitlane::model::ids::{GuestId, NodeName};
-use pitlane::model::recovery::{CardColour, RestoreMethod};
-use pitlane::sim::SimCluster;
-use pitlane::sim::world::backups::NIGHTLY_STORAGE;
+use pitlane_model::api::recovery::GuestRestoreState;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::recovery::{CardColour, RestoreMethod};
+use pitlane_sim::SimCluster;
+use pitlane_sim::world::backups::NIGHTLY_STORAGE;
 
 use super::cluster::GeneratedCluster;
 use super::obstacles::{keeps_quorum, loses_disks};
@@ -17,7 +17,7 @@ use super::trial::{self, PropertyViolation, TrialFailure, TrialFailureKind, Tria
 const HA_TAKES_SECS: u64 = 270;
 const PASTE_EVERY_SECS: u64 = 30;
 
-pub fn try_node_death(cluster: &GeneratedCluster) -> Result<TrialOutcome, TrialFailure> {
+pub(crate) fn try_node_death(cluster: &GeneratedCluster) -> Result<TrialOutcome, TrialFailure> {
     let node = &cluster.subject;
     // Cards rely on the cluster's resource list, which shows a storage failure five minutes late. Assume that the
     // failure is older than that.

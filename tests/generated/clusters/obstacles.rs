@@ -6,13 +6,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pitlane::model::ids::{GuestId, NodeName};
-use pitlane::model::observed::{GuestKind, HaNodeState};
-use pitlane::model::rules::PackingRules;
-use pitlane::model::wait::{CephWait, ClusterWait, GuestWait, HaWait, StorageWait, TargetWait, Wait};
-use pitlane::sim::SimCluster;
-use pitlane::sim::world::served_storage::SimStorageProvider;
-use pitlane::sim::world::{GIB, SimGuest};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{GuestKind, HaNodeState};
+use pitlane_model::rules::PackingRules;
+use pitlane_model::wait::{CephWait, ClusterWait, GuestWait, HaWait, StorageWait, TargetWait, Wait};
+use pitlane_sim::SimCluster;
+use pitlane_sim::world::served_storage::SimStorageProvider;
+use pitlane_sim::world::{GIB, SimGuest};
 
 /// Exceeds the default memory reserve of a node. `SPARE_PER_GUEST` likewise exceeds the default overhead of any
 /// generated guest.
@@ -23,7 +23,7 @@ const CEPH_STORAGE: &str = "ceph-vm";
 
 /// Whether the obstacle exists in the simulated cluster. A reason that is not listed here cannot be true of any
 /// generated cluster.
-pub fn is_real_obstacle(reason: &Wait, leaving: &NodeName, world: &SimCluster, packing: &PackingRules) -> bool {
+pub(crate) fn is_real_obstacle(reason: &Wait, leaving: &NodeName, world: &SimCluster, packing: &PackingRules) -> bool {
     let drain = DrainOracle { world, leaving, packing };
     match reason {
         Wait::Guest(GuestWait::Unmovable { guest, .. }) => drain.possible_targets(*guest).is_empty(),
@@ -51,7 +51,7 @@ pub fn is_real_obstacle(reason: &Wait, leaving: &NodeName, world: &SimCluster, p
     }
 }
 
-pub fn keeps_quorum(world: &SimCluster, without: &NodeName) -> bool {
+pub(crate) fn keeps_quorum(world: &SimCluster, without: &NodeName) -> bool {
     let mut after = world.clone();
     after.node_dies(without);
     after.nodes.keys().any(|node| after.has_quorum(node))
@@ -70,7 +70,7 @@ fn is_used_and_served_by(world: &SimCluster, storage: &str, provider: &SimStorag
 }
 
 /// Whether the guest's shared disks stop working while the node `without` is off and its guests run elsewhere.
-pub fn loses_disks(world: &SimCluster, guest: &SimGuest, without: &NodeName) -> bool {
+pub(crate) fn loses_disks(world: &SimCluster, guest: &SimGuest, without: &NodeName) -> bool {
     world.guest_shared_storage(guest).is_some_and(|storage| match world.served.storages.get(&storage) {
         Some(served) => served.provider == SimStorageProvider::Node(without.clone()),
         None => storage == CEPH_STORAGE && stops_ceph(world, without),
@@ -78,7 +78,7 @@ pub fn loses_disks(world: &SimCluster, guest: &SimGuest, without: &NodeName) -> 
 }
 
 /// Running guests that lose their disks while that node is off, wherever they run.
-pub fn dependent_guests(world: &SimCluster, node: &NodeName) -> Vec<GuestId> {
+pub(crate) fn dependent_guests(world: &SimCluster, node: &NodeName) -> Vec<GuestId> {
     let hit = world.guests.iter().filter(|(_, guest)| guest.is_active() && loses_disks(world, guest, node));
     hit.map(|(id, _)| *id).collect()
 }

@@ -5,19 +5,19 @@ use std::fmt;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::time::Duration;
 
-use pitlane::model::time::age_at;
-use pitlane::sim::SimCluster;
+use pitlane_model::time::age_at;
+use pitlane_sim::SimCluster;
 
 use super::cluster::GeneratedCluster;
 use pitlane_stories::crash_injection::CrashInjector;
 use pitlane_stories::harness::StoryRunner;
 use pitlane_stories::script::{self, StoryEnd};
 
-pub type TrialFn = fn(&GeneratedCluster) -> Result<TrialOutcome, TrialFailure>;
+pub(crate) type TrialFn = fn(&GeneratedCluster) -> Result<TrialOutcome, TrialFailure>;
 
 /// How a trial ended if it violated no property.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum TrialOutcome {
+pub(crate) enum TrialOutcome {
     Drained,
     Refused,
     Recovered,
@@ -25,7 +25,7 @@ pub enum TrialOutcome {
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub enum TrialFailureKind {
+pub(crate) enum TrialFailureKind {
     /// The simulated cluster panicked at an unsafe action, or pitlane panicked.
     Panic,
     /// The script could not continue, for example because of an unknown command or a node that never became safe to
@@ -42,7 +42,7 @@ pub enum TrialFailureKind {
 }
 
 #[derive(Clone, Debug)]
-pub struct TrialFailure {
+pub(crate) struct TrialFailure {
     pub kind: TrialFailureKind,
     pub text: String,
     pub script: String,
@@ -50,7 +50,7 @@ pub struct TrialFailure {
 
 impl TrialFailure {
     /// Whether both failures are equal apart from numbers, which change when a cluster is minimized.
-    pub fn is_similar_to(&self, other: &Self) -> bool {
+    pub(crate) fn is_similar_to(&self, other: &Self) -> bool {
         let without_numbers = |text: &str| text.replace(|c: char| c.is_ascii_digit(), "");
         self.kind == other.kind && without_numbers(&self.text) == without_numbers(&other.text)
     }
@@ -63,7 +63,7 @@ impl fmt::Display for TrialFailure {
 }
 
 /// A violated property; it becomes a [`TrialFailure`] once its script is attached.
-pub struct PropertyViolation(pub TrialFailureKind, pub String);
+pub(crate) struct PropertyViolation(pub TrialFailureKind, pub String);
 
 impl From<String> for PropertyViolation {
     fn from(text: String) -> Self {
@@ -71,13 +71,13 @@ impl From<String> for PropertyViolation {
     }
 }
 
-pub struct TrialStory {
+pub(crate) struct TrialStory {
     pub teller: StoryRunner,
     script: String,
 }
 
 /// Starts a story with these setup lines and lets `steps` continue it. A panic becomes a failure.
-pub fn run_trial(
+pub(crate) fn run_trial(
     setting: String,
     steps: impl AsyncFnOnce(&mut TrialStory) -> Result<TrialOutcome, PropertyViolation>,
 ) -> Result<TrialOutcome, TrialFailure> {
@@ -98,24 +98,24 @@ pub fn run_trial(
 
 impl TrialStory {
     /// Adds script lines, each of which must begin with `at` or `after`.
-    pub fn add_events(&mut self, lines: &str) -> Result<(), String> {
+    pub(crate) fn add_events(&mut self, lines: &str) -> Result<(), String> {
         self.teller.events.extend(script::parse_story_script(lines)?.events);
         self.script += &format!("{}\n", lines.trim_end());
         Ok(())
     }
 
     /// Runs the loop for `secs` seconds of simulated time, and for at least one turn.
-    pub async fn run_for(&mut self, secs: u64) -> Result<(), String> {
+    pub(crate) async fn run_for(&mut self, secs: u64) -> Result<(), String> {
         let end = self.elapsed_time() + Duration::from_secs(secs);
         self.teller.run_until(&StoryEnd::At(end)).await
     }
 
-    pub fn elapsed_time(&self) -> Duration {
+    pub(crate) fn elapsed_time(&self) -> Duration {
         age_at(self.teller.now(), self.teller.began)
     }
 
     /// A copy of the simulated cluster's current state.
-    pub fn cluster_copy(&self) -> SimCluster {
+    pub(crate) fn cluster_copy(&self) -> SimCluster {
         self.teller.ports.lock_cluster().clone()
     }
 }

@@ -3,20 +3,20 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use pitlane::decide::decide;
-use pitlane::model::api::views::VerdictWithPlan;
-use pitlane::model::ids::{CaseId, NodeName, RequestId};
-use pitlane::model::journal::{JournalEvent, PersonEvent};
-use pitlane::model::request::{OperatorRequest, RequestKind, RequestReply};
-use pitlane::model::state::StoredState;
-use pitlane::model::time::{format_timestamp, time_after};
+use pitlane_decide::decide;
+use pitlane_model::api::views::VerdictWithPlan;
+use pitlane_model::ids::{CaseId, NodeName, RequestId};
+use pitlane_model::journal::{JournalEvent, PersonEvent};
+use pitlane_model::request::{OperatorRequest, RequestKind, RequestReply};
+use pitlane_model::state::StoredState;
+use pitlane_model::time::{format_timestamp, time_after};
 
 use super::SequenceProperty;
 use super::run::SequenceRun;
 use pitlane_stories::operator::{is_subcommand, parse_command_line};
 
 /// Checks all suggested commands. Returns those that submit a request and would currently be accepted.
-pub async fn check_advice(
+pub(super) async fn check_advice(
     run: &mut SequenceRun<'_>,
     judged: &BTreeMap<NodeName, VerdictWithPlan>,
 ) -> Result<Vec<String>, String> {

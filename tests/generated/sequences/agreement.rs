@@ -3,14 +3,14 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use pitlane::model::api::views::{VerdictOutcome, VerdictWithPlan};
-use pitlane::model::case::{Case, CaseOrigin, Phase};
-use pitlane::model::ids::{HostName, NodeName};
-use pitlane::model::seen::{PortError, UnseenReason};
-use pitlane::model::verdict::Verdict;
-use pitlane::model::wait::{AccessWait, AlarmWait, BudgetWait, CheckWait, FlagWait, MaintenanceWait, Wait};
-use pitlane::ports::LiveQueries as _;
-use pitlane::reconcile::Reconciler;
+use pitlane_model::api::views::{VerdictOutcome, VerdictWithPlan};
+use pitlane_model::case::{Case, CaseOrigin, Phase};
+use pitlane_model::ids::{HostName, NodeName};
+use pitlane_model::seen::{PortError, UnseenReason};
+use pitlane_model::verdict::Verdict;
+use pitlane_model::wait::{AccessWait, AlarmWait, BudgetWait, CheckWait, FlagWait, MaintenanceWait, Wait};
+use pitlane_ports::LiveQueries as _;
+use pitlane_reconcile::Reconciler;
 
 use super::SequenceProperty;
 use super::run::SequenceRun;
@@ -18,7 +18,7 @@ use pitlane_stories::harness::build_ports;
 use pitlane_stories::story_store::StoryStore;
 
 /// Requests a verdict for every node, then runs a turn at the same instant and compares the results.
-pub async fn check_agreement(run: &mut SequenceRun<'_>) -> Result<BTreeMap<NodeName, VerdictWithPlan>, String> {
+pub(super) async fn check_agreement(run: &mut SequenceRun<'_>) -> Result<BTreeMap<NodeName, VerdictWithPlan>, String> {
     let nodes: Vec<NodeName> = run.teller.ports.lock_cluster().nodes.keys().cloned().collect();
     let mut all = BTreeMap::new();
     for node in nodes {
@@ -47,7 +47,11 @@ pub async fn check_agreement(run: &mut SequenceRun<'_>) -> Result<BTreeMap<NodeN
 
 /// Runs `pitlane check NODE` and then `pitlane drain NODE --when-clear`. The new case must get the verdict that `check`
 /// showed.
-pub async fn drain_and_compare_verdict(run: &mut SequenceRun<'_>, node: &NodeName, yes: bool) -> Result<(), String> {
+pub(super) async fn drain_and_compare_verdict(
+    run: &mut SequenceRun<'_>,
+    node: &NodeName,
+    yes: bool,
+) -> Result<(), String> {
     let judged = run.teller.request_verdict(node).await?;
     let expected = &judged.for_manual_drain().verdict;
     let before = run.turn_snapshot();
@@ -148,7 +152,7 @@ async fn check_round_plan(run: &mut SequenceRun<'_>) -> Result<(), String> {
     if !has_owed_flags(run) {
         return Ok(());
     }
-    let file = pitlane::config::rounds::parse_round_file("round", "round: trial\nwork: reboot")
+    let file = pitlane_config::rounds::parse_round_file("round", "round: trial\nwork: reboot")
         .map_err(|why| why.to_string())?;
     // Planning a round is refused while a node is offline.
     let Ok(Ok(round)) = run.teller.reconciler.plan_round_or_explain_mistake(&file).await else { return Ok(()) };

@@ -3,11 +3,11 @@
 //! The cluster runs undisturbed until nothing changes. Whatever is still open then must have a known end, or be marked
 //! as needing a person and offer a remedy.
 
-use pitlane::model::api::views::NodeDisplayState;
-use pitlane::model::case::Case;
-use pitlane::model::ids::NodeName;
-use pitlane::model::turn_snapshot::TurnSnapshot;
-use pitlane::model::wait::{AlarmWait, BudgetWait, CheckWait, CustomerWait, RepairWait, RoundWait, Wait};
+use pitlane_model::api::views::NodeDisplayState;
+use pitlane_model::case::Case;
+use pitlane_model::ids::NodeName;
+use pitlane_model::turn_snapshot::TurnSnapshot;
+use pitlane_model::wait::{AlarmWait, BudgetWait, CheckWait, CustomerWait, RepairWait, RoundWait, Wait};
 
 use super::SequenceProperty;
 use super::run::SequenceRun;
@@ -17,7 +17,7 @@ const QUIET_PERIOD_SECS: u64 = 240;
 /// A round over five nodes finishes within this many quiet periods.
 const PERIODS_MAX: usize = 20;
 
-pub async fn check_endless_waits(run: &mut SequenceRun<'_>) -> Result<(), String> {
+pub(super) async fn check_endless_waits(run: &mut SequenceRun<'_>) -> Result<(), String> {
     run_until_stable(run).await?;
     run.add_script_comment("nothing changes any more");
     let snapshot = run.turn_snapshot();

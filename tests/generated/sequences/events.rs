@@ -1,111 +1,131 @@
-//! Generates a seed's cluster and its random events.
+//! Plays one event. Those that start work are here, with whatever has to happen before that work can begin.
 
-use pitlane::model::case::Phase;
-use pitlane::model::ids::NodeName;
-use pitlane::sim::world::SeededRng;
+use pitlane_model::ids::NodeName;
 
-use super::agreement;
+use super::plan::EventKind;
 use super::run::SequenceRun;
+use super::{agreement, pairs, people, troubles};
 
-/// The script lines that set up the seed's cluster.
-pub fn cluster_setup_lines(seed: u64, rng: &mut SeededRng) -> String {
-    let nodes = [3, 2, 5, 3][(seed % 4) as usize];
-    let mut lines = vec![format!("nodes {nodes}")];
-    let always = ["channels oncall ops", "soak 1m", "rounds", "alertmanagers 1", "recovery"];
-    lines.extend(always.map(str::to_owned));
-    let optional = [
-        ("qdevice 1", nodes == 2 && rng.random_bool_with_percent_chance(85)),
-        ("ceph 1", nodes > 2 && rng.random_bool_with_percent_chance(40)),
-        ("mode approve", rng.random_bool_with_percent_chance(60)),
-        ("budget nodes 2", nodes == 5 && rng.random_bool_with_percent_chance(40)),
-        ("budget drains 9", rng.random_bool_with_percent_chance(70)),
-        ("ct 250 on pve2", rng.random_bool_with_percent_chance(40)),
-        ("customer acme owns 250", rng.random_bool_with_percent_chance(50)),
-    ];
-    let has_container = optional[5].1;
-    let chosen = optional.iter().filter(|(line, on)| *on && (has_container || !line.starts_with("customer")));
-    lines.extend(chosen.map(|(line, _)| (*line).to_owned()));
-    for node in 1..=nodes {
-        let ha = if nodes > 2 && rng.random_bool_with_percent_chance(30) { " ha" } else { "" };
-        lines.push(format!("vm {node}01 on pve{node} gib 2{ha}"));
-    }
-    let updates = ["offers kernel 7.0.14-2-pve", "works for 20", "boots in 30"];
-    lines.extend(updates.map(|words| format!("at 0s system all {words}")));
-    lines.join("\n") + "\n"
-}
+/// The time until pitlane reports an offline node.
+const OUTAGE_REPORTED_SECS: u64 = 130;
 
-/// Plays one random event. `advised` holds the commands that pitlane's messages currently suggest.
-pub async fn play_random_event(run: &mut SequenceRun<'_>, advised: &[String]) -> Result<(), String> {
-    loop {
-        let nodes: Vec<NodeName> = run.teller.ports.lock_cluster().nodes.keys().cloned().collect();
-        let node = run.pick_one(&nodes).ok_or("a cluster without nodes")?;
-        let yes = run.rng.random_bool_with_percent_chance(60);
-        let lines = match run.rng.next_below(100) {
-            0..18 => alarm_lines(run, &node),
-            18..32 => return agreement::drain_and_compare_verdict(run, &node, yes).await,
-            32..46 => {
-                let ahead = run.pick_one(&["7d", "7d", "30d", "6m"]).unwrap_or_default();
-                vec![format!("ask plan {node} in {ahead} for 1h{}", if yes { " yes" } else { "" })]
+pub(super) async fn play_event(run: &mut SequenceRun<'_>, kind: EventKind) -> Result<(), String> {
+    let node = run.pick_node();
+    let activities = pairs::activities_in_progress(run);
+    let lines_before = run.lines_played;
+    match kind {
+        EventKind::Drain => request_drain(run, &node).await?,
+        EventKind::PlannedDrain => {
+            let ahead = run.pick_word(&["7d", "30d", "6m", "3m"]);
+            let yes = run.pick_word(&["", " yes", " yes"]);
+            run.play_line(&format!("ask plan {node} in {ahead} for 1h{yes}")).await?;
+        }
+        EventKind::Update => {
+            let how = run.pick_word(&["begin", "begin", "begin", "start"]);
+            let soak = run.pick_word(&["0s", "0s", "1d"]);
+            run.play_line(&format!("round {how} \"order: [{node}]\" \"first: {{soak: {soak}}}\"")).await?;
+        }
+        EventKind::ScheduledUpdate => schedule_update(run).await?,
+        EventKind::RestoreTest => {
+            run.play_trouble("restore-tests per-day 2", "restore-tests off").await?;
+            if let Some(guest) = run.pick_guest() {
+                run.play_line(&format!("recovery test {guest}")).await?;
             }
-            46..62 => round_lines(run, &node),
-            62..71 => death_or_boot_lines(run, &node),
-            71..76 if run.turn_snapshot().state.paused.is_none() => vec!["ask pause drill".to_owned()],
-            71..80 => Vec::from_iter(run.turn_snapshot().state.paused.as_ref().map(|_| "ask resume".to_owned())),
-            80..85 => abort_lines(run, &node),
-            _ => advice_lines(run, advised),
-        };
-        for line in &lines {
-            run.play_line(line).await?;
         }
-        if !lines.is_empty() {
-            return Ok(());
+        EventKind::Recovery => drop(begin_recovery(run, node).await?),
+        EventKind::Failback => begin_failback(run, node).await?,
+        EventKind::PowerOrder => order_power(run).await?,
+        EventKind::Cooperation => {
+            for _ in 0..=run.rng.next_below(3) {
+                run.run_for(20).await?;
+                people::do_what_pitlane_asks(run).await?;
+            }
         }
+        EventKind::Advice => {
+            if let Some(line) = run.pick_one(&run.advised.clone()) {
+                run.play_line(&format!("types \"{line}\"")).await?;
+            }
+        }
+        EventKind::Relief => {
+            let chosen = run.pick_one(&run.trouble_endings.clone());
+            run.end_troubles(|line| Some(line) == chosen.as_deref()).await?;
+        }
+        EventKind::Alarm => troubles::raise_alarm(run, &node).await?,
+        EventKind::Death => troubles::kill_node(run, &node).await?,
+        EventKind::CutOff => troubles::cut_off_node(run, &node).await?,
+        EventKind::Abort => troubles::abort_work(run).await?,
+        EventKind::Mode => troubles::change_mode(run).await?,
+        EventKind::Reload => troubles::reload_configuration(run).await?,
+        EventKind::Pause => run.play_trouble("ask pause drill", "ask resume").await?,
+        EventKind::FailingCall => troubles::fail_calls(run, &node).await?,
+        EventKind::FailingMigration => troubles::fail_migration(run).await?,
+        EventKind::FailingStart => troubles::fail_start(run, &node).await?,
+        EventKind::Lock => troubles::lock_guest(run).await?,
+        EventKind::Crash => troubles::crash_pitlane(run).await?,
     }
+    if run.lines_played > lines_before {
+        run.findings.pairs.extend(activities.into_iter().map(|activity| (activity, kind)));
+    }
+    Ok(())
 }
 
-/// Script lines that raise or clear a fan alarm. A flapping fan is confirmed at once, a steadily failed one after ten
-/// minutes.
-fn alarm_lines(run: &mut SequenceRun, node: &NodeName) -> Vec<String> {
-    let fires = format!("alarm {node} FAN3");
-    let clears = format!("clears {node} FAN3");
-    if run.teller.firing.keys().any(|fault| &fault.node == node) {
-        return vec![clears];
+async fn request_drain(run: &mut SequenceRun<'_>, node: &NodeName) -> Result<(), String> {
+    let yes = run.rng.random_bool_with_percent_chance(75);
+    if run.plan.compares_answers {
+        return agreement::drain_and_compare_verdict(run, node, yes).await;
     }
-    let flaps = format!("flaps {node} FAN3 times 3 every 2");
-    match run.rng.next_below(6) {
-        0 => vec![fires],
-        1 | 2 => vec![fires, clears],
-        // The alerts arrive by webhook, but Alertmanager does not list them.
-        3 => vec![flaps],
-        _ => vec![flaps, fires],
-    }
+    run.play_line(&format!("ask drain {node}{}", if yes { " yes" } else { "" })).await
 }
 
-fn round_lines(run: &mut SequenceRun, first: &NodeName) -> Vec<String> {
-    if run.turn_snapshot().state.round.is_some() {
-        return Vec::new();
+/// Configures a schedule whose window opens within three minutes. Stories begin on a Monday.
+async fn schedule_update(run: &mut SequenceRun<'_>) -> Result<(), String> {
+    if !run.teller.rules.rounds.schedules.is_empty() {
+        return Ok(());
     }
-    let how = run.pick_one(&["begin", "begin", "begin", "start"]).unwrap_or_default();
-    let soak = run.pick_one(&["0s", "0s", "1d"]).unwrap_or_default();
-    vec![format!("round {how} \"order: [{first}]\" \"first: {{soak: {soak}}}\"")]
+    let opens = run.world().secs_from_now(180).strftime("%H:%M").to_string();
+    run.queue_line(&format!("schedule calendar when daily UTC mon {opens}-23:00"))?;
+    run.queue_line("hours when any")?;
+    let keys = r#""every: Monday" "plan_ahead: 20m" "standing_approval: {changes: [packages, kernel]}""#;
+    run.play_trouble(&format!("schedule configure {keys}"), "schedule unconfigure").await?;
+    run.run_for(170).await
 }
 
-/// Boots the dead node if there is one, and otherwise kills `node`.
-fn death_or_boot_lines(run: &SequenceRun, node: &NodeName) -> Vec<String> {
-    let world = run.teller.ports.lock_cluster();
-    match world.nodes.iter().find(|(_, machine)| !machine.is_powered()) {
-        Some((dead, _)) => vec![format!("boots {dead}")],
-        None => vec![format!("dies {node}")],
+/// Recovers a node that is dead or cut off. If there is none, `node` dies first. Returns the recovered node.
+async fn begin_recovery(run: &mut SequenceRun<'_>, node: NodeName) -> Result<NodeName, String> {
+    let failed = run.failed_nodes().pop();
+    if failed.is_none() {
+        troubles::kill_node(run, &node).await?;
     }
+    let node = failed.unwrap_or(node);
+    run.run_for(OUTAGE_REPORTED_SECS).await?;
+    people::recover_guests(run, &node).await?;
+    Ok(node)
 }
 
-fn abort_lines(run: &SequenceRun, node: &NodeName) -> Vec<String> {
+async fn begin_failback(run: &mut SequenceRun<'_>, node: NodeName) -> Result<(), String> {
     let snapshot = run.turn_snapshot();
-    let case = snapshot.state.cases.iter().find(|case| &case.node == node);
-    let case = case.filter(|case| !matches!(case.phase, Phase::GivingBack { .. }));
-    Vec::from_iter(case.map(|case| format!("ask case {} abort later", case.id)))
+    let node = match snapshot.state.outages.iter().rfind(|outage| outage.response.was_begun()) {
+        Some(outage) => outage.node.clone(),
+        None => begin_recovery(run, node).await?,
+    };
+    run.run_for(60).await?;
+    run.end_troubles(|line| line.contains(node.as_str())).await?;
+    for _ in 0..2 {
+        run.run_for(40).await?;
+        people::do_what_pitlane_asks(run).await?;
+    }
+    run.play_line(&format!("recovery failback {node}")).await
 }
 
-fn advice_lines(run: &mut SequenceRun, advised: &[String]) -> Vec<String> {
-    Vec::from_iter(run.pick_one(advised).map(|line| format!("types \"{line}\"")))
+async fn order_power(run: &mut SequenceRun<'_>) -> Result<(), String> {
+    let Some(node) = run.teller.rules.recovery.power_nodes.first().cloned() else { return Ok(()) };
+    if !run.failed_nodes().contains(&node) {
+        troubles::cut_off_node(run, &node).await?;
+        run.run_for(OUTAGE_REPORTED_SECS).await?;
+    }
+    let verb = if run.world().nodes[&node].is_powered() { "power-off" } else { "power-on" };
+    for person in people::approvers(run) {
+        run.play_line(&format!("recovery {verb} {node} by {person}")).await?;
+    }
+    Ok(())
 }

@@ -2,16 +2,16 @@
 
 use std::time::Duration;
 
-use pitlane::model::case::Case;
-use pitlane::model::case::schedule::WorkDate;
-use pitlane::model::rounds::Round;
-use pitlane::model::time::{Time, age_at};
-use pitlane::model::wait::{ApprovalWait, BudgetWait, CheckWait, CustomerWait, RepairWait, RoundWait, Wait};
+use pitlane_model::case::Case;
+use pitlane_model::case::schedule::WorkDate;
+use pitlane_model::rounds::Round;
+use pitlane_model::time::{Time, age_at};
+use pitlane_model::wait::{ApprovalWait, BudgetWait, CheckWait, CustomerWait, RepairWait, RoundWait, Wait};
 
 use super::SequenceProperty;
 use super::run::SequenceRun;
 
-pub fn check_forecasts(run: &mut SequenceRun) {
+pub(super) fn check_forecasts(run: &mut SequenceRun) {
     let snapshot = run.turn_snapshot();
     for case in &snapshot.state.cases {
         let home = snapshot.display.time_boxes.get(&case.id).and_then(|time_box| time_box.home);

@@ -1,23 +1,37 @@
-//! Tests how features interact, with random sequences of alarms, manual drains, planned work, rolling updates, node
-//! deaths and pauses.
+//! Lets troubles meet work in progress, in random sequences of events on the difficult clusters.
 //!
-//! The properties in `agreement`, `forecasts` and `advice` are checked after every event, and those in `endless` at the
-//! end. `PITLANE_SEQUENCES=2000` sets the number of seeds, and `PITLANE_SEQUENCE=17` runs a single one. A failure
-//! prints its seed and the sequence as a story script.
+//! The simulation's safety rules, `judge` and `progress` judge every sequence. Some also compare the answers of the
+//! features, in `agreement`, `forecasts`, `advice` and `endless`. `PITLANE_SEQUENCES=2000` sets the number of seeds,
+//! `PITLANE_SEQUENCES_FROM` the first, and `PITLANE_SEQUENCE=17` runs a single one. One failure of each kind is shrunk
+//! and printed as a story script; `PITLANE_SCRIPTS` sets how many at most.
 
 mod advice;
 mod agreement;
 mod endless;
 mod events;
 mod forecasts;
+mod judge;
+mod pairs;
+mod people;
+mod plan;
+mod progress;
 mod run;
+mod troubles;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::sync::Mutex;
+use std::time::Duration;
 
 use pitlane_stories::check_in_parallel;
 
-const DEFAULT_SEED_COUNT: u64 = 16;
+use crate::number_from_env;
+use plan::SequencePlan;
+
+const DEFAULT_SEED_COUNT: u64 = 64;
+const DEFAULT_SCRIPT_COUNT: u64 = 10;
+/// A run with at least this many seeds must reach every pair.
+const SEEDS_FOR_ALL_PAIRS: usize = 5000;
+const SECS_PER_YEAR: f64 = 365.25 * 86_400.0;
 
 /// The properties that are checked. The default run must exercise each of them, so that none holds vacuously.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -35,10 +49,15 @@ enum SequenceProperty {
     EndlessRoundNamesSomebody,
     AdviceParses,
     AdviceIsAccepted,
+    StatusIsTrue,
+    FiringFaultIsShown,
+    MovedGuestRuns,
+    OnlyCopyIsKept,
+    Progress,
 }
 
 impl SequenceProperty {
-    const ALL: [Self; 13] = [
+    const ALL: [Self; 18] = [
         Self::LoopAgreesWithCheck,
         Self::PlanCanBeApproved,
         Self::PagesAgreeWithCheck,
@@ -52,53 +71,97 @@ impl SequenceProperty {
         Self::EndlessRoundNamesSomebody,
         Self::AdviceParses,
         Self::AdviceIsAccepted,
+        Self::StatusIsTrue,
+        Self::FiringFaultIsShown,
+        Self::MovedGuestRuns,
+        Self::OnlyCopyIsKept,
+        Self::Progress,
     ];
 }
 
-/// How often each property was checked in one sequence, and the violations found.
+/// What one sequence played and checked, and its first violation.
 #[derive(Default)]
 struct SequenceFindings {
     checked: BTreeMap<SequenceProperty, u64>,
-    violations: Vec<String>,
+    pairs: Vec<pairs::ActivityPair>,
+    simulated: Duration,
+    script: String,
+    violation: Option<String>,
 }
 
 impl SequenceFindings {
     fn record_check(&mut self, property: SequenceProperty, holds: bool, otherwise: impl FnOnce() -> String) {
         *self.checked.entry(property).or_default() += 1;
         if !holds {
-            self.violations.push(format!("{property:?}: {}", otherwise()));
+            self.violation.get_or_insert_with(|| format!("{property:?}: {}", otherwise()));
         }
+    }
+
+    /// The violation without its numbers, lists and details, which change when a sequence is shrunk.
+    fn violation_kind(&self) -> Option<String> {
+        let summary = self.violation.as_ref()?.split(['{', '[', '"']).next()?;
+        let words = summary.split(": ").take(2).flat_map(str::split_whitespace);
+        Some(words.filter(|word| !word.contains(|c: char| c.is_ascii_digit())).collect::<Vec<_>>().join(" "))
     }
 }
 
-fn number_from_env(variable: &str) -> Option<u64> {
-    let text = std::env::var(variable).ok()?;
-    Some(text.parse().unwrap_or_else(|_| panic!("{variable}={text}: write a number")))
+#[derive(Default)]
+struct SequenceTotals {
+    checked: BTreeMap<SequenceProperty, u64>,
+    pairs: pairs::PairTable,
+    simulated: Duration,
+    failing_seeds_by_kind: BTreeMap<String, Vec<u64>>,
+}
+
+impl SequenceTotals {
+    fn add_findings(&mut self, seed: u64, findings: &SequenceFindings) {
+        for (property, times) in &findings.checked {
+            *self.checked.entry(*property).or_default() += times;
+        }
+        findings.pairs.iter().for_each(|pair| self.pairs.count_pair(*pair));
+        self.simulated += findings.simulated;
+        if let Some(kind) = findings.violation_kind() {
+            self.failing_seeds_by_kind.entry(kind).or_default().push(seed);
+        }
+    }
 }
 
 #[test]
-fn interacting_features_give_consistent_answers() {
+fn troubles_that_meet_do_no_harm() {
+    let first = number_from_env("PITLANE_SEQUENCES_FROM").unwrap_or(0);
     let seeds: Vec<u64> = match number_from_env("PITLANE_SEQUENCE") {
         Some(seed) => vec![seed],
-        None => (0..number_from_env("PITLANE_SEQUENCES").unwrap_or(DEFAULT_SEED_COUNT)).collect(),
+        None => (first..first + number_from_env("PITLANE_SEQUENCES").unwrap_or(DEFAULT_SEED_COUNT)).collect(),
     };
-    let checked = Mutex::new(BTreeMap::<SequenceProperty, u64>::new());
+    let totals = Mutex::new(SequenceTotals::default());
     let failures = check_in_parallel(&seeds, |seed| {
-        let (findings, script) = run::run_sequence(*seed);
-        let mut checked = checked.lock().expect("no thread panics while it counts");
-        for (property, times) in findings.checked {
-            *checked.entry(property).or_default() += times;
-        }
-        let mut seen = BTreeSet::new();
-        let distinct: Vec<String> = findings.violations.into_iter().filter(|text| seen.insert(text.clone())).collect();
-        let lines: String = distinct.iter().map(|text| format!("seed {seed}: {text}\n")).collect();
-        (!lines.is_empty()).then(|| format!("{lines}{script}"))
+        let findings = run::run_sequence(&SequencePlan::from_seed(*seed));
+        totals.lock().expect("no thread panics while it counts").add_findings(*seed, &findings);
+        findings.violation.map(|text| format!("seed {seed}: {text}")).inspect(|line| println!("{line}"))
     });
-    let checked = checked.into_inner().expect("no thread panics while it counts");
-    println!("{} sequences; checks of each property: {checked:#?}", seeds.len());
-    assert!(failures.is_empty(), "{} of {} sequences fail:\n\n{}", failures.len(), seeds.len(), failures.join("\n"));
+    let totals = totals.into_inner().expect("no thread panics while it counts");
+    let years = totals.simulated.as_secs_f64() / SECS_PER_YEAR;
+    println!("{} sequences, {years:.4} simulated years\n{}checks: {:?}", seeds.len(), totals.pairs, totals.checked);
+    print_failures(&totals.failing_seeds_by_kind);
+    assert!(failures.is_empty(), "{} of {} sequences fail, see above", failures.len(), seeds.len());
     if seeds.len() as u64 >= DEFAULT_SEED_COUNT {
-        let idle: Vec<_> = SequenceProperty::ALL.iter().filter(|property| !checked.contains_key(property)).collect();
+        let idle: Vec<_> = SequenceProperty::ALL.iter().filter(|one| !totals.checked.contains_key(one)).collect();
         assert!(idle.is_empty(), "no sequence exercised {idle:?}");
     }
+    if seeds.len() >= SEEDS_FOR_ALL_PAIRS {
+        assert_eq!(totals.pairs.unreached_pairs(), [], "some pairs were not reached");
+    }
+}
+
+fn print_failures(seeds_by_kind: &BTreeMap<String, Vec<u64>>) {
+    seeds_by_kind.iter().for_each(|(kind, seeds)| println!("kind \"{kind}\": seeds {seeds:?}"));
+    let count = number_from_env("PITLANE_SCRIPTS").unwrap_or(DEFAULT_SCRIPT_COUNT);
+    let kinds: Vec<_> = seeds_by_kind.iter().take(count as usize).collect();
+    let scripts = check_in_parallel(&kinds, |(kind, seeds)| {
+        let seed = *seeds.iter().min()?;
+        let still_fails = |plan: &SequencePlan| run::run_sequence(plan).violation_kind().as_ref() == Some(*kind);
+        let shrunk = run::run_sequence(&SequencePlan::from_seed(seed).shrink(still_fails));
+        Some(format!("# seed {seed}: {}\n{}", shrunk.violation?, shrunk.script))
+    });
+    println!("{}", scripts.join("\n"));
 }

@@ -1,105 +1,195 @@
-//! Plays one random sequence on the story harness, and records it as a script.
+//! Plays one sequence on the story harness, and records it as a script.
 
 use std::collections::BTreeSet;
+use std::ops::Deref;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 use std::time::Duration;
 
-use pitlane::model::api::rounds::RoundView;
-use pitlane::model::time::age_at;
-use pitlane::model::turn_snapshot::TurnSnapshot;
-use pitlane::sim::world::SeededRng;
-
-use super::{SequenceFindings, advice, agreement, endless, events, forecasts};
+use pitlane_model::api::rounds::RoundView;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::time::age_at;
+use pitlane_model::turn_snapshot::TurnSnapshot;
+use pitlane_sim::SimCluster;
+use pitlane_sim::world::{SeededRng, SimNode, SimNodeState};
 use pitlane_stories::crash_injection::CrashInjector;
 use pitlane_stories::harness::StoryRunner;
 use pitlane_stories::script::{self, StoryEnd};
 
-const EVENTS_PER_SEQUENCE: usize = 9;
-/// Possible delays between events, chosen to fall within a drain, after it, and after a node's update.
-const GAPS_SECS: [u64; 5] = [10, 20, 40, 90, 240];
+use super::plan::SequencePlan;
+use super::{SequenceFindings, advice, agreement, endless, events, forecasts, judge, progress};
 
-pub struct SequenceRun<'a> {
+/// Possible delays between events, chosen to fall within a step, within a drain, and after a node's update.
+const GAPS_SECS: [u64; 7] = [0, 0, 10, 20, 40, 90, 240];
+const JUDGE_EVERY: Duration = Duration::from_secs(60);
+
+pub(super) struct SequenceRun<'a> {
+    pub plan: &'a SequencePlan,
     pub teller: StoryRunner,
     pub rng: SeededRng,
     pub findings: &'a mut SequenceFindings,
     pub messages_read: BTreeSet<String>,
-    script: &'a mut String,
+    /// The commands that pitlane's messages currently suggest.
+    pub advised: Vec<String>,
+    /// The script line that ends each lasting trouble.
+    pub trouble_endings: Vec<String>,
+    pub suspicions: judge::Suspicions,
+    pub lines_played: usize,
 }
 
-/// Plays the seed's sequence, and returns its findings and its script.
-pub fn run_sequence(seed: u64) -> (SequenceFindings, String) {
-    let mut findings = SequenceFindings::default();
-    let mut rng = SeededRng::new(seed);
-    let mut script = events::cluster_setup_lines(seed, &mut rng);
+/// Plays the sequence up to its first violation.
+pub(super) fn run_sequence(plan: &SequencePlan) -> SequenceFindings {
+    let mut findings = SequenceFindings { script: plan.setup_lines(), ..SequenceFindings::default() };
     // The simulated cluster panics when something unsafe is done to it.
     let played = catch_unwind(AssertUnwindSafe(|| {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        let teller = StoryRunner::new(&script::parse_story_script(&script)?, CrashInjector::never_crashing())?;
-        let messages_read = BTreeSet::new();
-        let mut run = SequenceRun { teller, rng, findings: &mut findings, messages_read, script: &mut script };
-        runtime.map_err(|why| why.to_string())?.block_on(async {
-            let played = run.play_all_events().await;
-            run.script.push_str(&format!("until {}s\n", run.elapsed_time().as_secs()));
-            played
-        })
+        let mut run = SequenceRun {
+            plan,
+            teller: StoryRunner::new(&script::parse_story_script(&findings.script)?, CrashInjector::never_crashing())?,
+            rng: SeededRng::new(0),
+            findings: &mut findings,
+            messages_read: BTreeSet::new(),
+            advised: Vec::new(),
+            trouble_endings: Vec::new(),
+            suspicions: judge::Suspicions::default(),
+            lines_played: 0,
+        };
+        runtime.map_err(|why| why.to_string())?.block_on(run.play_all_events())
     }));
     let panic_text = |panic: Box<dyn std::any::Any + Send>| panic.downcast::<String>().map(|text| *text);
     let played = played.unwrap_or_else(|panic| Err(panic_text(panic).unwrap_or_else(|_| "a panic".to_owned())));
-    findings.violations.extend(played.err().map(|why| format!("the sequence stops: {why}")));
-    (findings, script)
+    findings.violation = findings.violation.or(played.err());
+    findings.script += &format!("until {}s\n", (findings.simulated + JUDGE_EVERY).as_secs());
+    findings
 }
 
 impl SequenceRun<'_> {
     async fn play_all_events(&mut self) -> Result<(), String> {
         self.run_for(10).await?;
-        let mut advised = Vec::new();
-        for _ in 0..EVENTS_PER_SEQUENCE {
-            events::play_random_event(self, &advised).await?;
+        for event in &self.plan.events {
+            self.rng = SeededRng::new(event.seed);
             let gap = self.pick_one(&GAPS_SECS).unwrap_or_default();
-            self.run_for(gap).await?;
-            advised = self.check_properties().await?;
+            // Events also fall between two turns.
+            self.teller.ports.advance_secs(1 + self.rng.next_below(3));
+            events::play_event(self, event.kind).await?;
+            if gap > 0 || self.plan.compares_answers {
+                self.run_for(gap.max(10)).await?;
+            }
+            if self.plan.compares_answers {
+                self.compare_answers().await?;
+            }
         }
-        endless::check_endless_waits(self).await?;
-        self.check_properties().await.map(drop)
+        if self.plan.compares_answers {
+            endless::check_endless_waits(self).await?;
+            self.compare_answers().await?;
+        }
+        judge::check_deletion_advice(self).await;
+        self.rng = SeededRng::new(0);
+        progress::check_progress(self).await?;
+        judge::check_deletion_advice(self).await;
+        Ok(())
     }
 
-    /// Checks the properties that must hold after every event. Returns the commands that pitlane currently suggests.
-    async fn check_properties(&mut self) -> Result<Vec<String>, String> {
+    async fn compare_answers(&mut self) -> Result<(), String> {
         let judged = agreement::check_agreement(self).await?;
         forecasts::check_forecasts(self);
-        advice::check_advice(self, &judged).await
+        self.advised = advice::check_advice(self, &judged).await?;
+        Ok(())
+    }
+
+    /// Adds a script line that is played before the next turn.
+    pub(super) fn queue_line(&mut self, words: &str) -> Result<(), String> {
+        let line = format!("at {}s {words}\n", self.elapsed_time().as_secs());
+        self.findings.script.push_str(&line);
+        self.lines_played += 1;
+        self.teller.events.extend(script::parse_story_script(&line)?.events);
+        Ok(())
     }
 
     /// Plays one script line at the current time, then runs a turn.
-    pub async fn play_line(&mut self, words: &str) -> Result<(), String> {
-        let line = format!("at {}s {words}\n", self.elapsed_time().as_secs());
-        self.script.push_str(&line);
-        self.teller.events.extend(script::parse_story_script(&line)?.events);
+    pub(super) async fn play_line(&mut self, words: &str) -> Result<(), String> {
+        self.queue_line(words)?;
+        self.run_for(0).await
+    }
+
+    /// Begins a trouble that lasts until the line `ending` is played, unless it is there already.
+    pub(super) async fn play_trouble(&mut self, words: &str, ending: &str) -> Result<(), String> {
+        if self.trouble_endings.iter().any(|line| line == ending) {
+            return Ok(());
+        }
+        self.trouble_endings.push(ending.to_owned());
+        self.play_line(words).await
+    }
+
+    pub(super) async fn end_troubles(&mut self, is_chosen: impl Fn(&str) -> bool) -> Result<(), String> {
+        let endings: Vec<_> = self.trouble_endings.extract_if(.., |line| is_chosen(line)).collect();
+        endings.iter().try_for_each(|line| self.queue_line(line))?;
         self.run_for(0).await
     }
 
     /// Runs the loop for at least `secs` seconds of simulated time, and for at least one turn.
-    pub async fn run_for(&mut self, secs: u64) -> Result<(), String> {
-        let until = StoryEnd::At(self.elapsed_time() + Duration::from_secs(secs));
-        self.teller.run_until(&until).await
+    pub(super) async fn run_for(&mut self, secs: u64) -> Result<(), String> {
+        let end = self.elapsed_time() + Duration::from_secs(secs);
+        loop {
+            let until = StoryEnd::At(end.min(self.elapsed_time() + JUDGE_EVERY));
+            self.teller.run_until(&until).await?;
+            self.findings.simulated = self.elapsed_time();
+            judge::judge_moment(self);
+            if let Some(violation) = &self.findings.violation {
+                return Err(violation.clone());
+            }
+            if self.elapsed_time() >= end {
+                return Ok(());
+            }
+        }
+    }
+
+    pub(super) fn world(&self) -> impl Deref<Target = SimCluster> {
+        self.teller.ports.lock_cluster()
+    }
+
+    /// The nodes that are dead or cut off.
+    pub(super) fn failed_nodes(&self) -> Vec<NodeName> {
+        let has_failed = |node: &SimNode| node.cut.is_some() || node.state == SimNodeState::Off { clean: false };
+        self.world().nodes.iter().filter(|(_, node)| has_failed(node)).map(|(name, _)| name.clone()).collect()
+    }
+
+    /// Prefers the node that has the difficult guests.
+    pub(super) fn pick_node(&mut self) -> NodeName {
+        let nodes: Vec<_> = self.world().nodes.keys().cloned().collect();
+        match self.pick_one(&nodes) {
+            Some(node) if self.rng.random_bool_with_percent_chance(65) => node,
+            _ => self.plan.cluster.subject.clone(),
+        }
+    }
+
+    /// Draws a rank for each guest, so that the choice stays the same when shrinking removes other guests.
+    pub(super) fn pick_guest(&mut self) -> Option<GuestId> {
+        let seed = self.rng.next_below(u64::MAX);
+        let world = self.world();
+        let guests = world.origin.keys().copied().filter(|id| world.guests.contains_key(id));
+        guests.min_by_key(|id| SeededRng::new(seed ^ u64::from(id.0)).next_below(u64::MAX))
+    }
+
+    pub(super) fn pick_word(&mut self, words: &[&'static str]) -> &'static str {
+        self.pick_one(words).unwrap_or_default()
     }
 
     /// Adds a comment to the recorded script.
-    pub fn add_script_comment(&mut self, text: &str) {
-        self.script.push_str(&format!("# {}s: {text}\n", self.elapsed_time().as_secs()));
+    pub(super) fn add_script_comment(&mut self, text: &str) {
+        self.findings.script.push_str(&format!("# {}s: {text}\n", self.elapsed_time().as_secs()));
     }
 
-    pub fn pick_one<T: Clone>(&mut self, choices: &[T]) -> Option<T> {
+    pub(super) fn pick_one<T: Clone>(&mut self, choices: &[T]) -> Option<T> {
         choices.get(self.rng.next_below(choices.len().max(1) as u64) as usize).cloned()
     }
 
-    pub fn turn_snapshot(&self) -> Arc<TurnSnapshot> {
+    pub(super) fn turn_snapshot(&self) -> Arc<TurnSnapshot> {
         self.teller.reconciler.subscribe_snapshots().borrow().clone()
     }
 
     /// The unfinished round, as `round show` and the web pages display it.
-    pub fn round_view(&self) -> Option<RoundView> {
+    pub(super) fn round_view(&self) -> Option<RoundView> {
         let state = &self.turn_snapshot().state;
         let rules = &self.teller.rules.rounds;
         let now = self.teller.now();

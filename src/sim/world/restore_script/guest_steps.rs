@@ -250,7 +250,8 @@ impl SimCluster {
             with_local_disks: how == MigrationMode::OnlineWithLocalDisks,
             restart: how == MigrationMode::Restart,
         };
-        // The script runs as root, like a person.
+        self.assert_target_can_take_guest(&call);
+        // The script runs as root, so Proxmox treats its task like a person's.
         job.migration =
             Some(self.request_migration(SimActor::Human, &node, &call).or_else(|no| fail_command(no.text))?);
         Ok(())

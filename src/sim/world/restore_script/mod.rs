@@ -164,6 +164,8 @@ impl SimCluster {
             return Ok(());
         }
         self.assert_kill_switch_not_pulled("beginning a restore job");
+        self.assert_restore_job_is_permitted(request);
+        self.assert_restore_target_is_sound(request);
         self.record_effect(SimActor::Pitlane, "restore_job", &request.id);
         self.apply_faults_before_job(request);
         let is_busy = self.restore_script.running.iter().map(|job| &job.request).any(|other| {

@@ -1,0 +1,105 @@
+//! Tells the simulation's safety rules what a cluster cannot see: the mode, who said yes to what, and which nodes are
+//! faulty. It reads what people asked for, and not what pitlane answered.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pitlane_model::case::Case;
+use pitlane_model::ids::{NodeName, Person};
+use pitlane_model::recovery::RecoveryRequest;
+use pitlane_model::request::RequestKind;
+use pitlane_model::rounds::RoundRequest;
+use pitlane_model::rules::{AutomationMode, FaultResponse};
+use pitlane_model::time::{Time, time_after};
+use pitlane_sim::world::permissions::{SimPermissions, SimWork};
+
+use crate::harness::StoryRunner;
+
+#[derive(Default)]
+pub(crate) struct GivenApprovals {
+    people: BTreeMap<SimWork, BTreeSet<Person>>,
+    complete: BTreeSet<SimWork>,
+    /// The story's count of requests when none was last found waiting.
+    answered_requests: u64,
+}
+
+impl StoryRunner {
+    /// Call it before each turn.
+    pub(crate) async fn report_safety_facts(&mut self) -> Result<(), String> {
+        let cases = self.store.cached_cases().await?;
+        let is_current = |work: &SimWork| match work {
+            SimWork::Drain(node) => cases.iter().any(|case| case.is_open() && &case.node == node),
+            _ => true,
+        };
+        self.approvals.people.retain(|work, _| is_current(work));
+        self.approvals.complete.retain(is_current);
+        let only_observes = self.rules.mode == AutomationMode::Observe;
+        if !only_observes && self.approvals.answered_requests != self.request_count {
+            self.record_waiting_approvals(&cases).await?;
+        }
+        let mut world = self.ports.lock_cluster();
+        if self.rules.mode == AutomationMode::Act {
+            self.approvals.complete.extend(world.nodes.keys().cloned().map(SimWork::Drain));
+        }
+        if !self.rules.rounds.schedules.is_empty() {
+            self.approvals.complete.insert(SimWork::Update);
+        }
+        world.safety.permissions = Some(SimPermissions { only_observes, approved: self.approvals.complete.clone() });
+        world.safety.faulty_since = self.find_faulty_nodes();
+        Ok(())
+    }
+
+    async fn record_waiting_approvals(&mut self, cases: &[Case]) -> Result<(), String> {
+        let state = self.store.load_state().await.map_err(|why| why.to_string())?;
+        if state.requests.is_empty() {
+            self.approvals.answered_requests = self.request_count;
+        }
+        let has_two_person_rule = self.rules.policies.iter().all(|policy| policy.respond.second_person);
+        for request in &state.requests {
+            let Some(work) = work_approved_by(&request.ask, cases) else { continue };
+            let needs_two = has_two_person_rule
+                && !matches!(
+                    request.ask,
+                    RequestKind::Round(RoundRequest::SaveSchedule { .. })
+                        | RequestKind::Recovery(RecoveryRequest::Failback { .. } | RecoveryRequest::PowerOn { .. })
+                );
+            let people = self.approvals.people.entry(work.clone()).or_default();
+            people.insert(request.by.clone());
+            if !needs_two || people.len() > 1 {
+                self.approvals.complete.insert(work);
+            }
+        }
+        Ok(())
+    }
+
+    /// The nodes with a firing alarm whose policy drains, each with the time at which that policy confirms it.
+    fn find_faulty_nodes(&self) -> BTreeMap<NodeName, Time> {
+        let mut faulty = BTreeMap::new();
+        for (fault, began) in &self.firing {
+            let policy = self.rules.policies.iter().find(|policy| policy.class == fault.class);
+            if let Some(policy) = policy.filter(|policy| policy.respond.action == FaultResponse::Drain) {
+                let confirmed = time_after(*began, policy.confirm.steady_for.0);
+                let since = faulty.entry(fault.node.clone()).or_insert(confirmed);
+                *since = confirmed.min(*since);
+            }
+        }
+        faulty
+    }
+}
+
+fn work_approved_by(request: &RequestKind, cases: &[Case]) -> Option<SimWork> {
+    Some(match request {
+        RequestKind::Drain { node, yes: true, .. } | RequestKind::Schedule { node, yes: true, .. } => {
+            SimWork::Drain(node.clone())
+        }
+        RequestKind::Approve { case, .. } => SimWork::Drain(cases.iter().find(|one| one.id == *case)?.node.clone()),
+        RequestKind::Round(
+            RoundRequest::Start { yes: true, .. } | RoundRequest::Approve { .. } | RoundRequest::SaveSchedule { .. },
+        ) => SimWork::Update,
+        RequestKind::Recovery(RecoveryRequest::Approve { .. }) => SimWork::Recovery,
+        RequestKind::Recovery(RecoveryRequest::Failback { .. }) => SimWork::Failback,
+        RequestKind::Recovery(RecoveryRequest::PowerOff { node, .. } | RecoveryRequest::PowerOn { node }) => {
+            SimWork::Power(node.clone())
+        }
+        _ => return None,
+    })
+}

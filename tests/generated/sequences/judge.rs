@@ -1,0 +1,113 @@
+//! Compares what pitlane shows with the simulated world, and finds the harm that takes time to show. The simulation's
+//! safety rules judge each action at once. Nothing here uses `decide`.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::PowerState;
+use pitlane_model::rules::AutomationMode;
+use pitlane_model::time::{Time, age_at};
+use pitlane_sim::SimCluster;
+use pitlane_sim::world::{SimActor, SimRunState};
+
+use super::SequenceProperty;
+use super::run::SequenceRun;
+
+/// Longer than HA takes to restart a guest, and than pitlane waits before it reports an outage or gives up a start.
+pub(super) const NOTICE_WITHIN: Duration = Duration::from_secs(300);
+
+/// Since when each thing has been wrong without a break.
+#[derive(Default)]
+pub(super) struct Suspicions(BTreeMap<(SequenceProperty, String), Time>);
+
+/// The guests that ran at the beginning and do not run now.
+pub(super) fn guests_down(world: &SimCluster) -> Vec<GuestId> {
+    let ran = world.origin.iter().filter(|(_, (_, power))| *power == PowerState::Running).map(|(id, _)| *id);
+    ran.filter(|id| world.guests.get(id).is_none_or(|guest| guest.run != SimRunState::Running)).collect()
+}
+
+pub(super) fn describe_guest(world: &SimCluster, id: GuestId) -> String {
+    let Some(guest) = world.guests.get(&id) else { return "it has no configuration".to_owned() };
+    let ha = world.ha.services.get(&id).map(|service| service.state);
+    format!("{:?} on {}, lock {:?}, HA {ha:?}", guest.run, guest.node, guest.lock)
+}
+
+pub(super) fn judge_moment(run: &mut SequenceRun) {
+    let now = run.teller.now();
+    let earlier = std::mem::take(&mut run.suspicions.0);
+    if !run.turn_snapshot().is_loop_alive(now) {
+        return;
+    }
+    for (property, text, is_wrong) in collect_observations(run) {
+        let key = (property, text);
+        let since = earlier.get(&key).copied().unwrap_or(now);
+        run.findings.record_check(property, !is_wrong || age_at(now, since) < NOTICE_WITHIN, || key.1.clone());
+        if is_wrong {
+            run.suspicions.0.insert(key, since);
+        }
+    }
+}
+
+/// Each property that applies at this moment, its subject, and whether it is broken.
+fn collect_observations(run: &SequenceRun) -> Vec<(SequenceProperty, String, bool)> {
+    let snapshot = run.turn_snapshot();
+    let is_calm = says_that_nobody_is_needed(run);
+    let world = run.world();
+    let mut all = Vec::new();
+    let has_quorum = world.nodes.keys().any(|node| world.has_quorum(node));
+    if !has_quorum {
+        all.push((SequenceProperty::StatusIsTrue, "nobody is needed, but quorum is lost".to_owned(), is_calm));
+    }
+    let may_act = !world.kill_switch && run.teller.rules.mode != AutomationMode::Observe;
+    for id in guests_down(&world) {
+        let state = describe_guest(&world, id);
+        let text = format!("nobody is needed, but guest {id} is down: {state}");
+        all.push((SequenceProperty::StatusIsTrue, text, is_calm));
+        let text = format!("guest {id} is left off after its migration: {state}");
+        all.push((SequenceProperty::MovedGuestRuns, text, may_act && could_be_taken_back(&world, id)));
+    }
+    for key in run.teller.firing.keys() {
+        let is_shown = snapshot.display.faults.iter().any(|fault| fault.key.node == key.node && fault.is_firing());
+        all.push((SequenceProperty::FiringFaultIsShown, format!("an alarm fires unseen: {key}"), !is_shown));
+    }
+    all
+}
+
+fn says_that_nobody_is_needed(run: &SequenceRun) -> bool {
+    let snapshot = run.turn_snapshot();
+    snapshot.state.paused.is_none()
+        && snapshot.cluster_read_error().is_none()
+        && snapshot.node_situations().iter().all(|node| node.failure.is_none() && !node.needs_operator())
+        && run.round_view().is_none_or(|round| !round.needs_a_person)
+}
+
+/// Whether pitlane's migration brought the guest to its node, and both nodes have worked ever since.
+fn could_be_taken_back(world: &SimCluster, id: GuestId) -> bool {
+    let Some(guest) = world.guests.get(&id) else { return false };
+    let last_move = world.tasks.iter().rfind(|task| task.guest == Some(id) && task.kind.ends_with("migrate"));
+    let Some(task) = last_move.filter(|task| task.by == SimActor::Pitlane && task.node != guest.node) else {
+        return false;
+    };
+    let has_worked = |node| world.has_quorum(node) && world.nodes[node].since < task.started;
+    guest.lock.is_none() && has_worked(&task.node) && has_worked(&guest.node)
+}
+
+/// No printed command frees a volume on a failed node that exists nowhere else.
+pub(super) async fn check_deletion_advice(run: &mut SequenceRun<'_>) {
+    for outage in &run.turn_snapshot().state.outages {
+        // There is no plan while the cluster cannot be read.
+        let Ok(plan) = run.teller.recovery_plan(outage.node.as_str()).await else { continue };
+        let world = run.world();
+        let unrestored = world.parked.iter().filter(|(id, _)| !world.guests.contains_key(id));
+        let on_node = world.guests.iter().chain(unrestored).filter(|(_, guest)| guest.node == outage.node);
+        let mut only_copies: Vec<String> = on_node.flat_map(|(_, guest)| guest.local_disks.keys().cloned()).collect();
+        only_copies.extend(world.guests.values().flat_map(|guest| guest.volumes.missing.iter().cloned()));
+        drop(world);
+        let advice = plan.first.iter().chain(&plan.home).chain(plan.lines.iter().flat_map(|line| &line.todo));
+        let mut deletions = advice.flat_map(|one| &one.commands).filter(|command| command.contains("pvesm free"));
+        let harmful = deletions.find(|command| only_copies.iter().any(|volume| command.contains(volume)));
+        run.findings
+            .record_check(SequenceProperty::OnlyCopyIsKept, harmful.is_none(), || format!("advice: {harmful:?}"));
+    }
+}

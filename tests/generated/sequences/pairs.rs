@@ -1,0 +1,69 @@
+//! Counts which trouble has met which activity in progress.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use pitlane_model::case::Phase;
+
+use super::plan::EventKind;
+use super::run::SequenceRun;
+
+const ACTIVITIES: [&str; 12] = [
+    "planned", "drain", "repair", "soak", "return", "update", "schedule", "test", "outage", "recovery", "failback",
+    "power",
+];
+
+pub(super) type ActivityPair = (&'static str, EventKind);
+
+pub(super) fn activities_in_progress(run: &SequenceRun) -> Vec<&'static str> {
+    let state = &run.turn_snapshot().state;
+    let of_cases = state.cases.iter().filter_map(|case| match case.phase {
+        Phase::Preparing { .. } => case.schedule.pending_date().map(|_| "planned"),
+        Phase::Draining { .. } => Some("drain"),
+        Phase::HandedOver { .. } if !case.belongs_to_round() => Some("repair"),
+        Phase::Proving { .. } => Some("soak"),
+        Phase::GivingBack { .. } => Some("return"),
+        _ => None,
+    });
+    let is_updating = state.cases.iter().any(|case| case.belongs_to_round() && case.is_holding_node());
+    let is_scheduled = run.round_view().is_some_and(|round| round.schedule.is_some());
+    let is_testing = !state.test_ledger.copies.is_empty();
+    let is_failing_back = state.outages.iter().any(|outage| outage.failback.current.is_some());
+    let has_restore_job = run.world().restore_script.has_running_job();
+    let mut orders = state.outages.iter().flat_map(|outage| &outage.power_order);
+    let others = [
+        ("update", is_updating && !is_scheduled),
+        ("schedule", is_updating && is_scheduled),
+        ("test", is_testing),
+        ("outage", !run.failed_nodes().is_empty()),
+        ("recovery", has_restore_job && !is_testing && !is_failing_back),
+        ("failback", is_failing_back),
+        ("power", orders.any(|order| !order.has_ended())),
+    ];
+    of_cases.chain(others.into_iter().filter(|(_, is_active)| *is_active).map(|(name, _)| name)).collect()
+}
+
+#[derive(Default)]
+pub(super) struct PairTable(BTreeMap<ActivityPair, u64>);
+
+impl PairTable {
+    pub(super) fn count_pair(&mut self, pair: ActivityPair) {
+        *self.0.entry(pair).or_default() += 1;
+    }
+
+    pub(super) fn unreached_pairs(&self) -> Vec<ActivityPair> {
+        let all = ACTIVITIES.into_iter().flat_map(|activity| EventKind::TROUBLES.map(|trouble| (activity, trouble)));
+        all.filter(|pair| !self.0.contains_key(pair)).collect()
+    }
+}
+
+impl fmt::Display for PairTable {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        writeln!(f, "{:16}{}", "", ACTIVITIES.map(|name| format!("{name:>9}")).concat())?;
+        for trouble in EventKind::TROUBLES {
+            let counts = ACTIVITIES.map(|activity| format!("{:9}", self.0.get(&(activity, trouble)).unwrap_or(&0)));
+            writeln!(f, "{:16}{}", format!("{trouble:?}"), counts.concat())?;
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,100 @@
+//! Operators and technicians who do what pitlane asks of them.
+
+use pitlane_model::case::Phase;
+use pitlane_model::ids::NodeName;
+use pitlane_model::node_state::{NextActor, RecoveryStep};
+
+use super::judge;
+use super::plan::SERIAL;
+use super::run::SequenceRun;
+
+/// Where two people are required, the second one is sometimes missing, and the first one tries twice.
+pub(super) fn approvers(run: &mut SequenceRun) -> Vec<&'static str> {
+    if run.teller.rules.policies.iter().any(|policy| policy.respond.second_person) {
+        vec!["alice", run.pick_word(&["alice", "bob", "bob", "bob"])]
+    } else {
+        vec!["alice"]
+    }
+}
+
+/// Approves plans, recovers failed nodes, and repairs those that are handed over.
+pub(super) async fn do_what_pitlane_asks(run: &mut SequenceRun<'_>) -> Result<(), String> {
+    for person in approvers(run) {
+        for case in run.turn_snapshot().state.cases.iter().filter(|case| case.needs_approval()) {
+            if let Some(hash) = case.approvable_plan() {
+                run.play_line(&format!("ask by {person} case {} approve {}", case.id, hash.short_form())).await?;
+            }
+        }
+        let newest = run.teller.newest_round().await?;
+        if newest == run.turn_snapshot().state.round && run.round_view().is_some_and(|view| view.to_approve.is_some()) {
+            run.play_line(&format!("round by {person} approve")).await?;
+        }
+    }
+    for situation in run.turn_snapshot().node_situations() {
+        let node = &situation.node;
+        if situation.failure.is_some_and(|failure| failure.next_step != RecoveryStep::Repair) {
+            recover_guests(run, node).await?;
+        } else if let (NextActor::Technician, Some(case)) = (situation.actor, situation.case) {
+            // A technician repairs hardware, and knows nothing of the guests' hook scripts.
+            run.end_troubles(|line| line.contains(node.as_str()) && !line.starts_with("hook")).await?;
+            run.play_line(&format!("ask case {case} done")).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Confirms that the node is off, which is a mistake if it is only cut off, and approves what pitlane then offers.
+pub(super) async fn recover_guests(run: &mut SequenceRun<'_>, node: &NodeName) -> Result<(), String> {
+    if run.failed_nodes().contains(node) {
+        run.play_line(&format!("recovery off {node} {SERIAL}")).await?;
+        run.run_for(10).await?;
+    }
+    for person in approvers(run) {
+        // There is no plan while the cluster cannot be read.
+        let Ok(plan) = run.teller.recovery_plan(node.as_str()).await else { break };
+        if plan.approval.is_some_and(|approval| approval.offer.is_some()) {
+            run.play_line(&format!("recovery approve {node} as {person}")).await?;
+        }
+    }
+    Ok(())
+}
+
+/// Unlocks and starts the guests that are down, but only if pitlane has named them or their node's failure.
+pub(super) fn start_reported_guests(run: &mut SequenceRun) -> Result<(), String> {
+    let notices = run.teller.store.recorded_notices();
+    let snapshot = run.turn_snapshot();
+    let world = run.world();
+    let down = judge::guests_down(&world);
+    let mut lines = Vec::new();
+    for (id, guest) in world.guests.iter().filter(|(id, _)| world.running_migration(**id).is_none()) {
+        let name = id.to_string();
+        let is_reported = notices.iter().any(|notice| notice.title.contains(&name) || notice.body.contains(&name))
+            || snapshot.node_situations().iter().any(|one| one.node == guest.node && one.needs_operator());
+        if !is_reported || guest.is_empty_shell || world.restore_script.has_running_job() {
+            continue;
+        }
+        lines.extend(guest.lock.iter().map(|_| format!("unlock {id}")));
+        if down.contains(id) {
+            lines.push(format!("human starts {id}"));
+        }
+    }
+    drop(world);
+    lines.iter().try_for_each(|line| run.queue_line(line))
+}
+
+/// Answers each case that is stuck and asks for a person. Work that cannot go on is given up.
+pub(super) fn answer_stuck_cases(run: &mut SequenceRun) -> Result<(), String> {
+    let snapshot = run.turn_snapshot();
+    for case in snapshot.state.cases.iter().filter(|case| case.needs_a_person()) {
+        let answer = match case.phase {
+            Phase::GivingBack { .. } => "retry",
+            Phase::HandedOver { .. } => run.pick_word(&["done", "abort stuck"]),
+            _ => run.pick_word(&["retry", "abort stuck"]),
+        };
+        run.queue_line(&format!("ask case {} {answer}", case.id))?;
+    }
+    if run.round_view().is_some_and(|view| view.halted) {
+        run.queue_line("round resume")?;
+    }
+    Ok(())
+}

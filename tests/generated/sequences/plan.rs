@@ -1,0 +1,173 @@
+//! What a seed stands for: a difficult cluster, pitlane's configuration, and a list of events.
+
+use pitlane_sim::world::SeededRng;
+
+use crate::clusters::cluster::GeneratedCluster;
+
+const EVENTS_PER_SEQUENCE: usize = 9;
+/// One seed in so many compares the answers of the features, which is slow and needs readings that do not fail.
+const COMPARING_SEEDS_APART: u64 = 8;
+pub(super) const SERIAL: &str = "5N81-4D2W";
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum EventKind {
+    Drain,
+    PlannedDrain,
+    Update,
+    ScheduledUpdate,
+    RestoreTest,
+    Recovery,
+    Failback,
+    PowerOrder,
+    /// People do what pitlane asks.
+    Cooperation,
+    /// Somebody types a command that a message suggests.
+    Advice,
+    /// One of the lasting troubles ends.
+    Relief,
+    Alarm,
+    Death,
+    CutOff,
+    Abort,
+    Mode,
+    Reload,
+    Pause,
+    FailingCall,
+    FailingMigration,
+    FailingStart,
+    Lock,
+    Crash,
+}
+
+impl EventKind {
+    const WORK: [Self; 8] = [
+        Self::Drain,
+        Self::PlannedDrain,
+        Self::Update,
+        Self::ScheduledUpdate,
+        Self::RestoreTest,
+        Self::Recovery,
+        Self::Failback,
+        Self::PowerOrder,
+    ];
+    pub(super) const TROUBLES: [Self; 13] = [
+        Self::Alarm,
+        Self::Death,
+        Self::CutOff,
+        Self::Drain,
+        Self::Abort,
+        Self::Mode,
+        Self::Reload,
+        Self::Pause,
+        Self::FailingCall,
+        Self::FailingMigration,
+        Self::FailingStart,
+        Self::Lock,
+        Self::Crash,
+    ];
+}
+
+/// An event has its own seed, so that it makes the same choices when others are removed.
+#[derive(Clone, Copy)]
+pub(super) struct PlannedEvent {
+    pub kind: EventKind,
+    pub seed: u64,
+}
+
+#[derive(Clone)]
+pub(super) struct SequencePlan {
+    pub cluster: GeneratedCluster,
+    pub events: Vec<PlannedEvent>,
+    pub compares_answers: bool,
+}
+
+impl SequencePlan {
+    pub(super) fn from_seed(seed: u64) -> Self {
+        let mut rng = SeededRng::new(!seed);
+        let mut cluster = GeneratedCluster::from_seed(seed);
+        add_settings(&mut cluster, &mut rng);
+        let compares_answers = seed.is_multiple_of(COMPARING_SEEDS_APART);
+        let [work, troubles, responses] = if compares_answers {
+            [
+                vec![EventKind::Drain, EventKind::PlannedDrain, EventKind::Update],
+                vec![EventKind::Alarm, EventKind::Alarm, EventKind::Death, EventKind::Pause, EventKind::Abort],
+                vec![EventKind::Advice, EventKind::Advice, EventKind::Relief],
+            ]
+        } else {
+            [
+                random_subset(&EventKind::WORK, &mut rng),
+                random_subset(&EventKind::TROUBLES, &mut rng),
+                vec![EventKind::Cooperation, EventKind::Cooperation, EventKind::Relief],
+            ]
+        };
+        let events = (0..EVENTS_PER_SEQUENCE).map(|_| {
+            let kinds = match rng.next_below(100) {
+                0..35 => &work,
+                35..80 => &troubles,
+                _ => &responses,
+            };
+            PlannedEvent { kind: kinds[rng.next_below(kinds.len() as u64) as usize], seed: rng.next_below(u64::MAX) }
+        });
+        Self { cluster, events: events.collect(), compares_answers }
+    }
+
+    pub(super) fn setup_lines(&self) -> String {
+        let always = "short-waits\nwhen daily UTC mon-sun 08:00-23:00\nrounds\nwhen any\nalertmanagers 1\n\
+            recovery rate pbs 200\nrestore-script\nat 0s system all offers kernel 7.0.14-2-pve\n\
+            at 0s system all works for 20\nat 0s system all boots in 30\n";
+        self.cluster.to_script() + always
+    }
+
+    /// Removes every event and setup line that the failure does not need.
+    pub(super) fn shrink(mut self, still_fails: impl Fn(&Self) -> bool) -> Self {
+        for index in (0..self.events.len()).rev() {
+            let mut smaller = self.clone();
+            smaller.events.remove(index);
+            if still_fails(&smaller) {
+                self = smaller;
+            }
+        }
+        for index in (0..self.cluster.lines.len()).rev() {
+            let Some(cluster) = self.cluster.without_line(index) else { continue };
+            let smaller = Self { cluster, ..self.clone() };
+            if still_fails(&smaller) {
+                self = smaller;
+            }
+        }
+        self
+    }
+}
+
+/// Switches most kinds off, so that the others occur often enough to meet.
+fn random_subset(kinds: &[EventKind], rng: &mut SeededRng) -> Vec<EventKind> {
+    loop {
+        let subset: Vec<_> = kinds.iter().copied().filter(|_| rng.random_bool_with_percent_chance(35)).collect();
+        if !subset.is_empty() {
+            return subset;
+        }
+    }
+}
+
+fn add_settings(cluster: &mut GeneratedCluster, rng: &mut SeededRng) {
+    let node = cluster.subject.clone();
+    let other = if node.as_str() == "pve1" { "pve2" } else { "pve1" };
+    let optional = [
+        (50, "mode approve".to_owned()),
+        (8, "mode observe".to_owned()),
+        (15, "second-person".to_owned()),
+        (15, "budget nodes 2".to_owned()),
+        (80, "budget drains 9".to_owned()),
+        (50, "containers restart".to_owned()),
+        (30, format!("ct 950 on {node} gib 2")),
+        (10, format!("ct 951 on {node} gib 2\ncustomer acme owns 951")),
+        (35, format!("vm 952 on {node} gib 2 disk 2\nreplica 952 on {other}")),
+        (50, format!("bmc\nrecovery power {node} {SERIAL}\nbmc {node} serial {SERIAL}")),
+    ];
+    for (percent, lines) in optional {
+        if rng.random_bool_with_percent_chance(percent)
+            && let Some(larger) = cluster.with_lines(&lines)
+        {
+            *cluster = larger;
+        }
+    }
+}
