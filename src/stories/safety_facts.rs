@@ -55,6 +55,12 @@ impl StoryRunner {
         }
         let has_two_person_rule = self.rules.policies.iter().all(|policy| policy.respond.second_person);
         for request in &state.requests {
+            // A recovery keeps the failed node out of service until it is repaired.
+            if let RequestKind::Recovery(RecoveryRequest::Begin { node, .. } | RecoveryRequest::Approve { node, .. }) =
+                &request.ask
+            {
+                self.approvals.complete.insert(SimWork::Drain(node.clone()));
+            }
             let Some(work) = work_approved_by(&request.ask, cases) else { continue };
             let needs_two = has_two_person_rule
                 && !matches!(

@@ -98,6 +98,7 @@ impl SimCluster {
             storages_lost_at_boot: BTreeSet::new(),
             storages_failed_at: BTreeMap::new(),
             chassis_open: false,
+            awaits_quorum: false,
             answers_from: since,
             machine: default_node_capabilities(),
             system: Default::default(),

@@ -286,8 +286,10 @@ impl SimCluster {
                 starting.push(*id);
             }
         }
+        let has_quorum = self.has_quorum(node);
+        self.nodes.entry(node.clone()).and_modify(|member| member.awaits_quorum = !has_quorum);
         for id in starting {
-            if !self.ha.resources.contains_key(&id) && self.has_quorum(node) {
+            if !self.ha.resources.contains_key(&id) && has_quorum {
                 self.try_start_guest(SimActor::Human, id);
             }
         }

@@ -48,6 +48,9 @@ pub struct SimNode {
     /// Whether the chassis is open because a technician is working on it.
     #[serde(rename = "technician")]
     pub chassis_open: bool,
+    /// The node has booted without quorum, and starts its guests once it has one.
+    #[serde(default)]
+    pub awaits_quorum: bool,
     /// The time from which pveproxy and pvedaemon respond again after a restart.
     pub answers_from: Time,
     /// The node's processor, supported machine versions and bridges.
@@ -346,6 +349,11 @@ impl SimCluster {
                 }
                 _ => {}
             }
+        }
+        let waiting = self.nodes.iter().filter(|(name, node)| node.awaits_quorum && !up.contains(name));
+        let quorate: Vec<_> = waiting.map(|(name, _)| name.clone()).filter(|name| self.has_quorum(name)).collect();
+        for name in quorate {
+            self.start_onboot_guests(&name);
         }
         for name in off {
             self.power_off_node(&name, true);

@@ -116,7 +116,7 @@ async fn compare_with_standalone(run: &mut SequenceRun<'_>, judged: &VerdictWith
                 Wait::Budget(BudgetWait::DailyDrainLimit { .. }) | Wait::Alarm(AlarmWait::TooManyAlarms { .. })
             )
         };
-        verdict.blocking_reasons().iter().filter(|wait| !of_history(wait)).map(Wait::deduplication_key).collect()
+        verdict.blocking_reasons().iter().filter(|wait| !of_history(wait)).map(reason_subject).collect()
     };
     let served = of_the_cluster(&judged.for_manual_drain().verdict);
     let alone = of_the_cluster(&alone.verdict);
@@ -191,5 +191,10 @@ fn is_incomplete(verdict: &Verdict) -> bool {
 }
 
 fn reason_subjects(verdict: &Verdict) -> BTreeSet<String> {
-    verdict.blocking_reasons().iter().map(Wait::deduplication_key).collect()
+    verdict.blocking_reasons().iter().map(reason_subject).collect()
+}
+
+/// A lack of quorum names the member that happened to be asked.
+fn reason_subject(wait: &Wait) -> String {
+    if wait.name() == "no-quorum" { wait.name().to_owned() } else { wait.deduplication_key() }
 }

@@ -7,7 +7,7 @@ use pitlane_model::api::views::NodeDisplayState;
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
 use pitlane_model::turn_snapshot::TurnSnapshot;
-use pitlane_model::wait::{AlarmWait, BudgetWait, CheckWait, CustomerWait, RepairWait, RoundWait, Wait};
+use pitlane_model::wait::{AlarmWait, ApprovalWait, BudgetWait, CheckWait, CustomerWait, RepairWait, RoundWait, Wait};
 
 use super::SequenceProperty;
 use super::run::SequenceRun;
@@ -80,7 +80,7 @@ fn names_who_must_act(case: &Case, snapshot: &TurnSnapshot) -> bool {
     };
     match &case.wait {
         _ if case.needs_a_person() => true,
-        Some(Wait::Repair(RepairWait::Technician)) => true,
+        Some(Wait::Repair(RepairWait::Technician) | Wait::Approval(ApprovalWait::ObserveOnly)) => true,
         Some(Wait::Check(CheckWait::Verdict { reasons })) => reasons.iter().any(
             |reason| matches!(reason, Wait::Budget(BudgetWait::NodesOut { out, .. }) if out.iter().all(stands_out)),
         ),

@@ -67,6 +67,10 @@ fn collect_observations(run: &SequenceRun) -> Vec<(SequenceProperty, String, boo
         let text = format!("guest {id} is left off after its migration: {state}");
         all.push((SequenceProperty::MovedGuestRuns, text, may_act && could_be_taken_back(&world, id)));
     }
+    for (id, node) in world.guests_running_twice().into_iter().filter(|(_, node)| world.has_quorum(node)) {
+        let text = format!("nobody is needed, but guest {id} runs twice since {node} rejoined");
+        all.push((SequenceProperty::StatusIsTrue, text, is_calm));
+    }
     for key in run.teller.firing.keys() {
         let is_shown = snapshot.display.faults.iter().any(|fault| fault.key.node == key.node && fault.is_firing());
         all.push((SequenceProperty::FiringFaultIsShown, format!("an alarm fires unseen: {key}"), !is_shown));

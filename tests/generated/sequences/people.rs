@@ -30,6 +30,11 @@ pub(super) async fn do_what_pitlane_asks(run: &mut SequenceRun<'_>) -> Result<()
             run.play_line(&format!("round by {person} approve")).await?;
         }
     }
+    for case in &run.turn_snapshot().state.cases {
+        if matches!(case.phase, Phase::HandedOver { cancelled: Some(_), claim: None, .. }) {
+            run.play_line(&format!("ask case {} hands-off", case.id)).await?;
+        }
+    }
     for situation in run.turn_snapshot().node_situations() {
         let node = &situation.node;
         if situation.failure.is_some_and(|failure| failure.next_step != RecoveryStep::Repair) {
@@ -80,6 +85,17 @@ pub(super) fn start_reported_guests(run: &mut SequenceRun) -> Result<(), String>
     }
     drop(world);
     lines.iter().try_for_each(|line| run.queue_line(line))
+}
+
+/// Resets a node on which recovered guests still run, if pitlane asks for an operator there.
+pub(super) fn reset_reported_nodes(run: &mut SequenceRun) -> Result<(), String> {
+    let doubles = run.world().guests_running_twice();
+    for situation in run.turn_snapshot().node_situations() {
+        if situation.needs_operator() && doubles.values().any(|node| *node == situation.node) {
+            run.queue_line(&format!("dies {}", situation.node))?;
+        }
+    }
+    Ok(())
 }
 
 /// Answers each case that is stuck and asks for a person. Work that cannot go on is given up.

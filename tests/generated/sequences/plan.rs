@@ -95,15 +95,16 @@ impl SequencePlan {
             ]
         } else {
             [
-                random_subset(&EventKind::WORK, &mut rng),
+                // Drains are the most common work, so they are never switched off.
+                [random_subset(&EventKind::WORK, &mut rng), vec![EventKind::Drain]].concat(),
                 random_subset(&EventKind::TROUBLES, &mut rng),
                 vec![EventKind::Cooperation, EventKind::Cooperation, EventKind::Relief],
             ]
         };
         let events = (0..EVENTS_PER_SEQUENCE).map(|_| {
             let kinds = match rng.next_below(100) {
-                0..35 => &work,
-                35..80 => &troubles,
+                0..40 => &work,
+                40..82 => &troubles,
                 _ => &responses,
             };
             PlannedEvent { kind: kinds[rng.next_below(kinds.len() as u64) as usize], seed: rng.next_below(u64::MAX) }
@@ -127,11 +128,14 @@ impl SequencePlan {
                 self = smaller;
             }
         }
-        for index in (0..self.cluster.lines.len()).rev() {
-            let Some(cluster) = self.cluster.without_line(index) else { continue };
-            let smaller = Self { cluster, ..self.clone() };
-            if still_fails(&smaller) {
-                self = smaller;
+        // Most setup lines are not needed, so several are tried at once first.
+        for count in [5, 1] {
+            for last in (0..self.cluster.lines.len()).rev().step_by(count) {
+                let mut indices = (0..=last).rev().take(count);
+                let cluster = indices.try_fold(self.cluster.clone(), |cluster, index| cluster.without_line(index));
+                if let Some(smaller) = cluster.map(|cluster| Self { cluster, ..self.clone() }).filter(&still_fails) {
+                    self = smaller;
+                }
             }
         }
         self
@@ -158,9 +162,9 @@ fn add_settings(cluster: &mut GeneratedCluster, rng: &mut SeededRng) {
         (15, "budget nodes 2".to_owned()),
         (80, "budget drains 9".to_owned()),
         (50, "containers restart".to_owned()),
-        (30, format!("ct 950 on {node} gib 2")),
+        (50, format!("ct 950 on {node} gib 2")),
         (10, format!("ct 951 on {node} gib 2\ncustomer acme owns 951")),
-        (35, format!("vm 952 on {node} gib 2 disk 2\nreplica 952 on {other}")),
+        (50, format!("vm 952 on {node} gib 2 disk 2\nreplica 952 on {other}")),
         (50, format!("bmc\nrecovery power {node} {SERIAL}\nbmc {node} serial {SERIAL}")),
     ];
     for (percent, lines) in optional {

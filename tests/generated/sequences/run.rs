@@ -154,21 +154,28 @@ impl SequenceRun<'_> {
         self.world().nodes.iter().filter(|(_, node)| has_failed(node)).map(|(name, _)| name.clone()).collect()
     }
 
-    /// Prefers the node that has the difficult guests.
+    /// Prefers the nodes that guests were moved to, and the one that began with the difficult guests.
     pub(super) fn pick_node(&mut self) -> NodeName {
         let nodes: Vec<_> = self.world().nodes.keys().cloned().collect();
-        match self.pick_one(&nodes) {
-            Some(node) if self.rng.random_bool_with_percent_chance(65) => node,
-            _ => self.plan.cluster.subject.clone(),
-        }
+        let chosen = match self.rng.next_below(4) {
+            0 => None,
+            1 => self.pick_one(&nodes),
+            _ => self.pick_guest().map(|id| self.world().guests[&id].node.clone()),
+        };
+        chosen.unwrap_or_else(|| self.plan.cluster.subject.clone())
     }
 
-    /// Draws a rank for each guest, so that the choice stays the same when shrinking removes other guests.
+    /// Prefers guests that are away from home. Each guest draws a rank, so that the choice stays the same when
+    /// shrinking removes other guests.
     pub(super) fn pick_guest(&mut self) -> Option<GuestId> {
         let seed = self.rng.next_below(u64::MAX);
+        let prefers_moved = self.rng.random_bool_with_percent_chance(75);
         let world = self.world();
         let guests = world.origin.keys().copied().filter(|id| world.guests.contains_key(id));
-        guests.min_by_key(|id| SeededRng::new(seed ^ u64::from(id.0)).next_below(u64::MAX))
+        guests.min_by_key(|id| {
+            let is_home = world.guests[id].node == world.origin[id].0;
+            (prefers_moved && is_home, SeededRng::new(seed ^ u64::from(id.0)).next_below(u64::MAX))
+        })
     }
 
     pub(super) fn pick_word(&mut self, words: &[&'static str]) -> &'static str {

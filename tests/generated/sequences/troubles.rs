@@ -60,7 +60,7 @@ pub(super) async fn kill_node(run: &mut SequenceRun<'_>, node: &NodeName) -> Res
 
 /// The node stays alive, and later rejoins without a reboot.
 pub(super) async fn cut_off_node(run: &mut SequenceRun<'_>, node: &NodeName) -> Result<(), String> {
-    let network = run.pick_word(&["", " corosync"]);
+    let network = run.pick_word(&["", " corosync", " silent"]);
     run.play_trouble(&format!("cut {node}{network}"), &format!("uncut {node}")).await
 }
 
@@ -110,6 +110,8 @@ pub(super) async fn fail_migration(run: &mut SequenceRun<'_>) -> Result<(), Stri
 
 pub(super) async fn fail_start(run: &mut SequenceRun<'_>, node: &NodeName) -> Result<(), String> {
     let Some(guest) = run.pick_guest() else { return Ok(()) };
+    let home = run.world().origin[&guest].0.clone();
+    let node = if run.world().guests[&guest].node == home { node } else { &home };
     match run.rng.next_below(6) {
         0 => run.play_line(&format!("restore {guest} start-fails times 1")).await,
         1 => run.play_line(&format!("restore {guest} fails-at 40 times 1")).await,
