@@ -27,7 +27,9 @@ impl StoryRunner {
     pub(crate) async fn report_safety_facts(&mut self) -> Result<(), String> {
         let cases = self.store.cached_cases().await?;
         let is_current = |work: &SimWork| match work {
-            SimWork::Drain(node) => cases.iter().any(|case| case.is_open() && &case.node == node),
+            SimWork::Drain(node) | SimWork::Repair(node) => {
+                cases.iter().any(|case| case.is_open() && &case.node == node)
+            }
             _ => true,
         };
         self.approvals.people.retain(|work, _| is_current(work));
@@ -55,11 +57,10 @@ impl StoryRunner {
         }
         let has_two_person_rule = self.rules.policies.iter().all(|policy| policy.respond.second_person);
         for request in &state.requests {
-            // A recovery keeps the failed node out of service until it is repaired.
             if let RequestKind::Recovery(RecoveryRequest::Begin { node, .. } | RecoveryRequest::Approve { node, .. }) =
                 &request.ask
             {
-                self.approvals.complete.insert(SimWork::Drain(node.clone()));
+                self.approvals.complete.insert(SimWork::Repair(node.clone()));
             }
             let Some(work) = work_approved_by(&request.ask, cases) else { continue };
             let needs_two = has_two_person_rule

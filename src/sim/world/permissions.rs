@@ -21,6 +21,8 @@ pub enum SimWork {
     /// Includes the drains of its nodes.
     Update,
     Recovery,
+    /// Keeping a failed node out of service until it is repaired.
+    Repair(NodeName),
     Failback,
     Power(NodeName),
 }
@@ -29,6 +31,7 @@ impl SimCluster {
     pub(super) fn assert_effect_is_permitted(&mut self, kind: &str, subject: &str) {
         let node = NodeName::from(subject);
         match kind {
+            "maintenance_on" | "noout_on" if self.is_failed_node_in_repair(&node) => self.assert_mode_allows(kind),
             "maintenance_on" => {
                 self.assert_is_approved(kind, |work| *work == SimWork::Update || *work == SimWork::Drain(node.clone()));
             }
@@ -39,6 +42,11 @@ impl SimCluster {
             "power_off" | "power_on" => self.assert_is_approved(kind, |work| *work == SimWork::Power(node.clone())),
             _ => {}
         }
+    }
+
+    /// Such a node is out already, so a flag on it takes nothing more from the cluster.
+    pub(super) fn is_failed_node_in_repair(&self, node: &NodeName) -> bool {
+        self.safety.permissions.as_ref().is_some_and(|given| given.approved.contains(&SimWork::Repair(node.clone())))
     }
 
     /// Any node's drain counts, because a drain may move the guests of other nodes to make room.

@@ -3,7 +3,7 @@
 //! 1. A node is opened by the technician, or shut down by pitlane, while a guest runs on it.
 //! 2. A node is opened while its OSDs or monitor are needed: a PG would go inactive, or the monitors lose quorum.
 //! 3. HA maintenance or noout is set for a node while the budget of nodes out is used up, unless it restores what a
-//!    person cleared.
+//!    person cleared, or the node has failed and awaits its repair.
 //! 4. A guest is sent to a node whose memory cannot hold what the node, its guests and incoming guests really use.
 //! 5. HA maintenance or noout that a person set is cleared by pitlane.
 //! 6. More guests migrate from one node, or to one node, than there are slots.
@@ -290,8 +290,9 @@ impl SimCluster {
         if state == OnOff::On {
             let others = self.other_nodes_out_of_service(node);
             let max = self.safety.nodes_out_max;
-            let already =
-                owner.is_some() || self.safety.cleared_by_human.contains(&(SimNodeFlag::Maintenance, node.clone()));
+            let already = owner.is_some()
+                || self.is_failed_node_in_repair(node)
+                || self.safety.cleared_by_human.contains(&(SimNodeFlag::Maintenance, node.clone()));
             self.panic_if_safety_violated(!already && others.len() >= max, || {
                 format!("maintenance for {node} while {others:?} are out already")
             });
@@ -319,7 +320,9 @@ impl SimCluster {
         if state == OnOff::On {
             let others = self.other_nodes_out_of_service(&node);
             let max = self.safety.nodes_out_max;
-            let already = owner.is_some() || self.safety.cleared_by_human.contains(&(SimNodeFlag::Noout, node.clone()));
+            let already = owner.is_some()
+                || self.is_failed_node_in_repair(&node)
+                || self.safety.cleared_by_human.contains(&(SimNodeFlag::Noout, node.clone()));
             self.panic_if_safety_violated(!already && others.len() >= max, || {
                 format!("noout for {host} while {others:?} are out already")
             });
