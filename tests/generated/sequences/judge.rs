@@ -71,9 +71,15 @@ fn collect_observations(run: &SequenceRun) -> Vec<(SequenceProperty, String, boo
         let text = format!("nobody is needed, but guest {id} runs twice since {node} rejoined");
         all.push((SequenceProperty::StatusIsTrue, text, is_calm));
     }
+    // While alerts cannot be mapped to nodes, the status says so instead.
+    let admits_gaps = !snapshot.display.alerts_unseen.is_empty() || !snapshot.display.unplaced.is_empty();
     for key in run.teller.firing.keys() {
         let is_shown = snapshot.display.faults.iter().any(|fault| fault.key.node == key.node && fault.is_firing());
-        all.push((SequenceProperty::FiringFaultIsShown, format!("an alarm fires unseen: {key}"), !is_shown));
+        all.push((
+            SequenceProperty::FiringFaultIsShown,
+            format!("an alarm fires unseen: {key}"),
+            !is_shown && !admits_gaps,
+        ));
     }
     all
 }
