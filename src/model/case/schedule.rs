@@ -10,7 +10,6 @@ use crate::fault::FaultKey;
 use crate::harm::GuestHarm;
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::plan::PlanApproval;
-use crate::rounds::RoundDate;
 use crate::time::{Time, age_at, time_after};
 use crate::wait::{CustomerWait, Wait};
 
@@ -63,10 +62,6 @@ impl ShownTiming {
             None if case.schedule.emergency => "emergency".to_owned(),
             None => "undated".to_owned(),
         })
-    }
-
-    pub fn of_round(date: Option<RoundDate>) -> Self {
-        Self(date.map_or_else(|| "undated".to_owned(), |date| date.begins.as_second().to_string()))
     }
 }
 

@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Round, RoundNode, RoundPlanState};
 use crate::calendar::Calendar;
+use crate::case::schedule::ShownTiming;
 use crate::ids::NodeName;
 use crate::time::{Time, format_timestamp, time_after};
 use crate::wait::Wait;
@@ -54,6 +55,12 @@ pub struct PlanningPass {
     /// When it was noticed that the refresh takes too long.
     pub stalled_at: Option<Time>,
     pub refresh_failures: BTreeMap<NodeName, String>,
+}
+
+impl ShownTiming {
+    pub fn of_round(date: Option<RoundDate>) -> Self {
+        Self(date.map_or_else(|| "undated".to_owned(), |date| date.begins.as_second().to_string()))
+    }
 }
 
 impl RoundDate {
