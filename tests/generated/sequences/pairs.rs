@@ -8,9 +8,20 @@ use pitlane_model::case::Phase;
 use super::plan::EventKind;
 use super::run::SequenceRun;
 
-const ACTIVITIES: [&str; 12] = [
-    "planned", "drain", "repair", "soak", "return", "update", "schedule", "test", "outage", "recovery", "failback",
-    "power",
+/// Each activity, with the event that leads to it.
+pub(super) const ACTIVITIES: [(&str, EventKind); 12] = [
+    ("planned", EventKind::PlannedDrain),
+    ("drain", EventKind::Drain),
+    ("repair", EventKind::Drain),
+    ("soak", EventKind::Drain),
+    ("return", EventKind::Drain),
+    ("update", EventKind::Update),
+    ("schedule", EventKind::ScheduledUpdate),
+    ("test", EventKind::RestoreTest),
+    ("outage", EventKind::Death),
+    ("recovery", EventKind::Recovery),
+    ("failback", EventKind::Failback),
+    ("power", EventKind::PowerOrder),
 ];
 
 pub(super) type ActivityPair = (&'static str, EventKind);
@@ -52,16 +63,18 @@ impl PairTable {
     }
 
     pub(super) fn unreached_pairs(&self) -> Vec<ActivityPair> {
-        let all = ACTIVITIES.into_iter().flat_map(|activity| EventKind::TROUBLES.map(|trouble| (activity, trouble)));
+        let all =
+            ACTIVITIES.into_iter().flat_map(|(activity, _)| EventKind::TROUBLES.map(|trouble| (activity, trouble)));
         all.filter(|pair| !self.0.contains_key(pair)).collect()
     }
 }
 
 impl fmt::Display for PairTable {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "{:16}{}", "", ACTIVITIES.map(|name| format!("{name:>9}")).concat())?;
+        writeln!(f, "{:16}{}", "", ACTIVITIES.map(|(name, _)| format!("{name:>9}")).concat())?;
         for trouble in EventKind::TROUBLES {
-            let counts = ACTIVITIES.map(|activity| format!("{:9}", self.0.get(&(activity, trouble)).unwrap_or(&0)));
+            let counts =
+                ACTIVITIES.map(|(activity, _)| format!("{:9}", self.0.get(&(activity, trouble)).unwrap_or(&0)));
             writeln!(f, "{:16}{}", format!("{trouble:?}"), counts.concat())?;
         }
         Ok(())

@@ -2,6 +2,7 @@
 
 use pitlane_sim::world::SeededRng;
 
+use super::pairs::ACTIVITIES;
 use crate::clusters::cluster::GeneratedCluster;
 
 const EVENTS_PER_SEQUENCE: usize = 9;
@@ -72,6 +73,16 @@ impl EventKind {
 pub(super) struct PlannedEvent {
     pub kind: EventKind,
     pub seed: u64,
+    pub gap: EventGap,
+}
+
+/// What happens before the next event.
+#[derive(Clone, Copy)]
+pub(super) enum EventGap {
+    Random,
+    None,
+    /// People cooperate until this activity is in progress.
+    Until(&'static str),
 }
 
 #[derive(Clone)]
@@ -87,6 +98,9 @@ impl SequencePlan {
         let mut cluster = GeneratedCluster::from_seed(seed);
         add_settings(&mut cluster, &mut rng);
         let compares_answers = seed.is_multiple_of(COMPARING_SEEDS_APART);
+        if seed % COMPARING_SEEDS_APART == 1 {
+            return Self { cluster, events: aim_troubles_at_activities(&mut rng), compares_answers };
+        }
         let [work, troubles, responses] = if compares_answers {
             [
                 vec![EventKind::Drain, EventKind::PlannedDrain, EventKind::Update],
@@ -107,7 +121,11 @@ impl SequencePlan {
                 40..82 => &troubles,
                 _ => &responses,
             };
-            PlannedEvent { kind: kinds[rng.next_below(kinds.len() as u64) as usize], seed: rng.next_below(u64::MAX) }
+            PlannedEvent {
+                kind: kinds[rng.next_below(kinds.len() as u64) as usize],
+                seed: rng.next_below(u64::MAX),
+                gap: EventGap::Random,
+            }
         });
         Self { cluster, events: events.collect(), compares_answers }
     }
@@ -140,6 +158,20 @@ impl SequencePlan {
         }
         self
     }
+}
+
+/// Some activities last only seconds, so troubles at random times seldom meet them.
+fn aim_troubles_at_activities(rng: &mut SeededRng) -> Vec<PlannedEvent> {
+    let mut events = Vec::new();
+    for _ in 0..2 {
+        let (activity, kind) = ACTIVITIES[rng.next_below(ACTIVITIES.len() as u64) as usize];
+        events.push(PlannedEvent { kind, seed: rng.next_below(u64::MAX), gap: EventGap::Until(activity) });
+        for gap in [EventGap::None, EventGap::None, EventGap::Random] {
+            let kind = EventKind::TROUBLES[rng.next_below(EventKind::TROUBLES.len() as u64) as usize];
+            events.push(PlannedEvent { kind, seed: rng.next_below(u64::MAX), gap });
+        }
+    }
+    events
 }
 
 /// Switches most kinds off, so that the others occur often enough to meet.

@@ -16,11 +16,12 @@ use pitlane_stories::crash_injection::CrashInjector;
 use pitlane_stories::harness::StoryRunner;
 use pitlane_stories::script::{self, StoryEnd};
 
-use super::plan::SequencePlan;
-use super::{SequenceFindings, advice, agreement, endless, events, forecasts, judge, progress};
+use super::plan::{EventGap, SequencePlan};
+use super::{SequenceFindings, advice, agreement, endless, events, forecasts, judge, pairs, people, progress};
 
 /// Possible delays between events, chosen to fall within a step, within a drain, and after a node's update.
 const GAPS_SECS: [u64; 7] = [0, 0, 10, 20, 40, 90, 240];
+const COOPERATION_STEPS_MAX: usize = 50;
 const JUDGE_EVERY: Duration = Duration::from_secs(60);
 
 pub(super) struct SequenceRun<'a> {
@@ -72,8 +73,10 @@ impl SequenceRun<'_> {
             // Events also fall between two turns.
             self.teller.ports.advance_secs(1 + self.rng.next_below(3));
             events::play_event(self, event.kind).await?;
-            if gap > 0 || self.plan.compares_answers {
-                self.run_for(gap.max(10)).await?;
+            match event.gap {
+                EventGap::Random if gap > 0 || self.plan.compares_answers => self.run_for(gap.max(10)).await?,
+                EventGap::Random | EventGap::None => {}
+                EventGap::Until(activity) => self.cooperate_until(activity).await?,
             }
             if self.plan.compares_answers {
                 self.compare_answers().await?;
@@ -87,6 +90,21 @@ impl SequenceRun<'_> {
         self.rng = SeededRng::new(0);
         progress::check_progress(self).await?;
         judge::check_deletion_advice(self).await;
+        Ok(())
+    }
+
+    /// Gives up after a while, because the cluster may not allow the activity.
+    async fn cooperate_until(&mut self, activity: &str) -> Result<(), String> {
+        for step in 0..COOPERATION_STEPS_MAX {
+            if pairs::activities_in_progress(self).contains(&activity) {
+                break;
+            }
+            if step % 2 == 0 {
+                people::do_what_pitlane_asks(self).await?;
+            } else {
+                self.run_for(5).await?;
+            }
+        }
         Ok(())
     }
 
