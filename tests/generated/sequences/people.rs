@@ -3,6 +3,7 @@
 use pitlane_model::case::Phase;
 use pitlane_model::ids::NodeName;
 use pitlane_model::node_state::{NextActor, RecoveryStep};
+use pitlane_model::wait::{RepairWait, Wait};
 
 use super::judge;
 use super::plan::SERIAL;
@@ -101,7 +102,8 @@ pub(super) fn reset_reported_nodes(run: &mut SequenceRun) -> Result<(), String> 
 /// Answers each case that is stuck and asks for a person. Work that cannot go on is given up.
 pub(super) fn answer_stuck_cases(run: &mut SequenceRun) -> Result<(), String> {
     let snapshot = run.turn_snapshot();
-    for case in snapshot.state.cases.iter().filter(|case| case.needs_a_person()) {
+    let technician = Some(Wait::Repair(RepairWait::Technician));
+    for case in snapshot.state.cases.iter().filter(|case| case.needs_a_person() || case.wait == technician) {
         let answer = match case.phase {
             Phase::GivingBack { .. } => "retry",
             Phase::HandedOver { .. } => run.pick_word(&["done", "abort stuck"]),

@@ -1,6 +1,7 @@
 //! Once the troubles end and people do what pitlane asks, every guest runs and nothing is owed, within a bound.
 
 use pitlane_model::api::views::OwedView;
+use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::GuestId;
 use pitlane_model::rules::AutomationMode;
 use pitlane_sim::world::ha::SimHaServiceState;
@@ -57,7 +58,12 @@ fn repair_nodes_and_storages(run: &mut SequenceRun) -> Result<(), String> {
 fn find_unfinished_work(run: &SequenceRun) -> Option<String> {
     let state = &run.turn_snapshot().state;
     let world = run.world();
-    if let Some(case) = state.cases.iter().find(|case| !case.owed.is_settled()) {
+    let is_settled = |case: &Case| match case.phase {
+        // A work order stays open while its work waits for a later date.
+        Phase::Preparing { .. } => case.owed.is_settled_except_work_order(),
+        _ => case.owed.is_settled(),
+    };
+    if let Some(case) = state.cases.iter().find(|case| !is_settled(case)) {
         let wait = case.wait.as_ref().map_or("nothing", |wait| wait.name());
         return Some(format!("a case is {} and waits for {wait}: {:?}", case.phase.name(), case.wait));
     }
