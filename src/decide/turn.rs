@@ -24,7 +24,7 @@ pub(super) struct CaseContext<'a> {
     pub journal: Vec<JournalEntry>,
     pub steps: Vec<Cleared<Step>>,
     /// The steps that the gate has refused in this turn.
-    refusals: Vec<(StepKey, Wait)>,
+    pub refusals: Vec<(StepKey, Wait)>,
     /// A node whose drain begins in this turn. The observations do not show that yet, so no other drain may begin.
     pub starting_node: Option<NodeName>,
     /// The migrations that begin in this turn, including those of earlier cases. See
