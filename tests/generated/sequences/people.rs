@@ -81,6 +81,9 @@ pub(super) fn start_reported_guests(run: &mut SequenceRun) -> Result<(), String>
         }
         lines.extend(guest.lock.iter().map(|_| format!("unlock {id}")));
         if down.contains(id) {
+            // A failed start names a missing hook script, which an operator then copies to every node.
+            let nodes = Vec::from_iter(world.nodes.keys().map(NodeName::as_str)).join(" ");
+            lines.extend(guest.hookscript.iter().map(|_| format!("give {id} hookscript on {nodes}")));
             lines.push(format!("human starts {id}"));
         }
     }
