@@ -84,7 +84,10 @@ fn exhausted_budgets_do_not_keep_debts_from_being_released() {
     check_abort_at_every_moment(|runner| {
         exhaust_budgets(&mut runner.rules);
         runner.restart_process();
-        for node in ["pve1", "pve3"] {
+        // A guest that made room would rightly stay away from a faulty home.
+        let case = block_on(find_case_with_debts(runner)).expect("something is owed");
+        let is_nobodys_home = |node: &&str| case.owed.guests.values().all(|debt| debt.home.as_str() != *node);
+        for node in ["pve1", "pve3"].into_iter().filter(is_nobodys_home) {
             for part in ["FAN7", "FAN8"] {
                 let episode = runner.start_firing(node, part, pitlane::sim::world::SimSensorState::Bad);
                 block_on(runner.store.ingest_alerts(vec![episode])).expect("it is in memory");
