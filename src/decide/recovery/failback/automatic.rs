@@ -265,12 +265,21 @@ fn find_movable_guest<'a>(
         return Err("HA manages it".to_owned());
     } else if restore.execution.finished_at.is_none() {
         return Err("pitlane did not bring it back itself".to_owned());
+    } else if let Some(storage) = storage_interrupted_by_restart(guest, listed, facts) {
+        return Err(format!("it serves storage {storage}, and has to restart to move"));
     }
     let returning = ReturningGuest::new(restore, listed, &outage.node, facts);
     match returning.why_migration_would_be_refused().or_else(|| returning.why_old_disks_are_at_risk()) {
         Some(why) => Err(why),
         None => Ok(returning),
     }
+}
+
+fn storage_interrupted_by_restart<'a>(guest: GuestId, listed: &Guest, facts: &RecoveryFacts<'a>) -> Option<&'a str> {
+    if listed.kind != GuestKind::Lxc || listed.power == PowerState::Stopped {
+        return None;
+    }
+    facts.servers.iter().find(|(_, server)| server.guest == guest).map(|(storage, _)| *storage)
 }
 
 fn store_next_migration(
