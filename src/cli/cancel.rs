@@ -7,7 +7,7 @@ use crate::args::WaitArgs;
 use crate::case_ref::CaseRef;
 use crate::client::ServiceClient;
 use crate::exit::{CliError, CliExit, CliResult};
-use crate::{Printer, question, request};
+use crate::{Printer, question, request, text};
 
 /// Cancels the case. At a terminal, it asks before guests return to a node with a firing fault.
 pub(crate) async fn cancel_case(
@@ -20,8 +20,7 @@ pub(crate) async fn cancel_case(
     let id = case.resolve_open_case(client).await?;
     let status: ServiceStatus = client.get_json("/api/v1/status").await?;
     let node = status.cases.iter().find(|case| case.id == id).map(|case| &case.node);
-    let firing = status.faults.iter().filter(|fault| Some(&fault.key.node) == node && fault.is_firing());
-    let mut warning: String = firing.map(|fault| format!("{}.\n", fault.describe_failure())).collect();
+    let mut warning = text::format_firing_faults(status.faults.iter().filter(|fault| Some(&fault.key.node) == node));
     if !warning.is_empty() {
         let CaseView { case, .. } = client.get_json(&format!("/api/v1/cases/{id}?limit=1")).await?;
         let returns_guests = case.is_holding_node() && case.in_place.is_none();

@@ -15,7 +15,7 @@ pub(crate) async fn list_nodes(client: &ServiceClient, printer: Printer) -> CliR
     }
     let status: ServiceStatus = client.get_json("/api/v1/status").await?;
     printer.print_prose(&nodes, || {
-        let to_do = text::format_firing_faults(&status) + &node_state::format_node_lines(&status);
+        let to_do = text::format_firing_faults(&status.faults) + &node_state::format_node_lines(&status);
         format_node_table(&nodes) + if to_do.is_empty() { "" } else { "\n" } + &to_do
     });
     if !status.ready {

@@ -8,6 +8,7 @@ use pitlane_model::api::views::{
     ActiveConfig, CaseListEntry, ClusterSummary, OwedView, ServiceStatus, UnreadableDeliveries, VerdictWithPlan,
 };
 use pitlane_model::case::PhaseName;
+use pitlane_model::fault::Fault;
 use pitlane_model::ids::GuestId;
 use pitlane_model::local_time::format_local_time;
 use pitlane_model::plan::Plan;
@@ -217,14 +218,14 @@ fn format_incomplete_alert_list_warning(why: &str) -> String {
     format!("Not all alerts are known: {}.\n", join_into_one_line(why))
 }
 
-pub(crate) fn format_firing_faults(status: &ServiceStatus) -> String {
-    let firing = status.faults.iter().filter(|fault| fault.is_firing());
+pub(crate) fn format_firing_faults<'a>(faults: impl IntoIterator<Item = &'a Fault>) -> String {
+    let firing = faults.into_iter().filter(|fault| fault.is_firing());
     firing.map(|fault| format!("{}.\n", fault.describe_failure())).collect()
 }
 
 /// Lists firing faults, alerts that map to no node, and the number of unreadable deliveries.
 fn format_alert_lines(status: &ServiceStatus) -> String {
-    let mut out = format_firing_faults(status);
+    let mut out = format_firing_faults(&status.faults);
     for alert in &status.unplaced {
         out.push_str(&format!("{alert}.\n"));
     }

@@ -92,19 +92,19 @@ impl<A> Deref for Cleared<A> {
     }
 }
 
-fn clear<A>(action: A, intent: &Intent, view: &DecisionView) -> Result<Cleared<A>, Wait> {
+fn clear_action<A>(action: A, intent: &Intent, view: &DecisionView) -> Result<Cleared<A>, Wait> {
     check_intent(intent, view)?;
     Ok(Cleared(action))
 }
 
 pub(crate) fn clear_step(step: Step, key: &StepKey, case: &Case, view: &DecisionView) -> Result<Cleared<Step>, Wait> {
     let intent = Intent::of_step(&step.action, key, case, view)?;
-    clear(step, &intent, view)
+    clear_action(step, &intent, view)
 }
 
 pub(crate) fn clear_work_call(call: WorkCall, view: &DecisionView) -> Result<Cleared<WorkCall>, Wait> {
     let intent = Intent::new(ActionKind::of_helper_job(&call.job));
-    clear(call, &intent, view)
+    clear_action(call, &intent, view)
 }
 
 /// Everything that one turn does to other systems, apart from notices.
@@ -126,25 +126,25 @@ impl ClearedActions {
         view: &DecisionView,
     ) -> Result<(), Wait> {
         let call = restore_call(RestoreCallAction::Begin(job.clone()), view);
-        self.restore_calls.push(clear(call, &Intent::of_restore_job(job, purpose), view)?);
+        self.restore_calls.push(clear_action(call, &Intent::of_restore_job(job, purpose), view)?);
         Ok(())
     }
 
     /// Callers repeat this until the node reports the job's end.
     pub(crate) fn cancel_restore_job(&mut self, job: &RestoreJob, view: &DecisionView) {
         let call = restore_call(RestoreCallAction::Cancel { node: job.node.clone(), id: job.id.clone() }, view);
-        self.restore_calls.extend(clear(call, &Intent::new(ActionKind::CallOff), view));
+        self.restore_calls.extend(clear_action(call, &Intent::new(ActionKind::CallOff), view));
     }
 
     pub(crate) fn switch_power(&mut self, call: PowerCall, view: &DecisionView) -> Result<(), Wait> {
-        self.power_calls.push(clear(call, &Intent::new(ActionKind::Power), view)?);
+        self.power_calls.push(clear_action(call, &Intent::new(ActionKind::Power), view)?);
         Ok(())
     }
 
     /// A silence that may not be ended in this turn is found again in a later one.
     pub(crate) fn end_leaked_silences(&mut self, ids: impl IntoIterator<Item = String>, view: &DecisionView) {
         let intent = Intent::new(ActionKind::Release);
-        self.leaked_silences.extend(ids.into_iter().flat_map(|id| clear(id, &intent, view)));
+        self.leaked_silences.extend(ids.into_iter().flat_map(|id| clear_action(id, &intent, view)));
     }
 
     /// Lists the actions in the decision, for the store and for `pitlane explain`.

@@ -61,7 +61,7 @@ pub(crate) fn return_guests(context: &mut CaseContext) -> Result<(), Wait> {
     // Collect the owed guests again, because the new plan may leave some where they are. Those must not be journaled a
     // second time.
     owed = context.case.owed.guests_to_return().map(|(id, debt)| (id, debt.clone())).collect();
-    owed.sort_by_key(|(id, debt)| {
+    owed.sort_by_cached_key(|(id, debt)| {
         (starts::would_be_first_restart_at_home(context, debt), progress.position_in_plan(*id), *id)
     });
     for (id, debt) in owed {
