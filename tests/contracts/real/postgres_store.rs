@@ -281,6 +281,27 @@ async fn concurrent_starts_create_the_schema_once_and_respect_a_newer_one() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn released_versions_are_refused_only_once_this_one_leads() {
+    let database = shared_database();
+    let settings = create_own_database(&database).await;
+    let fleet = PostgresFleet::connect(&settings).await.expect("connects");
+    let (client, connection) = tokio_postgres::connect(&settings.url, tokio_postgres::NoTls).await.expect("connects");
+    tokio::spawn(connection);
+    let oldest_reader =
+        async || client.query_one("SELECT oldest_reader FROM schema", &[]).await.expect("reads").get::<_, i64>(0);
+    let cluster = unique_cluster_name();
+    let older_leader =
+        "INSERT INTO leases (cluster, holder, term, until) VALUES ($1, 'older', 1, now() + INTERVAL '1 hour')";
+    client.execute(older_leader, &[&cluster.to_string()]).await.expect("writes");
+    assert!(fleet.leases().try_acquire_lease(&cluster).await.expect("asks").is_none());
+    assert_eq!(oldest_reader().await, 1);
+
+    client.batch_execute("UPDATE leases SET until = now() - INTERVAL '1 second'").await.expect("writes");
+    assert!(fleet.leases().try_acquire_lease(&cluster).await.expect("asks").is_some());
+    assert_eq!(oldest_reader().await, 3);
+}
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn dropped_connections_are_reopened_and_commits_stay_atomic() {
     let database = shared_database();
     let cluster = unique_cluster_name();

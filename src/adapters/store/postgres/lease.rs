@@ -13,7 +13,7 @@ use pitlane_ports::{FencingToken, Lease, LeaseCheck, LeaseHolder, LeasePort, Ren
 
 use super::conn::{BEGIN_READ, BEGIN_WRITE, PostgresConnection, TransactionError};
 use super::pool::{ConnectionPool, attempt};
-use super::schema::SCHEMA_VERSION;
+use super::schema::{OLDEST_READER_OF_DECISIONS, SCHEMA_VERSION};
 use crate::store::error::StoreError;
 use crate::store::sql::{SqlQuery, SqlRow, query};
 
@@ -178,7 +178,15 @@ async fn try_acquire_lease_term(
         to_millis(lease_duration),
         SCHEMA_VERSION,
     );
-    let answers = conn.run_transaction(BEGIN_WRITE, vec![query!(SELECT_SCHEMA_VERSION), taking]).await?;
+    let excluding_older = query!(
+        "UPDATE schema SET oldest_reader = ?3 WHERE one = 1 AND oldest_reader < ?3
+           AND EXISTS (SELECT 1 FROM leases WHERE cluster = ?1 AND holder = ?2)",
+        &cluster.0,
+        holder,
+        OLDEST_READER_OF_DECISIONS,
+    );
+    let queries = vec![query!(SELECT_SCHEMA_VERSION), taking, excluding_older];
+    let answers = conn.run_transaction(BEGIN_WRITE, queries).await?;
     fail_if_schema_unsupported(&answers[0])?;
     Ok(answers[1].first().map(|row| row.get_u64(0)).transpose()?)
 }

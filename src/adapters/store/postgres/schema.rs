@@ -18,13 +18,18 @@ struct SchemaMigration {
 }
 
 /// All migrations, in order. Never edit a released one; append a new one.
-const MIGRATIONS: [SchemaMigration; 2] = [
+const MIGRATIONS: [SchemaMigration; 3] = [
     SchemaMigration { statements: include_str!("schema/0001_begin.sql"), oldest_reader: 1 },
     SchemaMigration { statements: include_str!("schema/0002_records.sql"), oldest_reader: 1 },
+    SchemaMigration { statements: include_str!("schema/0003_takeovers.sql"), oldest_reader: 1 },
 ];
 
 /// The newest schema version that this build knows.
 pub(super) const SCHEMA_VERSION: i64 = MIGRATIONS.len() as i64;
+
+/// The oldest schema version whose instances understand what a leader of this build stores. It takes effect with the
+/// first lease, so that a command or a standby instance of this build does not stop an older leader.
+pub(super) const OLDEST_READER_OF_DECISIONS: i64 = 3;
 
 /// Migrates the database to `SCHEMA_VERSION` if it is older, and otherwise checks that it is compatible.
 pub(super) async fn ensure_schema(pool: &Arc<ConnectionPool>) -> Result<(), StoreError> {
@@ -76,7 +81,7 @@ async fn apply_migrations(conn: &PostgresConnection) -> Result<(), TransactionEr
     let mut queries = Vec::new();
     if let Some(last) = MIGRATIONS[from..].last() {
         let note = query!(
-            "UPDATE schema SET version = ?1, oldest_reader = ?2 WHERE one = 1",
+            "UPDATE schema SET version = ?1, oldest_reader = GREATEST(oldest_reader, ?2) WHERE one = 1",
             SCHEMA_VERSION,
             last.oldest_reader
         );

@@ -11,7 +11,7 @@ use super::error::StoreError;
 const APPLICATION_ID: i64 = 0x5049_544c;
 
 /// All migrations, in order. Never edit a released one; append a new one.
-pub(super) const MIGRATIONS: [&str; 7] = [
+pub(super) const MIGRATIONS: [&str; 8] = [
     include_str!("schema/0001_begin.sql"),
     include_str!("schema/0002_notices.sql"),
     include_str!("schema/0003_measured.sql"),
@@ -19,10 +19,13 @@ pub(super) const MIGRATIONS: [&str; 7] = [
     include_str!("schema/0005_arrivals.sql"),
     include_str!("schema/0006_keep.sql"),
     include_str!("schema/0007_records.sql"),
+    include_str!("schema/0008_takeovers.sql"),
 ];
 
 /// The schema version that lacks only the table `records`. Read-only commands can use it without an upgrade.
 const SCHEMA_WITHOUT_RECORDS: i64 = 6;
+/// The first schema version with today's tables. Later ones only keep older programs from misreading the documents.
+const SCHEMA_WITH_ALL_TABLES: i64 = 7;
 
 /// Checks that the database is pitlane's and has a schema version that this build can read.
 pub(super) fn ensure_readable_schema(conn: &Connection, file: &Path) -> Result<(), StoreError> {
@@ -34,7 +37,7 @@ pub(super) fn ensure_readable_schema(conn: &Connection, file: &Path) -> Result<(
         let empty = "CREATE TEMP TABLE IF NOT EXISTS records (kind, key, case_id, pending, doc, seal)";
         return conn.execute_batch(empty).map_err(|e| classify_open_error(&file, e));
     }
-    if found < known {
+    if found < SCHEMA_WITH_ALL_TABLES {
         return Err(StoreError::SchemaTooOld { file, found, known });
     }
     if found > known {

@@ -1,0 +1,2 @@
+-- No table changes. An earlier version would ignore the record that a failed node's guests were started elsewhere, and
+-- cannot read the reasons and journal entries that belong to it.
