@@ -178,7 +178,15 @@ finish_lanes() {
     rm "$results"/*.lane
 }
 
-# Prints the slowest tests, the table of stages and the total. Fails if a selected stage failed or did not run.
+# Repeats a failed stage's first panic, or else the end of its log. Whoever reads the output of a long run may see only its end.
+show_failure() {
+    local log=$logs/$1.log
+    [ -s "$log" ] || return 0
+    printf '\n=== from %s\n' "$log"
+    { grep -a -m 1 -A 15 'panicked at' "$log" || tail -n 15 "$log"; } | sed 's/^/    /'
+}
+
+# Prints the slowest tests, the table of stages, the failures and the total. Fails if a selected stage failed or did not run.
 report_results() {
     local name start seconds lane passed failed outcome all_passed=0 all_failed=0
     printf '\n=== the ten slowest tests\n'
@@ -194,6 +202,7 @@ report_results() {
         printf '| %-28s | %5d | %7d | %-10s | %6d | %s |\n' "$name" "$start" "$seconds" "$lane" "$passed" "$outcome"
         all_passed=$((all_passed + passed)) all_failed=$((all_failed + failed))
     done
+    for name in "${!selected[@]}"; do has_passed "$name" || show_failure "$name"; done
     printf '\n%d passed, %d failed\n' "$all_passed" "$all_failed"
     echo "$all_passed $all_failed" >"$logs/total"
     [ "$all_failed" -eq 0 ]
