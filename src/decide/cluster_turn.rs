@@ -1,7 +1,5 @@
 //! The steps of [`crate::decide`], in their order, and the working state that they share.
 
-use std::collections::BTreeMap;
-
 use pitlane_model::case::{Case, CaseEnding, CaseOrigin, Phase};
 use pitlane_model::fault::Fault;
 use pitlane_model::ids::CaseId;
@@ -110,9 +108,7 @@ impl<'a> ClusterTurn<'a> {
         let paused_by = self.view.name_of_pausing_person_or_file();
         let mut starting_node = None;
         let mut queue_position = 0;
-        let mut new_moves = BTreeMap::new();
         for context in self.cases.iter_mut().filter(|context| may_advance(&context.case)) {
-            context.new_moves = new_moves;
             effects::observe_guests(context);
             effects::observe_arrivals(context, paused_by.is_some());
             if let Some(by) = &paused_by {
@@ -134,7 +130,6 @@ impl<'a> ClusterTurn<'a> {
             if let Some(round) = &mut self.rounds.running {
                 rounds::update_round_from_case(round, context);
             }
-            new_moves = std::mem::take(&mut context.new_moves);
         }
         self.actions.end_leaked_silences(effects::leaked_silences(self.view, &self.cases), self.view);
     }

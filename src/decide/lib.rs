@@ -4,6 +4,7 @@
 //! returns the steps to take, together with their debts and journal entries.
 
 mod approval;
+mod capacity;
 mod case_history;
 mod clock;
 pub mod cluster_needs;

@@ -9,8 +9,8 @@ use std::collections::BTreeMap;
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
 
+use super::capacity::targets_of_moving_guests;
 use super::ha;
-use super::planner_input::targets_of_moving_guests;
 use super::view::DecisionView;
 
 /// The planned targets of other cases' guests. Guests bound for `leaving_node` are left out, because their drain will

@@ -1,7 +1,7 @@
 //! The working state of one case during one turn: its changes, journal entries and steps. Phases and effects write to
 //! it.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::time::Duration;
 
 use pitlane_model::case::{Case, CaseCancellation, CaseEnding, Handover, Phase};
@@ -27,9 +27,6 @@ pub(super) struct CaseContext<'a> {
     pub refusals: Vec<(StepKey, Wait)>,
     /// A node whose drain begins in this turn. The observations do not show that yet, so no other drain may begin.
     pub starting_node: Option<NodeName>,
-    /// The migrations that begin in this turn, including those of earlier cases. See
-    /// [`CaseContext::view_with_new_moves`].
-    pub new_moves: BTreeMap<GuestId, (NodeName, NodeName)>,
     /// The number of cases opened by alarms that have been waiting to begin for longer than this one.
     pub queue_position: usize,
     /// This turn's verdict and plan, if a verdict was computed.
@@ -46,7 +43,6 @@ impl<'a> CaseContext<'a> {
     pub(crate) fn new(view: &'a DecisionView<'a>, case: Case) -> Self {
         let journal = Vec::new();
         let steps = Vec::new();
-        let new_moves = BTreeMap::new();
         Self {
             view,
             case,
@@ -54,18 +50,12 @@ impl<'a> CaseContext<'a> {
             steps,
             refusals: Vec::new(),
             starting_node: None,
-            new_moves,
             queue_position: 0,
             verdict_with_plan: None,
             approved: false,
             held_back: None,
             down_guests: None,
         }
-    }
-
-    /// Returns a view that includes the migrations that begin in this turn, for computing free capacity.
-    pub(crate) fn view_with_new_moves(&self) -> DecisionView<'a> {
-        DecisionView { new_moves: self.new_moves.clone(), ..self.view.clone() }
     }
 
     /// Returns a `GivingBack` phase that begins in this turn.
@@ -93,9 +83,6 @@ impl<'a> CaseContext<'a> {
         let step = Step { id, case: self.case.id, node: self.case.node.clone(), action, not_after };
         match gate::clear_step(step, key, &self.case, self.view) {
             Ok(step) => {
-                if let StepAction::Migrate { guest, from, to, .. } = &step.action {
-                    self.new_moves.insert(*guest, (from.clone(), to.clone()));
-                }
                 self.steps.push(step);
                 true
             }

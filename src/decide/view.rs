@@ -4,6 +4,7 @@
 
 mod ceph;
 
+use std::cell::{OnceCell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::time::Duration;
@@ -28,8 +29,10 @@ use pitlane_model::state::StoredState;
 use pitlane_model::time::{Period, Time, age_at};
 use pitlane_model::wait::{AccessWait, ApprovalWait, ClusterWait, DrainWait, ReadingSource, Wait};
 
+use super::capacity::GuestArrival;
 use super::correlate::{self, AlarmStorm};
 use super::faults::{self, DerivedFaults};
+use super::migratability::MigrationObstacle;
 use super::resolve::ResolverCluster;
 
 /// The maximum age of the list of alerts. It is twice the polling interval, so that one poll may be lost.
@@ -40,7 +43,6 @@ const ALARMS_MAX_AGE: Duration = Duration::from_secs(60);
 const SURVEY_MAX_AGE: Duration = Duration::from_secs(600);
 
 /// Everything that one decision may read.
-#[derive(Clone)]
 pub(crate) struct DecisionView<'a> {
     pub state: &'a StoredState,
     pub seen: &'a Observed,
@@ -51,16 +53,26 @@ pub(crate) struct DecisionView<'a> {
     pub derived: Rc<DerivedFaults>,
     /// Groups of faults that share one cause, which is not a hardware failure.
     pub storms: Rc<[AlarmStorm]>,
-    /// The source and target of each migration that begins in this turn. Neither the observations nor the stored state
-    /// show them yet, but the next case must count them.
-    pub new_moves: BTreeMap<GuestId, (NodeName, NodeName)>,
+    /// The guests that the gate has sent on their way in this turn. Neither the observations nor the stored state show
+    /// them yet, but every later action must count them. Only the gate adds to it.
+    pub cleared_arrivals: RefCell<BTreeMap<GuestId, GuestArrival>>,
+    /// The cache of `gate::target_fault`, which is asked for every guest.
+    pub faulty_nodes: OnceCell<BTreeMap<NodeName, MigrationObstacle>>,
 }
 
 impl<'a> DecisionView<'a> {
     pub(crate) fn new(state: &'a StoredState, observed: &'a Observed, rules: &'a Rules) -> Self {
         let now = observed.at;
-        let new_moves = BTreeMap::new();
-        let base = Self { state, seen: observed, rules, now, derived: Rc::default(), storms: Rc::default(), new_moves };
+        let base = Self {
+            state,
+            seen: observed,
+            rules,
+            now,
+            derived: Rc::default(),
+            storms: Rc::default(),
+            cleared_arrivals: RefCell::default(),
+            faulty_nodes: OnceCell::new(),
+        };
         match base.cluster() {
             Ok(members) => {
                 let cluster = ResolverCluster { members, ceph: observed.ceph.last_value() };

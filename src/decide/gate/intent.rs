@@ -4,7 +4,8 @@ use pitlane_model::case::{Case, Phase};
 use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::on_off::OnOff;
-use pitlane_model::recovery::{RestoreJob, RestoreStep};
+use pitlane_model::plan::MoveMethod;
+use pitlane_model::recovery::{GuestRestore, Outage, PowerOrder, RestoreJob, RestoreStep, TestCopy};
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::wait::Wait;
@@ -12,9 +13,21 @@ use pitlane_model::wait::Wait;
 use crate::ha;
 use crate::view::DecisionView;
 
-/// The pairs of effect and purpose that pitlane has.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum ActionKind {
+/// Declares [`ActionKind`] together with the list of its variants, so that the manual's table cannot miss one.
+macro_rules! action_kinds {
+    ($($(#[$doc:meta])* $kind:ident,)*) => {
+        /// The pairs of effect and purpose that pitlane has.
+        #[derive(Clone, Copy, Debug, PartialEq, Eq)]
+        pub(crate) enum ActionKind {
+            $($(#[$doc])* $kind,)*
+        }
+
+        #[cfg(test)]
+        pub(super) const ALL_ACTION_KINDS: &[ActionKind] = &[$(ActionKind::$kind,)*];
+    };
+}
+
+action_kinds! {
     /// A migration of a drain.
     Evacuate,
     /// Begins HA maintenance, upon which HA moves its guests away.
@@ -50,7 +63,7 @@ pub(crate) enum ActionKind {
 }
 
 impl ActionKind {
-    pub(super) fn of_helper_job(job: &HelperJob) -> Self {
+    fn of_helper_job(job: &HelperJob) -> Self {
         match job {
             HelperJob::Upgrade { .. } | HelperJob::Script { .. } | HelperJob::Reboot | HelperJob::InPlace { .. } => {
                 Self::NodeJob
@@ -62,11 +75,21 @@ impl ActionKind {
 
 /// What a job of `pitlane-restore` is for.
 #[derive(Clone, Copy)]
-pub(crate) enum ScriptPurpose {
-    Recover,
+pub(crate) enum ScriptPurpose<'a> {
+    Recover(&'a Outage, &'a GuestRestore),
     PutBack,
-    Failback,
-    RestoreTest,
+    Failback(&'a Outage),
+    RestoreTest(&'a TestCopy),
+    RemoveCopy,
+}
+
+/// What exactly is sent, with the record that asks for it as this turn has left it.
+pub(super) enum ActionDetail<'a> {
+    None,
+    Migration(MoveMethod),
+    HelperJob(HelperJob),
+    Script(&'a RestoreJob, ScriptPurpose<'a>),
+    Power(&'a PowerOrder),
 }
 
 pub(crate) struct Intent<'a> {
@@ -74,15 +97,32 @@ pub(crate) struct Intent<'a> {
     pub(super) case: Option<&'a Case>,
     /// The guests that the action moves, starts or stops, each with the node that has it afterwards.
     pub(super) guests: Vec<(GuestId, NodeName)>,
+    pub(super) detail: ActionDetail<'a>,
 }
 
 impl<'a> Intent<'a> {
     pub(super) fn new(kind: ActionKind) -> Self {
-        Self { kind, case: None, guests: Vec::new() }
+        Self { kind, case: None, guests: Vec::new(), detail: ActionDetail::None }
     }
 
     pub(crate) fn for_guest(kind: ActionKind, guest: GuestId, node: &NodeName) -> Self {
-        Self { kind, case: None, guests: vec![(guest, node.clone())] }
+        Self { guests: vec![(guest, node.clone())], ..Self::new(kind) }
+    }
+
+    pub(crate) fn in_case(self, case: &'a Case) -> Self {
+        Self { case: Some(case), ..self }
+    }
+
+    pub(super) fn of_migration(kind: ActionKind, guest: GuestId, to: &NodeName, method: MoveMethod) -> Self {
+        Self { detail: ActionDetail::Migration(method), ..Self::for_guest(kind, guest, to) }
+    }
+
+    pub(super) fn of_helper_job(job: &HelperJob) -> Self {
+        Self { detail: ActionDetail::HelperJob(job.clone()), ..Self::new(ActionKind::of_helper_job(job)) }
+    }
+
+    pub(super) fn of_power_order(order: &'a PowerOrder) -> Self {
+        Self { detail: ActionDetail::Power(order), ..Self::new(ActionKind::Power) }
     }
 
     pub(super) fn of_step(
@@ -94,11 +134,11 @@ impl<'a> Intent<'a> {
         use ActionKind::*;
         let is_undoing = matches!(case.phase, Phase::GivingBack { .. });
         let intent = match action {
-            StepAction::Migrate { guest, to, .. } if matches!(key, StepKey::MoveBack(_)) => {
-                Self::for_guest(MoveBack, *guest, to)
+            StepAction::Migrate { guest, to, how, .. } if matches!(key, StepKey::MoveBack(_)) => {
+                Self::of_migration(MoveBack, *guest, to, *how)
             }
-            StepAction::Migrate { guest, to, .. } if is_undoing => Self::for_guest(Return, *guest, to),
-            StepAction::Migrate { guest, to, .. } => Self::for_guest(Evacuate, *guest, to),
+            StepAction::Migrate { guest, to, how, .. } if is_undoing => Self::of_migration(Return, *guest, to, *how),
+            StepAction::Migrate { guest, to, how, .. } => Self::of_migration(Evacuate, *guest, to, *how),
             StepAction::Start { guest, on, .. } if is_undoing || matches!(key, StepKey::Resume(_)) => {
                 Self::for_guest(UndoStop, *guest, on)
             }
@@ -110,7 +150,7 @@ impl<'a> Intent<'a> {
             StepAction::Maintenance { to: OnOff::Off, .. } => {
                 Self { guests: guests_that_ha_moves_home(case, view)?, ..Self::new(HaReturn) }
             }
-            StepAction::BeginJob { job, .. } => Self::new(ActionKind::of_helper_job(job)),
+            StepAction::BeginJob { job, .. } => Self::of_helper_job(job),
             StepAction::FailMgr { .. }
             | StepAction::Noout { to: OnOff::On, .. }
             | StepAction::Locate { to: OnOff::On, .. }
@@ -124,21 +164,22 @@ impl<'a> Intent<'a> {
             | StepAction::Comment { .. }
             | StepAction::CloseWorkOrder { .. } => Self::new(Release),
         };
-        Ok(Self { case: Some(case), ..intent })
+        Ok(intent.in_case(case))
     }
 
-    pub(crate) fn of_restore_job(job: &RestoreJob, purpose: ScriptPurpose) -> Self {
+    pub(crate) fn of_restore_job(job: &'a RestoreJob, purpose: ScriptPurpose<'a>) -> Self {
         let kind = match purpose {
-            ScriptPurpose::Recover => ActionKind::Recover,
+            ScriptPurpose::Recover(..) => ActionKind::Recover,
             ScriptPurpose::PutBack => ActionKind::PutBack,
-            ScriptPurpose::Failback => ActionKind::Failback,
-            ScriptPurpose::RestoreTest if job.steps == [RestoreStep::RemoveCopy] => ActionKind::Chore,
-            ScriptPurpose::RestoreTest => ActionKind::RestoreTest,
+            ScriptPurpose::Failback(_) => ActionKind::Failback,
+            ScriptPurpose::RestoreTest(_) => ActionKind::RestoreTest,
+            ScriptPurpose::RemoveCopy => ActionKind::Chore,
         };
-        match job.steps.iter().find_map(|step| node_receiving_guest(step, &job.node)) {
+        let intent = match job.steps.iter().find_map(|step| node_receiving_guest(step, &job.node)) {
             Some(node) => Self::for_guest(kind, job.guest, node),
             None => Self::new(kind),
-        }
+        };
+        Self { detail: ActionDetail::Script(job, purpose), ..intent }
     }
 }
 

@@ -6,14 +6,18 @@
 
 #![deny(clippy::wildcard_enum_match_arm)]
 
+pub(crate) mod approval;
 mod intent;
 mod locks;
 pub(crate) mod mode;
+mod node_off;
 pub(crate) mod old_disks;
 pub(crate) mod pause;
 mod quorum;
 mod requirements;
+pub(crate) mod room;
 pub(crate) mod second_failure;
+mod served_storage;
 pub(crate) mod target_fault;
 pub(crate) mod target_in_service;
 mod target_rebooted;
@@ -22,25 +26,28 @@ mod tests;
 
 use std::ops::Deref;
 
+use intent::ActionDetail;
 pub(crate) use intent::{ActionKind, Intent, ScriptPurpose};
 use pitlane_model::case::Case;
 use pitlane_model::helper_job::WorkCall;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::recovery::{PowerCall, RestoreCall, RestoreCallAction, RestoreJob};
+use pitlane_model::recovery::{PowerCall, PowerOrder, RestoreCall, RestoreCallAction, RestoreJob};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::step::Step;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::time_after;
-use pitlane_model::wait::{TargetWait, Wait};
+use pitlane_model::wait::{ApprovalWait, ClusterWait, StorageWait, TargetWait, Wait};
 
 use crate::migratability::MigrationObstacle;
 use crate::view::DecisionView;
 
 /// The rules with their names, in the order in which they are asked.
-const RULES: [(&str, Rule); 10] = [
+const RULES: [(&str, Rule); 14] = [
     ("pause", pause::rule_for),
+    ("approval", approval::rule_for),
     ("mode", mode::rule_for),
     ("quorum", quorum::rule_for),
+    ("node off", node_off::rule_for),
     ("second failure", second_failure::rule_for),
     ("target in service", target_in_service::rule_for),
     ("target's fault", target_fault::rule_for),
@@ -48,6 +55,8 @@ const RULES: [(&str, Rule); 10] = [
     ("locks", locks::rule_for),
     ("old disks", old_disks::rule_for),
     ("requirements", requirements::rule_for),
+    ("room", room::rule_for),
+    ("served storage", served_storage::rule_for),
 ];
 
 type Rule = fn(ActionKind) -> RuleScope;
@@ -69,9 +78,15 @@ pub(crate) fn check_intent(intent: &Intent, view: &DecisionView) -> Result<(), W
     })
 }
 
-/// Whether the refusal rules the target out, so that waiting for another turn would not help.
-pub(crate) fn is_target_ruled_out(refusal: &Wait) -> bool {
-    matches!(refusal, Wait::Target(TargetWait::NoTarget { .. }))
+/// Whether waiting for another turn would not help, so that the action should be given up.
+pub(crate) fn is_refusal_final(refusal: &Wait) -> bool {
+    matches!(
+        refusal,
+        Wait::Target(TargetWait::NoTarget { .. })
+            | Wait::Approval(ApprovalWait::OutsideApproval { .. })
+            | Wait::Cluster(ClusterWait::NodeNeverOff { .. })
+            | Wait::Storage(StorageWait::GuestServesStorage { .. })
+    )
 }
 
 fn refuse_target(guest: GuestId, node: &NodeName, obstacle: Option<MigrationObstacle>) -> Result<(), Wait> {
@@ -94,6 +109,7 @@ impl<A> Deref for Cleared<A> {
 
 fn clear_action<A>(action: A, intent: &Intent, view: &DecisionView) -> Result<Cleared<A>, Wait> {
     check_intent(intent, view)?;
+    room::reserve_room(intent, view)?;
     Ok(Cleared(action))
 }
 
@@ -103,7 +119,7 @@ pub(crate) fn clear_step(step: Step, key: &StepKey, case: &Case, view: &Decision
 }
 
 pub(crate) fn clear_work_call(call: WorkCall, view: &DecisionView) -> Result<Cleared<WorkCall>, Wait> {
-    let intent = Intent::new(ActionKind::of_helper_job(&call.job));
+    let intent = Intent::of_helper_job(&call.job);
     clear_action(call, &intent, view)
 }
 
@@ -136,8 +152,13 @@ impl ClearedActions {
         self.restore_calls.extend(clear_action(call, &Intent::new(ActionKind::CallOff), view));
     }
 
-    pub(crate) fn switch_power(&mut self, call: PowerCall, view: &DecisionView) -> Result<(), Wait> {
-        self.power_calls.push(clear_action(call, &Intent::new(ActionKind::Power), view)?);
+    pub(crate) fn switch_power(
+        &mut self,
+        call: PowerCall,
+        order: &PowerOrder,
+        view: &DecisionView,
+    ) -> Result<(), Wait> {
+        self.power_calls.push(clear_action(call, &Intent::of_power_order(order), view)?);
         Ok(())
     }
 

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::fault::Fault;
 use pitlane_model::ids::NodeName;
 use pitlane_model::wait::Wait;
 
@@ -34,10 +35,18 @@ pub(crate) fn find_faulty_targets(
     case_node: Option<&NodeName>,
     view: &DecisionView,
 ) -> Result<BTreeMap<NodeName, MigrationObstacle>, Wait> {
+    let firing = view.firing_faults()?;
+    let mut faulty = view.faulty_nodes.get_or_init(|| first_draining_fault_by_node(firing, view)).clone();
+    faulty.retain(|node, _| Some(node) != case_node);
+    Ok(faulty)
+}
+
+fn first_draining_fault_by_node<'a>(
+    firing: impl Iterator<Item = &'a Fault>,
+    view: &DecisionView,
+) -> BTreeMap<NodeName, MigrationObstacle> {
     let mut faulty = BTreeMap::new();
-    for fault in
-        view.firing_faults()?.filter(|fault| Some(&fault.key.node) != case_node && view.does_fault_drain(fault))
-    {
+    for fault in firing.filter(|fault| view.does_fault_drain(fault)) {
         let node = &fault.key.node;
         faulty.entry(node.clone()).or_insert_with(|| {
             MigrationObstacle::new(
@@ -46,5 +55,5 @@ pub(crate) fn find_faulty_targets(
             )
         });
     }
-    Ok(faulty)
+    faulty
 }

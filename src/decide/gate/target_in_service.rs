@@ -13,7 +13,7 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
     match kind {
         Evacuate | Return | Recover | Failback | RestoreTest => RuleScope::Checked(ensure_targets_in_service),
         HaEvacuate | HaReturn => RuleScope::Exempt("HA itself avoids nodes that are offline or in maintenance"),
-        MoveBack => RuleScope::Exempt("the guest is down, and ran there a moment ago"),
+        MoveBack => RuleScope::Checked(ensure_former_node_takes_guest_back),
         Restart | UndoStop | PutBack => RuleScope::Exempt("the guest is on that node already"),
         Shutdown | NodeJob | Power | Hold | Chore | Release | CallOff => RuleScope::Unrelated,
     }
@@ -31,6 +31,18 @@ fn ensure_targets_in_service(intent: &Intent, view: &DecisionView) -> Result<(),
         refuse_target(*guest, node, why.map(|why| MigrationObstacle::new(why, "")))?;
     }
     Ok(())
+}
+
+/// The node that is being drained is in maintenance, but nobody works on it while the guest is there. Any other node may
+/// have been handed to a technician since the guest left it.
+fn ensure_former_node_takes_guest_back(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    if let Some(case) = intent.case
+        && intent.guests.iter().all(|(_, node)| node == &case.node)
+        && view.cluster()?.is_online(&case.node)
+    {
+        return Ok(());
+    }
+    ensure_targets_in_service(intent, view)
 }
 
 /// What Proxmox reports against sending guests to the node.

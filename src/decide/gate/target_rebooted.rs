@@ -9,10 +9,9 @@ use crate::view::DecisionView;
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
     use ActionKind::*;
     match kind {
-        Evacuate | HaEvacuate | Return | HaReturn | Recover | Failback | RestoreTest => {
+        Evacuate | HaEvacuate | MoveBack | Return | HaReturn | Recover | Failback | RestoreTest => {
             RuleScope::Checked(ensure_targets_have_rebooted)
         }
-        MoveBack => RuleScope::Exempt("the guest is down, and ran there a moment ago"),
         Restart | UndoStop | PutBack => RuleScope::Exempt("the guest is on that node already"),
         Shutdown | NodeJob | Power | Hold | Chore | Release | CallOff => RuleScope::Unrelated,
     }

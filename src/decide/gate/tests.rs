@@ -1,54 +1,34 @@
 //! Each rule refuses on its own, and the manual shows the rules as they are.
 
+mod approved_work;
+mod ledger;
+
 use std::fmt::Write as _;
 
+use approved_work::ApprovedWork;
+use pitlane_model::case::Phase;
 use pitlane_model::observation::Observed;
-use pitlane_model::observed::{GuestDetail, GuestKind, ReplicationJob};
-use pitlane_model::recovery::GuestTakeover;
+use pitlane_model::observed::{
+    ClusterLayout, CorosyncVotes, GuestDetail, GuestKind, GuestStorages, ReplicationJob, StorageDefinition,
+};
+use pitlane_model::recovery::{GuestTakeover, PowerOrderState};
 use pitlane_model::rules::{AutomationMode, Rules};
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
-use pitlane_model::wait::ClusterWait;
 
 use super::ActionKind::*;
 use super::*;
 use crate::fixture::*;
 
 const GUEST: GuestId = GuestId(101);
-const KINDS: [ActionKind; 18] = [
-    Evacuate,
-    HaEvacuate,
-    Shutdown,
-    MoveBack,
-    Restart,
-    Return,
-    HaReturn,
-    UndoStop,
-    NodeJob,
-    Recover,
-    PutBack,
-    Failback,
-    RestoreTest,
-    Power,
-    Hold,
-    Chore,
-    Release,
-    CallOff,
-];
 
 type Trouble = fn(&mut Observed, &mut Rules);
 
-/// Asks about an action of the case of pve1 that takes a guest from there to pve2.
+/// Asks about an approved action that takes a guest from pve1 to pve2.
 fn check_with(kind: ActionKind, trouble: Trouble) -> Result<(), Wait> {
-    let mut rules = Rules { mode: AutomationMode::Act, ..rules_for_fans_and_disks() };
-    let mut seen = observed_cluster();
-    change_snapshots(&mut seen, |cluster| cluster.guests = [(GUEST, running_vm_on("pve1"))].into());
-    set_detail(&mut seen, GuestDetail::default());
-    trouble(&mut seen, &mut rules);
-    let case =
-        Case { node: "pve1".into(), policy: "fan".into(), ..case_in_phase(draining_phase(0, empty_test_plan())) };
-    let intent = Intent { case: Some(&case), ..Intent::for_guest(kind, GUEST, &"pve2".into()) };
-    check_intent(&intent, &DecisionView::new(&StoredState::default(), &seen, &rules))
+    let mut work = ApprovedWork::new(kind);
+    trouble(&mut work.seen, &mut work.rules);
+    work.check()
 }
 
 fn set_detail(seen: &mut Observed, detail: GuestDetail) {
@@ -117,9 +97,65 @@ fn a_node_that_was_never_off_gets_no_guest() {
         paged_uptime_secs: None,
     };
     let state = StoredState { takeovers: vec![takeover], ..StoredState::default() };
-    let intent = Intent::for_guest(HaReturn, GUEST, &node);
-    let refusal = check_intent(&intent, &DecisionView::new(&state, &observed_cluster(), &test_rules()));
-    assert_eq!(refusal, Err(ClusterWait::NodeNeverOff { node, guests: vec![GUEST] }.into()));
+    for kind in [HaReturn, MoveBack] {
+        let intent = Intent::for_guest(kind, GUEST, &node);
+        let refusal = check_intent(&intent, &DecisionView::new(&state, &observed_cluster(), &test_rules()));
+        assert_eq!(refusal, Err(ClusterWait::NodeNeverOff { node: node.clone(), guests: vec![GUEST] }.into()));
+    }
+}
+
+type WorkChange = fn(&mut ApprovedWork);
+
+fn assert_refused_after(kind: ActionKind, change: WorkChange, reason: &str) {
+    let mut work = ApprovedWork::new(kind);
+    assert_eq!(work.check(), Ok(()), "{kind:?}");
+    change(&mut work);
+    let refusal = work.check().expect_err(reason).to_string();
+    assert!(refusal.contains(reason), "{kind:?}: {refusal}");
+}
+
+#[test]
+fn nothing_passes_that_its_approval_does_not_cover() {
+    let cases: [(ActionKind, WorkChange); 9] = [
+        (Evacuate, |work| work.case.phase = draining_phase(0, empty_test_plan())),
+        (Shutdown, |work| work.case.phase = draining_phase(0, empty_test_plan())),
+        (HaEvacuate, |work| work.case.phase = Phase::new_preparing(work.seen.at)),
+        (NodeJob, |work| work.case.work = None),
+        (Recover, |work| work.restore.execution.withdraw_approval()),
+        (Recover, |work| work.restore.restore_plan.without.push("scsi1".into())),
+        (Failback, |work| work.outage.failback.waiting.clear()),
+        (Power, |work| work.order.state = PowerOrderState::NeedsSecondPerson),
+        (Power, |work| work.rules.policies.iter_mut().for_each(|policy| policy.respond.second_person = true)),
+    ];
+    for (kind, change) in cases {
+        assert_refused_after(kind, change, "approved");
+    }
+}
+
+#[test]
+fn a_recovery_needs_evidence_that_the_node_is_off() {
+    assert_refused_after(Recover, |work| work.outage.availability.clear_power_off_confirmation(), "no evidence");
+    assert_refused_after(
+        Recover,
+        |work| drop(work.seen.answering_nodes.insert("pve1".into(), "SSH".into())),
+        "answers",
+    );
+}
+
+#[test]
+fn a_guest_that_serves_a_storage_in_use_is_not_stopped() {
+    let serve_storage: WorkChange = |work| {
+        let user = GuestId(102);
+        let store = StorageDefinition { shared: true, content: ["images".into()].into(), ..Default::default() };
+        let votes = CorosyncVotes { nodes: Default::default(), qdevice: 0, qdevice_away: false };
+        let layout = ClusterLayout { stores: [("vault".into(), store)].into(), votes, links: Default::default() };
+        let used = GuestStorages { disks: ["vault".into()].into(), ..Default::default() };
+        work.rules.recovery.served_by.insert("vault".into(), GUEST);
+        work.seen.storage.layout = Seen::known(layout, work.seen.at);
+        work.seen.storage.guests.insert(user, Seen::known(used, work.seen.at));
+        work.add_guest(user, running_vm_on("pve3"));
+    };
+    assert_refused_after(Shutdown, serve_storage, "vault");
 }
 
 fn change_guest(seen: &mut Observed, change: fn(&mut pitlane_model::observed::Guest)) {
@@ -131,7 +167,7 @@ fn the_architecture_page_shows_the_rules() {
     let names = RULES.map(|(name, _)| name).join(" | ");
     let mut table = format!("| action | {names} |\n|{}\n", "---|".repeat(RULES.len() + 1));
     let mut reasons = Vec::new();
-    for kind in KINDS {
+    for kind in intent::ALL_ACTION_KINDS.iter().copied() {
         let cells = RULES.map(|(_, rule)| match rule(kind) {
             RuleScope::Checked(_) => "yes".to_owned(),
             RuleScope::Unrelated => "-".to_owned(),

@@ -55,8 +55,7 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
     let (verdict, plan) = match context.case.in_place {
         Some(_) => prepare_in_place_disk_repair(context)?,
         None => {
-            let (verdict, planned) =
-                verdict_and_plan(&context.case.node, Some(&context.case), policy, &context.view_with_new_moves());
+            let (verdict, planned) = verdict_and_plan(&context.case.node, Some(&context.case), policy, context.view);
             let plan = planned.as_ref().ok().map(|planned| planned.plan.clone());
             context.verdict_with_plan = Some((verdict.clone(), plan));
             request_details_of_displaceable_guests(context, &planned)?;

@@ -14,12 +14,16 @@ use pitlane_planner::instance::{
 };
 use pitlane_planner::{HaMoveModel, PlannerOptions, SearchEffort};
 
-use super::capacity::{arrival_memory_demand, disk_bytes_by_storage};
 use super::real_memory_use::{guests_worth_displacing, max_arriving_memory_bytes};
 use super::{
-    ClosedNodes, GuestDeparture, LivePlanInput, NodeRoom, NodeRooms, PlacementRequest, free_capacity_of_targets,
-    plan_kind_of_request, return_capacity_or_refusal, targets_of_moving_guests,
+    ClosedNodes, GuestDeparture, LivePlanInput, NodeRooms, PlacementRequest, free_capacity_of_targets,
+    plan_kind_of_request, return_capacity_or_refusal,
 };
+use crate::capacity::{
+    ArrivalCause, GuestArrival, NodeRoom, RoomUser, arrival_memory_demand, disk_bytes_by_storage, expected_arrivals,
+    targets_of_moving_guests,
+};
+use crate::gate::target_fault::find_faulty_targets;
 use crate::migratability::{MigrationObstacle, MigrationTargets};
 use crate::placement::{self, memory};
 use crate::view::DecisionView;
@@ -78,6 +82,8 @@ impl LivePlanInput {
         for id in live.guests.clone() {
             live.add_guest(id, &cluster.guests[&id], request, moving.contains_key(&id), view)?;
         }
+        live.reserve_room_for_other_work(request, view)?;
+        live.exclude_faulty_nodes_from_restarts(request, view)?;
         live.add_affinity_rules(view.ha_rules()?);
         live.build_duration_forecast_input(view);
         live.set_planner_options(request, &moving, view);
@@ -125,18 +131,11 @@ impl LivePlanInput {
         };
         let cores = row.capacity.map_or(0.0, |c| f64::from(c.cores));
         let cores_at_home = room.map_or(0.0, |room| room.cpus_max as f64 / 100.0 / packing.cpu_overcommit);
-        let coming = request.promised.iter().filter(|(_, to)| *to == name);
-        let coming: Vec<_> =
-            coming.filter_map(|(id, _)| Some(disk_bytes_by_storage(view.guest_detail(*id).ok()?))).collect();
-        let promised = |on: &String| coming.iter().filter_map(|disks| disks.get(on)).sum::<u64>();
-        let left = |on: &String, storage: &pitlane_model::observed::StorageStatus| {
-            storage.free.map(|free| (free.saturating_sub(promised(on)) / MIB) as i64)
-        };
         let storages: Vec<(String, i64)> = row
             .storages
             .iter()
             .filter(|(_, storage)| !storage.shared)
-            .filter_map(|(on, storage)| Some((on.clone(), left(on, storage)?)))
+            .filter_map(|(on, storage)| Some((on.clone(), (storage.free? / MIB) as i64)))
             .collect();
         let storages = storages.into_iter().map(|(name, free)| (self.intern_storage(&name), Some(free))).collect();
         self.placing.nodes.push(PlannerNode {
@@ -148,6 +147,53 @@ impl LivePlanInput {
             storages,
             devices: Vec::new(),
         });
+        Ok(())
+    }
+
+    /// Deducts what the planner does not see as a guest: recoveries, failbacks, and the disks that other drains will bring.
+    fn reserve_room_for_other_work(&mut self, request: &PlacementRequest, view: &DecisionView) -> Result<(), Wait> {
+        let copies_disks = self.placing.guests.iter().any(|guest| !guest.disks.is_empty());
+        let is_migration = |arrival: &GuestArrival| matches!(arrival.cause, ArrivalCause::Migration { .. });
+        let mut arrivals = expected_arrivals(RoomUser::Case, view);
+        arrivals.retain(|arrival| !is_migration(arrival));
+        for (id, to) in &request.promised {
+            arrivals.push(GuestArrival::by_migration(*id, view.listed_guest(*id)?, to, view));
+        }
+        for arrival in arrivals {
+            let Some(at) = self.node_index(&arrival.to) else { continue };
+            let node = &mut self.placing.nodes[at];
+            if !is_migration(&arrival) {
+                node.memory = (node.memory - arrival.need.memory.by_size.div_ceil(MIB) as i64).max(0);
+            }
+            if copies_disks && let Some(wait) = arrival.unknown_disks {
+                return Err(wait);
+            }
+            for (storage, free) in &mut node.storages {
+                if let Some(bytes) = arrival.need.disks.get(&self.placing.storages[*storage].name) {
+                    *free = free.map(|free| (free - bytes.div_ceil(MIB) as i64).max(0));
+                }
+            }
+        }
+        Ok(())
+    }
+
+    /// A node with a firing fault is no spare room for N+1. Its own loss is still checked.
+    fn exclude_faulty_nodes_from_restarts(
+        &mut self,
+        request: &PlacementRequest,
+        view: &DecisionView,
+    ) -> Result<(), Wait> {
+        if self.placing.params.n_plus_one == PlannerNPlusOne::Off {
+            return Ok(());
+        }
+        let faulty = self.sorted_node_indices(find_faulty_targets(request.leaving.as_ref(), view)?.keys());
+        if faulty.is_empty() {
+            return Ok(());
+        }
+        for guest in self.placing.guests.iter_mut().filter(|guest| guest.ha) {
+            let nodes = guest.restarts.get_or_insert_with(|| (0..self.nodes.len()).collect());
+            nodes.retain(|node| !faulty.contains(node));
+        }
         Ok(())
     }
 

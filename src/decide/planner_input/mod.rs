@@ -11,10 +11,7 @@ mod real_memory_use;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-pub(crate) use capacity::{
-    ClosedNodes, NodeRoom, NodeRooms, ResourceNeed, arrival_memory_demand, free_capacity_of_targets,
-    resources_needed_at_home, resources_needed_on_target, return_capacity_or_refusal, targets_of_moving_guests,
-};
+pub(crate) use capacity::{ClosedNodes, NodeRooms, free_capacity_of_targets, return_capacity_or_refusal};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::wait::{DrainWait, Wait};

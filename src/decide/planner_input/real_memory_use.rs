@@ -8,8 +8,8 @@ use pitlane_model::plan::MoveMethod;
 use pitlane_model::rules::PackingRules;
 use pitlane_model::wait::Wait;
 
-use super::capacity::arrival_memory_demand;
 use super::{NodeRooms, PlacementRequest};
+use crate::capacity::arrival_memory_demand;
 use crate::view::DecisionView;
 
 /// The most memory that can arrive on one node: every guest that moves, plus the HA guests of one more failed node.

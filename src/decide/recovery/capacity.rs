@@ -1,33 +1,31 @@
-//! Tracks the memory and storage that nodes have left for recovered guests, and checks with `decide::placement` whether
-//! a guest can start on a node. vCPUs may be overcommitted without limit, because a slow guest is better than a stopped
-//! one.
+//! Which nodes a recovery plan can use: their room in the ledger of `crate::capacity`, and whether a guest can start
+//! there according to `crate::placement`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::PowerState;
 use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, RestoreMethod, RestorePlan};
 use pitlane_model::text::words::format_size;
 
 use super::facts::RecoveryFacts;
 use super::ha_restarts::HaRestarts;
+use crate::capacity::{
+    CapacityLedger, RoomUser, last_listed_guest, recovery_memory_demand, resources_needed_by_restore_plan,
+    resources_still_needed_by_recovery,
+};
 use crate::gate::target_fault::find_faulty_targets;
 use crate::gate::target_in_service::is_taken_out_by_case;
-use crate::placement::memory::{self, MemoryDemand, MemoryRoom};
 use crate::placement::{self, ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
-use crate::planner_input::{arrival_memory_demand, targets_of_moving_guests};
 use crate::requests::MANUAL_POLICY;
 
 #[derive(Clone)]
 pub(crate) struct RecoveryCapacity<'a> {
     facts: &'a RecoveryFacts<'a>,
-    /// The free memory of each node that can take guests.
-    memory: BTreeMap<&'a NodeName, MemoryRoom>,
+    /// The room of each node that can take guests.
+    ledger: CapacityLedger<'a>,
     /// The nodes that get a guest only if no other fits.
     faulty: BTreeSet<NodeName>,
-    /// Bytes reserved for planned restores, by storage and, for a local storage, by node.
-    reserved_bytes: BTreeMap<(String, Option<NodeName>), u64>,
     /// Maps a node and a Proxmox device mapping to a guest that occupies a whole device of that mapping on that node.
     device_users: BTreeMap<(NodeName, String), GuestId>,
     pub ha: Rc<HaRestarts<'a>>,
@@ -36,41 +34,19 @@ pub(crate) struct RecoveryCapacity<'a> {
 impl<'a> RecoveryCapacity<'a> {
     pub(crate) fn new(facts: &'a RecoveryFacts<'a>) -> Self {
         let view = facts.view;
-        let packing = &facts.view.rules.packing;
         // A plan is also shown while HA cannot be read. The gate sends no job then.
         let held = |node: &NodeName| {
             is_taken_out_by_case(node, view) || view.ha_status().is_ok_and(|ha| ha.is_maintenance_requested(node))
         };
         let open = facts.nodes.iter().filter(|(node, row)| row.online && !held(node));
         let open = open.filter(|(node, _)| super::ensure_rebooted_since_takeover(node, view).is_ok());
-        let memory: BTreeMap<_, _> = open
-            .filter_map(|(node, row)| {
-                Some((node, MemoryRoom::new(row.capacity?, view.seen.memory_use.get(node), packing)))
-            })
-            .collect();
-        let ha = Rc::new(HaRestarts::new(memory.keys().copied().collect(), facts));
+        let ledger = CapacityLedger::new(open, RoomUser::RecoveryPlan, Some(facts.guests), view);
+        let ha = Rc::new(HaRestarts::new(ledger.rooms().map(|(node, _)| node).collect(), facts));
         // A guest that is down does not wait for faults that cannot be read.
         let faulty = find_faulty_targets(None, view).unwrap_or_default().into_keys().collect();
-        let mut rooms =
-            Self { facts, memory, faulty, reserved_bytes: BTreeMap::new(), device_users: BTreeMap::new(), ha };
+        let mut rooms = Self { facts, ledger, faulty, device_users: BTreeMap::new(), ha };
         for recovery_info in facts.guests.values().filter(|recovery_info| recovery_info.runs) {
-            if let Some(room) = rooms.memory.get_mut(&recovery_info.node) {
-                room.deduct_resident_guest(memory::bytes_counted_against_memory_limit(
-                    recovery_info.kind,
-                    recovery_info.memory,
-                    packing,
-                ));
-            }
             rooms.reserve_devices(recovery_info, &recovery_info.node);
-        }
-        for (id, node) in targets_of_moving_guests(view) {
-            if let (Some(room), Ok(guest)) = (rooms.memory.get_mut(&node), view.listed_guest(id))
-                && guest.power == PowerState::Running
-                // A guest whose source has died does not arrive; its recovery reserves room for it.
-                && facts.nodes.get(&guest.node).is_some_and(|source| source.online)
-            {
-                room.reserve_memory(arrival_memory_demand(guest, packing));
-            }
         }
         rooms
     }
@@ -93,17 +69,17 @@ impl<'a> RecoveryCapacity<'a> {
     }
 
     fn other_nodes_with_rank(&self, node: &NodeName) -> impl Iterator<Item = ((bool, i128), &'a NodeName)> {
-        let others = self.memory.iter().filter(move |(other, _)| **other != node);
-        others.map(|(other, room)| ((self.has_fault(other), -room.bytes_under_size_limit()), *other))
+        let others = self.ledger.rooms().filter(move |(other, _)| *other != node);
+        others.map(|(other, room)| ((self.has_fault(other), -room.memory.bytes_under_size_limit()), other))
     }
 
     /// The memory that the node can give to one more guest; negative if it is too full already.
     pub(crate) fn free_memory_bytes(&self, node: &NodeName) -> i128 {
-        self.memory.get(node).map_or(0, MemoryRoom::bytes_available_for_plan)
+        self.ledger.room_of(node).map_or(0, |room| room.memory.bytes_available_for_plan())
     }
 
     pub(crate) fn is_in_service(&self, node: &NodeName) -> bool {
-        self.memory.contains_key(node)
+        self.ledger.room_of(node).is_some()
     }
 
     /// Whether the node has every storage that the guest uses, or will have it once the guest that serves it is
@@ -116,12 +92,11 @@ impl<'a> RecoveryCapacity<'a> {
     }
 
     /// Whether the planned target is still in service and has the storage that the guest needs.
-    pub(crate) fn is_target_still_usable(
-        &self,
-        GuestRestore { recovery_info, restore_plan, .. }: &GuestRestore,
-    ) -> bool {
+    pub(crate) fn is_target_still_usable(&self, restore: &GuestRestore) -> bool {
+        let GuestRestore { recovery_info, restore_plan, .. } = restore;
         restore_plan.target.as_ref().is_none_or(|node| {
             self.is_in_service(node)
+                && !self.has_approved_guest_lost_its_room(restore, node)
                 && !self.has_better_target(recovery_info, restore_plan, node)
                 && match &restore_plan.way {
                     RestoreMethod::Move => {
@@ -131,6 +106,18 @@ impl<'a> RecoveryCapacity<'a> {
                     _ => true,
                 }
         })
+    }
+
+    /// The gate would refuse the guest's job, so it needs another plan, even one that only names the obstacle.
+    fn has_approved_guest_lost_its_room(&self, restore: &GuestRestore, target: &NodeName) -> bool {
+        if !restore.execution.is_queued() {
+            return false;
+        }
+        let need = resources_still_needed_by_recovery(restore, target, self.facts.view);
+        // Reservations are left out: a restore that runs may have allocated its disks already, and would count twice.
+        let reported_free = |storage: &String| self.facts.nodes.get(target)?.storages.get(storage)?.free;
+        need.disks.iter().any(|(storage, bytes)| reported_free(storage).unwrap_or(0) < *bytes)
+            || self.ledger.room_of(target).is_none_or(|room| room.missing_memory_bytes(&need).is_some())
     }
 
     /// Whether the target has a fault or has filled up, while the guest would start on a sound node.
@@ -150,14 +137,11 @@ impl<'a> RecoveryCapacity<'a> {
 
     /// The storage's free bytes after reservations, or `None` if the node cannot use it.
     pub(crate) fn free_storage_bytes(&self, node: &NodeName, storage: &str) -> Option<u64> {
-        let row = self.facts.nodes.get(node)?.storages.get(storage).filter(|row| !row.inactive)?;
-        Some(row.free.unwrap_or(0).saturating_sub(
-            self.reserved_bytes.get(&self.storage_reservation_key(node, storage)).copied().unwrap_or(0),
-        ))
-    }
-
-    fn storage_reservation_key(&self, node: &NodeName, storage: &str) -> (String, Option<NodeName>) {
-        (storage.to_owned(), (!self.facts.cluster.is_storage_shared(storage)).then(|| node.clone()))
+        let storages = match self.ledger.room_of(node) {
+            Some(room) => &room.storages,
+            None => &self.facts.nodes.get(node)?.storages,
+        };
+        storages.get(storage).filter(|row| !row.inactive).map(|row| row.free.unwrap_or(0))
     }
 
     /// Returns what the guest needs in order to start from its existing disks.
@@ -203,11 +187,11 @@ impl<'a> RecoveryCapacity<'a> {
         recovery_info: &GuestRecoveryInfo,
         node: &NodeName,
     ) -> Option<UnmetRequirement> {
-        let demand = self.memory_demand(recovery_info);
+        let demand = recovery_memory_demand(recovery_info, self.facts.view);
         let short = i128::from(demand.by_size) - self.free_memory_bytes(node);
         let short = u64::try_from(short).ok().filter(|short| recovery_info.runs && *short > 0)?;
         let reason = format!("{node} lacks {} of memory", format_size(short));
-        let key = self.memory.get(node).and_then(|room| room.config_hint_for_more_room(demand.by_use));
+        let key = self.ledger.room_of(node).and_then(|room| room.memory.config_hint_for_more_room(demand.by_use));
         let remedy = key.map_or_else(String::new, |key| format!("free memory on another node; {key}"));
         Some(UnmetRequirement { reason, remedy, is_certain: true })
     }
@@ -240,14 +224,6 @@ impl<'a> RecoveryCapacity<'a> {
         Some(NodeOffer { name, row, machine: self.facts.cluster.machines.get(node) })
     }
 
-    /// The memory use of a dead node's guests cannot be read, so a share of their configured memory counts instead.
-    fn memory_demand(&self, recovery_info: &GuestRecoveryInfo) -> MemoryDemand {
-        let row =
-            self.facts.view.seen.pve.first.last_value().and_then(|cluster| cluster.guests.get(&recovery_info.guest));
-        let used = row.map_or(0, |row| row.memory_used);
-        MemoryDemand::for_arrival(recovery_info.kind, recovery_info.memory, used, &self.facts.view.rules.packing)
-    }
-
     fn reserve_devices(&mut self, recovery_info: &GuestRecoveryInfo, node: &NodeName) {
         for mapping in recovery_info.setup.requirements.mappings.values().filter(|mapping| !mapping.shareable) {
             self.device_users.insert((node.clone(), mapping.name.clone()), recovery_info.guest);
@@ -266,21 +242,31 @@ impl<'a> RecoveryCapacity<'a> {
     }
 
     /// Reserves the memory, devices and storage that this guest's recovery will use.
-    pub(crate) fn reserve_capacity_for_open_restore(
-        &mut self,
-        GuestRestore { recovery_info, restore_plan, progress, .. }: &GuestRestore,
-    ) {
-        if progress.is_open() {
-            self.reserve_capacity_for_plan(recovery_info, restore_plan);
+    pub(crate) fn reserve_capacity_for_open_restore(&mut self, restore: &GuestRestore) {
+        let GuestRestore { recovery_info, restore_plan, progress, .. } = restore;
+        if progress.is_open()
+            && let Some(target) = self.expected_target(recovery_info, restore_plan)
+        {
+            self.ledger
+                .reserve_capacity(&target, &resources_still_needed_by_recovery(restore, &target, self.facts.view));
+            self.reserve_devices_for_plan(recovery_info, restore_plan, &target);
         }
     }
 
-    /// Reserves what the guest needs on the plan's target, or on the node that HA is expected to choose.
     pub(crate) fn reserve_capacity_for_plan(&mut self, recovery_info: &GuestRecoveryInfo, plan: &RestorePlan) {
-        let by_ha = || (plan.way == RestoreMethod::Ha).then(|| self.expected_ha_target(recovery_info)).flatten();
-        if let Some(target) = plan.target.clone().or_else(by_ha) {
+        if let Some(target) = self.expected_target(recovery_info, plan) {
             self.reserve_capacity_on_node(recovery_info, plan, &target);
         }
+    }
+
+    /// The plan's target, or the node on which HA has started the guest or is expected to.
+    fn expected_target(&self, recovery_info: &GuestRecoveryInfo, plan: &RestorePlan) -> Option<NodeName> {
+        if plan.target.is_some() || plan.way != RestoreMethod::Ha {
+            return plan.target.clone();
+        }
+        let moved =
+            last_listed_guest(recovery_info.guest, self.facts.view).filter(|row| row.node != recovery_info.node);
+        moved.map(|row| row.node.clone()).or_else(|| self.expected_ha_target(recovery_info))
     }
 
     /// Reserves the guest's memory, devices and storage on `target`, even if the plan names another node.
@@ -290,16 +276,13 @@ impl<'a> RecoveryCapacity<'a> {
         plan: &RestorePlan,
         target: &NodeName,
     ) {
+        self.ledger.reserve_capacity(target, &resources_needed_by_restore_plan(recovery_info, plan, self.facts.view));
+        self.reserve_devices_for_plan(recovery_info, plan, target);
+    }
+
+    fn reserve_devices_for_plan(&mut self, recovery_info: &GuestRecoveryInfo, plan: &RestorePlan, target: &NodeName) {
         if recovery_info.runs && plan.obstacle.is_none() {
-            let demand = self.memory_demand(recovery_info);
-            if let Some(room) = self.memory.get_mut(target) {
-                room.reserve_memory(demand);
-            }
             self.reserve_devices(recovery_info, target);
-        }
-        if let RestoreMethod::Restore { to, .. } = &plan.way {
-            let booked = self.reserved_bytes.entry(self.storage_reservation_key(target, to)).or_default();
-            *booked = booked.saturating_add(recovery_info.restore_bytes());
         }
     }
 }

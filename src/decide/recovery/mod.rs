@@ -68,6 +68,7 @@ use pitlane_model::recovery::{PowerOrderState, RecoveryCatalog};
 use pitlane_model::rules::Rules;
 use pitlane_model::state::{StoredState, TurnDecision};
 pub use power::plan_power_reads;
+pub(crate) use power_off_evidence::may_run_recovery_commands;
 pub(super) use requests::apply_recovery_request;
 
 use super::view::DecisionView;

@@ -7,12 +7,15 @@ use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::Guest;
 use pitlane_model::owed::GuestLocation;
-use pitlane_model::plan::{Plan, PlannedMigration};
+use pitlane_model::plan::{MoveMethod, Plan, PlannedMigration};
 use pitlane_model::wait::Wait;
 
+use crate::capacity::targets_of_moving_guests;
 use crate::effects::moves::slots::MigrationSlots;
-use crate::planner_input::{ClosedNodes, NodeRooms, ResourceNeed, free_capacity_of_targets, targets_of_moving_guests};
+use crate::gate::room::find_shortage_for_evacuation;
+use crate::planner_input::{ClosedNodes, free_capacity_of_targets};
 use crate::turn::CaseContext;
+use crate::view::DecisionView;
 
 /// The state of a drain's moves during one turn.
 pub(crate) struct DrainProgress {
@@ -20,7 +23,6 @@ pub(crate) struct DrainProgress {
     pub plan: Plan,
     /// The current moves: the approved ones, or the result of the last replanning.
     pub moves: Vec<PlannedMigration>,
-    pub rooms: NodeRooms,
     /// Nodes that take no guests, and why.
     pub closed: ClosedNodes,
     pub slots: MigrationSlots,
@@ -43,13 +45,12 @@ impl DrainProgress {
         let Phase::Draining { clearance, course, failed_at, .. } = &context.case.phase else { return Ok(None) };
         let plan = clearance.plan().clone();
         let moves = if course.is_empty() { plan.moves.clone() } else { course.clone() };
-        let view = context.view_with_new_moves();
-        let (rooms, closed) = free_capacity_of_targets(&context.case.node, &view)?;
+        let view = context.view;
+        let (_, closed) = free_capacity_of_targets(&context.case.node, view)?;
         let slots = MigrationSlots::from_running_migrations(context, &moves)?;
         Ok(Some(Self {
             plan,
             moves,
-            rooms,
             closed,
             slots,
             not_ready: BTreeSet::new(),
@@ -57,7 +58,7 @@ impl DrainProgress {
             failed_at: failed_at.clone(),
             seek_other_target: BTreeSet::new(),
             no_other_target: BTreeSet::new(),
-            moves_under_way: targets_of_moving_guests(&view),
+            moves_under_way: targets_of_moving_guests(view),
         }))
     }
 
@@ -101,14 +102,21 @@ impl DrainProgress {
     }
 
     /// Why the target does not accept a guest, and whether that may resolve itself.
-    pub(crate) fn target_refusal(&self, target_node: &NodeName, need: &ResourceNeed) -> Option<MoveRefusal> {
-        let why = match self.rooms.get(target_node) {
-            Some(room) => room.refusal_reason(need)?,
-            None => self.closed.get(target_node).cloned().unwrap_or_else(|| "not a cluster node".to_owned()),
+    pub(crate) fn target_refusal(
+        &self,
+        id: GuestId,
+        target_node: &NodeName,
+        method: MoveMethod,
+        view: &DecisionView,
+    ) -> Result<Option<MoveRefusal>, Wait> {
+        let refusal = match self.closed.get(target_node) {
+            Some(why) => Some(why.clone()),
+            None => find_shortage_for_evacuation(id, target_node, method, view)?,
         };
+        let Some(why) = refusal else { return Ok(None) };
         let busy = self.moves_under_way.values().any(|target| target == target_node)
             || self.slots.has_new_move_to(target_node);
-        Some(if busy { MoveRefusal::Temporary } else { MoveRefusal::Permanent(why) })
+        Ok(Some(if busy { MoveRefusal::Temporary } else { MoveRefusal::Permanent(why) }))
     }
 
     /// Whether the guest's move to its target has failed and the approved plan has an untried target. The trial guest
@@ -118,14 +126,6 @@ impl DrainProgress {
         let untried = self.plan.target_nodes().into_iter().any(|node| !failed.contains(node));
         let canary = self.plan.canary == Some(id);
         failed.contains(&planned.to) && untried && !canary && !self.no_other_target.contains(&id)
-    }
-
-    /// Takes a slot and reserves capacity on the target for a move that starts in this turn.
-    pub(crate) fn record_started_move(&mut self, from: &NodeName, to: &NodeName, need: &ResourceNeed) {
-        self.slots.record_started_move(from, to);
-        if let Some(room) = self.rooms.get_mut(to) {
-            room.reserve_capacity(need);
-        }
     }
 }
 

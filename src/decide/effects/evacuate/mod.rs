@@ -26,10 +26,10 @@ use super::moves::guest::{
 };
 use super::moves::move_retries::{self, MoveResult};
 use crate::emptiness;
+use crate::gate::approval::ensure_move_is_in_plan;
 use crate::gate::target_fault::find_faulty_targets;
 use crate::migratability::{Migratability, MigrationTargets, guest_migratability};
 use crate::plan::{PriorPlan, TargetScope, replan_drain};
-use crate::planner_input::resources_needed_on_target;
 use crate::turn::CaseContext;
 use drain_progress::{DrainProgress, MoveRefusal};
 use replan::replan_lost_targets;
@@ -122,7 +122,7 @@ pub(crate) fn check_ha_guests_still_fit(context: &mut CaseContext) -> Result<(),
     let moves = &approved.moves;
     let within = TargetScope::Approved;
     let prior = PriorPlan { approved, moves, lost: &lost, failed_at: &failed_at, within };
-    let now = replan_drain(&context.case, policy, &context.view_with_new_moves(), &prior)?;
+    let now = replan_drain(&context.case, policy, context.view, &prior)?;
     let refused = now.stuck.iter().chain(&now.unplaced).find_map(|wait| match wait {
         Wait::Ha(HaWait::HaNoCandidate { guest, .. } | HaWait::HaOverfills { guest, .. }) => Some(*guest),
         Wait::Target(TargetWait::NoTarget { guest, .. }) if approved.ha.contains_key(guest) => Some(*guest),
@@ -306,9 +306,7 @@ fn start_migration(
     let Some(planned) = progress.planned_move(id).cloned() else {
         return Err(Wait::Approval(ApprovalWait::OutsideApproval { guest: id }));
     };
-    if !progress.plan.allows_move(id, &planned.to, method) {
-        return Err(ApprovalWait::OutsideApproval { guest: id }.into());
-    }
+    ensure_move_is_in_plan(id, &planned.to, method, &progress.plan)?;
     if progress.must_wait_for_earlier_move(context, id) {
         return Ok(());
     }
@@ -325,8 +323,7 @@ fn start_migration(
         progress.lost_targets.insert(id, refusal.why);
         return Ok(());
     }
-    let need = resources_needed_on_target(guest, detail, method, &context.view.rules.packing);
-    match progress.target_refusal(&to, &need) {
+    match progress.target_refusal(id, &to, method, context.view)? {
         None => {}
         Some(MoveRefusal::Temporary) => return Ok(()),
         Some(MoveRefusal::Permanent(why)) => {
@@ -345,7 +342,7 @@ fn start_migration(
     if !context.plan_step_if_due(&key, action, MOVE_SETTLE_TIME) {
         return context.step_failure(&key).map_or(Ok(()), Err);
     }
-    progress.record_started_move(&from, &to, &need);
+    progress.slots.record_started_move(&from, &to);
     context.record_event(if from == context.case.node {
         JournalEvent::Drain(DrainEvent::GuestLeaves { guest: id, name, to: to.clone(), how: method })
     } else {

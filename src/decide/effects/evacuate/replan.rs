@@ -26,22 +26,22 @@ pub(crate) fn replan_lost_targets(
     progress: &mut DrainProgress,
 ) -> Result<(BTreeSet<GuestId>, Vec<Wait>), Wait> {
     let policy = context.view.case_policy(&context.case)?;
-    let view = context.view_with_new_moves();
+    let view = context.view;
     let approved = &progress.plan;
     let moves = &progress.moves;
     let lost = &progress.lost_targets;
     let nowhere = BTreeMap::new();
     let prior = |within, failed_at| PriorPlan { approved, moves, lost, failed_at, within };
-    let mut inside = replan_drain(&context.case, policy, &view, &prior(TargetScope::Approved, &progress.failed_at))?;
+    let mut inside = replan_drain(&context.case, policy, view, &prior(TargetScope::Approved, &progress.failed_at))?;
     if !progress.failed_at.is_empty() && lost.keys().any(|id| planned_target(&inside.plan.moves, *id).is_none()) {
         // A target at which a move has failed is still better than none.
-        inside = replan_drain(&context.case, policy, &view, &prior(TargetScope::Approved, &nowhere))?;
+        inside = replan_drain(&context.case, policy, view, &prior(TargetScope::Approved, &nowhere))?;
     }
     let mut waits = Vec::new();
     let without: Vec<GuestId> =
         lost.keys().copied().filter(|id| planned_target(&inside.plan.moves, *id).is_none()).collect();
     if !without.is_empty() {
-        let anywhere = replan_drain(&context.case, policy, &view, &prior(TargetScope::Anywhere, &nowhere))?;
+        let anywhere = replan_drain(&context.case, policy, view, &prior(TargetScope::Anywhere, &nowhere))?;
         for id in without {
             let left = |wait: &&Wait| matches!(wait, Wait::Target(TargetWait::NoTarget { guest, .. }) if *guest == id);
             waits.push(match (planned_target(&anywhere.plan.moves, id), anywhere.unplaced.iter().find(left)) {

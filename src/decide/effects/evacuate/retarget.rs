@@ -80,5 +80,5 @@ fn replan_without_failed_targets(
     let moves = &progress.moves;
     let failed_at = &progress.failed_at;
     let prior = PriorPlan { approved, moves, lost: &lost, failed_at, within: TargetScope::Approved };
-    replan_drain(&context.case, policy, &context.view_with_new_moves(), &prior)
+    replan_drain(&context.case, policy, context.view, &prior)
 }

@@ -20,7 +20,7 @@ use super::stop_cause::{
 };
 use crate::effects::moves::guest::{MOVE_SETTLE_TIME, is_unlocked, set_guest_location};
 use crate::effects::moves::move_retries;
-use crate::gate::target_in_service::is_taken_out_by_case;
+use crate::gate::{self, ActionKind, Intent};
 use crate::turn::CaseContext;
 
 pub(crate) const START_SETTLE_TIME: Duration = Duration::from_secs(30);
@@ -43,9 +43,8 @@ pub(crate) fn restart_on_target(context: &mut CaseContext, id: GuestId, guest: &
 
 pub(crate) fn may_move_back(context: &CaseContext, id: GuestId, to: &NodeName) -> bool {
     let has_tries_left = context.attempt_count(&StepKey::MoveBack(id)) < context.view.rules.limits.migration_tries_max;
-    // Another case may have handed the node to a technician since the guest left it.
-    let is_taken_out = to != &context.case.node && is_taken_out_by_case(to, context.view);
-    has_tries_left && !is_taken_out && context.view.cluster().is_ok_and(|cluster| cluster.is_online(to))
+    let intent = Intent::for_guest(ActionKind::MoveBack, id, to).in_case(&context.case);
+    has_tries_left && !gate::check_intent(&intent, context.view).is_err_and(|refusal| gate::is_refusal_final(&refusal))
 }
 
 /// Migrates a guest that does not start to the node on which it ran. Returns `true` if that begins in this turn.

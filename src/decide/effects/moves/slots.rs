@@ -8,6 +8,7 @@ use pitlane_model::owed::GuestLocation;
 use pitlane_model::plan::PlannedMigration;
 use pitlane_model::wait::Wait;
 
+use crate::capacity::ArrivalCause;
 use crate::turn::CaseContext;
 
 /// The migrations that are running from and to each node.
@@ -36,9 +37,11 @@ impl MigrationSlots {
             }
         }
         // Add the moves that other cases started in this turn. This case's own are already in its debts.
-        for (guest, (from, to)) in &context.new_moves {
-            if !context.case.owed.guests.contains_key(guest) {
-                slots.occupy_slots(from, to);
+        for (guest, arrival) in context.view.cleared_arrivals.borrow().iter() {
+            if let ArrivalCause::Migration { from } = &arrival.cause
+                && !context.case.owed.guests.contains_key(guest)
+            {
+                slots.occupy_slots(from, &arrival.to);
             }
         }
         let sources: BTreeSet<&NodeName> = moves.iter().filter_map(|m| m.from.as_ref()).chain([node]).collect();

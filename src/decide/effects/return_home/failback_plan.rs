@@ -1,5 +1,5 @@
 //! The order in which guests return to their home nodes, and whether one may start. The planner's order is computed
-//! once and stored; the home nodes' free capacity is computed in each turn.
+//! once and stored.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -19,17 +19,15 @@ use super::deadlocks::BlockedGuests;
 use crate::effects::moves::guest::{give_up_return, is_guest_recorded_away_on, set_guest_location};
 use crate::effects::moves::slots::MigrationSlots;
 use crate::migratability;
-use crate::planner_input::{
-    self, GuestDeparture, NodeRoom, PlacementRequest, ResourceNeed, return_capacity_or_refusal,
-};
+use crate::planner_input::{self, GuestDeparture, PlacementRequest, return_capacity_or_refusal};
 use crate::turn::CaseContext;
 
 pub(crate) const MANUAL_MAINTENANCE: &str = "a person keeps its node in HA maintenance";
 
 pub(crate) struct FailbackProgress {
     moves: Vec<PlannedMigration>,
-    /// For each home node, its free capacity or why it accepts no guests.
-    pub rooms: BTreeMap<NodeName, Result<NodeRoom, String>>,
+    /// The home nodes that accept guests.
+    pub open_homes: BTreeSet<NodeName>,
     /// Guests that cannot move yet for a reason of their own. No other guest waits for them.
     pub not_ready: BTreeSet<GuestId>,
     /// Maps each guest that has no room on its home node to the guests that have to leave that node first.
@@ -39,32 +37,29 @@ pub(crate) struct FailbackProgress {
 }
 
 impl FailbackProgress {
-    /// Loads or makes the plan for the return, and computes the home nodes' free capacity.
+    /// Loads or makes the plan for the return.
     ///
     /// # Errors
     /// Something that the plan needs is not observed.
     pub(crate) fn from_turn(context: &mut CaseContext) -> Result<Self, Wait> {
         let homes: BTreeSet<NodeName> =
             context.case.owed.guests_to_return().map(|(_, debt)| debt.home.clone()).collect();
-        let view = context.view_with_new_moves();
-        let mut rooms = BTreeMap::new();
+        let view = context.view;
+        let held_by_others = view.nodes_held_by_other_cases(&context.case.node);
+        let mut open_homes = BTreeSet::new();
         for home in homes {
-            let in_maintenance = context.view.nodes_held_by_other_cases(&context.case.node).contains(&home);
-            let left = if in_maintenance {
-                Err("it is in maintenance".to_owned())
-            } else {
-                return_capacity_or_refusal(&home, &view)?
-            };
-            rooms.insert(home, left);
+            if !held_by_others.contains(&home) && return_capacity_or_refusal(&home, view)?.is_ok() {
+                open_homes.insert(home);
+            }
         }
-        let moves = plan_failback(context, &rooms)?;
+        let moves = plan_failback(context, &open_homes)?;
         let mut slots = MigrationSlots::default();
         for (_, debt) in context.case.owed.guests_to_return().filter(|(_, debt)| !debt.ha) {
             if let GuestLocation::Returning { from, .. } = &debt.at {
                 slots.record_started_move(from, &debt.home);
             }
         }
-        Ok(Self { moves, rooms, not_ready: BTreeSet::new(), blocked: BlockedGuests::new(), slots })
+        Ok(Self { moves, open_homes, not_ready: BTreeSet::new(), blocked: BlockedGuests::new(), slots })
     }
 
     /// The guest's position in the plan's order. Guests that are not in the plan come last.
@@ -86,22 +81,11 @@ impl FailbackProgress {
             _ => false,
         })
     }
-
-    /// Takes a slot and reserves capacity on the home node for a move that starts in this turn.
-    pub(crate) fn record_started_move(&mut self, from: &NodeName, to: &NodeName, need: &ResourceNeed) {
-        self.slots.record_started_move(from, to);
-        if let Some(Ok(room)) = self.rooms.get_mut(to) {
-            room.reserve_capacity(need);
-        }
-    }
 }
 
 /// Reuses the stored plan if it covers every guest that has to return, and otherwise makes a new one. A guest for which
 /// there is no room stays, with a notice.
-fn plan_failback(
-    context: &mut CaseContext,
-    rooms: &BTreeMap<NodeName, Result<NodeRoom, String>>,
-) -> Result<Vec<PlannedMigration>, Wait> {
+fn plan_failback(context: &mut CaseContext, open_homes: &BTreeSet<NodeName>) -> Result<Vec<PlannedMigration>, Wait> {
     let Phase::GivingBack { course, .. } = &context.case.phase else { return Ok(Vec::new()) };
     let known_plan = course.clone();
     let cluster = context.view.cluster()?;
@@ -109,7 +93,7 @@ fn plan_failback(
     let mut missing = false;
     for (id, debt) in context.case.owed.guests_to_return() {
         let Some(guest) = cluster.guests.get(&id) else { continue };
-        let open = rooms.get(&debt.home).is_some_and(Result::is_ok);
+        let open = open_homes.contains(&debt.home);
         let there = guest.node != debt.home && is_guest_recorded_away_on(debt, &guest.node);
         if (debt.ha && guest.ha) || !open || !there || super::starts::is_taken_back(context, id) {
             continue;
@@ -133,7 +117,7 @@ fn plan_failback(
     if !missing {
         return Ok(known_plan);
     }
-    let placement = match planner_input::place_guests(&request, &context.view_with_new_moves()) {
+    let placement = match planner_input::place_guests(&request, context.view) {
         Ok(placement) => placement,
         // A planner error never blocks the return: the guests then return one by one, in the order of their ids.
         Err(Wait::Drain(DrainWait::NoPlan { .. })) => return Ok(known_plan),

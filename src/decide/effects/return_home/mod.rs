@@ -28,8 +28,8 @@ use super::moves::guest::{
 use super::moves::move_retries::{self, MoveResult};
 use super::moves::{first_home, missing_guests};
 use crate::faults::whole_seconds;
+use crate::gate::room::find_shortage_for_return;
 use crate::migratability;
-use crate::planner_input::resources_needed_at_home;
 use crate::turn::CaseContext;
 use failback_plan::{FailbackProgress, MANUAL_MAINTENANCE, guests_yet_to_leave, try_start_return_migration};
 use home_storages::wait_for_storages;
@@ -302,15 +302,16 @@ fn return_non_ha_guest(
             return Ok(());
         }
     };
-    let need = resources_needed_at_home(guest, detail, how, &context.view.rules.packing);
-    let refusal = match progress.rooms.get(&node) {
-        Some(Ok(room)) => room.refusal_reason(&need),
+    let refusal = if progress.open_homes.contains(&node) {
+        find_shortage_for_return(id, &node, how, context.view)?
+    } else if context.view.nodes_held_by_other_cases(&context.case.node).contains(&node) {
         // Another case holds the home node, and will release it.
-        _ if context.view.nodes_held_by_other_cases(&context.case.node).contains(&node) => return Ok(()),
-        // A person keeps the home node in maintenance, so pitlane must not move guests onto it.
-        _ if context.view.ha_status()?.is_maintenance_requested(&node) => Some(MANUAL_MAINTENANCE.to_owned()),
+        return Ok(());
+    } else if context.view.ha_status()?.is_maintenance_requested(&node) {
+        Some(MANUAL_MAINTENANCE.to_owned())
+    } else {
         // After maintenance ends, HA takes half a minute to show the node as online. Wait for that.
-        _ => return Ok(()),
+        return Ok(());
     };
     if let Some(why) = refusal {
         // A running move to or from the node may be the reason for the refusal, so wait for it to end.
@@ -325,7 +326,7 @@ fn return_non_ha_guest(
     if progress.slots.has_free_slot(context, &guest.node, &node)
         && try_start_return_migration(context, id, guest, debt, how, MOVE_SETTLE_TIME)
     {
-        progress.record_started_move(&guest.node, &node, &need);
+        progress.slots.record_started_move(&guest.node, &node);
     }
     context.ensure_not_refused(&key)
 }

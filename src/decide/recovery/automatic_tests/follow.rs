@@ -89,7 +89,7 @@ impl TestTurn<'_> {
             self.record_missing_result(copy, NoResultCause::Node, reason);
             return false;
         }
-        if let Err(refusal) = self.begin_job(&copy.job) {
+        if let Err(refusal) = self.begin_job(&copy.job, ScriptPurpose::RestoreTest(copy)) {
             self.record_missing_result(copy, NoResultCause::Interrupted, refusal.to_string());
             return false;
         }
@@ -116,7 +116,7 @@ impl TestTurn<'_> {
                 self.actions.cancel_restore_job(&copy.job, self.view);
             }
             (_, Some(_)) if status.is_none() => {
-                if let Err(refusal) = self.begin_job(&copy.job) {
+                if let Err(refusal) = self.begin_job(&copy.job, ScriptPurpose::RestoreTest(copy)) {
                     self.start_cancelling(copy, refusal.to_string());
                 }
             }
@@ -237,7 +237,7 @@ impl TestTurn<'_> {
         add_journal_entry(self.view, self.decision, RecoveryEvent::RestoreTestChanged { test });
     }
 
-    pub(super) fn begin_job(&mut self, job: &RestoreJob) -> Result<(), Wait> {
-        self.actions.begin_restore_job(job, ScriptPurpose::RestoreTest, self.view)
+    pub(super) fn begin_job(&mut self, job: &RestoreJob, purpose: ScriptPurpose) -> Result<(), Wait> {
+        self.actions.begin_restore_job(job, purpose, self.view)
     }
 }

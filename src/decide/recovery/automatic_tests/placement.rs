@@ -8,6 +8,7 @@ use pitlane_model::recovery::GuestRecoveryInfo;
 use pitlane_model::text::words::format_size;
 
 use super::choice::TestPlanner;
+use crate::capacity::test_copy_memory_demand;
 use crate::placement::GuestNeeds;
 use crate::recovery::rates::estimate_guest_restore_time;
 use crate::recovery::restore_planner::RestorePlanner;
@@ -114,8 +115,7 @@ fn start_obstacle(guest: &GuestRecoveryInfo, node: &NodeName, planner: &TestPlan
     if let Some(unmet) = capacity.unmet_requirement(&isolated, node).filter(|_| *node != guest.node) {
         return Some(unmet.reason);
     }
-    // A copy boots with all its memory, however little the guest uses.
-    let needed = planner.facts.view.rules.packing.memory_bytes_with_overhead(guest.kind, guest.memory);
+    let needed = test_copy_memory_demand(guest.kind, guest.memory, &planner.facts.view.rules.packing).by_size;
     let short = i128::from(needed.saturating_add(planner.tests.keep_free_memory)) - capacity.free_memory_bytes(node);
     let short = u64::try_from(short).ok().filter(|short| *short > 0)?;
     Some(format!("{node} lacks {} of memory for the copy", format_size(short)))

@@ -9,6 +9,7 @@ use pitlane_model::time::{Time, age_at, is_within_last};
 
 use super::follow::TestTurn;
 use super::notices;
+use crate::gate::ScriptPurpose;
 
 /// The pause after a failed removal grows by this time with each attempt, up to `RETRY_STEPS_MAX` times.
 const RETRY_STEP: Duration = Duration::from_secs(300);
@@ -72,7 +73,7 @@ impl TestTurn<'_> {
             removal.attempts += 1;
             removal.attempted_at = Some(now);
         }
-        if let Err(refusal) = self.begin_job(&removal_job(copy, removal.attempts)) {
+        if let Err(refusal) = self.begin_job(&removal_job(copy, removal.attempts), ScriptPurpose::RemoveCopy) {
             removal.failure = Some(refusal.to_string());
         }
     }

@@ -12,9 +12,8 @@ use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::time::{Time, age_at, time_after};
 
 use super::{notices, put_back, scripts};
-use crate::gate::{ClearedActions, ScriptPurpose, is_target_ruled_out};
+use crate::gate::{ClearedActions, ScriptPurpose, is_refusal_final};
 use crate::recovery::facts::RecoveryFacts;
-use crate::recovery::power_off_evidence::may_run_recovery_commands;
 use crate::view::DecisionView;
 
 /// A guest that was started and is not listed as running after this time has stopped again.
@@ -248,11 +247,10 @@ pub(super) fn send_unreported_jobs(outage: &Outage, view: &DecisionView, actions
         let mut begin = |purpose| actions.begin_restore_job(job, purpose, view);
         let must_cancel = match purpose {
             JobPurpose::Recover if !is_needed => true,
-            JobPurpose::Recover if !may_run_recovery_commands(outage, view) => continue,
-            JobPurpose::Recover => begin(ScriptPurpose::Recover).is_err_and(|refusal| is_target_ruled_out(&refusal)),
-            JobPurpose::PutFileBack => {
-                begin(ScriptPurpose::PutBack).is_err_and(|refusal| is_target_ruled_out(&refusal))
+            JobPurpose::Recover => {
+                begin(ScriptPurpose::Recover(outage, restore)).is_err_and(|refusal| is_refusal_final(&refusal))
             }
+            JobPurpose::PutFileBack => begin(ScriptPurpose::PutBack).is_err_and(|refusal| is_refusal_final(&refusal)),
         };
         if must_cancel {
             actions.cancel_restore_job(job, view);

@@ -19,12 +19,12 @@ use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_guest_ids;
 use pitlane_model::time::{age_at, is_within_last};
+use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
 
 use super::migration::ReturningGuest;
 use crate::approval::{ApprovalRule, Approvers, SECOND_PERSON_WITHIN};
-use crate::gate::{self, ActionKind, ClearedActions, Intent, ScriptPurpose};
+use crate::gate::{self, ClearedActions, Intent, ScriptPurpose};
 use crate::notices::case_texts::notice_text;
-use crate::recovery::capacity::RecoveryCapacity;
 use crate::recovery::execution::scripts::{
     JOB_NOT_ACCEPTED, is_unknown_to_its_node, read_jobs_of, why_script_is_not_used,
 };
@@ -46,6 +46,9 @@ pub(crate) fn plan_failback_reads(outage: &Outage, state: &StoredState, read_pla
         read_plan.guests.extend(outage.failback.ordered_guests());
         read_plan.surveys.insert(outage.node.clone());
     }
+    // Only a detailed read of its node shows whether a container serves a storage.
+    let container = outage.failback.current.as_ref().filter(|migration| migration.job.kind == GuestKind::Lxc);
+    read_plan.nodes.extend(container.map(|migration| migration.job.node.clone()));
 }
 
 /// Accepts the order to move `named_guests` back, or all that pitlane can move if none is named.
@@ -153,14 +156,13 @@ pub(crate) fn advance_failback(
     } else if !is_paused {
         store_next_migration(outage, cluster, facts, decision);
     }
-    if let Some(FailbackMigration { job, is_called_off, .. }) = outage.failback.current.as_ref().filter(|_| !is_paused)
+    if let Some(FailbackMigration { job, .. }) = outage.failback.current.as_ref().filter(|_| !is_paused)
         && is_unknown_to_its_node(job, facts.view)
     {
         // An earlier call may still arrive, so a job that must not begin any more is cancelled.
-        let must_cancel = *is_called_off
-            || actions
-                .begin_restore_job(job, ScriptPurpose::Failback, view)
-                .is_err_and(|refusal| gate::is_target_ruled_out(&refusal));
+        let must_cancel = actions
+            .begin_restore_job(job, ScriptPurpose::Failback(outage), view)
+            .is_err_and(|refusal| gate::is_refusal_final(&refusal));
         if must_cancel {
             actions.cancel_restore_job(job, view);
         }
@@ -265,21 +267,15 @@ fn find_movable_guest<'a>(
         return Err("HA manages it".to_owned());
     } else if restore.execution.finished_at.is_none() {
         return Err("pitlane did not bring it back itself".to_owned());
-    } else if let Some(storage) = storage_interrupted_by_restart(guest, listed, facts) {
-        return Err(format!("it serves storage {storage}, and has to restart to move"));
     }
     let returning = ReturningGuest::new(restore, listed, &outage.node, facts);
+    if let Some(storage) = returning.served_storage().filter(|_| returning.restarts_to_migrate()) {
+        return Err(format!("it serves storage {storage}, and has to restart to move"));
+    }
     match returning.why_migration_would_be_refused().or_else(|| returning.why_old_disks_are_at_risk()) {
         Some(why) => Err(why),
         None => Ok(returning),
     }
-}
-
-fn storage_interrupted_by_restart<'a>(guest: GuestId, listed: &Guest, facts: &RecoveryFacts<'a>) -> Option<&'a str> {
-    if listed.kind != GuestKind::Lxc || listed.power == PowerState::Stopped {
-        return None;
-    }
-    facts.servers.iter().find(|(_, server)| server.guest == guest).map(|(storage, _)| *storage)
 }
 
 fn store_next_migration(
@@ -292,10 +288,9 @@ fn store_next_migration(
     let is_unlocked = |guest: &GuestId| cluster.guests.get(guest).is_none_or(|row| row.lock.is_none());
     let index = outage.failback.waiting.iter().position(is_unlocked).unwrap_or_default();
     let Some(guest) = outage.failback.waiting.get(index).copied() else { return };
-    let clearance = gate::check_intent(&Intent::for_guest(ActionKind::Failback, guest, &outage.node), facts.view);
-    outage.failback.waiting.remove(index);
     let planned = plan_migration(guest, outage, cluster, facts);
-    match planned.and_then(|job| clearance.map(|()| job).map_err(|refusal| refusal.to_string())) {
+    outage.failback.waiting.remove(index);
+    match planned {
         Ok(job) => {
             outage.failback.jobs_issued += 1;
             outage.failback.current = Some(FailbackMigration { job, silent_since: None, is_called_off: false });
@@ -313,17 +308,20 @@ fn plan_migration(
     let returning = find_movable_guest(guest, outage, cluster, facts)?;
     if let Some(lock) = &returning.listed.lock {
         return Err(format!("it is locked ({lock})"));
-    } else if let Some(lack) = RecoveryCapacity::new(facts).memory_obstacle(returning.current, &outage.node) {
-        return Err(lack.reason);
     }
-    Ok(RestoreJob {
+    let job = RestoreJob {
         id: format!("failback-{}-{guest}-{}", outage.since.strftime("%Y%m%d%H%M%S"), outage.failback.jobs_issued + 1),
         node: returning.listed.node.clone(),
         guest,
         kind: returning.listed.kind,
         copy: None,
         steps: returning.migration_steps(),
-    })
+    };
+    match gate::check_intent(&Intent::of_restore_job(&job, ScriptPurpose::Failback(outage)), facts.view) {
+        // The gate's last rule needs the storages, which are read for the turn that sends the stored job.
+        Ok(()) | Err(Wait::Access(AccessWait::CannotSee { source: ReadingSource::Storages, .. })) => Ok(job),
+        Err(refusal) => Err(refusal.to_string()),
+    }
 }
 
 fn track_migration(

@@ -77,7 +77,7 @@ pub(super) struct ReturningGuest<'a> {
     restore: &'a GuestRestore,
     pub(super) listed: &'a Guest,
     /// The guest's configuration on its current node, or else the one from before the fault.
-    pub(super) current: &'a GuestRecoveryInfo,
+    current: &'a GuestRecoveryInfo,
     home: &'a NodeName,
     facts: &'a RecoveryFacts<'a>,
 }
@@ -102,6 +102,26 @@ impl<'a> ReturningGuest<'a> {
             is_read_since_the_move && !self.restore.is_from_backup() && jobs.iter().all(|job| !job.disabled);
         (!jobs.is_empty() && !is_given_up)
             .then(|| format!("its replication would overwrite the old disks on {}", self.home))
+    }
+
+    /// A storage that the guest serves according to the recovery catalog. Advice has no fresher reading; the gate has.
+    pub(super) fn served_storage(&self) -> Option<&'a str> {
+        self.facts.servers.iter().find(|(_, server)| server.guest == self.current.guest).map(|(storage, _)| *storage)
+    }
+
+    pub(super) fn restarts_to_migrate(&self) -> bool {
+        self.listed.kind == GuestKind::Lxc && self.listed.power != PowerState::Stopped
+    }
+
+    /// A sentence with a leading space, or nothing if stopping the guest interrupts no storage.
+    fn storage_warning(&self) -> String {
+        match self.served_storage() {
+            Some(storage) if self.listed.power != PowerState::Stopped => format!(
+                " {} serves storage {storage} and restarts to move: shut down the guests that use {storage} first.",
+                self.current.id_and_name()
+            ),
+            _ => String::new(),
+        }
     }
 
     fn is_local_storage(&self, storage: &str) -> bool {
@@ -188,8 +208,10 @@ impl<'a> ReturningGuest<'a> {
         } else {
             String::new()
         };
-        let text =
-            format!("{refusal} Its disks are shared, so it can move back with a shutdown{when}. As root on {node}:");
+        let warning = self.storage_warning();
+        let text = format!(
+            "{refusal} Its disks are shared, so it can move back with a shutdown{when}.{warning} As root on {node}:"
+        );
         RecoveryInstruction::new(text, commands::wrap_commands_in_shell_block(node, block))
     }
 
@@ -201,6 +223,10 @@ impl<'a> ReturningGuest<'a> {
             }
             (false, false) => " That runs their replication, even a disabled job.",
         };
+        let mut warning = warning.to_owned();
+        if self.restarts_to_migrate() {
+            warning += &self.storage_warning();
+        }
         let home = self.home;
         let node = &self.listed.node;
         if self.awaits_health_checks() {

@@ -92,7 +92,7 @@ fn send_command_if_allowed(
         sent_at: view.now,
         not_after: time_after(view.now, CALL_WITHIN.0),
     };
-    actions.switch_power(call, view).map_err(|refusal| refusal.to_string())?;
+    actions.switch_power(call, order, view).map_err(|refusal| refusal.to_string())?;
     Ok(Some(PowerOrderState::Sent { sent_at: view.now }))
 }
 

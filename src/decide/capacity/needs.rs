@@ -1,0 +1,112 @@
+//! What one guest takes of the node that it comes to.
+
+use std::collections::BTreeMap;
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{Guest, GuestDetail, GuestKind, PowerState, storage_name_of_volume};
+use pitlane_model::plan::MoveMethod;
+use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, RestoreMethod, RestorePlan};
+use pitlane_model::rules::PackingRules;
+
+use super::last_listed_guest;
+use crate::placement::memory::MemoryDemand;
+use crate::view::DecisionView;
+
+/// The resources that a guest needs on its target.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct ResourceNeed {
+    pub memory: MemoryDemand,
+    pub cpus: u32,
+    /// Bytes needed on each storage.
+    pub disks: BTreeMap<String, u64>,
+}
+
+/// What `guest` needs on its target when it leaves by this method.
+pub(crate) fn resources_needed_on_target(
+    guest: &Guest,
+    detail: &GuestDetail,
+    method: MoveMethod,
+    packing: &PackingRules,
+) -> ResourceNeed {
+    resources_needed_with_memory(arrival_memory_demand(guest, packing), guest, detail, method)
+}
+
+/// What `guest` needs on its home node when it returns.
+pub(crate) fn resources_needed_at_home(
+    guest: &Guest,
+    detail: &GuestDetail,
+    method: MoveMethod,
+    packing: &PackingRules,
+) -> ResourceNeed {
+    resources_needed_with_memory(MemoryDemand::for_return(guest, packing), guest, detail, method)
+}
+
+fn resources_needed_with_memory(
+    memory: MemoryDemand,
+    guest: &Guest,
+    detail: &GuestDetail,
+    method: MoveMethod,
+) -> ResourceNeed {
+    let (memory, cpus) = if method == MoveMethod::Offline { Default::default() } else { (memory, guest.cpus) };
+    ResourceNeed { memory, cpus, disks: disk_bytes_by_storage(detail) }
+}
+
+/// The bytes that a move copies to each local storage. A replica already occupies its space, and is not counted.
+pub(crate) fn disk_bytes_by_storage(detail: &GuestDetail) -> BTreeMap<String, u64> {
+    let mut disks = BTreeMap::new();
+    for (volume, bytes) in detail.volumes_to_copy_with_bytes() {
+        let storage = storage_name_of_volume(volume).to_owned();
+        *disks.entry(storage).or_insert(0) += bytes;
+    }
+    disks
+}
+
+/// The memory that a running guest takes on the node that it moves to.
+pub(crate) fn arrival_memory_demand(guest: &Guest, packing: &PackingRules) -> MemoryDemand {
+    MemoryDemand::for_arrival(guest.kind, guest.memory, guest.memory_used, packing)
+}
+
+/// The memory use of a dead node's guests cannot be read, so a share of their configured memory counts instead.
+pub(crate) fn recovery_memory_demand(guest: &GuestRecoveryInfo, view: &DecisionView) -> MemoryDemand {
+    let used = last_listed_guest(guest.guest, view).map_or(0, |row| row.memory_used);
+    MemoryDemand::for_arrival(guest.kind, guest.memory, used, &view.rules.packing)
+}
+
+/// A test copy boots with all its memory, however little the guest uses.
+pub(crate) fn test_copy_memory_demand(kind: GuestKind, configured_bytes: u64, packing: &PackingRules) -> MemoryDemand {
+    let bytes = packing.memory_bytes_with_overhead(kind, configured_bytes);
+    MemoryDemand { by_size: bytes, by_use: bytes }
+}
+
+/// A recovery needs no vCPUs, because a slow guest is better than a stopped one.
+pub(crate) fn resources_needed_by_restore_plan(
+    guest: &GuestRecoveryInfo,
+    plan: &RestorePlan,
+    view: &DecisionView,
+) -> ResourceNeed {
+    let mut need = ResourceNeed::default();
+    if guest.runs && plan.obstacle.is_none() {
+        need.memory = recovery_memory_demand(guest, view);
+    }
+    if let RestoreMethod::Restore { to, .. } = &plan.way {
+        need.disks.insert(to.clone(), guest.restore_bytes());
+    }
+    need
+}
+
+/// The part of a recovery's need that the figures of its target do not include yet.
+pub(crate) fn resources_still_needed_by_recovery(
+    restore: &GuestRestore,
+    target: &NodeName,
+    view: &DecisionView,
+) -> ResourceNeed {
+    let mut need = resources_needed_by_restore_plan(&restore.recovery_info, &restore.restore_plan, view);
+    let listed = last_listed_guest(restore.recovery_info.guest, view);
+    if let Some(resident) = listed.filter(|row| &row.node == target && row.power != PowerState::Stopped) {
+        need.memory = MemoryDemand { by_size: 0, by_use: need.memory.by_use.saturating_sub(resident.memory_used) };
+    }
+    if restore.execution.has_arrived {
+        need.disks.clear();
+    }
+    need
+}

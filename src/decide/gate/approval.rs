@@ -1,0 +1,117 @@
+//! Nothing is sent that its approval does not cover. `crate::approval` decides whose yes counts, and when it lapses.
+
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::helper_job::HelperJob;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::plan::{MoveMethod, Plan};
+use pitlane_model::recovery::PowerOrderState;
+use pitlane_model::rules::rounds::{RebootMode, RoundWork};
+use pitlane_model::wait::{ApprovalWait, DrainWait, Wait};
+
+use super::{ActionDetail, ActionKind, Intent, RuleScope, ScriptPurpose};
+use crate::approval::ApprovalRule;
+use crate::view::DecisionView;
+
+pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
+    use ActionKind::*;
+    match kind {
+        Evacuate => RuleScope::Checked(ensure_migration_is_approved),
+        HaEvacuate => RuleScope::Checked(ensure_case_has_begun),
+        Shutdown => RuleScope::Checked(ensure_shutdown_is_approved),
+        NodeJob => RuleScope::Checked(ensure_job_is_part_of_update),
+        Recover => RuleScope::Checked(ensure_recovery_is_approved),
+        Failback => RuleScope::Checked(ensure_failback_is_ordered),
+        Power => RuleScope::Checked(ensure_power_order_is_complete),
+        MoveBack | Return | HaReturn | UndoStop | PutBack | Release | CallOff => {
+            RuleScope::Exempt("it undoes pitlane's own change")
+        }
+        Restart => RuleScope::Exempt("the guest ran before the case, and is down"),
+        RestoreTest | Hold | Chore => RuleScope::Exempt("the configuration asks for it, and no guest notices it"),
+    }
+}
+
+/// A case gets its clearance only with all the approvals that its policy requires.
+fn approved_plan<'a>(intent: &Intent<'a>) -> Result<&'a Plan, Wait> {
+    let Some(Phase::Draining { clearance, .. }) = intent.case.map(|case| &case.phase) else {
+        return Err(not_approved());
+    };
+    Ok(clearance.plan())
+}
+
+fn ensure_migration_is_approved(intent: &Intent, _: &DecisionView) -> Result<(), Wait> {
+    let ActionDetail::Migration(method) = intent.detail else { return Err(not_approved()) };
+    let plan = approved_plan(intent)?;
+    intent.guests.iter().try_for_each(|(guest, to)| ensure_move_is_in_plan(*guest, to, method, plan))
+}
+
+pub(crate) fn ensure_move_is_in_plan(
+    guest: GuestId,
+    to: &NodeName,
+    method: MoveMethod,
+    plan: &Plan,
+) -> Result<(), Wait> {
+    ensure_guest_is_covered(guest, plan.allows_move(guest, to, method))
+}
+
+fn ensure_shutdown_is_approved(intent: &Intent, _: &DecisionView) -> Result<(), Wait> {
+    let plan = approved_plan(intent)?;
+    intent.guests.iter().try_for_each(|(guest, _)| ensure_guest_is_covered(*guest, plan.stops.contains_key(guest)))
+}
+
+/// After the drain, or the node's death, maintenance only keeps guests off the node.
+fn ensure_case_has_begun(intent: &Intent, _: &DecisionView) -> Result<(), Wait> {
+    match intent.case.ok_or_else(not_approved)?.phase {
+        Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Closed { .. } => Err(not_approved()),
+        Phase::Draining { .. }
+        | Phase::Stranded { .. }
+        | Phase::HandedOver { .. }
+        | Phase::Proving { .. }
+        | Phase::GivingBack { .. } => Ok(()),
+    }
+}
+
+/// A case gets its work from the approved rolling update.
+fn ensure_job_is_part_of_update(intent: &Intent, _: &DecisionView) -> Result<(), Wait> {
+    let ActionDetail::HelperJob(job) = &intent.detail else { return Err(not_approved()) };
+    let work = intent.case.and_then(Case::active_helper_work).ok_or_else(not_approved)?;
+    let is_drained = work.in_place.is_none();
+    let is_covered = match job {
+        HelperJob::Upgrade { .. } => is_drained && work.work == RoundWork::Upgrade,
+        HelperJob::InPlace { .. } => work.work == RoundWork::Upgrade,
+        HelperJob::Script { name, .. } => work.script.as_ref() == Some(name),
+        HelperJob::Reboot => is_drained && work.reboot != RebootMode::Never,
+        HelperJob::Refresh | HelperJob::Check { .. } => true,
+    };
+    if is_covered { Ok(()) } else { Err(not_approved()) }
+}
+
+fn ensure_recovery_is_approved(intent: &Intent, _: &DecisionView) -> Result<(), Wait> {
+    let ActionDetail::Script(job, ScriptPurpose::Recover(_, restore)) = intent.detail else {
+        return Err(not_approved());
+    };
+    let approved = restore.execution.approved.as_ref();
+    ensure_guest_is_covered(job.guest, approved.is_some_and(|plan| plan.has_same_effect_as(&restore.restore_plan)))
+}
+
+fn ensure_failback_is_ordered(intent: &Intent, _: &DecisionView) -> Result<(), Wait> {
+    let ActionDetail::Script(job, ScriptPurpose::Failback(outage)) = intent.detail else { return Err(not_approved()) };
+    let is_ordered = match &outage.failback.current {
+        Some(migration) => migration.job.guest == job.guest && !migration.is_called_off,
+        None => outage.failback.waiting.contains(&job.guest),
+    };
+    ensure_guest_is_covered(job.guest, is_ordered)
+}
+
+fn ensure_power_order_is_complete(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    let ActionDetail::Power(order) = intent.detail else { return Err(not_approved()) };
+    let lacks_second_person = order.second.is_none() && ApprovalRule::for_order(&order.node, view).needs_second_person;
+    if order.state == PowerOrderState::Accepted && !lacks_second_person { Ok(()) } else { Err(not_approved()) }
+}
+
+fn ensure_guest_is_covered(guest: GuestId, is_covered: bool) -> Result<(), Wait> {
+    if is_covered { Ok(()) } else { Err(ApprovalWait::OutsideApproval { guest }.into()) }
+}
+
+fn not_approved() -> Wait {
+    DrainWait::NoPlan { why: "the action is not approved as its policy requires".to_owned() }.into()
+}

@@ -1,0 +1,33 @@
+//! A guest is taken from an offline node only with evidence that the node is off. It would run twice otherwise.
+
+use pitlane_model::seen::{PortError, UnseenReason};
+use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
+
+use super::{ActionDetail, ActionKind, Intent, RuleScope, ScriptPurpose};
+use crate::recovery::{ensure_node_is_silent, may_run_recovery_commands};
+use crate::view::{DecisionView, unread_source_wait};
+
+pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
+    use ActionKind::*;
+    match kind {
+        Recover => RuleScope::Checked(ensure_guest_cannot_run_on_failed_node),
+        PutBack => RuleScope::Exempt("it takes from an offline node only a half-restored guest, which has never run"),
+        Evacuate | HaEvacuate | Shutdown | MoveBack | Restart | Return | HaReturn | UndoStop | NodeJob | Failback
+        | RestoreTest | Power | Hold | Chore | Release | CallOff => RuleScope::Unrelated,
+    }
+}
+
+/// If only a storage has failed, the job itself stops the guest.
+fn ensure_guest_cannot_run_on_failed_node(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    let source = ReadingSource::Node;
+    let ActionDetail::Script(_, ScriptPurpose::Recover(outage, _)) = intent.detail else {
+        return Err(unread_source_wait(source));
+    };
+    if may_run_recovery_commands(outage, view) {
+        return Ok(());
+    }
+    // The node's own answer is the more useful reason.
+    ensure_node_is_silent(&outage.node, view)?;
+    let why = PortError::NotFound(format!("there is no evidence that {} is off", outage.node));
+    Err(AccessWait::CannotSee { source, why: UnseenReason::Unknown(why) }.into())
+}

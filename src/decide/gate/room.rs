@@ -1,0 +1,131 @@
+//! A guest goes only to a node that has room for it in the ledger of `crate::capacity`. A cleared action takes its room
+//! at once, so the actions of one turn cannot count on the same bytes.
+
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::plan::MoveMethod;
+use pitlane_model::recovery::RestoreStep;
+use pitlane_model::wait::{ReadingSource, Wait};
+
+use super::{ActionDetail, ActionKind, Intent, RuleScope, ScriptPurpose, refuse_target};
+use crate::capacity::{
+    CapacityLedger, GuestArrival, NodeRoom, RoomUser, resources_needed_at_home, resources_needed_on_target,
+};
+use crate::migratability::MigrationObstacle;
+use crate::view::{DecisionView, unread_source_wait};
+
+pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
+    use ActionKind::*;
+    match kind {
+        Evacuate | Return => RuleScope::Checked(ensure_room_for_migration),
+        Recover => RuleScope::Checked(ensure_room_for_recovery),
+        Failback | RestoreTest => {
+            RuleScope::Checked(|intent, view| ensure_room_for_job(intent, RoomUser::FailbackOrTest, view))
+        }
+        HaEvacuate => RuleScope::Exempt("HA chooses the targets, so the whole drain is planned again in the same turn"),
+        HaReturn => RuleScope::Exempt("the node has to leave maintenance, and HA then decides alone"),
+        MoveBack => RuleScope::Exempt("the guest is down, and ran there a moment ago"),
+        Restart | UndoStop | PutBack => RuleScope::Exempt("the guest is on that node already"),
+        Shutdown | NodeJob | Power | Hold | Chore | Release | CallOff => RuleScope::Unrelated,
+    }
+}
+
+/// Enters a cleared action in the ledger, even if it is exempt from this rule.
+pub(super) fn reserve_room(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    if let Some(arrival) = find_arrival(intent, view)? {
+        view.cleared_arrivals.borrow_mut().insert(arrival.guest, arrival);
+    }
+    Ok(())
+}
+
+/// The guest that pitlane itself brings to a node with this action.
+fn find_arrival(intent: &Intent, view: &DecisionView) -> Result<Option<GuestArrival>, Wait> {
+    let Some((id, to)) = intent.guests.first() else { return Ok(None) };
+    Ok(match intent.detail {
+        ActionDetail::Migration(_) => Some(GuestArrival::by_migration(*id, view.listed_guest(*id)?, to, view)),
+        ActionDetail::Script(_, ScriptPurpose::Recover(_, restore)) => {
+            Some(GuestArrival::by_recovery(restore, to, view))
+        }
+        ActionDetail::Script(job, ScriptPurpose::Failback(_)) => {
+            Some(GuestArrival::by_failback(job, view.listed_guest(*id)?, to, view))
+        }
+        ActionDetail::Script(_, ScriptPurpose::RestoreTest(copy)) => Some(GuestArrival::of_test_copy(copy, view)),
+        ActionDetail::Script(_, ScriptPurpose::PutBack | ScriptPurpose::RemoveCopy)
+        | ActionDetail::HelperJob(_)
+        | ActionDetail::Power(_)
+        | ActionDetail::None => None,
+    })
+}
+
+fn ensure_room_for_migration(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    let ActionDetail::Migration(method) = intent.detail else { return Err(unread_source_wait(ReadingSource::Guest)) };
+    for (guest, node) in &intent.guests {
+        let shortage = if intent.kind == ActionKind::Return {
+            find_shortage_for_return(*guest, node, method, view)?
+        } else {
+            find_shortage_for_evacuation(*guest, node, method, view)?
+        };
+        refuse_target(*guest, node, shortage.map(|why| MigrationObstacle::new(why, "")))?;
+    }
+    Ok(())
+}
+
+/// A job that only finishes a recovery passes, because its guest is on the node already.
+fn ensure_room_for_recovery(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    let brings_guest =
+        |step: &RestoreStep| matches!(step, RestoreStep::Restore { .. } | RestoreStep::MoveConfig { .. });
+    if let ActionDetail::Script(job, _) = intent.detail
+        && !job.steps.iter().any(brings_guest)
+    {
+        return Ok(());
+    }
+    ensure_room_for_job(intent, RoomUser::RecoveryJob, view)
+}
+
+fn ensure_room_for_job(intent: &Intent, user: RoomUser, view: &DecisionView) -> Result<(), Wait> {
+    let arrival = find_arrival(intent, view)?.filter(|arrival| !arrival.is_memory_unknown);
+    let GuestArrival { guest, to, need, unknown_disks, .. } =
+        arrival.ok_or_else(|| unread_source_wait(ReadingSource::Guest))?;
+    unknown_disks.map_or(Ok(()), Err)?;
+    let shortage = find_shortage(guest, &to, user, view, |room| room.find_shortage(&need))?;
+    refuse_target(guest, &to, shortage.map(|why| MigrationObstacle::new(why, "")))
+}
+
+pub(crate) fn find_shortage_for_evacuation(
+    id: GuestId,
+    target: &NodeName,
+    method: MoveMethod,
+    view: &DecisionView,
+) -> Result<Option<String>, Wait> {
+    let need = resources_needed_on_target(view.listed_guest(id)?, view.guest_detail(id)?, method, &view.rules.packing);
+    find_shortage(id, target, RoomUser::Case, view, |room| room.find_shortage(&need))
+}
+
+pub(crate) fn find_shortage_for_return(
+    id: GuestId,
+    home: &NodeName,
+    method: MoveMethod,
+    view: &DecisionView,
+) -> Result<Option<String>, Wait> {
+    let need = resources_needed_at_home(view.listed_guest(id)?, view.guest_detail(id)?, method, &view.rules.packing);
+    find_shortage(id, home, RoomUser::Case, view, |room| {
+        room.clone().with_limits_for_return(home, view)?.find_shortage(&need)
+    })
+}
+
+fn find_shortage(
+    guest: GuestId,
+    node: &NodeName,
+    user: RoomUser,
+    view: &DecisionView,
+    compare_with_need: impl FnOnce(&NodeRoom) -> Result<Option<String>, Wait>,
+) -> Result<Option<String>, Wait> {
+    let ledger = CapacityLedger::for_node(node, user, Some(guest), view)?;
+    let Some(room) = ledger.room_of(node) else { return Ok(Some("its size is not known".to_owned())) };
+    // A guest that has just been recovered is listed without a size. The next one relies on the saved size instead.
+    if user != RoomUser::RecoveryJob
+        && let Err(why) = room.ensure_guest_sizes_are_known()
+    {
+        return Ok(Some(why));
+    }
+    compare_with_need(room)
+}
