@@ -26,6 +26,7 @@ pub mod learning;
 mod maintenance_route;
 mod migratability;
 pub mod monitor;
+mod node_jobs;
 mod nodes_out;
 mod notices;
 mod on_request;

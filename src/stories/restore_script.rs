@@ -2,6 +2,7 @@
 //! gives pitlane its key. The others work in the setup, after the guests, and as events:
 //!
 //! - `restore script missing on pve1`; also `unreachable` and `works`. `restore job-killed on pve1`, `restore tests-only`.
+//! - `restore jobs-forgotten on pve1`, `restore copies-forgotten`: the script loses these records.
 //! - `restore answer-lost [N]`, `restore call-lost [N]`: the next calls get no answer, or never arrive.
 //! - `restore rate pbs 100`: MiB/s for all restores from that storage together; the default is 200.
 //! - `restore 101 fails-at 40 [times N]`, `restore 101 start-fails [times N]`, `restore 101 ignores-stop`.
@@ -56,6 +57,8 @@ pub(crate) fn apply_restore_command(world: &mut SimCluster, words: &[&str]) -> R
             script.unreachable.extend((*state == "unreachable").then_some(node));
         }
         ["tests-only"] => script.tests_only = true,
+        ["jobs-forgotten", "on", node] => world.forget_restore_jobs(&(*node).into()),
+        ["copies-forgotten"] => script.copies.clear(),
         ["job-killed", "on", node] => world.kill_restore_jobs(&(*node).into()),
         [what @ ("answer-lost" | "call-lost"), count @ ..] => {
             let failure = if *what == "call-lost" { InjectedFailure::Unreachable } else { InjectedFailure::AnswerLost };

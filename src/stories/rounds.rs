@@ -8,7 +8,7 @@
 //! - `system all check storage TEXT`: installs a check; `lacks check storage` removes it. `checks pass`, `checks fail`,
 //!   `checks fail for 5m`, `checks fail after boot for 5m` and `checks hang` say what it answers.
 //! - `system pve2 stays-down`: makes the node misbehave, as do `repository-fails` and `released-script`; `mended` clears
-//!   all such quirks.
+//!   all such quirks. `forgets jobs` ends its job and loses the records of all jobs.
 //! - `at 10s round start "soak: 2m"`: the arguments are keys of the round file. `begin` also approves the plan, and
 //!   `plan` only shows it. `start at 2026-12-08T22:00:00Z KEYS` or `start in 2d KEYS` gives it a date.
 //! - `at 1m round approve`; also `pause`, `resume`, `stop`, `skip NODE`, `again NODE`, `show`, `report`, `replan`, and
@@ -80,6 +80,7 @@ pub(crate) fn apply_system_command(world: &mut SimCluster, which: &str, words: &
             ["script", script, text] => system.put_script(script, text),
             ["repository", line] => drop(system.software.repositories.insert(line.into())),
             ["lists", "aged", days] => system.software.lists_age = Some(parse_number(days)? * 86_400),
+            ["forgets", "jobs"] => system.forget_jobs(),
             ["pinned"] => system.software.pinned_kernel = Some(system.software.kernel.clone()),
             ["boots", "in", secs] => system.boot_secs = parse_number(secs)?,
             ["works", "for", secs] => system.job_secs = parse_number(secs)?,

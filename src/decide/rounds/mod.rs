@@ -181,6 +181,7 @@ fn new_node_work(
         since,
         newer: versions::nodes_with_new_hypervisor(round),
         silent_since: None,
+        was_job_listed: false,
         reported: false,
         result: WorkResult { failure: None, lines: Vec::new(), in_place, ..earlier_result },
         in_place: in_place.then(Default::default),

@@ -8,6 +8,7 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{AlarmWait, DrainWait, RoundWait, Wait, WorkWait};
 
+use crate::node_jobs::{JobLimits, is_silence_too_long, record_silence};
 use crate::turn::CaseContext;
 
 /// A node with less uptime than this counts as still booting, because sshd may start later than corosync.
@@ -39,8 +40,9 @@ pub(super) fn poll_node_software_until_overdue<'a>(
         work.stage = WorkStage::Over;
         return Ok(None);
     }
-    let since = *work.silent_since.get_or_insert(view.now);
-    if age_at(view.now, since) < work.back_within.0 || (member.is_some() && !settled && work.reported) {
+    let since = record_silence(&mut work.silent_since, view.now);
+    let is_overdue = is_silence_too_long(since, view.now, &JobLimits::for_node_work(work.back_within.0));
+    if !is_overdue || (member.is_some() && !settled && work.reported) {
         return context.case.wait.clone().filter(|_| work.is_stuck()).map_or(Ok(None), Err);
     }
     if work.in_place.is_some() {

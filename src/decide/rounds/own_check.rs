@@ -1,8 +1,6 @@
 //! Runs the operator's own check, a script on the nodes that judges what pitlane cannot, such as DRBD or a database.
 //!
 //! It must pass on a node after its work. Right before the next node leaves, it must have passed a moment ago on both.
-//! A run is stored before it is sent, and a node runs each job ID once, so a run that the node does not list is sent
-//! again.
 
 use std::time::Duration;
 
@@ -16,21 +14,18 @@ use pitlane_model::rounds::{Round, RoundEvent, RoundNodeState, RoundPlan};
 use pitlane_model::rules::rounds::RoundFile;
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
-use pitlane_model::time::{Period, Time, age_at, format_timestamp, is_within_last, time_after};
+use pitlane_model::time::{Period, Time, format_timestamp, is_within_last, time_after};
 use pitlane_model::wait::{CheckFailure, CheckProgress, RoundWait, RoundWaitReason, StorageWait, Wait};
 
 use super::gate::ensure_not_halted;
 use super::round_turn::RoundContext;
 use crate::gate::mode::ensure_orders_act;
+use crate::node_jobs::{JobHistory, JobLimits, JobProgress, UnlistedJob, follow_job, is_silence_too_long};
 use crate::turn::CaseContext;
 
 /// How long a pass counts. A run may take as long, so the passes of two nodes always overlap at some time.
 const PASS_AGE_MAX: Duration = Duration::from_secs(300);
 const REPEAT_AFTER: Duration = Duration::from_secs(60);
-/// The wait before a run is sent again. A node lists a job as soon as it has accepted it.
-const RESEND_AFTER: Duration = Duration::from_secs(30);
-/// How long a run may be without a result before the round says why.
-const RESULT_EXPECTED_WITHIN: Duration = Duration::from_secs(120);
 const LINES_SHOWN: usize = 3;
 
 /// The last gate of a case that has not begun. The checks run only once the case waits for nothing else: it may wait
@@ -185,7 +180,7 @@ struct CheckRunner<'t, 'a> {
     state: NodeCheck,
 }
 
-impl CheckRunner<'_, '_> {
+impl<'a> CheckRunner<'_, 'a> {
     /// Returns `None` if the check has just passed, or if the round has halted because of it.
     fn advance_check(&mut self) -> Option<CheckProgress> {
         let now = self.turn.view.now;
@@ -240,7 +235,7 @@ impl CheckRunner<'_, '_> {
     }
 
     /// The node's software and the time of that reading, unless it is older than `earliest`.
-    fn reading_since(&self, earliest: Time) -> Option<(&NodeSoftware, Time)> {
+    fn reading_since(&self, earliest: Time) -> Option<(&'a NodeSoftware, Time)> {
         match self.turn.view.seen.software.get(self.node)? {
             Seen::Known { value, at } if *at > earliest => Some((value, *at)),
             _ => None,
@@ -252,25 +247,27 @@ impl CheckRunner<'_, '_> {
             return;
         };
         let now = self.turn.view.now;
-        let reading = self.reading_since(sent_at).map(|(software, at)| (software.jobs.get(&job_id).cloned(), at));
-        let (how, lines) = match reading {
-            None => match self.turn.view.node_software(self.node) {
-                Err(wait) if !wait.needs_detailed_read() => (wait.to_string(), Vec::new()),
-                _ => return,
-            },
-            Some((None, at)) => {
-                unfinished_at = at;
-                if age_at(at, sent_at) >= RESEND_AFTER {
+        let (listed, read_at) = match (self.reading_since(sent_at), self.turn.view.node_software(self.node)) {
+            (Some((software, at)), _) => (Ok(software.jobs.get(&job_id)), at),
+            (None, Err(wait)) if !wait.needs_detailed_read() => (Err(wait), now),
+            (None, _) => return,
+        };
+        let history = JobHistory::Sent { at: sent_at, failed_calls: 0 };
+        let (how, lines) = match follow_job(listed, read_at, history, &JobLimits::OWN_CHECK) {
+            JobProgress::Unread(wait) => (wait.to_string(), Vec::new()),
+            JobProgress::Unlisted(next) => {
+                unfinished_at = read_at;
+                if next == UnlistedJob::Send {
                     sent_at = now;
                     self.send_job(&job_id);
                 }
                 ("the node has not started it".to_owned(), Vec::new())
             }
-            Some((Some(report), at)) => match (report.state, report.code) {
-                (JobState::Running, _) => {
-                    unfinished_at = at;
-                    ("it is still running".to_owned(), report.lines)
-                }
+            JobProgress::Running(report) => {
+                unfinished_at = read_at;
+                ("it is still running".to_owned(), report.lines.clone())
+            }
+            JobProgress::Ended(report) => match (report.state, report.code) {
                 (JobState::Ended, Some(0)) => {
                     self.state.newest_run = Some(CheckRun::Passed { at: unfinished_at });
                     return;
@@ -286,7 +283,8 @@ impl CheckRunner<'_, '_> {
         self.state.newest_run = Some(CheckRun::Requested { job_id, sent_at, unfinished_at });
         // The output of a run that has failed tells more than the state of its repetition.
         let has_output = self.state.failure.as_ref().is_some_and(|failure| !failure.lines.is_empty());
-        if !has_output && self.state.awaited_since.is_some_and(|since| age_at(now, since) >= RESULT_EXPECTED_WITHIN) {
+        let is_late = |since| is_silence_too_long(since, now, &JobLimits::OWN_CHECK);
+        if !has_output && self.state.awaited_since.is_some_and(is_late) {
             self.record_failure(how, &lines);
         }
     }

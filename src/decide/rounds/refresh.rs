@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use pitlane_model::helper_job::HelperJob;
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::software::{JobReport, JobState};
+use pitlane_model::observed::software::JobReport;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::{format_list, format_reason_as_suffix};
 use pitlane_model::time::age_at;
@@ -14,10 +14,8 @@ use pitlane_model::wait::{RoundWaitReason, Wait};
 use super::preparation;
 use super::round_turn::RoundContext;
 use crate::gate::mode::ensure_orders_act;
+use crate::node_jobs::{JobHistory, JobLimits, JobProgress, UnlistedJob, follow_job, is_silence_too_long};
 
-/// How long the nodes may take without any of them finishing. A refresh takes seconds, but may have to wait for
-/// Proxmox's own, and apt tries a silent mirror for minutes.
-const STALL_MAX: Duration = Duration::from_secs(15 * 60);
 /// The time that the nodes still get once a stall is noticed. pitlane itself may have been down until then.
 const LAST_CHANCE: Duration = Duration::from_secs(2 * 60);
 
@@ -33,7 +31,7 @@ pub(super) fn refresh_package_lists(turn: &mut RoundContext) -> Result<(), Wait>
         preparation::abandon_pass(&mut turn.round);
         return Err(wait);
     }
-    if age_at(view.now, pass.progress_at) >= STALL_MAX {
+    if is_silence_too_long(pass.progress_at, view.now, &JobLimits::REFRESH) {
         pass.stalled_at.get_or_insert(view.now);
     }
     let is_stalled = pass.stalled_at.is_some_and(|since| age_at(view.now, since) >= LAST_CHANCE);
@@ -64,25 +62,25 @@ enum RefreshProgress {
 
 /// Reads the state of a node's job, and sends the job if the node does not list it.
 fn follow_refresh_job(turn: &mut RoundContext, node: &NodeName, job_id: &str) -> RefreshProgress {
-    let software = match turn.view.node_software(node) {
-        Ok(software) => software,
-        Err(wait) => return RefreshProgress::Pending(wait.to_string()),
-    };
-    match software.jobs.get(job_id) {
-        Some(JobReport { state: JobState::Running, .. }) => {
-            RefreshProgress::Pending("apt-get update does not end".to_owned())
-        }
-        Some(JobReport { code: Some(0), .. }) => RefreshProgress::Succeeded,
-        Some(JobReport { lines, .. }) => RefreshProgress::Failed(format!(
+    let software = turn.view.node_software(node);
+    let is_unsupported = matches!(software, Ok(software) if !software.supports_job(&HelperJob::Refresh));
+    let listed = software.map(|software| software.jobs.get(job_id));
+    match follow_job(listed, turn.view.now, JobHistory::Stored, &JobLimits::REFRESH) {
+        JobProgress::Unread(wait) => RefreshProgress::Pending(wait.to_string()),
+        JobProgress::Running(_) => RefreshProgress::Pending("apt-get update does not end".to_owned()),
+        JobProgress::Ended(JobReport { code: Some(0), .. }) => RefreshProgress::Succeeded,
+        JobProgress::Ended(JobReport { lines, .. }) => RefreshProgress::Failed(format!(
             "apt-get update failed{}",
             format_reason_as_suffix(&pick_error_line(lines))
         )),
-        None if !software.supports_job(&HelperJob::Refresh) => RefreshProgress::Failed(
+        JobProgress::Unlisted(_) if is_unsupported => RefreshProgress::Failed(
             "its pitlane-work is too old for that; install this version's (docs/reference/rolling-update-access.md)"
                 .to_owned(),
         ),
-        None => {
-            turn.send_job(node, job_id, HelperJob::Refresh);
+        JobProgress::Unlisted(next) => {
+            if next == UnlistedJob::Send {
+                turn.send_job(node, job_id, HelperJob::Refresh);
+            }
             RefreshProgress::Pending("the node does not start the job; see journalctl -t pitlane-work there".to_owned())
         }
     }

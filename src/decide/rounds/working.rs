@@ -1,8 +1,6 @@
 //! In a round, the node's helper does the technician's part: it installs packages or runs a script, and then reboots.
-//!
-//! A job's id is derived from the case, and a node runs each id only once. So a job that was not seen to start can
-//! safely be requested again.
 
+use std::convert::Infallible;
 use std::time::Duration;
 
 use pitlane_model::case::rounds::{NodeWork, WorkStage};
@@ -12,27 +10,23 @@ use pitlane_model::journal::{RepairEvent, WorkEvent};
 use pitlane_model::observed::software::{JobReport, JobState, NodeSoftware, PackageVersions, ceph_restart_reason};
 use pitlane_model::rounds::InPlaceUpdateEvent;
 use pitlane_model::rules::rounds::{RebootMode, RoundWork};
-use pitlane_model::step::StepAction;
+use pitlane_model::seen::Seen;
+use pitlane_model::step::{StepAction, StepOutcome};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::text::words::format_list;
-use pitlane_model::time::{age_at, is_within_last};
+use pitlane_model::time::age_at;
 use pitlane_model::wait::{DrainWait, Wait, WorkWait};
 
 use super::{in_place_update, overdue};
 use crate::effects::{hold_silence, keep_flags_set_after_handover, release_noout, release_silence};
 use crate::faults::whole_seconds;
 use crate::gate::second_failure;
+use crate::node_jobs::{JobHistory, JobLimits, JobProgress, UnlistedJob, follow_job};
 use crate::phases::handed_over::{confirm_safe_to_power_off_now, unexpected_guests_wait};
 use crate::phases::presence;
 use crate::rounds::{outdated_osds_reason, wait_if_proxmox_services_restart};
 use crate::turn::CaseContext;
 
-/// The wait before a job is requested again. A node lists a job as soon as it has accepted it.
-const JOB_SETTLE_TIME: Duration = Duration::from_secs(30);
-/// How long a call whose answer was lost may still reach the node.
-const CALL_DELAY_MAX: Duration = Duration::from_secs(120);
-/// The most tries to start a job; together they take about ten minutes.
-const TRIES_MAX: u32 = 8;
 /// How long the node's network bridges may take to appear after a boot. Links and bonds need a few seconds to come up.
 const BRIDGES_WITHIN: Duration = Duration::from_secs(120);
 /// The exit code of an installation that the node's script gave up before it installed anything.
@@ -191,26 +185,53 @@ impl NodeWorker<'_, '_> {
             confirm_safe_to_power_off_now(&context.case, context.view)?;
         }
         wait_if_proxmox_services_restart(context.view)?;
+        // A call that the node has accepted is never repeated.
         context.plan_step_if_due(
             &key,
             StepAction::BeginJob { node: context.case.node.clone(), id, job: job.clone() },
-            JOB_SETTLE_TIME,
+            Duration::MAX,
         );
         context.ensure_not_refused(&key)
     }
 
     fn watch_job(&mut self, job: &HelperJob, installs: PackageVersions) -> Result<(), Wait> {
-        let Some(JobReport { state, code, lines }) = self.software.jobs.get(&self.job_id(job)) else {
-            return self.retry_job_unknown_to_node(job);
+        let listed = Ok::<_, Infallible>(self.software.jobs.get(&self.job_id(job)));
+        let Some(Seen::Known { at, .. }) = self.turn.view.seen.software.get(&self.turn.case.node) else {
+            return Ok(());
         };
-        let how = match (state, code) {
-            (JobState::Running, _) => {
+        let limits = JobLimits::for_node_work(self.work.back_within.0);
+        let progress = follow_job(listed, *at, self.job_history(job), &limits);
+        self.work.was_job_listed |= progress.is_listed();
+        match progress {
+            JobProgress::Running(report) => {
                 if self.work.result.lines.is_empty() && overdue::is_work_overdue(self.turn, self.work) {
-                    self.work.result.lines.clone_from(lines);
+                    self.work.result.lines.clone_from(&report.lines);
                 }
                 self.work.reported &= *job == HelperJob::Reboot;
-                return Ok(());
+                Ok(())
             }
+            JobProgress::Ended(report) => self.record_job_end(job, report, installs),
+            JobProgress::Unlisted(UnlistedJob::Await) => Ok(()),
+            JobProgress::Unlisted(UnlistedJob::Forgotten) => {
+                self.record_partial_installation(installs);
+                self.fail_job(job, format!("the {} had begun, but the node has lost its record of it", job.name()))
+            }
+            JobProgress::Unlisted(next @ (UnlistedJob::Send | UnlistedJob::GiveUp)) => self.retry_job(job, next),
+        }
+    }
+
+    fn job_history(&self, job: &HelperJob) -> JobHistory {
+        let key = self.job_step_key(job);
+        match self.turn.last_attempt(&key) {
+            _ if self.work.was_job_listed => JobHistory::Listed,
+            Some(call) if matches!(call.outcome, StepOutcome::Done { .. }) => JobHistory::Accepted { at: call.at },
+            Some(call) => JobHistory::Sent { at: call.at, failed_calls: self.turn.failed_attempt_count(&key) },
+            None => JobHistory::Stored,
+        }
+    }
+
+    fn record_job_end(&mut self, job: &HelperJob, report: &JobReport, installs: PackageVersions) -> Result<(), Wait> {
+        let how = match (report.state, report.code) {
             (JobState::Ended, Some(0)) | (JobState::Lost, _) if *job == HelperJob::Reboot => return Ok(()),
             (JobState::Ended, Some(0)) => {
                 let result = &mut self.work.result;
@@ -228,12 +249,16 @@ impl NodeWorker<'_, '_> {
             (JobState::Ended, Some(code)) => format!("ended with code {code}"),
             _ => "was cut off".to_owned(),
         };
-        // Record the packages that the failed job did install. They count when pitlane decides, after the next try,
-        // whether the node needs a reboot.
+        self.record_partial_installation(installs);
+        self.work.result.lines.clone_from(&report.lines);
+        self.fail_job(job, format!("the {} {how}", job.name()))
+    }
+
+    /// Records the packages that a failed job did install. They count when pitlane decides, after the next try, whether
+    /// the node needs a reboot.
+    fn record_partial_installation(&mut self, installs: PackageVersions) {
         let arrived = installs.into_iter().filter(|(name, version)| self.software.packages.get(name) == Some(version));
         self.work.result.installed.extend(arrived);
-        self.work.result.lines.clone_from(lines);
-        self.fail_job(job, format!("the {} {how}", job.name()))
     }
 
     fn has_download_shown_need_for_drain(&self, job: &HelperJob) -> bool {
@@ -241,14 +266,12 @@ impl NodeWorker<'_, '_> {
         matches!(job, HelperJob::InPlace { .. }) && packages.is_some_and(|packages| !packages.is_empty())
     }
 
-    /// Handles a job that the node does not list.
-    fn retry_job_unknown_to_node(&mut self, job: &HelperJob) -> Result<(), Wait> {
-        let key = self.job_step_key(job);
+    /// Handles a job that the node has not begun.
+    fn retry_job(&mut self, job: &HelperJob, next: UnlistedJob) -> Result<(), Wait> {
         let now = self.turn.view.now;
-        let may_arrive =
-            self.turn.last_attempt(&key).is_some_and(|attempt| is_within_last(now, attempt.at, CALL_DELAY_MAX));
-        let failing = self.turn.step_failure(&key);
+        let failing = self.turn.step_failure(&self.job_step_key(job));
         if self.turn.case.pending_cancellation().is_some() {
+            let may_arrive = self.job_history(job).may_call_still_arrive(now);
             return if may_arrive { Ok(()) } else { self.enter_stage(WorkStage::Over) };
         }
         // Proxmox has fetched new package lists meanwhile, so the upgrade is evaluated again.
@@ -258,7 +281,7 @@ impl NodeWorker<'_, '_> {
             return self.enter_stage(WorkStage::NotBegun);
         }
         match &failing {
-            Some(wait) if self.turn.attempt_count(&key) >= TRIES_MAX && !may_arrive => {
+            Some(wait) if next == UnlistedJob::GiveUp => {
                 return self.fail_job(job, wait.to_string());
             }
             _ => self.request_job(job)?,
@@ -308,6 +331,7 @@ impl NodeWorker<'_, '_> {
     fn enter_stage(&mut self, stage: WorkStage) -> Result<(), Wait> {
         self.work.result.kernel = Some(self.software.kernel.clone());
         self.work.stage = stage;
+        self.work.was_job_listed = false;
         self.work.since = self.turn.view.now;
         self.work.reported = false;
         Ok(())

@@ -39,6 +39,9 @@ pub struct FailbackMigration {
     pub job: RestoreJob,
     /// Since when the job's node has not answered.
     pub silent_since: Option<Time>,
+    /// The node has listed the job, so it is never sent again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub was_job_listed: bool,
     /// The job is cancelled, unless its node has begun it.
     pub is_called_off: bool,
 }

@@ -65,6 +65,9 @@ pub struct TestCopy {
     /// How many IDs were refused before this one.
     pub refused_ids: u32,
     pub phase: TestCopyPhase,
+    /// The node has listed the test's job, so it is never sent again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub was_job_listed: bool,
     pub maker: CopyMaker,
     /// Operators were told that the copy is not removed.
     pub is_reported_stuck: bool,

@@ -114,6 +114,13 @@ impl SimOperatingSystem {
         self.software.scripts.insert(name.to_owned(), hex::encode(Sha256::digest(text)));
     }
 
+    /// Ends the running job, and loses the records of all jobs.
+    pub fn forget_jobs(&mut self) {
+        self.running = None;
+        self.job_order.clear();
+        self.software.jobs.clear();
+    }
+
     fn pending_upgrade(&self) -> PendingUpgrade {
         let mut upgrade = self.offered.clone();
         upgrade.installs.retain(|name, version| {

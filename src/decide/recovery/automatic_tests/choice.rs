@@ -139,6 +139,7 @@ impl<'a> TestPlanner<'a> {
             calendar_closes: None,
             refused_ids: 0,
             phase: TestCopyPhase::Planned,
+            was_job_listed: false,
             maker: CopyMaker::Unconfirmed,
             is_reported_stuck: false,
         })

@@ -16,11 +16,11 @@ use super::gate::ClusterActivity;
 use super::outcome::{NoResultCause, TestOutcome, judge_job};
 use super::{budget, hiding, notices, test_rules_if_enabled};
 use crate::gate::{ClearedActions, ScriptPurpose};
+use crate::node_jobs::{JobHistory, JobLimits, JobProgress, UnlistedJob, is_silence_too_long};
 use crate::notices::add_journal_entry;
+use crate::recovery::execution::scripts::{describe_forgotten_job, follow_restore_job, lost_status};
 use crate::view::DecisionView;
 
-/// How long a planned test waits for the first answer of its node's script.
-const FIRST_ANSWER_TIMEOUT: Duration = Duration::from_secs(30);
 /// How many IDs one test tries.
 const IDS_PER_TEST_MAX: u32 = 3;
 /// How long a node gets no test after its script did not answer or refused one.
@@ -81,7 +81,7 @@ impl TestTurn<'_> {
             return false;
         }
         if report.is_none() {
-            if age_at(self.view.now, copy.started_at) < FIRST_ANSWER_TIMEOUT {
+            if !is_silence_too_long(copy.started_at, self.view.now, &JobLimits::PLANNED_RESTORE_TEST) {
                 return true;
             }
             let silent = || format!("pitlane-restore on {} does not answer", copy.job.node);
@@ -102,10 +102,17 @@ impl TestTurn<'_> {
     }
 
     fn follow_job_returning_is_owed(&mut self, copy: &mut TestCopy, report: Option<&NodeRestoreJobs>) -> bool {
-        let status = report.and_then(|report| report.jobs.get(&copy.job.id));
-        if let Some(status) = status.filter(|status| status.state != RestoreJobState::Running) {
-            let is_marked = report.is_some_and(|report| copy.is_marked_in(report));
-            return self.record_end_returning_is_owed(copy, status, is_marked)
+        let history = JobHistory::from_listing(copy.was_job_listed);
+        let progress = follow_restore_job(&copy.job, history, &JobLimits::RESTORE_TEST, self.view);
+        copy.was_job_listed |= progress.is_listed();
+        let is_marked = report.is_some_and(|report| copy.is_marked_in(report));
+        let end = match progress {
+            JobProgress::Ended(status) => Some((status.clone(), judge_job(copy, status, self.view.now))),
+            JobProgress::Unlisted(UnlistedJob::Forgotten) => Some(self.give_up_forgotten_job(copy, is_marked)),
+            _ => None,
+        };
+        if let Some((status, outcome)) = end {
+            return self.record_end_returning_is_owed(copy, &status, outcome, is_marked)
                 && (copy.phase == TestCopyPhase::Planned || self.follow_removal_returning_is_owed(copy, report));
         }
         if let Some(reason) = self.reason_to_cancel(copy).filter(|_| copy.phase == TestCopyPhase::Sent) {
@@ -115,7 +122,7 @@ impl TestTurn<'_> {
             (TestCopyPhase::Cancelling { .. }, Some(_)) => {
                 self.actions.cancel_restore_job(&copy.job, self.view);
             }
-            (_, Some(_)) if status.is_none() => {
+            _ if progress.needs_sending() => {
                 if let Err(refusal) = self.begin_job(&copy.job, ScriptPurpose::RestoreTest(copy)) {
                     self.start_cancelling(copy, refusal.to_string());
                 }
@@ -130,6 +137,16 @@ impl TestTurn<'_> {
             _ => {}
         }
         true
+    }
+
+    /// The script removes only copies that it has marked, so one whose mark is lost too is left to an operator.
+    fn give_up_forgotten_job(&mut self, copy: &TestCopy, is_marked: bool) -> (RestoreJobStatus, TestOutcome) {
+        self.ledger.retired_ids.insert(copy.id);
+        let mut reason = describe_forgotten_job(&copy.job);
+        if !is_marked {
+            reason += &format!("; if the test's copy is left there as guest {}, remove it", copy.id);
+        }
+        (lost_status(0, reason.clone()), TestOutcome::NoResult { cause: NoResultCause::Node, reason })
     }
 
     fn start_cancelling(&mut self, copy: &mut TestCopy, reason: String) {
@@ -159,10 +176,10 @@ impl TestTurn<'_> {
         &mut self,
         copy: &mut TestCopy,
         status: &RestoreJobStatus,
+        outcome: TestOutcome,
         is_marked: bool,
     ) -> bool {
         let now = self.view.now;
-        let outcome = judge_job(copy, status, now);
         let is_id_taken = matches!(outcome, TestOutcome::NoResult { cause: NoResultCause::IdTaken, .. });
         let is_restore = |step: &RestoreStep| matches!(step, RestoreStep::RestoreCopy { .. });
         let has_restore_broken_off = matches!(status.state, RestoreJobState::Failed | RestoreJobState::Lost)
@@ -206,6 +223,7 @@ impl TestTurn<'_> {
             ends_by: time_after(now, tests.time_limit_for(copy.bytes)),
             refused_ids: copy.refused_ids + 1,
             phase: TestCopyPhase::Planned,
+            was_job_listed: false,
             maker: CopyMaker::Unconfirmed,
             ..copy.clone()
         })

@@ -3,23 +3,21 @@
 use std::time::Duration;
 
 use pitlane_model::recovery::{
-    CopyRemoval, NodeRestoreJobs, RestoreJob, RestoreJobState, RestoreStep, RestoreTestChange, TestCopy, TestCopyPhase,
+    CopyRemoval, NodeRestoreJobs, RestoreJob, RestoreStep, RestoreTestChange, TestCopy, TestCopyPhase,
 };
-use pitlane_model::time::{Time, age_at, is_within_last};
+use pitlane_model::time::{Time, is_within_last};
 
 use super::follow::TestTurn;
 use super::notices;
 use crate::gate::ScriptPurpose;
+use crate::node_jobs::{JobHistory, JobLimits, JobProgress, UnlistedJob, is_silence_too_long};
+use crate::recovery::execution::scripts::follow_restore_job;
 
 /// The pause after a failed removal grows by this time with each attempt, up to `RETRY_STEPS_MAX` times.
 const RETRY_STEP: Duration = Duration::from_secs(300);
 const RETRY_STEPS_MAX: u32 = 12;
-/// How long after the end or the cancellation of its test a copy may exist before operators are told.
-const STUCK_AFTER: Duration = Duration::from_secs(1800);
 /// How long the cluster may still list a removed copy. A guest that has the ID after that is somebody else's.
 const LIST_LAG_MAX: Duration = Duration::from_secs(60);
-/// How long after its time limit a job that cannot be read is assumed to have ended.
-const UNREAD_JOB_GRACE: Duration = Duration::from_secs(600);
 
 impl TestTurn<'_> {
     pub(super) fn follow_removal_returning_is_owed(
@@ -31,7 +29,7 @@ impl TestTurn<'_> {
         let now = self.view.now;
         let is_gone = match report {
             Some(report) if copy.is_marked_in(report) => {
-                self.attempt_removal(copy, &mut removal, report);
+                self.attempt_removal(copy, &mut removal);
                 false
             }
             Some(_) if self.is_seen_unlisted(copy) => true,
@@ -52,24 +50,26 @@ impl TestTurn<'_> {
     }
 
     /// Sends the job that removes the copy, and a new one some time after it has failed.
-    fn attempt_removal(&mut self, copy: &TestCopy, removal: &mut CopyRemoval, report: &NodeRestoreJobs) {
+    fn attempt_removal(&mut self, copy: &TestCopy, removal: &mut CopyRemoval) {
         let now = self.view.now;
-        let status = report.jobs.get(&removal_job(copy, removal.attempts).id);
-        if let Some(status) = status {
-            if status.state == RestoreJobState::Running {
-                return;
+        let job = removal_job(copy, removal.attempts);
+        let needs_new_job = match follow_restore_job(&job, JobHistory::Stored, &JobLimits::COPY_REMOVAL, self.view) {
+            JobProgress::Ended(status) => {
+                removal.failure.clone_from(&status.reason);
+                let pause = RETRY_STEP * removal.attempts.min(RETRY_STEPS_MAX);
+                if removal.attempted_at.is_some_and(|at| is_within_last(now, at, pause)) {
+                    return;
+                }
+                true
             }
-            removal.failure.clone_from(&status.reason);
-            let pause = RETRY_STEP * removal.attempts.min(RETRY_STEPS_MAX);
-            if removal.attempted_at.is_some_and(|at| is_within_last(now, at, pause)) {
-                return;
-            }
-        }
+            JobProgress::Unlisted(UnlistedJob::Send) => removal.attempts == 0,
+            JobProgress::Unlisted(_) | JobProgress::Running(_) | JobProgress::Unread(_) => return,
+        };
         if let Some(reason) = self.activity.reason_not_to_act() {
             removal.failure = Some(reason);
             return;
         }
-        if status.is_some() || removal.attempts == 0 {
+        if needs_new_job {
             removal.attempts += 1;
             removal.attempted_at = Some(now);
         }
@@ -80,8 +80,8 @@ impl TestTurn<'_> {
 
     /// Whether the copy counts as gone although the script cannot be asked, as when its key was taken away.
     pub(super) fn is_gone_without_report(&self, copy: &TestCopy) -> bool {
-        let has_job_ended =
-            matches!(copy.phase, TestCopyPhase::Ended(_)) || age_at(self.view.now, copy.ends_by) > UNREAD_JOB_GRACE;
+        let has_job_ended = matches!(copy.phase, TestCopyPhase::Ended(_))
+            || is_silence_too_long(copy.ends_by, self.view.now, &JobLimits::RESTORE_TEST);
         has_job_ended && self.is_seen_unlisted(copy)
     }
 
@@ -96,7 +96,7 @@ impl TestTurn<'_> {
             TestCopyPhase::Cancelling { since, .. } => *since,
             TestCopyPhase::Ended(removal) => removal.since,
         };
-        if copy.is_reported_stuck || age_at(self.view.now, since) < STUCK_AFTER {
+        if copy.is_reported_stuck || !is_silence_too_long(since, self.view.now, &JobLimits::COPY_REMOVAL) {
             return;
         }
         copy.is_reported_stuck = true;

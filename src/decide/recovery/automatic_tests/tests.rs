@@ -49,6 +49,7 @@ fn sent_copy(maker: CopyMaker) -> TestCopy {
         calendar_closes: None,
         refused_ids: 0,
         phase: TestCopyPhase::Sent,
+        was_job_listed: false,
         maker,
         is_reported_stuck: false,
     }

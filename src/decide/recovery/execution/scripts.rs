@@ -1,25 +1,23 @@
 //! Whether the script `pitlane-restore` may be used, and what it answers on each node.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::recovery::{
-    ExecutionEvent, JobRun, NodeRestoreJobs, Outage, RestoreCallAction, RestoreJob, RestoreJobStatus,
+    ExecutionEvent, JobRun, NodeRestoreJobs, Outage, RestoreCallAction, RestoreJob, RestoreJobState, RestoreJobStatus,
 };
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::state::TurnDecision;
-use pitlane_model::time::{Time, age_at};
+use pitlane_model::time::Time;
 
 use super::{jobs, notices};
-use crate::gate::ClearedActions;
 use crate::gate::mode::ensure_orders_act;
+use crate::gate::{ClearedActions, ScriptPurpose, is_refusal_final};
+use crate::node_jobs::{JobHistory, JobLimits, JobProgress, follow_job, is_silence_too_long, record_silence};
 use crate::recovery::facts::RecoveryFacts;
 use crate::view::DecisionView;
 
-/// How long a script may be silent before operators are paged and offered the printed commands instead.
-const SILENCE_MAX: Duration = Duration::from_secs(60);
 pub(crate) const JOB_NOT_ACCEPTED: &str = "it lists its jobs, but accepts no new one; pitlane's log has the cause";
 
 /// Why pitlane only prints commands, if it does.
@@ -38,9 +36,48 @@ pub(crate) fn read_jobs_of<'a>(node: &NodeName, view: &DecisionView<'a>) -> Resu
     view.seen.restore_jobs.get(node).ok_or(UnseenReason::NotAsked)?.fresh_value(view.now, view.rules.limits.fresh_for.0)
 }
 
-/// Whether the job's node has answered in this turn, and does not report the job. It has to be sent again then.
-pub(crate) fn is_unknown_to_its_node(job: &RestoreJob, view: &DecisionView) -> bool {
-    read_jobs_of(&job.node, view).is_ok_and(|reading| !reading.jobs.contains_key(&job.id))
+pub(crate) type RestoreJobProgress<'a> = JobProgress<'a, RestoreJobStatus, UnseenReason>;
+
+/// Where the job stands, by this turn's reading of its node.
+pub(crate) fn follow_restore_job<'a>(
+    job: &RestoreJob,
+    history: JobHistory,
+    limits: &JobLimits,
+    view: &DecisionView<'a>,
+) -> RestoreJobProgress<'a> {
+    let listed = read_jobs_of(&job.node, view).map(|reading| reading.jobs.get(&job.id));
+    follow_job(listed, view.now, history, limits)
+}
+
+/// Sends the job. If the gate refuses it for good, it is cancelled instead, because an earlier call may still arrive.
+pub(crate) fn begin_or_cancel_job(
+    job: &RestoreJob,
+    purpose: ScriptPurpose,
+    actions: &mut ClearedActions,
+    view: &DecisionView,
+) {
+    if actions.begin_restore_job(job, purpose, view).is_err_and(|refusal| is_refusal_final(&refusal)) {
+        actions.cancel_restore_job(job, view);
+    }
+}
+
+pub(crate) fn describe_forgotten_job(job: &RestoreJob) -> String {
+    format!("{} no longer knows its job", job.node)
+}
+
+/// The status of a job whose node cannot ever report it.
+pub(crate) fn lost_status(steps_done: usize, reason: String) -> RestoreJobStatus {
+    RestoreJobStatus {
+        state: RestoreJobState::Lost,
+        steps_done,
+        percent: None,
+        backup: None,
+        restore_millis: None,
+        boot_millis: None,
+        refusal: None,
+        reason: Some(reason),
+        lines: Vec::new(),
+    }
 }
 
 pub(crate) fn reported_status<'a>(run: &JobRun, view: &DecisionView<'a>) -> Option<&'a RestoreJobStatus> {
@@ -52,7 +89,7 @@ pub(super) fn is_script_missing(node: &NodeName, view: &DecisionView) -> bool {
 }
 
 pub(super) fn has_been_silent_for_long(node: &NodeName, outage: &Outage, now: Time) -> bool {
-    outage.execution.silent_since.get(node).is_some_and(|since| age_at(now, *since) >= SILENCE_MAX)
+    outage.execution.silent_since.get(node).is_some_and(|since| is_silence_too_long(*since, now, &JobLimits::RECOVERY))
 }
 
 /// Whether this turn sends the node a job that an earlier turn has stored. A node with a full disk lists its jobs, but
@@ -89,7 +126,8 @@ pub(super) fn report_silent_scripts(
         needed.into_iter().filter_map(|node| why_silent(&node).map(|why| (node, why))).collect();
     outage.execution.silent_since.retain(|node, _| silent.contains_key(node));
     for (node, why) in silent {
-        outage.execution.silent_since.entry(node.clone()).or_insert(view.now);
+        let since = record_silence(&mut outage.execution.silent_since.remove(&node), view.now);
+        outage.execution.silent_since.insert(node.clone(), since);
         if has_been_silent_for_long(&node, outage, view.now) && outage.execution.reported_silent.insert(node.clone()) {
             let event = ExecutionEvent::ScriptSilent { on: node, why };
             notices::record_execution_event(outage, event, facts, decision);

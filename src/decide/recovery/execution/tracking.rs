@@ -12,7 +12,8 @@ use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::time::{Time, age_at, time_after};
 
 use super::{notices, put_back, scripts};
-use crate::gate::{ClearedActions, ScriptPurpose, is_refusal_final};
+use crate::gate::{ClearedActions, ScriptPurpose};
+use crate::node_jobs::{JobHistory, JobLimits, JobProgress, UnlistedJob};
 use crate::recovery::facts::RecoveryFacts;
 use crate::view::DecisionView;
 
@@ -84,32 +85,24 @@ fn status_of(
     let restore_step = job.steps.iter().position(|step| matches!(step, RestoreStep::Restore { .. }));
     let interrupted_restore = restore_step.filter(|_| on_node.is_some_and(put_back::is_half_restored));
     let is_settled = outage.find_restore(job.guest).is_some_and(|restore| restore.recovered_at().is_some());
-    let reason = match scripts::read_jobs_of(node, view) {
-        Ok(reading) => match reading.jobs.get(&job.id) {
-            Some(status) => return Some(status.clone()),
-            None if run.steps_done.is_some() => format!("{node} no longer knows its job"),
-            None => return None,
-        },
-        Err(why) if scripts::is_script_missing(node, view) => why.to_string(),
-        Err(_) if !scripts::has_been_silent_for_long(node, outage, view.now) => return None,
-        Err(why) if is_settled => why.to_string(),
+    let reason = match follow_current_job(run, view) {
+        JobProgress::Running(status) | JobProgress::Ended(status) => return Some(status.clone()),
+        JobProgress::Unlisted(UnlistedJob::Forgotten) => scripts::describe_forgotten_job(job),
+        JobProgress::Unread(why) if scripts::is_script_missing(node, view) => why.to_string(),
+        JobProgress::Unread(_) if !scripts::has_been_silent_for_long(node, outage, view.now) => return None,
+        JobProgress::Unread(why) if is_settled => why.to_string(),
         // A guest that has reached the node may run there. It then belongs to the outage of that node.
-        Err(_) if !cluster.is_online(node) && (on_node.is_none() || interrupted_restore.is_some()) => {
+        JobProgress::Unread(_) if !cluster.is_online(node) && (on_node.is_none() || interrupted_restore.is_some()) => {
             format!("{node} is offline")
         }
-        Err(_) => return None,
+        JobProgress::Unread(_) | JobProgress::Unlisted(_) => return None,
     };
-    Some(RestoreJobStatus {
-        state: RestoreJobState::Lost,
-        steps_done: interrupted_restore.or(run.steps_done).unwrap_or(0),
-        percent: None,
-        backup: None,
-        restore_millis: None,
-        boot_millis: None,
-        refusal: None,
-        reason: Some(reason),
-        lines: Vec::new(),
-    })
+    Some(scripts::lost_status(interrupted_restore.or(run.steps_done).unwrap_or(0), reason))
+}
+
+fn follow_current_job<'a>(run: &JobRun, view: &DecisionView<'a>) -> scripts::RestoreJobProgress<'a> {
+    let history = JobHistory::from_listing(run.steps_done.is_some());
+    scripts::follow_restore_job(&run.current, history, &JobLimits::RECOVERY, view)
 }
 
 fn apply_status(restore: &mut GuestRestore, status: &RestoreJobStatus, now: Time) -> Option<ExecutionEvent> {
@@ -239,21 +232,18 @@ fn fail_if_started_guest_stopped(restore: &mut GuestRestore, now: Time) -> Optio
 /// an earlier call may still arrive.
 pub(super) fn send_unreported_jobs(outage: &Outage, view: &DecisionView, actions: &mut ClearedActions) {
     for restore in &outage.lines {
-        let Some(JobRun { purpose, current: job, .. }) = &restore.execution.run else { continue };
-        if !scripts::is_unknown_to_its_node(job, view) {
+        let Some(run) = &restore.execution.run else { continue };
+        if !follow_current_job(run, view).needs_sending() {
             continue;
         }
         let is_needed = restore.progress.is_open() && outage.affects_guest(&restore.recovery_info);
-        let mut begin = |purpose| actions.begin_restore_job(job, purpose, view);
-        let must_cancel = match purpose {
-            JobPurpose::Recover if !is_needed => true,
+        let job = &run.current;
+        match run.purpose {
+            JobPurpose::Recover if !is_needed => actions.cancel_restore_job(job, view),
             JobPurpose::Recover => {
-                begin(ScriptPurpose::Recover(outage, restore)).is_err_and(|refusal| is_refusal_final(&refusal))
+                scripts::begin_or_cancel_job(job, ScriptPurpose::Recover(outage, restore), actions, view)
             }
-            JobPurpose::PutFileBack => begin(ScriptPurpose::PutBack).is_err_and(|refusal| is_refusal_final(&refusal)),
-        };
-        if must_cancel {
-            actions.cancel_restore_job(job, view);
+            JobPurpose::PutFileBack => scripts::begin_or_cancel_job(job, ScriptPurpose::PutBack, actions, view),
         }
     }
 }

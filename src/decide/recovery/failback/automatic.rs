@@ -1,8 +1,6 @@
 //! Moves recovered guests back to their original node with the script `pitlane-restore`, on an operator's order. It moves
 //! only guests whose migration destroys nothing; the others keep their printed commands.
 
-use std::time::Duration;
-
 use pitlane_model::api::recovery::{RecoveryAction, RecoveryInstruction};
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{GuestId, Person};
@@ -13,26 +11,26 @@ use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, PowerState};
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{
     FailbackEvent, FailbackMigration, FailbackOrder, Outage, RecoveryRequest, RestoreJob, RestoreJobState,
+    RestoreJobStatus,
 };
 use pitlane_model::request::RequestKind;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_guest_ids;
-use pitlane_model::time::{age_at, is_within_last};
+use pitlane_model::time::is_within_last;
 use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
 
 use super::migration::ReturningGuest;
 use crate::approval::{ApprovalRule, Approvers, SECOND_PERSON_WITHIN};
 use crate::gate::{self, ClearedActions, Intent, ScriptPurpose};
+use crate::node_jobs::{JobHistory, JobLimits, JobProgress, UnlistedJob, is_silence_too_long, record_silence};
 use crate::notices::case_texts::notice_text;
 use crate::recovery::execution::scripts::{
-    JOB_NOT_ACCEPTED, is_unknown_to_its_node, read_jobs_of, why_script_is_not_used,
+    JOB_NOT_ACCEPTED, RestoreJobProgress, begin_or_cancel_job, describe_forgotten_job, follow_restore_job,
+    why_script_is_not_used,
 };
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::notices::add_recovery_notice;
-
-/// How long the node of a migration may be silent before the failback is given up.
-const SILENCE_MAX: Duration = Duration::from_secs(300);
 
 /// Reads what the gate needs to know about the guests and their node, from the turn that answers the order.
 pub(crate) fn plan_failback_reads(outage: &Outage, state: &StoredState, read_plan: &mut ReadPlan) {
@@ -115,7 +113,7 @@ pub(crate) fn stop_failback(
     facts: &RecoveryFacts,
     decision: &mut TurnDecision,
 ) -> Result<(), String> {
-    let is_unsent = |migration: &FailbackMigration| is_unknown_to_its_node(&migration.job, facts.view);
+    let is_unsent = |migration: &FailbackMigration| follow_migration(migration, facts).needs_sending();
     if outage.failback.waiting.is_empty() && !outage.failback.current.as_ref().is_some_and(is_unsent) {
         return Err("the last migration of the failback has begun, and runs to its end".to_owned());
     }
@@ -156,17 +154,21 @@ pub(crate) fn advance_failback(
     } else if !is_paused {
         store_next_migration(outage, cluster, facts, decision);
     }
-    if let Some(FailbackMigration { job, .. }) = outage.failback.current.as_ref().filter(|_| !is_paused)
-        && is_unknown_to_its_node(job, facts.view)
-    {
-        // An earlier call may still arrive, so a job that must not begin any more is cancelled.
-        let must_cancel = actions
-            .begin_restore_job(job, ScriptPurpose::Failback(outage), view)
-            .is_err_and(|refusal| gate::is_refusal_final(&refusal));
-        if must_cancel {
-            actions.cancel_restore_job(job, view);
-        }
+    let Some(migration) = &outage.failback.current else { return };
+    if is_paused || !follow_migration(migration, facts).needs_sending() {
+        return;
     }
+    if migration.is_called_off {
+        // An earlier call may still arrive.
+        actions.cancel_restore_job(&migration.job, view);
+    } else {
+        begin_or_cancel_job(&migration.job, ScriptPurpose::Failback(outage), actions, view);
+    }
+}
+
+fn follow_migration<'a>(migration: &FailbackMigration, facts: &RecoveryFacts<'a>) -> RestoreJobProgress<'a> {
+    let history = JobHistory::from_listing(migration.was_job_listed);
+    follow_restore_job(&migration.job, history, &JobLimits::FAILBACK, facts.view)
 }
 
 /// What pitlane does or offers to do, and the guests that therefore need no printed commands.
@@ -293,7 +295,8 @@ fn store_next_migration(
     match planned {
         Ok(job) => {
             outage.failback.jobs_issued += 1;
-            outage.failback.current = Some(FailbackMigration { job, silent_since: None, is_called_off: false });
+            outage.failback.current =
+                Some(FailbackMigration { job, silent_since: None, was_job_listed: false, is_called_off: false });
         }
         Err(why) => record_failure(outage, guest, &why, facts, decision),
     }
@@ -331,38 +334,55 @@ fn track_migration(
     facts: &RecoveryFacts,
     decision: &mut TurnDecision,
 ) {
-    let (view, Some(migration)) = (facts.view, &mut outage.failback.current) else { return };
-    let guest = migration.job.guest;
-    let node = migration.job.node.clone();
-    let status = match read_jobs_of(&node, view).map(|reading| reading.jobs.get(&migration.job.id)) {
-        Ok(None) if !is_paused => Err(JOB_NOT_ACCEPTED.to_owned()),
-        status => status.map_err(|why| why.to_string()),
+    let Some(migration) = &mut outage.failback.current else { return };
+    let now = facts.view.now;
+    let job = migration.job.clone();
+    let guest = job.guest;
+    let runs_at_home =
+        cluster.guests.get(&guest).is_some_and(|row| row.node == outage.node && row.power == PowerState::Running);
+    let progress = follow_migration(migration, facts);
+    migration.was_job_listed |= progress.is_listed();
+    let why_silent = match &progress {
+        JobProgress::Unread(why) => Some(why.to_string()),
+        _ if progress.needs_sending() && !is_paused => Some(JOB_NOT_ACCEPTED.to_owned()),
+        _ => None,
     };
-    let failure = match status {
-        Ok(status) => {
-            migration.silent_since = None;
-            let Some(status) = status else { return };
-            match status.state {
-                RestoreJobState::Running => return,
-                RestoreJobState::Succeeded => None,
-                RestoreJobState::Cancelled => Some("its migration was called off".to_owned()),
-                RestoreJobState::Failed | RestoreJobState::Lost => {
-                    Some(status.reason.clone().unwrap_or_else(|| format!("its job on {node} ended without a result")))
-                }
-            }
+    // A migration without a result may still run, so no other is begun beside it.
+    let failure = match (progress, why_silent) {
+        (JobProgress::Ended(status), _) => describe_migration_failure(&job, status),
+        (JobProgress::Unlisted(UnlistedJob::Forgotten), _) => {
+            let cause = describe_forgotten_job(&job);
+            call_off_failback(outage, cause.clone(), facts, decision);
+            Some(format!("{cause}; look at that node's tasks"))
         }
-        Err(_) if age_at(view.now, *migration.silent_since.get_or_insert(view.now)) < SILENCE_MAX => return,
-        Err(why) => {
-            // The migration may still run, so no other is begun beside it.
-            call_off_failback(outage, format!("pitlane-restore does not answer on {node}"), facts, decision);
-            Some(format!("pitlane-restore does not answer on {node} ({why}); look at that node's tasks"))
+        (_, Some(why)) => {
+            let since = record_silence(&mut migration.silent_since, now);
+            if !is_silence_too_long(since, now, &JobLimits::FAILBACK) {
+                return;
+            }
+            let cause = format!("pitlane-restore does not answer on {}", job.node);
+            call_off_failback(outage, cause.clone(), facts, decision);
+            Some(format!("{cause} ({why}); look at that node's tasks"))
+        }
+        (_, None) => {
+            migration.silent_since = None;
+            return;
         }
     };
     outage.failback.current = None;
-    let runs_at_home = |row: &Guest| row.node == outage.node && row.power == PowerState::Running;
-    match failure.filter(|_| !cluster.guests.get(&guest).is_some_and(runs_at_home)) {
-        Some(cause) => record_failure(outage, guest, &cause, facts, decision),
-        None => record_event(outage, FailbackEvent::Moved { guest, name: guest_name(guest, outage) }, facts, decision),
+    match failure {
+        Some(cause) if !runs_at_home => record_failure(outage, guest, &cause, facts, decision),
+        _ => record_event(outage, FailbackEvent::Moved { guest, name: guest_name(guest, outage) }, facts, decision),
+    }
+}
+
+fn describe_migration_failure(job: &RestoreJob, status: &RestoreJobStatus) -> Option<String> {
+    match status.state {
+        RestoreJobState::Running | RestoreJobState::Succeeded => None,
+        RestoreJobState::Cancelled => Some("its migration was called off".to_owned()),
+        RestoreJobState::Failed | RestoreJobState::Lost => {
+            Some(status.reason.clone().unwrap_or_else(|| format!("its job on {} ended without a result", job.node)))
+        }
     }
 }
 

@@ -36,6 +36,9 @@ pub struct NodeWork {
     pub newer: BTreeSet<NodeName>,
     /// Since when the node has not answered.
     pub silent_since: Option<Time>,
+    /// The node has listed this stage's job, so it is never sent again.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub was_job_listed: bool,
     /// An operator was paged because the node is overdue.
     pub reported: bool,
     pub result: WorkResult,

@@ -221,6 +221,12 @@ impl SimCluster {
         }
     }
 
+    /// Kills the node's running jobs, and loses the records of all its jobs.
+    pub fn forget_restore_jobs(&mut self, node: &NodeName) {
+        self.kill_restore_jobs(node);
+        self.restore_script.ended.retain(|job| &job.node != node);
+    }
+
     pub(super) fn tick_restore_jobs(&mut self) {
         if !self.restore_script.has_running_job() {
             return;
