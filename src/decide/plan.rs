@@ -70,7 +70,27 @@ pub(crate) fn plan_drain(
     policy: &Policy,
     view: &DecisionView,
 ) -> Result<PlanWithProblems, Wait> {
-    build_plan(node, case, policy, view, None)
+    if let Some(case) = case.filter(|case| !case.owed.failed_targets.is_empty())
+        && let Some(planned) = plan_drain_without_targets(case, &case.owed.failed_targets, policy, view)?
+    {
+        return Ok(planned);
+    }
+    build_plan(node, case, policy, view, None, None)
+}
+
+/// Makes a plan in which pitlane sends no guest to the `avoided` nodes. Returns `None` if a guest has no place then.
+///
+/// # Errors
+/// Something that the plan needs is not observed.
+pub(crate) fn plan_drain_without_targets(
+    case: &Case,
+    avoided: &BTreeSet<NodeName>,
+    policy: &Policy,
+    view: &DecisionView,
+) -> Result<Option<PlanWithProblems>, Wait> {
+    let targets = view.cluster()?.nodes.keys().filter(|node| !avoided.contains(*node)).cloned().collect();
+    let planned = build_plan(&case.node, Some(case), policy, view, None, Some(targets))?;
+    Ok((planned.unplaced.is_empty() && planned.stuck.is_empty()).then_some(planned))
 }
 
 /// The reason given when a guest gets a new target after a failed move.
@@ -114,7 +134,7 @@ pub(crate) fn replan_drain(
     view: &DecisionView,
     prior: &PriorPlan,
 ) -> Result<PlanWithProblems, Wait> {
-    build_plan(&case.node, Some(case), policy, view, Some(prior))
+    build_plan(&case.node, Some(case), policy, view, Some(prior), None)
 }
 
 fn build_plan(
@@ -123,10 +143,11 @@ fn build_plan(
     policy: &Policy,
     view: &DecisionView,
     prior: Option<&PriorPlan>,
+    targets: Option<BTreeSet<NodeName>>,
 ) -> Result<PlanWithProblems, Wait> {
     let is_reviewed = is_reviewed_by_person(case, policy, view.rules);
     let cluster = view.cluster()?;
-    let mut request = PlacementRequest { leaving: Some(node.clone()), ..PlacementRequest::default() };
+    let mut request = PlacementRequest { leaving: Some(node.clone()), targets, ..PlacementRequest::default() };
     // A canary is needed only if no guest has moved yet; after that, migration is known to work.
     request.canary = policy.respond.canary && case.is_none_or(|case| case.owed.guests.is_empty());
     apply_prior_plan(&mut request, case, prior, cluster);

@@ -36,7 +36,8 @@ pub(crate) fn plan_reads(state: &StoredState) -> ReadPlan {
             Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::HandedOver { .. } | Phase::Proving { .. }
         );
         // Only the parts inventory says where a drive bay's locator LED is.
-        if untouched_or_out || !case.owed.locate.is_empty() {
+        // It also has the storages that are down after a reboot.
+        if untouched_or_out || case.owed.recheck.is_some() || !case.owed.locate.is_empty() {
             read_plan.inventory.insert(case.node.clone());
         }
         let leaving = matches!(case.phase, Phase::Preparing { .. } | Phase::Draining { .. });

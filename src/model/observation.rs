@@ -99,7 +99,7 @@ pub struct Observed {
     /// What the clusters for which a round waits have stored. It is too large for bug reports.
     #[serde(skip)]
     pub precedents: BTreeMap<crate::ids::ClusterName, Seen<crate::rounds::PrecedentEvidence>>,
-    /// The running tasks of all members, read while a round has a case.
+    /// The running tasks of all members, read while guests may be sent to a node.
     #[serde(default)]
     pub running_tasks: Seen<Vec<PveTask>>,
     /// The guests' recovery info, read while a node or a storage is down.

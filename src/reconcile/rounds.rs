@@ -72,7 +72,10 @@ async fn make_work_call(ports: &Ports, WorkCall { node, id, job, not_after }: &W
 }
 
 pub(super) async fn read_running_tasks(ports: &Ports, read_plan: &ReadPlan) -> Seen<Vec<PveTask>> {
-    if !read_plan.running_tasks {
+    // The tasks also show whether a target is shutting down.
+    let may_place_guests =
+        !read_plan.surveys.is_empty() || !read_plan.guests.is_empty() || !read_plan.restore_jobs.is_empty();
+    if !read_plan.running_tasks && !may_place_guests {
         return Seen::NotAsked;
     }
     match tokio::time::timeout(SOURCE_TIMEOUT, ports.pve.read_running_tasks(&read_plan.avoid)).await {

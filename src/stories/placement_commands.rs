@@ -6,6 +6,8 @@
 //! - `node pve3 level 2`: x86-64-v2 with AES, 3 (the default) or 4. Each level has its own model name.
 //! - `node pve1 flags +hle +rtm -fma`: changes processor flags, but not the model name.
 //! - `node pve1 runs 8.4.14`: version 8 has machine versions up to 9.2, and HA groups instead of rules.
+//! - `bulk-task stopall on pve2 secs 600`; also `migrateall` and `suspendall`.
+//! - `migration-network on pve1 pve3`: only these nodes have an address in it.
 //! - `shared-storage nas on pve1 pve2`
 //! - `storage nas fails on pve3`: unlike with `dies`, the cluster lists it as available for five more minutes.
 //! - `storage nas dies at-boot on pve3`: it fails once, at the node's next boot.
@@ -22,7 +24,7 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::StorageStatus;
+use pitlane_model::observed::{MigrationNetwork, StorageStatus};
 use pitlane_sim::SimCluster;
 use pitlane_sim::world::hardware::{SimResourceMapping, cpu_flags_of_x86_64_level};
 use pitlane_sim::world::{GIB, SimNode};
@@ -34,6 +36,19 @@ pub(crate) fn apply_placement_command(world: &mut SimCluster, words: &[&str]) ->
     Some(match words {
         ["node", name, rest @ ..] => find_node(world, name).and_then(|node| change_node(node, rest)),
         ["give", id, rest @ ..] => parse_number(id).and_then(|id| change_guest(world, GuestId(id as u32), rest)),
+        ["bulk-task", kind, "on", name, "secs", secs] => parse_number(secs).and_then(|secs| {
+            let kind = ["stopall", "migrateall", "suspendall"].into_iter().find(|known| known == kind);
+            world.start_bulk_task(&NodeName::from(*name), kind.ok_or("no such bulk task")?, secs);
+            Ok(())
+        }),
+        ["migration-network", "on", nodes @ ..] => {
+            for (name, node) in &mut world.nodes {
+                let address_count = usize::from(nodes.contains(&name.as_str()));
+                node.machine.migration_network =
+                    Some(MigrationNetwork { cidr: "198.51.100.0/24".to_owned(), address_count });
+            }
+            Ok(())
+        }
         ["shared-storage", storage, "on", nodes @ ..] => nodes.iter().try_for_each(|name| {
             let has = StorageStatus { shared: true, free: Some(4000 * GIB), inactive: false };
             find_node(world, name)?.storages.insert((*storage).to_owned(), has);

@@ -28,6 +28,7 @@ mod layout;
 mod maintenance;
 pub mod manager;
 mod member_choice;
+mod migration_network;
 mod monitor;
 mod observe;
 mod observe_details;

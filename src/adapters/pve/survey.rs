@@ -10,7 +10,8 @@ use std::time::Duration;
 use futures::{StreamExt, future::join_all, stream};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{
-    GuestBackup, NodeCapabilities, NodeSurvey, ReplicationJob, StorageDefinition, storage_name_of_volume,
+    GuestBackup, MigrationNetwork, NodeCapabilities, NodeSurvey, ReplicationJob, StorageDefinition,
+    storage_name_of_volume,
 };
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::{Period, Time};
@@ -19,6 +20,7 @@ use tokio::sync::OnceCell;
 use tokio::time::{Instant, timeout_at};
 
 use super::backup_rows::{backup_from_row, datastore_from_row};
+use super::migration_network::count_addresses_in_network;
 use super::{calls, client::MemberRoute, proxmox::ProxmoxAdapter, request::PveCall, views::is_flag_set, wire};
 
 /// How many members are asked about their processors concurrently.
@@ -220,25 +222,39 @@ impl SurveyReader<'_> {
 
     async fn read_all_node_capabilities(&self) -> BTreeMap<NodeName, Seen<NodeCapabilities>> {
         let Ok(online) = self.online_members().await else { return BTreeMap::new() };
+        // Without the options no node is ruled out. Proxmox then refuses the migration itself.
+        let options = self.call_before_deadline(&calls::cluster_options(), self.listed_until).await;
+        let migration_cidr = options.ok().and_then(|options| options.migration_network_cidr());
         let mut reads = Vec::new();
         for name in online {
-            reads.push(self.read_node_capabilities(name));
+            reads.push(self.read_node_capabilities(name, migration_cidr.as_deref()));
         }
         stream::iter(reads).buffer_unordered(MACHINES_AT_ONCE).collect().await
     }
 
-    async fn read_node_capabilities(&self, name: &NodeName) -> (NodeName, Seen<NodeCapabilities>) {
+    async fn read_migration_network(&self, node: &str, cidr: Option<&str>) -> Option<MigrationNetwork> {
+        let cidr = cidr?;
+        let interfaces = self.call_before_deadline(&calls::node_network(node), self.listed_until).await.ok()?;
+        count_addresses_in_network(cidr, &interfaces)
+    }
+
+    async fn read_node_capabilities(
+        &self,
+        name: &NodeName,
+        migration_cidr: Option<&str>,
+    ) -> (NodeName, Seen<NodeCapabilities>) {
         let at = self.pve.clock.now();
         let node = name.as_str();
         let status = calls::node_status(node);
         let machines = calls::node_machines(node);
         let bridges = calls::node_bridges(node);
         let storages = calls::node_storages(node);
-        let (status, machines, bridges, storages) = tokio::join!(
+        let (status, machines, bridges, storages, migration_network) = tokio::join!(
             self.call_before_deadline(&status, self.until),
             self.call_before_deadline(&machines, self.listed_until),
             self.call_before_deadline(&bridges, self.listed_until),
             self.call_before_deadline(&storages, self.listed_until),
+            self.read_migration_network(node, migration_cidr),
         );
         // If the Proxmox version or the token cannot provide the machine versions or the bridges, that list stays
         // empty. Guests are not checked against an empty list.
@@ -246,6 +262,7 @@ impl SurveyReader<'_> {
             let mut machine = NodeCapabilities {
                 revisions: machines.into_iter().flatten().map(|row| row.id.0).collect(),
                 bridges: bridges.into_iter().flatten().map(|row| row.iface.0).collect(),
+                migration_network,
                 ..capabilities_from_status(&status)
             };
             machine

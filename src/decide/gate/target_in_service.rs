@@ -2,7 +2,8 @@
 
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
-use pitlane_model::wait::Wait;
+use pitlane_model::seen::Seen;
+use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::{ActionKind, Intent, RuleScope, refuse_target};
 use crate::migratability::MigrationObstacle;
@@ -50,7 +51,25 @@ pub(crate) fn why_node_is_out_of_service(node: &NodeName, view: &DecisionView) -
     if !view.cluster()?.is_online(node) {
         return Ok(Some("offline"));
     }
-    Ok(view.ha_status()?.is_maintenance_requested(node).then_some("in maintenance"))
+    if view.ha_status()?.is_maintenance_requested(node) {
+        return Ok(Some("in maintenance"));
+    }
+    why_node_is_being_emptied(node, view)
+}
+
+/// Names a running task that stops or moves all guests of the node. Every shutdown and reboot begins with `stopall`.
+pub(crate) fn why_node_is_being_emptied(node: &NodeName, view: &DecisionView) -> Result<Option<&'static str>, Wait> {
+    // A quiet turn does not read the tasks, and sends no guest anywhere.
+    if matches!(view.seen.running_tasks, Seen::NotAsked) {
+        return Ok(None);
+    }
+    let tasks = view.fresh_value_or_wait(ReadingSource::Cluster, &view.seen.running_tasks)?;
+    Ok(tasks.iter().filter(|task| &task.node == node).find_map(|task| match task.kind.as_str() {
+        "stopall" => Some("it is shutting down or stopping its guests (task stopall)"),
+        "suspendall" => Some("it is suspending its guests (task suspendall)"),
+        "migrateall" => Some("it is moving its guests away (task migrateall)"),
+        _ => None,
+    }))
 }
 
 /// A node whose disk is replaced while it runs stays in service.

@@ -1,10 +1,10 @@
 //! Which waits of a case become notices, how urgent they are, and what advice they give.
 
-use pitlane_model::case::Case;
+use pitlane_model::case::{Case, Phase};
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::wait::{
     AlarmWait, ApprovalWait, BudgetWait, CephWait, CheckWait, ClusterWait, DrainWait, GuestWait, HaWait,
-    MaintenanceWait, StorageWait, Wait,
+    MaintenanceWait, StorageWait, TargetWait, Wait,
 };
 
 use super::case_texts::{NoticeText, notice_text};
@@ -75,6 +75,13 @@ pub(super) fn notice_for_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
                 wait.remedy_for_case(id),
             )
         }
+        Wait::Target(TargetWait::NoTarget { .. }) if matches!(case.phase, Phase::GivingBack { .. }) => notice_text(
+            Page,
+            "return-waits",
+            format!("the return to {node} waits: {wait}"),
+            "leaves the guests where they run, and goes on when that is fixed.",
+            format!("{}. {show}", wait.remedy()),
+        ),
         Wait::Ha(HaWait::HaStuck { guest, .. }) => notice_text(
             Page,
             &format!("ha-stuck-{guest}"),

@@ -12,7 +12,7 @@ use pitlane_model::time::age_at;
 use pitlane_model::wait::{CephWait, FlagWait, MaintenanceWait, RepairWait, Wait};
 
 use super::proving::return_to_technician;
-use super::{presence, work_hold};
+use super::{presence, recheck, work_hold};
 use crate::effects::{
     close_work_order, ensure_ha_failback_is_compatible, release_maintenance, release_noout, release_silence,
     return_guests, switch_off_locate_leds, try_abandon_locate_leds, wait_for_ha_storages,
@@ -21,6 +21,7 @@ use crate::emptiness;
 use crate::turn::CaseContext;
 
 pub(super) fn run_giving_back_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
+    let health = recheck::recheck_node_after_outage(context);
     if let Some(phase) = work_hold::stop_return_if_held(context)? {
         return Ok(phase);
     }
@@ -53,8 +54,15 @@ pub(super) fn run_giving_back_phase(context: &mut CaseContext) -> Result<Phase, 
         ensure_ha_failback_is_compatible(context)?;
         wait_for_ha_storages(context)?;
     }
+    if context.case.owed.maintenance.is_some() {
+        health.clone()?;
+    }
     release_maintenance(context)?;
-    return_guests(context)?;
+    // Guests that are down are started while the node is checked.
+    if let Err(wait) = return_guests(context) {
+        health?;
+        return Err(wait);
+    }
     led_result?;
     close_work_order(context, &format!("Closed: {why}."))?;
     silence?;

@@ -7,6 +7,7 @@ pub(crate) mod handed_over;
 mod preparing;
 pub(crate) mod presence;
 mod proving;
+pub(crate) mod recheck;
 mod storages_back;
 mod stranded;
 pub(crate) mod work_hold;

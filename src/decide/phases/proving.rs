@@ -165,6 +165,7 @@ fn begin_giving_back(context: &mut CaseContext, ending: CaseEnding) -> Phase {
         Phase::Proving { handover, .. } => Some(handover.clone()),
         _ => None,
     };
+    context.case.owed.recheck = None;
     context.record_event(ReturnEvent::ReturnBegins { why: ending.clone() });
     context.giving_back_phase(ending, handover)
 }
@@ -240,9 +241,12 @@ pub(crate) fn proof_check_results(context: &CaseContext) -> Vec<ProofCheckStatus
 
 /// Why the node would fail its health checks before any work. Only the checks that need no baseline are run.
 pub(crate) fn failing_health_checks(context: &CaseContext) -> Result<Vec<Wait>, Wait> {
+    failing_checks_among(&[ProofCheck::AlertsClear, ProofCheck::NodeServices, ProofCheck::TimeSync], context)
+}
+
+pub(super) fn failing_checks_among(wanted: &[ProofCheck], context: &CaseContext) -> Result<Vec<Wait>, Wait> {
     let checks = context.view.case_policy(&context.case)?.prove.checks.iter().copied();
-    let checks = checks
-        .filter(|check| matches!(check, ProofCheck::AlertsClear | ProofCheck::NodeServices | ProofCheck::TimeSync));
+    let checks = checks.filter(|check| wanted.contains(check));
     let failure = |check| match run_proof_check(check, context).err()? {
         ProofFailure::Unseen(wait) => Some(wait),
         ProofFailure::Elsewhere(why) | ProofFailure::NotYet(why) | ProofFailure::Bad(why) => {

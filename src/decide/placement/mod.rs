@@ -17,6 +17,7 @@ mod local_files;
 mod machine_revision;
 mod mappings;
 pub(crate) mod memory;
+mod migration_network;
 mod needs;
 pub(crate) mod proxmox_version;
 pub(crate) mod storages;
@@ -37,10 +38,11 @@ const BINDINGS: [fn(&GuestNeeds) -> Option<UnmetRequirement>; 3] = [
 ];
 
 /// Checks of a guest against one target node. The first that fails is the one reported.
-const REQUIREMENTS: [fn(&GuestNeeds, &NodeOffer) -> Option<UnmetRequirement>; 9] = [
+const REQUIREMENTS: [fn(&GuestNeeds, &NodeOffer) -> Option<UnmetRequirement>; 10] = [
     storages::find_unusable_storage,
     machine_revision::find_unsupported_machine_revision,
     bridges::find_missing_bridge,
+    migration_network::find_unusable_migration_network,
     mappings::find_missing_resource_mapping,
     threads::find_cpu_thread_shortage,
     proxmox_version::find_proxmox_version_conflict,

@@ -15,7 +15,7 @@ use crate::capacity::{
     resources_still_needed_by_recovery,
 };
 use crate::gate::target_fault::find_faulty_targets;
-use crate::gate::target_in_service::is_taken_out_by_case;
+use crate::gate::target_in_service::{is_taken_out_by_case, why_node_is_being_emptied};
 use crate::placement::{self, ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
 use crate::requests::MANUAL_POLICY;
 
@@ -40,6 +40,7 @@ impl<'a> RecoveryCapacity<'a> {
         };
         let open = facts.nodes.iter().filter(|(node, row)| row.online && !held(node));
         let open = open.filter(|(node, _)| super::ensure_rebooted_since_takeover(node, view).is_ok());
+        let open = open.filter(|(node, _)| !matches!(why_node_is_being_emptied(node, view), Ok(Some(_))));
         let ledger = CapacityLedger::new(open, RoomUser::RecoveryPlan, Some(facts.guests), view);
         let ha = Rc::new(HaRestarts::new(ledger.rooms().map(|(node, _)| node).collect(), facts));
         // A guest that is down does not wait for faults that cannot be read.

@@ -41,7 +41,7 @@ pub use pve::{
 pub use requirements::{FileRole, GuestRequirements, ResourceMapping};
 use serde::{Deserialize, Serialize};
 pub use setup::{BackupJob, GuestDisk, GuestSetup, JobGuests, storage_name_of_volume};
-pub use survey::{GuestBackup, NodeCapabilities, NodeSurvey, ReplicationJob, StorageDefinition};
+pub use survey::{GuestBackup, MigrationNetwork, NodeCapabilities, NodeSurvey, ReplicationJob, StorageDefinition};
 pub use votes::CorosyncVotes;
 
 use super::ids::{NodeName, TicketRef};

@@ -176,6 +176,17 @@ pub struct NodeCapabilities {
     /// The storage status query timed out, as happens with a hanging mount.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub storages_hang: bool,
+    /// `None` if the datacenter names no network for migrations, or the node's addresses are unknown.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub migration_network: Option<MigrationNetwork>,
+}
+
+/// The datacenter's network for migrations, as one node is connected to it.
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct MigrationNetwork {
+    pub cidr: String,
+    /// How many different addresses the node's active interfaces have in it.
+    pub address_count: usize,
 }
 
 impl NodeCapabilities {

@@ -50,6 +50,21 @@ pub struct Owed {
     /// node is tracked only if a moved guest is on it or has to return to it.
     #[serde(rename = "silent", default, skip_serializing_if = "BTreeMap::is_empty")]
     pub unreachable_nodes: BTreeMap<NodeName, Time>,
+    /// Nodes to which every migration of this case has failed. A new plan avoids them if it can.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub failed_targets: BTreeSet<NodeName>,
+    /// Set if the case's node went offline or rebooted during `GivingBack`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub recheck: Option<NodeRecheck>,
+}
+
+/// The health checks that a node has to pass again before more guests return to it.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum NodeRecheck {
+    DueSince(Time),
+    PassingSince(Time),
+    PassedAt(Time),
 }
 
 /// A setting that pitlane holds and has to release.

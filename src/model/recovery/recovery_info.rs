@@ -179,6 +179,7 @@ impl ClusterSetup {
             revisions: newest(&observed.revisions, &known.revisions),
             storages_down: BTreeSet::new(),
             storages_hang: false,
+            migration_network: None,
             ..observed.clone()
         };
     }

@@ -98,6 +98,13 @@ impl SimCluster {
         call: &SimMigrateCall,
     ) -> Option<(Option<String>, MigrationFault)> {
         let guest = self.guests.get(&call.guest)?;
+        let network = self.nodes.get(&call.target).and_then(|node| node.machine.migration_network.as_ref());
+        if let Some(network) = network.filter(|network| network.address_count == 0) {
+            let cidr = &network.cidr;
+            let error =
+                format!("could not get migration ip: no IP address configured on local node for network '{cidr}'");
+            return Some((None, MigrationFault::Aborted(error)));
+        }
         if let Some((line, error)) = self.volume_scan_log_line_and_error(guest, call) {
             return Some((line, MigrationFault::Aborted(error)));
         }

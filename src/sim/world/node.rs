@@ -270,6 +270,12 @@ impl SimCluster {
         Ok(())
     }
 
+    /// A person starts a bulk task such as `stopall`. Only the task is simulated, not what it does to guests.
+    pub fn start_bulk_task(&mut self, name: &NodeName, kind: &'static str, secs: u64) {
+        let task = TimedTask { kind, secs, status: "OK", then: TaskEndAction::Nothing };
+        self.start_timed_task(SimActor::Human, name, None, task);
+    }
+
     /// Disconnects a node from the other members.
     pub fn partition_node(&mut self, name: &NodeName, kind: PartitionKind) {
         // A node that is cut off already does not come back into view when another network fails.

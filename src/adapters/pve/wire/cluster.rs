@@ -124,9 +124,14 @@ pub struct ClusterOptionsResponse {
     pub crs: Option<PropertyString>,
     pub max_workers: Option<PerlInt>,
     pub bwlimit: Option<PropertyString>,
+    pub migration: Option<PropertyString>,
 }
 
 impl ClusterOptionsResponse {
+    pub(crate) fn migration_network_cidr(&self) -> Option<String> {
+        Some(self.migration.as_ref()?.0.get("network")?.0.clone())
+    }
+
     /// Whether HA chooses nodes by counting guests, which is its default.
     pub(crate) fn uses_basic_scheduler(&self) -> bool {
         self.crs.as_ref().and_then(|crs| crs.0.get("ha")).is_none_or(|word| &**word == "basic")

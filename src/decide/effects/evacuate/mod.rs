@@ -33,7 +33,7 @@ use crate::plan::{PriorPlan, TargetScope, replan_drain};
 use crate::turn::CaseContext;
 use drain_progress::{DrainProgress, MoveRefusal};
 use replan::replan_lost_targets;
-use retarget::{record_failed_target, retarget_failed_moves};
+use retarget::{ensure_approved_targets_work, record_failed_target, retarget_failed_moves};
 use unmigrated_guests::{shut_down_guest, track_guest_move_by_ha};
 
 /// Moves every guest of the plan off the node. Returns `Ok` when no guest is left that has to go.
@@ -55,6 +55,7 @@ pub(crate) fn evacuate_guests(context: &mut CaseContext) -> Result<(), Wait> {
             Err(wait) => waits.push(wait),
         }
     }
+    ensure_approved_targets_work(context, &progress)?;
     most_important_wait(waits)
 }
 

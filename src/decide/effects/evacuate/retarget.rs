@@ -6,16 +6,58 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::case::Phase;
-use pitlane_model::ids::GuestId;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::Time;
-use pitlane_model::wait::{HaWait, TargetWait, Wait};
+use pitlane_model::wait::{ApprovalWait, HaWait, TargetWait, Wait};
 
 use super::drain_progress::DrainProgress;
 use super::replan::adopt_moves_and_list_retargeted_guests;
-use crate::plan::{MOVE_FAILED, PlanWithProblems, PriorPlan, TargetScope, replan_drain};
+use crate::effects::moves::move_retries::failed_moves;
+use crate::plan::{MOVE_FAILED, PlanWithProblems, PriorPlan, TargetScope, plan_drain_without_targets, replan_drain};
 use crate::turn::CaseContext;
+
+/// One failure may be chance, and a new plan may have to wait for a person.
+const FAILURES_BEFORE_NEW_PLAN: u32 = 2;
+
+/// Asks for a new plan if a guest keeps failing at targets that no guest has reached, and other nodes have room. That
+/// happens once in a case, so that a guest which is itself the cause is not tried on every node.
+///
+/// # Errors
+/// The approved plan has to be replaced.
+pub(crate) fn ensure_approved_targets_work(context: &mut CaseContext, progress: &DrainProgress) -> Result<(), Wait> {
+    let owed = &context.case.owed;
+    let is_moving = owed
+        .guests
+        .values()
+        .any(|debt| matches!(debt.at, GuestLocation::Leaving { .. } | GuestLocation::Returning { .. }));
+    if is_moving || !owed.failed_targets.is_empty() {
+        return Ok(());
+    }
+    let was_reached = |target: &NodeName| {
+        owed.guests.values().any(|debt| matches!(&debt.at, GuestLocation::Away { node } if node == target))
+    };
+    // A second failure at the same target shows that the approved plan has no other for this guest.
+    let has_untried_target = |id: GuestId, targets: &BTreeSet<NodeName>| {
+        progress.may_try_other_target(id)
+            && failed_moves(context, id).is_some_and(|tries| tries.failed as usize <= targets.len())
+    };
+    let failing = progress.failed_at.iter().find(|(id, targets)| {
+        owed.guests.get(*id).is_some_and(|debt| debt.at == GuestLocation::OnNode)
+            && failed_moves(context, **id).is_some_and(|tries| tries.failed >= FAILURES_BEFORE_NEW_PLAN)
+            && !has_untried_target(**id, targets)
+            && !targets.iter().any(was_reached)
+    });
+    let Some((guest, targets)) = failing else { return Ok(()) };
+    let policy = context.view.case_policy(&context.case)?;
+    // If planning is not possible in this turn, the approved plan goes on.
+    let Ok(Some(_)) = plan_drain_without_targets(&context.case, targets, policy, &context.view_with_new_moves()) else {
+        return Ok(());
+    };
+    context.case.owed.failed_targets.clone_from(targets);
+    Err(ApprovalWait::OutsideApproval { guest: *guest }.into())
+}
 
 /// Records the target of the failed move that was requested at `requested_at`.
 pub(crate) fn record_failed_target(

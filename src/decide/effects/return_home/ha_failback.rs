@@ -21,6 +21,7 @@ use crate::effects::guest_health::resume_if_frozen;
 use crate::effects::moves::guest::{give_up_return, is_unlocked, leave_guest_on_node, set_guest_location};
 use crate::ha::{commands_to_clear_ha_error, ha_lets_guest_stay, is_failback_disabled};
 use crate::migratability;
+use crate::phases::recheck::is_home_being_rechecked;
 use crate::turn::CaseContext;
 
 /// The duration of two cycles of the HA manager. If HA has not begun a move within this time, it does not intend to.
@@ -84,7 +85,7 @@ pub(super) fn return_ha_guest(
     }
     let within = context.view.rules.limits.ha_return_within.0;
     let patience = if brings || will_ha_move_guest_back(context, id, &guest.node)? { within } else { TWO_HA_CYCLES };
-    if moving_now || !is_unlocked(guest) || age_at(now, since) < patience {
+    if moving_now || !is_unlocked(guest) || age_at(now, since) < patience || is_home_being_rechecked(context, debt) {
         return Ok(());
     }
     if context.attempt_count(&StepKey::Return(id)) >= context.view.rules.limits.migration_tries_max {

@@ -30,6 +30,7 @@ use super::moves::{first_home, missing_guests};
 use crate::faults::whole_seconds;
 use crate::gate::room::find_shortage_for_return;
 use crate::migratability;
+use crate::phases::recheck::is_home_being_rechecked;
 use crate::turn::CaseContext;
 use failback_plan::{FailbackProgress, MANUAL_MAINTENANCE, guests_yet_to_leave, try_start_return_migration};
 use home_storages::wait_for_storages;
@@ -282,8 +283,16 @@ fn return_non_ha_guest(
         give_up_return(context, id, debt, &guest.node, &why);
         return Ok(());
     }
-    if !move_retries::may_start_move(context, id, false)? || starts::must_wait_for_first_vm(context, debt) {
+    if is_home_being_rechecked(context, debt)
+        || !move_retries::may_start_move(context, id, false)?
+        || starts::must_wait_for_first_vm(context, debt)
+    {
         progress.not_ready.insert(id);
+        return Ok(());
+    }
+    if starts::has_every_vm_failed_to_return(context, debt) {
+        let why = format!("no VM could migrate to {node}, and a container would be stopped to try it");
+        give_up_return(context, id, debt, &guest.node, &why);
         return Ok(());
     }
     if progress.must_wait_for_earlier_move(context, id) {

@@ -92,6 +92,14 @@ pub(super) fn must_wait_for_first_vm(context: &CaseContext, debt: &GuestDebt) ->
     would_be_first_restart_at_home(context, debt) && running_vms_of_same_home(context, debt).any(is_being_tried)
 }
 
+/// Whether this is a running container, and every VM that was sent to its home node has failed to get there.
+pub(super) fn has_every_vm_failed_to_return(context: &CaseContext, debt: &GuestDebt) -> bool {
+    let has_failed = |(id, vm): (&GuestId, &GuestDebt)| {
+        matches!(vm.at, GuestLocation::Stays { .. }) && context.was_tried_in_phase(&StepKey::Return(*id))
+    };
+    would_be_first_restart_at_home(context, debt) && running_vms_of_same_home(context, debt).any(has_failed)
+}
+
 fn running_vms_of_same_home<'a>(
     context: &'a CaseContext,
     debt: &'a GuestDebt,
