@@ -63,6 +63,8 @@ pub(crate) fn format_date_and_letters(view: &CaseView) -> String {
         let begins = format_time_for_people(date.begins);
         let ends = format_time_for_people(date.ends);
         out.push_str(&format!("Date: {begins} to {ends}.\n"));
+    } else if view.case.schedule.emergency && !view.case.schedule.has_begun() {
+        out.push_str("Emergency: the work waits for no date and no customer.\n");
     }
     out.extend(view.letters_on_approval.map(|count| format!("{}\n", describe_letters_on_approval(count))));
     out

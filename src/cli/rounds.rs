@@ -67,7 +67,7 @@ pub enum RoundCommand {
         #[arg(long, value_name = "HASH")]
         plan: String,
     },
-    /// Give a rolling update a date, or another one; its approval stays valid.
+    /// Give a rolling update a date, or another one; with second_person, both approve again.
     Reschedule {
         /// The rolling update's name, which means the newest of that name, or an ID from `round show`.
         round: String,

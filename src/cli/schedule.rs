@@ -133,7 +133,7 @@ pub(crate) async fn schedule_drain(
         let status = client.get_json::<ServiceStatus>("/api/v1/status").await;
         let is_asked =
             view.situation.as_ref().is_some_and(|situation| situation.needs.contains(&OperatorNeed::Approval));
-        // Moving a date keeps the approval.
+        // Moving a date keeps one person's approval.
         let is_approved = matches!(view.case.phase, Phase::Preparing { approval: Some(_), .. });
         if let Ok(status) = status {
             let state = describe_email_state(status.mode, is_asked || !(args.yes || is_approved));
@@ -151,7 +151,7 @@ fn describe_email_state(mode: AutomationMode, awaits_approval: bool) -> &'static
         _ if awaits_approval => "The customer emails are drafts until the plan is approved. Read them",
         _ => {
             "The plan is approved, so the customer emails go out now. A new date keeps the approval and is \
-             announced at once. To preview one, add --dry-run.\nRead what customers get"
+             announced at once, unless two people must approve. To preview one, add --dry-run.\nRead what customers get"
         }
     }
 }

@@ -51,6 +51,7 @@ pub(crate) fn empty_plan(node: &NodeName) -> Plan {
         moves: Vec::new(),
         ha: BTreeMap::new(),
         ha_expected: BTreeMap::new(),
+        timing_changes: Default::default(),
         stops: BTreeMap::new(),
         stays: BTreeMap::new(),
         in_place: BTreeSet::new(),

@@ -53,7 +53,7 @@ pub(super) fn apply_request<'a>(
                 // Rescheduled work keeps its reason.
                 let moved = find_case_of_node(node, contexts).is_some_and(|case| case.schedule.date.is_some() && !yes);
                 if let Some(context) = find_context_of_node(node, contexts)
-                    && context.case.schedule.date.is_some_and(|old| old != date)
+                    && context.case.schedule.date != Some(date)
                 {
                     approval::cases::withdraw_approval_of_old_date(context);
                 }

@@ -67,8 +67,7 @@ impl FleetRecords {
         };
         let rounds: Vec<Round> = records.read_records(RecordFilter::Pending).await?;
         let halted = rounds.iter().filter(|round| round.status.is_halted());
-        let halted = halted
-            .filter_map(|round| Some((round.name().to_owned(), round.plan.approved_plan()?.plan.packages.clone())));
+        let halted = halted.filter_map(|round| Some((round.name().to_owned(), round.plan_in_use()?.packages.clone())));
         Ok(PrecedentEvidence { summary, packages, halted_rounds: halted.collect() })
     }
 }

@@ -91,13 +91,28 @@ pub(crate) fn withdraw_approval_from_trial(context: &mut CaseContext) {
     }
 }
 
-/// Withdraws what two people have to approve when one person moves its date or declares an emergency. Where one
-/// approval is enough, that order is itself the yes to the new time.
+/// Call it before one person gives the case a new date or declares an emergency. What two people have to approve loses
+/// its approvals. Where one approval is enough and was given, that order is itself the yes to the new time.
 pub(crate) fn withdraw_approval_of_old_date(context: &mut CaseContext) {
-    if ApprovalRule::for_case(&context.case, context.view).needs_second_person {
-        withdraw_approval(&mut context.case);
-        context.case.schedule.approved = None;
+    let case = &mut context.case;
+    if ApprovalRule::for_case(case, context.view).needs_second_person {
+        withdraw_approval(case);
+        case.schedule.approved = None;
+    } else if holds_approval(case) {
+        return;
     }
+    if let Phase::Preparing { shown, .. } = &mut case.phase {
+        *shown = None;
+        case.schedule.timing_changes.count_change();
+    }
+}
+
+fn holds_approval(case: &Case) -> bool {
+    let was_approved = case.schedule.approved.is_some()
+        || case.belongs_to_round()
+        || matches!(case.origin, CaseOrigin::Person { yes: true, .. })
+        || matches!(case.phase, Phase::Preparing { approval: Some(_), .. });
+    was_approved && !case.needs_approval()
 }
 
 fn withdraw_approval(case: &mut Case) {

@@ -185,6 +185,10 @@ fn due_reminder(
     if now >= work.planned_start? || !daytime.contains(now) {
         return None;
     }
+    if work.planned_start != Some(last.update.begins) {
+        // The work has a new date that awaits approval.
+        return None;
+    }
     let due = |before: &Period| {
         let at = last.update.begins.checked_sub(before.0).ok().and_then(|at| daytime.latest_reminder_time(at));
         at.is_some_and(|at| time_after(last.update.at, REMINDER_GAP) <= at && at <= now)

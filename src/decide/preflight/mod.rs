@@ -81,6 +81,7 @@ pub(crate) fn verdict_and_plan(
     checks.push(window::evaluate_work_window_check(&question, Ok(policy)));
     let verdict = Verdict { node: node.clone(), at: view.now, checks, cards };
     let planned = question.planned.map(|mut planned| {
+        planned.plan.timing_changes = case.map(|case| case.schedule.timing_changes).unwrap_or_default();
         planned.plan.warnings = verdict.warnings().filter(|wait| !wait.is_transient_warning()).cloned().collect();
         planned
             .plan

@@ -123,7 +123,8 @@ pub(super) fn proceed_without_waiting(
     if reason.trim().is_empty() {
         return Err(format!("customers may ask why; pitlane proceed {id} --reason TEXT"));
     }
-    if is_emergency && context.case.schedule.pending_date().is_some() {
+    let was_emergency = context.case.schedule.pending_date().is_none() && crate::customers::is_emergency(&context.case);
+    if is_emergency && !was_emergency {
         withdraw_approval_of_old_date(context);
     }
     let schedule = &mut context.case.schedule;

@@ -88,6 +88,9 @@ pub(super) fn reason_to_withdraw_case(turn: &mut RoundContext, case: &Case) -> O
     if turn.has_outdated_keys {
         return Some("the schedule of its rolling update has changed");
     }
+    if !turn.round.plan.was_approved() {
+        return Some("the new date of its rolling update is not approved");
+    }
     ensure_date_has_come(turn).is_err().then_some("its rolling update has a later date")
 }
 
@@ -140,7 +143,7 @@ pub(super) fn postpone_if_date_lies_ahead(turn: &mut RoundContext) {
     }
 }
 
-/// Gives a round a date, or another one. Its approval stays valid. `own_case` is the round's open case.
+/// Gives a round a date, or another one. `own_case` is the round's open case.
 ///
 /// # Errors
 /// A node is being updated, or the round cannot begin at that time.
@@ -151,14 +154,16 @@ pub(super) fn reschedule_round(
     own_case: Option<&Case>,
 ) -> Result<(), String> {
     let name = turn.round_name();
-    if let Some(case) = own_case.filter(|case| !matches!(case.phase, Phase::Preparing { .. })) {
+    if let Some(case) =
+        own_case.filter(|case| !matches!(case.phase, Phase::Preparing { .. }) || !case.owed.is_settled())
+    {
         return Err(format!(
             "{} is being updated; pitlane round pause {name} --reason WHY, and give the date when that node is done",
             case.node
         ));
     }
     let date = validate_round_date(&turn.round.file, begins, turn.view)?;
-    if turn.round.is_upcoming() && turn.round.date.is_some_and(|old| old.begins != begins) {
+    if turn.round.date.is_none_or(|old| old.begins != begins) {
         withdraw_approval_of_old_date(turn);
     }
     turn.round.date = Some(RoundDate { is_reached: !turn.round.is_upcoming(), ..date });
@@ -177,6 +182,7 @@ fn withdraw_approval_of_old_date(turn: &mut RoundContext) {
         round.plan = RoundPlanState::Planning;
         round.plan.offer_plan_for_approval(plan);
     }
+    round.plan.renew_offer_for_new_date();
 }
 
 /// # Errors

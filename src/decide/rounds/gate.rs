@@ -161,6 +161,9 @@ pub(crate) fn approval_from_round(case: &Case, plan: &Plan, view: &DecisionView)
     let wants_two = view.case_policy(case).is_ok_and(|policy| policy.respond.second_person);
     if wants_two && standing_approval::is_approved_by_configuration(round, view) {
         approval.second = Some(approval.by.clone());
+    } else if wants_two && !case.schedule.timing_changes.is_zero() {
+        // One person has given this node another time than the one that two approved.
+        return None;
     }
     covered.then_some(approval)
 }

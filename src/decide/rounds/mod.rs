@@ -93,11 +93,12 @@ fn open_next_case<'a>(
     if turn.round.status.has_ended() {
         return Ok(());
     }
+    if !turn.round.plan.was_approved() {
+        turn.ensure_no_plan_awaits_approval(String::new())?;
+        return dates::ensure_date_has_come(turn);
+    }
     dates::ensure_date_has_come(turn)?;
     gate::ensure_not_halted(&turn.round)?;
-    if !turn.round.plan.was_approved() {
-        return turn.ensure_no_plan_awaits_approval(String::new());
-    }
     loop {
         own_check::ensure_check_passed_after_work(turn, cases)?;
         planned_work::choose_next_node(turn, cases);

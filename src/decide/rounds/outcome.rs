@@ -21,7 +21,7 @@ use crate::view::DecisionView;
 /// Halts the round on a new alarm, or if a finished node goes down.
 pub(crate) fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseContext]) {
     let Ok(cluster) = turn.view.cluster() else { return };
-    if !turn.round.plan.was_approved() {
+    if turn.round.plan_in_use().is_none() {
         return;
     }
     // Ignore alarms of the node that is being worked on. Its reboot raises some, and its case stays in the proving

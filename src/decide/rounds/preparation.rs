@@ -105,6 +105,7 @@ fn plan_nodes_of_pass(turn: &mut RoundContext) -> Result<(), Wait> {
     }
     let mut plan = draft.round.latest_plan().cloned().unwrap_or_default();
     refusals.append(&mut plan.refusals);
+    plan.timing_changes = turn.round.latest_plan().map(|earlier| earlier.timing_changes).unwrap_or_default();
     let was_planned = turn.round.latest_plan().is_some();
     turn.round.preparation.pass = None;
     turn.round.preparation.planned_at = Some(turn.view.now);

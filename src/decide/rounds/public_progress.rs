@@ -75,7 +75,8 @@ impl<'r> RoundOutline<'r> {
     /// The round's date, as long as no drain has begun for it.
     fn awaited_start(&self) -> Option<Time> {
         let date = self.round.date.as_ref()?;
-        let is_under_way = self.published.is_some_and(|last| last.stage.is_under_way() && date.begins <= self.view.now);
+        let is_moved = date.begins > self.view.now && self.round.plan.was_approved();
+        let is_under_way = self.published.is_some_and(|last| last.stage.is_under_way()) && !is_moved;
         (!is_under_way && !self.is_draining()).then_some(date.begins)
     }
 
@@ -138,6 +139,7 @@ impl<'r> RoundOutline<'r> {
             first_update: self.first_update(),
             harm,
             has_date: self.round.date.is_some(),
+            is_date_approved: self.round.plan.was_approved(),
             expected_end: self.expected_end(),
         }
     }

@@ -33,6 +33,7 @@ pub(crate) struct PublicProgress {
     /// The worst harm of the approved plan, if this turn has one.
     pub harm: Option<GuestHarm>,
     pub has_date: bool,
+    pub is_date_approved: bool,
     /// When the work will be over; `None` if that depends on a person.
     pub expected_end: Option<Time>,
 }
@@ -64,6 +65,7 @@ pub(crate) fn updated_maintenance_of_case(
         first_update,
         harm,
         has_date: case.schedule.date.is_some(),
+        is_date_approved: case.schedule.approved.is_some(),
         expected_end: is_overdue.then(|| time_box::compute_time_box(case, view)?.home).flatten(),
     };
     if let Some(update) = next_maintenance_update(&maintenance, &progress, view) {
@@ -109,6 +111,11 @@ pub(crate) fn next_maintenance_update(
         _ if last.stage.is_over() && stage != starting_stage => return None,
         MaintenanceStage::Announced if moved && progress.has_date => {
             let is_same_date = (fresh.begins, fresh.ends) == (last.begins, last.ends);
+            if !is_same_date && !progress.is_date_approved {
+                // Customers learn only that the date they know has passed without the work.
+                let has_passed = last.stage == MaintenanceStage::Announced && view.now > last.begins;
+                return has_passed.then_some(MaintenanceUpdate { stage: MaintenanceStage::Postponed, ..same });
+            }
             MaintenanceUpdate {
                 change: if is_same_date { MaintenanceChange::Stage } else { MaintenanceChange::Moved },
                 ..fresh

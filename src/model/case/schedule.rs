@@ -9,7 +9,7 @@ use super::{Case, Phase};
 use crate::fault::FaultKey;
 use crate::harm::GuestHarm;
 use crate::ids::{CaseId, GuestId, NodeName};
-use crate::plan::PlanApproval;
+use crate::plan::{PlanApproval, TimingChanges};
 use crate::time::{Time, age_at, time_after};
 use crate::wait::{CustomerWait, Wait};
 
@@ -32,6 +32,8 @@ pub struct WorkSchedule {
     pub begun_at: Option<Time>,
     /// The harm to each guest according to the plan with which the work began.
     pub harm_begun: BTreeMap<GuestId, GuestHarm>,
+    #[serde(skip_serializing_if = "TimingChanges::is_zero")]
+    pub timing_changes: TimingChanges,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -51,7 +53,7 @@ pub struct ApprovedEffect {
     pub warnings: BTreeSet<String>,
 }
 
-/// Identifies when work would begin, which a plan's hash does not cover. It is only compared, never parsed.
+/// Identifies when work would begin, as a page showed it. It is only compared, never parsed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ShownTiming(pub String);
 

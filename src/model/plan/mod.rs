@@ -2,6 +2,7 @@
 
 mod effect;
 mod pause;
+mod timing_changes;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -10,6 +11,7 @@ pub use effect::{AffectedGuest, GuestFate, NodeMemoryChange, PlanEffect};
 pub use pause::RestartPause;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
+pub use timing_changes::TimingChanges;
 
 use super::ids::{GuestId, HostName, NodeName, OsdId, Person, PlanHash};
 use super::observed::GuestKind;
@@ -48,11 +50,13 @@ pub struct Plan {
     /// The expected duration, which is not part of the approval. `None` if nothing moves or it is unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub forecast: Option<DrainForecast>,
+    #[serde(default, skip_serializing_if = "TimingChanges::is_zero")]
+    pub timing_changes: TimingChanges,
 }
 
 impl Plan {
-    /// The hash to which an approval is bound. It covers the guests, the targets, HA's choices and the kinds of
-    /// warning, but no readings and not the order of the moves.
+    /// The hash to which an approval is bound. It covers the guests, the targets, HA's choices, the kinds of
+    /// warning and changes of the timing, but no readings and not the order of the moves.
     pub fn approval_hash(&self) -> PlanHash {
         let moves: BTreeMap<GuestId, (&NodeName, MoveMethod)> =
             self.moves.iter().map(|m| (m.guest, (&m.to, m.how))).collect();
@@ -67,7 +71,8 @@ impl Plan {
         } else {
             serde_json::to_vec(&(what, &self.in_place))
         };
-        let bytes = bytes.expect("names, numbers and flags always serialise");
+        let mut bytes = bytes.expect("names, numbers and flags always serialise");
+        self.timing_changes.append_to_hash_input(&mut bytes);
         PlanHash(hex::encode(Sha256::digest(bytes)))
     }
 

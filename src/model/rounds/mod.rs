@@ -183,6 +183,15 @@ impl Round {
         self.plan.pending_offer().map(|offer| &offer.plan).or(self.plan.approved_plan().map(|approved| &approved.plan))
     }
 
+    /// The approved plan; or the plan with which the round began, while its new date awaits approval.
+    pub fn plan_in_use(&self) -> Option<&RoundPlan> {
+        match self.plan.approved_plan() {
+            Some(approved) => Some(&approved.plan),
+            None if self.has_begun() => self.latest_plan(),
+            None => None,
+        }
+    }
+
     /// Ends the round. That lifts its halt and drops a changed plan that awaits approval.
     pub fn end_with(&mut self, end: RoundEnd) {
         self.status = RoundStatus::Ended { end, stop_request: self.status.stop_request().cloned() };

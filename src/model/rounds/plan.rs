@@ -11,7 +11,7 @@ use crate::harm::DowntimeKind;
 use crate::ids::{GuestId, NodeName, PlanHash};
 use crate::observed::ClusterSnapshot;
 use crate::observed::software::PackageVersions;
-use crate::plan::{GuestFate, MoveMethod, Plan, PlanEffect};
+use crate::plan::{GuestFate, MoveMethod, Plan, PlanEffect, TimingChanges};
 use crate::rules::rounds::RoundFile;
 use crate::text::hex;
 use crate::text::words::{format_count, format_guest_ids, format_list};
@@ -49,6 +49,8 @@ pub struct RoundPlan {
     /// Empty unless Ceph's version changes.
     #[serde(default, skip_serializing_if = "MultiMdsFilesystems::is_empty")]
     pub filesystems: MultiMdsFilesystems,
+    #[serde(default, skip_serializing_if = "TimingChanges::is_zero")]
+    pub timing_changes: TimingChanges,
 }
 
 /// The guests that are interrupted, and how.
@@ -103,6 +105,7 @@ impl RoundPlan {
         bytes.extend(self.filesystems.0.keys().flat_map(|name| format!("\ncephfs {name}").into_bytes()));
         bytes.extend(self.check.iter().flat_map(|hash| format!("\ncheck {hash}").into_bytes()));
         bytes.extend(self.in_place.iter().flat_map(|node| format!("\nin place {node}").into_bytes()));
+        self.timing_changes.append_to_hash_input(&mut bytes);
         PlanHash(hex::encode(Sha256::digest(bytes)))
     }
 

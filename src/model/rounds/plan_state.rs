@@ -78,6 +78,18 @@ impl RoundPlanState {
         };
     }
 
+    /// Gives the offered plan, if there is one, a new hash because the round's date has changed.
+    pub fn renew_offer_for_new_date(&mut self) {
+        if let Self::Offered(offer) | Self::ChangeOffered { offer, .. } = self {
+            offer.plan.timing_changes.count_change();
+            offer.first_approver = None;
+        }
+        // Later offers are derived from the approved plan, and compared with it.
+        if let Self::ChangeOffered { approved, offer } = self {
+            approved.plan.timing_changes = offer.plan.timing_changes;
+        }
+    }
+
     /// Records the first of two approvals of the offered plan.
     pub fn record_first_approver(&mut self, approver: Person) {
         if let Self::Offered(offer) | Self::ChangeOffered { offer, .. } = self {

@@ -40,7 +40,7 @@ impl Round {
     /// What the round has done so far, and what it has left out.
     pub fn summarize_result(&self) -> Vec<RoundSummaryLine> {
         let not_done: Vec<&NodeName> = self.remaining_nodes().map(|entry| &entry.node).collect();
-        let restore = self.plan.approved_plan().map(|approved| approved.plan.filesystems.restore_commands());
+        let restore = self.plan_in_use().map(|plan| plan.filesystems.restore_commands());
         let lines = [
             ("Installed", self.describe_installed_packages()),
             ("Script", self.describe_script_runs()),

@@ -187,6 +187,7 @@ impl WebFixture {
             moves: vec![step],
             ha: Default::default(),
             ha_expected: Default::default(),
+            timing_changes: Default::default(),
             stops: [(GuestId(102), if name == "web1" { "a passed-through device".into() } else { name.into() })].into(),
             stays: Default::default(),
             warnings: Vec::new(),

@@ -74,7 +74,7 @@ impl RoundFacts<'_> {
         html! {
             @if is_idle {
                 @let summary = if round.date.is_some() && !round.has_begun() { "Not on this date?" } else { "At a later date?" };
-                (fold("reschedule", summary, "An approval stays valid. Customers who were notified are told the new date.", render_begin_field(self.now), "Plan it for that date"))
+                (fold("reschedule", summary, "An approval stays valid, unless it takes two people. Customers who were notified are told the approved date.", render_begin_field(self.now), "Plan it for that date"))
             }
             @if skips_date { (action("stop", "Skip this date", "Nothing is updated. The schedule goes on with its next date.", reason.clone())) }
             details.fold.actions { summary { "More actions" }
