@@ -544,7 +544,7 @@ components:
             type: object
             required: [need]
             properties:
-              need: {enum: [recovery, answer, approval, blocked, customers]}
+              need: {enum: [reboot, recovery, answer, approval, blocked, customers]}
               objections: {type: integer}
               calls: {type: integer}
         failure:

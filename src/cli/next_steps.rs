@@ -118,7 +118,7 @@ pub(crate) fn format_next_commands(view: &CaseView) -> String {
             }
             OperatorNeed::Answer => format!("pitlane conversation {id}"),
             OperatorNeed::Customers { .. } => format!("pitlane customers calls {id}"),
-            OperatorNeed::Recovery | OperatorNeed::Approval | OperatorNeed::Blocked => continue,
+            OperatorNeed::Reboot | OperatorNeed::Recovery | OperatorNeed::Approval | OperatorNeed::Blocked => continue,
         };
         out.push_str(&format!("{}: {command}\n", capitalize_first(&need.to_string())));
     }

@@ -27,6 +27,7 @@ use super::rules::ProofCheck;
 use super::rules::shared_budget::BudgetSlot;
 use super::status_page::maintenance::PublicMaintenance;
 use super::step::{AttemptLog, Step};
+use super::text::words::format_guest_ids;
 use super::time::{Period, Time};
 use super::verdict::Verdict;
 
@@ -119,8 +120,25 @@ impl StoredState {
         self.outages
             .iter()
             .filter(|outage| outage.is_reported_or_in_recovery())
-            .map(|outage| (outage.node.clone(), outage.headline()))
+            .map(|outage| (outage.node.clone(), self.outage_headline(outage)))
             .collect()
+    }
+
+    /// The most urgent fact about the outage's node.
+    pub fn outage_headline(&self, outage: &Outage) -> String {
+        match self.guests_that_may_run_twice(&outage.node) {
+            Some(guests) => {
+                let guests: Vec<GuestId> = guests.iter().copied().collect();
+                format!("{} is back and was never off: {} may run twice", outage.node, format_guest_ids(&guests))
+            }
+            None => outage.headline(),
+        }
+    }
+
+    /// The guests that were taken from the node, if it has rejoined without a reboot.
+    pub fn guests_that_may_run_twice(&self, node: &NodeName) -> Option<&BTreeSet<GuestId>> {
+        let takeover = self.takeovers.iter().find(|takeover| &takeover.node == node)?;
+        (takeover.rejoined_at.is_some() && takeover.paged_uptime_secs.is_some()).then_some(&takeover.guests)
     }
 }
 

@@ -10,6 +10,7 @@
 //!   and `tried 101 10m`.
 //! - `at 1m recovery copy 101`: copies the guest's commands. `paste 101` runs the copied commands, or else the current
 //!   ones.
+//! - `at 1m recovery needs pve2`: who has to act on the node, the headline of its outage, and what operators must do.
 //! - `at 1m recovery go-home 101`: runs the failback commands that name this guest.
 //! - `at 1m storage local-lvm dies on pve2`; also `works`.
 //! - `at 1m bmc unread for 30s`: the first reading of each BMC takes that long, as after a restart.
@@ -184,6 +185,15 @@ impl StoryRunner {
                 let owed = OwedView::list_for(&[], &[], &snapshot.state.outages).into_iter().flat_map(|one| one.shell);
                 let lines: Vec<_> = failures.map(|failure| failure.describe_next_step()).chain(owed).collect();
                 self.remarks.push((now, format!("({})", lines.join("\n           "))));
+                return Ok(());
+            }
+            ["needs", node] => {
+                let snapshot = self.reconciler.subscribe_snapshots().borrow().clone();
+                let situation = snapshot.node_situations().into_iter().find(|one| one.node.as_str() == *node);
+                let situation = situation.ok_or_else(|| format!("there is no node {node}"))?;
+                let mut lines = Vec::from_iter(snapshot.state.outage_headlines().remove(&situation.node));
+                lines.extend(situation.needs.iter().map(ToString::to_string));
+                self.remarks.push((now, format!("(next to act: {}. {})", situation.actor, lines.join(". "))));
                 return Ok(());
             }
             ["go-home", guest] => return self.run_failback_commands(parse_guest_id(guest)?).await,

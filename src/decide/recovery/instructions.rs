@@ -52,7 +52,7 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
     Some(RecoveryPlan {
         node: node.clone(),
         at: view.now,
-        headline: outage.headline(),
+        headline: view.state.outage_headline(outage),
         since: Some(outage.since),
         offline: outage.is_node_offline(),
         case: outage.case,

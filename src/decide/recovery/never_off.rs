@@ -60,7 +60,8 @@ pub(super) fn track_takeovers(view: &DecisionView, decision: &mut TurnDecision) 
         }
         let Some(mut takeover) = current_takeover(node, view) else { continue };
         match judge_uptime(&takeover, cluster, view.now) {
-            UptimeFinding::Offline | UptimeFinding::Unknown => {}
+            UptimeFinding::Offline => takeover.rejoined_at = None,
+            UptimeFinding::Unknown => {}
             UptimeFinding::NeverOff { uptime_secs } => page_once(&mut takeover, uptime_secs, view, decision),
             UptimeFinding::Rebooted => {
                 if takeover.paged_uptime_secs.is_some() {

@@ -1,15 +1,22 @@
 //! A node that answers by any way is not off, whatever a person, a BMC or HA's watchdog says.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observation::Observed;
+use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{Outage, RecoveryRequest};
 use pitlane_model::request::RequestKind;
 use pitlane_model::state::StoredState;
+use pitlane_model::time::age_at;
 use pitlane_model::wait::{ClusterWait, Wait};
 
+use super::power_off_evidence::verified_power_state_or_reason;
 use crate::view::DecisionView;
+
+/// A node that is cut off answers until its watchdog resets it, which takes up to 70 s. A probe adds a few seconds.
+const WATCHDOG_DEADLINE: Duration = Duration::from_secs(80);
 
 /// Checks that a failed node has not answered in this turn. Silence alone does not prove that it is off.
 pub(crate) fn ensure_node_is_silent(node: &NodeName, view: &DecisionView) -> Result<(), Wait> {
@@ -36,11 +43,21 @@ pub fn plan_node_probes<'a>(state: &'a StoredState, previous: &Observed) -> BTre
     state.outages.iter().filter(needs_probe).map(|outage| &outage.node).chain(being_confirmed).collect()
 }
 
-/// Drops the power-off confirmation of each node that answers, so that it does not count again if the node falls silent.
-pub(super) fn drop_refuted_confirmations(outages: &mut [Outage], view: &DecisionView) {
+/// Discards the evidence that a node's answer contradicts, so that it does not count again if the node falls silent.
+pub(super) fn discard_refuted_evidence(outages: &mut [Outage], view: &DecisionView) {
     for outage in outages {
-        if ensure_node_is_silent(&outage.node, view).is_err() {
+        let is_answering = ensure_node_is_silent(&outage.node, view).is_err();
+        if is_answering {
             outage.availability.clear_power_off_confirmation();
+        }
+        match outage.availability.offline_since() {
+            Some(since) => outage.refuted.watchdog |= is_answering && age_at(view.now, since) > WATCHDOG_DEADLINE,
+            None => outage.refuted.watchdog = false,
+        }
+        match verified_power_state_or_reason(&outage.node, view) {
+            Ok(OnOff::Off) => outage.refuted.bmc |= is_answering,
+            Ok(OnOff::On) => outage.refuted.bmc = false,
+            Err(_) => {}
         }
     }
 }

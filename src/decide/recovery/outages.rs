@@ -82,7 +82,7 @@ impl<'a> OutageTracker<'a> {
             });
         }
         super::lost_quorum::expire_power_off_confirmations(&mut outages, view);
-        super::node_answers::drop_refuted_confirmations(&mut outages, view);
+        super::node_answers::discard_refuted_evidence(&mut outages, view);
         super::never_off::track_takeovers(view, decision);
         Self { view, facts, outages }
     }

@@ -27,6 +27,7 @@ type EvidenceResult = Result<String, String>;
 
 pub(crate) fn collect_power_off_evidence(outage: &Outage, view: &DecisionView) -> Vec<NodeOffEvidence> {
     let bmc = verified_power_state_or_reason(&outage.node, view).and_then(|power| match power {
+        OnOff::Off if outage.refuted.bmc => Err("it says off, but also said so while the node answered".to_owned()),
         OnOff::Off => Ok("the power is off, and the serial number matches".to_owned()),
         OnOff::On => Err("the power is on".to_owned()),
     });
@@ -103,6 +104,8 @@ fn watchdog_evidence(outage: &Outage, view: &DecisionView) -> EvidenceResult {
         Err("HA is disarmed".to_owned())
     } else if !in_service || !ha.watchdogs.contains(&outage.node) {
         Err("it was not active on that node, even if HA says \"fencing acknowledged\"".to_owned())
+    } else if outage.refuted.watchdog {
+        Err("it was active, but the node answered after it should have been reset".to_owned())
     } else if age_at(view.now, since) < WATCHDOG_RESET_TIME {
         Err("it was active, and counts as evidence after two minutes".to_owned())
     } else {

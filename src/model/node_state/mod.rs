@@ -122,7 +122,7 @@ impl TurnSnapshot {
             Some(Case { phase: Phase::Confirming { .. }, .. }) => NodeCondition::Watched,
             _ => NodeCondition::InService,
         };
-        let needs = needs::collect_needs(&self.state, case, failure.as_ref());
+        let needs = needs::collect_needs(&self.state, node, case, failure.as_ref());
         let actor = match case {
             _ if !needs.is_empty() => NextActor::Operator,
             Some(case) if is_with_technician(case) => NextActor::Technician,

@@ -8,16 +8,18 @@ use serde::{Deserialize, Serialize};
 use super::NodeFailure;
 use crate::case::{Case, Phase};
 use crate::customers::{ContactStatus, Correspondence};
-use crate::ids::{CaseId, CustomerId};
+use crate::ids::{CaseId, CustomerId, NodeName};
 use crate::state::StoredState;
 use crate::text::words::{format_count, format_list};
 use crate::time::Time;
-use crate::wait::{CustomerWait, Wait};
+use crate::wait::{ClusterWait, CustomerWait, Wait};
 
 /// One thing that an operator has to do. The variants are ordered from the most to the least urgent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case", tag = "need")]
 pub enum OperatorNeed {
+    /// The node has rejoined without a reboot after its guests were recovered elsewhere.
+    Reboot,
     /// The node has failed; [`NodeFailure::next_step`] says what to do.
     Recovery,
     /// The technician waits for an answer, or the work is stopped until an operator lets it go on.
@@ -46,10 +48,14 @@ pub struct CustomerObjection {
 
 pub(super) fn collect_needs(
     state: &StoredState,
+    node: &NodeName,
     case: Option<&Case>,
     failure: Option<&NodeFailure>,
 ) -> Vec<OperatorNeed> {
     let mut needs = Vec::new();
+    if state.guests_that_may_run_twice(node).is_some() {
+        needs.push(OperatorNeed::Reboot);
+    }
     // The repair is an operator's task only until a case has the node, or an operator closes the recovery.
     let is_repair_arranged = |failure: &NodeFailure| !failure.has_plan || case.is_some_and(Case::is_holding_node);
     if failure.is_some_and(|failure| !(failure.only_repair_remains() && is_repair_arranged(failure))) {
@@ -61,6 +67,7 @@ pub(super) fn collect_needs(
     // These waits only repeat a need that is listed by itself.
     let is_wait_listed = match &case.wait {
         Some(Wait::Customer(CustomerWait::CustomersObject { .. })) => !open.is_empty(),
+        Some(Wait::Cluster(ClusterWait::NodeNeverOff { .. })) => needs.contains(&OperatorNeed::Reboot),
         _ => matches!(case.phase, Phase::Stranded { .. }) && !needs.is_empty(),
     };
     let hold = case.conversation.hold();
@@ -115,6 +122,7 @@ impl CustomerObjection {
 impl fmt::Display for OperatorNeed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {
+            Self::Reboot => f.write_str("it was never off, so recovered guests may run twice; reboot it at once"),
             Self::Recovery => f.write_str("the node has to be recovered"),
             Self::Answer => f.write_str("the technician waits for an answer"),
             Self::Approval => f.write_str("the plan has to be approved"),

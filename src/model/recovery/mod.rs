@@ -35,7 +35,7 @@ pub use failback::{Failback, FailbackEvent, FailbackMigration, FailbackOrder};
 pub use finding::{CardColour, CardCounts, FindingKind, ReadinessCounts, RecoveryFinding};
 pub use history::{GuestHistory, KnownGuest};
 pub use losses::{LostDisk, RecoveryLosses};
-pub use outage::{GuestOutcome, GuestRestore, Outage, RestoreResult};
+pub use outage::{GuestOutcome, GuestRestore, Outage, RefutedEvidence, RestoreResult};
 pub use outage_states::{NodeAvailability, OutageResponse};
 pub use power::{
     PowerCall, PowerCallOutcome, PowerCallReport, PowerOrder, PowerOrderState, PowerReading, format_power_command,

@@ -47,6 +47,22 @@ pub struct Outage {
     pub power_order: Option<PowerOrder>,
     pub execution: OutageExecution,
     pub failback: Failback,
+    pub refuted: RefutedEvidence,
+}
+
+/// The sources that claimed that the node was off while it answered. Its later silence does not make them right.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct RefutedEvidence {
+    /// Set until the node has rejoined the cluster.
+    pub watchdog: bool,
+    /// Set until the BMC has reported that the power is on.
+    pub bmc: bool,
+}
+
+impl RefutedEvidence {
+    pub(super) fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
 }
 
 /// The recovery of one guest in an outage.
@@ -118,6 +134,7 @@ impl Outage {
             power_order: None,
             execution: OutageExecution::default(),
             failback: Failback::default(),
+            refuted: RefutedEvidence::default(),
         }
     }
 

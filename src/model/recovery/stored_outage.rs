@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Failback, GuestExecution, GuestRecoveryInfo, GuestRestore, NodeAvailability, Outage, OutageExecution,
-    OutageResponse, PowerOrder, RestorePlan, RestoreProgress, RestoreResult,
+    OutageResponse, PowerOrder, RefutedEvidence, RestorePlan, RestoreProgress, RestoreResult,
 };
 use crate::ids::{CaseId, NodeName, Person};
 use crate::status_page::maintenance::EtaStatus;
@@ -42,6 +42,8 @@ pub(super) struct StoredOutage {
     execution: OutageExecution,
     #[serde(default, skip_serializing_if = "Failback::is_empty")]
     failback: Failback,
+    #[serde(default, skip_serializing_if = "RefutedEvidence::is_empty")]
+    refuted: RefutedEvidence,
 }
 
 #[derive(Serialize, Deserialize)]
@@ -90,6 +92,7 @@ impl From<StoredOutage> for Outage {
             returned_at: stored.returned_at,
             power_order: stored.power_order,
             failback: stored.failback,
+            refuted: stored.refuted,
             execution: stored.execution,
         }
     }
@@ -123,6 +126,7 @@ impl From<Outage> for StoredOutage {
             returned_at: outage.returned_at,
             power_order: outage.power_order,
             failback: outage.failback,
+            refuted: outage.refuted,
             execution: outage.execution,
             closed: outage.response.is_closed(),
         }

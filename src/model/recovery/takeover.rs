@@ -15,7 +15,7 @@ pub struct GuestTakeover {
     pub node: NodeName,
     pub guests: BTreeSet<GuestId>,
     pub offline_since: Time,
-    /// When the node was first seen online again with its old uptime.
+    /// When the node was first seen online again with its old uptime; `None` while it is offline.
     pub rejoined_at: Option<Time>,
     /// The node's uptime when operators were paged; `None` until then.
     pub paged_uptime_secs: Option<u64>,

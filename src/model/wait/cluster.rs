@@ -137,7 +137,10 @@ impl Reason for ClusterWait {
             Self::NotAMember { .. } => "write the name as /cluster/status spells it".to_owned(),
             Self::NodeOffline { node } => format!("a node that is down cannot be drained; see pitlane recovery {node}"),
             Self::NodeAnswers { node, .. } => format!("switch {node} off, or repair its cluster network"),
-            Self::NodeNeverOff { node, .. } => format!("reboot {node} at once, then check the disks of these guests"),
+            Self::NodeNeverOff { node, .. } => format!(
+                "reboot {node} at once, then check the disks of these guests; until the reboot, HA can still move its \
+                 own guests there"
+            ),
             Self::NodeNotBack => "switch the node on".to_owned(),
             Self::NoMemberAnyMore { node } => format!(
                 "join it to the cluster again as {node}; or pitlane retire {case} --reason WHY undoes pitlane's \

@@ -68,7 +68,7 @@ async fn render_case_page(
         @if let Some(banner) = &paused { (banner) } @else if !conversation.replaces_case_banner(case_view.situation.as_ref()) { (case_banner::render_case_banner(&base, caller, &case_view, plan, now)) }
         (conversation.render_banner())
         @if let Some(outage) = last.state.outages.iter().find(|outage| outage.case == Some(id) && outage.is_reported_or_in_recovery() && outage.only_failback_remains()) {
-            section.card { h2 { a href={ (base) "/recovery/" (case.node) } { (outage.headline()) } } }
+            section.card { h2 { a href={ (base) "/recovery/" (case.node) } { (last.state.outage_headline(outage)) } } }
         }
         div.cols {
             div {

@@ -143,6 +143,10 @@ pub(crate) fn banner_mark_title_and_text(
             };
             (mark, word.to_owned(), text)
         }
+        _ if let Some(need @ OperatorNeed::Reboot) = need => {
+            let text = html! { (words::to_sentence(&need.to_string(), 200)) "." };
+            (StatusMark::ActionNeeded, format!("{node} must be rebooted"), text)
+        }
         _ if let Some(failure) =
             failure.filter(|_| matches!(need, None | Some(OperatorNeed::Recovery | OperatorNeed::Answer))) =>
         {

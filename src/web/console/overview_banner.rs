@@ -99,6 +99,10 @@ impl OverviewFacts<'_> {
         let node = &situation.node;
         let now = self.now;
         let (title, text, link_text) = match need {
+            OperatorNeed::Reboot => {
+                let text = html! { p { (words::to_sentence(&need.to_string(), 200)) "." } };
+                return Some(new_banner(StatusMark::ActionNeeded, format!("{node} must be rebooted"), text, None));
+            }
             OperatorNeed::Recovery => return self.failure_banner(situation),
             OperatorNeed::Approval => return Some(self.approval_banner(case?)),
             OperatorNeed::Answer => {
