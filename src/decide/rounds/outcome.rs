@@ -184,9 +184,11 @@ fn halt_kind_and_reason(event: &JournalEvent, is_node_skipped: bool) -> Option<(
                     | WorkWait::RebootIgnored { .. }
                     | WorkWait::BridgesMissing { .. },
                 )
-                | Wait::Alarm(AlarmWait::SecondFailure { .. })
                 | Wait::Cluster(ClusterWait::NodeNotBack)),
         }) => (StopOn::Failure, wait.to_string()),
+        JournalEvent::Case(CaseEvent::Waits { wait: wait @ Wait::Alarm(AlarmWait::SecondFailure { .. }) }) => {
+            (StopOn::Failure, format!("{wait}; while that lasts, resuming starts no work"))
+        }
         JournalEvent::Case(CaseEvent::Waits { wait: Wait::Work(WorkWait::NotBackAfterReboot { node, .. }) }) => {
             (StopOn::Failure, format!("{node} did not come back in time"))
         }

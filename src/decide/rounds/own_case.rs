@@ -6,7 +6,7 @@ use pitlane_model::case::{CaseEnding, CaseOrigin, Phase};
 use pitlane_model::journal::RepairEvent;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::rules::{AutomationMode, FaultResponse};
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{AlarmWait, Wait};
 
 use super::round_turn::RoundContext;
 use super::{dates, gate, planned_work, versions};
@@ -72,9 +72,9 @@ fn supervise_started_round_case(turn: &mut RoundContext, case: &mut CaseContext)
         return Ok(());
     }
     let jobs_held = turn.round.status.current_halt().is_some_and(|halt| halt.holds_jobs);
-    if let Some(stop) =
-        turn.round.status.stop_request().cloned().filter(|_| not_begun || jobs_held || has_failed_in_place)
-    {
+    let has_second_failure = matches!(case.case.wait, Some(Wait::Alarm(AlarmWait::SecondFailure { .. })));
+    let cannot_finish = jobs_held || has_failed_in_place || has_second_failure;
+    if let Some(stop) = turn.round.status.stop_request().cloned().filter(|_| not_begun || cannot_finish) {
         // The result can be ignored. The abort is refused only if the node has died, and the case has then already
         // alerted an operator.
         drop(abort_case(case, stop));
