@@ -120,7 +120,7 @@ impl ClusterService {
             configuration: process.configuration.clone(),
             standalone: process.standalone.clone(),
         };
-        let adapters = wiring::build_adapters(config, &context)?;
+        let adapters = wiring::build_adapters(config, &context, None)?;
         if let Some(ticket_system) = adapters.ticket_system() {
             let reload = process.reload.clone();
             let since = process.reload.config_active_since();

@@ -6,6 +6,7 @@
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use async_trait::async_trait;
+use pitlane_adapters::bmc::BmcAdapter;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::NodeName;
@@ -165,6 +166,10 @@ impl Leadership {
         current.adapters = adapters;
         current.rules = rules;
         current.channels = channels;
+    }
+
+    pub(crate) fn bmc_adapter(&self) -> Option<Arc<BmcAdapter>> {
+        self.lock_setup().adapters.bmcs.clone()
     }
 
     fn lock_setup(&self) -> MutexGuard<'_, CurrentSetup> {

@@ -304,7 +304,9 @@ impl Reloader {
         for cluster_service in self.cluster_services.iter() {
             let name = cluster_service.name.as_ref().map(ClusterName::as_str);
             let config = service.find_cluster(name).map_err(|text| vec![text])?.clone();
-            let adapters = service::build_adapters(&config, &cluster_service.context).map_err(mistake)?;
+            let bmcs = cluster_service.leadership.bmc_adapter();
+            let adapters =
+                service::build_adapters(&config, &cluster_service.context, bmcs.as_deref()).map_err(mistake)?;
             let channels = service::build_channels(&config, cluster_service.name.as_ref()).map_err(mistake)?;
             hooks.push(adapters.ticket_webhook_router());
             let public = PublicSetup::from_config(&config, cluster_service).map_err(mistake)?;

@@ -2,6 +2,7 @@
 //! needs no running service and writes nothing. If a service's store is readable, its open cases are taken into
 //! account.
 
+use std::io::Write as _;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -16,6 +17,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::rules::CephSetup;
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
+use pitlane_model::text::sanitize::{join_into_one_line, sanitize_for_terminal};
 use pitlane_model::text::words::format_list;
 use pitlane_ports::{Clock, StorePort};
 use pitlane_reconcile::{BackupLister, Ports, Reconciler, read_monitor_once};
@@ -92,7 +94,8 @@ pub(crate) async fn compute_verdicts(
     Ok(judged.iter().map(|one| VerdictWithPlan { in_place: None, ..one.for_manual_drain().clone() }).collect())
 }
 
-/// Reads the hardware monitor's sources once, if it is configured, and returns the alerts that fire.
+/// Reads the hardware monitor's sources once, if it is configured, and returns the alerts that fire. It warns of
+/// each node that it cannot read.
 ///
 /// # Errors
 /// The configuration is invalid, or the cluster's members cannot be read.
@@ -117,7 +120,13 @@ pub(super) async fn read_hardware_alerts(config: &ClusterConfig) -> Result<Vec<A
     let nobody = Default::default();
     let view = ports.pve.observe_cluster(&nobody, &Default::default(), &nobody).await;
     let unseen = || CliError::new(CliExit::Unseen, "the cluster cannot be read; pitlane doctor says why");
-    Ok(read_monitor_once(&ports, rules, view.first.last_value().ok_or_else(unseen)?).await)
+    let found = read_monitor_once(&ports, rules, view.first.last_value().ok_or_else(unseen)?).await;
+    for (node, why) in &found.unread_nodes {
+        let warning = format!("Warning: {node} may have a fault, because its hardware cannot be read: {why}.");
+        // Ignore write errors: the reader may have closed the pipe.
+        let _ = writeln!(std::io::stderr(), "{}", sanitize_for_terminal(&join_into_one_line(&warning)));
+    }
+    Ok(found.alerts)
 }
 
 /// Loads the service's state, and copies its firing alerts into `memory_store`. Returns `None` if there is no store or
@@ -163,7 +172,7 @@ pub(super) fn build_standalone_ports(config: &ClusterConfig, stored: StoreHandle
         configuration: None,
         standalone: None,
     };
-    Ok(wiring::build_adapters(&config, &context)?.ports_with_store(&context.stored))
+    Ok(wiring::build_adapters(&config, &context, None)?.ports_with_store(&context.stored))
 }
 
 /// Asks Proxmox whether the cluster has Ceph, because a minimal configuration does not say so. If the answer is

@@ -38,6 +38,7 @@ pub(crate) struct Adapters {
     ports: Ports,
     tickets: TicketSetup,
     jobs: JobSheetSettings,
+    pub bmcs: Option<Arc<BmcAdapter>>,
 }
 
 impl Adapters {
@@ -71,9 +72,15 @@ impl Adapters {
     }
 }
 
+/// `previous_bmcs` is the adapter that a reload replaces.
+///
 /// # Errors
 /// The configuration is invalid. The external systems need not be reachable.
-pub(crate) fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -> Result<Adapters, CliError> {
+pub(crate) fn build_adapters(
+    config: &ClusterConfig,
+    context: &ClusterContext,
+    previous_bmcs: Option<&BmcAdapter>,
+) -> Result<Adapters, CliError> {
     let stored = &context.stored;
     let clock = context.clock.clone();
     let board = stored.board.clone();
@@ -87,7 +94,7 @@ pub(crate) fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -
     let pve = ProxmoxAdapter::with_https(options, clock.clone()).map_err(|e| command_failed_error("proxmox", e))?;
     // One adapter serves both ports of a system, so that a BMC has one session.
     let pve = Arc::new(pve);
-    let bmcs = build_bmc_adapter(config, &clock)?;
+    let bmcs = build_bmc_adapter(config, &clock, previous_bmcs)?;
     // Only the service monitors. A command would leave alerts behind that nothing ends.
     let is_service = context.is_long_running();
     let ports = Ports {
@@ -102,7 +109,7 @@ pub(crate) fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -
         bmc: bmcs.clone().map(|bmcs| bmcs as Arc<dyn BmcPort>),
         restore: build_restore_script(config).map(|script| Arc::new(script) as Arc<dyn RestorePort>),
         disk_monitor: is_service.then_some(pve as Arc<dyn DiskMonitorPort>),
-        bmc_monitor: bmcs.filter(|_| is_service).map(|bmcs| bmcs as Arc<dyn BmcMonitorPort>),
+        bmc_monitor: bmcs.clone().filter(|_| is_service).map(|bmcs| bmcs as Arc<dyn BmcMonitorPort>),
         tickets: tickets.build_ticket_port(board),
         store: stored.store.clone(),
         clock,
@@ -115,7 +122,7 @@ pub(crate) fn build_adapters(config: &ClusterConfig, context: &ClusterContext) -
     if is_service {
         super::table_copies::log_tables_and_keep_copies(config);
     }
-    Ok(Adapters { ports, tickets, jobs: super::job_sheet_settings(config, context.cluster.as_ref()) })
+    Ok(Adapters { ports, tickets, bmcs, jobs: super::job_sheet_settings(config, context.cluster.as_ref()) })
 }
 
 /// In a fleet, filters the alerts down to this cluster's, because clusters may share an Alertmanager.
@@ -185,18 +192,25 @@ pub(super) fn build_prometheus_client(
     Ok(Some(prometheus.with_node_mapping(&config.rules.mapping)))
 }
 
-fn build_bmc_adapter(config: &ClusterConfig, clock: &Arc<dyn Clock>) -> Result<Option<Arc<BmcAdapter>>, CliError> {
+fn build_bmc_adapter(
+    config: &ClusterConfig,
+    clock: &Arc<dyn Clock>,
+    previous: Option<&BmcAdapter>,
+) -> Result<Option<Arc<BmcAdapter>>, CliError> {
     let nodes = bmc_configs(&config.bmc.nodes)?;
     if nodes.is_empty() {
         return Ok(None);
     }
-    let bmcs = BmcAdapter::with_power_logins(
+    let mut bmcs = BmcAdapter::with_power_logins(
         nodes,
         bmc_power_logins(&config.bmc.nodes),
         config.state.join("bmc"),
         clock.clone(),
     )
     .map_err(|e| command_failed_error("bmc", e))?;
+    if let Some(previous) = previous {
+        bmcs.keep_readings_of(previous);
+    }
     Ok(Some(Arc::new(bmcs)))
 }
 

@@ -94,6 +94,20 @@ impl SwitchedBmc {
 }
 
 #[tokio::test]
+async fn a_reload_keeps_the_reading_of_the_same_bmc_and_serial_number() {
+    let bmc = SwitchedBmc::start(ServedVendor::Lenovo).await;
+    let other = RedfishServer::start(ServedVendor::Lenovo).await;
+    bmc.await_reading().await;
+    for (server, serial, is_kept) in
+        [(&other, SERIAL, false), (&bmc.server, SERIAL, true), (&bmc.server, "sys-2", false)]
+    {
+        let mut reloaded = new_adapter(server, None).expect("a good configuration");
+        reloaded.keep_readings_of(&bmc.adapter);
+        assert_eq!(reloaded.observe_power(&bmc.node, serial).await.last_value().is_some(), is_kept);
+    }
+}
+
+#[tokio::test]
 async fn each_vendor_is_switched_off_and_on_and_no_power_session_stays_open() {
     for vendor in ServedVendor::ALL {
         let bmc = SwitchedBmc::start(vendor).await;

@@ -48,3 +48,20 @@ async fn a_fault_is_named_without_the_service_and_after_its_case_is_cancelled() 
         assert!(is_listed(&output.out), "{output:?}");
     }
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn hardware_that_cannot_be_read_is_named_without_the_service() {
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.expect("a free port");
+    let address = listener.local_addr().expect("an address");
+    // This BMC closes every connection.
+    tokio::spawn(async move { while listener.accept().await.is_ok() {} });
+    let site = TestSite::new(small_cluster(1), 1.0).await;
+    site.write_file("policies/manual.yaml", MANUAL_POLICY);
+    site.write_file("bmc-password", "read-only");
+    site.write_config(&format!(
+        "mode: approve\n{QUICK_CONFIG}ceph: {{setup: none}}\nmonitor: {{bmc: true}}\n\
+         bmc: {{nodes: {{pve3: {{redfish: 'https://{address}', user: pitlane, password_file: bmc-password}}}}}}\n"
+    ));
+    let verdict = site.run_cli("alice", &["check", "pve2", "--standalone"]).await;
+    assert!(verdict.err.contains("pve3 may have a fault") && !verdict.err.contains("pve1 may"), "{verdict:?}");
+}

@@ -14,7 +14,7 @@ mod redfish;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -23,6 +23,7 @@ pub use error::BmcError;
 pub use ipmi::{IpmiConfig, ipmi_parsers};
 use pitlane_model::api::call_catalog::ExternalCall;
 use pitlane_model::ids::NodeName;
+use pitlane_model::locks::MutexExt;
 use pitlane_model::observed::{BmcView, LocateTarget, PartInventory};
 use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{PowerCallOutcome, PowerReading};
@@ -46,7 +47,7 @@ pub fn list_possible_bmc_calls() -> Vec<ExternalCall> {
 }
 
 /// How one machine's controller is reached.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub enum BmcConfig {
     Redfish(RedfishConfig),
     Ipmi(IpmiConfig),
@@ -74,11 +75,18 @@ impl BmcClient {
 }
 
 struct MachineBmc {
+    config: BmcConfig,
     controller: Arc<BmcClient>,
+    readings: Arc<BmcReadings>,
+    power_account: Option<PowerAccount>,
+}
+
+struct BmcReadings {
     view: BackgroundReader<BmcView>,
     parts: BackgroundReader<PartInventory>,
     power: BackgroundReader<PowerReading>,
-    power_account: Option<PowerAccount>,
+    /// The serial number against which `power` was verified.
+    power_serial: Mutex<String>,
 }
 
 /// The BMCs of all configured machines.
@@ -115,23 +123,34 @@ impl BmcAdapter {
             let login = power_logins.remove(&node);
             let power_account =
                 login.map(|login| PowerAccount::new(&node, config.clone(), login, &private_dir)).transpose()?;
-            let controller = match config {
+            let controller = match config.clone() {
                 BmcConfig::Redfish(config) => BmcClient::Redfish(Box::new(RedfishClient::new(config)?)),
                 BmcConfig::Ipmi(config) => {
                     BmcClient::Ipmi(Box::new(ipmi::IpmiClient::new(&node, config, &private_dir)?))
                 }
             };
-            let machine = MachineBmc {
-                controller: Arc::new(controller),
+            let readings = BmcReadings {
                 view: BackgroundReader::new(STATUS_INTERVAL, clock.clone()),
                 parts: BackgroundReader::new(INVENTORY_INTERVAL, clock.clone()),
                 power: BackgroundReader::new(STATUS_INTERVAL, clock.clone()),
-                power_account,
+                power_serial: Mutex::default(),
             };
+            let machine =
+                MachineBmc { config, controller: Arc::new(controller), readings: Arc::new(readings), power_account };
             Ok::<_, BmcError>((node, machine))
         };
         let machines = nodes.into_iter().map(machine).collect::<Result<_, _>>()?;
         Ok(Self { machines, clock })
+    }
+
+    /// Takes over the readings of each BMC that `previous` reaches in the same way. They are shared, not copied, because
+    /// `previous` may still switch a machine and so invalidate them.
+    pub fn keep_readings_of(&mut self, previous: &Self) {
+        for (node, machine) in &mut self.machines {
+            if let Some(same) = previous.machines.get(node).filter(|old| old.config == machine.config) {
+                machine.readings = Arc::clone(&same.readings);
+            }
+        }
     }
 
     fn bmc_of_node(&self, node: &NodeName) -> Result<&MachineBmc, PortError> {
@@ -175,7 +194,7 @@ impl BmcPort for BmcAdapter {
         };
         let controller = machine.controller.clone();
         let clock = self.clock.clone();
-        machine.view.latest_result_refreshing_if_due(|| async move {
+        machine.readings.view.latest_result_refreshing_if_due(|| async move {
             await_as_observation(&*clock, controller.read_status()).await
         })
     }
@@ -187,20 +206,20 @@ impl BmcPort for BmcAdapter {
         };
         let controller = machine.controller.clone();
         let clock = self.clock.clone();
-        machine.parts.latest_result_refreshing_if_due(|| async move {
+        machine.readings.parts.latest_result_refreshing_if_due(|| async move {
             await_as_observation(&*clock, controller.read_inventory()).await
         })
     }
 
     async fn set_locate_led(&self, node: &NodeName, target: &LocateTarget, to: OnOff) -> Result<(), PortError> {
         let machine = self.bmc_of_node(node)?;
-        machine.view.invalidate();
+        machine.readings.view.invalidate();
         let switched = match &*machine.controller {
             BmcClient::Redfish(redfish) => redfish.switch_locator_led(target, to).await,
             BmcClient::Ipmi(ipmi) => ipmi.switch_locator_led(target, to).await,
         };
         // Whether or not the switch succeeded, any LED state read in the meantime is unreliable.
-        machine.view.invalidate();
+        machine.readings.view.invalidate();
         Ok(switched?)
     }
 
@@ -212,7 +231,12 @@ impl BmcPort for BmcAdapter {
         let controller = machine.controller.clone();
         let clock = self.clock.clone();
         let serial = serial.to_owned();
-        machine.power.latest_result_refreshing_if_due(|| async move {
+        let earlier_serial =
+            std::mem::replace(&mut *machine.readings.power_serial.lock_ignoring_poison(), serial.clone());
+        if earlier_serial != serial {
+            machine.readings.power.invalidate();
+        }
+        machine.readings.power.latest_result_refreshing_if_due(|| async move {
             await_as_observation(&*clock, controller.read_power(&serial)).await
         })
     }
@@ -222,8 +246,8 @@ impl BmcPort for BmcAdapter {
             return PowerCallOutcome::Rejected { why: describe_missing_power_account(node) };
         };
         let forget_power_state = || {
-            machine.view.invalidate();
-            machine.power.invalidate();
+            machine.readings.view.invalidate();
+            machine.readings.power.invalidate();
         };
         // Before the call, because the caller may cancel it. After it, because a read may have begun meanwhile.
         forget_power_state();

@@ -19,6 +19,7 @@ use pitlane_model::monitor::rules::MonitorRules;
 use pitlane_model::monitor::status::SharedNodeHardware;
 use pitlane_model::observation::Observed;
 use pitlane_model::observed::ClusterSnapshot;
+use pitlane_model::seen::PortError;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use tokio::sync::Notify;
 
@@ -168,9 +169,15 @@ impl Reconciler {
     }
 }
 
-/// Reads every source of the monitor once and returns the alerts that fire. Nothing is stored, because without the service
-/// nothing would end them.
-pub async fn read_monitor_once(ports: &Ports, rules: &MonitorRules, members: &ClusterSnapshot) -> Vec<AlertEpisode> {
+/// The result of reading every source of the monitor once.
+pub struct MonitorFindings {
+    pub alerts: Vec<AlertEpisode>,
+    /// The nodes with a source that could not be read, each with its first error.
+    pub unread_nodes: BTreeMap<NodeName, PortError>,
+}
+
+/// Reads every source of the monitor once. No alert is stored, because without the service nothing would end it.
+pub async fn read_monitor_once(ports: &Ports, rules: &MonitorRules, members: &ClusterSnapshot) -> MonitorFindings {
     // The monitor's time stands still, so that no source is due a second time.
     let time = monitor_time(ports);
     let mut monitor = ClusterMonitor::default();
@@ -184,7 +191,16 @@ pub async fn read_monitor_once(ports: &Ports, rules: &MonitorRules, members: &Cl
         monitor.finish_read(read, answer, time);
     }
     let records = members.nodes.keys().filter_map(|node| monitor.record_of(node));
-    records.flat_map(|record| record.alerts.values()).flat_map(|alert| &alert.firing).cloned().collect()
+    let alerts = records.flat_map(|record| record.alerts.values()).flat_map(|alert| &alert.firing).cloned().collect();
+    let mut unread_nodes = BTreeMap::new();
+    for (node, hardware) in monitor.hardware_of_members(rules, members.nodes.keys()) {
+        let mut failures = hardware.sources.values().filter_map(|source| source.failure.as_ref());
+        // A source that the node does not have, such as ZFS, hides no fault.
+        if let Some(why) = failures.find(|why| !matches!(why, PortError::NotFound(_))) {
+            unread_nodes.insert(node, why.clone());
+        }
+    }
+    MonitorFindings { alerts, unread_nodes }
 }
 
 impl HardwareMonitor {

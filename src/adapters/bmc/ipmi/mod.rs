@@ -44,7 +44,7 @@ const LOCATE_TIMEOUT: Duration = Duration::from_secs(35);
 const OUTPUT_MAX: usize = 1 << 20;
 
 /// How a BMC is reached over IPMI.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IpmiConfig {
     /// An address such as `10.0.0.21`, optionally with a port.
     pub address: String,
