@@ -61,3 +61,35 @@ pub(super) fn discard_refuted_evidence(outages: &mut [Outage], view: &DecisionVi
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::recovery::PowerReading;
+    use pitlane_model::seen::Seen;
+
+    use super::*;
+    use crate::fixture::{NOW, observed_cluster, secs_after_noon, test_rules};
+    use crate::recovery::power_off_evidence::collect_power_off_evidence;
+
+    #[test]
+    fn a_bmc_that_said_off_while_its_node_answered_counts_only_after_it_has_said_on() {
+        let node = NodeName::from("pve2");
+        let state = StoredState::default();
+        let rules = test_rules();
+        let mut outages = [Outage::new(node.clone(), secs_after_noon(0))];
+        let turns = [
+            (OnOff::Off, true, false),
+            (OnOff::Off, false, false),
+            (OnOff::On, false, false),
+            (OnOff::Off, false, true),
+        ];
+        for (power, is_answering, is_proved) in turns {
+            let mut seen = observed_cluster();
+            seen.power.insert(node.clone(), Seen::known(PowerReading::Known(power), secs_after_noon(NOW)));
+            seen.answering_nodes.extend(is_answering.then(|| (node.clone(), "192.0.2.2".to_owned())));
+            let view = DecisionView::new(&state, &seen, &rules);
+            discard_refuted_evidence(&mut outages, &view);
+            assert_eq!(collect_power_off_evidence(&outages[0], &view).iter().any(|one| one.proves), is_proved);
+        }
+    }
+}
