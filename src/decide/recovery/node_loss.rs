@@ -24,6 +24,8 @@ pub(crate) struct NodeLosses<'a> {
     pub quorum: BTreeMap<&'a NodeName, VoteCount>,
     /// For each storage, the nodes whose failure stops it, and how.
     pub ceph: BTreeMap<&'a str, BTreeMap<&'a NodeName, CephStoppage>>,
+    /// The storages on the members' Ceph, if that has never been read.
+    pub unread_ceph: BTreeSet<&'a str>,
 }
 
 impl<'a> NodeLosses<'a> {
@@ -49,7 +51,12 @@ impl<'a> NodeLosses<'a> {
         };
         let votes = view.seen.pve.votes.last_value().or(setup.votes.as_ref());
         let ceph = view.ceph_status().ok().or(setup.ceph.as_ref()).filter(|_| view.has_ceph());
+        let mut unread_ceph = BTreeSet::new();
+        if view.has_ceph() && ceph.is_none() {
+            unread_ceph.extend(storages_on_own_ceph(&finder).into_keys());
+        }
         Self {
+            unread_ceph,
             servers: finder.find_all_servers(),
             votes,
             quorum: votes.map(|votes| nodes_critical_for_quorum(votes, nodes, view)).unwrap_or_default(),
@@ -112,10 +119,6 @@ fn ceph_stoppages_by_storage<'a>(
     finder: &ServerFinder<'a>,
 ) -> BTreeMap<&'a str, BTreeMap<&'a NodeName, CephStoppage>> {
     let stops = stoppages_by_failed_node(ceph, finder.nodes);
-    let is_ours = |storage: &&CephStorage| {
-        storage.monitors.is_empty()
-            || storage.monitors.iter().any(|one| finder.find_member(&ServerHost::parse(one)).is_some())
-    };
     let of_storage = |storage: &CephStorage| {
         // If Ceph has no pool with the configured name, the storage may use any pool except Ceph's internal ones.
         let named = storage.pools.iter().all(|name| ceph.pools.iter().any(|pool| &pool.name == name));
@@ -125,8 +128,16 @@ fn ceph_stoppages_by_storage<'a>(
         };
         stops.iter().filter_map(|(node, all)| Some((*node, all.iter().find(hits)?.clone()))).collect()
     };
+    storages_on_own_ceph(finder).into_iter().map(|(name, storage)| (name, of_storage(storage))).collect()
+}
+
+fn storages_on_own_ceph<'a>(finder: &ServerFinder<'a>) -> BTreeMap<&'a str, &'a CephStorage> {
+    let is_ours = |storage: &&CephStorage| {
+        storage.monitors.is_empty()
+            || storage.monitors.iter().any(|one| finder.find_member(&ServerHost::parse(one)).is_some())
+    };
     let stores = finder.stores.iter();
-    stores.filter_map(|(name, store)| Some((name.as_str(), of_storage(store.ceph.as_ref().filter(is_ours)?)))).collect()
+    stores.filter_map(|(name, store)| Some((name.as_str(), store.ceph.as_ref().filter(is_ours)?))).collect()
 }
 
 /// Adds the disk storages that are lost with a dead node: those that the node serves, and those served by guests that

@@ -17,6 +17,7 @@ use crate::cluster_needs::storage_servers::StorageServer;
 
 const ADD_VOTE_REMEDY: &str =
     "add a quorum device (pvecm qdevice setup) or a node, or bring back the votes that are missing";
+const UNREAD_REMEDY: &str = "pitlane doctor shows what cannot be read";
 
 pub(crate) fn node_loss_findings(
     recovery_info: &GuestRecoveryInfo,
@@ -35,6 +36,13 @@ fn build_finding(kind: FindingKind, text: String, remedy: &str) -> Option<Recove
 }
 
 fn quorum_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> Option<RecoveryFinding> {
+    if facts.losses.votes.is_none() {
+        return build_finding(
+            FindingKind::MayNotStart,
+            "pitlane cannot tell whether the cluster has quorum without its node: the votes are unread".to_owned(),
+            UNREAD_REMEDY,
+        );
+    }
     let losses = &facts.losses.quorum;
     if let Some(votes) = losses.get(&recovery_info.node) {
         let left = votes.left;
@@ -54,6 +62,11 @@ fn quorum_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> O
 /// The finding if one node's failure would stop a Ceph storage of the guest. That stops the guest wherever it runs, so
 /// the failure of any node counts.
 fn ceph_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFacts) -> Option<RecoveryFinding> {
+    let is_unread = |storage: &&str| facts.losses.unread_ceph.contains(*storage);
+    if let Some(storage) = recovery_info.setup.disks.iter().map(|disk| disk.storage_name()).find(is_unread) {
+        let text = format!("pitlane cannot tell whether storage {storage} works without its node: Ceph is unread");
+        return build_finding(FindingKind::CopiesUnknown, text, UNREAD_REMEDY);
+    }
     let on_any_node = || {
         let mut storages = recovery_info.setup.disks.iter().map(|disk| disk.storage_name());
         storages.find_map(|storage| Some((storage, facts.losses.ceph.get(storage)?.values().next()?)))

@@ -37,8 +37,8 @@ impl SharedInputs {
         for node in facts.nodes.keys() {
             (node, NodeTraits::new(node, capacity, facts)).hash(&mut hasher);
         }
-        let NodeLosses { servers, quorum, ceph, votes: _ } = &facts.losses;
-        (servers, quorum, ceph).hash(&mut hasher);
+        let NodeLosses { servers, quorum, ceph, votes, unread_ceph } = &facts.losses;
+        (servers, quorum, ceph, votes.is_some(), unread_ceph).hash(&mut hasher);
         for server in facts.servers.values() {
             let listed = view.seen.pve.first.last_value().and_then(|cluster| cluster.guests.get(&server.guest));
             (server, listed.map(|row| &row.node)).hash(&mut hasher);

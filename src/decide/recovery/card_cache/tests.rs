@@ -76,6 +76,8 @@ impl TestCluster {
             .granted
             .insert("/".to_owned(), ["Datastore.Audit", "Datastore.Allocate"].map(From::from).into());
         setup.read_at = Some(now);
+        // With these votes of a quorum device, no node is needed for quorum.
+        setup.votes = Some(CorosyncVotes { nodes: BTreeMap::new(), qdevice: 1000, qdevice_away: false });
         let mut rules = test_rules();
         rules.recovery.served_outside.insert("ceph".to_owned());
         let rate_to = |to: &str, rate| DeclaredRate { from: "pbs".to_owned(), to: Some(to.to_owned()), rate };
