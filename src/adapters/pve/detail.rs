@@ -177,8 +177,11 @@ fn add_preconditions(
         if disk.replicate == Some(wire::PerlBool(false)) {
             detail.unreplicated.insert(volume.clone());
         }
-        let size = disk.size.map_or(0, |size| u64::try_from(size.0).unwrap_or(0));
-        detail.local_disks.insert(volume.clone(), size);
+        // The size stays 0, which means unknown, only if the configuration has none either.
+        let size = detail.local_disks.entry(volume.clone()).or_default();
+        if let Some(listed) = disk.size.and_then(|size| u64::try_from(size.0).ok()).filter(|size| *size > 0) {
+            *size = listed;
+        }
     }
     for (node, obstacles) in preconditions.not_allowed_nodes.iter().filter(|(_, obstacles)| !obstacles.is_empty()) {
         detail.refused.insert(NodeName::from(node.as_str()), describe_migration_obstacles(obstacles));
@@ -202,5 +205,18 @@ impl NodeResponses {
             rows.iter().filter_map(|row| Some((guest_id_from_vmid(row.vmid)?, live_state(kind, row)))).collect()
         };
         of(GuestKind::Qemu, &self.qemu).into_iter().chain(of(GuestKind::Lxc, &self.lxc)).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_disk_that_is_listed_without_a_size_keeps_the_configured_one() {
+        let config = serde_json::from_str(r#"{"scsi0":"tank:vm-1-disk-0,size=8G"}"#).expect("a configuration");
+        let listed = serde_json::from_str(r#"{"local_disks":[{"volid":"tank:vm-1-disk-0"}]}"#).expect("a response");
+        let detail = guest_detail(GuestKind::Qemu, None, &config, Some(&listed), &BTreeMap::new());
+        assert_eq!(detail.bytes_to_copy(), 8 << 30);
     }
 }

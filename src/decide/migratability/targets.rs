@@ -12,6 +12,7 @@ use pitlane_model::wait::Wait;
 use super::{MigrationObstacle, replicas};
 use crate::gate::old_disks::find_disabled_replication_to;
 use crate::gate::target_fault::find_faulty_targets;
+use crate::placement::storages::find_volume_of_unknown_size;
 use crate::placement::{self, ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
 use crate::view::DecisionView;
 
@@ -143,7 +144,14 @@ impl<'a> MigrationTargets<'a> {
     pub(crate) fn unverified_needs(&self, node: &NodeName, snippets_everywhere: bool) -> Vec<UnmetRequirement> {
         let mut needs = self.needs.clone();
         needs.local_snippets.retain(|_| !snippets_everywhere);
-        self.node_offer(node).map_or_else(Vec::new, |offer| placement::find_uncertain_requirements(&needs, &offer))
+        let mut all =
+            self.node_offer(node).map_or_else(Vec::new, |offer| placement::find_uncertain_requirements(&needs, &offer));
+        all.extend(find_volume_of_unknown_size(self.detail).map(|volume| UnmetRequirement {
+            reason: format!("may lack the space for {volume}: Proxmox does not list its size"),
+            remedy: format!("compare its size in pvesm list with the free space in pvesm status on {node}"),
+            is_certain: false,
+        }));
+        all
     }
 
     fn why_replication_excludes_node(&self, node: &NodeName) -> Option<String> {

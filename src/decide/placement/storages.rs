@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::observed::NodeStatus;
+use pitlane_model::observed::{GuestDetail, NodeStatus};
 
 use super::{ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
 
@@ -40,6 +40,11 @@ pub(super) fn find_unusable_storage(guest: &GuestNeeds, node: &NodeOffer) -> Opt
 pub(crate) fn is_storage_down(node: &NodeOffer, storage: &str) -> bool {
     let by_the_node = || node.machine.is_some_and(|machine| machine.storages_down.contains(storage));
     node.row.storages.get(storage).is_some_and(|listed| listed.inactive || by_the_node())
+}
+
+/// A volume that a migration copies and for which Proxmox lists no size, such as an unused disk.
+pub(crate) fn find_volume_of_unknown_size(detail: &GuestDetail) -> Option<&String> {
+    detail.volumes_to_copy_with_bytes().find(|(_, bytes)| *bytes == 0).map(|(volume, _)| volume)
 }
 
 /// The storages that the cluster's list shows as usable on this node.

@@ -13,6 +13,7 @@ use pitlane_model::wait::{GuestWait, Wait};
 
 use crate::faults::whole_seconds;
 use crate::placement::host_processor::is_host_cpu_passed_through;
+use crate::placement::storages::find_volume_of_unknown_size;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -117,10 +118,12 @@ fn migration_time_limit(context: &CaseContext, id: GuestId, guest: &Guest) -> Re
     let share = rates.network_bytes_per_sec(&guest.node, packing.configured_network_bytes_per_sec(&guest.node))
         / u64::from(packing.slots_out.max(1));
     let rate = rates.stream.value.min(share).max(1);
-    let disks: u64 = context.view.guest_detail(id)?.bytes_to_copy();
+    let detail = context.view.guest_detail(id)?;
+    let disks = detail.bytes_to_copy();
     let needs = Duration::from_secs(guest.memory_used / rate + disks / rate.min(rates.disk.value).max(1));
     let generous = MOVE_TIMEOUT_MIN + needs.saturating_mul(4);
-    Ok(generous.min(context.view.rules.limits.migration_max.0.max(needs.saturating_mul(2))))
+    let longest = context.view.rules.limits.migration_max.0.max(needs.saturating_mul(2));
+    Ok(if find_volume_of_unknown_size(detail).is_some() { longest } else { generous.min(longest) })
 }
 
 /// The wait for a guest that is locked without a running task, which a person has to investigate.
