@@ -162,6 +162,8 @@ fn assess_health(context: &CaseContext, id: GuestId, guest: &Guest, debt: &Guest
         (None, PowerState::Running) if is_recorded_as_frozen(context, id) && !was_guest_resumed(context, id) => {
             GuestHealth::Unclear
         }
+        // It is still paused, although the failed task could not be read in this turn.
+        (Some("paused" | "inmigrate"), _) if is_recorded_as_frozen(context, id) => GuestHealth::Unclear,
         (_, PowerState::Running) => GuestHealth::Healthy,
         // The guest's node is offline. That failure is reported separately.
         (_, PowerState::Stopped) if !is_online => GuestHealth::Unclear,

@@ -97,7 +97,10 @@ pub(crate) fn try_restart_on_home_node(context: &mut CaseContext, id: GuestId, g
         }
         _ => false,
     };
-    here && needs_restart(context, id, guest, &debt) && try_request_guest_start(context, id, guest)
+    // Only the node's tasks tell whether the owner stopped the guest.
+    here && context.view.node_detail(&guest.node).is_ok()
+        && needs_restart(context, id, guest, &debt)
+        && try_request_guest_start(context, id, guest)
 }
 
 /// Restarts all guests that are off on their home node but should run. This comes before the node's verdict, because a
@@ -155,10 +158,15 @@ pub(crate) fn wait_until_down_guests_reported(context: &CaseContext) -> Result<(
     let cluster = context.view.cluster()?;
     for (id, debt) in context.case.owed.guests_to_return() {
         let reported = context.case.owed.unhealthy.get(&id).is_some_and(|ill| ill.told);
-        if let Some(guest) = cluster.guests.get(&id)
-            && (!reported || has_restart_tries_left(context, id, guest, debt))
-            && (needs_restart(context, id, guest, debt) || was_left_locked(context, id, guest))
-        {
+        let Some(guest) = cluster.guests.get(&id) else { continue };
+        if reported && !has_restart_tries_left(context, id, guest, debt) {
+            continue;
+        }
+        // A failed read does not show that the guest runs again.
+        if context.case.owed.unhealthy.contains_key(&id) && cluster.is_online(&guest.node) {
+            context.view.guest_detail(id)?;
+        }
+        if needs_restart(context, id, guest, debt) || was_left_locked(context, id, guest) {
             return Err(guest_down_wait(context, id, guest));
         }
     }

@@ -176,7 +176,12 @@ impl<'a> PowerConditions<'a> {
             }
             DeclaredLocation::Outside | DeclaredLocation::Unset => false,
         };
-        if hosts_pitlane || matches!(find_guest_running_pitlane(node, view), Ok(Some(_))) {
+        let own_guest = match find_guest_running_pitlane(node, view) {
+            // The node's guests are read once the order is accepted, and this check runs again before it is sent.
+            Err(unread) if unread.needs_detailed_read() => None,
+            found => found.map_err(refusal)?,
+        };
+        if hosts_pitlane || own_guest.is_some() {
             return Err(format!("pitlane itself runs on {node}; move it first, or use the server's BMC or button"));
         }
         Ok(())
