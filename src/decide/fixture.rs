@@ -10,8 +10,8 @@ use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, Part
 use pitlane_model::monitor::status::SourceStatus;
 use pitlane_model::observation::Observed;
 use pitlane_model::observed::{
-    ClusterSnapshot, Guest, GuestKind, HaRules, HaView, NodeCapacity, NodeDetail, NodeStatus, PowerState, PveTask,
-    ShutdownState, TaskEnd, TokenPrivileges,
+    ClusterSnapshot, Guest, GuestKind, HaRules, HaView, NodeCapabilities, NodeCapacity, NodeDetail, NodeStatus,
+    NodeSurvey, PowerState, PveTask, ShutdownState, TaskEnd, TokenPrivileges,
 };
 use pitlane_model::plan::Plan;
 use pitlane_model::proof::DrainClearance;
@@ -119,6 +119,14 @@ pub(crate) fn observed_cluster() -> Observed {
         seen.pve.nodes.insert(node.into(), Seen::known(node_detail_with_tasks(Vec::new()), now));
     }
     seen
+}
+
+/// Adds a survey for every node, in which all nodes are alike.
+pub(crate) fn add_surveys(seen: &mut Observed) {
+    let alike = Seen::known(NodeCapabilities::default(), seen.at);
+    let machines = seen.pve.nodes.keys().map(|node| (node.clone(), alike.clone())).collect();
+    let survey = NodeSurvey { asked_at: seen.at, replicas: Seen::NotAsked, stores: Seen::NotAsked, machines };
+    seen.surveys = seen.pve.nodes.keys().map(|node| (node.clone(), survey.clone())).collect();
 }
 
 /// Applies `change` to both members' snapshots of the cluster.

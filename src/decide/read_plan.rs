@@ -2,8 +2,7 @@
 
 use pitlane_model::case::Phase;
 use pitlane_model::observation::ReadPlan;
-use pitlane_model::observed::GuestKind;
-use pitlane_model::owed::{GuestDebt, GuestLocation};
+use pitlane_model::owed::GuestLocation;
 use pitlane_model::state::StoredState;
 
 use super::effects::newest_owed_silence_step_time;
@@ -52,10 +51,8 @@ pub(crate) fn plan_reads(state: &StoredState) -> ReadPlan {
         {
             read_plan.guests.extend(room.iter().copied());
         }
-        // A guest that uses the host's processor returns only to a compatible one, and the mainboard may have been
-        // replaced. Whether a container's local disks can migrate depends on their storage type.
-        let asks = |debt: &GuestDebt| debt.native || debt.kind == GuestKind::Lxc;
-        if matches!(case.phase, Phase::GivingBack { .. }) && case.owed.guests_to_return().any(|(_, debt)| asks(debt)) {
+        // The work may have changed the node's processor, version, bridges or storages.
+        if matches!(case.phase, Phase::GivingBack { .. }) && case.owed.guests_to_return().next().is_some() {
             read_plan.surveys.insert(case.node.clone());
         }
         if case.owed.work_order.is_some() {

@@ -20,7 +20,7 @@ use pitlane_model::monitor::labels::AlertOrigin;
 use pitlane_model::observation::Observed;
 use pitlane_model::observed::software::NodeSoftware;
 use pitlane_model::observed::{
-    AlarmsView, ClusterSnapshot, Guest, GuestDetail, HaRules, HaView, NodeDetail, NodeSurvey,
+    AlarmsView, ClusterSnapshot, Guest, GuestDetail, HaRules, HaView, NodeCapabilities, NodeDetail, NodeSurvey,
 };
 use pitlane_model::rates::MigrationRates;
 use pitlane_model::rules::{AlarmsSetup, FaultResponse, Policy, Rules};
@@ -158,6 +158,18 @@ impl<'a> DecisionView<'a> {
         }
         let why = UnseenReason::Stale { age: Period::secs(old.as_secs()) };
         Err(AccessWait::CannotSee { source: ReadingSource::Survey, why }.into())
+    }
+
+    /// Returns what `node` offers to guests, from the survey that was read for `surveyed`.
+    pub(crate) fn node_capabilities(&self, node: &NodeName, surveyed: &NodeName) -> Result<&'a NodeCapabilities, Wait> {
+        let why = match self.node_survey(surveyed)?.machines.get(node) {
+            Some(Seen::Known { value, .. }) => return Ok(value),
+            Some(Seen::Unknown { why }) => why.clone(),
+            Some(Seen::NotAsked) | None => {
+                PortError::NotYet(format!("the bridges and processor of {node} have not been read"))
+            }
+        };
+        Err(AccessWait::CannotSee { source: ReadingSource::Survey, why: UnseenReason::Unknown(why) }.into())
     }
 
     /// Checks that the API token can see every guest. Without that privilege Proxmox silently shortens its lists, so an

@@ -36,3 +36,5 @@ pub(super) use return_home::return_guests;
 
 #[cfg(test)]
 mod tests;
+#[cfg(test)]
+mod unknown_tests;

@@ -15,8 +15,8 @@ use super::moves::move_retries;
 use super::moves::slots::MigrationSlots;
 use super::*;
 use crate::fixture::{
-    NOW, case_in_phase, change_snapshots, draining_phase, empty_test_plan, migration_task, node_detail_with_tasks,
-    observed_cluster, running_vm_on, secs_after_noon, test_rules,
+    NOW, add_surveys, case_in_phase, change_snapshots, draining_phase, empty_test_plan, migration_task,
+    node_detail_with_tasks, observed_cluster, running_vm_on, secs_after_noon, test_rules,
 };
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
@@ -29,6 +29,7 @@ fn observed_with_tasks(tasks: Vec<PveTask>) -> Observed {
     change_snapshots(&mut seen, |snapshot| drop(snapshot.guests.insert(GUEST, running_vm_on("pve2"))));
     seen.pve.guests.insert(GUEST, Seen::known(GuestDetail::default(), secs_after_noon(NOW)));
     seen.pve.nodes.insert("pve2".into(), Seen::known(node_detail_with_tasks(tasks), secs_after_noon(NOW)));
+    add_surveys(&mut seen);
     seen
 }
 

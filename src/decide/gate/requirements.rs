@@ -2,8 +2,7 @@
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{GuestKind, PowerState};
-use pitlane_model::seen::{PortError, Seen, UnseenReason};
-use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
+use pitlane_model::wait::Wait;
 
 use super::{ActionKind, Intent, RuleScope, refuse_target};
 use crate::migratability::{MigrationObstacle, MigrationTargets};
@@ -39,9 +38,12 @@ fn find_obstacle(
     let guest = view.listed_guest(id)?;
     let detail = view.guest_detail(id)?;
     let surveyed = intent.case.map_or(node, |case| &case.node);
-    // A VM that cannot start on its target goes on running. A container has been stopped by then.
-    if guest.kind == GuestKind::Lxc && detail.current_power(guest.power) != PowerState::Stopped {
-        ensure_offer_is_known(node, surveyed, view)?;
+    // A container is stopped before its start can fail, and Proxmox compares no versions before a live migration.
+    if detail.current_power(guest.power) != PowerState::Stopped {
+        view.node_capabilities(node, surveyed)?;
+        if guest.kind == GuestKind::Qemu {
+            view.node_capabilities(&guest.node, surveyed)?;
+        }
     }
     if intent.kind == ActionKind::Return {
         return Ok(MigrationTargets::for_failback(id, guest, detail, Some(surveyed), view)?.why_node_is_unfit(node));
@@ -55,16 +57,4 @@ fn find_obstacle(
     } else {
         targets.why_node_is_unfit(node)
     })
-}
-
-fn ensure_offer_is_known(node: &NodeName, surveyed: &NodeName, view: &DecisionView) -> Result<(), Wait> {
-    let source = ReadingSource::Survey;
-    let why = match view.node_survey(surveyed)?.machines.get(node) {
-        Some(Seen::Known { .. }) => return Ok(()),
-        Some(Seen::Unknown { why }) => why.clone(),
-        Some(Seen::NotAsked) | None => {
-            PortError::NotYet(format!("the bridges and processor of {node} have not been read"))
-        }
-    };
-    Err(AccessWait::CannotSee { source, why: UnseenReason::Unknown(why) }.into())
 }

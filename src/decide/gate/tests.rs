@@ -76,7 +76,7 @@ fn each_trouble_alone_is_refused_with_its_reason() {
             },
             "no tank",
         ),
-        (Evacuate, |seen, _| change_guest(seen, |guest| guest.kind = GuestKind::Lxc), "backups"),
+        (Evacuate, |seen, _| seen.surveys.clear(), "backups"),
     ];
     for (kind, trouble, reason) in cases {
         assert_eq!(check_with(kind, |_, _| {}), Ok(()), "{kind:?}");

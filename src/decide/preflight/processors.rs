@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use pitlane_model::case::{Case, Worker};
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{GuestKind, NodeCapabilities};
+use pitlane_model::observed::{ClusterSnapshot, GuestKind, NodeCapabilities, PowerState};
 use pitlane_model::plan::{MoveMethod, Plan};
 use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
@@ -63,22 +63,29 @@ fn evaluate_processors(context: &CheckContext) -> Result<CheckResult, Wait> {
         Some(Worker::Helper(_)) => true,
         Some(Worker::Technician) | None => false,
     };
-    let on_newer = guests_going_to_newer_proxmox(context, plan);
+    let on_newer = guests_going_to_newer_proxmox(context, cluster, plan);
     if !upgraded_meanwhile && !on_newer.is_empty() {
         result.add_warning(TargetWait::HomeIsOlder { node: context.node.clone(), guests: on_newer });
     }
     Ok(result)
 }
 
-/// The running virtual machines that pitlane moves to a node with a newer Proxmox. It does not migrate them back.
-fn guests_going_to_newer_proxmox(context: &CheckContext, plan: &Plan) -> Vec<GuestId> {
-    let is_newer = |node| {
+/// The running virtual machines that may go to a node with a newer Proxmox. They must not migrate back.
+fn guests_going_to_newer_proxmox(context: &CheckContext, cluster: &ClusterSnapshot, plan: &Plan) -> Vec<GuestId> {
+    let is_newer = |node: &NodeName| {
         let both = node_processor(context, node).zip(node_processor(context, context.node));
         both.is_some_and(|(there, home)| proxmox_version::describe_proxmox_version_conflict(there, home).is_some())
     };
     let live = plan.moves.iter().filter(|step| step.kind == GuestKind::Qemu && step.how != MoveMethod::Offline);
-    let guests: BTreeSet<GuestId> =
+    let mut guests: BTreeSet<GuestId> =
         live.filter(|step| step.from.is_none() && is_newer(&step.to)).map(|step| step.guest).collect();
+    for (id, nodes) in &plan.ha {
+        let is_live =
+            cluster.guests.get(id).is_some_and(|row| row.kind == GuestKind::Qemu && row.power != PowerState::Stopped);
+        if is_live && nodes.iter().any(is_newer) {
+            guests.insert(*id);
+        }
+    }
     guests.into_iter().collect()
 }
 

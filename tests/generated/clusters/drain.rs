@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::verdict::Verdict;
-use pitlane_model::wait::{HaWait, TargetWait, Wait};
+use pitlane_model::wait::{HaWait, TargetWait, Wait, WorkWait};
 use pitlane_ports::LiveQueries as _;
 use pitlane_sim::SimCluster;
 use pitlane_sim::world::SimTaskState;
@@ -65,7 +65,9 @@ async fn drain_and_return(story: &mut TrialStory, verdict: &Verdict) -> Result<(
         }
         // The verdict warned of this: maintenance mode stays on until a person decides about the guest.
         let wait = open.and_then(|case| case.wait.as_ref());
-        if matches!(wait, Some(Wait::Ha(HaWait::HaFailbackCpuMismatch { guest, .. })) if may_stay_away.contains(guest))
+        if matches!(wait,
+            Some(Wait::Ha(HaWait::HaFailbackCpuMismatch { guest, .. }) | Wait::Work(WorkWait::HaFailbackToOlder { guest, .. }))
+            if may_stay_away.contains(guest))
         {
             return Ok(());
         }

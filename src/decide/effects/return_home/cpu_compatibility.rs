@@ -1,6 +1,6 @@
 //! Checks whether a guest may return live to its home node. A guest with `cpu: host` needs a processor with every
 //! feature that it currently sees. The planner applies the same rule when the guest leaves, but the board may have been
-//! replaced since. In a round, no guest migrates live to a node with older packages.
+//! replaced since. No guest migrates live to an older Proxmox, or in a round to a node with older packages.
 //!
 //! A processor that cannot be observed must never count as compatible for such a guest.
 
@@ -8,7 +8,7 @@ use pitlane_model::case::Worker;
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{Guest, GuestKind, PowerState};
 use pitlane_model::owed::GuestDebt;
-use pitlane_model::seen::{PortError, Seen, UnseenReason};
+use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{AccessWait, HaWait, ReadingSource, Wait, WorkWait};
 
@@ -46,8 +46,8 @@ fn home_has_older_packages(context: &CaseContext, guest: &Guest, debt: &GuestDeb
 /// Why the guest must not migrate to its home node. Always `None` for a stopped guest.
 ///
 /// # Errors
-/// The nodes' processors are not known yet. After half an hour, unknown processors are returned as the reason instead
-/// of as an error.
+/// The nodes' versions or processors are not known. For a guest with `cpu: host`, that becomes the reason after half an
+/// hour.
 pub(crate) fn why_home_node_is_incompatible(
     context: &CaseContext,
     id: GuestId,
@@ -75,41 +75,47 @@ fn why_live_return_is_incompatible(
     if home_has_older_packages(context, guest, debt) {
         return Ok(Some(format!("{home} has older packages than {}, where it runs", guest.node)));
     }
-    // Also use the recorded `cpu: host` setting, because a changed configuration does not affect a guest that is
-    // already running.
-    let native =
-        debt.native || view.guest_detail(id).is_ok_and(|detail| is_host_cpu_passed_through(&detail.requirements));
-    let processor = |node| view.node_survey(&context.case.node).ok()?.capabilities_if_cpu_flags_known(node);
-    let why = match processor(&guest.node).zip(processor(home)) {
-        Some((source, target)) => {
-            let missing = if native { missing_cpu_features(source, target) } else { Vec::new() };
-            let lacks = || (!missing.is_empty()).then(|| format!("lacks {}", describe_cpu_features(&missing)));
-            let Some(reason) = proxmox_version::describe_proxmox_version_conflict(source, target).or_else(lacks) else {
-                return Ok(None);
-            };
-            format!("it {reason}")
+    let why = match find_home_conflict(context, id, guest, debt) {
+        Ok(None) => return Ok(None),
+        Ok(Some(reason)) => format!("it {reason}"),
+        Err(unread)
+            if unread.needs_detailed_read() || age_at(view.now, context.case.phase.since()) < HOME_NODE_TIMEOUT =>
+        {
+            return Err(unread);
         }
-        // A guest without `cpu: host` needs no check: QEMU itself refuses an incompatible target, and the guest stays
-        // where it is.
-        None if !native => return Ok(None),
-        None if age_at(view.now, context.case.phase.since()) < HOME_NODE_TIMEOUT => {
-            return Err(unknown_processor_wait(context, debt));
-        }
-        None => "its CPU cannot be read".to_owned(),
+        // If unknown, the guest stays where it runs.
+        Err(_) if debt.native => "its CPU cannot be read".to_owned(),
+        Err(unread) => return Err(unread),
     };
     Ok(Some(format!("{home} differs from the node where it runs: {why}")))
 }
 
-fn unknown_processor_wait(context: &CaseContext, debt: &GuestDebt) -> Wait {
-    let survey = match context.view.node_survey(&context.case.node) {
-        Ok(survey) => survey,
-        Err(wait) => return wait,
-    };
-    let why = match survey.machines.get(&debt.home) {
-        Some(Seen::Unknown { why }) => why.clone(),
-        _ => PortError::NotFound(format!("the CPU is unknown for {}", debt.home)),
-    };
-    AccessWait::CannotSee { source: ReadingSource::Survey, why: UnseenReason::Unknown(why) }.into()
+/// Compares the home node's version, and for `cpu: host` its processor, with those of the guest's present node.
+fn find_home_conflict(
+    context: &CaseContext,
+    id: GuestId,
+    guest: &Guest,
+    debt: &GuestDebt,
+) -> Result<Option<String>, Wait> {
+    let view = context.view;
+    let target = view.node_capabilities(&debt.home, &context.case.node)?;
+    let source = view.node_capabilities(&guest.node, &context.case.node)?;
+    if let Some(conflict) = proxmox_version::describe_proxmox_version_conflict(source, target) {
+        return Ok(Some(conflict));
+    }
+    // Also use the recorded `cpu: host` setting, because a changed configuration does not affect a guest that is
+    // already running. For a named model, QEMU itself refuses a target that lacks a feature.
+    if !debt.native && !is_host_cpu_passed_through(&view.guest_detail(id)?.requirements) {
+        return Ok(None);
+    }
+    for (node, machine) in [(&debt.home, target), (&guest.node, source)] {
+        if machine.flags.is_empty() {
+            let why = UnseenReason::Unknown(PortError::NotFound(format!("the CPU is unknown for {node}")));
+            return Err(AccessWait::CannotSee { source: ReadingSource::Survey, why }.into());
+        }
+    }
+    let missing = missing_cpu_features(source, target);
+    Ok((!missing.is_empty()).then(|| format!("lacks {}", describe_cpu_features(&missing))))
 }
 
 /// Checks that HA maintenance may end, because HA then migrates its guests back live without asking. If one would meet
@@ -124,17 +130,7 @@ pub(crate) fn ensure_ha_failback_is_compatible(context: &CaseContext) -> Result<
         return Ok(());
     }
     let cluster = context.view.cluster()?;
-    let may_be_incompatible = |debt: &GuestDebt| match context.case.worker() {
-        Worker::Technician => debt.native,
-        // During a round the home node may have older packages than the guest's present node.
-        Worker::Helper(_) => true,
-    };
-    for (id, debt) in context
-        .case
-        .owed
-        .guests_to_return()
-        .filter(|(_, debt)| debt.ha && may_be_incompatible(debt) && &debt.home == node)
-    {
+    for (id, debt) in context.case.owed.guests_to_return().filter(|(_, debt)| debt.ha && &debt.home == node) {
         let Some(guest) = cluster.guests.get(&id).filter(|guest| guest.ha && &guest.node != node) else {
             continue;
         };
@@ -145,6 +141,9 @@ pub(crate) fn ensure_ha_failback_is_compatible(context: &CaseContext) -> Result<
             return Err(WorkWait::HaFailbackToOlder { guest: id, node: node.clone() }.into());
         }
         if brings && let Some(why) = why_live_return_is_incompatible(context, id, guest, debt)? {
+            if !debt.native {
+                return Err(WorkWait::HaFailbackToOlder { guest: id, node: node.clone() }.into());
+            }
             return Err(HaWait::HaFailbackCpuMismatch { guest: id, node: node.clone(), why }.into());
         }
     }

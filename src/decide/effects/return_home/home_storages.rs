@@ -4,8 +4,9 @@
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::Guest;
 use pitlane_model::owed::GuestDebt;
+use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::time::age_at;
-use pitlane_model::wait::{TargetWait, Wait};
+use pitlane_model::wait::{AccessWait, ReadingSource, TargetWait, Wait};
 
 use crate::effects::moves::guest::HOME_NODE_TIMEOUT;
 use crate::ha::is_failback_disabled;
@@ -17,8 +18,8 @@ use crate::turn::CaseContext;
 /// where it is.
 ///
 /// # Errors
-/// One of the guest's storages is down on its home node.
-pub(super) fn wait_for_storages(
+/// One of the guest's storages is down on its home node, or that is not known.
+pub(crate) fn wait_for_storages(
     context: &CaseContext,
     id: GuestId,
     guest: &Guest,
@@ -35,7 +36,7 @@ pub(super) fn wait_for_storages(
 /// maintenance ends, and stops a container to do so.
 ///
 /// # Errors
-/// A storage of such a guest is down on the node.
+/// A storage of such a guest is down on the node, or that is not known.
 pub(crate) fn wait_for_ha_storages(context: &CaseContext) -> Result<(), Wait> {
     let node = &context.case.node;
     if context.case.owed.maintenance.is_none() || !context.view.ha_status()?.is_maintenance_requested(node) {
@@ -53,14 +54,16 @@ pub(crate) fn wait_for_ha_storages(context: &CaseContext) -> Result<(), Wait> {
 }
 
 fn check_home_storages_active(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> Result<(), Wait> {
-    let detail = match context.view.guest_detail(id) {
-        Ok(detail) => detail,
-        Err(unread) if unread.needs_detailed_read() => return Err(unread),
-        // A guest that cannot be read does not hold up the others.
-        Err(_) => return Ok(()),
-    };
+    let detail = context.view.guest_detail(id)?;
     let targets = MigrationTargets::for_failback(id, guest, detail, Some(&context.case.node), context.view)?;
-    let Some(home) = targets.node_offer(&debt.home).filter(|home| is_node_reporting(home.row)) else { return Ok(()) };
+    // No guest is sent to a node that is offline.
+    let Some(home) = targets.node_offer(&debt.home).filter(|home| home.row.online) else { return Ok(()) };
+    if !is_node_reporting(home.row) {
+        let why = PortError::NotFound(format!("{} does not report its storages; check its pvestatd", debt.home));
+        return Err(AccessWait::CannotSee { source: ReadingSource::Node, why: UnseenReason::Unknown(why) }.into());
+    }
+    // After a quick reboot the cluster's list still shows the storages as they were before.
+    context.view.node_capabilities(&debt.home, &context.case.node)?;
     match targets.guest_needs().storages.iter().find(|storage| is_storage_down(&home, storage)) {
         Some(storage) => {
             Err(Wait::Target(TargetWait::StorageNotBack { node: debt.home.clone(), storage: (*storage).to_owned() }))

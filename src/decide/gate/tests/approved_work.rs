@@ -42,6 +42,7 @@ impl ApprovedWork {
             cluster.nodes.get_mut("pve2").expect("a member").storages.insert("tank".into(), tank);
         });
         set_detail(&mut seen, GuestDetail::default());
+        add_surveys(&mut seen);
         if kind == Recover {
             set_nodes_offline(&mut seen, &["pve1"]);
         }
