@@ -3,6 +3,8 @@
 //! [`decide`] is called once per turn. It never fails and never acts. It waits for whatever it cannot observe, and
 //! returns the steps to take, together with their debts and journal entries.
 
+#![cfg_attr(test, allow(clippy::disallowed_methods))]
+
 mod approval;
 mod capacity;
 mod case_history;
@@ -42,6 +44,7 @@ mod planner_input;
 mod preflight;
 mod queue;
 mod read_plan;
+mod reading;
 pub mod recovery;
 mod requests;
 mod residents;

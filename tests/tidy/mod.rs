@@ -3,6 +3,7 @@
 
 mod manual;
 mod model_floors;
+mod readings;
 mod statements;
 mod wording;
 
