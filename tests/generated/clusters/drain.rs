@@ -66,7 +66,8 @@ async fn drain_and_return(story: &mut TrialStory, verdict: &Verdict) -> Result<(
         // The verdict warned of this: maintenance mode stays on until a person decides about the guest.
         let wait = open.and_then(|case| case.wait.as_ref());
         if matches!(wait,
-            Some(Wait::Ha(HaWait::HaFailbackCpuMismatch { guest, .. }) | Wait::Work(WorkWait::HaFailbackToOlder { guest, .. }))
+            Some(Wait::Ha(HaWait::HaFailbackCpuMismatch { guest, .. })
+                | Wait::Work(WorkWait::HaFailbackToOlder { guest, .. }))
             if may_stay_away.contains(guest))
         {
             return Ok(());
