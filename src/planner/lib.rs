@@ -104,7 +104,11 @@ fn propose_plan(
     let (stops, left) = stopped_and_unplaced_guests(timing_input, &board);
     let moved = |at: GuestIndex| !left.iter().any(|l| l.guest == at);
     let bound = plan_duration_lower_bound_secs(timing_input, moved);
-    let table = build_timetable(timing_input, &moves, bound, canary, options);
+    let effort = match options.effort {
+        SearchEffort::FullIfComplete if !left.is_empty() => SearchEffort::Quick,
+        effort => effort,
+    };
+    let table = build_timetable(timing_input, &moves, bound, canary, &options.ha_moves, effort);
     let failing = ha_guests.nodes_failing_n_plus_one(&board.load, &ties);
     let fragile: Vec<_> =
         failing.into_iter().map(|node| (node, ha_guests.unrestartable_guests(&board.load, &ties, node))).collect();
@@ -127,10 +131,9 @@ fn build_timetable(
     moves: &[OrderedMove],
     lower_bound_secs: f64,
     canary: Option<GuestIndex>,
-    options: &PlannerOptions,
+    foreign: &HaMoveModel,
+    effort: SearchEffort,
 ) -> MoveTimetable {
-    let foreign = &options.ha_moves;
-    let effort = options.effort;
     let theirs = |m: &OrderedMove| foreign.guests.binary_search(&m.guest).is_ok();
     if !moves.iter().any(theirs) {
         return schedule::schedule_moves(inst, foreign, moves, lower_bound_secs, canary, effort);

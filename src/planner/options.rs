@@ -10,6 +10,9 @@ pub enum SearchEffort {
     /// most clusters.
     #[default]
     Full,
+    /// Like `Full`, but a plan that leaves a guest behind gets only a quick timetable. The loop refuses such a plan, and
+    /// computes it again in every turn.
+    FullIfComplete,
     /// A fiftieth of the full search budget, for the plan preview that is computed in every turn.
     Quick,
 }
@@ -18,7 +21,7 @@ impl SearchEffort {
     /// The part of `budget` that may be spent.
     pub(crate) fn scale_search_budget(self, budget: u64) -> u64 {
         match self {
-            Self::Full => budget,
+            Self::Full | Self::FullIfComplete => budget,
             Self::Quick => budget / 50,
         }
     }

@@ -117,7 +117,7 @@ pub(crate) fn place_guests(request: &PlacementRequest, view: &DecisionView) -> R
     if !quick.left.iter().any(hard) || !request.keep.is_empty() {
         return Ok(live.placement_from_result(&quick));
     }
-    live.options.effort = SearchEffort::Full;
+    live.options.effort = SearchEffort::FullIfComplete;
     let full = live.run_planner()?;
     // A partial drain is useless, so plan to move even the guests that break N+1, and let the verdict's N+1 check
     // refuse the plan.
