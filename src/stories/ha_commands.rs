@@ -19,6 +19,10 @@ pub(crate) fn apply_ha_command(world: &mut SimCluster, words: &[&str]) -> Option
                 service.state = SimHaServiceState::Error;
             }
         }),
+        // Root moves the configuration file of a stopped guest.
+        ["human", "moves-config", id, "to", node] => {
+            parse_ha_guest(world, id).map(|id| world.move_guest_config(id, &(*node).into()))
+        }
         ["qdevice", votes] => votes.parse().map(|votes| world.qdevice = votes).map_err(|_| "votes?".to_owned()),
         ["qdevice", "is", to @ ("away" | "back")] => {
             world.qdevice_away = *to == "away";

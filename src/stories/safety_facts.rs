@@ -63,12 +63,8 @@ impl StoryRunner {
                 self.approvals.complete.insert(SimWork::Repair(node.clone()));
             }
             let Some(work) = work_approved_by(&request.ask, cases) else { continue };
-            let needs_two = has_two_person_rule
-                && !matches!(
-                    request.ask,
-                    RequestKind::Round(RoundRequest::SaveSchedule { .. })
-                        | RequestKind::Recovery(RecoveryRequest::Failback { .. } | RecoveryRequest::PowerOn { .. })
-                );
+            let needs_two =
+                has_two_person_rule && !matches!(request.ask, RequestKind::Round(RoundRequest::SaveSchedule { .. }));
             let people = self.approvals.people.entry(work.clone()).or_default();
             people.insert(request.by.clone());
             if !needs_two || people.len() > 1 {

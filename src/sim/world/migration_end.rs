@@ -105,7 +105,7 @@ impl SimCluster {
     }
 
     /// Moves the guest's configuration file to `node`.
-    pub(super) fn move_guest_config(&mut self, guest: GuestId, node: &NodeName) {
+    pub fn move_guest_config(&mut self, guest: GuestId, node: &NodeName) {
         if let Some(g) = self.guests.get_mut(&guest) {
             g.node = node.clone();
             if g.is_active() {

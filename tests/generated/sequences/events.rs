@@ -114,7 +114,10 @@ async fn begin_failback(run: &mut SequenceRun<'_>, node: NodeName) -> Result<(),
         run.run_for(40).await?;
         people::do_what_pitlane_asks(run).await?;
     }
-    run.play_line(&format!("recovery failback {node}")).await
+    for person in people::approvers(run) {
+        run.play_line(&format!("recovery failback {node} by {person}")).await?;
+    }
+    Ok(())
 }
 
 async fn order_power(run: &mut SequenceRun<'_>) -> Result<(), String> {

@@ -2,8 +2,9 @@
 //!
 //! The simulation's safety rules, `judge` and `progress` judge every sequence. Some also compare the answers of the
 //! features, in `agreement`, `forecasts`, `advice` and `endless`. `PITLANE_SEQUENCES=2000` sets the number of seeds,
-//! `PITLANE_SEQUENCES_FROM` the first, and `PITLANE_SEQUENCE=17` runs a single one. One failure of each kind is shrunk
-//! and printed as a story script; `PITLANE_SCRIPTS` sets how many at most.
+//! `PITLANE_SEQUENCES_FROM` the first, and `PITLANE_SEQUENCE=17,40` runs only those. One failure of each kind is shrunk
+//! and printed as a story script; `PITLANE_SCRIPTS` sets how many at most. The script and the history of every failure
+//! are saved in `target/tmp/sequences`.
 
 mod advice;
 mod agreement;
@@ -19,6 +20,8 @@ mod run;
 mod troubles;
 
 use std::collections::BTreeMap;
+use std::fs;
+use std::path::Path;
 use std::sync::Mutex;
 use std::time::Duration;
 
@@ -86,6 +89,8 @@ struct SequenceFindings {
     pairs: Vec<pairs::ActivityPair>,
     simulated: Duration,
     script: String,
+    /// What pitlane did; empty unless there is a violation.
+    history: String,
     violation: Option<String>,
 }
 
@@ -95,6 +100,15 @@ impl SequenceFindings {
         if !holds {
             self.violation.get_or_insert_with(|| format!("{property:?}: {}", otherwise()));
         }
+    }
+
+    fn save_failure(&self, name: &str) {
+        let Some(violation) = &self.violation else { return };
+        let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join("sequences").join(name);
+        fs::create_dir_all(&folder)
+            .and_then(|()| fs::write(folder.join("script"), format!("# {violation}\n{}", self.script)))
+            .and_then(|()| fs::write(folder.join("history"), &self.history))
+            .expect("the target folder is writable");
     }
 
     /// The violation without its numbers, lists and details, which change when a sequence is shrunk.
@@ -129,15 +143,18 @@ impl SequenceTotals {
 #[test]
 fn troubles_that_meet_do_no_harm() {
     let first = number_from_env("PITLANE_SEQUENCES_FROM").unwrap_or(0);
-    let seeds: Vec<u64> = match number_from_env("PITLANE_SEQUENCE") {
-        Some(seed) => vec![seed],
-        None => (first..first + number_from_env("PITLANE_SEQUENCES").unwrap_or(DEFAULT_SEED_COUNT)).collect(),
+    let seeds: Vec<u64> = match std::env::var("PITLANE_SEQUENCE") {
+        Ok(list) => list.split(',').map(|seed| seed.parse().expect("PITLANE_SEQUENCE lists numbers")).collect(),
+        Err(_) => (first..first + number_from_env("PITLANE_SEQUENCES").unwrap_or(DEFAULT_SEED_COUNT)).collect(),
     };
     let totals = Mutex::new(SequenceTotals::default());
     let failures = check_in_parallel(&seeds, |seed| {
         let findings = run::run_sequence(&SequencePlan::from_seed(*seed));
         totals.lock().expect("no thread panics while it counts").add_findings(*seed, &findings);
-        findings.violation.map(|text| format!("seed {seed}: {text}")).inspect(|line| println!("{line}"))
+        let line = format!("seed {seed}: {}", findings.violation.as_ref()?);
+        println!("{line}");
+        findings.save_failure(&seed.to_string());
+        Some(line)
     });
     let totals = totals.into_inner().expect("no thread panics while it counts");
     let years = totals.simulated.as_secs_f64() / SECS_PER_YEAR;
@@ -161,6 +178,7 @@ fn print_failures(seeds_by_kind: &BTreeMap<String, Vec<u64>>) {
         let seed = *seeds.iter().min()?;
         let still_fails = |plan: &SequencePlan| run::run_sequence(plan).violation_kind().as_ref() == Some(*kind);
         let shrunk = run::run_sequence(&SequencePlan::from_seed(seed).shrink(still_fails));
+        shrunk.save_failure(&format!("{seed}-shrunk"));
         Some(format!("# seed {seed}: {}\n{}", shrunk.violation?, shrunk.script))
     });
     println!("{}", scripts.join("\n"));

@@ -1,9 +1,10 @@
 //! Operators and technicians who do what pitlane asks of them.
 
 use pitlane_model::case::Phase;
-use pitlane_model::ids::NodeName;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::node_state::{NextActor, RecoveryStep};
 use pitlane_model::wait::{RepairWait, Wait};
+use pitlane_sim::world::ha::SimHaServiceState;
 
 use super::judge;
 use super::plan::SERIAL;
@@ -66,29 +67,53 @@ pub(super) async fn recover_guests(run: &mut SequenceRun<'_>, node: &NodeName) -
 }
 
 /// Unlocks and starts the guests that are down, but only if pitlane has named them or their node's failure.
-pub(super) fn start_reported_guests(run: &mut SequenceRun) -> Result<(), String> {
-    let notices = run.teller.store.recorded_notices();
-    let snapshot = run.turn_snapshot();
-    let world = run.world();
-    let down = judge::guests_down(&world);
-    let mut lines = Vec::new();
-    for (id, guest) in world.guests.iter().filter(|(id, _)| world.running_migration(**id).is_none()) {
-        let name = id.to_string();
-        let is_reported = notices.iter().any(|notice| notice.title.contains(&name) || notice.body.contains(&name))
-            || snapshot.node_situations().iter().any(|one| one.node == guest.node && one.needs_operator());
-        if !is_reported || guest.is_empty_shell || world.restore_script.has_running_job() {
+pub(super) async fn start_reported_guests(run: &mut SequenceRun<'_>) -> Result<(), String> {
+    for id in find_reported_guests(run) {
+        let Some(guest) = run.world().guests.get(&id).cloned() else { continue };
+        if guest.lock.is_some() {
+            run.queue_line(&format!("unlock {id}"))?;
+        }
+        if !judge::guests_down(&run.world()).contains(&id) {
             continue;
         }
-        lines.extend(guest.lock.iter().map(|_| format!("unlock {id}")));
-        if down.contains(id) {
-            // A failed start names a missing hook script, which an operator then copies to every node.
-            let nodes = Vec::from_iter(world.nodes.keys().map(NodeName::as_str)).join(" ");
-            lines.extend(guest.hookscript.iter().map(|_| format!("give {id} hookscript on {nodes}")));
-            lines.push(format!("human starts {id}"));
+        // A failed start names a missing hook script, which an operator then copies to every node.
+        let nodes = Vec::from_iter(run.world().nodes.keys().map(NodeName::as_str)).join(" ");
+        if guest.hookscript.is_some() {
+            run.queue_line(&format!("give {id} hookscript on {nodes}"))?;
+        }
+        if run.world().ha.services.get(&id).is_some_and(|service| service.state == SimHaServiceState::Error) {
+            clear_ha_error(run, id).await?;
+        } else {
+            run.queue_line(&format!("human starts {id}"))?;
         }
     }
-    drop(world);
-    lines.iter().try_for_each(|line| run.queue_line(line))
+    Ok(())
+}
+
+/// Disables the guest, repairs it and enables it. The repair is to put it on the node that has all that it needs.
+async fn clear_ha_error(run: &mut SequenceRun<'_>, id: GuestId) -> Result<(), String> {
+    run.queue_line(&format!("human ha {id} disabled"))?;
+    run.run_for(20).await?;
+    let home = run.world().origin[&id].0.clone();
+    run.queue_line(&format!("human moves-config {id} to {home}"))?;
+    run.queue_line(&format!("human ha {id} started"))
+}
+
+fn find_reported_guests(run: &SequenceRun) -> Vec<GuestId> {
+    let notices = run.teller.store.recorded_notices();
+    let situations = run.turn_snapshot().node_situations();
+    let world = run.world();
+    if world.restore_script.has_running_job() {
+        return Vec::new();
+    }
+    let idle =
+        world.guests.iter().filter(|(id, guest)| !guest.is_empty_shell && world.running_migration(**id).is_none());
+    let reported = idle.filter(|(id, guest)| {
+        let name = id.to_string();
+        notices.iter().any(|notice| notice.title.contains(&name) || notice.body.contains(&name))
+            || situations.iter().any(|one| one.node == guest.node && one.needs_operator())
+    });
+    reported.map(|(id, _)| *id).collect()
 }
 
 /// Resets a node on which recovered guests still run, if pitlane asks for an operator there.

@@ -2,9 +2,7 @@
 
 use pitlane_model::api::views::OwedView;
 use pitlane_model::case::{Case, Phase};
-use pitlane_model::ids::GuestId;
 use pitlane_model::rules::AutomationMode;
-use pitlane_sim::world::ha::SimHaServiceState;
 use pitlane_sim::world::{SimActor, SimNodeState};
 
 use super::run::SequenceRun;
@@ -33,7 +31,7 @@ pub(super) async fn check_progress(run: &mut SequenceRun<'_>) -> Result<(), Stri
         }
         people::do_what_pitlane_asks(run).await?;
         if minute.is_multiple_of(PATIENCE_MINUTES) {
-            people::start_reported_guests(run)?;
+            people::start_reported_guests(run).await?;
             people::reset_reported_nodes(run)?;
             people::answer_stuck_cases(run)?;
         }
@@ -67,10 +65,7 @@ fn find_unfinished_work(run: &SequenceRun) -> Option<String> {
         let wait = case.wait.as_ref().map_or("nothing", |wait| wait.name());
         return Some(format!("a case is {} and waits for {wait}: {:?}", case.phase.name(), case.wait));
     }
-    // The simulated HA never leaves its error state, so people cannot help such a guest. The status must still be true.
-    let has_ha_given_up =
-        |id: GuestId| world.ha.services.get(&id).is_some_and(|service| service.state == SimHaServiceState::Error);
-    if let Some(id) = judge::guests_down(&world).iter().find(|id| !has_ha_given_up(**id)) {
+    if let Some(id) = judge::guests_down(&world).first() {
         return Some(format!("guest {id} stays down: {}", judge::describe_guest(&world, *id)));
     }
     if let Some((id, node)) = world.guests_running_twice().first_key_value() {

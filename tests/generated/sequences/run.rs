@@ -41,25 +41,27 @@ pub(super) struct SequenceRun<'a> {
 /// Plays the sequence up to its first violation.
 pub(super) fn run_sequence(plan: &SequencePlan) -> SequenceFindings {
     let mut findings = SequenceFindings { script: plan.setup_lines(), ..SequenceFindings::default() };
+    let runtime = tokio::runtime::Builder::new_current_thread().enable_time().build().expect("a runtime");
+    let setup = script::parse_story_script(&findings.script).expect("the setup is a script");
+    let mut run = SequenceRun {
+        plan,
+        teller: StoryRunner::new(&setup, CrashInjector::never_crashing()).expect("the cluster can be built"),
+        rng: SeededRng::new(0),
+        findings: &mut findings,
+        messages_read: BTreeSet::new(),
+        advised: Vec::new(),
+        trouble_endings: Vec::new(),
+        suspicions: judge::Suspicions::default(),
+        lines_played: 0,
+    };
     // The simulated cluster panics when something unsafe is done to it.
-    let played = catch_unwind(AssertUnwindSafe(|| {
-        let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
-        let mut run = SequenceRun {
-            plan,
-            teller: StoryRunner::new(&script::parse_story_script(&findings.script)?, CrashInjector::never_crashing())?,
-            rng: SeededRng::new(0),
-            findings: &mut findings,
-            messages_read: BTreeSet::new(),
-            advised: Vec::new(),
-            trouble_endings: Vec::new(),
-            suspicions: judge::Suspicions::default(),
-            lines_played: 0,
-        };
-        runtime.map_err(|why| why.to_string())?.block_on(run.play_all_events())
-    }));
+    let played = catch_unwind(AssertUnwindSafe(|| runtime.block_on(run.play_all_events())));
     let panic_text = |panic: Box<dyn std::any::Any + Send>| panic.downcast::<String>().map(|text| *text);
     let played = played.unwrap_or_else(|panic| Err(panic_text(panic).unwrap_or_else(|_| "a panic".to_owned())));
-    findings.violation = findings.violation.or(played.err());
+    run.findings.violation = run.findings.violation.take().or(played.err());
+    if run.findings.violation.is_some() {
+        run.findings.history = runtime.block_on(run.teller.render_history()).unwrap_or_else(|why| why);
+    }
     findings.script += &format!("until {}s\n", (findings.simulated + JUDGE_EVERY).as_secs());
     findings
 }

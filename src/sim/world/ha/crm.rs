@@ -197,6 +197,9 @@ impl SimCluster {
             SimHaServiceState::Stopped if requested == "started" => {
                 Some(SimHaService { state: SimHaServiceState::Started, ..service })
             }
+            SimHaServiceState::Error if requested == "disabled" => {
+                Some(SimHaService { state: SimHaServiceState::Stopped, ..service })
+            }
             // The node came back before fencing had finished.
             SimHaServiceState::Fence if home_state == HaNodeState::Online => {
                 Some(SimHaService { state: SimHaServiceState::Started, ..service })
