@@ -38,6 +38,7 @@ mod power;
 mod power_off_evidence;
 mod progress;
 mod rates;
+mod rebooted_nodes;
 mod red_cards;
 mod requests;
 mod restore_planner;

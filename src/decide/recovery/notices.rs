@@ -101,6 +101,11 @@ pub(crate) fn add_outage_notice(
     let is_approved = !outage.execution.approvals.is_empty();
     let (urgency, subject, does, todo) = match event {
         JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }) if outage.response.is_closed() => return,
+        JournalEvent::Recovery(RecoveryEvent::OutageSeen { .. }) if !outage.is_cause_present() => {
+            let guests = format_list(outage.guests_still_down().map(|restore| restore.recovery_info.id_and_name()));
+            let does = format!("starts nothing. Not started again: {guests}.");
+            (Page, "seen", does, format!("read the task log of {node}, and start them; see {plan}"))
+        }
         JournalEvent::Recovery(RecoveryEvent::OutageSeen { .. }) => {
             (Page, "seen", describe_down_guests(outage, view), format!("follow the plan: {plan}"))
         }

@@ -18,6 +18,7 @@ use pitlane_model::wait::{DrainWait, Wait};
 use super::capacity::RecoveryCapacity;
 use super::catalog::inactive_storages;
 use super::facts::RecoveryFacts;
+use super::rebooted_nodes::{add_outages_of_rebooted_nodes, has_unstarted_guest, rebooted_nodes_with_guests_down};
 use super::{announcements, backup_reading, execution, failback, notices, owners, plan, power_off_evidence, progress};
 use crate::gate::ClearedActions;
 use crate::turn::CaseContext;
@@ -26,6 +27,8 @@ use crate::view::DecisionView;
 /// How long an outage must last before it is reported. Corosync occasionally drops a member for a few seconds, and
 /// storages are listed late after a boot.
 const ANNOUNCE_AFTER: Duration = Duration::from_secs(60);
+/// The same if the node is back. Proxmox starts its guests one after another.
+const ANNOUNCE_UNSTARTED_AFTER: Duration = Duration::from_secs(150);
 /// How long Proxmox still lists a storage as available after the storage last reported. A storage outage is backdated
 /// by this time.
 const STORAGE_STATUS_TTL: Duration = Duration::from_secs(300);
@@ -50,6 +53,7 @@ pub fn needs_recovery_catalog(state: &StoredState, cluster: Option<&ClusterSnaps
     !state.outages.is_empty()
         || state.requests.iter().any(|request| matches!(request.ask, RequestKind::Recovery(_)))
         || cluster.is_some_and(|cluster| nodes_with_possible_outage(cluster).next().is_some())
+        || cluster.is_some_and(|cluster| rebooted_nodes_with_guests_down(cluster).next().is_some())
 }
 
 fn nodes_with_possible_outage(cluster: &ClusterSnapshot) -> impl Iterator<Item = &NodeName> {
@@ -79,7 +83,9 @@ impl<'a> OutageTracker<'a> {
             outages.retain(|outage| {
                 outage.response.is_reported()
                     || (outage.is_cause_present() && outage.guests_still_down().next().is_some())
+                    || has_unstarted_guest(outage, cluster, facts)
             });
+            add_outages_of_rebooted_nodes(&mut outages, cluster, facts);
         }
         super::lost_quorum::expire_power_off_confirmations(&mut outages, view);
         super::node_answers::discard_refuted_evidence(&mut outages, view);
@@ -220,8 +226,14 @@ fn update_outage_plan(outage: &mut Outage, capacity: &mut RecoveryCapacity, fact
 fn journal_outage_changes(outage: &mut Outage, facts: &RecoveryFacts, decision: &mut TurnDecision) {
     let view = facts.view;
     let node = outage.node.clone();
-    let due = outage.unpaged_since.take_if(|since| age_at(view.now, *since) >= ANNOUNCE_AFTER).is_some();
-    if due && outage.is_cause_present() && outage.guests_still_down().next().is_some() {
+    let has_returned_unreported = !outage.is_cause_present() && !outage.response.is_reported();
+    let delay = if has_returned_unreported { ANNOUNCE_UNSTARTED_AFTER } else { ANNOUNCE_AFTER };
+    let due = outage.unpaged_since.take_if(|since| age_at(view.now, *since) >= delay).is_some();
+    if due && (outage.is_cause_present() || has_returned_unreported) && outage.guests_still_down().next().is_some() {
+        if has_returned_unreported {
+            // The headline says that the node is back, so that needs no notice of its own.
+            outage.returned_at = Some(view.now);
+        }
         outage.response.mark_reported();
         record_outage_event(
             outage,
