@@ -82,6 +82,18 @@ pub(super) fn notice_for_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
             "leaves the guests where they run, and goes on when that is fixed.",
             format!("{}. {show}", wait.remedy()),
         ),
+        // Proxmox never clears the lock of a migration that was killed.
+        Wait::Guest(GuestWait::GuestLocked { guest, lock, .. })
+            if lock == "migrate" && case.owed.tries.contains_key(guest) =>
+        {
+            notice_text(
+                Tell,
+                &format!("locked-{guest}"),
+                format!("{node}: {wait} after its migration failed"),
+                "unlocks no guest, and waits.",
+                wait.remedy_for_case(id),
+            )
+        }
         Wait::Ha(HaWait::HaStuck { guest, .. }) => notice_text(
             Page,
             &format!("ha-stuck-{guest}"),
