@@ -51,6 +51,8 @@ pub(crate) async fn observe_all(
     let clock_off = previous.clock_off.saturating_add(jumped.unwrap_or(0));
     // The age of readings from before a clock jump is unknown, so none of them is reused.
     let previous = if jumped.is_some() { &nothing } else { previous };
+    let relaxed_plan = allow_one_member_if_all_are_avoided(ports, read_plan, previous).await;
+    let read_plan = relaxed_plan.as_ref().unwrap_or(read_plan);
     let window = rules.policies.iter().map(|policy| policy.confirm.within.0).max().unwrap_or_default();
     let since = time_before(ports.clock.now(), window.max(EPISODES_KEPT));
     let (
@@ -194,6 +196,26 @@ fn clock_jump_secs(ports: &Ports, previous: &Observed) -> Option<i64> {
 /// Since when the cluster has been observed without a gap. A crash or a hang restarts this period.
 fn start_of_uninterrupted_observation(previous: &Observed, now: Time) -> Time {
     if age_at(now, previous.at) <= UNWATCHED_MAX { previous.watching_since } else { now }
+}
+
+/// Cases can hold both nodes of a cluster, if one of them has failed. Neither case could end without a member to ask.
+async fn allow_one_member_if_all_are_avoided(
+    ports: &Ports,
+    read_plan: &ReadPlan,
+    previous: &Observed,
+) -> Option<ReadPlan> {
+    let are_all_avoided = |view: &PveView| {
+        view.first.last_value().is_none_or(|cluster| cluster.nodes.keys().all(|node| read_plan.avoid.contains(node)))
+    };
+    if read_plan.avoid.len() < 2 || !are_all_avoided(&previous.pve) {
+        return None;
+    }
+    let nothing = ReadPlan::default();
+    let through_any_member = ports.pve.observe_cluster(&nothing.nodes, &nothing.guests, &nothing.avoid);
+    let view = tokio::time::timeout(SOURCE_TIMEOUT, through_any_member).await.ok().filter(are_all_avoided)?;
+    let mut relaxed = read_plan.clone();
+    relaxed.avoid.remove(&view.first.last_value()?.member);
+    Some(relaxed)
 }
 
 async fn observe_proxmox(ports: &Ports, read_plan: &ReadPlan, state: &StoredState) -> PveView {
