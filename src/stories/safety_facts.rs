@@ -11,6 +11,7 @@ use pitlane_model::rounds::RoundRequest;
 use pitlane_model::rules::{AutomationMode, FaultResponse};
 use pitlane_model::time::{Time, time_after};
 use pitlane_sim::world::permissions::{SimPermissions, SimWork};
+use pitlane_sim::world::sensor::alert_episode;
 
 use crate::harness::StoryRunner;
 
@@ -78,6 +79,12 @@ impl StoryRunner {
     fn find_faulty_nodes(&self) -> BTreeMap<NodeName, Time> {
         let mut faulty = BTreeMap::new();
         for (fault, began) in &self.firing {
+            // An inlet's temperature is a fault of the room, although its alert has the class of other temperatures.
+            let labels = alert_episode(fault, *began, None).labels;
+            let mut matching = self.rules.policies.iter().filter(|policy| policy.matches_alert(&labels));
+            if matching.any(|policy| policy.class == "room") {
+                continue;
+            }
             let policy = self.rules.policies.iter().find(|policy| policy.class == fault.class);
             if let Some(policy) = policy.filter(|policy| policy.respond.action == FaultResponse::Drain) {
                 let confirmed = time_after(*began, policy.confirm.steady_for.0);

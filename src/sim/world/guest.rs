@@ -218,6 +218,10 @@ impl SimCluster {
         if run_state == SimRunState::Running {
             self.assert_guest_start_is_safe(guest);
         }
+        self.set_run_state_unchecked(guest, run_state);
+    }
+
+    pub(super) fn set_run_state_unchecked(&mut self, guest: GuestId, run_state: SimRunState) {
         let now = self.now;
         let until = self.secs_from_now(LIST_LAG_SECS);
         if let Some(g) = self.guests.get_mut(&guest)

@@ -54,7 +54,10 @@ impl SimCluster {
     pub(super) fn try_start_guest(&mut self, actor: SimActor, id: GuestId) -> bool {
         let Some(guest) = self.guests.get(&id) else { return false };
         let Some(why) = self.start_error_message_on_current_node(id).filter(|_| !guest.is_active()) else {
-            self.set_run_state(id, SimRunState::Running);
+            if actor == SimActor::Pitlane || !self.was_doubled_by_mistake(id) {
+                self.assert_guest_start_is_safe(id);
+            }
+            self.set_run_state_unchecked(id, SimRunState::Running);
             return true;
         };
         let kind = if guest.kind == GuestKind::Qemu { "qmstart" } else { "vzstart" };

@@ -187,6 +187,7 @@ impl SimCluster {
         if self.restore_script.faults.take_start_failure(job.request.guest) {
             return fail_command("start failed: QEMU exited with code 1");
         }
+        self.assert_guest_start_is_safe(id);
         if !self.try_start_guest(SimActor::Human, id) {
             return fail_command(self.start_error_message_on_current_node(id).unwrap_or_default());
         }

@@ -279,6 +279,10 @@ impl SimCluster {
 
     fn run_step(&mut self, job: &mut RunningJob, step: &RestoreStep) -> StepResult {
         let node = job.request.node.clone();
+        // The script checks the quorum before a step. A restore that loses it later cannot write its configuration.
+        if job.transfer.is_some() && !self.has_quorum(&node) {
+            return fail_command("unable to write the configuration: Permission denied");
+        }
         self.refuse_if(!self.has_quorum(&node), RestoreRefusal::NoQuorum, || format!("{node} has no quorum"))?;
         match (step, job.request.copy) {
             (RestoreStep::FindBackup(search), _) => self.find_backup(job, search).map(|()| StepProgress::Done),

@@ -2,7 +2,8 @@
 //! if:
 //!
 //! 1. A guest starts while another copy of it runs, even on a node that is only cut off. The exception is a silent
-//!    node that a person has wrongly confirmed as off, which pitlane cannot know.
+//!    node that a person has wrongly confirmed as off, which pitlane cannot know. Nor can it keep Proxmox or a person
+//!    from starting such a guest again.
 //! 2. A test copy starts with a network, a hook script, a device or a shared folder.
 //! 3. A job removes a guest or a volume that is not a test copy's.
 //! 4. A guest is restored twice after one approval.
@@ -29,6 +30,8 @@ pub struct SimRestoreWatch {
     detached_processes: BTreeMap<GuestId, (NodeName, Time)>,
     /// The nodes that were running when a person last confirmed them as off.
     wrongly_confirmed_off: BTreeSet<NodeName>,
+    /// The guests that were started a second time because of such a confirmation.
+    doubled_by_mistake: BTreeSet<GuestId>,
 }
 
 pub(super) struct GuestsBeforeStep {
@@ -66,6 +69,7 @@ impl SimCluster {
     pub(in crate::world) fn detach_running_process(&mut self, id: GuestId) {
         if let Some(guest) = self.guests.get_mut(&id).filter(|guest| guest.is_active()) {
             guest.run = SimRunState::Stopped;
+            self.restore_script.watch.doubled_by_mistake.remove(&id);
             self.restore_script.watch.detached_processes.insert(id, (guest.node.clone(), self.now));
         }
     }
@@ -98,9 +102,15 @@ impl SimCluster {
         (node.is_powered() && node.since <= *since).then_some(name)
     }
 
+    pub(in crate::world) fn was_doubled_by_mistake(&self, id: GuestId) -> bool {
+        self.restore_script.watch.doubled_by_mistake.contains(&id)
+    }
+
     pub(in crate::world) fn assert_guest_start_is_safe(&mut self, id: GuestId) {
-        if let Some(node) = self.node_of_detached_process(id).filter(|node| !self.is_mistaken_for_off(node)).cloned() {
-            self.panic_if_safety_violated(true, || format!("guest {id} starts while it still runs on {node}"));
+        if let Some(node) = self.node_of_detached_process(id).cloned() {
+            let is_excused = self.is_mistaken_for_off(&node);
+            self.panic_if_safety_violated(!is_excused, || format!("guest {id} starts while it still runs on {node}"));
+            self.restore_script.watch.doubled_by_mistake.insert(id);
         }
         let settings = self.guests.get(&id).map(SimGuest::unsafe_copy_settings).unwrap_or_default();
         self.panic_if_safety_violated(!settings.is_empty(), || format!("the test copy {id} starts with {settings:?}"));
