@@ -15,12 +15,13 @@ use pitlane_model::time::age_at;
 
 use super::part_names::is_same_fault;
 use super::view::DecisionView;
+use crate::reading::{Conversion, Reading};
 
 /// The case's faults that an earlier case already repaired. Only repairs within the period `memory.within` of the
 /// fault's policy count.
 pub(crate) fn recurring_faults(case: &Case, view: &DecisionView) -> Vec<RecurringFault> {
     let one = |fault: &FaultKey| {
-        let memory = &view.fault_policy(case, fault).ok()?.memory;
+        let memory = &view.fault_policy(case, fault).for_display()?.memory;
         let served = |earlier: &&ArchivedCase| {
             earlier.served
                 && earlier.faults.iter().any(|repaired| is_same_fault(repaired, fault))
@@ -28,7 +29,7 @@ pub(crate) fn recurring_faults(case: &Case, view: &DecisionView) -> Vec<Recurrin
         };
         let cases: Vec<CaseId> =
             view.state.earlier.iter().filter(|e| e.case != case.id).filter(served).map(|e| e.case).collect();
-        let times = u32::try_from(cases.len()).unwrap_or(u32::MAX).saturating_add(1);
+        let times = u32::try_from(cases.len()).or_fallback(u32::MAX).saturating_add(1);
         let needs_replacement = times >= memory.returns;
         (times > 1).then(|| RecurringFault {
             fault: fault.clone(),
@@ -51,7 +52,7 @@ pub(crate) fn count_recent_alarm_drains(case: Option<&Case>, view: &DecisionView
             && earlier.node == case.node
             && earlier.drained_at.is_some_and(|at| is_within_window(view, at, bound.within.0))
     };
-    Some(u32::try_from(view.state.earlier.iter().filter(counts).count()).unwrap_or(u32::MAX))
+    Some(u32::try_from(view.state.earlier.iter().filter(counts).count()).or_fallback(u32::MAX))
 }
 
 fn is_within_window(view: &DecisionView, at: pitlane_model::time::Time, window: Duration) -> bool {

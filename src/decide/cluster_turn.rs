@@ -63,6 +63,7 @@ impl<'a> ClusterTurn<'a> {
     /// Opens a case for each fault on a node without one. A fault on a node that has a case joins that case.
     pub(crate) fn open_cases_for_faults(&mut self) {
         let view = self.view;
+        // If unknown, no case opens, and the alerts stay stored.
         let Ok(faults) = view.all_faults() else { return };
         for fault in faults {
             if !view.rules.find_policy(&fault.policy).is_some_and(|policy| policy.respond.action.needs_case()) {

@@ -14,6 +14,7 @@ use pitlane_model::rules::{CorrelationRule, CorrelationScope, Policy, Rules};
 use pitlane_model::time::{Time, age_at, time_after};
 
 use super::faults::fault_confirmation;
+use crate::reading::Conversion;
 
 /// Faults of one class on several nodes that probably have a common cause.
 #[derive(Clone, Debug, PartialEq)]
@@ -144,7 +145,7 @@ fn has_reached_threshold(chain: &[PolicyPeriod]) -> bool {
                 }
             }
         }
-        if at_once.len() >= usize::try_from(newest.correlate.nodes).unwrap_or(usize::MAX) {
+        if at_once.len() >= usize::try_from(newest.correlate.nodes).or_fallback(usize::MAX) {
             return true;
         }
     }

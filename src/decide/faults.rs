@@ -21,6 +21,7 @@ use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
 
 use super::resolve::ambiguous_hosts::AmbiguousHostNames;
 use super::resolve::{self, ResolverCluster};
+use crate::reading::Conversion;
 
 /// The faults that follow from the alerts.
 #[derive(Clone, Debug, Default)]
@@ -48,7 +49,7 @@ impl DerivedFaults {
     pub(crate) fn firing_faults_of_closed_cases(&self) -> impl Iterator<Item = &Fault> {
         self.repaired.iter().filter(|fault| fault.is_firing()).filter(|fault| {
             let newer = self.faults.binary_search_by(|newer| newer.key.cmp(&fault.key));
-            !newer.is_ok_and(|index| self.faults[index].is_firing())
+            !newer.into_option().is_some_and(|index| self.faults[index].is_firing())
         })
     }
 }
@@ -96,6 +97,7 @@ pub(crate) fn derive_faults(
                 }
                 unplaced.add_alert(episode, why);
             }
+            // If unknown, only an alert that has ended is left out.
             Err(_) => {}
         }
     }
@@ -225,9 +227,9 @@ pub fn fault_confirmation(fault: &Fault, policy: &Policy, now: Time) -> Option<J
 /// How often the fault's alerts began to fire within the policy's window. Only firings that Alertmanager showed are
 /// counted.
 pub(crate) fn count_firings_in_window(fault: &Fault, policy: &Policy, now: Time) -> u32 {
-    let window = jiff::SignedDuration::try_from(policy.confirm.within.0).unwrap_or(jiff::SignedDuration::MAX);
-    let since = now.saturating_sub(window).unwrap_or(Time::MIN);
-    u32::try_from(fault.count_failures_since(since)).unwrap_or(u32::MAX)
+    let window = jiff::SignedDuration::try_from(policy.confirm.within.0).or_fallback(jiff::SignedDuration::MAX);
+    let since = now.saturating_sub(window).or_fallback(Time::MIN);
+    u32::try_from(fault.count_failures_since(since)).or_fallback(u32::MAX)
 }
 
 /// Drops the fraction of a second, for display.

@@ -11,6 +11,8 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{AffinityKind, ClusterSnapshot, GuestKind, HaNodeState, HaRules, HaView};
 use pitlane_model::text::words::format_list;
 use pitlane_model::wait::{HaWait, Wait};
+
+use crate::reading::Reading;
 pub(crate) use scheduler::BasicScheduler;
 
 /// Whether HA moves this guest when its node enters maintenance. It moves only guests whose requested state is
@@ -87,7 +89,8 @@ pub(crate) fn ha_lets_guest_stay(
     rules: &HaRules,
 ) -> bool {
     let none_leaves = NodeName::from("");
-    candidate_nodes(guest, &none_leaves, cluster, ha, rules).is_ok_and(|open| open.contains(node))
+    candidate_nodes(guest, &none_leaves, cluster, ha, rules)
+        .is_known_and("HA has no node for the guest", |open| open.contains(node))
 }
 
 /// The nodes on which HA counts a guest: its current node, followed by its target while it moves. A stopped guest

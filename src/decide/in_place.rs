@@ -68,6 +68,7 @@ pub(crate) fn escalate_to_drain_if_required(context: &mut CaseContext) {
     if !is_in_place_repair_under_way(&context.case) {
         return;
     }
+    // If unknown, a later turn escalates.
     let Ok(Some((fault, entry, policy))) = find_confirmed_fault(&context.case, context.view) else { return };
     if policy.respond.action != FaultResponse::Drain {
         return;

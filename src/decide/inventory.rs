@@ -70,6 +70,7 @@ pub(super) fn record_parts_baseline(context: &mut CaseContext) {
     let untouched = context.case.owed.is_settled();
     let Some(seen) = context.view.seen.inventory.get(&context.case.node) else { return };
     for source in PartSource::ALL {
+        // If unknown, the baseline stays as it is.
         let Ok(now) = seen.for_source(source).fresh_value(context.view.now, max_age_of_parts_list(source)) else {
             continue;
         };
@@ -205,6 +206,7 @@ fn reading_source(source: PartSource) -> ReadingSource {
 pub(super) fn journal_replaced_parts(context: &mut CaseContext) {
     let mut replacements = Vec::new();
     for (source, base) in &context.case.parts.baseline {
+        // If unknown, only a journal entry is missing.
         let Ok(now) = current_inventory(*source, &context.case, context.view) else { continue };
         for (key, difference) in find_differences(*source, base, now) {
             if let PartDifference::Replaced(new) = difference

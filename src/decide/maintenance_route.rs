@@ -10,6 +10,7 @@ use pitlane_model::seen::{Seen, UnseenReason};
 use pitlane_model::step::StepAction;
 use pitlane_model::wait::{AccessWait, MaintenanceWait, ReadingSource, Wait};
 
+use crate::reading::LastReading;
 use crate::view::DecisionView;
 
 /// The step that switches the node's HA maintenance.
@@ -45,9 +46,13 @@ pub(crate) fn check_api_can_switch(view: &DecisionView, node: &NodeName, to: OnO
 }
 
 fn is_within_helper_limit(view: &DecisionView, node: &NodeName) -> bool {
+    // If unknown, the limit counts as reached.
     let Ok(helper) = view.fresh_value_or_wait(ReadingSource::Helper, &view.seen.helper) else { return false };
+    // If unknown, the limit counts as reached.
     let Ok(mut others) = other_nodes_in_maintenance(view, node) else { return false };
-    let Some(requests) = view.seen.pve.maintenance.requests.last_value() else { return false };
+    let Some(requests) = view.seen.pve.maintenance.requests.last_known("the limit counts as reached") else {
+        return false;
+    };
     others.extend(requests.queued.union(&requests.requested).filter(|other| *other != node).cloned());
     others.len() < helper.nodes_max.max(1) as usize
 }
@@ -65,7 +70,12 @@ pub(crate) fn other_nodes_in_maintenance(view: &DecisionView, node: &NodeName) -
 
 /// Whether HA's manager has yet to read a request to begin or end the node's maintenance.
 pub(crate) fn is_request_queued(view: &DecisionView, node: &NodeName) -> bool {
-    view.seen.pve.maintenance.requests.last_value().is_some_and(|requests| requests.queued.contains(node))
+    view.seen
+        .pve
+        .maintenance
+        .requests
+        .last_known("not every Proxmox shows its queue, so callers also allow a step time to act")
+        .is_some_and(|requests| requests.queued.contains(node))
 }
 
 /// Checks that nobody's request is on its way before pitlane makes its own. A person's request for this node would

@@ -8,6 +8,7 @@ use pitlane_model::wait::{BudgetWait, Wait};
 
 use super::cluster_needs::spare_nodes::is_off_on_purpose;
 use super::view::{DecisionView, HostFlagOwner};
+use crate::reading::Conversion;
 
 /// The nodes that are observed to be out of service, for any reason.
 ///
@@ -61,7 +62,7 @@ pub(crate) fn check_nodes_out_budget(node: &NodeName, view: &DecisionView) -> Re
     let out = other_nodes_out(node, view)?;
     let max = view.rules.budgets.nodes_out_max;
     // If no other node is out, a running drain continues even if the budget has been lowered to zero.
-    if out.is_empty() || u32::try_from(out.len()).unwrap_or(u32::MAX) < max {
+    if out.is_empty() || u32::try_from(out.len()).or_fallback(u32::MAX) < max {
         return Ok(());
     }
     Err(BudgetWait::NodesOut { out: out.into_iter().collect(), max }.into())

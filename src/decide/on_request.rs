@@ -17,6 +17,7 @@ use pitlane_model::wait::{ApprovalWait, Wait};
 use super::requests::MANUAL_POLICY;
 use super::view::DecisionView;
 use super::{plan, preflight};
+use crate::reading::Reading;
 
 /// Whether the node may leave service, the reasons, and the plan that would be carried out.
 ///
@@ -35,7 +36,7 @@ pub fn verdict_and_plan_for_node(
     Ok(match &case.phase {
         Phase::Preparing { .. } if case.in_place.is_some() => {
             let (verdict, planned) = preflight::verdict_for_disk_service(case, &view);
-            let disks = VerdictWithPlan::new(verdict, planned.ok().map(|(plan, _)| plan));
+            let disks = VerdictWithPlan::new(verdict, planned.for_display().map(|(plan, _)| plan));
             VerdictWithPlan { in_place: Some(Box::new(disks)), ..manual }
         }
         Phase::Preparing { .. } if matches!(case.origin, CaseOrigin::Alarm { .. }) => {
@@ -62,14 +63,16 @@ pub fn guests_that_might_make_room(
     let case = state.cases.iter().find(|case| &case.node == node).map(|case| as_manual_drain(case, &view));
     let planned = case_policy_or_manual_policy(case.as_ref(), &view)
         .and_then(|policy| plan::plan_drain(node, case.as_ref(), policy, &view));
-    planned.map(|planned| planned.guests_to_read).unwrap_or_default()
+    planned.map(|planned| planned.guests_to_read).or_assume(BTreeSet::new(), "the verdict refuses without a plan")
 }
 
 /// The policy that the case gets when a person requests a drain of its node. If the case's alarm ended before it was
 /// confirmed, the manual policy applies. The calendar and the sensor of the alarm's policy then play no part in the
 /// drain.
 pub(super) fn policy_of_manual_drain(case: &Case, view: &DecisionView) -> PolicyName {
-    let is_quiet = |key| view.find_fault(key).is_ok_and(|fault| !fault.is_some_and(Fault::is_firing));
+    let is_quiet = |key| {
+        view.find_fault(key).is_known_and("the alarm's own policy stays", |fault| !fault.is_some_and(Fault::is_firing))
+    };
     let unconfirmed = matches!(case.phase, Phase::Confirming { .. }) && case.owed.is_settled();
     if case.in_place.is_some() || (unconfirmed && case.faults.iter().all(is_quiet)) {
         return MANUAL_POLICY.into();
@@ -94,7 +97,7 @@ fn verdict_and_plan_for_case(
     view: &DecisionView,
 ) -> Result<VerdictWithPlan, Wait> {
     let (verdict, planned) = preflight::verdict_and_plan(node, case, case_policy_or_manual_policy(case, view)?, view);
-    Ok(VerdictWithPlan::new(verdict, planned.ok().map(|planned| planned.plan)))
+    Ok(VerdictWithPlan::new(verdict, planned.for_display().map(|planned| planned.plan)))
 }
 
 fn case_policy_or_manual_policy<'a>(case: Option<&Case>, view: &DecisionView<'a>) -> Result<&'a Policy, Wait> {

@@ -20,6 +20,7 @@ use super::inventory::{
 };
 use super::part_names::is_same_part_name;
 use super::view::DecisionView;
+use crate::reading::Reading;
 
 /// Returns the part's current state, from every source that the policy names.
 ///
@@ -83,7 +84,13 @@ fn part_not_found_wait(fault: &FaultKey) -> Wait {
 fn checked_event(fault: &FaultKey, case: &Case, view: &DecisionView) -> (Option<Time>, &'static str) {
     match &case.phase {
         Phase::Proving { claim, .. } => (Some(claim.at), "the work was said to be done"),
-        _ => (view.find_fault(fault).ok().flatten().and_then(Fault::last_alert_ended_at), "the alert was resolved"),
+        _ => (
+            view.find_fault(fault)
+                .if_known("faults are unknown only while no verdict can pass")
+                .flatten()
+                .and_then(Fault::last_alert_ended_at),
+            "the alert was resolved",
+        ),
     }
 }
 

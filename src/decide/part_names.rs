@@ -10,6 +10,8 @@ use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, Part
 use pitlane_model::observation::Observed;
 use pitlane_model::observed::{PartInventory, PartKind, PartSource};
 
+use crate::reading::LastReading;
+
 /// Makes spellings such as `PS1 Status` and `ps1_status` compare equal. `Fan 1-1` and `Fan 11` stay different.
 pub(crate) fn normalize_part_name(name: &str) -> String {
     let mut normalized = String::with_capacity(name.len());
@@ -87,7 +89,9 @@ pub(crate) fn find_disk_serial<'a>(fault: &FaultKey, case: Option<&'a Case>, see
     let recorded = |source| DiskNames::from_inventory(case.and_then(|case| baseline_inventory(case, source)));
     let inventory = |source| {
         DiskNames::from_inventory(
-            seen.inventory.get(&fault.node).and_then(|lists| lists.for_source(source).last_value()),
+            seen.inventory
+                .get(&fault.node)
+                .and_then(|lists| lists.for_source(source).last_known("the other lists are searched")),
         )
     };
     let bays = monitored(MonitorSource::BmcDetails).filter_map(DiskNames::from_reading).collect();

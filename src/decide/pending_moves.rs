@@ -19,6 +19,7 @@ pub(crate) fn targets_planned_by_other_cases(
     leaving_node: &NodeName,
     view: &DecisionView,
 ) -> BTreeMap<GuestId, NodeName> {
+    // If unknown, no drain is planned or continued either.
     let Ok(cluster) = view.cluster() else { return BTreeMap::new() };
     let mut all = BTreeMap::new();
     for case in view.state.cases.iter().filter(|case| &case.node != leaving_node) {
@@ -29,6 +30,7 @@ pub(crate) fn targets_planned_by_other_cases(
         let ours = moves.iter().filter(|m| at(&m.guest, m.from.as_ref().unwrap_or(&plan.node)));
         all.extend(ours.map(|m| (m.guest, m.to.clone())));
         // HA does not announce its targets, so count them as far as they can be predicted.
+        // If unknown, no drain is planned or continued either.
         if let (false, Ok(seen), Ok(rules)) = (plan.ha.is_empty(), view.ha_status(), view.ha_rules())
             && let Some(predicted) = ha::forecast_ha_moves(&plan.node, cluster, seen, rules)
         {

@@ -19,6 +19,7 @@ use super::pending_moves::targets_planned_by_other_cases;
 use super::planner_input::{self, GuestDeparture, PlacedMove, PlacementRequest};
 use super::residents;
 use super::view::DecisionView;
+use crate::reading::Reading;
 
 /// A plan, together with the guests that it cannot move or place.
 #[derive(Clone, Debug, PartialEq)]
@@ -167,7 +168,10 @@ fn build_plan(
         }
         let Some(departure) = departures.plan_departure(*id, guest, migratability)? else { continue };
         if matches!(departure, GuestDeparture::Ours(_) | GuestDeparture::Ha(_))
-            && let Some(script) = view.guest_detail(*id).ok().and_then(|detail| detail.hookscript.as_ref())
+            && let Some(script) = view
+                .guest_detail(*id)
+                .if_known("only a guest that HA already moves may be unread")
+                .and_then(|detail| detail.hookscript.as_ref())
         {
             scripts.entry(script).or_default().push(*id);
         }
@@ -305,6 +309,7 @@ impl DeparturePlanner<'_> {
             nodes = [to.clone()].into();
         }
         // HA does not check whether the node can run the guest, and would retry forever.
+        // If unknown, HA already moves the guest; otherwise the plan has waited for it.
         if let Ok(detail) = view.guest_detail(id) {
             let targets = MigrationTargets::for_drain(id, guest, detail, &leaving, view)?.with_ha_migration();
             if let Some((node, obstacle)) = nodes.iter().find_map(|node| Some((node, targets.refusal_by_node(node)?))) {
@@ -359,6 +364,7 @@ fn target_warnings(
 ) -> Result<Vec<Wait>, Wait> {
     let mut all = Vec::new();
     for PlacedMove { guest, to, .. } in moves_placed {
+        // If unknown, the plan has waited for the guest, unless HA already moves it.
         let (Some(row), Ok(detail)) = (view.cluster()?.guests.get(guest), view.guest_detail(*guest)) else {
             continue;
         };

@@ -31,7 +31,10 @@ pub(crate) fn ensure_not_held_in_queue(context: &CaseContext) -> Result<(), Wait
     if let Some(first) = context.starting_node.clone() {
         return Err(BudgetWait::OtherDrainFirst { first }.into());
     }
-    let mut reasons = preflight::blocking_budgets(&context.case, context.view).unwrap_or_else(|unseen| vec![unseen]);
+    let mut reasons = match preflight::blocking_budgets(&context.case, context.view) {
+        Ok(reasons) => reasons,
+        Err(unseen) => vec![unseen],
+    };
     if reasons.is_empty() {
         return Ok(());
     }

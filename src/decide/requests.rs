@@ -30,6 +30,7 @@ use super::rounds::{self, RoundSet};
 use super::turn::CaseContext;
 use super::view::DecisionView;
 use super::{approval, in_place, phases};
+use crate::reading::Reading;
 
 /// The name of the policy for drains that an operator requests.
 pub(super) const MANUAL_POLICY: &str = "manual";
@@ -350,7 +351,7 @@ fn apply_request_to_case(
 
 /// Whether the node is out of service, so that its OSDs may stay down for long and Ceph should be allowed to heal.
 fn is_node_out_of_service(phase: &Phase, view: &DecisionView, case: &Case) -> bool {
-    let offline = view.cluster().is_ok_and(|cluster| !cluster.is_online(&case.node));
+    let offline = view.cluster().is_known_and("noout stays set", |cluster| !cluster.is_online(&case.node));
     match phase {
         Phase::HandedOver { .. } | Phase::Stranded { .. } => true,
         // The node also counts as out of service while an OSD of an in-place repair is down. Otherwise a disk that
@@ -362,7 +363,10 @@ fn is_node_out_of_service(phase: &Phase, view: &DecisionView, case: &Case) -> bo
 }
 
 fn has_in_place_repair_with_down_osds(view: &DecisionView, case: &Case) -> bool {
-    let down = |host| view.ceph_status().is_ok_and(|ceph| ceph.osds_on_host(host).any(|(_, osd)| !osd.up));
+    let down = |host| {
+        view.ceph_status().is_known_and("noout stays set", |ceph| ceph.osds_on_host(host).any(|(_, osd)| !osd.up))
+    };
+    // If unknown, noout stays set.
     case.in_place.is_some() && matches!(view.crush_host(&case.node), Ok(Some(host)) if down(host))
 }
 

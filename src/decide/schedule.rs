@@ -21,6 +21,7 @@ use super::plan::PlanWithProblems;
 use super::time_box::is_clock_trusted;
 use super::turn::CaseContext;
 use super::view::DecisionView;
+use crate::reading::Reading;
 
 /// If the verdict refuses approved work, this is reported only when the work's date is at most this far away. Earlier
 /// refusals are mostly caused by backups and other work.
@@ -69,7 +70,9 @@ pub(crate) fn tolerate_refusal_before_scheduled_date(
     context: &CaseContext,
 ) -> Result<(), Wait> {
     let left = time_until_scheduled_date(&context.case, context.view.now);
-    let whole = planned.as_ref().is_ok_and(|planned| planned.stuck.is_empty() && planned.unplaced.is_empty());
+    let whole = planned
+        .as_ref()
+        .is_known_and("the refusal stands", |planned| planned.stuck.is_empty() && planned.unplaced.is_empty());
     match context.case.schedule.approved {
         _ if left.is_zero() || refusal.needs_detailed_read() => Err(refusal),
         None if whole => Ok(()),
@@ -132,7 +135,10 @@ pub(crate) fn record_drain_start(context: &mut CaseContext, plan: &Plan) {
 
 /// Returns the guests that this plan affects noticeably, with the harm to each.
 pub(crate) fn harm_by_guest(plan: &Plan, view: &DecisionView) -> BTreeMap<GuestId, GuestHarm> {
-    let guests = PlanEffect::from_plan(plan, view.cluster().ok()).guests.into_iter();
+    let guests =
+        PlanEffect::from_plan(plan, view.cluster().if_known("a plan is only made in a turn that sees the cluster"))
+            .guests
+            .into_iter();
     guests.map(|(id, guest)| (id, harm_of_fate(guest.fate))).filter(|(_, harm)| *harm > GuestHarm::Nothing).collect()
 }
 
@@ -166,6 +172,7 @@ fn escalate_new_faults(context: &mut CaseContext) {
         return;
     }
     for key in case.faults.clone() {
+        // If unknown, a later turn escalates.
         let Ok(fault) = view.find_fault(&key) else { continue };
         let Some(policy) = fault.and_then(|fault| confirming_policy(fault, view)) else {
             // If the fault returns, it counts as new.

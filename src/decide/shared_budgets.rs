@@ -14,6 +14,7 @@ use pitlane_model::wait::{BudgetWait, ReadingSource, Wait};
 
 use super::nodes_out::observed_nodes_out;
 use super::view::DecisionView;
+use crate::reading::{Conversion, LastReading, Reading};
 
 /// Returns one reason for each shared budget that has no slot left for this node.
 ///
@@ -29,7 +30,7 @@ pub(super) fn exhausted_budgets(
     let mut full = Vec::new();
     for budget in shared.budgets.iter().filter(|budget| budget.includes_node(node)) {
         let out = other_nodes_in_budget(node, &shared.cluster, budget, slots, local_nodes_out);
-        if u32::try_from(out.len()).unwrap_or(u32::MAX) >= budget.nodes_out_max {
+        if u32::try_from(out.len()).or_fallback(u32::MAX) >= budget.nodes_out_max {
             let max = budget.nodes_out_max;
             let budget = budget.name.clone();
             full.push(BudgetWait::SharedBudgetSpent { budget, out: out.into_iter().collect(), max }.into());
@@ -59,13 +60,17 @@ fn other_nodes_in_budget(
 /// out of service, or if it is observed to be out of service.
 pub(super) fn wanted_budget_slots(decision: &TurnDecision, view: &DecisionView) -> Vec<BudgetSlot> {
     let Some(shared) = &view.rules.shared else { return Vec::new() };
-    let old = view.seen.places.last_value().map(Vec::as_slice).unwrap_or_default();
+    let old = view
+        .seen
+        .places
+        .last_known("no drain begins while the slots are unread")
+        .map(Vec::as_slice)
+        .unwrap_or_default();
     let ours: Vec<&BudgetSlot> = old.iter().filter(|place| place.cluster == shared.cluster).collect();
     let out_cases: Vec<&Case> = cases_after_decision(decision, view).filter(|case| case.is_holding_node()).collect();
-    let out = observed_nodes_out(view).unwrap_or_else(|_| {
-        // The nodes cannot be observed, so they keep their slots.
-        ours.iter().filter(|place| place.case.is_none()).map(|place| place.node.clone()).collect()
-    });
+    let out = observed_nodes_out(view)
+        .if_known("the nodes keep their slots")
+        .unwrap_or_else(|| ours.iter().filter(|place| place.case.is_none()).map(|place| place.node.clone()).collect());
     let nodes: BTreeSet<&NodeName> = out_cases.iter().map(|case| &case.node).chain(&out).collect();
     let mut wanted = Vec::new();
     for budget in &shared.budgets {

@@ -20,6 +20,7 @@ use pitlane_model::wait::{BudgetWait, Wait};
 
 use super::turn::CaseContext;
 use super::view::DecisionView;
+use crate::reading::{Conversion, LastReading, Reading};
 
 /// The longest soak after an abort. Nothing was repaired, so the soak only has to cover the machine's return.
 pub(super) const MAX_SOAK_AFTER_ABORT: Duration = Duration::from_secs(300);
@@ -36,7 +37,7 @@ const MAX_CLOCK_SKEW_SECS: i64 = 60;
 /// The case's deadlines for returning its node to service. `None` if the case has not changed the cluster yet, or its
 /// policy is unknown.
 pub(super) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeBox> {
-    let policy = view.case_policy(case).ok()?;
+    let policy = view.case_policy(case).if_known("nothing is aborted without a policy")?;
     let since = oldest_node_debt_time(case)?;
     let now = view.now;
     // A round may have a longer soak than the policy. The time box then grows by the difference.
@@ -57,7 +58,8 @@ pub(super) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeB
     if case.owed.maintenance.is_some() {
         fixed += MAINTENANCE_EXIT_TIME;
     }
-    let online = view.cluster().is_ok_and(|cluster| cluster.is_online(&case.node));
+    let online =
+        view.cluster().is_known_and("the time for a boot is allowed for", |cluster| cluster.is_online(&case.node));
     let boot = if online { Duration::ZERO } else { BOOT_TIME };
     let soak = case.soak_period(policy).0;
     let home = fixed + guests;
@@ -71,7 +73,10 @@ pub(super) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeB
         _ => home,
     };
     let left = |at: Time, span: Duration| {
-        jiff::SignedDuration::try_from(span).ok().and_then(|span| at.saturating_sub(span).ok()).unwrap_or(Time::MIN)
+        jiff::SignedDuration::try_from(span)
+            .into_option()
+            .and_then(|span| at.saturating_sub(span).into_option())
+            .unwrap_or(Time::MIN)
     };
     Some(TimeBox {
         within,
@@ -152,6 +157,7 @@ fn estimate_migration_time(
     location_filter: impl Fn(&GuestLocation) -> bool,
     direction: MoveDirection,
 ) -> Duration {
+    // If unknown, no drain is aborted, so only the forecast is too early.
     let Ok(cluster) = view.cluster() else { return Duration::ZERO };
     let packing = &view.rules.packing;
     let rates = view.migration_rates();
@@ -167,7 +173,10 @@ fn estimate_migration_time(
         .max(1);
     let needs = |id: GuestId| {
         let guest = cluster.guests.get(&id)?;
-        let disks: u64 = view.guest_detail(id).map_or(0, |detail| detail.bytes_to_copy());
+        let disks: u64 = view
+            .guest_detail(id)
+            .if_known("a short estimate only delays an abort")
+            .map_or(0, |detail| detail.bytes_to_copy());
         let millis = match (guest.power, guest.kind) {
             (PowerState::Stopped, _) => rates.offline_ms.value,
             (_, GuestKind::Lxc) => {
@@ -190,7 +199,7 @@ fn estimate_migration_time(
         .collect();
     let longest = all.iter().max().copied().unwrap_or_default();
     let sum: Duration = all.iter().sum();
-    longest.max(sum / u32::try_from(slots).unwrap_or(1))
+    longest.max(sum / u32::try_from(slots).or_fallback(1))
 }
 
 /// Aborts the drain before the hand-over if the policy says so, at the last moment at which everything can still be
@@ -209,7 +218,10 @@ pub(super) fn abort_if_late(context: &mut CaseContext) {
     };
     // Abort only if the node is seen to be online. Otherwise it may be dead, and no guest could return to it. A dead
     // node is detected elsewhere.
-    let seen = context.view.cluster().is_ok_and(|cluster| cluster.is_online(&context.case.node));
+    let seen = context
+        .view
+        .cluster()
+        .is_known_and("the drain is not aborted", |cluster| cluster.is_online(&context.case.node));
     if !seen || !is_clock_trusted(context.view) {
         return;
     }
@@ -258,7 +270,11 @@ fn report_safe_abort_deadline_passed(context: &mut CaseContext, time_box: &TimeB
 }
 
 fn overrun_policy(context: &CaseContext) -> Option<OnOverrun> {
-    context.view.case_policy(&context.case).ok().map(|policy| policy.respond.on_overrun)
+    context
+        .view
+        .case_policy(&context.case)
+        .if_known("nothing is aborted without a policy")
+        .map(|policy| policy.respond.on_overrun)
 }
 
 /// Whether pitlane's clock can be trusted. It must agree with the clocks of the members that were read, and it must not
@@ -272,7 +288,7 @@ pub(super) fn is_clock_trusted(view: &DecisionView) -> bool {
         view.state.cases.iter().filter(with_technician).any(|case| &case.node == node)
     };
     let read = view.seen.pve.nodes.iter().filter(|(node, _)| !repaired(node));
-    let read = read.filter_map(|(_, seen)| seen.last_value());
+    let read = read.filter_map(|(_, seen)| seen.last_known("an unread member says nothing about the clock"));
     read.map(|detail| detail.clock_ahead).all(|ahead| ahead.abs() <= MAX_CLOCK_SKEW_SECS) && !set
 }
 

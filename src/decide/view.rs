@@ -34,6 +34,7 @@ use super::correlate::{self, AlarmStorm};
 use super::faults::{self, DerivedFaults};
 use super::migratability::MigrationObstacle;
 use super::resolve::ResolverCluster;
+use crate::reading::{Conversion, LastReading};
 
 /// The maximum age of the list of alerts. It is twice the polling interval, so that one poll may be lost.
 const ALARMS_MAX_AGE: Duration = Duration::from_secs(60);
@@ -75,7 +76,10 @@ impl<'a> DecisionView<'a> {
         };
         match base.cluster() {
             Ok(members) => {
-                let cluster = ResolverCluster { members, ceph: observed.ceph.last_value() };
+                let cluster = ResolverCluster {
+                    members,
+                    ceph: observed.ceph.last_known("an alert that needs Ceph makes the faults unknown"),
+                };
                 let mut derived = faults::derive_faults(observed, cluster, rules, state);
                 let storms = correlate::find_storms(&std::mem::take(&mut derived.correlatable), rules, now);
                 Self { derived: derived.into(), storms: storms.into(), ..base }
@@ -209,6 +213,7 @@ impl<'a> DecisionView<'a> {
             all.extend(self.listed_alarms().err());
         }
         let mut all: Vec<String> = all.iter().map(|wait| format!("{wait}; {}", wait.remedy())).collect();
+        // If unknown, it is listed above.
         if let Ok(AlarmsView { whole: false, silent, .. }) = self.listed_alarms() {
             all.push(format!("not every Alertmanager lists all firing alerts: {}", silent.join("; ")));
         }
@@ -237,7 +242,7 @@ impl<'a> DecisionView<'a> {
         // Faults are sorted by key, so a binary search can be used. That matters because a case may have a hundred
         // thousand faults.
         let faults = self.all_faults()?;
-        Ok(faults.binary_search_by(|fault| fault.key.cmp(key)).ok().map(|at| &faults[at]))
+        Ok(faults.binary_search_by(|fault| fault.key.cmp(key)).into_option().map(|at| &faults[at]))
     }
 
     /// Returns a firing fault that keeps the case's node from returning to service. A fault does that if it belongs to

@@ -7,6 +7,7 @@ use pitlane_model::ids::{HostName, NodeName, OsdId};
 use pitlane_model::observed::{CephPool, CephView, NodeStatus, Osd, PoolKind, is_host_level_or_above};
 use pitlane_model::wait::{CephWait, Wait};
 
+use crate::reading::Conversion;
 use crate::view::DecisionView;
 
 /// The part of Ceph that stops working when a node fails.
@@ -117,7 +118,7 @@ pub(crate) fn count_pool_osds<'a>(ceph: &CephView, pool: &CephPool, osds: impl I
     let of_class = |osd: &Osd| pool.class.is_none() || osd.class.is_none() || osd.class == pool.class;
     let holds =
         |id: &&OsdId| ceph.osds.get(id).is_some_and(|osd| osd.r#in && of_class(osd)) && !ceph.weightless.contains(id);
-    u32::try_from(osds.filter(holds).count()).unwrap_or(u32::MAX)
+    u32::try_from(osds.filter(holds).count()).or_fallback(u32::MAX)
 }
 
 /// The most copies of one placement group that one host can hold. With a custom bucket type or an ambiguous CRUSH rule

@@ -5,6 +5,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::observed::CorosyncVotes;
 use pitlane_model::wait::{ClusterWait, ReadingSource, Wait};
 
+use crate::reading::Reading;
 use crate::view::DecisionView;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
@@ -58,7 +59,7 @@ pub(crate) fn votes_left_without_node(node: &NodeName, view: &DecisionView) -> R
     // part of the total that corosync expects, so add the difference as missing votes.
     let counted = view
         .fresh_value_or_wait(ReadingSource::Helper, &view.seen.helper)
-        .ok()
+        .if_known("the helper is optional, and only corrects Proxmox's count")
         .and_then(|helper| helper.votes_expected);
     let unlisted = counted.unwrap_or(0).saturating_sub(count.total);
     Ok(VoteCount { total: count.total + unlisted, qdevice_missing: count.qdevice_missing + unlisted, ..count })

@@ -13,6 +13,7 @@ use pitlane_model::seen::Seen;
 use pitlane_model::wait::{AccessWait, ReadingSource, StorageWait, Wait};
 
 use super::storage_servers::{ServerCandidate, ServerFinder, StorageServer};
+use crate::reading::LastReading;
 use crate::view::{DecisionView, unread_source_wait};
 
 /// How old a storage reading may be. The configuration seldom changes, and is read again every minute while that is
@@ -172,8 +173,12 @@ pub(crate) fn storage_names_served_by_node(
 }
 
 fn member_addresses(readings: &StorageReadings) -> Vec<(&NodeName, &String)> {
-    let links = readings.layout.last_value().into_iter().flat_map(|layout| &layout.links);
-    let interfaces = readings.interfaces.iter().filter_map(|(node, seen)| Some((node, seen.last_value()?)));
+    let links =
+        readings.layout.last_known("verdicts require this reading first").into_iter().flat_map(|layout| &layout.links);
+    let interfaces = readings
+        .interfaces
+        .iter()
+        .filter_map(|(node, seen)| Some((node, seen.last_known("verdicts require this reading first")?)));
     links.chain(interfaces).flat_map(|(node, all)| all.iter().map(move |one| (node, one))).collect()
 }
 
@@ -183,12 +188,20 @@ fn find_served_storages<'a>(
     readings: &'a StorageReadings,
     rules: &'a Rules,
 ) -> Vec<ServedStorage<'a>> {
-    let (Some(cluster), Some(layout)) = (pve.first.last_value(), readings.layout.last_value()) else {
+    let (Some(cluster), Some(layout)) = (
+        pve.first.last_known("verdicts require this reading first"),
+        readings.layout.last_known("verdicts require this reading first"),
+    ) else {
         return Vec::new();
     };
     let on_node: BTreeMap<_, _> = running_guests(cluster).filter(|(_, guest)| &guest.node == node).collect();
     let candidates = on_node.iter().map(|(id, guest)| {
-        let addresses = pve.guests.get(id).and_then(Seen::last_value).into_iter().flat_map(|detail| &detail.addresses);
+        let addresses = pve
+            .guests
+            .get(id)
+            .and_then(|seen| seen.last_known("the plan waits for a guest that is unread"))
+            .into_iter()
+            .flat_map(|detail| &detail.addresses);
         ServerCandidate { id: *id, name: &guest.name, addresses: addresses.map(String::as_str).collect() }
     });
     let finder = ServerFinder {

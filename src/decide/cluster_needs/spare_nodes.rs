@@ -3,6 +3,7 @@
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{ClusterSnapshot, PowerState};
 
+use crate::reading::LastReading;
 use crate::view::DecisionView;
 
 /// Whether the node is an offline spare and no guest went down with it. A spare that is on, or failed while it ran
@@ -13,7 +14,13 @@ pub(crate) fn is_off_on_purpose(node: &NodeName, cluster: &ClusterSnapshot, view
     }
     let listed_as_running = cluster.guests_on(node).any(|(_, guest)| guest.power == PowerState::Running);
     let mut outages = view.state.outages.iter().filter(|outage| &outage.node == node && !outage.response.is_closed());
-    let mut services = view.seen.pve.ha.last_value().into_iter().flat_map(|ha| ha.services.values());
+    let mut services = view
+        .seen
+        .pve
+        .ha
+        .last_known("the guest list and the outages show the same guests")
+        .into_iter()
+        .flat_map(|ha| ha.services.values());
     !listed_as_running
         && !outages.any(|outage| outage.guests_still_down().next().is_some())
         && !services.any(|service| &service.node == node && !matches!(service.state.as_str(), "stopped" | "ignored"))

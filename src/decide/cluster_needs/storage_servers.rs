@@ -7,6 +7,8 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{NodeStatus, StorageDefinition};
 use pitlane_model::rules::recovery::RecoveryRules;
 
+use crate::reading::Conversion;
+
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum StorageServer {
     Node(NodeName),
@@ -32,7 +34,9 @@ impl ServerHost {
             None => None,
         };
         let host = host.unwrap_or(text);
-        host.parse().map_or_else(|_| Self::Name(host.split('.').next().unwrap_or(host).to_lowercase()), Self::Address)
+        host.parse::<IpAddr>()
+            .into_option()
+            .map_or_else(|| Self::Name(host.split('.').next().unwrap_or(host).to_lowercase()), Self::Address)
     }
 
     pub(crate) fn is_loopback(&self) -> bool {

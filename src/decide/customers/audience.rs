@@ -13,6 +13,7 @@ use pitlane_model::time::Period;
 use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::work::AnnouncedWork;
+use crate::reading::Reading;
 use crate::schedule::harm_of_fate;
 use crate::view::DecisionView;
 
@@ -54,7 +55,9 @@ impl<'a> AffectedCustomers<'a> {
             let Some(guest) = cluster.guests.get(&id) else { continue };
             let hint = match (view.guest_detail(id), stored_hints.and_then(|hints| hints.guests.get(&id))) {
                 (Ok(detail), _) => OwnerHint::from_detail(detail, rules),
+                // If unknown, the owner that was last read counts.
                 (Err(_), Some(stored)) => stored.clone(),
+                // If unknown, a guest that is not harmed holds up no work.
                 (Err(_), None) if effect.harm == GuestHarm::Nothing => continue,
                 (Err(unread), None) => return Err(unread),
             };
@@ -86,7 +89,10 @@ pub(crate) fn customer_list<'a>(view: &DecisionView<'a>) -> Result<&'a CustomerL
 
 /// The effect of a node's plan on each guest.
 pub(crate) fn guest_effects_of_plan(plan: &Plan, view: &DecisionView) -> GuestEffects {
-    let guests = PlanEffect::from_plan(plan, view.cluster().ok()).guests.into_iter();
+    let guests =
+        PlanEffect::from_plan(plan, view.cluster().if_known("a plan is only made in a turn that sees the cluster"))
+            .guests
+            .into_iter();
     let pause = |id| RestartPause::for_guest(id, Some(plan), view.migration_rates()).to_period();
     guests.map(|(id, guest)| (id, new_guest_effect(guest.name, harm_of_fate(guest.fate), pause(id)))).collect()
 }

@@ -16,6 +16,7 @@ use super::audience::{AffectedCustomers, GuestOwner, customer_list, guest_effect
 use super::is_emergency;
 use super::rounds::{add_worse_effects, guest_effects_of_node, round_announcing_case};
 use super::work::AnnouncedWork;
+use crate::reading::Reading;
 use crate::schedule::harm_by_guest;
 use crate::status_page::latest_public_update;
 use crate::turn::CaseContext;
@@ -114,7 +115,8 @@ pub(crate) fn customers_holding_up_work<'a>(
         all.extend(why_customer_holds_work(owner, correspondences.get(id), work).map(|hold| (id, hold)));
     }
     for (id, correspondence) in &correspondences {
-        let has_left = customer_list(view).is_ok_and(|list| !list.customers.contains_key(*id));
+        let has_left = customer_list(view)
+            .is_known_and("there is no audience without the list", |list| !list.customers.contains_key(*id));
         let lost_guest = audience.unowned.iter().any(|guest| correspondence.newest.guests.contains_key(guest));
         if (has_left || lost_guest) && is_call_outstanding(correspondence, work) {
             all.insert(*id, CustomerHold::Call);

@@ -17,6 +17,7 @@ use pitlane_model::time::{Period, time_after};
 
 use super::audience::{self, AffectedCustomers};
 use super::work::AnnouncedWork;
+use crate::reading::{Conversion, Reading};
 use crate::view::DecisionView;
 
 /// The least time between a letter and a following reminder.
@@ -180,8 +181,10 @@ fn due_reminder(
 ) -> Option<LetterOccasion> {
     let last = correspondence.newest;
     let now = view.now;
-    let daytime =
-        BusinessHours::for_customer(audience::customer_list(view).ok()?.customers.get(&last.customer)?, rules);
+    let daytime = BusinessHours::for_customer(
+        audience::customer_list(view).if_known("the reminder stays due")?.customers.get(&last.customer)?,
+        rules,
+    );
     if now >= work.planned_start? || !daytime.contains(now) {
         return None;
     }
@@ -190,7 +193,7 @@ fn due_reminder(
         return None;
     }
     let due = |before: &Period| {
-        let at = last.update.begins.checked_sub(before.0).ok().and_then(|at| daytime.latest_reminder_time(at));
+        let at = last.update.begins.checked_sub(before.0).into_option().and_then(|at| daytime.latest_reminder_time(at));
         at.is_some_and(|at| time_after(last.update.at, REMINDER_GAP) <= at && at <= now)
     };
     let announce = work.rule_for_harm(last.update.harm, rules).announce;

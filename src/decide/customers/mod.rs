@@ -27,6 +27,7 @@ use super::clock::is_time_unknown;
 use super::schedule::time_until_scheduled_date;
 use super::turn::CaseContext;
 use super::view::DecisionView;
+use crate::reading::Reading;
 
 /// Publishes what has changed in this turn, and writes the letters that are due.
 pub(super) fn inform_customers(context: &mut CaseContext, decision: &mut TurnDecision) {
@@ -64,7 +65,7 @@ pub(super) fn inform_customers(context: &mut CaseContext, decision: &mut TurnDec
     if begins && let Some(Err(why)) = &audience {
         context.record_event(CustomerEvent::CustomersUnknown { why: why.to_string() });
     }
-    let audience = audience.and_then(Result::ok);
+    let audience = audience.and_then(|found| found.if_known("the letters stay due"));
     for event in write_due_letters(&work, &maintenance.latest, audience.as_ref(), view, decision) {
         context.record_event(event);
     }
@@ -95,7 +96,8 @@ fn customer_outlook_of_case(context: &CaseContext) -> Option<CustomerOutlook> {
     let plan =
         context.verdict_with_plan.as_ref()?.1.as_ref().filter(|_| matches!(case.phase, Phase::Preparing { .. }))?;
     let work = AnnouncedWork::of_case(case, view);
-    let audience = AffectedCustomers::from_guests(&guest_effects_of_plan(plan, view), None, &work, view)?.ok()?;
+    let audience =
+        AffectedCustomers::from_guests(&guest_effects_of_plan(plan, view), None, &work, view)?.for_display()?;
     Some(customer_outlook(&work, &crate::status_page::first_update_of_case(case, view), &audience, view))
 }
 
@@ -118,6 +120,7 @@ pub(crate) fn customer_outlook<'a>(
 pub(crate) fn count_letter_recipients(plan: &Plan, context: &CaseContext) -> Option<usize> {
     let view = context.view;
     let work = AnnouncedWork::of_case(&context.case, context.view);
-    let audience = AffectedCustomers::from_guests(&guest_effects_of_plan(plan, view), None, &work, view)?.ok()?;
+    let audience =
+        AffectedCustomers::from_guests(&guest_effects_of_plan(plan, view), None, &work, view)?.for_display()?;
     Some(audience.recipients().count())
 }

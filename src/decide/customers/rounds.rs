@@ -9,6 +9,7 @@ use pitlane_model::rounds::{Round, RoundAnnouncement, RoundNode};
 
 use super::audience::new_guest_effect;
 use super::work::{AnnouncedWork, WorkScope};
+use crate::reading::Reading;
 use crate::requests::MANUAL_POLICY;
 use crate::schedule::harm_of_fate;
 use crate::status_page::latest_public_update;
@@ -70,7 +71,7 @@ pub(crate) fn guest_effects_of_node(entry: &RoundNode, view: &DecisionView) -> G
         return guests.map(|(id, guest)| effect_on(*id, guest.name.clone(), harm_of_fate(guest.fate))).collect();
     }
     let name_of = |id: GuestId| {
-        let guest = view.cluster().ok().and_then(|cluster| cluster.guests.get(&id));
+        let guest = view.cluster().for_display().and_then(|cluster| cluster.guests.get(&id));
         guest.map_or_else(|| id.to_string(), |guest| guest.name.clone())
     };
     let harm_of = |kind| if kind == DowntimeKind::Off { GuestHarm::Off } else { GuestHarm::Restart };

@@ -14,6 +14,7 @@ use pitlane_model::rules::customers::{CustomerRules, EffectRule, EffectRules, No
 use pitlane_model::time::{Time, age_at};
 
 use crate::preflight::channels_hosted_on_node;
+use crate::reading::Reading;
 use crate::view::DecisionView;
 
 pub(crate) struct AnnouncedWork<'a> {
@@ -47,7 +48,10 @@ impl<'a> AnnouncedWork<'a> {
             scope: WorkScope::Case { date: case.schedule.date },
             planned_start: case.schedule.pending_date().map(|date| date.begins),
             node: Some(case.node.clone()),
-            policy_rules: view.case_policy(case).ok().and_then(|policy| policy.customers.as_ref()),
+            policy_rules: view
+                .case_policy(case)
+                .if_known("a case without its policy does not begin")
+                .and_then(|policy| policy.customers.as_ref()),
             waived_at: case.schedule.waived_at,
             waived_guests: case.schedule.waived_guests.clone(),
         }
@@ -96,7 +100,7 @@ impl<'a> AnnouncedWork<'a> {
     /// The channels that the work interrupts; `None` if that is unknown.
     pub(crate) fn interrupted_channels(&self, view: &DecisionView) -> Option<BTreeSet<ChannelName>> {
         let Some(node) = &self.node else { return Some(BTreeSet::new()) };
-        Some(channels_hosted_on_node(node, view).ok()?.into_iter().cloned().collect())
+        Some(channels_hosted_on_node(node, view).if_known("the letter is still sent")?.into_iter().cloned().collect())
     }
 
     /// Why the operator should call customers, each as the topic for a notice's id and as its title.

@@ -12,6 +12,7 @@ use crate::turn::CaseContext;
 /// Gives recorded parts the names that the BMC currently uses.
 pub(crate) fn adopt_new_part_names(context: &mut CaseContext) {
     let Some(seen) = context.view.seen.inventory.get(&context.case.node) else { return };
+    // If unknown, the parts keep their names.
     let Seen::Known { value: now, .. } = seen.for_source(PartSource::Bmc) else { return };
     let parts = &mut context.case.parts;
     let Some(base) = parts.baseline.get(&PartSource::Bmc) else { return };

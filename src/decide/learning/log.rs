@@ -13,6 +13,7 @@ use pitlane_model::rates::{MeasuredMigration, MeasuredTransfer};
 use pitlane_model::time::Time;
 
 use super::log_values::{parse_duration_secs, parse_size_bytes_and_rest, split_timestamp_secs_and_rest};
+use crate::reading::Conversion;
 
 /// Progress is logged every second. A gap longer than this is a stall, and is left out of the rate.
 const STALL_SECS: i64 = 5;
@@ -147,7 +148,7 @@ impl LogParser {
             sum = (sum.0.checked_add(*bytes)?, sum.1.checked_add(*secs)?);
         }
         let (bytes, secs) = sum;
-        let rate = bytes_per_second(bytes, i64::try_from(secs).ok()?);
+        let rate = bytes_per_second(bytes, i64::try_from(secs).into_option()?);
         (!self.drives.is_empty()).then_some(MeasuredTransfer { bytes, millis: secs.checked_mul(1000)?, rate })
     }
 }
@@ -169,16 +170,16 @@ fn parse_node_name(text: &str) -> Option<NodeName> {
 }
 
 fn parse_millis(text: &str) -> Option<u64> {
-    text.split_once(" ms")?.0.parse().ok()
+    text.split_once(" ms")?.0.parse().into_option()
 }
 
 /// The milliseconds between two timestamps; `None` if the difference is negative or implausibly large.
 fn millis_between(start_secs: i64, end_secs: i64) -> Option<u64> {
     let secs = end_secs.checked_sub(start_secs).filter(|secs| (0..=MIGRATION_SECS_MAX).contains(secs))?;
-    Some(u64::try_from(secs).ok()? * 1000)
+    Some(u64::try_from(secs).into_option()? * 1000)
 }
 
 fn bytes_per_second(bytes: u64, secs: i64) -> Option<u64> {
-    let rate = bytes / u64::try_from(secs).ok().filter(|_| secs >= FLOW_SECS_MIN)?;
+    let rate = bytes / u64::try_from(secs).into_option().filter(|_| secs >= FLOW_SECS_MIN)?;
     (rate > 0).then_some(rate)
 }

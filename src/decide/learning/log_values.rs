@@ -3,13 +3,18 @@
 
 use jiff::civil::DateTime;
 
+use crate::reading::Conversion;
+
 /// Splits a line into its timestamp, in seconds of the node's local time, and the rest. Only differences between
 /// timestamps are meaningful, and only if the clock was not set back.
 pub(crate) fn split_timestamp_secs_and_rest(line: &str) -> (Option<i64>, &str) {
     const TIMESTAMP_LEN: usize = "2026-01-01 00:00:00".len();
     let Some((stamp, rest)) = line.split_at_checked(TIMESTAMP_LEN) else { return (None, line) };
     match DateTime::strptime("%Y-%m-%d %H:%M:%S", stamp) {
-        Ok(at) => (at.to_zoned(jiff::tz::TimeZone::UTC).ok().map(|at| at.timestamp().as_second()), rest.trim_start()),
+        Ok(at) => {
+            (at.to_zoned(jiff::tz::TimeZone::UTC).into_option().map(|at| at.timestamp().as_second()), rest.trim_start())
+        }
+        // If unknown, the line has no time and measures no duration.
         Err(_) => (None, line),
     }
 }
@@ -20,7 +25,7 @@ pub(crate) fn parse_size_bytes_and_rest(text: &str) -> Option<(u64, &str)> {
     let rest = rest.trim_start_matches(' ');
     let (unit, rest) = rest.split_at(rest.find(|c: char| !c.is_ascii_alphabetic()).unwrap_or(rest.len()));
     let power = ["B", "KiB", "MiB", "GiB", "TiB", "PiB"].iter().position(|known| *known == unit)?;
-    let value = number.parse::<f64>().ok()? * 1024_f64.powi(i32::try_from(power).ok()?);
+    let value = number.parse::<f64>().into_option()? * 1024_f64.powi(i32::try_from(power).into_option()?);
     // The cast would saturate, so reject values near the limit; no guest sends that much.
     (value < 9e18).then_some((value as u64, rest.strip_prefix("/s").unwrap_or(rest)))
 }
@@ -39,7 +44,7 @@ pub(crate) fn parse_duration_secs(text: &str) -> Option<u64> {
             "s" => 1,
             _ => return None,
         };
-        secs = secs.checked_add(number.parse::<u64>().ok()?.checked_mul(size)?)?;
+        secs = secs.checked_add(number.parse::<u64>().into_option()?.checked_mul(size)?)?;
         any = true;
     }
     any.then_some(secs)

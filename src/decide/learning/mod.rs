@@ -18,11 +18,13 @@ use pitlane_model::rates::MeasuredMigration;
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
 
+use crate::reading::{Conversion, LastReading};
+
 /// The tasks whose logs are worth measuring: successful migrations, by HA or pitlane, newest first.
 pub fn successful_migrations(nodes: &BTreeMap<NodeName, Seen<NodeDetail>>) -> Vec<PveTask> {
     let mut tasks: Vec<PveTask> = nodes
         .values()
-        .filter_map(Seen::last_value)
+        .filter_map(|seen| seen.last_known("the logs are read in a later turn"))
         .flat_map(|node| &node.tasks)
         .filter(|task| task.guest.is_some_and(|guest| task.is_migration_of(guest)))
         .filter(|task| task.ended.as_ref().is_some_and(|end| end.is_success()))
@@ -44,7 +46,7 @@ pub fn failed_tasks_to_explain<'a>(
     };
     let mut failed: Vec<&PveTask> = nodes
         .values()
-        .filter_map(Seen::last_value)
+        .filter_map(|seen| seen.last_known("the logs are read in a later turn"))
         .flat_map(|node| &node.tasks)
         .filter(|task| task.ended.as_ref().is_some_and(|end| !end.is_success()))
         .filter(|task| task.guest.is_some_and(|guest| owed(guest, task)))
@@ -68,7 +70,7 @@ pub fn measure_migration(task: &PveTask, log: &TaskLog, memory_used: Option<u64>
     // / sent`.
     let resent = sent.zip(memory_used).map(|((rate, bytes), memory_used)| {
         let above = bytes.saturating_sub(memory_used);
-        u64::try_from(u128::from(rate) * u128::from(above) / u128::from(bytes.max(1))).unwrap_or(rate)
+        u64::try_from(u128::from(rate) * u128::from(above) / u128::from(bytes.max(1))).or_fallback(rate)
     });
     measured.dirty = measured.dirty.or(resent);
     Some(measured)

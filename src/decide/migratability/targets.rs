@@ -14,6 +14,7 @@ use crate::gate::old_disks::find_disabled_replication_to;
 use crate::gate::target_fault::find_faulty_targets;
 use crate::placement::storages::find_volume_of_unknown_size;
 use crate::placement::{self, ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
+use crate::reading::Reading;
 use crate::view::DecisionView;
 
 /// Checks which of the other nodes can take one guest.
@@ -47,7 +48,17 @@ impl<'a> MigrationTargets<'a> {
             Worker::Helper(work) => Some((work, &case.node)),
         });
         let faulty = find_faulty_targets(Some(leaving_node), view)?;
-        Ok(Self { round, faulty, ..Self::new(id, guest, detail, view.node_survey(leaving_node).ok(), view)? })
+        Ok(Self {
+            round,
+            faulty,
+            ..Self::new(
+                id,
+                guest,
+                detail,
+                view.node_survey(leaving_node).if_known("the gate moves no running guest without the survey"),
+                view,
+            )?
+        })
     }
 
     /// Creates the check for a migration back to the home node. If `case_node` is given, the check uses the facts about
@@ -63,7 +74,14 @@ impl<'a> MigrationTargets<'a> {
         case_node: Option<&NodeName>,
         view: &DecisionView<'a>,
     ) -> Result<Self, Wait> {
-        let mut targets = Self::new(id, guest, detail, case_node.and_then(|node| view.node_survey(node).ok()), view)?;
+        let mut targets = Self::new(
+            id,
+            guest,
+            detail,
+            case_node
+                .and_then(|node| view.node_survey(node).if_known("the gate moves no running guest without the survey")),
+            view,
+        )?;
         targets.needs.compares_host_processor = false;
         if case_node.is_some() {
             targets.faulty = find_faulty_targets(case_node, view)?;

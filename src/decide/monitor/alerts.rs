@@ -15,6 +15,7 @@ use pitlane_model::time::{Time, age_at, time_after};
 use sha2::{Digest as _, Sha256};
 
 use super::node::NodeMonitor;
+use crate::reading::Conversion;
 
 /// How long the end of an alert is remembered, so that a log entry that arrives late is not dated before it.
 const ENDED_KEPT: Duration = Duration::from_secs(24 * 3600);
@@ -89,7 +90,7 @@ fn advance_change_time(alert: &mut TrackedAlert, at: Time) -> Time {
 }
 
 fn in_whole_milliseconds(time: Time) -> Time {
-    Time::from_millisecond(time.as_millisecond()).unwrap_or(time)
+    Time::from_millisecond(time.as_millisecond()).or_fallback(time)
 }
 
 fn put_in_outbox(outbox: &mut Vec<AlertEpisode>, episode: AlertEpisode) {

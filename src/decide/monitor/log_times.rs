@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use pitlane_model::time::{Time, age_at, time_after};
 
+use crate::reading::Conversion;
+
 /// If the log was read within this time, apart from the poll interval, its new entries count as having just happened.
 /// It covers the age of the stored time of the last read, and a restart.
 pub(super) const TIMELY_WITHIN: Duration = Duration::from_secs(15 * 60);
@@ -25,7 +27,7 @@ pub(super) fn date_entries(created: &[Option<Time>], last_read_at: Time, now: Ti
         previous = time.or(previous);
         offsets.push(span);
     }
-    let latest_start = now.checked_sub(span).unwrap_or(Time::UNIX_EPOCH).max(Time::UNIX_EPOCH);
+    let latest_start = now.checked_sub(span).or_fallback(Time::UNIX_EPOCH).max(Time::UNIX_EPOCH);
     let fits_gap = |time: &Time| time_after(*time, TIMELY_WITHIN) >= last_read_at && age_at(*time, now) < TIMELY_WITHIN;
     let start = match created.first().copied().flatten().filter(fits_gap) {
         _ if age_at(now, last_read_at) <= TIMELY_WITHIN + poll_every => latest_start,

@@ -79,7 +79,10 @@ impl NodeMonitor {
         }
         disk.asked_at = Some(start.at);
         disk.failure = answer.as_ref().err().cloned();
-        let answer = answer.unwrap_or_else(|why| with_unknown_health(asked, &why.to_string()));
+        let answer = match answer {
+            Ok(reading) => reading,
+            Err(why) => with_unknown_health(asked, &why.to_string()),
+        };
         let PartReading { health, text, counters, .. } = answer;
         let mut reading = sanitize_reading(PartReading { health, text, counters, ..asked.clone() });
         if self.record.parts.contains_key(&part_id(&reading)) {

@@ -14,6 +14,7 @@ use pitlane_model::wait::{ApprovalWait, CheckWait, DrainWait, Wait};
 
 use super::case_texts::{NoticeText, notice_for_event, notice_text};
 use super::{NoticeDraft, add_notice, downtime, facts, planned};
+use crate::reading::Reading;
 use crate::turn::CaseContext;
 
 /// A step that has failed this often has been retried for ten minutes, and causes a page.
@@ -93,7 +94,7 @@ pub(crate) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecisio
 }
 
 pub(crate) fn draft_case_notice(context: &CaseContext, text: NoticeText) -> NoticeDraft {
-    let policy = context.view.case_policy(&context.case).ok();
+    let policy = context.view.case_policy(&context.case).if_known("the notice goes to the default channels");
     let mode = policy.map_or(context.view.rules.mode, |policy| context.view.rules.effective_mode(policy));
     // A case that still owes something must send its notices, even if the mode has changed to `observe`.
     let mode = if context.case.owed.is_settled() { mode } else { mode.max(AutomationMode::Approve) };

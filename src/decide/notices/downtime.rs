@@ -13,6 +13,7 @@ use pitlane_model::state::TurnDecision;
 use pitlane_model::time::{Time, time_after};
 use pitlane_model::webhook::HOST_LABEL;
 
+use crate::reading::Reading;
 use crate::time_box::compute_time_box;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
@@ -62,7 +63,7 @@ pub(crate) fn add_downtime_notice(context: &CaseContext, decision: &mut TurnDeci
 /// A case has a time box only from its first change to the cluster, which may come after the drain's first turn.
 fn find_time_limit(case: &Case, view: &DecisionView) -> Option<Time> {
     let known = compute_time_box(case, view).map(|time_box| time_box.ends).or(case.schedule.date.map(|date| date.ends));
-    known.or_else(|| Some(time_after(view.now, view.case_policy(case).ok()?.respond.time_box.0)))
+    known.or_else(|| Some(time_after(view.now, view.case_policy(case).for_display()?.respond.time_box.0)))
 }
 
 /// A node that keeps its guests during a disk repair gets no downtime, and neither does one that died: their alerts are

@@ -13,6 +13,7 @@ use pitlane_model::time::{Time, format_timestamp};
 use pitlane_model::wait::{ApprovalWait, GuestWait, Wait};
 
 use crate::customers::count_letter_recipients;
+use crate::reading::Reading;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -98,7 +99,7 @@ fn describe_effect(plan: &Plan, view: &DecisionView) -> String {
     if !plan.in_place.is_empty() {
         return "no guest moves or stops".to_owned();
     }
-    let effect = PlanEffect::from_plan(plan, view.cluster().ok());
+    let effect = PlanEffect::from_plan(plan, view.cluster().for_display());
     let mut off = Vec::new();
     let mut restarts: BTreeMap<RestartPause, Vec<String>> = BTreeMap::new();
     for (id, guest) in &effect.guests {

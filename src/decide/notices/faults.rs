@@ -16,6 +16,7 @@ use super::case_texts::notice_text;
 use super::{NoticeDraft, NoticeOutcome, add_journal_entry, add_notice};
 use crate::correlate::{AlarmStorm, latest_period_start};
 use crate::faults::fault_confirmation;
+use crate::reading::Reading;
 use crate::view::DecisionView;
 
 /// The fault class of the built-in policy for nodes that are down.
@@ -113,7 +114,7 @@ fn add_storm_notice(storm: &AlarmStorm, view: &DecisionView, decision: &mut Turn
 fn is_rebooting_in_round(node: &NodeName, view: &DecisionView) -> bool {
     let mut works = view.state.cases.iter().filter(|case| &case.node == node).filter_map(|case| case.work.as_ref());
     // The alert keeps firing for a few minutes after the node is back.
-    let online = view.cluster().is_ok_and(|cluster| cluster.is_online(node));
+    let online = view.cluster().is_known_and("somebody is paged", |cluster| cluster.is_online(node));
     works.any(|work| {
         // While pitlane is paused, the case does not report a node that stays down. So suppress the page only for the
         // expected duration of the reboot.

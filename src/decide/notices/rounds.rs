@@ -9,12 +9,13 @@ use pitlane_model::state::TurnDecision;
 
 use super::case_texts::NoticeText;
 use super::{NoticeDraft, add_notice, facts};
+use crate::reading::Reading;
 use crate::view::DecisionView;
 
 /// Adds the notice for an entry of a round's journal, if the entry has one.
 pub(crate) fn add_round_notice(round: &Round, event: &JournalEvent, view: &DecisionView, decision: &mut TurnDecision) {
     let Some(text) = crate::rounds::notices::round_notice(round, event, view) else { return };
-    let calendar = view.rules.rounds.calendar_for(&round.file).ok();
+    let calendar = view.rules.rounds.calendar_for(&round.file).for_display();
     let expected_end = calendar.and_then(|calendar| round.expected_end(calendar, &view.state.cases, view.now));
     let text = NoticeText { facts: facts::describe_round(round, expected_end), ..text }
         .linking_to(ConsolePage::Round(round.key()));

@@ -16,6 +16,7 @@ use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
 
 use super::{PartReadingResult, checked_event, combine_readings, part_not_found_wait};
 use crate::part_names::{baseline_inventory, find_disk_serial, has_vanished, is_same_part_name, monitor_classes_of};
+use crate::reading::Reading;
 use crate::view::DecisionView;
 
 /// The part's state according to the monitor, or `None` if the monitor does not read its node.
@@ -84,7 +85,11 @@ struct PartSearch<'a> {
 impl<'a> PartSearch<'a> {
     fn for_fault(fault: &'a FaultKey, query: &SensorQuery, case: &'a Case, view: &'a DecisionView<'a>) -> Option<Self> {
         let hardware = view.seen.hardware.get(&fault.node)?;
-        let episodes = view.find_fault(fault).ok().flatten().map_or(&[][..], |fault| &fault.episodes);
+        let episodes = view
+            .find_fault(fault)
+            .if_known("faults are unknown only while no verdict can pass")
+            .flatten()
+            .map_or(&[][..], |fault| &fault.episodes);
         let is_raised_by_monitor =
             episodes.iter().any(|episode| AlertOrigin::of_labels(&episode.labels) == AlertOrigin::Monitor);
         let is_asked = |source: MonitorSource| {

@@ -12,6 +12,8 @@ use pitlane_model::rounds::RoundNodeState;
 use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 
+use crate::reading::{Conversion, LastReading};
+
 pub enum SoftwareReading {
     Helper(Box<NodeSoftware>),
     ProxmoxApi(ListedPackages),
@@ -44,11 +46,17 @@ pub fn apply_software_reading(
 
 /// When the node was last booted or worked on. A reading from before that is outdated, however recent.
 pub fn last_work_or_boot(snapshot: &TurnSnapshot, node: &NodeName) -> Option<Time> {
-    let row = snapshot.observed.pve.first.last_value().and_then(|cluster| cluster.nodes.get(node));
-    let uptime = row.and_then(|row| row.capacity.as_ref()).and_then(|capacity| i64::try_from(capacity.uptime).ok());
+    let row = snapshot
+        .observed
+        .pve
+        .first
+        .last_known("it only makes the packages be read sooner")
+        .and_then(|cluster| cluster.nodes.get(node));
+    let uptime =
+        row.and_then(|row| row.capacity.as_ref()).and_then(|capacity| i64::try_from(capacity.uptime).into_option());
     let booted = uptime
         .filter(|secs| *secs > 0)
-        .and_then(|secs| Time::from_second(snapshot.observed.at.as_second().checked_sub(secs)?).ok());
+        .and_then(|secs| Time::from_second(snapshot.observed.at.as_second().checked_sub(secs)?).into_option());
     let closed = snapshot.state.past.iter().filter(|case| case.node == *node).map(|case| case.closed_at);
     let entries = snapshot.state.round.iter().flat_map(|round| &round.nodes).filter(|entry| entry.node == *node);
     let done = entries.filter_map(|entry| match entry.state {

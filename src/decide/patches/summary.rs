@@ -12,6 +12,8 @@ use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Time, age_at};
 
+use crate::reading::Conversion;
+
 /// Times are computed from ages that the node reports, so two readings of one event differ by some seconds.
 const SAME_EVENT_WITHIN: Duration = Duration::from_secs(120);
 /// The summary is loaded in every turn, so a node with many broken repositories must not inflate it.
@@ -23,7 +25,8 @@ pub(super) fn summarize_helper_reading(
     previous: Option<&SoftwareSummary>,
     at: Time,
 ) -> SoftwareSummary {
-    let time_of_age = |secs: u64| Time::from_second(at.as_second().checked_sub(i64::try_from(secs).ok()?)?).ok();
+    let time_of_age =
+        |secs: u64| Time::from_second(at.as_second().checked_sub(i64::try_from(secs).into_option()?)?).into_option();
     let lists_fetched_at = software.lists_age.and_then(time_of_age).map(|fetched| {
         let is_same = |known: &Time| age_at(fetched, *known).max(age_at(*known, fetched)) <= SAME_EVENT_WITHIN;
         previous.and_then(|previous| previous.lists_fetched_at).filter(is_same).unwrap_or(fetched)

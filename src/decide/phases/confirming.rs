@@ -20,6 +20,7 @@ use crate::turn::CaseContext;
 pub(super) fn run_confirming_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
     // A case can return to this phase after a disk was repaired on the running node. It then still holds noout, so it
     // must notice if the node dies.
+    // If unknown, the node is not declared dead.
     if !context.case.owed.is_settled()
         && let Ok(Some(died)) = detect_node_death(context)
     {

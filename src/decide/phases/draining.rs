@@ -17,6 +17,7 @@ use crate::effects::{
 };
 use crate::emptiness;
 use crate::gate::second_failure;
+use crate::reading::Reading;
 use crate::turn::CaseContext;
 
 pub(super) fn run_draining_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
@@ -39,7 +40,7 @@ pub(super) fn run_draining_phase(context: &mut CaseContext) -> Result<Phase, Wai
         && clearance.plan().in_place.is_empty()
         && !matches!(wait, Wait::Alarm(AlarmWait::SecondFailure { .. }))
         // A node that is not observed online may be down, and its alerts must then be heard, so let the silence expire.
-        && context.view.cluster().is_ok_and(|cluster| cluster.is_online(&context.case.node))
+        && context.view.cluster().is_known_and("the silence expires", |cluster| cluster.is_online(&context.case.node))
     {
         hold_silence(context);
     }

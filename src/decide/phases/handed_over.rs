@@ -25,6 +25,7 @@ use crate::emptiness;
 use crate::gate::second_failure;
 use crate::in_place::find_disks_to_service;
 use crate::plan::needs_ha_maintenance;
+use crate::reading::Reading;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -33,6 +34,7 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
     let halfway = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::Halfway, .. });
     // During a service in place, or after an unfinished drain, the node still has guests. If it dies, they are
     // stranded, and any service in place ends.
+    // If unknown, the node is not declared dead.
     if (in_place || halfway)
         && let Ok(Some(died)) = detect_node_death(context)
     {
@@ -45,7 +47,10 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
     // A node that died may be switched on for a test. No guest may move to it then, and Ceph must not rebalance when it
     // is switched off again.
     let on_again = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::Died { .. }, .. })
-        && context.view.cluster().is_ok_and(|cluster| cluster.is_online(&context.case.node));
+        && context
+            .view
+            .cluster()
+            .is_known_and("no flag is set for a node that may be off", |cluster| cluster.is_online(&context.case.node));
     // If the node has left the cluster, no flag can be set for it and it is unknown whether it is empty.
     let membership = presence::check_still_member(context);
     // A request to let Ceph heal takes priority over noout, also for a node that died.
@@ -85,9 +90,11 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
                 },
                 second => second,
             };
+            // If unknown, the warning on the work order stays as it is.
             if let Ok(danger) = &danger {
                 warn_on_work_order(context, danger.as_ref());
             }
+            // If unknown, the wait is returned below.
             if let Ok(Some(danger)) = danger {
                 return Err(danger);
             }
@@ -125,6 +132,7 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
 /// Adds the node's newly failed disks to the service in progress, since the technician is already there. Ceph is then
 /// asked whether all of the disks may stop together.
 fn add_newly_failed_disks(context: &mut CaseContext) {
+    // If unknown, no more disks may be pulled.
     let Ok(found) = find_disks_to_service(&context.case, context.view) else { return };
     let known = context.case.in_place.clone().unwrap_or_default();
     if found.osds == known.osds {

@@ -24,12 +24,14 @@ use crate::plan::PlanWithProblems;
 use crate::preflight::{
     WindowOpen, find_open_window, is_only_window_closed, verdict_and_plan, verdict_for_disk_service,
 };
+use crate::reading::Reading;
 use crate::resolve::unknown_domain;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 use crate::{customers, inventory, queue, rounds, schedule, time_box};
 
 pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
+    // If unknown, the case stays open.
     if matches!(context.case.origin, CaseOrigin::Alarm { .. })
         && context.case.owed.is_settled()
         && let Ok(Some(phase)) = dismiss_false_alarm(context)
@@ -37,6 +39,7 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
         return Ok(phase);
     }
     // A case that has already changed the cluster must notice here if its node dies.
+    // If unknown, the node is not declared dead.
     if !context.case.owed.is_settled()
         && let Ok(Some(died)) = detect_node_death(context)
     {
@@ -56,7 +59,7 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
         Some(_) => prepare_in_place_disk_repair(context)?,
         None => {
             let (verdict, planned) = verdict_and_plan(&context.case.node, Some(&context.case), policy, context.view);
-            let plan = planned.as_ref().ok().map(|planned| planned.plan.clone());
+            let plan = planned.as_ref().if_known("the wait is returned below").map(|planned| planned.plan.clone());
             context.verdict_with_plan = Some((verdict.clone(), plan));
             request_details_of_displaceable_guests(context, &planned)?;
             if !verdict.is_clear() && !may_approve_early(context, policy, &verdict) {
@@ -147,6 +150,7 @@ fn request_details_of_displaceable_guests(
     context: &mut CaseContext,
     planned: &Result<PlanWithProblems, Wait>,
 ) -> Result<(), Wait> {
+    // If unknown, the caller returns the wait.
     let (Ok(planned), Phase::Preparing { room, .. }) = (planned, &mut context.case.phase) else { return Ok(()) };
     let before = room.len();
     room.extend(planned.guests_to_read.iter().copied());
@@ -160,7 +164,9 @@ fn request_details_of_displaceable_guests(
 /// exactly these.
 fn prepare_in_place_disk_repair(context: &mut CaseContext) -> Result<(Verdict, Plan), Wait> {
     let (verdict, planned) = verdict_for_disk_service(&context.case, context.view);
-    context.verdict_with_plan = Some((verdict.clone(), planned.as_ref().ok().map(|(plan, _)| plan.clone())));
+    context.verdict_with_plan =
+        Some((verdict.clone(), planned.as_ref().if_known("the wait is returned below").map(|(plan, _)| plan.clone())));
+    // If unknown, the wait is returned below.
     if let Ok((_, disks)) = &planned {
         context.case.in_place = Some(disks.clone());
     }
@@ -194,10 +200,9 @@ fn journal_new_plan(context: &mut CaseContext, plan: &Plan) {
     for wait in &plan.warnings {
         context.record_event(PlanEvent::Warned { wait: wait.clone() });
     }
-    let observe = context
-        .view
-        .case_policy(&context.case)
-        .is_ok_and(|policy| context.view.rules.effective_mode(policy) == AutomationMode::Observe);
+    let observe = context.view.case_policy(&context.case).is_known_and("only a journal entry is missing", |policy| {
+        context.view.rules.effective_mode(policy) == AutomationMode::Observe
+    });
     if observe {
         context.record_event(if osds.is_empty() {
             JournalEvent::Plan(PlanEvent::WouldDrain { moves, ha })
@@ -248,7 +253,9 @@ fn record_expected_osds(context: &mut CaseContext) -> Result<(), Wait> {
 
 /// Journals which other policy's calendar lets the case start before its own policy's window opens.
 fn journal_early_start(context: &mut CaseContext, expected_duration: Duration) {
+    // If unknown, only a journal entry is missing.
     let Ok(own) = context.view.case_policy(&context.case) else { return };
+    // If unknown, only a journal entry is missing.
     if let Ok(WindowOpen { policy, .. }) = find_open_window(Some(&context.case), own, expected_duration, context.view)
         && policy != own.name
     {

@@ -57,6 +57,7 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
     let node = context.case.node.clone();
     let in_place = matches!(&context.case.phase, Phase::Proving { handover: Handover::InPlace { .. }, .. });
     let works_on = matches!(&context.case.phase, Phase::Proving { handover, .. } if handover.is_node_in_service());
+    // If unknown, the node is not declared dead.
     if works_on && let Ok(Some(died)) = detect_node_death(context) {
         return Ok(died);
     }
@@ -125,7 +126,9 @@ fn journal_replaced_osds(context: &mut CaseContext) {
     let Phase::Proving { handover: Handover::InPlace { osds, beside }, .. } = &context.case.phase else {
         return journal_replaced_host_osds(context);
     };
+    // If unknown, only a journal entry is missing.
     let Ok(new) = in_place::ensure_osds_back_and_list_new(&context.case, osds, beside, context.view) else { return };
+    // If unknown, only a journal entry is missing.
     let Ok(ceph) = context.view.ceph_status() else { return };
     let gone: Vec<_> = osds.iter().filter(|id| !ceph.osds.contains_key(id)).copied().collect();
     if !new.is_empty() && !gone.is_empty() {
@@ -136,6 +139,7 @@ fn journal_replaced_osds(context: &mut CaseContext) {
 /// Journals the changed OSDs of a drained node that was reinstalled or got new disks.
 fn journal_replaced_host_osds(context: &mut CaseContext) {
     let before = &context.case.parts.osds;
+    // If unknown, only a journal entry is missing.
     let (Ok(Some(host)), Ok(ceph)) = (context.view.crush_host(&context.case.node), context.view.ceph_status()) else {
         return;
     };
@@ -225,6 +229,7 @@ pub(crate) fn return_to_technician(context: &mut CaseContext, reason: &str) -> O
 /// The current result of every check of the proof, for display. The decision itself stops at the first failure.
 pub(crate) fn proof_check_results(context: &CaseContext) -> Vec<ProofCheckStatus> {
     let Phase::Proving { cancelled, .. } = &context.case.phase else { return Vec::new() };
+    // If unknown, no checks are shown.
     let Ok(policy) = context.view.case_policy(&context.case) else { return Vec::new() };
     let about_the_part = |check: &ProofCheck| matches!(check, ProofCheck::AlertsClear | ProofCheck::SensorsOk);
     let wanted = policy.prove.checks.iter().filter(|check| cancelled.is_none() || !about_the_part(check));

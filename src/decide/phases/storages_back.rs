@@ -4,6 +4,7 @@
 use pitlane_model::wait::Wait;
 
 use crate::placement::storages::{active_storages, is_node_reporting};
+use crate::reading::LastReading;
 use crate::turn::CaseContext;
 
 /// Records the node's active storages when the drain begins. If the case starts a second drain, the storages from the
@@ -36,6 +37,11 @@ pub(super) fn lost_storages<'t>(context: &'t CaseContext) -> Result<Vec<&'t Stri
 /// Whether the node itself reports the storage as down. The cluster's list is not used, because after a quick reboot it
 /// still shows the state from before the reboot.
 fn node_reports_storage_down(context: &CaseContext, storage: &str) -> bool {
-    let inventory = context.view.seen.inventory.get(&context.case.node).and_then(|seen| seen.proxmox.last_value());
+    let inventory = context
+        .view
+        .seen
+        .inventory
+        .get(&context.case.node)
+        .and_then(|seen| seen.proxmox.last_known("the return checks the storages again"));
     inventory.is_some_and(|inventory| inventory.storages_down.contains(storage))
 }

@@ -43,6 +43,7 @@ pub(super) fn run_stranded_phase(context: &mut CaseContext) -> Result<Phase, Wai
     let stranded_guests =
         context.down_guests.clone().unwrap_or_else(|| emptiness::stranded_guests(cluster, &context.case));
     // A failing ticket system delays nothing: the work order is shown on pitlane's own pages, and is retried.
+    // If unknown, the wait is returned below.
     let open = matches!(order, Ok(()) | Err(Wait::Repair(RepairWait::StepFails { .. })));
     if !open || !stranded_guests.is_empty() {
         order?;

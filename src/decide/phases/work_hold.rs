@@ -36,6 +36,7 @@ pub(crate) fn withdraw_done_claim(context: &mut CaseContext) {
 pub(super) fn ensure_work_may_finish(context: &mut CaseContext) -> Result<(), Wait> {
     let Some(hold) = context.case.conversation.hold() else { return Ok(()) };
     let is_cancelled = context.case.pending_cancellation().is_some();
+    // If unknown, the case stays held.
     if !is_cancelled && matches!(work_order_status(context), Ok(Some(WorkOrderStatus::Done))) {
         reopen_work_order(context);
     }
@@ -55,6 +56,7 @@ pub(super) fn stop_return_if_held(context: &mut CaseContext) -> Result<Option<Ph
     };
     let Some(hold) = hold else { return Ok(None) };
     let was_repaired = matches!(why, CaseEnding::Returned | CaseEnding::RepairedInPlace);
+    // If unknown, the case stays held.
     if let Some(handover) = handover.clone().filter(|_| was_repaired)
         && matches!(is_nothing_given_back(context), Ok(true))
     {

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use super::{GuestNeeds, NodeOffer, UnmetRequirement};
+use crate::reading::Conversion;
 
 pub(super) fn find_unsupported_machine_revision(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
     let machine = guest.requirements.machine.as_ref()?;
@@ -29,7 +30,7 @@ fn parse_revision(machine: &str) -> Option<MachineRevision> {
     let version = machine.rsplit_once('-').map_or(machine, |(_, version)| version).trim_end_matches(".pxe");
     let (qemu, pve) = version.split_once("+pve").unwrap_or((version, "0"));
     let mut numbers = qemu.split('.').map(str::parse);
-    Some((numbers.next()?.ok()?, numbers.next()?.ok()?, pve.parse().ok()?))
+    Some((numbers.next()?.into_option()?, numbers.next()?.into_option()?, pve.parse().into_option()?))
 }
 
 /// Whether `machine` is newer than the revisions that a node supports. `false` if the node lists none.

@@ -9,6 +9,8 @@ use pitlane_model::observed::{Guest, GuestKind, MemoryUse, NodeCapacity};
 use pitlane_model::rules::PackingRules;
 use pitlane_model::text::words::format_size;
 
+use crate::reading::Conversion;
+
 /// A node keeps its memory divided by this number free. That headroom is for the page cache, and for guests that grow
 /// between two readings.
 const HEADROOM_DIVISOR: u64 = 100;
@@ -74,7 +76,7 @@ impl MemoryRoom {
         let beyond_reserve =
             host.saturating_sub_unsigned(packing.node_reserve.saturating_add(packing.reclaimable_memory));
         let at_risk =
-            if packing.memory_overcommit > 1.0 { u64::MAX } else { u64::try_from(beyond_reserve).unwrap_or(0) };
+            if packing.memory_overcommit > 1.0 { u64::MAX } else { u64::try_from(beyond_reserve).or_fallback(0) };
         let headroom = at_risk.min(capacity.memory / HEADROOM_DIVISOR);
         let limit = i128::from(capacity.memory.saturating_sub(packing.node_reserve));
         Self {
@@ -137,13 +139,13 @@ impl MemoryRoom {
     /// The bytes that are missing for this demand; `None` if it fits.
     pub(crate) fn missing_bytes(&self, demand: MemoryDemand) -> Option<u64> {
         let short = (i128::from(demand.by_size) - self.by_size).max(i128::from(demand.by_use) - self.by_use);
-        u64::try_from(short).ok().filter(|short| *short > 0)
+        u64::try_from(short).into_option().filter(|short| *short > 0)
     }
 
     /// For example `memory: 512 MiB short, with 60.0 GiB of 62.0 GiB assigned to guests and 12.0 GiB of 64.0 GiB in
     /// use`.
     pub(crate) fn describe_shortfall(&self, missing_mib: i128) -> String {
-        let bytes = |amount: i128| format_size(u64::try_from(amount).unwrap_or(0));
+        let bytes = |amount: i128| format_size(u64::try_from(amount).or_fallback(0));
         format!(
             "memory: {missing_mib} MiB short, with {} of {} assigned to guests and {} of {} in use",
             bytes(self.limit - self.by_size),

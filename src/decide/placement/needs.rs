@@ -10,6 +10,8 @@ use pitlane_model::observed::{
 };
 use pitlane_model::recovery::{ClusterSetup, GuestRecoveryInfo};
 
+use crate::reading::LastReading;
+
 /// How the guest would get to the other node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum ArrivalMethod {
@@ -152,7 +154,13 @@ impl<'a> GuestNeeds<'a> {
 
 impl<'a> NodeOffer<'a> {
     pub(crate) fn from_survey(name: &'a NodeName, status: &'a NodeStatus, survey: Option<&'a NodeSurvey>) -> Self {
-        Self { name, row: status, machine: survey.and_then(|survey| survey.machines.get(name)?.last_value()) }
+        Self {
+            name,
+            row: status,
+            machine: survey.and_then(|survey| {
+                survey.machines.get(name)?.last_known("the gate moves no running guest without the survey")
+            }),
+        }
     }
 
     /// The node's capabilities, or `None` if its processor's features are unknown.

@@ -3,6 +3,7 @@
 use pitlane_model::observed::NodeCapabilities;
 
 use super::{ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
+use crate::reading::Conversion;
 
 pub(super) fn find_proxmox_version_conflict(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
     let source = guest.source_machine.filter(|_| guest.arrival == ArrivalMethod::LiveMigration)?;
@@ -25,7 +26,7 @@ pub(crate) fn describe_proxmox_version_conflict(
 pub(crate) fn is_older_release(version: &str, reference_version: &str) -> bool {
     let numbers = |text: &str| -> Option<(u32, u32)> {
         let mut parts = text.split('.');
-        Some((parts.next()?.parse().ok()?, parts.next()?.parse().ok()?))
+        Some((parts.next()?.parse().into_option()?, parts.next()?.parse().into_option()?))
     };
     version != reference_version
         && numbers(version)

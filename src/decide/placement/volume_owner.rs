@@ -4,6 +4,7 @@
 use pitlane_model::observed::GuestKind;
 
 use super::{GuestNeeds, UnmetRequirement};
+use crate::reading::Conversion;
 
 pub(super) fn find_volume_owned_by_other_guest(guest: &GuestNeeds) -> Option<UnmetRequirement> {
     let mut owned =
@@ -23,9 +24,9 @@ fn parse_volume_owner_guest_id(volume: &str) -> Option<u32> {
     let name = parts.next()?;
     let by_name = || {
         let rest = ["vm-", "subvol-", "base-", "basevol-"].iter().find_map(|prefix| name.strip_prefix(prefix))?;
-        rest.split_once('-')?.0.parse().ok()
+        rest.split_once('-')?.0.parse().into_option()
     };
-    parts.next().and_then(|folder| folder.parse().ok()).or_else(by_name)
+    parts.next().and_then(|folder| folder.parse().into_option()).or_else(by_name)
 }
 
 #[cfg(test)]

@@ -26,6 +26,7 @@ use crate::capacity::{
 use crate::gate::target_fault::find_faulty_targets;
 use crate::migratability::{MigrationObstacle, MigrationTargets};
 use crate::placement::{self, memory};
+use crate::reading::{Conversion, Reading};
 use crate::view::DecisionView;
 
 const MIB: u64 = 1 << 20;
@@ -91,11 +92,11 @@ impl LivePlanInput {
     }
 
     fn node_index(&self, name: &NodeName) -> Option<NodeIndex> {
-        self.nodes.binary_search(name).ok()
+        self.nodes.binary_search(name).into_option()
     }
 
     fn guest_index(&self, id: GuestId) -> Option<GuestIndex> {
-        self.guests.binary_search(&id).ok()
+        self.guests.binary_search(&id).into_option()
     }
 
     fn sorted_node_indices<'a>(&self, names: impl Iterator<Item = &'a NodeName>) -> Vec<NodeIndex> {
@@ -278,6 +279,7 @@ impl LivePlanInput {
         }
         if let Some(GuestDeparture::Ha(nodes)) = &going {
             guest.allowed = Some(self.sorted_node_indices(nodes.iter()));
+            // If unknown, HA already moves the guest; otherwise the plan has waited for it.
             if let Ok(detail) = view.guest_detail(id) {
                 let targets = MigrationTargets::for_drain(id, observed_guest, detail, &observed_guest.node, view)?
                     .with_ha_restart();
@@ -328,7 +330,7 @@ impl LivePlanInput {
     fn build_duration_forecast_input(&mut self, view: &DecisionView) {
         self.timing = self.placing.clone();
         let rates = view.migration_rates();
-        let rules = view.ha_rules().ok();
+        let rules = view.ha_rules().for_display();
         let limit = rules.and_then(|rules| rules.datacenter.bwlimit);
         let p = &mut self.timing.params;
         p.stream = rates.stream.value.min(limit.unwrap_or(u64::MAX)) as f64 * MBIT_PER_BYTE;
@@ -344,7 +346,7 @@ impl LivePlanInput {
                 * MBIT_PER_BYTE;
         }
         for (guest, id) in self.timing.guests.iter_mut().zip(&self.guests) {
-            let used = view.cluster().ok().and_then(|c| c.guests.get(id)).map_or(0, |row| row.memory_used);
+            let used = view.cluster().for_display().and_then(|c| c.guests.get(id)).map_or(0, |row| row.memory_used);
             guest.used = used as f64 / MIB as f64;
             guest.dirty = if guest.way == PlannerMoveMethod::Live {
                 rates.dirty_bytes_per_sec(*id) as f64 * MBIT_PER_BYTE
@@ -366,7 +368,8 @@ impl LivePlanInput {
         let pair = |(id, to): (&GuestId, &NodeName)| Some((self.guest_index(*id)?, self.node_index(to)?));
         let waits = |id: &GuestId| !running_move_targets.contains_key(id);
         let ha = request.going.iter().filter(|(id, going)| matches!(going, GuestDeparture::Ha(_)) && waits(id));
-        let workers = view.ha_rules().ok().and_then(|rules| rules.datacenter.workers);
+        let workers =
+            view.ha_rules().if_known("it only affects the expected times").and_then(|rules| rules.datacenter.workers);
         self.options = PlannerOptions {
             effort: SearchEffort::Quick,
             canary: request.canary,

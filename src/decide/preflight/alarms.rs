@@ -21,6 +21,7 @@ use super::context::{CheckContext, CheckResult};
 use crate::faults::{count_firings_in_window, has_own_alert};
 use crate::part_health::monitor::{cannot_see_monitor, ensure_fresh};
 use crate::part_names::{is_same_part_name, last_monitor_readings};
+use crate::reading::Reading;
 use crate::view::DecisionView;
 
 pub(super) fn check_alarms(context: &CheckContext) -> VerdictCheck {
@@ -43,7 +44,10 @@ pub(super) fn check_alarms(context: &CheckContext) -> VerdictCheck {
 }
 
 fn faults_of_case<'a>(case: &Case, view: &'a DecisionView) -> Vec<&'a Fault> {
-    case.faults.iter().filter_map(|key| view.find_fault(key).ok().flatten()).collect()
+    case.faults
+        .iter()
+        .filter_map(|key| view.find_fault(key).if_known("the check of quorum or of Ceph refuses then").flatten())
+        .collect()
 }
 
 fn evaluate_listed_alerts(view: &DecisionView, case: &Case) -> Result<CheckResult, Wait> {
@@ -86,7 +90,8 @@ type SourceAnswer = Result<Option<Time>, Wait>;
 
 fn check_alerts_of_all_sources(context: &CheckContext, case: &Case, faults: &[&Fault]) -> VerdictCheck {
     let answers: Vec<SourceAnswer> = faults.iter().map(|fault| ask_sources_of_fault(fault, context.view)).collect();
-    let confirmed: Vec<Time> = answers.iter().filter_map(|answer| *answer.as_ref().ok()?).collect();
+    let confirmed: Vec<Time> =
+        answers.iter().filter_map(|answer| *answer.as_ref().if_known("the fault is not confirmed")?).collect();
     let mut result = CheckResult::new(format!("{} of {} faults still reported", confirmed.len(), case.faults.len()));
     let newest = confirmed.iter().max().map_or(Seen::NotAsked, |at| Seen::known((), *at));
     let result = match (confirmed.is_empty(), answers.into_iter().find_map(Result::err), faults.first()) {

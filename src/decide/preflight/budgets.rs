@@ -15,6 +15,7 @@ use pitlane_model::wait::{AlarmWait, BudgetWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::nodes_out::other_nodes_out;
+use crate::reading::Conversion;
 use crate::view::DecisionView;
 use crate::{case_history, shared_budgets};
 
@@ -47,7 +48,7 @@ fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -
         format_count(today as usize, "drain"),
         format_count(alarming.len(), "node")
     ));
-    if u32::try_from(out.len()).unwrap_or(u32::MAX) >= budgets.nodes_out_max {
+    if u32::try_from(out.len()).or_fallback(u32::MAX) >= budgets.nodes_out_max {
         result.add_blocker(BudgetWait::NodesOut { out: out.iter().cloned().collect(), max: budgets.nodes_out_max });
     }
     if let Some(domain) = budgets.domains.get(node)
@@ -70,7 +71,7 @@ fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -
         let within = bound.within;
         result.add_blocker(BudgetWait::NodeDrainLimit { node, count, max, within });
     }
-    if u32::try_from(alarming.len()).unwrap_or(u32::MAX) > budgets.nodes_alarming_max {
+    if u32::try_from(alarming.len()).or_fallback(u32::MAX) > budgets.nodes_alarming_max {
         result.add_blocker(AlarmWait::TooManyAlarms { nodes: alarming, max: budgets.nodes_alarming_max });
     }
     Ok(result)
@@ -90,7 +91,7 @@ fn count_drains_in_last_day(case: Option<&Case>, view: &DecisionView) -> u32 {
                 && c.counts_against_daily_limit()
         })
         .count();
-    u32::try_from(closed + open).unwrap_or(u32::MAX)
+    u32::try_from(closed + open).or_fallback(u32::MAX)
 }
 
 /// Silent BMCs do not count: one switch of the management network silences them all, and no server is the worse for it.

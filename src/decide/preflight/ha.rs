@@ -13,12 +13,13 @@ use pitlane_model::wait::{BudgetWait, ClusterWait, HaWait, MaintenanceWait, Read
 use super::context::{CheckContext, CheckResult};
 use crate::ha::is_failback_disabled;
 use crate::maintenance_route::{check_api_can_switch, other_nodes_in_maintenance};
+use crate::reading::{LastReading, Reading};
 
 /// Proxmox itself considers a manager with an older timestamp dead.
 const DEAD_AFTER_SECS: u64 = 30;
 
 pub(super) fn check_ha(context: &CheckContext) -> VerdictCheck {
-    if context.view.ha_status().is_ok_and(|ha| !ha.is_in_use()) {
+    if context.view.ha_status().is_known_and("the check runs, and reports it", |ha| !ha.is_in_use()) {
         return context.not_applicable_check(CheckName::Ha, "HA manages no guest");
     }
     context.finish_check(CheckName::Ha, &context.view.seen.pve.ha, evaluate_ha(context))
@@ -132,16 +133,22 @@ fn evaluate_ha_candidates(context: &CheckContext) -> Result<CheckResult, Wait> {
 }
 
 fn is_guest_stopped(context: &CheckContext, guest: GuestId) -> bool {
-    context
-        .view
-        .cluster()
-        .is_ok_and(|cluster| cluster.guests.get(&guest).is_some_and(|g| g.power == PowerState::Stopped))
+    context.view.cluster().is_known_and("the guest counts as running", |cluster| {
+        cluster.guests.get(&guest).is_some_and(|g| g.power == PowerState::Stopped)
+    })
 }
 
 /// Whether the guest has local disks that exist nowhere else, not even as a replica.
 fn has_unreplicated_disks(context: &CheckContext, guest: GuestId) -> bool {
-    let copies = context.view.node_survey(context.node).ok().and_then(|survey| survey.replicas.last_value());
+    let copies = context
+        .view
+        .node_survey(context.node)
+        .if_known("the disks count as not replicated")
+        .and_then(|survey| survey.replicas.last_known("the disks count as not replicated"));
     let copied = |job: &ReplicationJob| job.guest == guest && !job.disabled && job.synced.is_some();
-    context.view.guest_detail(guest).is_ok_and(|detail| !detail.local_disks.is_empty())
+    context
+        .view
+        .guest_detail(guest)
+        .is_known_and("the plan waits for a guest that is unread", |detail| !detail.local_disks.is_empty())
         && !copies.is_some_and(|jobs| jobs.iter().any(copied))
 }

@@ -5,6 +5,7 @@ use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{CephWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
+use crate::reading::Reading;
 use crate::view::unknown_daemon_host_wait;
 
 pub(super) fn check_metadata_servers(context: &CheckContext) -> VerdictCheck {
@@ -12,7 +13,7 @@ pub(super) fn check_metadata_servers(context: &CheckContext) -> VerdictCheck {
     if !context.view.has_ceph() {
         return context.not_applicable_check(name, "configured: no Ceph on the nodes");
     }
-    if context.view.ceph_status().is_ok_and(|ceph| ceph.mds.is_empty()) {
+    if context.view.ceph_status().is_known_and("the check runs, and reports it", |ceph| ceph.mds.is_empty()) {
         return context.not_applicable_check(name, "Ceph has no filesystem");
     }
     context.finish_check(name, &context.view.seen.ceph, evaluate_metadata_servers(context))

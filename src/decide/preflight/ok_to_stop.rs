@@ -21,6 +21,7 @@ pub(super) fn check_ok_to_stop(context: &CheckContext) -> VerdictCheck {
             Some(seen) => context.finish_check(name, seen, evaluate_host_ok_to_stop(context)),
             None => context.finish_check(name, &context.view.seen.ceph, evaluate_host_ok_to_stop(context)),
         },
+        // If unknown, the check reports it.
         Err(_) => context.finish_check(name, &context.view.seen.ceph, evaluate_host_ok_to_stop(context)),
     }
 }

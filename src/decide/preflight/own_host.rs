@@ -14,6 +14,7 @@ use pitlane_model::wait::{ClusterWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::own_guest::{can_move_guest_running_pitlane, find_guest_running_pitlane};
+use crate::reading::Reading;
 
 pub(super) fn check_pitlane_location(context: &CheckContext, policy: &Policy) -> VerdictCheck {
     context.finish_check(CheckName::Itself, &context.view.seen.pve.first, evaluate_pitlane_location(context, policy))
@@ -68,7 +69,7 @@ fn result_for_unknown_pitlane_location(mode: AutomationMode, reading: String) ->
 
 /// The command that moves pitlane's own guest to its planned target, or to a placeholder node if it has none.
 fn command_to_migrate_pitlane_guest(context: &CheckContext, id: GuestId, guest: &Guest) -> String {
-    let planned = context.planned.as_ref().ok();
+    let planned = context.planned.as_ref().for_display();
     let target = planned.and_then(|p| p.plan.moves.iter().find(|m| m.guest == id)).map(|m| m.to.to_string());
     let target = target.unwrap_or_else(|| "NODE".to_owned());
     match (guest.ha, guest.kind) {

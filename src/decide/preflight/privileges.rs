@@ -7,6 +7,7 @@ use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{AccessWait, HaWait, ReadingSource, Wait};
 
 use super::context::{CheckContext, CheckResult};
+use crate::reading::Reading;
 
 /// The required privileges and their paths, as Proxmox names them. Guest privileges are checked at `/vms`, where the
 /// role is granted.
@@ -20,7 +21,7 @@ pub(super) fn check_privileges(context: &CheckContext) -> VerdictCheck {
 fn evaluate_privileges(context: &CheckContext) -> Result<CheckResult, Wait> {
     let privileges = context.view.fresh_value_or_wait(ReadingSource::Privileges, &context.view.seen.pve.privileges)?;
     let mut needed = REQUIRED_PRIVILEGES.to_vec();
-    if context.plan_result().is_ok_and(|p| !p.plan.stops.is_empty()) {
+    if context.plan_result().is_known_and("the verdict refuses without a plan", |p| !p.plan.stops.is_empty()) {
         needed.push(("VM.PowerMgmt", "/vms"));
     }
     let mut result = CheckResult::new(format!("{} of the token's privileges checked", needed.len()));
@@ -38,8 +39,7 @@ fn evaluate_privileges(context: &CheckContext) -> Result<CheckResult, Wait> {
     for (privilege, path, _) in rights::missing_optional_privileges_with_path_and_effect(privileges) {
         result.add_warning(AccessWait::MissingPrivilege { privilege: privilege.to_owned(), path: path.to_owned() });
     }
-    // Ignore errors here: other checks report an unobserved HA or guest list, and the missing privilege is the useful
-    // reason.
+    // If unknown, other checks report it, and the missing privilege is the useful reason.
     if let Ok(Some(guests)) = ha_guests_missing_from_guest_list(context) {
         result.add_blocker(HaWait::HiddenGuests { guests });
     }

@@ -15,6 +15,7 @@ use super::context::{CheckContext, CheckResult};
 use crate::migratability::MigrationTargets;
 use crate::placement::host_processor::{self, is_host_cpu_passed_through, missing_cpu_features};
 use crate::placement::proxmox_version;
+use crate::reading::{LastReading, Reading};
 
 pub(super) fn check_processors(context: &CheckContext) -> VerdictCheck {
     context.finish_check(CheckName::Processors, &context.view.seen.pve.first, evaluate_processors(context))
@@ -23,8 +24,13 @@ pub(super) fn check_processors(context: &CheckContext) -> VerdictCheck {
 fn evaluate_processors(context: &CheckContext) -> Result<CheckResult, Wait> {
     let cluster = context.view.cluster()?;
     let plan = &context.plan_result()?.plan;
-    let compared =
-        context.view.node_survey(context.node)?.machines.values().filter(|seen| seen.last_value().is_some()).count();
+    let compared = context
+        .view
+        .node_survey(context.node)?
+        .machines
+        .values()
+        .filter(|seen| seen.last_for_display().is_some())
+        .count();
     let mut result = CheckResult::new(format!("{} compared", format_count(compared, "processor")));
     for (guest, nodes) in &plan.ha {
         let Some(row) = cluster.guests.get(guest) else { continue };
@@ -42,6 +48,7 @@ fn evaluate_processors(context: &CheckContext) -> Result<CheckResult, Wait> {
     // Warn if the target has all features but another processor model than the guest was started with.
     let mut others: Vec<GuestId> = Vec::new();
     for step in &plan.moves {
+        // If unknown, the plan has waited for the guest, unless HA already moves it.
         let (Some(row), Ok(detail)) = (cluster.guests.get(&step.guest), context.view.guest_detail(step.guest)) else {
             continue;
         };
@@ -99,12 +106,17 @@ fn guests_unable_to_return(context: &CheckContext, plan: &Plan) -> BTreeSet<Gues
     let more = |(guest, node): &(GuestId, &NodeName)| {
         let home = node_processor(context, context.node);
         let there = node_processor(context, node);
-        context.view.guest_detail(*guest).is_ok_and(|detail| is_host_cpu_passed_through(&detail.requirements))
-            && home.zip(there).is_some_and(|(home, there)| !missing_cpu_features(there, home).is_empty())
+        context.view.guest_detail(*guest).is_known_and("the plan waits for a guest that is unread", |detail| {
+            is_host_cpu_passed_through(&detail.requirements)
+        }) && home.zip(there).is_some_and(|(home, there)| !missing_cpu_features(there, home).is_empty())
     };
     ha.chain(ours).filter(more).map(|(guest, _)| guest).collect()
 }
 
 fn node_processor<'a>(context: &CheckContext<'a>, node: &NodeName) -> Option<&'a NodeCapabilities> {
-    context.view.node_survey(context.node).ok()?.capabilities_if_cpu_flags_known(node)
+    context
+        .view
+        .node_survey(context.node)
+        .if_known("it only adds warnings; the gate compares the processors")?
+        .capabilities_if_cpu_flags_known(node)
 }

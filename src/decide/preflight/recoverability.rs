@@ -11,6 +11,7 @@ use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{BackupProblem, BackupWait, ReplicationProblem, Wait};
 
 use super::context::{CheckContext, CheckResult};
+use crate::reading::Reading;
 use crate::recovery::verdict::guest_cards_for_verdict;
 
 /// Returns the check, and the cards that it is based on.
@@ -22,7 +23,7 @@ pub(super) fn check_recoverability(context: &CheckContext) -> (VerdictCheck, Vec
         Some(stores) => context.finish_check(CheckName::Recoverability, stores, result),
         None => context.finish_check(CheckName::Recoverability, &context.view.seen.pve.first, result),
     };
-    (check, cards.unwrap_or_default())
+    (check, cards.or_assume(Vec::new(), "the check reports it"))
 }
 
 fn evaluate_recoverability(context: &CheckContext, cards: &[RecoverabilityCard]) -> CheckResult {

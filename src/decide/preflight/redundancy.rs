@@ -8,13 +8,14 @@ use pitlane_model::wait::{CephWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::cluster_needs::ceph::{copies_left_without_host, min_copies_for_data};
+use crate::reading::Reading;
 
 pub(super) fn check_redundancy(context: &CheckContext) -> VerdictCheck {
     let name = CheckName::Redundancy;
     if !context.view.has_ceph() {
         return context.not_applicable_check(name, "configured: no Ceph on the nodes");
     }
-    if context.view.crush_host(context.node).is_ok_and(|host| host.is_none()) {
+    if context.view.crush_host(context.node).is_known_and("the check runs, and reports it", |host| host.is_none()) {
         return context.not_applicable_check(name, "the node carries no OSD");
     }
     context.finish_check(name, &context.view.seen.ceph, evaluate_redundancy(context))

@@ -12,10 +12,11 @@ use pitlane_model::wait::{GuestWait, StorageWait, Wait};
 use super::context::{CheckContext, CheckResult};
 use crate::cluster_needs::replicated_storage::may_store_data_on_members;
 use crate::cluster_needs::served_storage::{ServedStorage, storage_layout, storages_served_by_node_or_guests};
+use crate::reading::{LastReading, Reading};
 
 pub(super) fn check_served_storage(context: &CheckContext) -> Option<VerdictCheck> {
-    // If the cluster is not observed, every other check already reports that.
-    let result = evaluate_served_storage(context, context.view.cluster().ok()?).transpose()?;
+    let result = evaluate_served_storage(context, context.view.cluster().if_known("every other check reports it")?)
+        .transpose()?;
     Some(context.finish_check(CheckName::Storage, &context.view.seen.storage.layout, result))
 }
 
@@ -42,7 +43,7 @@ fn evaluate_served_storage(context: &CheckContext, cluster: &ClusterSnapshot) ->
     warnings.extend(replicated.map(|(name, store)| {
         Wait::Storage(StorageWait::StorageCopiesUnknown { storage: name.clone(), kind: store.kind.clone() })
     }));
-    if context.view.seen.pve.privileges.last_value().is_some_and(|privileges| {
+    if context.view.seen.pve.privileges.last_known("the check of privileges reports it").is_some_and(|privileges| {
         !["Datastore.Audit", "Datastore.AllocateSpace"].iter().any(|one| privileges.has_privilege(one, "/storage"))
     }) {
         warnings.push(StorageWait::StorageServersHidden.into());

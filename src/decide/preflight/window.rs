@@ -20,6 +20,7 @@ use pitlane_model::wait::{BudgetWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
 use crate::faults::fault_confirmation;
+use crate::reading::Reading;
 use crate::time_box::is_clock_trusted;
 use crate::view::DecisionView;
 
@@ -33,7 +34,11 @@ pub(super) fn evaluate_work_window_check(context: &CheckContext, own_policy: Res
     if context.case.is_some_and(|case| !matches!(case.phase, Phase::Confirming { .. } | Phase::Preparing { .. })) {
         return context.not_applicable_check(CheckName::Window, "the work has begun");
     }
-    let forecast = context.planned.as_ref().ok().and_then(|planned| planned.plan.forecast);
+    let forecast = context
+        .planned
+        .as_ref()
+        .if_known("the verdict refuses without a plan")
+        .and_then(|planned| planned.plan.forecast);
     let work_duration = Duration::from_secs(forecast.map_or(0, |forecast| forecast.secs));
     match find_open_window(context.case, own_policy, work_duration, context.view) {
         Ok(WindowOpen { calendar: None, policy }) => {
@@ -151,8 +156,8 @@ pub(crate) fn next_opening_and_wait(calendar: &Calendar, work_duration: Duration
 /// The policies of the case's other faults whose calendars may also let the work begin. Each fault must be confirmed on
 /// its own. Its policy must ask for the same action and be at least as automatic.
 fn other_applicable_policies<'a>(case: &Case, own_policy: &Policy, view: &DecisionView<'a>) -> Vec<&'a Policy> {
-    // A fault that cannot be determined in this turn does not allow an earlier start.
-    let faults = case.faults.iter().filter_map(|key| view.find_fault(key).ok().flatten());
+    let faults =
+        case.faults.iter().filter_map(|key| view.find_fault(key).if_known("the work does not start earlier").flatten());
     let mut found: Vec<&'a Policy> = Vec::new();
     for fault in faults {
         for (policy, theirs) in split_by_policy(fault, view) {

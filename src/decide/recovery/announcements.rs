@@ -25,6 +25,7 @@ use super::facts::RecoveryFacts;
 use super::forecast::{self, RecoveryForecast};
 use super::{backup_reading, power_off_evidence};
 use crate::preflight::channels_hosted_on_node;
+use crate::reading::Reading;
 use crate::view::DecisionView;
 
 /// The margin that is added to an estimated end. While the end is unknown, it is the time until the next message
@@ -237,7 +238,12 @@ fn next_outage_letter(
         guests: guest_effects(restores),
         silence: NoAnswerRule::GoOn,
         delivery: LetterDelivery {
-            channels_on_node: channels_hosted_on_node(&outage.node, view).into_iter().flatten().cloned().collect(),
+            channels_on_node: channels_hosted_on_node(&outage.node, view)
+                .if_known("the letter is still sent")
+                .into_iter()
+                .flatten()
+                .cloned()
+                .collect(),
             tries: last.iter().flat_map(|last| last.delivery.bounced_attempts()).cloned().collect(),
             ..LetterDelivery::default()
         },

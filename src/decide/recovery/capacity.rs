@@ -17,6 +17,7 @@ use crate::capacity::{
 use crate::gate::target_fault::find_faulty_targets;
 use crate::gate::target_in_service::{is_taken_out_by_case, why_node_is_being_emptied};
 use crate::placement::{self, ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
+use crate::reading::{Conversion, Reading};
 use crate::requests::MANUAL_POLICY;
 
 #[derive(Clone)]
@@ -36,15 +37,20 @@ impl<'a> RecoveryCapacity<'a> {
         let view = facts.view;
         // A plan is also shown while HA cannot be read. The gate sends no job then.
         let held = |node: &NodeName| {
-            is_taken_out_by_case(node, view) || view.ha_status().is_ok_and(|ha| ha.is_maintenance_requested(node))
+            is_taken_out_by_case(node, view)
+                || view
+                    .ha_status()
+                    .is_known_and("the gate sends no job without HA's status", |ha| ha.is_maintenance_requested(node))
         };
         let open = facts.nodes.iter().filter(|(node, row)| row.online && !held(node));
         let open = open.filter(|(node, _)| super::ensure_rebooted_since_takeover(node, view).is_ok());
         let open = open.filter(|(node, _)| !matches!(why_node_is_being_emptied(node, view), Ok(Some(_))));
         let ledger = CapacityLedger::new(open, RoomUser::RecoveryPlan, Some(facts.guests), view);
         let ha = Rc::new(HaRestarts::new(ledger.rooms().map(|(node, _)| node).collect(), facts));
-        // A guest that is down does not wait for faults that cannot be read.
-        let faulty = find_faulty_targets(None, view).unwrap_or_default().into_keys().collect();
+        let faulty = find_faulty_targets(None, view)
+            .or_assume(BTreeMap::new(), "a guest that is down must not wait for a ranking")
+            .into_keys()
+            .collect();
         let mut rooms = Self { facts, ledger, faulty, device_users: BTreeMap::new(), ha };
         for recovery_info in facts.guests.values().filter(|recovery_info| recovery_info.runs) {
             rooms.reserve_devices(recovery_info, &recovery_info.node);
@@ -190,7 +196,7 @@ impl<'a> RecoveryCapacity<'a> {
     ) -> Option<UnmetRequirement> {
         let demand = recovery_memory_demand(recovery_info, self.facts.view);
         let short = i128::from(demand.by_size) - self.free_memory_bytes(node);
-        let short = u64::try_from(short).ok().filter(|short| recovery_info.runs && *short > 0)?;
+        let short = u64::try_from(short).into_option().filter(|short| recovery_info.runs && *short > 0)?;
         let reason = format!("{node} lacks {} of memory", format_size(short));
         let key = self.ledger.room_of(node).and_then(|room| room.memory.config_hint_for_more_room(demand.by_use));
         let remedy = key.map_or_else(String::new, |key| format!("free memory on another node; {key}"));
@@ -235,7 +241,7 @@ impl<'a> RecoveryCapacity<'a> {
     /// with the most free memory.
     pub(crate) fn expected_ha_target(&self, recovery_info: &GuestRecoveryInfo) -> Option<NodeName> {
         self.ha.predicted_node(recovery_info).cloned().or_else(|| {
-            let candidates = self.ha.allowed_nodes_or_reason(recovery_info).ok()?;
+            let candidates = self.ha.allowed_nodes_or_reason(recovery_info).if_known("HA has no node for the guest")?;
             let allowed = self.other_nodes_with_rank(&recovery_info.node).filter(|(_, node)| candidates.contains(node));
             // HA knows nothing of faults.
             allowed.min_by_key(|((_, fullness), node)| (*fullness, *node)).map(|(_, node)| node.clone())

@@ -20,6 +20,7 @@ use pitlane_model::time::{Time, age_at, is_within_last};
 
 use super::ownership::BackupOwner;
 use super::{backup_reading, guest_identity};
+use crate::reading::{LastReading, Reading};
 use crate::view::DecisionView;
 
 /// How often backups and replication are read. It matches Proxmox's default replication schedule.
@@ -121,7 +122,7 @@ pub(crate) fn updated_catalog(
     mut readings: CatalogReadings,
     view: &DecisionView,
 ) -> Option<RecoveryCatalog> {
-    let cluster = view.ensure_guests_visible().and(view.cluster()).ok()?;
+    let cluster = view.ensure_guests_visible().and(view.cluster()).if_known("the catalog keeps what it has")?;
     let mut new = old_catalog.clone();
     new.guests.retain(|id, _| cluster.guests.contains_key(id) || view.state.is_in_outage(*id));
     for (id, row) in cluster.guests.iter().filter(|(_, row)| is_config_readable(row, cluster)) {
@@ -130,15 +131,18 @@ pub(crate) fn updated_catalog(
         );
     }
     guest_identity::record_missing_guests(old_catalog, &mut new, cluster, view.now);
+    // If unknown, the stored lists count until they expire.
     if let Some((node, NodeSurvey { stores: Seen::Known { value: stores, .. }, machines, .. })) = readings.survey {
         let setup = &mut new.cluster;
         setup.read_at = Some(view.now);
         setup.nodes = cluster.nodes.clone();
         setup.setups_read_at = readings.all_configs.then_some(view.now).or(setup.setups_read_at);
-        setup.privileges = view.seen.pve.privileges.last_value()?.clone();
+        setup.privileges = view.seen.pve.privileges.last_known("the catalog keeps what it has")?.clone();
         setup.jobs = readings.jobs.or(setup.jobs.take());
         setup.ha_rules = readings.ha_rules.or(setup.ha_rules.take());
-        for (node, machine) in machines.iter().filter_map(|(node, seen)| Some((node, seen.last_value()?))) {
+        for (node, machine) in
+            machines.iter().filter_map(|(node, seen)| Some((node, seen.last_known("the catalog keeps what it has")?)))
+        {
             setup.update_node_capabilities(node.clone(), machine);
         }
         setup.stores = qualify_local_storages_with_node(stores, &node, setup);
@@ -148,7 +152,12 @@ pub(crate) fn updated_catalog(
         assign_backups_to_guests(&mut new);
     } else if new.cluster.read_at.is_some_and(|at| age_at(view.now, at) > LISTS_MAX_AGE) {
         // The storages themselves cannot be read, so no list was even asked for.
-        for store in new.cluster.stores.values_mut().filter(|store| store.backups.last_value().is_some()) {
+        for store in new
+            .cluster
+            .stores
+            .values_mut()
+            .filter(|store| store.backups.last_known("a list that is unknown stays so").is_some())
+        {
             store.backups = PortError::Unreachable("Proxmox does not list its storages".to_owned()).into();
         }
     }
@@ -179,8 +188,12 @@ fn updated_guest_info(
     if let Some(old) = old.filter(|_| is_same_guest).cloned() {
         guest_identity::record_added_disks(&mut recovery_info, &old, &catalog.cluster);
         // A guest that stopped because its storage is gone still counts as one that should run.
-        let runs =
-            recovery_info.runs || (old.runs && old.has_disk_on(&inactive_storages(&listed.node, view.cluster().ok()?)));
+        let runs = recovery_info.runs
+            || (old.runs
+                && old.has_disk_on(&inactive_storages(
+                    &listed.node,
+                    view.cluster().if_known("the catalog keeps what it has")?,
+                )));
         let stopped_at = if old.runs { Some(view.now) } else { old.stopped_at }.filter(|_| !runs);
         let GuestRecoveryInfo { owner, replicas, backups, paged, red_since, .. } = old;
         recovery_info =
@@ -257,6 +270,7 @@ fn assign_backups_to_guests(RecoveryCatalog { cluster, guests }: &mut RecoveryCa
     let owners: BTreeMap<_, _> =
         guests.iter().map(|(id, recovery_info)| (*id, BackupOwner::from_recovery_info(recovery_info))).collect();
     for (name, store) in &mut cluster.stores {
+        // If unknown, the guests keep the backups that were listed before.
         let Seen::Known { value: listed, .. } = &mut store.backups else { continue };
         let mut listed = std::mem::take(listed);
         let mut counts = HashMap::<_, usize>::new();

@@ -11,6 +11,7 @@ use super::backups::{BackupStores, LostResources};
 use super::node_loss::{NodeLosses, add_storages_lost_with_their_server};
 use super::rates::RestoreTestIndex;
 use crate::cluster_needs::storage_servers::StorageServer;
+use crate::reading::LastReading;
 use crate::view::DecisionView;
 
 pub(crate) struct RecoveryFacts<'a> {
@@ -29,7 +30,8 @@ impl<'a> RecoveryFacts<'a> {
     pub(crate) fn new(catalog: &'a RecoveryCatalog, view: &'a DecisionView<'a>) -> Self {
         let RecoveryCatalog { cluster, guests } = catalog;
         let rules = &view.rules.recovery;
-        let nodes = view.seen.pve.first.last_value().map_or(&cluster.nodes, |seen| &seen.nodes);
+        let nodes =
+            view.seen.pve.first.last_known("the catalog's copy counts").map_or(&cluster.nodes, |seen| &seen.nodes);
         let losses = NodeLosses::new(catalog, nodes, view);
         let servers = losses.servers.iter().filter_map(|(name, server)| match server {
             StorageServer::Guest(id) => Some((*name, guests.get(id)?)),

@@ -19,6 +19,7 @@ use pitlane_model::text::words::format_list;
 use super::commands::{self, StepPrinter};
 use super::facts::RecoveryFacts;
 use super::steps;
+use crate::reading::Reading;
 use crate::turn::CaseContext;
 
 /// Whether the guest continues from a copy or without a disk, so that its old disks hold data that exists nowhere else.
@@ -46,12 +47,17 @@ pub(crate) fn is_delaying_drain(outage: &Outage, context: &CaseContext) -> bool 
     let view = context.view;
     let case = &context.case;
     let is_home = |restore: &GuestRestore| {
-        let row = view.cluster().ok().and_then(|cluster| cluster.guests.get(&restore.recovery_info.guest));
+        let row = view
+            .cluster()
+            .if_known("the verdict refuses the drain")
+            .and_then(|cluster| cluster.guests.get(&restore.recovery_info.guest));
         row.is_some_and(|row| row.node == outage.node)
     };
     let returned =
         |restore: &GuestRestore| restore.progress.result() == Some(RestoreResult::Elsewhere) && is_home(restore);
-    let is_quiet = |key| view.find_fault(key).is_ok_and(|fault| !fault.is_some_and(Fault::is_firing));
+    let is_quiet = |key| {
+        view.find_fault(key).is_known_and("the verdict refuses the drain", |fault| !fault.is_some_and(Fault::is_firing))
+    };
     outage.case == Some(case.id)
         && !outage.response.is_closed()
         && !outage.is_cause_present()

@@ -11,6 +11,7 @@ use super::capacity::RecoveryCapacity;
 use super::facts::RecoveryFacts;
 use crate::ha::{self, BasicScheduler, HaForecast};
 use crate::placement::{ArrivalMethod, UnmetRequirement};
+use crate::reading::Reading;
 
 pub(crate) struct HaRestarts<'a> {
     /// `None` if the HA rules have never been read successfully.
@@ -22,7 +23,7 @@ pub(crate) struct HaRestarts<'a> {
 
 impl<'a> HaRestarts<'a> {
     pub(crate) fn new(in_service: BTreeSet<&'a NodeName>, facts: &RecoveryFacts<'a>) -> Self {
-        let rules = facts.view.ha_rules().ok().or(facts.cluster.ha_rules.as_ref());
+        let rules = facts.view.ha_rules().if_known("the catalog's copy counts").or(facts.cluster.ha_rules.as_ref());
         let (managed, unmanaged): (Vec<&GuestRecoveryInfo>, Vec<_>) = facts
             .guests
             .values()

@@ -19,6 +19,7 @@ use super::{
     announcements, backup_reading, commands, failback, lost_quorum, node_loss_texts, owners, plan, power_off_evidence,
     steps,
 };
+use crate::reading::Reading;
 
 const REMOVE_FROM_HA_TEXT: &str =
     "HA cannot recover it. Take it out of HA, as root on any node; then this line shows the next step:";
@@ -75,11 +76,15 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
             .into_iter()
             .chain(
                 of_node
-                    .filter_map(|outage| Some(failback::failback_advice(outage, view.cluster().ok()?, facts)))
+                    .filter_map(|outage| Some(failback::failback_advice(outage, view.cluster().for_display()?, facts)))
                     .flatten(),
             )
             .collect(),
-        away: view.cluster().map(|cluster| failback::guests_not_moved_back(outage, cluster)).unwrap_or_default(),
+        away: view
+            .cluster()
+            .for_display()
+            .map(|cluster| failback::guests_not_moved_back(outage, cluster))
+            .unwrap_or_default(),
     })
 }
 
@@ -286,7 +291,7 @@ impl InstructionBuilder<'_> {
         let recovery_info = &restore.recovery_info;
         let id = restore.recovery_info.guest;
         let node = &self.outage.node;
-        let cluster = self.facts.view.cluster().ok();
+        let cluster = self.facts.view.cluster().if_known("no recovery command is offered without the cluster");
         let row = cluster.and_then(|cluster| cluster.guests.get(&id));
         let unlisted = cluster.is_some() && row.is_none();
         // Once the guest's own disks are back, they are newer than any backup or replica. A recovery from such a copy

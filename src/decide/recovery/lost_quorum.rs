@@ -17,6 +17,7 @@ use super::capacity::RecoveryCapacity;
 use super::facts::RecoveryFacts;
 use super::progress::MAX_OBSERVATION_GAP;
 use super::{commands, plan, power_off_evidence, progress};
+use crate::reading::Reading;
 use crate::view::DecisionView;
 
 const SPLIT_BRAIN_WARNING: &str = "If a missing node is still running, both sides may start the same guest and \
@@ -26,7 +27,9 @@ const SPLIT_BRAIN_WARNING: &str = "If a missing node is still running, both side
 
 /// Returns the snapshot of the member that answers, if that member has no quorum.
 fn snapshot_without_quorum<'a>(view: &DecisionView<'a>) -> Option<&'a ClusterSnapshot> {
-    view.fresh_value_or_wait(ReadingSource::Cluster, &view.seen.pve.first).ok().filter(|cluster| !cluster.quorate)
+    view.fresh_value_or_wait(ReadingSource::Cluster, &view.seen.pve.first)
+        .if_known("silence does not show that quorum is lost")
+        .filter(|cluster| !cluster.quorate)
 }
 
 /// Opens an outage for a missing member while the cluster has no quorum, so that an operator's power-off confirmation

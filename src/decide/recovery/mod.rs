@@ -73,6 +73,7 @@ pub(crate) use power_off_evidence::may_run_recovery_commands;
 pub(super) use requests::apply_recovery_request;
 
 use super::view::DecisionView;
+use crate::reading::LastReading;
 
 /// Adds a dead node's BMC to the read plan: its power state is evidence, and its parts list gives the serial number.
 pub fn plan_outage_reads(state: &StoredState, read_plan: &mut ReadPlan) {
@@ -134,7 +135,7 @@ pub fn build_recovery_view(
     rules: &Rules,
 ) -> RecoveryView {
     let view = DecisionView::new(state, observed, rules);
-    let last_known = observed.pve.first.last_value().is_none().then(|| with_dead_nodes_offline(catalog, state));
+    let last_known = observed.pve.first.last_for_display().is_none().then(|| with_dead_nodes_offline(catalog, state));
     let facts = RecoveryFacts::new(last_known.as_ref().unwrap_or(catalog), &view);
     let mut trials = state.trials.clone();
     trials.sort_by_key(|trial| Reverse(trial.at));

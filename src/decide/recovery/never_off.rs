@@ -49,6 +49,7 @@ pub(crate) fn ensure_rebooted_since_takeover(node: &NodeName, view: &DecisionVie
 /// Stores which guests were taken from which node, pages if such a node was never off, and forgets it once it has
 /// rebooted or left the cluster.
 pub(super) fn track_takeovers(view: &DecisionView, decision: &mut TurnDecision) {
+    // If unknown, what is recorded stays.
     let Ok(cluster) = view.cluster() else { return };
     let stored = &view.state.takeovers;
     let mut nodes: BTreeSet<_> = stored.iter().map(|takeover| &takeover.node).collect();
@@ -82,6 +83,7 @@ fn current_takeover(node: &NodeName, view: &DecisionView) -> Option<GuestTakeove
     let mut takeover = view.state.takeovers.iter().find(|takeover| &takeover.node == node).cloned();
     for outage in view.state.outages.iter().filter(|outage| &outage.node == node && outage.response.is_reported()) {
         let Some(offline_since) = outage.availability.offline_since() else { continue };
+        // If unknown, the stored takeover counts.
         let Ok(cluster) = view.cluster() else { continue };
         for restore in outage.lines.iter().filter(|restore| restore.recovery_info.runs) {
             let guest = restore.recovery_info.guest;

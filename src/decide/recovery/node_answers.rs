@@ -13,6 +13,7 @@ use pitlane_model::time::age_at;
 use pitlane_model::wait::{ClusterWait, Wait};
 
 use super::power_off_evidence::verified_power_state_or_reason;
+use crate::reading::LastReading;
 use crate::view::DecisionView;
 
 /// A node that is cut off answers until its watchdog resets it, which takes up to 70 s. A probe adds a few seconds.
@@ -28,7 +29,7 @@ pub(crate) fn ensure_node_is_silent(node: &NodeName, view: &DecisionView) -> Res
 
 /// Returns the nodes to ask for a sign of life: all for which the next turn may rely on their being off.
 pub fn plan_node_probes<'a>(state: &'a StoredState, previous: &Observed) -> BTreeSet<&'a NodeName> {
-    let had_quorum = previous.pve.first.last_value().is_some_and(|cluster| cluster.quorate);
+    let had_quorum = previous.pve.first.last_known("more nodes are probed").is_some_and(|cluster| cluster.quorate);
     // A request can reopen the recovery of a guest.
     let has_request = state.requests.iter().any(|request| matches!(request.ask, RequestKind::Recovery(_)));
     let needs_probe = |outage: &&Outage| {

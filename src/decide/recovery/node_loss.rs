@@ -14,6 +14,7 @@ use super::facts::RecoveryFacts;
 use crate::cluster_needs::ceph::{CephStoppage, stoppages_by_failed_node};
 use crate::cluster_needs::quorum::VoteCount;
 use crate::cluster_needs::storage_servers::{ServerCandidate, ServerFinder, ServerHost, StorageServer};
+use crate::reading::{LastReading, Reading};
 use crate::view::DecisionView;
 
 /// For each node, what the cluster would lose if only that node failed.
@@ -49,8 +50,13 @@ impl<'a> NodeLosses<'a> {
             addresses: addresses.collect(),
             guests: candidates.collect(),
         };
-        let votes = view.seen.pve.votes.last_value().or(setup.votes.as_ref());
-        let ceph = view.ceph_status().ok().or(setup.ceph.as_ref()).filter(|_| view.has_ceph());
+        let votes =
+            view.seen.pve.votes.last_known("the catalog's copy counts, or no guest is green").or(setup.votes.as_ref());
+        let ceph = view
+            .ceph_status()
+            .if_known("the catalog's copy counts, or no guest is green")
+            .or(setup.ceph.as_ref())
+            .filter(|_| view.has_ceph());
         let mut unread_ceph = BTreeSet::new();
         if view.has_ceph() && ceph.is_none() {
             unread_ceph.extend(storages_on_own_ceph(&finder).into_keys());
@@ -96,6 +102,7 @@ pub(crate) fn save_cluster_layout(
         setup.addresses.insert(node, addresses);
     }
     setup.votes = Some(layout.votes);
+    // If unknown, what is recorded stays.
     if let Ok(ceph) = view.ceph_status() {
         setup.ceph = Some(CephView { checks: BTreeMap::new(), pgs: BTreeMap::new(), ..ceph.clone() });
     }
@@ -213,7 +220,7 @@ pub(crate) fn is_recovery_time_unpredictable(
     let writes_to_stopped = matches!(&plan.way, RestoreMethod::Restore { to, .. }
         if facts.losses.ceph.get(to.as_str()).is_some_and(|stops| stops.contains_key(dead_node)));
     let server_is_down = |server: &GuestRecoveryInfo| {
-        let row = facts.view.seen.pve.first.last_value().and_then(|cluster| cluster.guests.get(&server.guest));
+        let row = facts.view.seen.pve.first.last_for_display().and_then(|cluster| cluster.guests.get(&server.guest));
         !server.ha && row.is_none_or(|row| &row.node == dead_node)
     };
     facts.losses.quorum.contains_key(dead_node)

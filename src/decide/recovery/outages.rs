@@ -21,6 +21,7 @@ use super::facts::RecoveryFacts;
 use super::rebooted_nodes::{add_outages_of_rebooted_nodes, has_unstarted_guest, rebooted_nodes_with_guests_down};
 use super::{announcements, backup_reading, execution, failback, notices, owners, plan, power_off_evidence, progress};
 use crate::gate::ClearedActions;
+use crate::reading::{Conversion, LastReading};
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -65,15 +66,20 @@ fn nodes_with_possible_outage(cluster: &ClusterSnapshot) -> impl Iterator<Item =
 impl<'a> OutageTracker<'a> {
     /// Updates the stored outages with this turn's observation of nodes, storages and guests.
     pub(crate) fn from_observation(view: &'a DecisionView<'a>, decision: &mut TurnDecision) -> Self {
-        let facts = view.seen.recovery_catalog.last_value().map(|catalog| RecoveryFacts::new(catalog, view));
+        let facts = view
+            .seen
+            .recovery_catalog
+            .last_known("the stored outages stay as they are")
+            .map(|catalog| RecoveryFacts::new(catalog, view));
         // A parked file must not be forgotten because recovery was switched off meanwhile.
         let is_kept = |outage: &&Outage| view.rules.recovery.enabled || outage.has_unfinished_changes();
         let mut outages: Vec<_> = view.state.outages.iter().filter(is_kept).cloned().collect();
+        // If unknown, the stored outages stay as they are.
         if let (Some(facts), Ok(cluster)) = (&facts, view.ensure_guests_visible().and(view.cluster())) {
             for node in nodes_with_possible_outage(cluster) {
                 if !outages.iter().any(|outage| &outage.node == node && !outage.only_failback_remains()) {
                     let unnoticed = if cluster.is_online(node) { STORAGE_STATUS_TTL } else { Duration::ZERO };
-                    outages.push(Outage::new(node.clone(), view.now.checked_sub(unnoticed).unwrap_or(view.now)));
+                    outages.push(Outage::new(node.clone(), view.now.checked_sub(unnoticed).or_fallback(view.now)));
                 }
             }
             for outage in outages.iter_mut().filter(|outage| !outage.only_failback_remains()) {
@@ -129,6 +135,7 @@ impl<'a> OutageTracker<'a> {
         for outage in &mut self.outages {
             super::power::advance_power_order(outage, actions, self.facts.as_ref(), self.view, decision);
         }
+        // If unknown, the stored outages stay as they are.
         let (Some(facts), Ok(cluster)) = (&self.facts, self.view.cluster()) else { return };
         let mut capacity = RecoveryCapacity::new(facts);
         for restore in

@@ -6,11 +6,14 @@ use pitlane_model::recovery::{GuestRecoveryInfo, Outage};
 use pitlane_model::rules::customers::{CustomerRules, OwnerSource};
 
 use super::facts::RecoveryFacts;
+use crate::reading::LastReading;
 use crate::view::DecisionView;
 
 /// Looks up the guests without an owner in the present customer list. A saved owner is kept.
 pub(super) fn fill_missing_owners(outage: &mut Outage, facts: &RecoveryFacts) {
-    let (Some(rules), Some(list)) = (&facts.view.rules.customers, facts.view.seen.customers.last_value()) else {
+    let (Some(rules), Some(list)) =
+        (&facts.view.rules.customers, facts.view.seen.customers.last_known("a later turn fills in the owners"))
+    else {
         return;
     };
     for restore in outage.lines.iter_mut().filter(|restore| restore.recovery_info.owner.is_none()) {

@@ -13,6 +13,7 @@ use pitlane_model::text::words::format_list;
 use pitlane_model::time::age_at;
 
 use super::ensure_node_is_silent;
+use crate::reading::{LastReading, Reading};
 use crate::view::DecisionView;
 
 /// How long to wait until the watchdog has certainly reset a node. The reset comes about 70 s after the watchdog's last
@@ -50,14 +51,20 @@ pub(crate) fn collect_power_off_evidence(outage: &Outage, view: &DecisionView) -
                 Ok(_) if answer.is_some() => Err("it does not count while the node answers".to_owned()),
                 said => said,
             };
-            NodeOffEvidence { witness: name.to_owned(), proves: said.is_ok(), says: said.unwrap_or_else(|why| why) }
+            let proves = said.is_ok();
+            let says = match said {
+                Ok(text) | Err(text) => text,
+            };
+            NodeOffEvidence { witness: name.to_owned(), proves, says }
         })
         .collect()
 }
 
 /// Returns the name of the first source that proves that the node is off.
 pub(crate) fn name_of_source_proving_power_off(outage: &Outage, view: &DecisionView) -> Option<String> {
-    view.cluster().ok().filter(|cluster| outage.is_node_offline() && !cluster.is_online(&outage.node))?;
+    view.cluster()
+        .if_known("nothing proves that the node is off")
+        .filter(|cluster| outage.is_node_offline() && !cluster.is_online(&outage.node))?;
     collect_power_off_evidence(outage, view).into_iter().find(|witness| witness.proves).map(|witness| witness.witness)
 }
 
@@ -81,7 +88,8 @@ pub(super) fn is_awaiting_first_bmc_reading(node: &NodeName, view: &DecisionView
         return is_being_read(power);
     }
     let Some(bmc) = view.seen.bmc.get(node) else { return false };
-    let says_off = bmc.last_value().is_some_and(|reading| reading.power == Some(OnOff::Off));
+    let says_off =
+        bmc.last_known("nothing proves that the node is off").is_some_and(|reading| reading.power == Some(OnOff::Off));
     let is_serial_being_read = view.seen.inventory.get(node).is_some_and(|parts| is_being_read(&parts.bmc));
     is_being_read(bmc) || (says_off && is_serial_being_read)
 }
@@ -141,7 +149,8 @@ fn power_state_verified_by_parts_list(node: &NodeName, view: &DecisionView) -> R
     let known = view.rules.recovery.machines.get(node).and_then(|machine| machine.serial.as_deref());
     let known =
         known.ok_or_else(|| format!("{says}, but jobs.machines has no serial number to show that it is {node}'s"))?;
-    let listed = view.seen.inventory.get(node).and_then(|seen| seen.bmc.last_value());
+    let listed =
+        view.seen.inventory.get(node).and_then(|seen| seen.bmc.last_known("nothing proves that the node is off"));
     let serials: Vec<_> = listed.into_iter().flat_map(|listed| listed.machine_serials()).collect();
     if serials.iter().any(|serial| serial.trim().eq_ignore_ascii_case(known.trim())) {
         Ok(power)

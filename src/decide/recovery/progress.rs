@@ -20,6 +20,7 @@ use super::execution::is_leftover_of_other_outage;
 use super::facts::RecoveryFacts;
 use super::rates::restore_time_at_rate;
 use super::restore_planner::set_restore_time;
+use crate::reading::Reading;
 
 /// How long a guest must be listed as running to count as recovered. A moved guest keeps its last status from the dead
 /// node until its new node reports, and nodes report every 10 s.
@@ -223,7 +224,13 @@ fn reset_plan_if_stale(restore: &mut GuestRestore, is_ha_managed: bool, facts: &
 }
 
 pub(crate) fn guest_ha_state<'a>(guest: GuestId, facts: &RecoveryFacts<'a>) -> Option<&'a str> {
-    facts.view.ha_status().ok()?.services.get(&guest).map(|service| service.state.as_str())
+    facts
+        .view
+        .ha_status()
+        .if_known("the guest does not count as recovered")?
+        .services
+        .get(&guest)
+        .map(|service| service.state.as_str())
 }
 
 /// Re-estimates the open restores from the measured rate of finished ones between the same storages. Time in which

@@ -12,6 +12,7 @@ use pitlane_model::text::words::format_size;
 use pitlane_model::time::Period;
 
 use super::facts::RecoveryFacts;
+use crate::reading::Conversion;
 use crate::view::DecisionView;
 
 /// The rate is averaged over this many recent restore tests, so that one nearly empty disk does not set it and a
@@ -88,7 +89,7 @@ fn time_from_own_test(test: &RestoreTest, bytes: u64, target_storage: &str) -> O
     let mut restoring = took.0;
     if bytes > test.bytes && test.bytes > 0 {
         let scaled = (u128::from(took.0.as_secs()) * u128::from(bytes)).div_ceil(u128::from(test.bytes));
-        restoring = Duration::from_secs(u64::try_from(scaled).unwrap_or(u64::MAX));
+        restoring = Duration::from_secs(u64::try_from(scaled).or_fallback(u64::MAX));
         basis +=
             &format!("; scaled, because its disks grew from {} to {}", format_size(test.bytes), format_size(bytes));
     }

@@ -17,6 +17,7 @@ use super::facts::RecoveryFacts;
 use super::outages::{OutageTracker, record_outage_event};
 use super::power::{PowerRequest, accept_power_request};
 use super::{execution, failback, lost_quorum, power_off_evidence, progress};
+use crate::reading::LastReading;
 use crate::requests::{MANUAL_POLICY, new_case};
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
@@ -269,7 +270,12 @@ impl RecoveryRequestHandler<'_> {
         } else if power_off_evidence::verified_power_state_or_reason(node, view) == Ok(OnOff::On) {
             return Err(format!("the BMC of {node} says that its power is on; switch it off first"));
         }
-        let is_listed_online = view.seen.pve.first.last_value().is_some_and(|cluster| cluster.is_online(node));
+        let is_listed_online = view
+            .seen
+            .pve
+            .first
+            .last_known("the node must then be silent")
+            .is_some_and(|cluster| cluster.is_online(node));
         if !is_listed_online {
             super::ensure_node_is_silent(node, view).map_err(|wait| format!("{wait}; {}", wait.remedy()))?;
         }

@@ -23,6 +23,7 @@ use super::guest_identity;
 use super::ownership::BackupOwner;
 use super::rates::estimate_restore_time;
 use crate::cluster_needs::served_storage::storage_names_served_by_node;
+use crate::reading::LastReading;
 use crate::view::DecisionView;
 
 /// The maximum age of a backup list that a verdict takes from the recovery catalog. The catalog's lists are read every
@@ -40,10 +41,13 @@ pub(crate) fn guest_cards_for_verdict(node: &NodeName, view: &DecisionView) -> R
     let privileges = view.fresh_value_or_wait(ReadingSource::Privileges, &view.seen.pve.privileges)?;
     let served = survey
         .stores
-        .last_value()
+        .last_known("the card says that it could not be listed")
         .map(|stores| storage_names_served_by_node(node, stores, cluster, view))
         .unwrap_or_default();
-    let slow = survey.stores.last_value().and_then(|stores| SlowBackupLists::from_catalog(stores, view));
+    let slow = survey
+        .stores
+        .last_known("the card says that it could not be listed")
+        .and_then(|stores| SlowBackupLists::from_catalog(stores, view));
     let mut cards = Vec::new();
     for (id, guest) in cluster.guests_on(node).filter(|(_, guest)| !guest.template) {
         let detail = view.guest_detail(*id)?;
@@ -63,7 +67,12 @@ pub(crate) fn guest_cards_for_verdict(node: &NodeName, view: &DecisionView) -> R
                 LastBackup::Unseen { why, unanswered }
             }
         };
-        let jobs = survey.replicas.last_value().into_iter().flatten().filter(|job| job.guest == *id);
+        let jobs = survey
+            .replicas
+            .last_known("the card says that it could not be listed")
+            .into_iter()
+            .flatten()
+            .filter(|job| job.guest == *id);
         cards.push(RecoverabilityCard {
             guest: *id,
             name: guest.name.clone(),
@@ -88,7 +97,12 @@ fn value_or_why_unknown<T>(reading: &Seen<T>) -> Result<&T, String> {
 fn listed_backups(guest: GuestId, stores: &BTreeMap<String, StorageDefinition>) -> Vec<BackupCopy> {
     let mut copies = Vec::new();
     for (name, store) in stores {
-        let own = store.backups.last_value().into_iter().flatten().filter(|backup| backup.guest == guest);
+        let own = store
+            .backups
+            .last_known("the card says that it could not be listed")
+            .into_iter()
+            .flatten()
+            .filter(|backup| backup.guest == guest);
         copies.extend(own.map(|backup| BackupCopy { store: name.clone(), backup: backup.clone() }));
     }
     copies
@@ -105,7 +119,7 @@ fn backup_owner(id: GuestId, listed_guest: &Guest, detail: &GuestDetail, view: &
         history: GuestHistory::default(),
         gone_at: None,
     };
-    if let Some(catalog) = view.seen.recovery_catalog.last_value() {
+    if let Some(catalog) = view.seen.recovery_catalog.last_known("the guest's present identity counts") {
         guest_identity::fill_history_and_match_stored_guest(id, &mut guest, catalog, view.now);
     }
     BackupOwner::new(guest, detail.backup_bytes, !detail.devices.is_empty())
@@ -120,7 +134,8 @@ struct SlowBackupLists {
 
 impl SlowBackupLists {
     fn from_catalog(surveyed: &BTreeMap<String, StorageDefinition>, view: &DecisionView) -> Option<Self> {
-        let stored = &view.seen.recovery_catalog.last_value()?.cluster.stores;
+        let stored =
+            &view.seen.recovery_catalog.last_known("the card says that it could not be listed")?.cluster.stores;
         let slow = surveyed
             .iter()
             .filter(|(_, store)| matches!(store.backups, Seen::Unknown { why: PortError::TooSlow(_) }))
@@ -142,7 +157,7 @@ impl SlowBackupLists {
         id: GuestId,
         view: &DecisionView,
     ) -> Option<(&BTreeMap<String, StorageDefinition>, Vec<BackupCopy>)> {
-        let catalog = view.seen.recovery_catalog.last_value()?;
+        let catalog = view.seen.recovery_catalog.last_known("the card says that it could not be listed")?;
         let recovery_info =
             catalog.guests.get(&id).filter(|recovery_info| recovery_info.created_at <= catalog.cluster.read_at)?;
         Some((

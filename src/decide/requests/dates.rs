@@ -9,6 +9,7 @@ use pitlane_model::wait::{CustomerWait, Wait};
 
 use crate::approval::cases::withdraw_approval_of_old_date;
 use crate::on_request::policy_of_manual_drain;
+use crate::reading::Reading;
 use crate::schedule::confirming_policy;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
@@ -84,7 +85,13 @@ pub(super) fn ensure_not_scheduled(case: Option<&Case>) -> Result<(), String> {
 
 pub(super) fn set_work_date(context: &mut CaseContext, operator: Person, date: WorkDate, reason: &str) {
     let confirmed = |key: &&_| {
-        context.view.find_fault(key).ok().flatten().and_then(|fault| confirming_policy(fault, context.view)).is_some()
+        context
+            .view
+            .find_fault(key)
+            .if_known("the fault counts as new later")
+            .flatten()
+            .and_then(|fault| confirming_policy(fault, context.view))
+            .is_some()
     };
     let known_faults = context.case.faults.iter().filter(confirmed).cloned().collect();
     let schedule = &mut context.case.schedule;

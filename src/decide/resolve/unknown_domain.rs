@@ -16,6 +16,7 @@ use pitlane_model::wait::{AlarmWait, Wait};
 
 use super::{MemberMatch, find_member};
 use crate::faults::fault_confirmation;
+use crate::reading::LastReading;
 use crate::view::DecisionView;
 
 /// Ended alerts are kept for several days, so a case younger than this still has its alerts on record.
@@ -64,7 +65,7 @@ fn faults_of_case<'a>(case: &'a Case, view: &'a DecisionView) -> impl Iterator<I
 /// Returns the first domain that follows a member's name in the labels and is not configured for this cluster.
 fn find_unknown_dns_domain(labels: &Labels, view: &DecisionView) -> Option<String> {
     let mapping = &view.rules.mapping;
-    let members = view.seen.pve.first.last_value()?;
+    let members = view.seen.pve.first.last_known("no fault is derived without the members")?;
     let names = mapping.node_labels.iter().map(String::as_str).chain(["instance"]);
     names.filter_map(|label| labels.get(label)).find_map(|value| {
         let value = value.trim_matches(|c: char| c.is_whitespace() || is_deceptive_char(c));

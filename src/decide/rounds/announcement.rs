@@ -20,6 +20,7 @@ use super::round_turn::RoundContext;
 use crate::clock::is_time_unknown;
 use crate::customers::rounds::{guest_effects_of_node, round_announcing_case};
 use crate::customers::{self, AffectedCustomers, AnnouncedWork};
+use crate::reading::Reading;
 use crate::requests::MANUAL_POLICY;
 use crate::status_page::next_maintenance_update;
 use crate::turn::CaseContext;
@@ -84,6 +85,7 @@ fn publish_progress(
     let outlook = find_owners(&all_guests).filter(|_| !round.status.has_ended()).map(|audience| {
         audience.map(|audience| customers::customer_outlook(&work, &progress.first_update, &audience, view))
     });
+    // If unknown, what is recorded stays.
     if let (Some(Ok(outlook)), Some(rules)) = (&outlook, &view.rules.customers) {
         announcement.unowned = work.unowned_guests_holding_work(&outlook.unowned, rules);
         decision.display.outlooks.insert(work.number, outlook.clone());
@@ -113,7 +115,7 @@ fn publish_progress(
         // In a turn that publishes something, the stored letters and answers are about to be outdated.
         add_customer_notices(round, &work, outlook, cases, view, decision);
     }
-    let audience = guests.as_ref().and_then(find_owners).and_then(Result::ok);
+    let audience = guests.as_ref().and_then(find_owners).and_then(|found| found.if_known("the letters stay due"));
     customers::write_due_letters(&work, &maintenance.latest, audience.as_ref(), view, decision)
 }
 
@@ -132,7 +134,8 @@ fn adopt_effect_of_case(round: &mut Round, context: &CaseContext) {
     let Some((_, Some(plan))) = context.verdict_with_plan.as_ref().filter(|_| context.approved) else { return };
     let entry = round.nodes.iter_mut().find(|entry| entry.cases.contains(&case.id));
     let Some(node_plan) = entry.and_then(|entry| entry.plan.as_mut()) else { return };
-    let mut effect = PlanEffect::from_plan(plan, view.cluster().ok());
+    let mut effect =
+        PlanEffect::from_plan(plan, view.cluster().if_known("a plan is only made in a turn that sees the cluster"));
     let mut pauses = restart_pauses(plan, view);
     // A drain that is planned again lacks the guests that have left, and counts only once it may go on.
     if case.schedule.begun_at.is_some_and(|at| at < view.now) {
@@ -166,6 +169,7 @@ fn update_owner_hints(round: &Round, view: &DecisionView, decision: &mut TurnDec
     for id in
         round.remaining_nodes().chain(being_planned).flat_map(|entry| guest_effects_of_node(entry, view).into_keys())
     {
+        // If unknown, what is recorded stays.
         if let Ok(detail) = view.guest_detail(id) {
             hints.guests.insert(id, OwnerHint::from_detail(detail, rules));
         }

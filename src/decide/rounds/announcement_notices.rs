@@ -47,6 +47,7 @@ pub(super) fn add_customer_notices<'a>(
         {
             return tell(wait.name(), &wait.to_string(), wait.remedy());
         }
+        // If unknown, a later turn sends the notices.
         Err(_) => return,
     };
     let guests = work.unowned_guests_holding_work(&outlook.unowned, rules);

@@ -15,6 +15,7 @@ use super::round_turn::RoundContext;
 use super::{ceph_order, in_place_update, software_checks, standing_approval, versions};
 use crate::gate::mode::ensure_orders_act;
 use crate::preflight::next_opening_and_wait;
+use crate::reading::Reading;
 use crate::time_box::is_clock_trusted;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
@@ -154,11 +155,19 @@ fn node_unfit_wait(round: &Round, node: &NodeName, reason: String) -> Wait {
 pub(crate) fn approval_from_round(case: &Case, plan: &Plan, view: &DecisionView) -> Option<PlanApproval> {
     let round = view.state.round.as_ref().filter(|_| case.belongs_to_round())?;
     let approved = round.plan.approved_plan().filter(|approved| !approved.plan.in_place.contains(&case.node))?;
-    let covered = PlannedDowntime::from_plan(plan, view.cluster().ok()).0.into_iter().all(|(guest, kind)| {
+    let covered = PlannedDowntime::from_plan(
+        plan,
+        view.cluster().if_known("a plan is only made in a turn that sees the cluster"),
+    )
+    .0
+    .into_iter()
+    .all(|(guest, kind)| {
         approved.plan.downtime.covers_guest(guest, kind) || standing_approval::covers_downtime(round, kind)
     });
     let mut approval = PlanApproval { hash: plan.approval_hash(), ..approved.approval.clone() };
-    let wants_two = view.case_policy(case).is_ok_and(|policy| policy.respond.second_person);
+    let wants_two = view
+        .case_policy(case)
+        .is_known_and("the approval names one person only", |policy| policy.respond.second_person);
     if wants_two && standing_approval::is_approved_by_configuration(round, view) {
         approval.second = Some(approval.by.clone());
     } else if wants_two && !case.schedule.timing_changes.is_zero() {

@@ -14,6 +14,7 @@ use pitlane_model::time::{Period, format_in_days};
 
 use crate::customers::rounds::{add_worse_effects, guest_effects_of_node};
 use crate::customers::{self, AffectedCustomers, AnnouncedWork};
+use crate::reading::Reading;
 use crate::requests::{MANUAL_POLICY, new_case};
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
@@ -77,7 +78,8 @@ fn short_notice_warning(round: &Round, view: &DecisionView) -> Option<String> {
     let work = AnnouncedWork::of_round(round, &announcement, None, view);
     let mut guests = GuestEffects::new();
     round.nodes_to_drain().for_each(|entry| add_worse_effects(&mut guests, guest_effects_of_node(entry, view)));
-    let audience = AffectedCustomers::from_guests(&guests, view.state.owner_hints_of(round), &work, view)?.ok()?;
+    let audience =
+        AffectedCustomers::from_guests(&guests, view.state.owner_hints_of(round), &work, view)?.for_display()?;
     let told = work.current_correspondences(view);
     let interrupted = audience.recipients().filter(|owner| worst_harm(&owner.guests) > GuestHarm::Nothing);
     let promises =

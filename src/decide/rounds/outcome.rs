@@ -15,11 +15,13 @@ use pitlane_model::wait::{AlarmWait, ClusterWait, GuestWait, Wait, WorkWait};
 
 use super::restarts::{has_restarted, uptime_secs_by_member};
 use super::round_turn::RoundContext;
+use crate::reading::Reading;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
 /// Halts the round on a new alarm, or if a finished node goes down.
 pub(crate) fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseContext]) {
+    // If unknown, no node begins either.
     let Ok(cluster) = turn.view.cluster() else { return };
     if turn.round.plan_in_use().is_none() {
         return;
@@ -65,7 +67,7 @@ fn is_fault_cleared(key: &FaultKey, view: &DecisionView) -> bool {
         let quiet = fault.last_alert_ended_at().zip(view.rules.find_policy(&fault.policy));
         quiet.is_some_and(|(since, policy)| age_at(view.now, since) >= policy.confirm.clears_after.0)
     };
-    view.find_fault(key).is_ok_and(|fault| fault.is_none_or(cleared))
+    view.find_fault(key).is_known_and("the fault stays known", |fault| fault.is_none_or(cleared))
 }
 
 /// Removes unrepaired faults from a closed case, because the faults of a closed case count as resolved. If no
@@ -76,7 +78,9 @@ fn detach_unrepaired_faults(case: &mut CaseContext) {
     let of_the_reboot = |fault: &Fault| {
         work.result.rebooted_at.is_some_and(|at| fault.episodes.iter().all(|one| one.received_at >= at))
     };
-    case.case.faults.retain(|key| case.view.find_fault(key).ok().flatten().is_some_and(of_the_reboot));
+    case.case.faults.retain(|key| {
+        case.view.find_fault(key).if_known("the fault does not count as repaired").flatten().is_some_and(of_the_reboot)
+    });
 }
 
 /// Updates the round from its case. Call it after the case is decided.
@@ -116,7 +120,7 @@ fn record_guest_outcome(entry: &mut RoundNode, case: &CaseContext) {
         match (&note.what, &case.verdict_with_plan) {
             (JournalEvent::Drain(DrainEvent::DrainBegins { .. }), Some((_, Some(plan)))) => {
                 let outcome = entry.guest_outcome.get_or_insert_default();
-                let cluster = case.view.cluster().ok();
+                let cluster = case.view.cluster().for_display();
                 let moved_live = PlanEffect::from_plan(plan, cluster).count_guests(GuestFate::KeepsRunning);
                 outcome.moved_live = outcome.moved_live.max(moved_live);
                 outcome.downtime.0.extend(PlannedDowntime::from_plan(plan, cluster).0);
@@ -157,7 +161,11 @@ fn record_closed_case(turn: &mut RoundContext, case: &CaseContext, work: &NodeWo
         _ if entry.state != RoundNodeState::Waiting => {}
         CaseEnding::Returned | CaseEnding::UpdatedInPlace if work.stage == WorkStage::Over => {
             entry.state = RoundNodeState::Done { at: turn.view.now, watched: true };
-            entry.uptimes_when_done = turn.view.cluster().map(uptime_secs_by_member).unwrap_or_default();
+            entry.uptimes_when_done = turn
+                .view
+                .cluster()
+                .map(uptime_secs_by_member)
+                .or_assume(Default::default(), "a node that is seen offline still halts the round");
             turn.record_event(UpdateEvent::NodeDone { round, node, result: work.result.describe_result() });
         }
         CaseEnding::Retired { .. } => turn.mark_node_skipped(&node, ending.to_string()),

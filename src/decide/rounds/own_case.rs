@@ -10,6 +10,7 @@ use pitlane_model::wait::{AlarmWait, Wait};
 
 use super::round_turn::RoundContext;
 use super::{dates, gate, planned_work, versions};
+use crate::reading::Reading;
 use crate::requests::abort_case;
 use crate::schedule::confirming_policy;
 use crate::turn::CaseContext;
@@ -58,7 +59,11 @@ fn supervise_started_round_case(turn: &mut RoundContext, case: &mut CaseContext)
     let installed = work.stage == WorkStage::Installed;
     // A node that keeps its guests has nothing to wait for when its round is stopped.
     let has_failed_in_place = work.in_place.is_some() && matches!(work.stage, WorkStage::Failed { .. });
-    let seen = turn.view.node_software(&case.case.node).ok().and_then(NodeSoftware::hypervisor_versions);
+    let seen = turn
+        .view
+        .node_software(&case.case.node)
+        .if_known("the recorded versions stay")
+        .and_then(NodeSoftware::hypervisor_versions);
     if let Some((hypervisor, entry)) = seen.zip(turn.round.node_mut(&case.case.node)) {
         work.result.hypervisor = hypervisor.clone();
         entry.result.hypervisor = hypervisor;
@@ -97,11 +102,12 @@ fn supervise_started_round_case(turn: &mut RoundContext, case: &mut CaseContext)
 /// already empty, and a reboot would clear many alarms without repairing anything.
 fn try_convert_to_alarm_case(turn: &mut RoundContext, case: &mut CaseContext) -> bool {
     let view = turn.view;
-    let confirmed = case
-        .case
-        .faults
-        .iter()
-        .filter_map(|key| Some((key.clone(), confirming_policy(view.find_fault(key).ok()??, view)?)));
+    let confirmed = case.case.faults.iter().filter_map(|key| {
+        Some((
+            key.clone(),
+            confirming_policy(view.find_fault(key).if_known("the node's next job needs the same readings")??, view)?,
+        ))
+    });
     let mut drains = confirmed.filter(|(_, policy)| {
         policy.respond.action == FaultResponse::Drain && view.rules.effective_mode(policy) != AutomationMode::Observe
     });

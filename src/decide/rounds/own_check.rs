@@ -21,6 +21,7 @@ use super::gate::ensure_not_halted;
 use super::round_turn::RoundContext;
 use crate::gate::mode::ensure_orders_act;
 use crate::node_jobs::{JobHistory, JobLimits, JobProgress, UnlistedJob, follow_job, is_silence_too_long};
+use crate::reading::Reading;
 use crate::turn::CaseContext;
 
 /// How long a pass counts. A run may take as long, so the passes of two nodes always overlap at some time.
@@ -133,7 +134,7 @@ pub(super) fn describe_drain_warning(warning: &Wait, file: &RoundFile) -> String
 fn previous_node_to_check(turn: &RoundContext) -> Option<NodeName> {
     let entry = turn.round.previous_node().filter(|entry| turn.round.file.check.is_some() && !entry.check.is_waived)?;
     let is_given_up = matches!(entry.state, RoundNodeState::Skipped { .. })
-        && turn.view.cluster().is_ok_and(|cluster| !cluster.is_online(&entry.node));
+        && turn.view.cluster().is_known_and("the check is still required", |cluster| !cluster.is_online(&entry.node));
     (!is_given_up).then(|| entry.node.clone())
 }
 

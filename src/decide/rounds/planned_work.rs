@@ -8,6 +8,7 @@ use pitlane_model::time::format_timestamp;
 use pitlane_model::wait::{ApprovalWait, CustomerWait, RoundWait, Wait};
 
 use super::round_turn::RoundContext;
+use crate::reading::Reading;
 use crate::schedule::{escalate_faults_and_ensure_date_holds, time_until_scheduled_date};
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
@@ -15,7 +16,12 @@ use crate::view::DecisionView;
 /// Puts the node that can begin first at the head of the remaining nodes.
 pub(super) fn choose_next_node(turn: &mut RoundContext, cases: &[CaseContext]) {
     let view = turn.view;
-    let calendar = view.rules.rounds.calendar_for(&turn.round.file).ok().flatten();
+    let calendar = view
+        .rules
+        .rounds
+        .calendar_for(&turn.round.file)
+        .if_known("a round without its calendar does not begin")
+        .flatten();
     turn.round.go_around_planned_work(calendar, cases.iter().map(|context| &context.case), view.now);
 }
 
@@ -79,7 +85,7 @@ pub(super) fn add_planned_work_warnings(
     is_new_proxmox_release: bool,
     view: &DecisionView,
 ) {
-    let calendar = view.rules.rounds.calendar_for(&round.file).ok().flatten();
+    let calendar = view.rules.rounds.calendar_for(&round.file).for_display().flatten();
     let timeline = round.expected_timeline(calendar, &view.state.cases, view.now).unwrap_or_default();
     let start = round.earliest_start(view.now);
     let has_work = |entry: &&RoundNode| entry.plan.as_ref().is_some_and(|plan| !plan.idle);

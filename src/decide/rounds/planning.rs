@@ -24,6 +24,7 @@ use crate::cluster_needs::spare_nodes::is_off_on_purpose;
 use crate::own_guest::{can_move_guest_running_pitlane, find_guest_running_pitlane};
 use crate::placement::proxmox_version::is_older_release;
 use crate::preflight::verdict_and_plan;
+use crate::reading::Reading;
 use crate::requests::MANUAL_POLICY;
 use crate::view::DecisionView;
 
@@ -255,7 +256,7 @@ fn plan_node_drain(node: &NodeName, file: &RoundFile, view: &DecisionView) -> Re
         .filter(|wait| !matches!(wait, Wait::Guest(GuestWait::ContainerRestarts { .. } | GuestWait::ShutsDown { .. })));
     let starts = |id: &GuestId| {
         cluster.guests.get(id).is_some_and(|guest| !guest.ha && !guest.template)
-            && view.guest_detail(*id).is_ok_and(|detail| detail.onboot)
+            && view.guest_detail(*id).is_known_and("the plan waits for a guest that is unread", |detail| detail.onboot)
     };
     Ok(RoundNodePlan {
         guests: plan.moves.len() + plan.ha.len(),

@@ -12,6 +12,7 @@ use pitlane_model::time::{Time, time_after};
 use pitlane_model::wait::Wait;
 
 use crate::customers::rounds::{add_worse_effects, guest_effects_of_node, round_announcing_case};
+use crate::reading::{Conversion, Reading};
 use crate::status_page::{PublicProgress, UPDATE_INTERVAL, latest_public_update};
 use crate::time_box::is_clock_trusted;
 use crate::view::DecisionView;
@@ -56,7 +57,7 @@ impl<'r> RoundOutline<'r> {
     fn forecast_slots(&self) -> Option<Vec<NodeSlot>> {
         let round = self.round;
         let now = self.view.now;
-        let calendar = self.view.rules.rounds.calendar_for(&round.file).ok()?;
+        let calendar = self.view.rules.rounds.calendar_for(&round.file).for_display()?;
         let needs_person = round.status.is_halted()
             || round.wait.as_ref().is_some_and(Wait::needs_operator_action)
             || round.current_case(self.cases).is_some_and(Case::needs_a_person);
@@ -205,6 +206,6 @@ impl<'r> RoundOutline<'r> {
     fn add_margin(&self, end: Time) -> Time {
         let end = time_after(end, END_MARGIN.max(self.working_time() / 4));
         let step = END_MARGIN.as_secs().cast_signed();
-        Time::from_second((end.as_second() + step - 1).div_euclid(step) * step).unwrap_or(end)
+        Time::from_second((end.as_second() + step - 1).div_euclid(step) * step).or_fallback(end)
     }
 }

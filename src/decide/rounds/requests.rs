@@ -16,6 +16,7 @@ use super::round_set::RoundSet;
 use super::round_turn::RoundContext;
 use super::{dates, preparation};
 use crate::approval::ensure_same_timing;
+use crate::reading::Reading;
 use crate::requests::{MANUAL_POLICY, abort_case};
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
@@ -120,7 +121,9 @@ struct RoundStart<'f> {
 fn add_round<'a>(start: RoundStart, rounds: &mut RoundSet<'a>, view: &'a DecisionView<'a>) -> Result<(), String> {
     let RoundStart { file, by, yes, date, schedule } = start;
     let running = rounds.running.as_ref().filter(|_| date.is_none()).map(RoundContext::round_name);
-    if let Some(name) = running.or_else(|| rounds.find_by_name(&file.round).ok().map(|turn| turn.round_name())) {
+    if let Some(name) = running
+        .or_else(|| rounds.find_by_name(&file.round).if_known("no round has that name").map(|turn| turn.round_name()))
+    {
         return Err(format!(
             "rolling update {name} is not over; wait for it, or pitlane round stop {name} --reason WHY"
         ));

@@ -8,6 +8,7 @@ use pitlane_model::rounds::RoundPlan;
 use pitlane_model::rules::rounds::{RebootMode, RoundFile, RoundWork};
 use pitlane_model::text::words::format_list;
 
+use crate::reading::Reading;
 use crate::view::DecisionView;
 
 /// The maximum age of apt's package lists, in seconds. Proxmox's `pveupgrade` has the same limit. It does not apply
@@ -36,11 +37,13 @@ pub(crate) fn reboot_reason(file: &RoundFile, software: &NodeSoftware, view: &De
 
 /// Returns a reboot reason if the node's OSDs run another Ceph version than the installed one.
 pub(crate) fn outdated_osds_reason(software: &NodeSoftware, view: &DecisionView) -> Option<String> {
-    let host = view.crush_host(&software.node.as_deref()?.into()).ok()??;
+    let host = view
+        .crush_host(&software.node.as_deref()?.into())
+        .if_known("no reboot on a guess; the next round finds the old OSDs")??;
     let installed = upstream_version(software.packages.get(CEPH_PACKAGE)?);
     let mut running = view
         .ceph_status()
-        .ok()?
+        .if_known("no reboot on a guess; the next round finds the old OSDs")?
         .osds_on_host(host)
         .filter(|(_, osd)| osd.up)
         .filter_map(|(_, osd)| osd.version.as_deref());

@@ -12,6 +12,7 @@ use pitlane_model::text::words::format_list;
 use pitlane_model::wait::Wait;
 
 use super::software_checks;
+use crate::reading::LastReading;
 use crate::view::DecisionView;
 
 /// Maps each running version, such as `Proxmox 9.2.11` or `Ceph 19.2.3`, to one host that runs it. Proxmox versions are
@@ -19,7 +20,8 @@ use crate::view::DecisionView;
 pub(crate) fn example_host_by_running_version(view: &DecisionView) -> Result<BTreeMap<String, String>, Wait> {
     let machines = view.seen.surveys.values().flat_map(|survey| &survey.machines);
     let proxmox = machines.filter_map(|(node, machine)| {
-        let version = Some(upstream_version(&machine.last_value()?.version)).filter(|version| !version.is_empty())?;
+        let version = Some(upstream_version(&machine.last_known("only versions that were seen are named")?.version))
+            .filter(|version| !version.is_empty())?;
         Some((format!("Proxmox {version}"), node.to_string()))
     });
     let hosts = osd_versions_by_host(view)?;

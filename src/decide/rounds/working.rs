@@ -24,6 +24,7 @@ use crate::gate::second_failure;
 use crate::node_jobs::{JobHistory, JobLimits, JobProgress, UnlistedJob, follow_job};
 use crate::phases::handed_over::{confirm_safe_to_power_off_now, unexpected_guests_wait};
 use crate::phases::presence;
+use crate::reading::Reading;
 use crate::rounds::{outdated_osds_reason, wait_if_proxmox_services_restart};
 use crate::turn::CaseContext;
 
@@ -61,7 +62,7 @@ pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> 
         // In the turn in which this node's work fails, report that failure. In other turns, a second failure in the
         // cluster takes priority.
         let second = second_failure::find_second_failure(&context.case, context.view)
-            .ok()
+            .if_known("the case waits either way")
             .flatten()
             .filter(|_| !in_place && (was_stuck || progress.is_ok()));
         return Err(overdue::escalate_if_overdue(second.or(progress.err()).unwrap_or(busy), context, &work));

@@ -14,6 +14,7 @@ use pitlane_model::time::{Time, time_after};
 
 use crate::clock::is_date_missed;
 use crate::customers::is_emergency;
+use crate::reading::Reading;
 use crate::time_box;
 use crate::view::DecisionView;
 
@@ -76,7 +77,7 @@ pub(crate) fn updated_maintenance_of_case(
 
 /// The first update: it announces the case's date, or says that the work begins immediately.
 pub(crate) fn first_update_of_case(case: &Case, view: &DecisionView) -> MaintenanceUpdate {
-    let time_box = view.case_policy(case).map_or(UPDATE_INTERVAL, |policy| policy.respond.time_box.0);
+    let time_box = view.case_policy(case).for_display().map_or(UPDATE_INTERVAL, |policy| policy.respond.time_box.0);
     let date = case.schedule.pending_date();
     MaintenanceUpdate {
         at: view.now,

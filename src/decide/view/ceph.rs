@@ -134,7 +134,7 @@ impl<'a> DecisionView<'a> {
     /// # Errors
     /// Some placement groups are not clean, or Ceph cannot be observed.
     pub(crate) fn ensure_pgs_clean_for_node(&self, node: &NodeName) -> Result<(), Wait> {
-        // If the node's own OSDs are unknown, all placement groups must be clean.
+        // If unknown, all placement groups must be clean.
         let Ok(Some(own)) = self.crush_host_unless_split(node) else { return self.ensure_pgs_clean() };
         let ceph = self.ceph_status()?;
         let missing: BTreeSet<&HostName> =

@@ -14,6 +14,7 @@ use pitlane_model::wait::{ApprovalWait, TargetWait, Wait};
 use super::drain_progress::DrainProgress;
 use crate::gate::target_fault::find_faulty_targets;
 use crate::plan::{MOVE_FAILED, PriorPlan, TargetScope, replan_drain};
+use crate::reading::Reading;
 use crate::turn::CaseContext;
 
 /// Finds new targets for guests that lost theirs. Returns the guests whose target changed, and why the others have
@@ -65,7 +66,9 @@ pub(crate) fn adopt_moves_and_list_retargeted_guests(
 ) -> BTreeSet<GuestId> {
     let mut changed = BTreeSet::new();
     // The planner has just read the faults, so they are known.
-    let faulty = find_faulty_targets(Some(&context.case.node), context.view).unwrap_or_default();
+    let faulty = find_faulty_targets(Some(&context.case.node), context.view)
+        .if_known("the gate checks the target again")
+        .unwrap_or_default();
     for new in &moves {
         let Some(old) = progress.planned_move(new.guest).filter(|old| old.to != new.to) else { continue };
         changed.insert(new.guest);

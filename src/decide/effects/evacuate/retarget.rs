@@ -86,7 +86,7 @@ pub(crate) fn retarget_failed_moves(context: &mut CaseContext, progress: &mut Dr
     progress.no_other_target.extend(&retried);
     // The loop terminates, because each pass removes at least one guest that finds no target.
     while !guests_to_retarget.is_empty() {
-        // If replanning is not possible in this turn, the guests keep their targets.
+        // If unknown, the guests keep their targets.
         let Ok(found) = replan_without_failed_targets(context, progress, &guests_to_retarget) else { break };
         let planned: BTreeSet<GuestId> = found.plan.moves.iter().map(|m| m.guest).collect();
         let costs = |wait: &Wait| match wait {

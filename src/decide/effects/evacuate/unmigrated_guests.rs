@@ -14,11 +14,12 @@ use pitlane_model::wait::{DrainWait, GuestWait, HaWait, Wait, retry_command_with
 
 use crate::effects::guest_health::owner_stops;
 use crate::effects::moves::guest::{migration_tasks, record_guest_debt, set_guest_location};
+use crate::reading::Reading;
 use crate::turn::CaseContext;
 
 /// Journals when HA moves the guest. Returns a wait if HA silently does nothing or keeps retrying.
 pub(super) fn track_guest_move_by_ha(context: &mut CaseContext, id: GuestId, home: &NodeName) -> Option<Wait> {
-    let ha = context.view.ha_status().ok()?;
+    let ha = context.view.ha_status().if_known("the drain still waits for the guest")?;
     let service = ha.services.get(&id)?;
     let now = context.view.now;
     let debt = context.case.owed.guests.get(&id)?.clone();
@@ -48,7 +49,7 @@ pub(super) fn track_guest_move_by_ha(context: &mut CaseContext, id: GuestId, hom
     let still = !on_its_way && !service.command;
     // Failed tasks show a stuck guest sooner than the time-out does, and give the reason.
     let begun = woken.map_or(context.case.phase.since(), |at| at.max(context.case.phase.since()));
-    let moving = migration_tasks(id, home, begun, context.view).ok();
+    let moving = migration_tasks(id, home, begun, context.view).if_known("the time-out still finds a stuck guest");
     let failed = moving.as_ref().and_then(|moving| Some((moving.failed, moving.last_failure?.1)));
     let often = failed.is_some_and(|(times, _)| times >= context.view.rules.limits.migration_tries_max);
     let stuck = often || (still || known) && age_at(now, since) > context.view.rules.limits.ha_stuck_after.0;

@@ -22,6 +22,7 @@ use stop_cause::{
     guest_down_wait, has_running_task, is_on_evacuation_target, is_stop_caused_by_case, should_be_running,
 };
 
+use crate::reading::{LastReading, Reading};
 use crate::turn::CaseContext;
 
 /// How long a guest may be frozen before it is reported. A successful migration freezes it for two seconds at the end.
@@ -59,8 +60,7 @@ pub(crate) fn plan_guest_reads(state: &StoredState, read_plan: &mut ReadPlan) {
 /// nothing in the cluster.
 pub(crate) fn observe_guests(context: &mut CaseContext) {
     shut_down_guests::track_shut_down_guests(context);
-    // If no member answers, keep what is recorded.
-    let Some(cluster) = context.view.seen.pve.first.last_value() else { return };
+    let Some(cluster) = context.view.seen.pve.first.last_known("what is recorded stays") else { return };
     let debts: Vec<(GuestId, GuestDebt)> =
         context.case.owed.guests.iter().map(|(id, debt)| (*id, debt.clone())).collect();
     for (id, debt) in debts {
@@ -153,8 +153,13 @@ fn report_unhealthy_guest(context: &mut CaseContext, id: GuestId, guest: &Guest,
 
 fn assess_health(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> GuestHealth {
     let view = context.view;
-    let live = view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref());
-    let is_online = view.seen.pve.first.last_value().is_some_and(|cluster| cluster.is_online(&guest.node));
+    let live = view.guest_detail(id).if_known("the health is then unclear").and_then(|detail| detail.live.as_ref());
+    let is_online = view
+        .seen
+        .pve
+        .first
+        .last_known("the health is then unclear")
+        .is_some_and(|cluster| cluster.is_online(&guest.node));
     let (Some(live), false) = (live, has_running_task(view, id, &guest.node)) else { return GuestHealth::Unclear };
     match (live.qemu.as_deref(), live.power) {
         _ if is_frozen_by_migration(context, id, guest) => GuestHealth::Unhealthy(GuestProblem::Frozen),
@@ -202,7 +207,11 @@ pub(super) fn is_guest_healthy_or_originally_stopped(
 /// Whether a migration left QEMU paused: it failed at the last moment on the source, or the target took the guest over
 /// and cannot resume it. A guest that its owner paused migrates successfully and does not count.
 fn is_frozen_by_migration(context: &CaseContext, id: GuestId, guest: &Guest) -> bool {
-    let live = context.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref());
+    let live = context
+        .view
+        .guest_detail(id)
+        .if_known("a guest that is unread is neither resumed nor moved")
+        .and_then(|detail| detail.live.as_ref());
     match live.and_then(|live| live.qemu.as_deref()) {
         Some("postmigrate") => true,
         Some("paused" | "inmigrate") => last_migration_failed(context, id, &guest.node),
@@ -211,9 +220,14 @@ fn is_frozen_by_migration(context: &CaseContext, id: GuestId, guest: &Guest) -> 
 }
 
 fn last_migration_failed(context: &CaseContext, id: GuestId, current_node: &NodeName) -> bool {
+    // If unknown, no guest is resumed.
     let Ok(cluster) = context.view.cluster() else { return false };
     let elsewhere = cluster.nodes.keys().filter(|node| *node != current_node);
-    let tasks = elsewhere.filter_map(|node| context.view.node_detail(node).ok()).flat_map(|detail| &detail.tasks);
+    let tasks = elsewhere
+        .filter_map(|node| {
+            context.view.node_detail(node).if_known("nothing is resumed, and a frozen guest stays recorded")
+        })
+        .flat_map(|detail| &detail.tasks);
     let moves = tasks.filter(|task| task.is_migration_of(id) && task.started >= context.case.active_since());
     let last = moves.max_by_key(|task| task.started).and_then(|task| task.ended.as_ref());
     last.is_some_and(|end| !end.is_success())
@@ -241,7 +255,11 @@ pub(super) fn resume_if_frozen(context: &mut CaseContext, id: GuestId, guest: &G
     if has_running_task(context.view, id, &guest.node) {
         return Ok(());
     }
-    let live = context.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref());
+    let live = context
+        .view
+        .guest_detail(id)
+        .if_known("a guest that is unread is neither resumed nor moved")
+        .and_then(|detail| detail.live.as_ref());
     let still = is_frozen_by_migration(context, id, guest);
     let unsure = live.is_some_and(|live| live.qemu.is_none())
         && is_recorded_as_frozen(context, id)

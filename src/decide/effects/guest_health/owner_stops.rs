@@ -14,6 +14,7 @@ use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{DrainWait, Wait};
 
+use crate::reading::Reading;
 use crate::turn::CaseContext;
 
 const STOP_TASK_KINDS: [&str; 4] = ["qmstop", "qmshutdown", "vzstop", "vzshutdown"];
@@ -49,7 +50,12 @@ pub(super) fn track_owner_power_changes(context: &mut CaseContext, id: GuestId, 
     if debt.at != GuestLocation::OnNode || debt.ha || guest.node != debt.home || shutdown_tried {
         return;
     }
-    let live = context.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref()).map(|live| live.power);
+    let live = context
+        .view
+        .guest_detail(id)
+        .if_known("the recorded power state stays")
+        .and_then(|detail| detail.live.as_ref())
+        .map(|live| live.power);
     match (debt.was, live) {
         (PowerState::Running, Some(PowerState::Stopped))
             if was_stopped_by_person(context, id, &guest.node) == Some(true) =>
@@ -76,6 +82,7 @@ fn set_power_to_restore(context: &mut CaseContext, id: GuestId, power: PowerStat
 /// not read. `None` if all guests of the node were just stopped, and it is not yet clear whether the node is shutting
 /// down.
 pub(super) fn was_stopped_by_person(context: &CaseContext, id: GuestId, node: &NodeName) -> Option<bool> {
+    // If unknown, the guest is reported as down. A restart requires this reading.
     let Ok(detail) = context.view.node_detail(node) else { return Some(false) };
     let Some(stop) = last_start_or_stop(context, detail, id).filter(|task| !is_start_task(task) && has_succeeded(task))
     else {
@@ -96,13 +103,18 @@ pub(super) fn was_stopped_by_person(context: &CaseContext, id: GuestId, node: &N
 }
 
 pub(super) fn node_uptime_secs(context: &CaseContext, node: &NodeName) -> Option<u64> {
-    let row = context.view.cluster().ok().and_then(|cluster| cluster.nodes.get(node))?;
+    let row = context
+        .view
+        .cluster()
+        .if_known("no stop is put down to a reboot")
+        .and_then(|cluster| cluster.nodes.get(node))?;
     row.capacity.map(|capacity| capacity.uptime)
 }
 
 /// Whether the guest was started after its node's last boot, so that the reboot is not why it is off. `false` if the
 /// node was not read.
 pub(super) fn was_started_since_boot(context: &CaseContext, id: GuestId, node: &NodeName) -> bool {
+    // If unknown, the guest is reported as down.
     let (Ok(detail), Some(up)) = (context.view.node_detail(node), node_uptime_secs(context, node)) else {
         return false;
     };
@@ -112,8 +124,8 @@ pub(super) fn was_started_since_boot(context: &CaseContext, id: GuestId, node: &
 
 /// The error of the guest's last shutdown task, if it failed.
 pub(crate) fn last_shutdown_error(context: &CaseContext, id: GuestId, node: &NodeName) -> Option<String> {
-    let task =
-        last_start_or_stop(context, context.view.node_detail(node).ok()?, id).filter(|task| !is_start_task(task))?;
+    let task = last_start_or_stop(context, context.view.node_detail(node).for_display()?, id)
+        .filter(|task| !is_start_task(task))?;
     task.ended.as_ref().filter(|end| !end.is_success()).map(|end| end.status.clone())
 }
 

@@ -21,6 +21,7 @@ use super::stop_cause::{
 use crate::effects::moves::guest::{MOVE_SETTLE_TIME, is_unlocked, set_guest_location};
 use crate::effects::moves::move_retries;
 use crate::gate::{self, ActionKind, Intent};
+use crate::reading::Reading;
 use crate::turn::CaseContext;
 
 pub(crate) const START_SETTLE_TIME: Duration = Duration::from_secs(30);
@@ -72,6 +73,7 @@ pub(crate) fn try_move_back(context: &mut CaseContext, id: GuestId, guest: &Gues
 /// Restarts guests that are known to be down on their target node, for example because that node went down. It is for
 /// the phases in which no guests move.
 pub(crate) fn restart_evacuated_guests(context: &mut CaseContext) {
+    // If unknown, no guest is started.
     let Ok(cluster) = context.view.cluster() else { return };
     let down: Vec<GuestId> = context.case.owed.unhealthy.keys().copied().collect();
     for id in down {
@@ -109,7 +111,7 @@ pub(crate) fn try_restart_on_home_node(context: &mut CaseContext, id: GuestId, g
 /// # Errors
 /// Some guests are still being started.
 pub(crate) fn restart_guests_on_home_node(context: &mut CaseContext) -> Result<(), Wait> {
-    // If the cluster is not observed, the verdict reports that.
+    // If unknown, the verdict refuses the drain.
     let Ok(cluster) = context.view.cluster() else { return Ok(()) };
     let here = cluster.guests.iter().filter(|(id, _)| context.case.owed.guests.contains_key(id));
     let here: Vec<(GuestId, Guest)> = here.map(|(id, guest)| (*id, guest.clone())).collect();
@@ -137,12 +139,13 @@ fn reset_move_after_crash(context: &mut CaseContext, id: GuestId, guest: &Guest)
 
 fn was_left_locked(context: &CaseContext, id: GuestId, guest: &Guest) -> bool {
     let Some(debt) = context.case.owed.guests.get(&id) else { return false };
-    let stopped = context.view.guest_detail(id).is_ok_and(|detail| {
-        detail
-            .live
-            .as_ref()
-            .is_some_and(|live| live.power == PowerState::Stopped && live.lock.as_deref() == Some("migrate"))
-    });
+    let stopped =
+        context.view.guest_detail(id).is_known_and("the hand-over waits for a down guest that is unread", |detail| {
+            detail
+                .live
+                .as_ref()
+                .is_some_and(|live| live.power == PowerState::Stopped && live.lock.as_deref() == Some("migrate"))
+        });
     stopped
         && !debt.ha
         && is_stop_caused_by_case(context, id, guest, debt)
@@ -175,7 +178,7 @@ pub(crate) fn wait_until_down_guests_reported(context: &CaseContext) -> Result<(
 
 /// Whether the guest's own node reports it stopped and unlocked, and pitlane is responsible for starting it.
 fn needs_restart(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
-    let stopped = context.view.guest_detail(id).is_ok_and(|detail| {
+    let stopped = context.view.guest_detail(id).is_known_and("the guest is not started", |detail| {
         detail.live.as_ref().is_some_and(|live| live.power == PowerState::Stopped && live.lock.is_none())
     });
     stopped

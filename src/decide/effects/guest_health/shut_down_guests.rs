@@ -6,6 +6,7 @@ use pitlane_model::journal::DrainEvent;
 use pitlane_model::observed::PowerState;
 use pitlane_model::owed::{GuestLocation, Owed};
 
+use crate::reading::Reading;
 use crate::turn::CaseContext;
 
 pub(super) fn track_shut_down_guests(context: &mut CaseContext) {
@@ -16,12 +17,18 @@ pub(super) fn track_shut_down_guests(context: &mut CaseContext) {
         .map(|(id, debt)| (*id, debt.name.clone()))
         .collect();
     running_again.retain(|id| guests.get(id).is_some_and(|debt| debt.at == GuestLocation::ShutDown));
+    // If unknown, what is recorded stays.
     let Ok(cluster) = context.view.cluster() else { return };
     // The cluster's list lags, so during the drain it may still show a guest as running that has just stopped.
     let may_trust_list = !matches!(context.case.phase, Phase::Draining { .. });
     for (id, name) in shut_down {
         let Some(guest) = cluster.guests.get(&id) else { continue };
-        let live = context.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref()).map(|live| live.power);
+        let live = context
+            .view
+            .guest_detail(id)
+            .if_known("during the drain only the guest's own status counts")
+            .and_then(|detail| detail.live.as_ref())
+            .map(|live| live.power);
         let agreed_power = Some(guest.power).filter(|listed| live.map_or(may_trust_list, |live| live == *listed));
         let power = if cluster.is_online(&guest.node) { agreed_power } else { Some(PowerState::Stopped) };
         let running_again = &mut context.case.owed.running_again;

@@ -9,12 +9,14 @@ use pitlane_model::time::age_at;
 use pitlane_model::wait::{GuestDownCause, GuestWait, Wait};
 
 use super::owner_stops;
+use crate::reading::Reading;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
 /// The wait for a guest that is down, with the most specific reason known.
 pub(super) fn guest_down_wait(context: &CaseContext, id: GuestId, guest: &Guest) -> Wait {
-    let tasks = context.view.node_detail(&guest.node).map(|detail| detail.tasks.as_slice()).unwrap_or_default();
+    let tasks =
+        context.view.node_detail(&guest.node).for_display().map(|detail| detail.tasks.as_slice()).unwrap_or_default();
     let starts = |task: &&PveTask| {
         task.guest == Some(id) && owner_stops::is_start_task(task) && task.started >= context.case.active_since()
     };
@@ -34,10 +36,9 @@ pub(super) fn guest_down_wait(context: &CaseContext, id: GuestId, guest: &Guest)
 pub(super) fn should_be_running(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
     let ours = matches!(debt.at, GuestLocation::ShutDown | GuestLocation::Leaving { to: None, .. });
     let wanted = !(debt.ha && guest.ha)
-        || context
-            .view
-            .ha_rules()
-            .is_ok_and(|rules| rules.resources.get(&id).is_some_and(|resource| resource.requested == "started"));
+        || context.view.ha_rules().is_known_and("the health is unclear without the rules", |rules| {
+            rules.resources.get(&id).is_some_and(|resource| resource.requested == "started")
+        });
     debt.was == PowerState::Running
         && !ours
         && wanted
@@ -70,8 +71,9 @@ pub(super) fn has_node_rebooted(context: &CaseContext, node: &NodeName) -> bool 
 /// Whether a task for the guest is running on the node. Returns `false` if the node was not read in detail; a later
 /// turn that reads the node sees the task.
 pub(super) fn has_running_task(view: &DecisionView, id: GuestId, node: &NodeName) -> bool {
-    view.node_detail(node)
-        .is_ok_and(|detail| detail.tasks.iter().any(|task| task.is_running() && task.guest == Some(id)))
+    view.node_detail(node).is_known_and("a restart or a move requires the node's tasks", |detail| {
+        detail.tasks.iter().any(|task| task.is_running() && task.guest == Some(id))
+    })
 }
 
 /// Whether the guest is on a node that it was evacuated to. This is `false` for a guest that a person moved back.

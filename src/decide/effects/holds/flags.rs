@@ -22,6 +22,7 @@ use pitlane_model::wait::{CephWait, FlagWait, HaWait, MaintenanceWait, Wait};
 use crate::maintenance_route::{check_no_request_is_under_way, is_request_queued, maintenance_step};
 use crate::nodes_out::check_nodes_out_budget;
 use crate::plan::needs_ha_maintenance;
+use crate::reading::Reading;
 use crate::turn::CaseContext;
 
 /// How long to wait for the effect of an HA command. HA's manager writes its status every 10 s.
@@ -35,8 +36,11 @@ const CLEAR_NOOUT: StepKey = StepKey::Noout(OnOff::Off);
 
 pub(super) fn new_debt(context: &CaseContext, reason: &str) -> Debt {
     let now = context.view.now;
-    let time_box =
-        context.view.case_policy(&context.case).map_or(Duration::from_secs(4 * 3600), |p| p.respond.time_box.0);
+    let time_box = context
+        .view
+        .case_policy(&context.case)
+        .if_known("the debt still gets a deadline")
+        .map_or(Duration::from_secs(4 * 3600), |p| p.respond.time_box.0);
     Debt { since: now, reason: reason.to_owned(), alarm_at: time_after(now, time_box), seen: false, unsure: false }
 }
 

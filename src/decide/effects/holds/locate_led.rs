@@ -17,6 +17,7 @@ use pitlane_model::wait::{AccessWait, ReadingSource, RepairWait, Wait};
 
 use super::flags::{may_step_take_effect_after, new_debt};
 use crate::part_names::find_disk_serial;
+use crate::reading::LastReading;
 use crate::turn::CaseContext;
 
 /// How old a BMC reading may be. A slow BMC takes two minutes to read while it also lists its parts.
@@ -118,8 +119,8 @@ fn bmc_reading<'a>(context: &CaseContext<'a>) -> Result<(&'a BmcView, Time), Wai
 fn locate_leds_to_light(context: &CaseContext, view: &BmcView) -> BTreeSet<LocateTarget> {
     let mut targets: BTreeSet<_> = [LocateTarget::Chassis].into();
     let Some(seen) = context.view.seen.inventory.get(&context.case.node) else { return targets };
-    let inside = seen.proxmox.last_value();
-    let outside = seen.bmc.last_value();
+    let inside = seen.proxmox.last_known("only the chassis LED is lit");
+    let outside = seen.bmc.last_known("only the chassis LED is lit");
     for fault in &context.case.faults {
         let listed = inside.and_then(|parts| parts.find_disk(&fault.component));
         let disk = listed.and_then(|(_, part)| part.serial.as_deref());

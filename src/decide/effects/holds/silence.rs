@@ -22,6 +22,7 @@ use pitlane_model::time::{Time, age_at, time_after};
 use pitlane_model::wait::{RepairWait, Wait};
 
 use super::flags::{may_step_still_take_effect, new_debt};
+use crate::reading::Reading;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -183,7 +184,7 @@ pub(crate) fn release_silence(context: &mut CaseContext) -> Result<(), Wait> {
 fn silences_after_last_step<'a>(context: &CaseContext<'a>, owed: &SilenceDebt) -> Option<&'a SilencesView> {
     let last_step = last_silence_step_time(&context.case, owed, context.view.state);
     let newer = context.view.seen.silences.observed_at().is_some_and(|at| at > last_step);
-    context.view.own_silences().ok().filter(|_| newer)
+    context.view.own_silences().if_known("the silence stays owed").filter(|_| newer)
 }
 
 /// When a step on this silence was last tried. If none was tried, this is when the debt was recorded.
@@ -205,6 +206,7 @@ pub(crate) fn newest_owed_silence_step_time(state: &StoredState) -> Option<Time>
 /// The ids of pitlane's silences that no case owes. Such a silence is left over from a lost store or a crashed process,
 /// or duplicates the silence of a case. Silences that a person edited are excluded.
 pub(crate) fn leaked_silences(view: &DecisionView, contexts: &[CaseContext]) -> BTreeSet<String> {
+    // If unknown, no silence is ended.
     let (Some(rules), Ok(seen)) = (&view.rules.silences, view.own_silences()) else { return BTreeSet::new() };
     // A second pitlane in observe mode does not know the cases of the first, and must not end their silences.
     if view.rules.mode == AutomationMode::Observe {

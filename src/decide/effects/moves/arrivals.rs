@@ -13,6 +13,7 @@ use super::{missing_guests, move_retries};
 use crate::effects::guest_health::{self, restart};
 use crate::effects::return_home::{self, cpu_compatibility};
 use crate::faults::whole_seconds;
+use crate::reading::Reading;
 use crate::turn::CaseContext;
 
 /// Updates the location of each guest that the case has to return, and journals its arrival.
@@ -58,6 +59,7 @@ pub(crate) fn track_migrations(context: &mut CaseContext) -> Result<(), Wait> {
 /// Journals arrivals while pitlane is paused, the drain is cancelled or the return is held, because running migrations
 /// still finish. It takes no step. The report counts a guest as locked or restarting until its arrival is journaled.
 pub(crate) fn observe_arrivals(context: &mut CaseContext, is_paused: bool) {
+    // If unknown, a later turn journals the arrivals.
     let Ok(cluster) = context.view.cluster() else { return };
     let draining = matches!(context.case.phase, Phase::Draining { .. });
     let giving_back = matches!(context.case.phase, Phase::GivingBack { .. });
@@ -112,12 +114,13 @@ fn record_arrival(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &
 /// Whether the guest is unlocked on an online node, and HA agrees if it manages the guest. A task that ended with OK
 /// does not prove arrival.
 fn has_arrived(context: &CaseContext, id: GuestId, guest: &Guest) -> bool {
-    let ha_agrees = context.view.ha_status().is_ok_and(|ha| {
+    let ha_agrees = context.view.ha_status().is_known_and("the guest has not arrived yet", |ha| {
         ha.services.get(&id).is_none_or(|s| {
             s.node == guest.node && !s.command && !matches!(s.state.as_str(), "migrate" | "relocate" | "recovery")
         })
     });
     // A guest that is listed on an offline node has not arrived.
-    let is_online = context.view.cluster().is_ok_and(|cluster| cluster.is_online(&guest.node));
+    let is_online =
+        context.view.cluster().is_known_and("the guest has not arrived yet", |cluster| cluster.is_online(&guest.node));
     is_unlocked(guest) && ha_agrees && is_online
 }

@@ -14,6 +14,7 @@ use pitlane_model::wait::{GuestWait, Wait};
 use crate::faults::whole_seconds;
 use crate::placement::host_processor::is_host_cpu_passed_through;
 use crate::placement::storages::find_volume_of_unknown_size;
+use crate::reading::Reading;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 
@@ -92,7 +93,7 @@ pub(crate) fn migration_tasks<'a>(
 /// retry or report it.
 pub(crate) fn cancel_migration_if_overdue(context: &mut CaseContext, id: GuestId, guest: &Guest, task: &PveTask) {
     let elapsed = age_at(context.view.now, task.started);
-    // Without the size of its disks, nobody knows how long the guest needs.
+    // If unknown, the migration goes on: nobody knows how long its disks need.
     let Ok(limit) = migration_time_limit(context, id, guest) else { return };
     if elapsed <= limit {
         return;
@@ -108,6 +109,7 @@ pub(crate) fn cancel_migration_if_overdue(context: &mut CaseContext, id: GuestId
 /// times the duration expected for the guest's size. It is never less than twice that duration, so that a large guest
 /// can finish.
 fn migration_time_limit(context: &CaseContext, id: GuestId, guest: &Guest) -> Result<Duration, Wait> {
+    // If unknown, the guest's size decides.
     if let Ok(policy) = context.view.case_policy(&context.case)
         && let Some(within) = policy.respond.move_within
     {
@@ -149,10 +151,16 @@ pub(crate) fn set_guest_location(context: &mut CaseContext, id: GuestId, locatio
 pub(crate) fn record_guest_debt(context: &mut CaseContext, id: GuestId, guest: &Guest, home: &NodeName) {
     // Prefer the guest's own status to the cluster's list, which lags: a guest that a person has just shut down must
     // stay down.
-    let live =
-        context.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref()).map_or(guest.power, |l| l.power);
+    let live = context
+        .view
+        .guest_detail(id)
+        .if_known("the cluster's list has the power state too")
+        .and_then(|detail| detail.live.as_ref())
+        .map_or(guest.power, |l| l.power);
     let was = if live == PowerState::Stopped { PowerState::Stopped } else { PowerState::Running };
-    let native = context.view.guest_detail(id).is_ok_and(|detail| is_host_cpu_passed_through(&detail.requirements));
+    let native = context.view.guest_detail(id).is_known_and("the return reads the processor type again", |detail| {
+        is_host_cpu_passed_through(&detail.requirements)
+    });
     context.case.owed.guests.entry(id).or_insert_with(|| GuestDebt {
         name: guest.name.clone(),
         kind: guest.kind,

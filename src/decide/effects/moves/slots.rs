@@ -9,6 +9,7 @@ use pitlane_model::plan::PlannedMigration;
 use pitlane_model::wait::Wait;
 
 use crate::capacity::ArrivalCause;
+use crate::reading::Conversion;
 use crate::turn::CaseContext;
 
 /// The migrations that are running from and to each node.
@@ -49,12 +50,12 @@ impl MigrationSlots {
             let detail = match context.view.node_detail(source) {
                 Ok(detail) => detail,
                 Err(wait) if source == node => return Err(wait),
-                // Skip a source node that was not read. Its guests do not move until it is read; see `migration_tasks`.
+                // If unknown, the node's guests do not move; see `migration_tasks`.
                 Err(_) => continue,
             };
             let running =
                 detail.tasks.iter().filter(|t| t.is_running() && t.guest.is_some_and(|g| t.is_migration_of(g)));
-            let running = u32::try_from(running.count()).unwrap_or(u32::MAX);
+            let running = u32::try_from(running.count()).or_fallback(u32::MAX);
             let counted = slots.out.entry(source.clone()).or_default();
             *counted = running.max(*counted);
         }

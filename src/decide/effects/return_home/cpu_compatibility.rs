@@ -17,6 +17,7 @@ use crate::effects::moves::guest::HOME_NODE_TIMEOUT;
 use crate::ha::is_failback_disabled;
 use crate::placement::host_processor::{describe_cpu_features, is_host_cpu_passed_through, missing_cpu_features};
 use crate::placement::proxmox_version;
+use crate::reading::Reading;
 use crate::turn::CaseContext;
 
 /// Records what the guest's return depends on, as soon as it is observed: whether it uses the host's processor, whether
@@ -25,12 +26,14 @@ pub(crate) fn record_return_conditions(context: &mut CaseContext, id: GuestId) {
     let first = context.case.owed.guests.get(&id).and_then(|debt| original_home(context, id, debt));
     if let Some(debt) = context.case.owed.guests.get_mut(&id) {
         debt.first_home = first;
+        // If unknown, what is recorded stays.
         if let Ok(rules) = context.view.ha_rules() {
             debt.no_failback = debt.ha && is_failback_disabled(id, rules);
         }
     }
-    if context.view.guest_detail(id).is_ok_and(|detail| is_host_cpu_passed_through(&detail.requirements))
-        && let Some(debt) = context.case.owed.guests.get_mut(&id)
+    if context.view.guest_detail(id).is_known_and("the return reads the processor type again", |detail| {
+        is_host_cpu_passed_through(&detail.requirements)
+    }) && let Some(debt) = context.case.owed.guests.get_mut(&id)
     {
         debt.native = true;
     }
@@ -54,7 +57,11 @@ pub(crate) fn why_home_node_is_incompatible(
     guest: &Guest,
     debt: &GuestDebt,
 ) -> Result<Option<String>, Wait> {
-    let live = context.view.guest_detail(id).ok().and_then(|detail| detail.live.as_ref());
+    let live = context
+        .view
+        .guest_detail(id)
+        .if_known("the cluster's list has the power state too")
+        .and_then(|detail| detail.live.as_ref());
     if live.map_or(guest.power, |live| live.power) == PowerState::Stopped {
         return Ok(None);
     }

@@ -98,13 +98,13 @@ fn plan_failback(context: &mut CaseContext, open_homes: &BTreeSet<NodeName>) -> 
         if (debt.ha && guest.ha) || !open || !there || super::starts::is_taken_back(context, id) {
             continue;
         }
-        // Skip a guest that cannot be observed, so that it does not hold up the others.
+        // If unknown, the guest is skipped, so that it does not hold up the others.
         let Ok(detail) = context.view.guest_detail(id) else { continue };
-        // Skip a guest whose home node is incompatible, or not known to be compatible.
+        // If unknown, or if its home node is incompatible, the guest is skipped.
         if !matches!(cpu_compatibility::why_home_node_is_incompatible(context, id, guest, debt), Ok(None)) {
             continue;
         }
-        // Skip a guest that is tied to its current node. It is reported when its own return is handled.
+        // If unknown, or if it is tied to its node, the guest is skipped. Its own return reports why.
         let Ok(Ok(how)) =
             migratability::failback_method(id, guest, detail, &debt.home, &context.case.node, context.view)
         else {
@@ -187,6 +187,7 @@ pub(crate) fn try_start_return_migration(
 /// The owed guests that are on `home` and will leave it, because their own home is another node. An example is an HA
 /// guest for which room was made there. Until these guests have left, a lack of room on `home` is expected.
 pub(crate) fn guests_yet_to_leave(context: &CaseContext, home: &NodeName) -> BTreeSet<GuestId> {
+    // If unknown, no return is planned either.
     let Ok(cluster) = context.view.cluster() else { return BTreeSet::new() };
     let there = |id: &GuestId| cluster.guests.get(id).is_some_and(|guest| &guest.node == home);
     let others = context.case.owed.guests_to_return().filter(|(id, debt)| &debt.home != home && there(id));

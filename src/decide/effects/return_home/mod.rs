@@ -131,6 +131,7 @@ fn is_node_lost(context: &CaseContext, node: &NodeName) -> bool {
 /// Records since when each node is offline, for the nodes that hold this case's guests or are their homes. The case's
 /// own node and nodes held by other cases are skipped.
 fn track_offline_nodes(context: &mut CaseContext, owed_guests: &[(GuestId, GuestDebt)]) {
+    // If unknown, what is recorded stays.
     let Ok(cluster) = context.view.cluster() else { return };
     let held_by_others = context.view.nodes_held_by_other_cases(&context.case.node);
     let on = |(id, _): &(GuestId, GuestDebt)| cluster.guests.get(id).map(|guest| guest.node.clone());

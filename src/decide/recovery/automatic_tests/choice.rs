@@ -14,6 +14,7 @@ use super::budget::{DAY, earliest_start};
 use super::gate::ClusterActivity;
 use super::placement::{TestPlacement, place_test};
 use super::test_rules_if_enabled;
+use crate::reading::LastReading;
 use crate::recovery::capacity::RecoveryCapacity;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::steps::restore_test_steps;
@@ -87,6 +88,7 @@ impl<'a> TestPlanner<'a> {
             if self.ledger.postponed_guests.contains_key(&guest.guest) {
                 continue;
             }
+            // If unknown, or if no node fits, the guest is not tested.
             let Ok(placement) = place_test(guest, false, self) else { continue };
             match earliest_start(placement.expected, self.ledger, self.tests, view.rules, view.now) {
                 Ok(calendar_closes) if activity.reason_to_give_way(placement.expected).is_none() => {
@@ -162,8 +164,8 @@ pub(super) fn next_copy_id(
 ) -> Result<GuestId, String> {
     let first = tests.first_id;
     let last = tests.last_id;
-    let cluster = view.seen.pve.first.last_value();
-    let catalog = view.seen.recovery_catalog.last_value();
+    let cluster = view.seen.pve.first.last_known("the script refuses an ID that is in use");
+    let catalog = view.seen.recovery_catalog.last_known("the script refuses an ID that is in use");
     let in_outages = view.state.outages.iter().flat_map(|outage| &outage.lines).map(|line| line.recovery_info.guest);
     let reserved: BTreeSet<GuestId> = in_outages.chain(ledger.copies.iter().map(|copy| copy.id)).collect();
     let is_taken = |id: &GuestId| {

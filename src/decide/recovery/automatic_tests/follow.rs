@@ -18,6 +18,7 @@ use super::{budget, hiding, notices, test_rules_if_enabled};
 use crate::gate::{ClearedActions, ScriptPurpose};
 use crate::node_jobs::{JobHistory, JobLimits, JobProgress, UnlistedJob, is_silence_too_long};
 use crate::notices::add_journal_entry;
+use crate::reading::Reading;
 use crate::recovery::execution::scripts::{describe_forgotten_job, follow_restore_job, lost_status};
 use crate::view::DecisionView;
 
@@ -59,7 +60,9 @@ impl TestTurn<'_> {
         let view = self.view;
         for mut copy in std::mem::take(&mut self.ledger.copies) {
             let reading = view.seen.restore_jobs.get(&copy.job.node);
-            let report = reading.and_then(|seen| seen.fresh_value(view.now, view.rules.limits.fresh_for.0).ok());
+            let report = reading.and_then(|seen| {
+                seen.fresh_value(view.now, view.rules.limits.fresh_for.0).if_known("the copy stays owed")
+            });
             copy.maker = hiding::confirmed_maker(&copy, report, view.seen);
             let is_owed = match copy.phase {
                 TestCopyPhase::Planned => self.send_job_returning_is_owed(&mut copy, report),
@@ -159,7 +162,8 @@ impl TestTurn<'_> {
         let node = &copy.job.node;
         if test_rules_if_enabled(view.rules).is_none() {
             Some("automatic restore tests were switched off".to_owned())
-        } else if view.cluster().is_ok_and(|cluster| !cluster.is_online(node)) {
+        } else if view.cluster().is_known_and("the test's time limit still ends it", |cluster| !cluster.is_online(node))
+        {
             Some(format!("{node} is offline"))
         } else if view.now >= copy.ends_by {
             let limit = Period::rounded_up_to_minutes(age_at(copy.ends_by, copy.started_at));
@@ -214,7 +218,7 @@ impl TestTurn<'_> {
 
     fn copy_with_another_id(&self, copy: &TestCopy) -> Option<TestCopy> {
         let tests = test_rules_if_enabled(self.view.rules).filter(|_| copy.refused_ids + 1 < IDS_PER_TEST_MAX)?;
-        let id = next_copy_id(&self.ledger, tests, self.view).ok()?;
+        let id = next_copy_id(&self.ledger, tests, self.view).if_known("no test begins")?;
         let now = self.view.now;
         Some(TestCopy {
             id,

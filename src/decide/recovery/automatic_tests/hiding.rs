@@ -10,6 +10,7 @@ use pitlane_model::recovery::{
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
 
+use crate::reading::LastReading;
 use crate::view::DecisionView;
 
 /// The lock that Proxmox sets on a guest while it is being restored.
@@ -18,8 +19,12 @@ const RESTORE_LOCK: &str = "create";
 /// Removes the copies from the observation, and lists them in `Observed::hidden_copies`.
 pub fn hide_test_copies(state: &StoredState, observed: &mut Observed) {
     for copy in &state.test_ledger.copies {
-        let report = observed.restore_jobs.get(&copy.job.node).and_then(Seen::last_value);
+        let report = observed
+            .restore_jobs
+            .get(&copy.job.node)
+            .and_then(|seen| seen.last_known("the copy's stored maker counts"));
         for snapshot in [&mut observed.pve.first, &mut observed.pve.second] {
+            // If unknown, there is no list to remove it from.
             if let Seen::Known { value: cluster, .. } = snapshot
                 && is_listed_guest_the_copy(copy, cluster, report)
             {
@@ -63,7 +68,11 @@ pub(super) fn has_job_made_copy(copy: &TestCopy, status: &RestoreJobStatus) -> b
 
 /// Who made the guest with the copy's ID. It is stored, because a node that has died cannot be asked.
 pub(super) fn confirmed_maker(copy: &TestCopy, report: Option<&NodeRestoreJobs>, observed: &Observed) -> CopyMaker {
-    let is_listed = observed.pve.first.last_value().is_some_and(|cluster| cluster.guests.contains_key(&copy.id));
+    let is_listed = observed
+        .pve
+        .first
+        .last_known("the copy's stored maker counts")
+        .is_some_and(|cluster| cluster.guests.contains_key(&copy.id));
     match copy.maker {
         _ if report.is_some_and(|report| copy.is_marked_in(report)) => CopyMaker::Script,
         CopyMaker::Unconfirmed if is_listed => CopyMaker::Stranger,

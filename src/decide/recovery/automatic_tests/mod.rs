@@ -36,6 +36,7 @@ pub(super) use schedule::describe_schedule;
 
 use super::facts::RecoveryFacts;
 use crate::gate::ClearedActions;
+use crate::reading::{LastReading, Reading};
 use crate::view::DecisionView;
 
 /// How long a search that found nothing to test is not repeated.
@@ -81,7 +82,8 @@ pub(super) fn check_test_request(guest: GuestId, facts: &RecoveryFacts, decision
         ));
     }
     let planned = plan_requested_test(guest, None, ledger, facts);
-    let expected = planned.as_ref().map_or(Duration::ZERO, |(_, expected)| *expected);
+    let expected =
+        planned.as_ref().if_known("the test is refused either way").map_or(Duration::ZERO, |(_, expected)| *expected);
     // A drain comes first as the reason, because it is also why no node may have room.
     match ClusterActivity::after_decision(view, decision).reason_to_give_way(expected) {
         Some(reason) if test_rules_if_enabled(view.rules).is_some() => {
@@ -129,10 +131,11 @@ pub(crate) fn advance_restore_tests(
     let mut turn = TestTurn { ledger: stored.clone(), activity: &activity, view, actions, decision };
     turn.ledger.enabled_since = tests.and(stored.enabled_since.or(Some(view.now)));
     turn.follow_copies();
-    if let (Some(tests), Some(catalog)) = (tests, view.seen.recovery_catalog.last_value()) {
+    if let (Some(tests), Some(catalog)) = (tests, view.seen.recovery_catalog.last_known("no test begins")) {
         let requested = accepted_test_request(view.state, turn.decision);
         if let Some((guest, by)) = requested {
             let planned = plan_requested_test(guest, Some(by), &turn.ledger, &RecoveryFacts::new(catalog, view));
+            // If unknown, or if it is refused, no test begins.
             if let Ok((copy, _)) = planned {
                 turn.add_planned_copy(copy);
             }

@@ -10,6 +10,7 @@ use pitlane_model::text::sanitize::join_into_one_line;
 
 use crate::notices::case_texts::{NoticeText, notice_text};
 use crate::notices::{NoticeDraft, add_notice};
+use crate::reading::Reading;
 use crate::view::DecisionView;
 
 /// Reports the first test of a day that could not run. The others mostly have the same cause.
@@ -27,7 +28,7 @@ pub(super) fn notify_test_not_run(reason: &str, view: &DecisionView, decision: &
 pub(super) fn notify_stuck_copy(copy: &TestCopy, reason: &str, view: &DecisionView, decision: &mut TurnDecision) {
     let node = &copy.job.node;
     // The copy on a node that is down can wait, and the node's failure has its own alert.
-    let is_offline = view.cluster().is_ok_and(|cluster| !cluster.is_online(node));
+    let is_offline = view.cluster().is_known_and("somebody is paged", |cluster| !cluster.is_online(node));
     let text = notice_text(
         if is_offline { Tell } else { Page },
         &format!("test-copy/{}/stuck", copy.job.id),

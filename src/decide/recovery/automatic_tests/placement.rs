@@ -10,6 +10,7 @@ use pitlane_model::text::words::format_size;
 use super::choice::TestPlanner;
 use crate::capacity::test_copy_memory_demand;
 use crate::placement::GuestNeeds;
+use crate::reading::Conversion;
 use crate::recovery::rates::estimate_guest_restore_time;
 use crate::recovery::restore_planner::RestorePlanner;
 
@@ -117,7 +118,7 @@ fn start_obstacle(guest: &GuestRecoveryInfo, node: &NodeName, planner: &TestPlan
     }
     let needed = test_copy_memory_demand(guest.kind, guest.memory, &planner.facts.view.rules.packing).by_size;
     let short = i128::from(needed.saturating_add(planner.tests.keep_free_memory)) - capacity.free_memory_bytes(node);
-    let short = u64::try_from(short).ok().filter(|short| *short > 0)?;
+    let short = u64::try_from(short).into_option().filter(|short| *short > 0)?;
     Some(format!("{node} lacks {} of memory for the copy", format_size(short)))
 }
 

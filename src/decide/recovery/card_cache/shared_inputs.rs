@@ -9,6 +9,7 @@ use pitlane_model::recovery::RestoreTest;
 use pitlane_model::rules::Rules;
 use pitlane_model::time::Time;
 
+use crate::reading::{LastReading, Reading};
 use crate::recovery::capacity::RecoveryCapacity;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::node_loss::NodeLosses;
@@ -40,14 +41,24 @@ impl SharedInputs {
         let NodeLosses { servers, quorum, ceph, votes, unread_ceph } = &facts.losses;
         (servers, quorum, ceph, votes.is_some(), unread_ceph).hash(&mut hasher);
         for server in facts.servers.values() {
-            let listed = view.seen.pve.first.last_value().and_then(|cluster| cluster.guests.get(&server.guest));
+            let listed = view
+                .seen
+                .pve
+                .first
+                .last_known("it only tells whether the cache is outdated")
+                .and_then(|cluster| cluster.guests.get(&server.guest));
             (server, listed.map(|row| &row.node)).hash(&mut hasher);
         }
         Self {
             read_at: facts.cluster.read_at,
-            listed_storages: facts.cluster.stores.values().filter(|store| store.backups.last_value().is_some()).count(),
+            listed_storages: facts
+                .cluster
+                .stores
+                .values()
+                .filter(|store| store.backups.last_known("it only tells whether the cache is outdated").is_some())
+                .count(),
             rules: view.rules.clone(),
-            observed_ha_rules: view.ha_rules().ok().cloned(),
+            observed_ha_rules: view.ha_rules().if_known("it only tells whether the cache is outdated").cloned(),
             restore_tests: view.state.trials.clone(),
             tests_enabled_since: view.state.test_ledger.enabled_since,
             nodes_hash: hasher.finish(),

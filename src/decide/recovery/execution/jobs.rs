@@ -5,6 +5,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::recovery::{GuestRestore, JobPurpose, JobRun, Outage, ParkedConfig, RestoreJob, RestoreStep};
 use pitlane_model::time::Time;
 
+use crate::reading::Reading;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::steps;
 
@@ -27,7 +28,11 @@ fn node_that_gives_guest_up<'r>(restore: &'r GuestRestore, outage: &Outage) -> O
 /// What remains to be done for the guest, given where its file is.
 pub(super) fn stages_of_recovery(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> Vec<JobStage> {
     let Some(target) = &restore.restore_plan.target else { return Vec::new() };
-    let listed = facts.view.cluster().ok().and_then(|cluster| cluster.guests.get(&restore.recovery_info.guest));
+    let listed = facts
+        .view
+        .cluster()
+        .if_known("no job begins without a fresh guest list")
+        .and_then(|cluster| cluster.guests.get(&restore.recovery_info.guest));
     let has_stale_lock = listed.is_some_and(|listed| listed.lock.is_some());
     if restore.execution.has_arrived && listed.is_some_and(|listed| &listed.node == target) {
         let mut all = steps::steps_to_finish_recovery(restore, target, outage, facts);

@@ -6,6 +6,7 @@ use pitlane_model::recovery::{ExecutionEvent, GuestRestore, Outage, RestoreMetho
 use pitlane_model::state::TurnDecision;
 
 use super::{jobs, notices, put_back, scripts};
+use crate::reading::{LastReading, Reading};
 use crate::recovery::backup_reading::is_waiting_for_backups;
 use crate::recovery::capacity::RecoveryCapacity;
 use crate::recovery::facts::RecoveryFacts;
@@ -24,7 +25,7 @@ pub(super) fn who_recovers(restore: &GuestRestore, outage: &Outage, facts: &Reco
     let recovery_info = &restore.recovery_info;
     let plan = &restore.restore_plan;
     let execution = &restore.execution;
-    let cluster = facts.view.seen.pve.first.last_value();
+    let cluster = facts.view.seen.pve.first.last_known("no job begins without a fresh guest list");
     let listed = cluster.and_then(|cluster| cluster.guests.get(&recovery_info.guest));
     let is_ours = execution.has_arrived || execution.parked.is_some();
     let has_left = listed.is_some_and(|row| row.node != restore.folder || put_back::is_half_restored(row));
@@ -41,8 +42,10 @@ pub(super) fn who_recovers(restore: &GuestRestore, outage: &Outage, facts: &Reco
     });
     let without_script =
         jobs::nodes_for_recovery(restore, outage).find(|node| scripts::is_script_missing(node, facts.view));
-    let has_limited_key = jobs::nodes_for_recovery(restore, outage)
-        .any(|node| scripts::read_jobs_of(node, facts.view).is_ok_and(|reading| reading.tests_only));
+    let has_limited_key = jobs::nodes_for_recovery(restore, outage).any(|node| {
+        scripts::read_jobs_of(node, facts.view)
+            .is_known_and("no job is sent to a node that does not answer", |reading| reading.tests_only)
+    });
     let has_other_config = listed.is_none() || jobs::is_file_of_failed_attempt(restore);
     RecoveredBy::Person(if is_ha {
         "HA manages it, and pitlane never moves a guest of HA".to_owned()

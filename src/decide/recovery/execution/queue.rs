@@ -8,6 +8,7 @@ use pitlane_model::recovery::{GuestRestore, JobPurpose, Outage, RestoreMethod, R
 use pitlane_model::time::age_at;
 
 use super::{jobs, put_back, scripts};
+use crate::reading::Reading;
 use crate::recovery::backup_reading::is_waiting_for_backups;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::forecast::{self, HA_RESTART_TIMEOUT, RestoreLane};
@@ -52,7 +53,11 @@ fn is_restoring(restore: &GuestRestore, facts: &RecoveryFacts) -> bool {
     let execution = &restore.execution;
     let is_online = |node: &NodeName| facts.nodes.get(node).is_some_and(|row| row.online);
     let Some(run) = &execution.run else {
-        let listed = facts.view.cluster().ok().and_then(|cluster| cluster.guests.get(&restore.recovery_info.guest));
+        let listed = facts
+            .view
+            .cluster()
+            .if_known("no job begins without a fresh guest list")
+            .and_then(|cluster| cluster.guests.get(&restore.recovery_info.guest));
         let is_locked = listed.is_some_and(|row| put_back::is_half_restored(row) && is_online(&row.node));
         return is_locked && restore.progress.is_open() && execution.parked.is_none();
     };

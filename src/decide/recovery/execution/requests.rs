@@ -12,6 +12,7 @@ use pitlane_model::text::words::format_guest_ids;
 use super::notices::record_execution_event;
 use super::{offer, scripts};
 use crate::approval::{ApprovalRule, Approvers};
+use crate::reading::Reading;
 use crate::recovery::facts::RecoveryFacts;
 use crate::view::DecisionView;
 
@@ -102,7 +103,11 @@ pub(crate) fn retry_guest(
     let restore = &mut outage.lines[index];
     restore.execution.failure = None;
     // A move that was interrupted may not have happened.
-    let listed = facts.view.cluster().ok().and_then(|cluster| cluster.guests.get(&guest));
+    let listed = facts
+        .view
+        .cluster()
+        .if_known("the next job looks where the guest is")
+        .and_then(|cluster| cluster.guests.get(&guest));
     restore.execution.has_arrived &= listed.is_none_or(|row| Some(&row.node) == restore.restore_plan.target.as_ref());
     let event = ExecutionEvent::Retried { by: operator.clone(), guest, name: restore.recovery_info.name.clone() };
     record_execution_event(outage, event, facts, decision);

@@ -15,6 +15,7 @@ use super::{jobs, notices};
 use crate::gate::mode::ensure_orders_act;
 use crate::gate::{ClearedActions, ScriptPurpose, is_refusal_final};
 use crate::node_jobs::{JobHistory, JobLimits, JobProgress, follow_job, is_silence_too_long, record_silence};
+use crate::reading::Reading;
 use crate::recovery::facts::RecoveryFacts;
 use crate::view::DecisionView;
 
@@ -81,7 +82,7 @@ pub(crate) fn lost_status(steps_done: usize, reason: String) -> RestoreJobStatus
 }
 
 pub(crate) fn reported_status<'a>(run: &JobRun, view: &DecisionView<'a>) -> Option<&'a RestoreJobStatus> {
-    read_jobs_of(&run.current.node, view).ok()?.jobs.get(&run.current.id)
+    read_jobs_of(&run.current.node, view).if_known("the job has not ended")?.jobs.get(&run.current.id)
 }
 
 pub(super) fn is_script_missing(node: &NodeName, view: &DecisionView) -> bool {

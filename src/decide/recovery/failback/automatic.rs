@@ -141,6 +141,7 @@ pub(crate) fn advance_failback(
 ) {
     let view = facts.view;
     let is_paused = view.name_of_pausing_person_or_file().is_some();
+    // If unknown, no job begins or ends.
     let Ok(cluster) = view.ensure_guests_visible().and(view.cluster()) else { return };
     if !outage.failback.is_running() {
         return;

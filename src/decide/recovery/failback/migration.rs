@@ -12,6 +12,7 @@ use pitlane_model::text::words::format_list;
 use super::automatic::automatic_failback_advice;
 use super::cloudinit_volume_left_at_home;
 use crate::ha;
+use crate::reading::Reading;
 use crate::recovery::commands::{self, StepPrinter};
 use crate::recovery::facts::RecoveryFacts;
 
@@ -130,12 +131,13 @@ impl<'a> ReturningGuest<'a> {
 
     /// Whether HA would refuse the guest's migration to its original node, or undo it.
     fn is_kept_away_by_ha_rule(&self) -> bool {
-        let rules = self.facts.view.ha_rules().ok().or(self.facts.cluster.ha_rules.as_ref());
+        let rules =
+            self.facts.view.ha_rules().if_known("the catalog's copy counts").or(self.facts.cluster.ha_rules.as_ref());
         let online = self.facts.nodes.iter().filter(|(_, row)| row.online).map(|(node, _)| node);
         let usable: BTreeSet<&NodeName> = online.chain([self.home]).collect();
         rules.filter(|_| self.listed.ha).is_some_and(|rules| {
             !ha::nodes_allowed_by_node_affinity(self.current.guest, &usable, rules)
-                .is_ok_and(|allowed| allowed.contains(self.home))
+                .is_known_and("HA has no node for the guest", |allowed| allowed.contains(self.home))
         })
     }
 

@@ -16,6 +16,7 @@ use pitlane_model::text::words::{format_list, format_size};
 use pitlane_model::wait::{DrainWait, Wait};
 
 use super::{has_left_data_behind, has_left_home_node};
+use crate::reading::Reading;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::{adjustments, commands};
 use crate::view::DecisionView;
@@ -63,7 +64,8 @@ pub(crate) fn old_cloudinit_warnings(plan: &Plan, view: &DecisionView) -> Vec<Wa
     let warning = |outage: &Outage, restore: &GuestRestore| {
         let guest = restore.recovery_info.guest;
         let node = &outage.node;
-        let storages = &view.cluster().ok()?.nodes.get(node)?.storages;
+        let storages =
+            &view.cluster().if_known("a plan is only made in a turn that sees the cluster")?.nodes.get(node)?.storages;
         let volume =
             cloudinit_volume_left_at_home(restore, |storage| storages.get(storage).is_none_or(|row| row.shared))?;
         let goes_there = plan.moves.iter().any(|one| one.guest == guest && &one.to == node)

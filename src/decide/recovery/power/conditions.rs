@@ -18,6 +18,7 @@ use crate::cluster_needs::quorum::votes_left_without_node;
 use crate::cluster_needs::storage_servers::StorageServer;
 use crate::gate::mode::ensure_orders_act;
 use crate::own_guest::find_guest_running_pitlane;
+use crate::reading::Reading;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::power_off_evidence::fresh_power_reading;
 
@@ -98,13 +99,19 @@ impl<'a> PowerConditions<'a> {
 
     /// Whether either of the two members that were asked lists the node as online.
     pub(super) fn is_node_online(&self, cluster: &ClusterSnapshot) -> bool {
-        let second = self.facts.view.second_member_snapshot(self.node).ok().flatten();
+        let second = self
+            .facts
+            .view
+            .second_member_snapshot(self.node)
+            .if_known("an order is sent only after the second member has answered")
+            .flatten();
         cluster.is_online(self.node) || second.is_some_and(|second| second.is_online(self.node))
     }
 
     /// The running guests that the outage has not hit: those on the node, and those that use a storage which the node or
     /// one of its guests serves.
     pub(super) fn healthy_guests_that_would_stop(&self) -> BTreeSet<GuestId> {
+        // If unknown, every power order is refused.
         let (Some(outage), Ok(cluster)) = (self.outage, self.facts.view.cluster()) else { return BTreeSet::new() };
         let is_here = |server: &StorageServer| match server {
             StorageServer::Node(node) => node == self.node,
@@ -125,6 +132,7 @@ impl<'a> PowerConditions<'a> {
 
     /// The guests whose configuration is still on the node, and that Proxmox or HA starts when the node is back.
     pub(super) fn guests_started_at_boot(&self) -> Vec<GuestId> {
+        // If unknown, every power order is refused.
         let Ok(cluster) = self.facts.view.cluster() else { return Vec::new() };
         let starting = cluster.guests_on(self.node).filter(|(id, row)| {
             let saved = self.outage.and_then(|outage| outage.find_restore(**id)).map(|line| &line.recovery_info);
@@ -172,7 +180,9 @@ impl<'a> PowerConditions<'a> {
         let hosts_pitlane = match &view.rules.own.declared {
             DeclaredLocation::Node(own) => own == node,
             DeclaredLocation::Guest(id) => {
-                view.cluster().is_ok_and(|cluster| cluster.guests.get(id).is_some_and(|row| &row.node == node))
+                view.cluster().is_known_and("every power order is refused without the cluster", |cluster| {
+                    cluster.guests.get(id).is_some_and(|row| &row.node == node)
+                })
             }
             DeclaredLocation::Outside | DeclaredLocation::Unset => false,
         };

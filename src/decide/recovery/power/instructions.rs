@@ -6,6 +6,7 @@ use pitlane_model::recovery::{Outage, PowerOrderState, format_power_command};
 use pitlane_model::text::words::format_guest_ids;
 
 use super::conditions::PowerConditions;
+use crate::reading::Reading;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::power_off_evidence::verified_power_state_or_reason;
 
@@ -32,13 +33,16 @@ pub(in crate::recovery) fn add_power_control(mut plan: RecoveryPlan, facts: &Rec
 
 fn build_power_control(outage: &Outage, facts: &RecoveryFacts) -> PowerControl {
     let conditions = PowerConditions::new(&outage.node, Some(outage), facts);
-    let is_online = facts.view.cluster().is_ok_and(|cluster| conditions.is_node_online(cluster));
+    let is_online = facts
+        .view
+        .cluster()
+        .is_known_and("every power order is refused without the cluster", |cluster| conditions.is_node_online(cluster));
     let may_stop = is_online.then(|| conditions.healthy_guests_that_would_stop());
     let refusal = |to| {
         conditions.ensure_no_order_is_running().and_then(|()| conditions.ensure_allowed(to, may_stop.as_ref())).err()
     };
     PowerControl {
-        state: verified_power_state_or_reason(&outage.node, facts.view).ok(),
+        state: verified_power_state_or_reason(&outage.node, facts.view).for_display(),
         off: PowerOffer {
             refusal: refusal(OnOff::Off),
             guests: may_stop.iter().flatten().copied().collect(),

@@ -14,6 +14,7 @@ use super::stopped_guests::record_stopped_guests;
 use crate::inventory;
 use crate::phases::{failing_health_checks, record_health_baseline, return_to_technician, run_proving_phase};
 use crate::preflight::reasons_against_update_in_place;
+use crate::reading::Reading;
 use crate::rounds::working::run_helper_work;
 use crate::schedule::confirming_policy;
 use crate::turn::CaseContext;
@@ -116,14 +117,20 @@ fn are_health_checks_overdue(context: &CaseContext) -> bool {
 fn is_node_down(context: &CaseContext) -> bool {
     let view = context.view;
     let node = &context.case.node;
-    view.cluster().is_ok_and(|cluster| !cluster.is_online(node))
-        && view.second_member_snapshot(node).is_ok_and(|second| second.is_none_or(|second| !second.is_online(node)))
+    view.cluster().is_known_and("the node is not declared dead", |cluster| !cluster.is_online(node))
+        && view
+            .second_member_snapshot(node)
+            .is_known_and("the node is not declared dead", |second| second.is_none_or(|second| !second.is_online(node)))
 }
 
 fn describe_fault_that_goes_first(context: &CaseContext) -> Option<String> {
     let view = context.view;
     let needs_repair = |key| {
-        let policy = view.find_fault(key).ok().flatten().and_then(|fault| confirming_policy(fault, view));
+        let policy = view
+            .find_fault(key)
+            .if_known("the node's next job needs the same readings")
+            .flatten()
+            .and_then(|fault| confirming_policy(fault, view));
         policy.is_some_and(|policy| view.rules.effective_mode(policy) != AutomationMode::Observe)
     };
     let fault = context.case.faults.iter().find(|key| needs_repair(key))?;

@@ -29,6 +29,7 @@ pub(super) fn record_stopped_guests(context: &mut CaseContext) {
     let view = context.view;
     let node = context.case.node.clone();
     let is_verifying = matches!(context.case.phase, Phase::Proving { .. });
+    // If unknown, what is recorded stays.
     let (Ok(cluster), Some(work)) = (view.cluster(), context.case.work.as_deref_mut()) else { return };
     let is_installation_over = is_verifying || matches!(work.stage, WorkStage::Failed { .. });
     let is_last_poll = is_installation_over && age_at(view.now, work.since) >= WATCHED_AFTER_INSTALLATION;

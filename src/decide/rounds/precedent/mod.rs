@@ -69,6 +69,7 @@ pub(super) fn update_precedent_outlook(turn: &mut RoundContext) {
     let round = &turn.round;
     let view = turn.view;
     let Some((after, plan)) = round.file.after.as_ref().zip(round.latest_plan()) else { return };
+    // If unknown, the forecast stays.
     let Ok(judgement) = judge_by_observation(after, &collect_demands(round, after, plan, view), view) else { return };
     // A reading that fails for some minutes must not withdraw a forecast that customers have been told.
     let is_unread = matches!(judgement.obstacle, Some(PrecedentObstacle::Unknown { .. }));

@@ -90,6 +90,7 @@ impl ScheduleTracker {
         let now = view.now;
         let history = self.ledger.histories.entry(name.to_owned());
         let history = history.or_insert_with(|| ScheduleHistory::beginning_at(now, schedule.every.clone()));
+        // If unknown, the schedule is reported as unusable.
         let Ok(Some(calendar)) = view.rules.rounds.calendar_for(&schedule.file) else {
             if !history.is_reported_unusable {
                 let why = "its calendar is not in the configuration".to_owned();

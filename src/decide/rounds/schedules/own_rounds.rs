@@ -11,6 +11,7 @@ use pitlane_model::rules::rounds::schedule::{ScheduleDate, UpdateSchedule};
 use pitlane_model::text::words::{format_count, format_reason_as_suffix};
 
 use super::ScheduleTracker;
+use crate::reading::Reading;
 use crate::rounds::{RoundContext, draft_round, standing_approval};
 
 impl ScheduleTracker {
@@ -82,7 +83,13 @@ fn follow_date(
     if schedule.every.as_ref().is_some_and(|rule| !rule.includes_day(day.0)) {
         return Err(format!("{day} is not one of the schedule's days"));
     }
-    let calendar = turn.view.rules.rounds.calendar_for(&schedule.file).ok().flatten();
+    let calendar = turn
+        .view
+        .rules
+        .rounds
+        .calendar_for(&schedule.file)
+        .if_known("a schedule without its calendar has no dates")
+        .flatten();
     let calendar = calendar.ok_or("the schedule's calendar is not in the configuration")?;
     let Some(own) = turn.round.date.as_mut().filter(|own| own.begins == record.date.begins) else { return Ok(()) };
     let date = schedule.date_on_day(calendar, day.0);

@@ -9,6 +9,7 @@ use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Time, format_timestamp};
 
 use super::ScheduleTracker;
+use crate::reading::Reading;
 use crate::view::DecisionView;
 
 impl ScheduleTracker {
@@ -27,6 +28,7 @@ impl ScheduleTracker {
         ensure_not_configured(name, view)?;
         let with_key = |(key, remedy): (&str, String)| if key.is_empty() { remedy } else { format!("{key}: {remedy}") };
         let mut wrong: Vec<String> = schedule.mistakes_for_saving(view.rules).into_iter().map(with_key).collect();
+        // If unknown, each round checks the names when it is planned.
         if let Ok(cluster) = view.cluster() {
             let file = &schedule.file;
             let named = file.listed_nodes().iter().chain(&file.except).chain(&file.order);
@@ -86,7 +88,12 @@ impl ScheduleTracker {
     fn find_date_after_round(&self, round: &Round, view: &DecisionView) -> Option<Time> {
         let name = round.schedule.as_ref()?.name.as_str();
         let schedule = self.ledger.schedules_in_use(&view.rules.rounds).find(|schedule| schedule.name() == name)?;
-        let calendar = view.rules.rounds.calendar_for(&schedule.file).ok().flatten()?;
+        let calendar = view
+            .rules
+            .rounds
+            .calendar_for(&schedule.file)
+            .if_known("a schedule without its calendar has no dates")
+            .flatten()?;
         let history = self.ledger.histories.get(name)?;
         let key = round.key();
         let own_day = history.dates.iter().find(|record| record.round.as_ref() == Some(&key))?.date.day;
