@@ -71,6 +71,7 @@ pub(super) async fn read_surveys(
             age_at(now, survey.asked_at)
                 < if is_survey_complete(survey) { REREAD_AFTER } else { RETRY_INCOMPLETE_AFTER }
         });
+        let recent = recent.filter(|survey| !lacks_member_that_came_online(survey, previous));
         let survey = match recent {
             Some(survey) => with_current_storages(survey.clone(), ports, read_plan).await,
             None => read_survey_within_turn(ports, lister, node, &read_plan.avoid, previous, timeout).await,
@@ -135,6 +136,13 @@ async fn with_current_storages(mut survey: NodeSurvey, ports: &Ports, read_plan:
     }
     stream::iter(readings).buffer_unordered(STORAGES_AT_ONCE).count().await;
     survey
+}
+
+/// A survey has no members at all if their list could not be read; that one is retried by its age.
+fn lacks_member_that_came_online(survey: &NodeSurvey, previous: &Observed) -> bool {
+    let Seen::Known { value: cluster, at } = &previous.pve.first else { return false };
+    let lacks_member = cluster.nodes.iter().any(|(node, row)| row.online && !survey.machines.contains_key(node));
+    lacks_member && !survey.machines.is_empty() && age_at(*at, survey.asked_at) >= STORAGES_REREAD_AFTER
 }
 
 fn is_survey_complete(survey: &NodeSurvey) -> bool {
