@@ -9,10 +9,11 @@ use pitlane_model::recovery::{GuestRestore, MigrationMode, RestoreJob, RestoreSt
 use pitlane_model::wait::{DrainWait, Wait};
 
 use super::{
-    ResourceNeed, RoomUser, arrival_memory_demand, disk_bytes_by_storage, find_debt, last_listed_guest,
+    ResourceNeed, RoomUser, arrival_memory_demand, disk_bytes_by_storage, find_debt, last_listed_guest, last_snapshot,
     resources_still_needed_by_recovery, test_copy_memory_demand,
 };
 use crate::placement::memory::MemoryDemand;
+use crate::reading::LastReading;
 use crate::view::DecisionView;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -128,7 +129,7 @@ pub(crate) fn expected_arrivals(user: RoomUser, view: &DecisionView) -> Vec<Gues
 
 /// A guest whose source has died does not arrive; its recovery reserves room for it.
 fn guest_yet_to_reach<'a>(id: GuestId, to: &NodeName, view: &DecisionView<'a>) -> Option<&'a Guest> {
-    let cluster = view.seen.pve.first.last_value()?;
+    let cluster = last_snapshot(view)?;
     cluster.guests.get(&id).filter(|guest| &guest.node != to && cluster.is_online(&guest.node))
 }
 
@@ -147,7 +148,8 @@ pub(crate) fn targets_of_moving_guests(view: &DecisionView) -> BTreeMap<GuestId,
             all.insert(arrival.guest, arrival.to.clone());
         }
     }
-    let services = view.seen.pve.ha.last_value().into_iter().flat_map(|ha| &ha.services);
+    let ha = view.seen.pve.ha.last_known("the gate waits for a fresh one");
+    let services = ha.into_iter().flat_map(|ha| &ha.services);
     all.extend(services.filter_map(|(id, service)| Some((*id, service.target.clone()?))));
     all.retain(|id, to| last_listed_guest(*id, view).is_some_and(|guest| &guest.node != to));
     all

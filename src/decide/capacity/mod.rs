@@ -15,12 +15,13 @@ pub(crate) use needs::{
 };
 pub(crate) use node_room::NodeRoom;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{Guest, NodeStatus, PowerState};
+use pitlane_model::observed::{ClusterSnapshot, Guest, NodeStatus, PowerState};
 use pitlane_model::owed::GuestDebt;
 use pitlane_model::recovery::GuestRecoveryInfo;
 use pitlane_model::wait::Wait;
 
 use crate::placement::memory::{MemoryDemand, bytes_counted_against_memory_limit};
+use crate::reading::LastReading;
 use crate::view::DecisionView;
 
 /// The guests of the recovery catalog. They stand in for what cannot be read.
@@ -78,7 +79,11 @@ impl<'a> CapacityLedger<'a> {
         let mut arrivals = expected_arrivals(user, view);
         arrivals.retain(|arrival| Some(arrival.guest) != asking_guest);
         // The catalog is not read in every turn, and a case must get the same answer in each.
-        let catalog = if user == RoomUser::Case { None } else { view.seen.recovery_catalog.last_value() };
+        let catalog = if user == RoomUser::Case {
+            None
+        } else {
+            view.seen.recovery_catalog.last_known("unknown sizes stay unknown")
+        };
         let saved = catalog.map(|catalog| &catalog.guests);
         Ok(Self::with_arrivals(view.cluster()?.nodes.get_key_value(node), &arrivals, saved, view))
     }
@@ -92,7 +97,7 @@ impl<'a> CapacityLedger<'a> {
         let rooms =
             nodes.into_iter().filter_map(|(node, row)| Some((node, NodeRoom::without_guests(node, row, view)?)));
         let mut ledger = Self { rooms: rooms.collect() };
-        for (id, guest) in view.seen.pve.first.last_value().into_iter().flat_map(|cluster| &cluster.guests) {
+        for (id, guest) in last_snapshot(view).into_iter().flat_map(|cluster| &cluster.guests) {
             ledger.deduct_listed_guest(*id, guest, view);
         }
         for guest in saved.into_iter().flat_map(SavedGuests::values) {
@@ -179,7 +184,11 @@ impl<'a> CapacityLedger<'a> {
 }
 
 pub(crate) fn last_listed_guest<'a>(id: GuestId, view: &DecisionView<'a>) -> Option<&'a Guest> {
-    view.seen.pve.first.last_value()?.guests.get(&id)
+    last_snapshot(view)?.guests.get(&id)
+}
+
+fn last_snapshot<'a>(view: &DecisionView<'a>) -> Option<&'a ClusterSnapshot> {
+    view.seen.pve.first.last_known("the gate asks `for_node`, which needs a fresh one")
 }
 
 fn find_debt<'a>(id: GuestId, view: &DecisionView<'a>) -> Option<&'a GuestDebt> {

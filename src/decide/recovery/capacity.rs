@@ -44,6 +44,7 @@ impl<'a> RecoveryCapacity<'a> {
         };
         let open = facts.nodes.iter().filter(|(node, row)| row.online && !held(node));
         let open = open.filter(|(node, _)| super::ensure_rebooted_since_takeover(node, view).is_ok());
+        // If unknown, the gate sends no job.
         let open = open.filter(|(node, _)| !matches!(why_node_is_being_emptied(node, view), Ok(Some(_))));
         let ledger = CapacityLedger::new(open, RoomUser::RecoveryPlan, Some(facts.guests), view);
         let ha = Rc::new(HaRestarts::new(ledger.rooms().map(|(node, _)| node).collect(), facts));

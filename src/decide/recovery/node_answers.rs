@@ -58,6 +58,7 @@ pub(super) fn discard_refuted_evidence(outages: &mut [Outage], view: &DecisionVi
         match verified_power_state_or_reason(&outage.node, view) {
             Ok(OnOff::Off) => outage.refuted.bmc |= is_answering,
             Ok(OnOff::On) => outage.refuted.bmc = false,
+            // If unknown, refuted evidence stays refuted.
             Err(_) => {}
         }
     }

@@ -10,6 +10,7 @@ use pitlane_model::time::Time;
 
 use super::facts::RecoveryFacts;
 use super::guest_identity::last_config_read_time;
+use crate::reading::Conversion;
 
 /// For so long after a boot, a node's guests are compared with the catalog. The node may have had to wait for quorum.
 const RECENT_BOOT: Duration = Duration::from_secs(3600);
@@ -31,7 +32,7 @@ pub(super) fn add_outages_of_rebooted_nodes(
 ) {
     let view = facts.view;
     for (node, uptime) in rebooted_nodes_with_guests_down(cluster) {
-        let Ok(booted_at) = view.now.checked_sub(uptime) else { continue };
+        let Some(booted_at) = view.now.checked_sub(uptime).into_option() else { continue };
         let covers_boot = |outage: &Outage| &outage.node == node && outage.returned_at.is_none_or(|at| at >= booted_at);
         if outages.iter().any(covers_boot) {
             continue;

@@ -63,6 +63,7 @@ enum RefreshProgress {
 /// Reads the state of a node's job, and sends the job if the node does not list it.
 fn follow_refresh_job(turn: &mut RoundContext, node: &NodeName, job_id: &str) -> RefreshProgress {
     let software = turn.view.node_software(node);
+    // If unknown, no job is sent.
     let is_unsupported = matches!(software, Ok(software) if !software.supports_job(&HelperJob::Refresh));
     let listed = software.map(|software| software.jobs.get(job_id));
     match follow_job(listed, turn.view.now, JobHistory::Stored, &JobLimits::REFRESH) {

@@ -197,6 +197,7 @@ impl NodeWorker<'_, '_> {
 
     fn watch_job(&mut self, job: &HelperJob, installs: PackageVersions) -> Result<(), Wait> {
         let listed = Ok::<_, Infallible>(self.software.jobs.get(&self.job_id(job)));
+        // If unknown, no job is sent or given up.
         let Some(Seen::Known { at, .. }) = self.turn.view.seen.software.get(&self.turn.case.node) else {
             return Ok(());
         };
