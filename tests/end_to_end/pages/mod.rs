@@ -26,8 +26,9 @@ use crate::end_to_end::site::MANUAL_POLICY;
 const IN_SANDBOX_ENV: &str = "PITLANE_TEST_PAGES";
 /// The time limit for one block of commands.
 const BLOCK_TIMEOUT: Duration = Duration::from_secs(180);
-/// How long a read-only command is repeated until it prints the documented output; alarms and migrations take time.
-const OUTPUT_TIMEOUT: Duration = Duration::from_secs(90);
+/// How long a read-only command is repeated until it prints the documented output. The slowest is the end of an alert
+/// that Alertmanager had not delivered yet: it must be missing from three polls, which are at least 30 s apart.
+const OUTPUT_TIMEOUT: Duration = Duration::from_secs(240);
 /// The privileges of Proxmox's built-in role `PVEAuditor` that pitlane asks about.
 const AUDITOR_PRIVILEGES: [&str; 6] =
     ["Sys.Audit", "VM.Audit", "Datastore.Audit", "SDN.Audit", "Pool.Audit", "Mapping.Audit"];
