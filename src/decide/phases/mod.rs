@@ -4,6 +4,7 @@ mod confirming;
 mod draining;
 mod giving_back;
 pub(crate) mod handed_over;
+mod health_checks;
 mod preparing;
 pub(crate) mod presence;
 mod proving;
@@ -50,10 +51,9 @@ pub(super) fn run_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
 
 pub(super) use giving_back::prepare_new_drain;
 pub(super) use handed_over::{confirm_disks_safe_to_pull_now, confirm_safe_to_power_off_now};
+pub(super) use health_checks::{failing_health_checks, proof_check_results};
 pub(super) use preparing::record_health_baseline;
-pub(super) use proving::{
-    failing_health_checks, proof_check_results, reset_soak_timer, return_to_technician, run_proving_phase,
-};
+pub(super) use proving::{reset_soak_timer, return_to_technician, run_proving_phase};
 
 #[cfg(test)]
 mod tests;

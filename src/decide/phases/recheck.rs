@@ -8,7 +8,7 @@ use pitlane_model::rules::ProofCheck;
 use pitlane_model::time::{Period, age_at, time_after};
 use pitlane_model::wait::{ClusterWait, RepairWait, TargetWait, Wait};
 
-use super::proving::failing_checks_among;
+use super::health_checks::failing_checks_among;
 use crate::gate::target_in_service::why_node_is_being_emptied;
 use crate::time_box::MAX_SOAK_AFTER_ABORT;
 use crate::turn::CaseContext;
