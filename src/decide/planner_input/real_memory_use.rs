@@ -8,7 +8,7 @@ use pitlane_model::plan::MoveMethod;
 use pitlane_model::rules::PackingRules;
 use pitlane_model::wait::Wait;
 
-use super::{NodeRooms, PlacementRequest};
+use super::{GuestDeparture, NodeRooms, PlacementRequest};
 use crate::capacity::arrival_memory_demand;
 use crate::view::DecisionView;
 
@@ -20,7 +20,11 @@ pub(super) fn max_arriving_memory_bytes(
 ) -> u64 {
     let mut moving = 0_u64;
     let mut of_ha = BTreeMap::<&NodeName, u64>::new();
-    for (id, guest) in cluster.guests.iter().filter(|(_, guest)| guest.power != PowerState::Stopped) {
+    for (id, guest) in &cluster.guests {
+        // A guest that HA moves is meant to run, even if HA has not started it yet.
+        if guest.power == PowerState::Stopped && !matches!(request.going.get(id), Some(GuestDeparture::Ha(_))) {
+            continue;
+        }
         let moves =
             request.going.contains_key(id) || request.residents.contains_key(id) || request.promised.contains_key(id);
         let sum = match (moves, guest.ha) {
