@@ -27,6 +27,9 @@ pub(super) async fn check_advice(
     let mut accepted = Vec::new();
     for text in current_advice(run, judged) {
         for line in extract_commands(run, &text) {
+            if is_blocked_alternative_to_disk_change(&line, judged) {
+                continue;
+            }
             let answer = match run.teller.request_for(parse_command_line(&line)?).await {
                 Ok(None) => continue,
                 Ok(Some(kind)) => dry_run_request(run, kind),
@@ -39,6 +42,12 @@ pub(super) async fn check_advice(
         }
     }
     Ok(accepted)
+}
+
+/// A disk's case offers a drain as a second way. That drain has a verdict of its own, whose remedies are checked too.
+fn is_blocked_alternative_to_disk_change(line: &str, judged: &BTreeMap<NodeName, VerdictWithPlan>) -> bool {
+    let drained = line.strip_prefix("pitlane drain ").and_then(|node| judged.get(&NodeName::from(node)));
+    drained.is_some_and(|judged| judged.in_place.is_some() && !judged.verdict.is_clear())
 }
 
 /// The remedies that `show`, `check` and `round show` print, with `NODE` and `CASE` filled in.

@@ -21,10 +21,12 @@ use pitlane_stories::story_store::StoryStore;
 pub(super) async fn check_agreement(run: &mut SequenceRun<'_>) -> Result<BTreeMap<NodeName, VerdictWithPlan>, String> {
     let nodes: Vec<NodeName> = run.teller.ports.lock_cluster().nodes.keys().cloned().collect();
     let mut all = BTreeMap::new();
+    // The nodes share it, because creating the tables takes longer than a verdict.
+    let standalone_store = StoryStore::in_memory(&run.teller.ports);
     for node in nodes {
         let judged = run.teller.request_verdict(&node).await?;
         check_nothing_is_wrongly_blamed(run, &judged.verdict);
-        compare_with_standalone(run, &judged).await?;
+        compare_with_standalone(run, &judged, &standalone_store).await?;
         all.insert(node, judged);
     }
     check_round_plan(run).await?;
@@ -39,7 +41,7 @@ pub(super) async fn check_agreement(run: &mut SequenceRun<'_>) -> Result<BTreeMa
         );
         let unchanged = |old: &Case| (old.id, &old.origin, &old.phase) == (case.id, &case.origin, &case.phase);
         if let Some(judged) = all.get(&case.node).filter(|_| before.state.cases.iter().any(unchanged)) {
-            compare_with_loop(run, case, judged);
+            compare_with_loop(run, case, judged.in_place.as_deref().unwrap_or(judged));
         }
     }
     Ok(all)
@@ -61,6 +63,7 @@ pub(super) async fn drain_and_compare_verdict(
     let is_new = !before.state.cases.iter().any(|case| asked(&case));
     let Some(case) = snapshot.state.cases.iter().find(asked).filter(|_| is_new) else { return Ok(()) };
     let agrees = match (snapshot.display.verdicts.get(node), &case.phase) {
+        _ if case.wait.as_ref().is_some_and(Wait::needs_detailed_read) => return Ok(()),
         (Some(verdict), _) if !is_incomplete(verdict) => reason_subjects(verdict) == reason_subjects(expected),
         (None, Phase::Draining { .. }) => expected.is_clear(),
         _ => return Ok(()),
@@ -99,14 +102,17 @@ fn compare_with_loop(run: &mut SequenceRun, case: &Case, judged: &VerdictWithPla
 
 /// Compares the verdict with that of a process without the service's store. While no node is out, only budgets that
 /// depend on history may differ.
-async fn compare_with_standalone(run: &mut SequenceRun<'_>, judged: &VerdictWithPlan) -> Result<(), String> {
+async fn compare_with_standalone(
+    run: &mut SequenceRun<'_>,
+    judged: &VerdictWithPlan,
+    store: &Arc<StoryStore>,
+) -> Result<(), String> {
     let teller = &run.teller;
     let node = &judged.verdict.node;
     if run.turn_snapshot().state.cases.iter().any(|case| case.is_holding_node() || !case.owed.is_settled()) {
         return Ok(());
     }
-    let store = StoryStore::in_memory(&teller.ports);
-    let world = build_ports(&teller.ports, &store, &teller.crashes, &teller.rules, &Arc::default(), &teller.customers);
+    let world = build_ports(&teller.ports, store, &teller.crashes, &teller.rules, &Arc::default(), &teller.customers);
     let alone = Reconciler::new(world, teller.rules.clone(), Arc::default());
     let alone = alone.assess_node(node).await.map_err(|why| why.to_string())?;
     let of_the_cluster = |verdict: &Verdict| -> BTreeSet<String> {

@@ -7,7 +7,9 @@ use pitlane_model::api::views::NodeDisplayState;
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
 use pitlane_model::turn_snapshot::TurnSnapshot;
-use pitlane_model::wait::{AlarmWait, ApprovalWait, BudgetWait, CheckWait, CustomerWait, RepairWait, RoundWait, Wait};
+use pitlane_model::wait::{
+    AlarmWait, ApprovalWait, BudgetWait, CheckWait, CustomerWait, MaintenanceWait, RepairWait, RoundWait, Wait,
+};
 
 use super::SequenceProperty;
 use super::run::SequenceRun;
@@ -58,7 +60,9 @@ async fn run_until_stable(run: &mut SequenceRun<'_>) -> Result<(), String> {
 
 fn has_known_end(wait: Option<&Wait>) -> bool {
     match wait {
-        Some(Wait::Check(CheckWait::Verdict { reasons })) => reasons.iter().all(|reason| has_known_end(Some(reason))),
+        Some(Wait::Check(CheckWait::Verdict { reasons } | CheckWait::NotInPlaceNow { reasons })) => {
+            reasons.iter().all(|reason| has_known_end(Some(reason)))
+        }
         Some(wait) => matches!(
             wait,
             Wait::Customer(CustomerWait::Scheduled { .. })
@@ -78,13 +82,18 @@ fn names_who_must_act(case: &Case, snapshot: &TurnSnapshot) -> bool {
         let state = lines.iter().find(|line| &line.name == node).map(|line| line.state);
         matches!(state, Some(NodeDisplayState::NeedsPerson | NodeDisplayState::NotSeen | NodeDisplayState::Out))
     };
+    let refers_to_marked_nodes = |wait: &Wait| match wait {
+        Wait::Budget(BudgetWait::NodesOut { out, .. })
+        | Wait::Maintenance(MaintenanceWait::HelperLimit { out, .. }) => out.iter().all(stands_out),
+        _ => false,
+    };
     match &case.wait {
         _ if case.needs_a_person() => true,
         Some(Wait::Repair(RepairWait::Technician) | Wait::Approval(ApprovalWait::ObserveOnly)) => true,
-        Some(Wait::Check(CheckWait::Verdict { reasons })) => reasons.iter().any(
-            |reason| matches!(reason, Wait::Budget(BudgetWait::NodesOut { out, .. }) if out.iter().all(stands_out)),
-        ),
-        Some(Wait::Budget(BudgetWait::NodesOut { out, .. })) => out.iter().all(stands_out),
+        Some(Wait::Check(CheckWait::Verdict { reasons } | CheckWait::NotInPlaceNow { reasons })) => {
+            reasons.iter().any(refers_to_marked_nodes)
+        }
+        Some(wait) if refers_to_marked_nodes(wait) => true,
         // A case that shares its round's wait is covered by the check of the round.
         wait => case.belongs_to_round() && snapshot.state.round.as_ref().is_some_and(|round| round.wait == *wait),
     }

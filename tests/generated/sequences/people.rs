@@ -76,10 +76,13 @@ pub(super) async fn start_reported_guests(run: &mut SequenceRun<'_>) -> Result<(
         if !judge::guests_down(&run.world()).contains(&id) {
             continue;
         }
-        // A failed start names a missing hook script, which an operator then copies to every node.
+        // A failed start names a missing hook script or snippet, which an operator then copies to every node.
         let nodes = Vec::from_iter(run.world().nodes.keys().map(NodeName::as_str)).join(" ");
         if guest.hookscript.is_some() {
             run.queue_line(&format!("give {id} hookscript on {nodes}"))?;
+        }
+        if guest.hardware.cicustom.is_some() {
+            run.queue_line(&format!("give {id} cicustom on {nodes}"))?;
         }
         if run.world().ha.services.get(&id).is_some_and(|service| service.state == SimHaServiceState::Error) {
             clear_ha_error(run, id).await?;
@@ -101,7 +104,8 @@ async fn clear_ha_error(run: &mut SequenceRun<'_>, id: GuestId) -> Result<(), St
 
 fn find_reported_guests(run: &SequenceRun) -> Vec<GuestId> {
     let notices = run.teller.store.recorded_notices();
-    let situations = run.turn_snapshot().node_situations();
+    let snapshot = run.turn_snapshot();
+    let situations = snapshot.node_situations();
     let world = run.world();
     if world.restore_script.has_running_job() {
         return Vec::new();
@@ -111,6 +115,7 @@ fn find_reported_guests(run: &SequenceRun) -> Vec<GuestId> {
     let reported = idle.filter(|(id, guest)| {
         let name = id.to_string();
         notices.iter().any(|notice| notice.title.contains(&name) || notice.body.contains(&name))
+            || snapshot.state.cases.iter().flat_map(|case| &case.wait).any(|wait| wait.remedy().contains(&name))
             || situations.iter().any(|one| one.node == guest.node && one.needs_operator())
     });
     reported.map(|(id, _)| *id).collect()

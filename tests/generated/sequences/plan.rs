@@ -8,6 +8,8 @@ use crate::clusters::cluster::GeneratedCluster;
 const EVENTS_PER_SEQUENCE: usize = 9;
 /// One seed in so many compares the answers of the features, which is slow and needs readings that do not fail.
 const COMPARING_SEEDS_APART: u64 = 8;
+/// One seed in so many aims its troubles at an activity.
+const AIMING_SEEDS_APART: u64 = 2;
 pub(super) const SERIAL: &str = "5N81-4D2W";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -98,8 +100,9 @@ impl SequencePlan {
         let mut cluster = GeneratedCluster::from_seed(seed);
         add_settings(&mut cluster, &mut rng);
         let compares_answers = seed.is_multiple_of(COMPARING_SEEDS_APART);
-        if seed % COMPARING_SEEDS_APART == 1 {
-            return Self { cluster, events: aim_troubles_at_activities(&mut rng), compares_answers };
+        if seed % AIMING_SEEDS_APART == 1 {
+            let events = aim_troubles_at_activities((seed / AIMING_SEEDS_APART) as usize, &mut rng);
+            return Self { cluster, events, compares_answers };
         }
         let [work, troubles, responses] = if compares_answers {
             [
@@ -160,15 +163,17 @@ impl SequencePlan {
     }
 }
 
-/// Some activities last only seconds, so troubles at random times seldom meet them.
-fn aim_troubles_at_activities(rng: &mut SeededRng) -> Vec<PlannedEvent> {
+/// Some activities last only seconds, so troubles at random times seldom meet them. The first activity and its first
+/// trouble go through all pairs as `pair_number` counts up.
+fn aim_troubles_at_activities(pair_number: usize, rng: &mut SeededRng) -> Vec<PlannedEvent> {
     let mut events = Vec::new();
-    for _ in 0..2 {
-        let (activity, kind) = ACTIVITIES[rng.next_below(ACTIVITIES.len() as u64) as usize];
+    for pair in [pair_number, rng.next_below(u64::from(u32::MAX)) as usize] {
+        let (activity, kind) = ACTIVITIES[pair % ACTIVITIES.len()];
         events.push(PlannedEvent { kind, seed: rng.next_below(u64::MAX), gap: EventGap::Until(activity) });
-        for gap in [EventGap::None, EventGap::None, EventGap::Random] {
-            let kind = EventKind::TROUBLES[rng.next_below(EventKind::TROUBLES.len() as u64) as usize];
-            events.push(PlannedEvent { kind, seed: rng.next_below(u64::MAX), gap });
+        let mut trouble = pair / ACTIVITIES.len() % EventKind::TROUBLES.len();
+        for gap in [EventGap::None, EventGap::Random, EventGap::Random] {
+            events.push(PlannedEvent { kind: EventKind::TROUBLES[trouble], seed: rng.next_below(u64::MAX), gap });
+            trouble = rng.next_below(EventKind::TROUBLES.len() as u64) as usize;
         }
     }
     events
@@ -191,13 +196,13 @@ fn add_settings(cluster: &mut GeneratedCluster, rng: &mut SeededRng) {
         (50, "mode approve".to_owned()),
         (8, "mode observe".to_owned()),
         (15, "second-person".to_owned()),
-        (15, "budget nodes 2".to_owned()),
+        (15, "budget nodes 2\nhelper allows 2".to_owned()),
         (80, "budget drains 9".to_owned()),
         (50, "containers restart".to_owned()),
         (50, format!("ct 950 on {node} gib 2")),
         (10, format!("ct 951 on {node} gib 2\ncustomer acme owns 951")),
         (50, format!("vm 952 on {node} gib 2 disk 2\nreplica 952 on {other}")),
-        (50, format!("bmc\nrecovery power {node} {SERIAL}\nbmc {node} serial {SERIAL}")),
+        (75, format!("bmc\nrecovery power {node} {SERIAL}\nbmc {node} serial {SERIAL}")),
     ];
     for (percent, lines) in optional {
         if rng.random_bool_with_percent_chance(percent)

@@ -98,7 +98,7 @@ impl SequenceRun<'_> {
     /// Gives up after a while, because the cluster may not allow the activity.
     async fn cooperate_until(&mut self, activity: &str) -> Result<(), String> {
         for step in 0..COOPERATION_STEPS_MAX {
-            if pairs::activities_in_progress(self).contains(&activity) {
+            if pairs::activities_in_progress(self).contains(&activity) || self.has_no_work() {
                 break;
             }
             if step % 2 == 0 {
@@ -108,6 +108,15 @@ impl SequenceRun<'_> {
             }
         }
         Ok(())
+    }
+
+    fn has_no_work(&self) -> bool {
+        let state = &self.turn_snapshot().state;
+        state.cases.is_empty()
+            && state.outages.is_empty()
+            && state.unfinished_rounds().next().is_none()
+            && self.teller.rules.rounds.schedules.is_empty()
+            && self.trouble_endings.is_empty()
     }
 
     async fn compare_answers(&mut self) -> Result<(), String> {

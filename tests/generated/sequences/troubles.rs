@@ -1,6 +1,5 @@
 //! The troubles that meet work in progress. One that lasts is played with the script line that ends it.
 
-use pitlane_model::case::Phase;
 use pitlane_model::ids::NodeName;
 use pitlane_model::rules::AutomationMode;
 
@@ -20,7 +19,7 @@ const PARTS: [&str; 11] = [
     "bmc:BMC",
     "node-down:node",
 ];
-const CALLS: [&str; 21] = [
+const CALLS: [&str; 30] = [
     "PveFirst",
     "PveSecond",
     "PveHa",
@@ -42,6 +41,15 @@ const CALLS: [&str; 21] = [
     "RestoreLook",
     "RestoreCall",
     "BmcLook",
+    "BmcPower",
+    "PveCancel",
+    "PvePrivileges",
+    "PveLayout",
+    "PveInventory",
+    "HelperNoout",
+    "CephNoout",
+    "OkToStop",
+    "TicketTell",
 ];
 
 pub(super) async fn raise_alarm(run: &mut SequenceRun<'_>, node: &NodeName) -> Result<(), String> {
@@ -66,9 +74,9 @@ pub(super) async fn cut_off_node(run: &mut SequenceRun<'_>, node: &NodeName) -> 
 
 pub(super) async fn abort_work(run: &mut SequenceRun<'_>) -> Result<(), String> {
     let state = &run.turn_snapshot().state;
-    let cases = state.cases.iter().filter(|case| !matches!(case.phase, Phase::GivingBack { .. }));
-    let mut lines: Vec<_> = cases.map(|case| format!("ask by bob case {} abort later", case.id)).collect();
+    let mut lines: Vec<_> = state.cases.iter().map(|case| format!("ask by bob case {} abort later", case.id)).collect();
     lines.extend(state.outages.iter().map(|outage| format!("recovery stop {}", outage.node)));
+    lines.extend(state.test_ledger.copies.first().map(|_| "restore-tests off".to_owned()));
     lines.extend(state.round.iter().map(|_| "round by bob stop".to_owned()));
     let Some(line) = run.pick_one(&lines) else { return Ok(()) };
     run.play_line(&line).await

@@ -30,7 +30,7 @@ pub struct SimRestoreWatch {
     detached_processes: BTreeMap<GuestId, (NodeName, Time)>,
     /// The nodes that were running when a person last confirmed them as off.
     wrongly_confirmed_off: BTreeSet<NodeName>,
-    /// The guests that were started a second time because of such a confirmation.
+    /// The guests that were taken from a running node because of such a confirmation.
     doubled_by_mistake: BTreeSet<GuestId>,
 }
 
@@ -69,8 +69,13 @@ impl SimCluster {
     pub(in crate::world) fn detach_running_process(&mut self, id: GuestId) {
         if let Some(guest) = self.guests.get_mut(&id).filter(|guest| guest.is_active()) {
             guest.run = SimRunState::Stopped;
-            self.restore_script.watch.doubled_by_mistake.remove(&id);
-            self.restore_script.watch.detached_processes.insert(id, (guest.node.clone(), self.now));
+            let node = guest.node.clone();
+            if self.is_mistaken_for_off(&node) {
+                self.restore_script.watch.doubled_by_mistake.insert(id);
+            } else {
+                self.restore_script.watch.doubled_by_mistake.remove(&id);
+            }
+            self.restore_script.watch.detached_processes.insert(id, (node, self.now));
         }
     }
 
@@ -110,7 +115,6 @@ impl SimCluster {
         if let Some(node) = self.node_of_detached_process(id).cloned() {
             let is_excused = self.is_mistaken_for_off(&node);
             self.panic_if_safety_violated(!is_excused, || format!("guest {id} starts while it still runs on {node}"));
-            self.restore_script.watch.doubled_by_mistake.insert(id);
         }
         let settings = self.guests.get(&id).map(SimGuest::unsafe_copy_settings).unwrap_or_default();
         self.panic_if_safety_violated(!settings.is_empty(), || format!("the test copy {id} starts with {settings:?}"));
