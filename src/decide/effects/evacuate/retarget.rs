@@ -52,7 +52,7 @@ pub(crate) fn ensure_approved_targets_work(context: &mut CaseContext, progress: 
     let Some((guest, targets)) = failing else { return Ok(()) };
     let policy = context.view.case_policy(&context.case)?;
     // If unknown, the approved plan goes on.
-    let Ok(Some(_)) = plan_drain_without_targets(&context.case, targets, policy, &context.view_with_new_moves()) else {
+    let Ok(Some(_)) = plan_drain_without_targets(&context.case, targets, policy, context.view) else {
         return Ok(());
     };
     context.case.owed.failed_targets.clone_from(targets);

@@ -7,7 +7,7 @@ use pitlane_model::ids::{GuestId, Person};
 use pitlane_model::journal::{JournalEntry, JournalEvent, RecoveryEvent};
 use pitlane_model::notice::NoticeUrgency::Tell;
 use pitlane_model::observation::ReadPlan;
-use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, PowerState};
+use pitlane_model::observed::{ClusterSnapshot, GuestKind, PowerState};
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{
     FailbackEvent, FailbackMigration, FailbackOrder, Outage, RecoveryRequest, RestoreJob, RestoreJobState,
