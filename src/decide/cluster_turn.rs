@@ -180,7 +180,7 @@ fn open_alarm_case<'a>(id: CaseId, fault: &Fault, view: &'a DecisionView<'a>) ->
     context
 }
 
-/// Whether the case was aborted or found to be a false alarm. Such a case ends even if further faults appear. When it
+/// Whether the case was aborted or found to be a false alarm. Further faults do not join such a case. When it
 /// closes, the faults that it contains open no new case.
 fn is_cancelled(case: &Case) -> bool {
     matches!(

@@ -3,7 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pitlane_model::case::Case;
+use pitlane_model::case::{Case, CaseEnding, Phase};
+use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{NodeName, Person};
 use pitlane_model::recovery::RecoveryRequest;
 use pitlane_model::request::RequestKind;
@@ -47,7 +48,9 @@ impl StoryRunner {
             self.approvals.complete.insert(SimWork::Update);
         }
         world.safety.permissions = Some(SimPermissions { only_observes, approved: self.approvals.complete.clone() });
-        world.safety.faulty_since = self.find_faulty_nodes();
+        world.safety.faulty_since = self.find_faulty_nodes(|_, _| true);
+        world.safety.faulty_after_abort =
+            self.find_faulty_nodes(|fault, began| cases.iter().any(|case| was_aborted_before(case, fault, began)));
         Ok(())
     }
 
@@ -76,9 +79,12 @@ impl StoryRunner {
     }
 
     /// The nodes with a firing alarm whose policy drains, each with the time at which that policy confirms it.
-    fn find_faulty_nodes(&self) -> BTreeMap<NodeName, Time> {
+    fn find_faulty_nodes(&self, counts: impl Fn(&FaultKey, Time) -> bool) -> BTreeMap<NodeName, Time> {
         let mut faulty = BTreeMap::new();
         for (fault, began) in &self.firing {
+            if !counts(fault, *began) {
+                continue;
+            }
             // An inlet's temperature is a fault of the room, although its alert has the class of other temperatures.
             let labels = alert_episode(fault, *began, None).labels;
             let mut matching = self.rules.policies.iter().filter(|policy| policy.matches_alert(&labels));
@@ -94,6 +100,11 @@ impl StoryRunner {
         }
         faulty
     }
+}
+
+fn was_aborted_before(case: &Case, fault: &FaultKey, began: Time) -> bool {
+    let Phase::GivingBack { why: CaseEnding::Aborted { .. }, since, .. } = &case.phase else { return false };
+    case.node == fault.node && *since < began && !case.faults.contains(fault)
 }
 
 fn work_approved_by(request: &RequestKind, cases: &[Case]) -> Option<SimWork> {

@@ -32,7 +32,7 @@ pub(super) use moves::arrivals::{observe_arrivals, track_migrations};
 pub(super) use moves::guest::guest_locked_wait;
 pub(super) use return_home::cpu_compatibility::ensure_ha_failback_is_compatible;
 pub(super) use return_home::home_storages::wait_for_ha_storages;
-pub(super) use return_home::return_guests;
+pub(super) use return_home::{return_guests, start_stopped_guests_at_home};
 
 #[cfg(test)]
 mod tests;

@@ -2,11 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use pitlane_model::case::{Case, CaseEnding, Phase};
 use pitlane_model::fault::Fault;
-use pitlane_model::ids::NodeName;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::time::Time;
 use pitlane_model::wait::Wait;
 
 use super::{ActionKind, Intent, RuleScope, refuse_target};
+use crate::correlate::latest_period_start;
 use crate::migratability::MigrationObstacle;
 use crate::view::DecisionView;
 
@@ -14,7 +17,7 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
     use ActionKind::*;
     match kind {
         Evacuate | HaEvacuate | Return | Failback | RestoreTest => RuleScope::Checked(ensure_targets_are_sound),
-        HaReturn => RuleScope::Exempt("the health checks have passed, or a person has cancelled the case"),
+        HaReturn => RuleScope::Checked(ensure_abort_covers_faults),
         Recover => RuleScope::Exempt("the guest is down, so the plan takes a faulty node if no other fits"),
         MoveBack => RuleScope::Exempt("the guest is down, and ran there a moment ago"),
         Restart | UndoStop | PutBack => RuleScope::Exempt("the guest is on that node already"),
@@ -27,10 +30,47 @@ fn ensure_targets_are_sound(intent: &Intent, view: &DecisionView) -> Result<(), 
         let mut faulty = find_faulty_targets(intent.case.map(|case| &case.node), view)?;
         refuse_target(*guest, node, faulty.remove(node))?;
     }
-    Ok(())
+    ensure_abort_covers_faults(intent, view)
 }
 
-/// The nodes that a fault rules out. A case's own node gets its guests back for the same reason as in `HaReturn`.
+fn ensure_abort_covers_faults(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    let Some(case) = intent.case else { return Ok(()) };
+    let Some((guest, _)) = intent.guests.iter().find(|(_, node)| node == &case.node) else { return Ok(()) };
+    ensure_no_fault_since_abort(*guest, case, view)
+}
+
+pub(crate) fn ensure_no_fault_since_abort(guest: GuestId, case: &Case, view: &DecisionView) -> Result<(), Wait> {
+    let obstacle = find_faults_since_abort(case, view)?.first().map(|fault| {
+        MigrationObstacle::new(
+            format!("{} began to fail after the abort", fault.key),
+            "check the part; the return goes on if the alert ends, and a repair is planned if it is confirmed",
+        )
+    });
+    refuse_target(guest, &case.node, obstacle)
+}
+
+/// The firing faults that drain the node of an aborted case, and of which the person who aborted it could not know.
+pub(crate) fn find_faults_since_abort<'v>(case: &Case, view: &'v DecisionView) -> Result<Vec<&'v Fault>, Wait> {
+    let Phase::GivingBack { why: CaseEnding::Aborted { .. }, since, .. } = &case.phase else { return Ok(Vec::new()) };
+    let aborted_at = case.owed.aborted_at.unwrap_or(*since);
+    let mut faults = view.blocking_faults(case)?;
+    faults.retain(|fault| view.does_fault_drain(fault) && has_begun_after(aborted_at, fault, case, view));
+    Ok(faults)
+}
+
+fn has_begun_after(aborted_at: Time, fault: &Fault, case: &Case, view: &DecisionView) -> bool {
+    if !case.faults.contains(&fault.key) {
+        let mut firing = fault.episodes.iter().filter(|episode| episode.is_firing());
+        return firing.all(|episode| episode.received_at > aborted_at);
+    }
+    // A known fault that goes on flapping is not new, or its case could never be aborted.
+    let had_ended = fault.episodes.iter().any(|episode| episode.ends_at.is_some_and(|end| end <= aborted_at));
+    let policy = view.rules.find_policy(&fault.policy);
+    had_ended && policy.is_some_and(|policy| latest_period_start(fault, policy, view.now) > aborted_at)
+}
+
+/// The nodes that a fault rules out. A case's own node is left out: it gets its guests back after its
+/// health checks have passed, or a person has aborted the case.
 pub(crate) fn find_faulty_targets(
     case_node: Option<&NodeName>,
     view: &DecisionView,

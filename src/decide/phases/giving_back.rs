@@ -12,7 +12,7 @@ use pitlane_model::time::age_at;
 use pitlane_model::wait::{CephWait, FlagWait, MaintenanceWait, RepairWait, Wait};
 
 use super::proving::return_to_technician;
-use super::{presence, recheck, work_hold};
+use super::{fault_after_abort, presence, recheck, work_hold};
 use crate::effects::{
     close_work_order, ensure_ha_failback_is_compatible, release_maintenance, release_noout, release_silence,
     return_guests, switch_off_locate_leds, try_abandon_locate_leds, wait_for_ha_storages,
@@ -37,6 +37,9 @@ pub(super) fn run_giving_back_phase(context: &mut CaseContext) -> Result<Phase, 
     // The LED and the silence must delay nothing but the closing of the case, so their results are checked last.
     let led_result = switch_off_locate_leds(context);
     let silence = release_silence(context);
+    if let Some(phase) = fault_after_abort::stop_return_for_later_fault(context)? {
+        return Ok(phase);
+    }
     if let CaseEnding::Retired { .. } = why {
         give_up_returns_to_node(context);
         try_abandon_locate_leds(context, "its node is retired");
@@ -120,6 +123,7 @@ pub(crate) fn prepare_new_drain(context: &mut CaseContext, reason: &str) -> Resu
             _ => GuestLocation::Away { node: guest.node.clone() },
         };
     }
+    context.case.owed.aborted_at = None;
     Ok(Phase::new_preparing(context.view.now))
 }
 

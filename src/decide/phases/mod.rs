@@ -2,6 +2,7 @@
 
 mod confirming;
 mod draining;
+mod fault_after_abort;
 mod giving_back;
 pub(crate) mod handed_over;
 mod health_checks;

@@ -96,6 +96,7 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
     }
     context.record_event(RepairEvent::Proved { soak: period });
     journal_replaced_osds(context);
+    context.case.owed.aborted_at = cancelled.as_ref().map(|cancellation| cancellation.at);
     let why = match cancelled {
         Some(c) => CaseEnding::Aborted { by: c.by, reason: c.reason },
         // Nothing was changed that would have to be undone.

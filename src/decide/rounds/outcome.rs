@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::case::rounds::{NodeWork, WorkStage};
-use pitlane_model::case::{CaseEnding, Phase};
+use pitlane_model::case::{CaseEnding, CaseOrigin, Phase};
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::journal::{CaseEvent, DrainEvent, JournalEvent, RepairEvent, ReturnEvent, UpdateEvent, WorkEvent};
 use pitlane_model::plan::{GuestFate, PlanEffect};
@@ -86,6 +86,7 @@ fn detach_unrepaired_faults(case: &mut CaseContext) {
 /// Updates the round from its case. Call it after the case is decided.
 pub(crate) fn update_round_from_case(turn: &mut RoundContext, case: &mut CaseContext) {
     detach_unrepaired_faults(case);
+    halt_if_case_became_repair(turn, case);
     let (Some(work), node) = (&case.case.work, &case.case.node) else { return };
     let Some(entry) = turn.round.node_mut(node) else { return };
     let skipped = entry.state != RoundNodeState::Waiting;
@@ -111,6 +112,21 @@ pub(crate) fn update_round_from_case(turn: &mut RoundContext, case: &mut CaseCon
     }
     if let Phase::Closed { ending, .. } = &case.case.phase {
         record_closed_case(turn, case, work, ending);
+    }
+}
+
+/// A fault that begins after an abort takes the case away from its round.
+fn halt_if_case_became_repair(turn: &mut RoundContext, context: &CaseContext) {
+    let case = &context.case;
+    let CaseOrigin::Alarm { fault } = &case.origin else { return };
+    let was_in_round = context.view.state.cases.iter().any(|old| old.id == case.id && old.belongs_to_round());
+    if !was_in_round || case.belongs_to_round() {
+        return;
+    }
+    let left_at = turn.round.node_mut(&case.node).and_then(|entry| entry.left_at.take());
+    turn.round.known_faults.insert(fault.clone());
+    if left_at.is_some() && !turn.round.status.is_stopping() {
+        turn.halt_round(format!("{fault} fails, so {} needs a repair", case.node), Some(case.node.clone()));
     }
 }
 

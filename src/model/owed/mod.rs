@@ -56,6 +56,9 @@ pub struct Owed {
     /// Set if the case's node went offline or rebooted during `GivingBack`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub recheck: Option<NodeRecheck>,
+    /// When the case was aborted, if that was before `GivingBack` began.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub aborted_at: Option<Time>,
 }
 
 /// The health checks that a node has to pass again before more guests return to it.

@@ -77,6 +77,9 @@ pub struct SafetyMonitor {
     /// From when each node counts as faulty. Like `permissions`, it is reported by the test.
     #[serde(skip)]
     pub faulty_since: BTreeMap<NodeName, Time>,
+    /// Like `faulty_since`, for the faults that began after the node's case was aborted.
+    #[serde(skip)]
+    pub faulty_after_abort: BTreeMap<NodeName, Time>,
     #[serde(skip)]
     pub permissions: Option<SimPermissions>,
     /// Each guest with the nodes that a drain took it from. A migration to one of them undoes that.
@@ -101,6 +104,7 @@ impl Default for SafetyMonitor {
             out_of_memory: BTreeSet::new(),
             lost_features: BTreeSet::new(),
             faulty_since: BTreeMap::new(),
+            faulty_after_abort: BTreeMap::new(),
             permissions: None,
             taken_from: BTreeSet::new(),
             recovered_guests: BTreeSet::new(),
@@ -174,6 +178,10 @@ impl SimCluster {
         self.assert_target_can_take_guest(call);
         if !self.safety.taken_from.contains(&(call.guest, call.target.clone())) {
             self.assert_some_drain_is_approved("a migration");
+            self.assert_faulty_target_is_last_choice(call.guest, &call.target);
+        } else if let Some(since) = self.safety.faulty_after_abort.get(&call.target)
+            && self.has_pitlane_had_time_to_notice(*since)
+        {
             self.assert_faulty_target_is_last_choice(call.guest, &call.target);
         }
         self.safety.taken_from.insert((call.guest, call.node.clone()));

@@ -119,6 +119,23 @@ pub(crate) fn return_guests(context: &mut CaseContext) -> Result<(), Wait> {
     }
 }
 
+/// Starts the guests that the case has left stopped on its node, and waits until they run or no try is left.
+pub(crate) fn start_stopped_guests_at_home(context: &mut CaseContext) -> Result<(), Wait> {
+    let cluster = context.view.cluster()?;
+    let mut guests = Vec::new();
+    for (id, debt) in context.case.owed.guests.clone() {
+        let Some(guest) = cluster.guests.get(&id) else { continue };
+        let is_home = guest.node == debt.home && debt.home == context.case.node;
+        let should_run = debt.was == PowerState::Running && !debt.is_settled();
+        let may_be_down = guest.power == PowerState::Stopped || may_be_shutting_down(context, id);
+        if is_home && should_run && may_be_down && !guest.ha {
+            complete_return(context, id, guest, &debt)?;
+            guests.push(id);
+        }
+    }
+    if guests.is_empty() { Ok(()) } else { Err(DrainWait::GuestsNotHome { guests }.into()) }
+}
+
 /// Whether pitlane has stopped waiting for a node, because it has been offline or out of the cluster for too long. This
 /// is never true for the case's own node, or for a node whose state is unknown.
 fn is_node_lost(context: &CaseContext, node: &NodeName) -> bool {
