@@ -78,6 +78,16 @@ pub(crate) fn check_intent(intent: &Intent, view: &DecisionView) -> Result<(), W
     })
 }
 
+/// Why the target is known to refuse an action that is only offered or printed. What is unread is checked when the
+/// action is sent.
+pub(crate) fn find_known_target_refusal(intent: &Intent, view: &DecisionView) -> Option<Wait> {
+    let rules: [Rule; 3] = [target_in_service::rule_for, target_fault::rule_for, room::rule_for];
+    rules.iter().find_map(|rule| match rule(intent.kind) {
+        RuleScope::Checked(check) => check(intent, view).err().filter(is_refusal_final),
+        RuleScope::Exempt(_) | RuleScope::Unrelated => None,
+    })
+}
+
 /// Whether waiting for another turn would not help, so that the action should be given up.
 pub(crate) fn is_refusal_final(refusal: &Wait) -> bool {
     matches!(

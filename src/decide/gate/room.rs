@@ -85,9 +85,9 @@ fn ensure_room_for_job(intent: &Intent, user: RoomUser, view: &DecisionView) -> 
     let arrival = find_arrival(intent, view)?.filter(|arrival| !arrival.is_memory_unknown);
     let GuestArrival { guest, to, need, unknown_disks, .. } =
         arrival.ok_or_else(|| unread_source_wait(ReadingSource::Guest))?;
-    unknown_disks.map_or(Ok(()), Err)?;
     let shortage = find_shortage(guest, &to, user, view, |room| room.find_shortage(&need))?;
-    refuse_target(guest, &to, shortage.map(|why| MigrationObstacle::new(why, "")))
+    refuse_target(guest, &to, shortage.map(|why| MigrationObstacle::new(why, "")))?;
+    unknown_disks.map_or(Ok(()), Err)
 }
 
 pub(crate) fn find_shortage_for_evacuation(

@@ -243,7 +243,7 @@ fn why_no_guest_may_move(outage: &Outage, cluster: &ClusterSnapshot, facts: &Rec
 }
 
 /// Work for a later date does not, and neither does a case that only waits for its work order to be closed.
-fn keeps_guests_away(case: &Case) -> bool {
+pub(super) fn keeps_guests_away(case: &Case) -> bool {
     case.is_holding_node() || (case.schedule.date.is_none() && !matches!(case.phase, Phase::GivingBack { .. }))
 }
 
@@ -274,6 +274,9 @@ fn find_movable_guest<'a>(
     let returning = ReturningGuest::new(restore, listed, &outage.node, facts);
     if let Some(storage) = returning.served_storage().filter(|_| returning.restarts_to_migrate()) {
         return Err(format!("it serves storage {storage}, and has to restart to move"));
+    }
+    if let Some(refusal) = returning.refusal_by_home(outage) {
+        return Err(refusal.to_string());
     }
     match returning.why_migration_would_be_refused().or_else(|| returning.why_old_disks_are_at_risk()) {
         Some(why) => Err(why),
@@ -313,14 +316,7 @@ fn plan_migration(
     if let Some(lock) = &returning.listed.lock {
         return Err(format!("it is locked ({lock})"));
     }
-    let job = RestoreJob {
-        id: format!("failback-{}-{guest}-{}", outage.since.strftime("%Y%m%d%H%M%S"), outage.failback.jobs_issued + 1),
-        node: returning.listed.node.clone(),
-        guest,
-        kind: returning.listed.kind,
-        copy: None,
-        steps: returning.migration_steps(),
-    };
+    let job = returning.migration_job(outage);
     match gate::check_intent(&Intent::of_restore_job(&job, ScriptPurpose::Failback(outage)), facts.view) {
         // The gate's last rule needs the storages, which are read for the turn that sends the stored job.
         Ok(()) | Err(Wait::Access(AccessWait::CannotSee { source: ReadingSource::Storages, .. })) => Ok(job),

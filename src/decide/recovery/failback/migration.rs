@@ -5,12 +5,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use pitlane_model::api::recovery::RecoveryInstruction;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, PowerState, storage_name_of_volume};
-use pitlane_model::recovery::{DataState, GuestRecoveryInfo, GuestRestore, MigrationMode, Outage, RestoreStep};
+use pitlane_model::recovery::{
+    DataState, GuestRecoveryInfo, GuestRestore, MigrationMode, Outage, RestoreJob, RestoreStep,
+};
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::format_list;
+use pitlane_model::wait::Wait;
 
-use super::automatic::automatic_failback_advice;
+use super::automatic::{automatic_failback_advice, keeps_guests_away};
 use super::cloudinit_volume_left_at_home;
+use crate::gate::{self, Intent, ScriptPurpose};
 use crate::ha;
 use crate::reading::Reading;
 use crate::recovery::commands::{self, StepPrinter};
@@ -39,6 +43,11 @@ pub(crate) fn migration_advice(
                 restore.recovery_info.id_and_name(),
                 listed.node
             );
+            others.push(RecoveryInstruction::new(text, []));
+            continue;
+        }
+        if let Some(refusal) = guest.refusal_by_home(outage) {
+            let text = format!("{} cannot move back yet: {refusal}.", restore.recovery_info.id_and_name());
             others.push(RecoveryInstruction::new(text, []));
             continue;
         }
@@ -92,6 +101,31 @@ impl<'a> ReturningGuest<'a> {
     ) -> Self {
         let now = facts.guests.get(&restore.recovery_info.guest).filter(|now| now.node == listed.node);
         Self { restore, listed, current: now.unwrap_or(&restore.recovery_info), home, facts }
+    }
+
+    pub(super) fn migration_job(&self, outage: &Outage) -> RestoreJob {
+        let guest = self.restore.recovery_info.guest;
+        let number = outage.failback.jobs_issued + 1;
+        RestoreJob {
+            id: format!("failback-{}-{guest}-{number}", outage.since.strftime("%Y%m%d%H%M%S")),
+            node: self.listed.node.clone(),
+            guest,
+            kind: self.listed.kind,
+            copy: None,
+            steps: self.migration_steps(),
+        }
+    }
+
+    /// What the gate has against the original node. During its repair, the advice is about the time afterwards.
+    pub(super) fn refusal_by_home(&self, outage: &Outage) -> Option<Wait> {
+        let view = self.facts.view;
+        let is_online = self.facts.nodes.get(self.home).is_some_and(|row| row.online);
+        let is_in_repair = view.state.cases.iter().any(|case| &case.node == self.home && keeps_guests_away(case));
+        if !is_online || is_in_repair {
+            return None;
+        }
+        let job = self.migration_job(outage);
+        gate::find_known_target_refusal(&Intent::of_restore_job(&job, ScriptPurpose::Failback(outage)), view)
     }
 
     /// A migration runs the guest's replication, even a disabled job, and that replaces the old disks on the original
@@ -247,7 +281,7 @@ impl<'a> ReturningGuest<'a> {
         all
     }
 
-    pub(super) fn migration_steps(&self) -> Vec<RestoreStep> {
+    fn migration_steps(&self) -> Vec<RestoreStep> {
         let copies_disks = self.restore.restore_plan.data != DataState::Whole || self.has_local_disks();
         let how = match self.current.kind {
             _ if self.listed.power == PowerState::Stopped => MigrationMode::Offline,
