@@ -66,6 +66,11 @@ impl StoryRunner {
                 self.restart_process();
                 Ok(())
             }
+            ["second-person"] => {
+                self.rules.policies.iter_mut().for_each(|policy| policy.respond.second_person = true);
+                self.restart_process();
+                Ok(())
+            }
             // Reload the configuration with a different calendar.
             ["hours", words @ ..] => {
                 crate::calendar_commands::apply_calendar_command(words, &mut self.rules)

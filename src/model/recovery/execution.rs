@@ -31,6 +31,9 @@ pub struct OutageExecution {
 pub struct GuestExecution {
     /// The plan as it was approved. pitlane runs no other.
     pub approved: Option<RestorePlan>,
+    /// One person alone gave the latest approval.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_single_approver: bool,
     /// Whether operators know that the guest waits for a further approval.
     pub is_offer_announced: bool,
     pub run: Option<JobRun>,

@@ -25,6 +25,9 @@ pub struct Failback {
     /// The order that waits for a second person.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub first_order: Option<FailbackOrder>,
+    /// One person alone gave the latest order.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_single_approver: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -55,6 +55,9 @@ pub(super) fn run_approved_recoveries(
     let Ok(cluster) = view.ensure_guests_visible().and(view.cluster()) else { return };
     let may_act = view.name_of_pausing_person_or_file().is_none() && scripts::why_script_is_not_used(view).is_none();
     for outage in outages.iter_mut() {
+        if !outage.is_cause_present() {
+            outage.execution.first_approval = None;
+        }
         for index in 0..outage.lines.len() {
             tracking::track_guest(outage, index, cluster, facts, decision);
             put_back::forget_settled_file(&mut outage.lines[index], cluster, view);

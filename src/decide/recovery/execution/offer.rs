@@ -6,6 +6,7 @@ use pitlane_model::recovery::{ExecutionEvent, GuestRestore, Outage, RestoreMetho
 use pitlane_model::state::TurnDecision;
 
 use super::{jobs, notices, put_back, scripts};
+use crate::approval::ApprovalRule;
 use crate::reading::{LastReading, Reading};
 use crate::recovery::backup_reading::is_waiting_for_backups;
 use crate::recovery::capacity::RecoveryCapacity;
@@ -134,7 +135,8 @@ pub(crate) fn approved_plan_if_still_good(
     (is_same_copy && has_room && capacity.is_target_still_usable(&as_approved)).then_some(as_approved.restore_plan)
 }
 
-/// Withdraws the guest's approval if the script cannot or need not recover it, or if its plan has changed.
+/// Withdraws the guest's approval if the script cannot or need not recover it, if its plan has changed, or if
+/// the policy has come to require a second person.
 pub(super) fn withdraw_outdated_approval(
     outage: &mut Outage,
     index: usize,
@@ -147,8 +149,11 @@ pub(super) fn withdraw_outdated_approval(
     if is_begun || is_waiting_for_backups(restore, outage, facts) {
         return;
     }
+    let lacks_second_person = restore.execution.is_queued()
+        && restore.execution.has_single_approver
+        && ApprovalRule::for_recovery(&outage.node, facts.view).needs_second_person;
     match who_recovers(restore, outage, facts) {
-        RecoveredBy::Script if approved.has_same_effect_as(&restore.restore_plan) => return,
+        RecoveredBy::Script if !lacks_second_person && approved.has_same_effect_as(&restore.restore_plan) => return,
         RecoveredBy::Script | RecoveredBy::Others => {}
         RecoveredBy::Person(why) => {
             let guest = restore.recovery_info.guest;

@@ -70,6 +70,7 @@ pub(crate) fn record_approval(
         if let Some((_, plan)) = plans.iter().find(|(guest, _)| *guest == restore.recovery_info.guest) {
             restore.execution.withdraw_approval();
             restore.execution.approved = Some(plan.clone());
+            restore.execution.has_single_approver = second.is_none();
             restore.execution.is_offer_announced = false;
         }
     }

@@ -100,7 +100,8 @@ fn approve_order(outage: &mut Outage, order: FailbackOrder, facts: &RecoveryFact
                  {SECOND_PERSON_WITHIN}"
             ))
         }
-        Approvers::Complete { .. } => {
+        Approvers::Complete { second, .. } => {
+            outage.failback.has_single_approver = second.is_none();
             outage.failback.first_order = None;
             Ok(())
         }
@@ -143,11 +144,16 @@ pub(crate) fn advance_failback(
     let is_paused = view.name_of_pausing_person_or_file().is_some();
     // If unknown, no job begins or ends.
     let Ok(cluster) = view.ensure_guests_visible().and(view.cluster()) else { return };
+    if !cluster.is_online(&outage.node) {
+        outage.failback.first_order = None;
+    }
     if !outage.failback.is_running() {
         return;
     }
     if let Some(why) = why_no_guest_may_move(outage, cluster, facts) {
         call_off_failback(outage, why, facts, decision);
+    } else if outage.failback.has_single_approver && ApprovalRule::for_order(&outage.node, view).needs_second_person {
+        call_off_failback(outage, "the policy requires two people, and one gave the order".to_owned(), facts, decision);
     }
     // The next migration begins a turn later, when the list of guests shows where this one has ended.
     if outage.failback.current.is_some() {

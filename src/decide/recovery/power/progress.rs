@@ -33,6 +33,9 @@ pub(in crate::recovery) fn advance_power_order(
         PowerOrderState::NeedsSecondPerson if is_overdue(&order, view) => {
             Err("no second person gave the same order in time, so nothing was sent".to_owned())
         }
+        PowerOrderState::NeedsSecondPerson if has_node_come_back(&order, outage) => {
+            Err("the node came back before a second person gave the order, so nothing was sent".to_owned())
+        }
         PowerOrderState::Accepted => {
             send_command_if_allowed(&order, outage, facts, view, actions).map_err(|why| why + "; nothing was sent")
         }
@@ -52,6 +55,12 @@ pub(in crate::recovery) fn advance_power_order(
         }
     }
     store_and_journal_order(order, outage, view, decision);
+}
+
+/// An order is about the failure that its operator saw, and not about the next one.
+fn has_node_come_back(order: &PowerOrder, outage: &Outage) -> bool {
+    let requires_offline_node = order.to == OnOff::Off && order.may_stop.is_none();
+    if requires_offline_node { !outage.is_node_offline() } else { !outage.is_cause_present() }
 }
 
 /// An order from the future was given before the clock was set back, so its age is unknown.
