@@ -48,6 +48,9 @@ fn format_case_state(view: &CaseView) -> String {
     let now = view.now;
     let age = text::format_age(now, case.phase.since());
     let mut out = format!("Case {} of {}: {}, {age}\n", case.id, case.node, case.phase_label());
+    if case.is_open() {
+        out.extend(case.owed.describe_down_guests().map(|down| format!("Warning: {down}.\n")));
+    }
     out.extend(case.wait.iter().map(next_steps::format_wait));
     if let Some(hold) = case.conversation.hold().filter(|hold| case.is_open() && case.wait.as_ref() != Some(hold)) {
         out.push_str(&format!("Also waits: {hold}.\n"));

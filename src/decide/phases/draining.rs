@@ -12,8 +12,8 @@ use super::presence::detect_node_death;
 use crate::cluster_needs::{obstacle_to_power_off, served_storage};
 use crate::effects::{
     check_ha_guests_still_fit, evacuate_guests, fail_over_mgr, hold_noout, hold_silence, keep_node_in_ha_maintenance,
-    migrate_canary_and_make_room, record_guest_homes, track_migrations, wait_until_down_guests_reported,
-    warn_on_work_order,
+    migrate_canary_and_make_room, record_guest_homes, restart_guests_on_home_node, track_migrations,
+    wait_until_down_guests_reported, warn_on_work_order,
 };
 use crate::emptiness;
 use crate::gate::second_failure;
@@ -57,6 +57,8 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
         // Running migrations finish despite the second failure, and their arrival is journaled.
         if context.ensure_not_observe_only().is_ok() {
             track_migrations(context)?;
+            // The failed node may have been a container's target. The second failure is the more important wait.
+            let _ = restart_guests_on_home_node(context);
         }
         return Err(wait);
     }

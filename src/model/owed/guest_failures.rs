@@ -2,7 +2,9 @@
 
 use serde::{Deserialize, Serialize};
 
+use super::Owed;
 use crate::ids::NodeName;
+use crate::text::words::format_guest_ids;
 use crate::time::Time;
 
 /// The failed migrations of one guest within one phase.
@@ -42,4 +44,15 @@ pub enum GuestProblem {
     Down,
     /// The guest is off. As far as pitlane knows, its owner or the guest itself shut it down.
     Off,
+}
+
+impl Owed {
+    /// Names the guests that should run and do not: `guest 101 does not run`.
+    pub fn describe_down_guests(&self) -> Option<String> {
+        // Every migration freezes its guest for a moment.
+        let down = self.unhealthy.iter().filter(|(_, guest)| guest.told || guest.how == GuestProblem::Down);
+        let guests: Vec<_> = down.map(|(id, _)| *id).collect();
+        let verb = if guests.len() == 1 { "does" } else { "do" };
+        (!guests.is_empty()).then(|| format!("{} {verb} not run", format_guest_ids(&guests)))
+    }
 }

@@ -2,7 +2,7 @@
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{Guest, PowerState, PveTask};
+use pitlane_model::observed::{Guest, GuestKind, PowerState, PveTask};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
@@ -50,7 +50,9 @@ pub(super) fn should_be_running(context: &CaseContext, id: GuestId, guest: &Gues
 pub(super) fn is_stop_caused_by_case(context: &CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> bool {
     match &debt.at {
         GuestLocation::OnNode => {
-            context.last_attempt(&StepKey::MoveBack(id)).is_some() || has_node_rebooted(context, &guest.node)
+            context.last_attempt(&StepKey::MoveBack(id)).is_some()
+                || has_node_rebooted(context, &guest.node)
+                || was_stopped_for_failed_move(context, id, guest)
         }
         GuestLocation::Leaving { .. } | GuestLocation::Returning { .. } => true,
         GuestLocation::Away { .. } => {
@@ -60,6 +62,12 @@ pub(super) fn is_stop_caused_by_case(context: &CaseContext, id: GuestId, guest: 
         }
         GuestLocation::ShutDown | GuestLocation::Home | GuestLocation::Stays { .. } => false,
     }
+}
+
+/// Proxmox stops a container to move it, and may leave it stopped if the move fails.
+fn was_stopped_for_failed_move(context: &CaseContext, id: GuestId, guest: &Guest) -> bool {
+    let is_before_handover = matches!(context.case.phase, Phase::Preparing { .. } | Phase::Draining { .. });
+    guest.kind == GuestKind::Lxc && is_before_handover && context.case.owed.tries.contains_key(&id)
 }
 
 /// Whether the node has booted since the case became active.

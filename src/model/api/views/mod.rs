@@ -202,8 +202,12 @@ impl CaseListEntry {
     pub fn from_case(case: &Case, now: Time) -> Self {
         let text = match (&case.phase, &case.wait) {
             (crate::case::Phase::Closed { ending, .. }, _) => join_into_one_line(&ending.to_string()),
-            (_, Some(wait)) => join_into_one_line(&wait.to_string()),
-            (_, None) => String::new(),
+            (_, Some(wait)) => {
+                // The guests come first, because a list cuts the text to its width.
+                let down = case.owed.describe_down_guests().map(|down| down + "; ").unwrap_or_default();
+                join_into_one_line(&format!("{down}{wait}"))
+            }
+            (_, None) => case.owed.describe_down_guests().unwrap_or_default(),
         };
         Self {
             id: case.id,
