@@ -18,7 +18,7 @@ use super::rates::MigrationRates;
 use super::record::{Record as _, RecordWrite};
 use super::recovery::{
     AutomaticRecoveryStage, CardCounts, GuestTakeover, Outage, PowerCall, RestoreCall, RestoreTest, RestoreTestLedger,
-    VendorCase, VendorEntry,
+    SignsOfLife, VendorCase, VendorEntry,
 };
 use super::request::{OperatorRequest, RequestReply};
 use super::rounds::Round;
@@ -126,6 +126,10 @@ impl StoredState {
 
     /// The most urgent fact about the outage's node.
     pub fn outage_headline(&self, outage: &Outage) -> String {
+        let takeover = self.takeovers.iter().find(|takeover| takeover.node == outage.node);
+        if let Some(takeover) = takeover.filter(|one| one.signs == SignsOfLife::Paged && outage.is_node_offline()) {
+            return takeover.describe_risk_while_offline();
+        }
         match self.guests_that_may_run_twice(&outage.node) {
             Some(guests) => {
                 let guests: Vec<GuestId> = guests.iter().copied().collect();

@@ -21,7 +21,7 @@ pub(super) async fn find_answering_nodes(
     previous: &Observed,
 ) -> BTreeMap<NodeName, String> {
     let mut probes = Vec::new();
-    for node in pitlane_decide::recovery::plan_node_probes(state, previous) {
+    for node in pitlane_decide::recovery::plan_node_probes(state, previous, ports.clock.now()) {
         probes.push(async move { Some((node.clone(), probe_node(ports, node).await?)) });
     }
     join_all(probes).await.into_iter().flatten().collect()

@@ -1,10 +1,11 @@
 //! A guest is taken from an offline node only with evidence that the node is off. It would run twice otherwise.
+//! The same holds for each node from which it was taken earlier, until that node has rebooted.
 
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
 
 use super::{ActionDetail, ActionKind, Intent, RuleScope, ScriptPurpose};
-use crate::recovery::{ensure_node_is_silent, may_run_recovery_commands};
+use crate::recovery::{ensure_no_former_node_runs_guest, ensure_node_is_silent, may_run_recovery_commands};
 use crate::view::{DecisionView, unread_source_wait};
 
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
@@ -20,11 +21,11 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
 /// If only a storage has failed, the job itself stops the guest.
 fn ensure_guest_cannot_run_on_failed_node(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
     let source = ReadingSource::Node;
-    let ActionDetail::Script(_, ScriptPurpose::Recover(outage, _)) = intent.detail else {
+    let ActionDetail::Script(job, ScriptPurpose::Recover(outage, _)) = intent.detail else {
         return Err(unread_source_wait(source));
     };
     if may_run_recovery_commands(outage, view) {
-        return Ok(());
+        return ensure_no_former_node_runs_guest(job.guest, outage, view);
     }
     // The node's own answer is the more useful reason.
     ensure_node_is_silent(&outage.node, view)?;

@@ -11,7 +11,7 @@ use pitlane_model::observation::Observed;
 use pitlane_model::observed::{
     ClusterLayout, CorosyncVotes, GuestDetail, GuestKind, GuestStorages, ReplicationJob, StorageDefinition,
 };
-use pitlane_model::recovery::{GuestTakeover, PowerOrderState};
+use pitlane_model::recovery::{GuestTakeover, PowerOrderState, SignsOfLife};
 use pitlane_model::rules::{AutomationMode, Rules};
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
@@ -95,6 +95,7 @@ fn a_node_that_was_never_off_gets_no_guest() {
         offline_since,
         rejoined_at: None,
         paged_uptime_secs: None,
+        signs: SignsOfLife::Silent,
     };
     let state = StoredState { takeovers: vec![takeover], ..StoredState::default() };
     for kind in [HaReturn, MoveBack] {

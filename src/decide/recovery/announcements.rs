@@ -92,6 +92,8 @@ pub(crate) fn recovery_forecast_for_customers(
     let mut recovery_times = forecast::forecast_recovery(outage, earlier_outages, facts.view.now, facts);
     let cleared = power_off_evidence::may_run_recovery_commands(outage, facts.view);
     for restore in outage.lines.iter().filter(|restore| restore.progress == RestoreProgress::Waiting) {
+        let cleared =
+            cleared && super::ensure_no_former_node_runs_guest(restore.recovery_info.guest, outage, facts.view).is_ok();
         if !outage.affects_guest(&restore.recovery_info) || !(cleared || restore.restore_plan.way == RestoreMethod::Ha)
         {
             recovery_times.remove(&restore.recovery_info.guest);
@@ -144,11 +146,10 @@ fn post_status_update(
     let announcement = if over {
         Some((EtaStatus::Unknown, now))
     } else {
-        new_end_time_to_announce(
-            &outage.posted,
-            time_when_all_guests_recovered(outage.guests_still_down(), recovery_times),
-            now,
-        )
+        // With no guest down, the outage is open because one may run twice, and nobody knows for how long.
+        let has_guest_down = outage.guests_still_down().next().is_some();
+        let estimate = time_when_all_guests_recovered(outage.guests_still_down(), recovery_times);
+        new_end_time_to_announce(&outage.posted, estimate.filter(|_| has_guest_down), now)
     };
     let Some((eta, ends)) = announcement.filter(|_| last.is_none_or(|last| last.is_open() || last.by.is_none())) else {
         return;

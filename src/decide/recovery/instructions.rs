@@ -294,6 +294,9 @@ impl InstructionBuilder<'_> {
         let cluster = self.facts.view.cluster().if_known("no recovery command is offered without the cluster");
         let row = cluster.and_then(|cluster| cluster.guests.get(&id));
         let unlisted = cluster.is_some() && row.is_none();
+        if let Some(why) = self.why_start_is_withheld(restore, row) {
+            return (GuestRestoreState::Waits, RecoveryInstruction::new(format!("Do not start it: {why}."), []));
+        }
         // Once the guest's own disks are back, they are newer than any backup or replica. A recovery from such a copy
         // then continues only if it is already running.
         let goes_on = |row: &&Guest| {
@@ -333,6 +336,20 @@ impl InstructionBuilder<'_> {
         let steps = steps::recovery_steps(restore, target, !unlisted, lock.is_some(), self.outage, self.facts);
         let block = commands::shell_block_for_steps(recovery_info, target, &steps);
         self.comment_out_unsafe_commands(RecoveryInstruction::new(format!("{first}As root on {target}:"), block))
+    }
+
+    fn why_start_is_withheld(&self, restore: &GuestRestore, listed_guest: Option<&Guest>) -> Option<String> {
+        let outage = self.outage;
+        if restore.progress.running_since().is_some() {
+            return None;
+        }
+        if let Err(wait) = super::ensure_no_former_node_runs_guest(restore.recovery_info.guest, outage, self.facts.view)
+        {
+            return Some(format!("{wait}. Reboot that node first, or switch it off and confirm that"));
+        }
+        let has_arrived = restore.progress.started_at().is_some() && listed_guest.is_some_and(|listed| !listed.ha);
+        (has_arrived && outage.is_node_offline() && !self.may_run_commands)
+            .then(|| format!("there is no evidence that {} is off", outage.node))
     }
 
     fn comment_out_unsafe_commands(&self, mut advice: RecoveryInstruction) -> (GuestRestoreState, RecoveryInstruction) {

@@ -57,7 +57,7 @@ pub use card_cache::{CardCache, CardWork};
 pub use catalog::{CatalogReadPlan, CatalogReadings};
 use facts::RecoveryFacts;
 pub(super) use failback::old_cloudinit_warnings;
-pub(crate) use never_off::ensure_rebooted_since_takeover;
+pub(crate) use never_off::{ensure_no_former_node_runs_guest, ensure_rebooted_since_takeover};
 pub(crate) use node_answers::ensure_node_is_silent;
 pub use node_answers::plan_node_probes;
 pub(super) use outages::OutageTracker;
@@ -82,6 +82,10 @@ pub fn plan_outage_reads(state: &StoredState, read_plan: &mut ReadPlan) {
             read_plan.bmc.insert(outage.node.clone());
             read_plan.inventory.insert(outage.node.clone());
         }
+    }
+    for takeover in state.takeovers.iter().filter(|one| one.rejoined_at.is_none() && one.signs.may_run_guests()) {
+        read_plan.bmc.insert(takeover.node.clone());
+        read_plan.inventory.insert(takeover.node.clone());
     }
     for outage in &state.outages {
         failback::automatic::plan_failback_reads(outage, state, read_plan);

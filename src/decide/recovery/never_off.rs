@@ -1,29 +1,34 @@
 //! Detects a node that rejoins without a reboot after running guests were taken from it. Their processes still run
 //! there, and Proxmox does not list a process whose configuration file has left the node. Only the uptime shows it.
+//! A node that stays outside the cluster has no listed uptime, so there its answers and its BMC count.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use pitlane_model::ids::NodeName;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::RecoveryEvent;
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
-use pitlane_model::observed::ClusterSnapshot;
+use pitlane_model::observed::{ClusterSnapshot, PowerState};
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::GuestTakeover;
+use pitlane_model::recovery::{GuestTakeover, Outage, SignsOfLife};
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::wait::{AccessWait, ClusterWait, ReadingSource, Wait};
 
+use super::node_answers::{ensure_node_is_silent, updated_signs_of_life};
 use super::notices::{OVER_SUBJECT, add_recovery_notice};
 use crate::notices::add_journal_entry;
 use crate::notices::case_texts::notice_text;
+use crate::reading::Reading;
 use crate::view::DecisionView;
 
 /// How long Proxmox lists a node's last report. A node that reboots within this time can rejoin with its old uptime.
 const REPORT_TTL: Duration = Duration::from_secs(300);
 /// How long it takes until all members list a node's current uptime. Nodes report every ten seconds.
 const REPORT_LAG: Duration = Duration::from_secs(20);
+/// A node that boots answers shortly before it joins the cluster, which then lists its uptime.
+const JOINS_WITHIN: Duration = Duration::from_secs(30);
 
 enum UptimeFinding {
     Offline,
@@ -46,9 +51,55 @@ pub(crate) fn ensure_rebooted_since_takeover(node: &NodeName, view: &DecisionVie
     }
 }
 
+/// Checks that no node from which the guest was taken before this outage may still run it.
+pub(crate) fn ensure_no_former_node_runs_guest(
+    guest: GuestId,
+    outage: &Outage,
+    view: &DecisionView,
+) -> Result<(), Wait> {
+    let of_other_nodes = view.state.takeovers.iter().filter(|takeover| takeover.node != outage.node);
+    of_other_nodes
+        .filter(|takeover| takeover.guests.contains(&guest))
+        .try_for_each(|takeover| ensure_old_processes_are_gone(takeover, view))
+}
+
+/// Whether a guest that was taken from the node runs elsewhere, and may run on the node too.
+pub(super) fn may_guest_run_twice(node: &NodeName, view: &DecisionView) -> bool {
+    current_takeover(node, view).is_some_and(|takeover| {
+        has_guest_running_elsewhere(&takeover, view) && ensure_old_processes_are_gone(&takeover, view).is_err()
+    })
+}
+
+/// Whether the node may still run a guest that was taken from it.
+pub(super) fn may_run_taken_guests(node: &NodeName, view: &DecisionView) -> bool {
+    current_takeover(node, view).is_some_and(|takeover| ensure_old_processes_are_gone(&takeover, view).is_err())
+}
+
+fn ensure_old_processes_are_gone(takeover: &GuestTakeover, view: &DecisionView) -> Result<(), Wait> {
+    let node = &takeover.node;
+    if view.cluster().is_known_and("nothing is recovered without the cluster", |cluster| cluster.is_online(node)) {
+        return ensure_rebooted_since_takeover(node, view);
+    }
+    if takeover.signs != SignsOfLife::PowerCycled {
+        ensure_node_is_silent(node, view)?;
+    }
+    if takeover.signs.may_run_guests() {
+        let why = PortError::NotFound(format!("there is no evidence that {node} is off"));
+        return Err(AccessWait::CannotSee { source: ReadingSource::Node, why: UnseenReason::Unknown(why) }.into());
+    }
+    Ok(())
+}
+
+fn has_guest_running_elsewhere(takeover: &GuestTakeover, view: &DecisionView) -> bool {
+    view.cluster().is_known_and("no outage ends without the cluster", |cluster| {
+        let mut listed = takeover.guests.iter().filter_map(|guest| cluster.guests.get(guest));
+        listed.any(|row| row.node != takeover.node && row.power == PowerState::Running)
+    })
+}
+
 /// Stores which guests were taken from which node, pages if such a node was never off, and forgets it once it has
 /// rebooted or left the cluster.
-pub(super) fn track_takeovers(view: &DecisionView, decision: &mut TurnDecision) {
+pub(super) fn track_takeovers(outages: &[Outage], view: &DecisionView, decision: &mut TurnDecision) {
     // If unknown, what is recorded stays.
     let Ok(cluster) = view.cluster() else { return };
     let stored = &view.state.takeovers;
@@ -61,11 +112,27 @@ pub(super) fn track_takeovers(view: &DecisionView, decision: &mut TurnDecision) 
         }
         let Some(mut takeover) = current_takeover(node, view) else { continue };
         match judge_uptime(&takeover, cluster, view.now) {
-            UptimeFinding::Offline => takeover.rejoined_at = None,
+            UptimeFinding::Offline => {
+                takeover.rejoined_at = None;
+                if let Some(outage) = outages.iter().rfind(|outage| &outage.node == node) {
+                    takeover.signs = updated_signs_of_life(takeover.signs, outage, view);
+                }
+                if takeover.signs.may_run_guests() {
+                    page_about_answer_once(&mut takeover, view, decision);
+                } else if stored.iter().any(|old| &old.node == node && old.signs == SignsOfLife::Paged) {
+                    report_power_off(&takeover, view, decision);
+                    takeover.paged_uptime_secs = None;
+                }
+            }
             UptimeFinding::Unknown => {}
-            UptimeFinding::NeverOff { uptime_secs } => page_once(&mut takeover, uptime_secs, view, decision),
-            UptimeFinding::Rebooted => {
+            UptimeFinding::NeverOff { uptime_secs } => {
+                page_once(&mut takeover, uptime_secs, view, decision);
                 if takeover.paged_uptime_secs.is_some() {
+                    takeover.signs = SignsOfLife::Paged;
+                }
+            }
+            UptimeFinding::Rebooted => {
+                if takeover.paged_uptime_secs.is_some() || takeover.signs == SignsOfLife::Paged {
                     report_reboot(&takeover, view, decision);
                 }
                 decision.records.push(takeover.to_removal());
@@ -96,6 +163,7 @@ fn current_takeover(node: &NodeName, view: &DecisionView) -> Option<GuestTakeove
                     offline_since,
                     rejoined_at: None,
                     paged_uptime_secs: None,
+                    signs: SignsOfLife::Silent,
                 };
                 takeover.get_or_insert_with(new).guests.insert(guest);
             }
@@ -148,6 +216,31 @@ fn page_once(takeover: &mut GuestTakeover, uptime_secs: u64, view: &DecisionView
     );
     add_recovery_notice(text, Some(node), true, view, decision);
     add_journal_entry(view, decision, event);
+}
+
+fn page_about_answer_once(takeover: &mut GuestTakeover, view: &DecisionView, decision: &mut TurnDecision) {
+    let SignsOfLife::Answered { at, .. } = takeover.signs else { return };
+    if age_at(view.now, at) < JOINS_WITHIN || !has_guest_running_elsewhere(takeover, view) {
+        return;
+    }
+    takeover.signs = SignsOfLife::Paged;
+    let node = &takeover.node;
+    let does = "stops no guest. The node is outside the cluster, and nothing shows that it has rebooted.";
+    let todo = format!(
+        "unless you know that it has rebooted, switch it off at once: pitlane recovery power-off {node}, or by hand \
+         and then pitlane recovery off {node} --serial SERIAL"
+    );
+    let text =
+        notice_text(Page, &notice_subject(takeover, "answers"), takeover.describe_risk_while_offline(), does, todo);
+    add_recovery_notice(text, Some(node), true, view, decision);
+}
+
+fn report_power_off(takeover: &GuestTakeover, view: &DecisionView, decision: &mut TurnDecision) {
+    let title = format!("{} is off, so no guest runs twice", takeover.node);
+    let does = "pages you if the node answers again without a reboot.";
+    let todo = "check the disks of the guests that ran twice".to_owned();
+    let text = notice_text(Tell, &notice_subject(takeover, OVER_SUBJECT), title, does, todo);
+    add_recovery_notice(text, Some(&takeover.node), true, view, decision);
 }
 
 fn report_reboot(takeover: &GuestTakeover, view: &DecisionView, decision: &mut TurnDecision) {

@@ -6,18 +6,22 @@ use std::time::Duration;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observation::Observed;
 use pitlane_model::on_off::OnOff;
-use pitlane_model::recovery::{Outage, RecoveryRequest};
+use pitlane_model::recovery::{GuestTakeover, Outage, RecoveryRequest, SignsOfLife};
 use pitlane_model::request::RequestKind;
 use pitlane_model::state::StoredState;
-use pitlane_model::time::age_at;
+use pitlane_model::time::{Time, age_at};
 use pitlane_model::wait::{ClusterWait, Wait};
 
-use super::power_off_evidence::verified_power_state_or_reason;
+use super::power_off_evidence::{name_of_source_proving_power_off, verified_power_state_or_reason};
 use crate::reading::LastReading;
 use crate::view::DecisionView;
 
 /// A node that is cut off answers until its watchdog resets it, which takes up to 70 s. A probe adds a few seconds.
 const WATCHDOG_DEADLINE: Duration = Duration::from_secs(80);
+/// How often a node is asked once no guest waits. Asking a dead node delays the turn.
+const ROUTINE_PROBE_SECS: i64 = 60;
+/// Covers the previous observation, during which a new interval may have begun.
+const OBSERVATION_SECS: i64 = 5;
 
 /// Checks that a failed node has not answered in this turn. Silence alone does not prove that it is off.
 pub(crate) fn ensure_node_is_silent(node: &NodeName, view: &DecisionView) -> Result<(), Wait> {
@@ -27,8 +31,9 @@ pub(crate) fn ensure_node_is_silent(node: &NodeName, view: &DecisionView) -> Res
     }
 }
 
-/// Returns the nodes to ask for a sign of life: all for which the next turn may rely on their being off.
-pub fn plan_node_probes<'a>(state: &'a StoredState, previous: &Observed) -> BTreeSet<&'a NodeName> {
+/// Returns the nodes to ask for a sign of life: all for which the next turn may rely on their being off, and
+/// at intervals those from which guests were taken.
+pub fn plan_node_probes<'a>(state: &'a StoredState, previous: &Observed, now: Time) -> BTreeSet<&'a NodeName> {
     let had_quorum = previous.pve.first.last_known("more nodes are probed").is_some_and(|cluster| cluster.quorate);
     // A request can reopen the recovery of a guest.
     let has_request = state.requests.iter().any(|request| matches!(request.ask, RequestKind::Recovery(_)));
@@ -41,7 +46,33 @@ pub fn plan_node_probes<'a>(state: &'a StoredState, previous: &Observed) -> BTre
         RequestKind::Recovery(RecoveryRequest::Off { node, .. }) => Some(node),
         _ => None,
     });
-    state.outages.iter().filter(needs_probe).map(|outage| &outage.node).chain(being_confirmed).collect()
+    let previous_interval = (previous.at.as_second() - OBSERVATION_SECS) / ROUTINE_PROBE_SECS;
+    let is_routine_probe_due = now.as_second() / ROUTINE_PROBE_SECS != previous_interval;
+    let is_watched = |takeover: &&GuestTakeover| {
+        let is_offline = state.outages.iter().any(|outage| outage.node == takeover.node && outage.is_node_offline());
+        let mut lines = state.outages.iter().flat_map(|outage| &outage.lines);
+        let has_open_guest =
+            lines.any(|restore| restore.progress.is_open() && takeover.guests.contains(&restore.recovery_info.guest));
+        is_offline && (is_routine_probe_due || has_open_guest || takeover.signs.may_run_guests())
+    };
+    let watched = state.takeovers.iter().filter(is_watched).map(|takeover| &takeover.node);
+    state.outages.iter().filter(needs_probe).map(|outage| &outage.node).chain(being_confirmed).chain(watched).collect()
+}
+
+/// Adds this turn's answer and evidence to what is known about an offline node from which guests were taken.
+pub(super) fn updated_signs_of_life(signs: SignsOfLife, outage: &Outage, view: &DecisionView) -> SignsOfLife {
+    use SignsOfLife::*;
+    let power = verified_power_state_or_reason(&outage.node, view);
+    let is_answering = ensure_node_is_silent(&outage.node, view).is_err();
+    match signs {
+        PowerCycled => PowerCycled,
+        PoweredOff | Answered { was_powered_off: true, .. } if power == Ok(OnOff::On) => PowerCycled,
+        Silent | PoweredOff if is_answering => Answered { at: view.now, was_powered_off: signs == PoweredOff },
+        _ if name_of_source_proving_power_off(outage, view).is_none() => signs,
+        _ if power == Ok(OnOff::Off) && !outage.refuted.bmc => PoweredOff,
+        PoweredOff => PoweredOff,
+        Silent | Answered { .. } | Paged => Silent,
+    }
 }
 
 /// Discards the evidence that a node's answer contradicts, so that it does not count again if the node falls silent.

@@ -112,7 +112,9 @@ pub(crate) fn add_outage_notice(
         JournalEvent::Recovery(RecoveryEvent::OffProofLost { .. }) if at_work && is_approved => (
             Page,
             "unproved",
-            "begins no further guest, and withholds the recovery commands. Jobs that have begun go on.".to_owned(),
+            "begins no further guest, and withholds the recovery commands. A restore that has begun goes on, but its \
+             guest is not started."
+                .to_owned(),
             format!("make sure that {node} is off; see {plan}"),
         ),
         JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }) if at_work && is_approved => (

@@ -52,6 +52,7 @@ pub(crate) struct OutageTracker<'a> {
 
 pub fn needs_recovery_catalog(state: &StoredState, cluster: Option<&ClusterSnapshot>) -> bool {
     !state.outages.is_empty()
+        || !state.takeovers.is_empty()
         || state.requests.iter().any(|request| matches!(request.ask, RequestKind::Recovery(_)))
         || cluster.is_some_and(|cluster| nodes_with_possible_outage(cluster).next().is_some())
         || cluster.is_some_and(|cluster| rebooted_nodes_with_guests_down(cluster).next().is_some())
@@ -76,7 +77,11 @@ impl<'a> OutageTracker<'a> {
         let mut outages: Vec<_> = view.state.outages.iter().filter(is_kept).cloned().collect();
         // If unknown, the stored outages stay as they are.
         if let (Some(facts), Ok(cluster)) = (&facts, view.ensure_guests_visible().and(view.cluster())) {
-            for node in nodes_with_possible_outage(cluster) {
+            // Even without guests, such a node needs an outage, which holds the evidence that it is off.
+            let taken_from = view.state.takeovers.iter().map(|takeover| &takeover.node);
+            let watched: Vec<&NodeName> =
+                taken_from.filter(|node| cluster.nodes.get(*node).is_some_and(|row| !row.online)).collect();
+            for node in nodes_with_possible_outage(cluster).chain(watched.iter().copied()) {
                 if !outages.iter().any(|outage| &outage.node == node && !outage.only_failback_remains()) {
                     let unnoticed = if cluster.is_online(node) { STORAGE_STATUS_TTL } else { Duration::ZERO };
                     outages.push(Outage::new(node.clone(), view.now.checked_sub(unnoticed).or_fallback(view.now)));
@@ -89,13 +94,14 @@ impl<'a> OutageTracker<'a> {
             outages.retain(|outage| {
                 outage.response.is_reported()
                     || (outage.is_cause_present() && outage.guests_still_down().next().is_some())
+                    || watched.contains(&&outage.node)
                     || has_unstarted_guest(outage, cluster, facts)
             });
             add_outages_of_rebooted_nodes(&mut outages, cluster, facts);
         }
         super::lost_quorum::expire_power_off_confirmations(&mut outages, view);
         super::node_answers::discard_refuted_evidence(&mut outages, view);
-        super::never_off::track_takeovers(view, decision);
+        super::never_off::track_takeovers(&outages, view, decision);
         Self { view, facts, outages }
     }
 
@@ -304,7 +310,7 @@ fn track_outage_end(outage: &mut Outage, facts: &RecoveryFacts, decision: &mut T
     }
     if outage.guests_still_down().next().is_some() {
         outage.over_at = None;
-    } else if outage.over_at.is_none() {
+    } else if outage.over_at.is_none() && !super::never_off::may_guest_run_twice(&node, view) {
         outage.over_at = Some(view.now);
         let ran = outage.lines.iter().filter(|restore| restore.recovery_info.runs);
         let guests = ran

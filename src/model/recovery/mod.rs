@@ -49,7 +49,7 @@ pub use restore_job::{
 pub use restore_plan::{DataState, RestoreMethod, RestorePlan, StartDoubt};
 pub use restore_progress::RestoreProgress;
 pub use restore_step::{BackupSearch, DiskEntry, MigrationMode, RestoreStep};
-pub use takeover::GuestTakeover;
+pub use takeover::{GuestTakeover, SignsOfLife};
 pub use test_events::{RestoreTestChange, RestoreTestEvent};
 pub use test_ledger::{CopyMaker, CopyRemoval, Postponement, RestoreTestLedger, SpentTest, TestCopy, TestCopyPhase};
 pub use test_result::{AutomaticTestDetails, PastRestoreTest, RestoreTest, RestoreTestResult};

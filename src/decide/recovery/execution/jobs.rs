@@ -55,14 +55,14 @@ pub(super) fn stages_of_recovery(restore: &GuestRestore, outage: &Outage, facts:
         Some(giver) => split_between_nodes(all, giver, target),
         None => vec![(target.clone(), all)],
     };
-    if !outage.is_node_offline() {
+    if restore.recovery_info.runs || !outage.is_node_offline() {
         end_job_after_restore(&mut stages);
     }
     stages
 }
 
-/// A storage may return during the restore, with disks that are newer than the backup. The script sees only the return
-/// of a node, so the start is a job of its own, which is called off in that case.
+/// During the restore, a storage may return with newer disks, or a node that counted as off may answer. The script sees
+/// neither, and cannot cancel a recovery that runs. So the start is a job of its own, which has to pass the gate.
 fn end_job_after_restore(stages: &mut Vec<JobStage>) {
     let Some((node, steps)) = stages.last_mut() else { return };
     if let Some(at) = steps.iter().position(|step| matches!(step, RestoreStep::Restore { .. })) {

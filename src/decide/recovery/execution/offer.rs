@@ -10,6 +10,7 @@ use crate::approval::ApprovalRule;
 use crate::reading::{LastReading, Reading};
 use crate::recovery::backup_reading::is_waiting_for_backups;
 use crate::recovery::capacity::RecoveryCapacity;
+use crate::recovery::ensure_no_former_node_runs_guest;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::power_off_evidence::name_of_source_proving_power_off;
 
@@ -48,8 +49,11 @@ pub(super) fn who_recovers(restore: &GuestRestore, outage: &Outage, facts: &Reco
             .is_known_and("no job is sent to a node that does not answer", |reading| reading.tests_only)
     });
     let has_other_config = listed.is_none() || jobs::is_file_of_failed_attempt(restore);
+    let former_node_wait = ensure_no_former_node_runs_guest(recovery_info.guest, outage, facts.view).err();
     RecoveredBy::Person(if is_ha {
         "HA manages it, and pitlane never moves a guest of HA".to_owned()
+    } else if let Some(wait) = former_node_wait {
+        format!("an earlier node may still run it: {wait}")
     } else if let RestoreMethod::None { why } = &plan.way {
         why.clone()
     } else if let Some(obstacle) = &plan.obstacle {

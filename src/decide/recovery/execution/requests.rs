@@ -14,6 +14,7 @@ use super::{offer, scripts};
 use crate::approval::{ApprovalRule, Approvers};
 use crate::reading::Reading;
 use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::may_run_recovery_commands;
 use crate::view::DecisionView;
 
 /// An approval that fits the plan. It is recorded after the recovery has been begun.
@@ -122,10 +123,14 @@ pub(crate) fn withdraw_approval_of_queued_guests(
     decision: &mut TurnDecision,
 ) -> Result<Option<CaseId>, String> {
     let mut guests = Vec::new();
+    let is_evidence_lost = outage.is_node_offline() && !may_run_recovery_commands(outage, facts.view);
     for restore in &mut outage.lines {
         let execution = &mut restore.execution;
+        // Without the approval, the gate has a job that it holds back cancelled.
+        let is_start_held = |run: &JobRun| is_evidence_lost && (run.steps_done.is_none() || !run.later.is_empty());
         // A guest that an operator has asked to retry is queued too, while its file is still being put back.
-        let is_begun = execution.run.as_ref().is_some_and(|run| run.purpose == JobPurpose::Recover);
+        let is_begun =
+            execution.run.as_ref().is_some_and(|run| run.purpose == JobPurpose::Recover && !is_start_held(run));
         if execution.approved.is_some() && !is_begun && execution.finished_at.is_none() && execution.failure.is_none() {
             execution.withdraw_approval();
             execution.is_offer_announced = true;

@@ -20,6 +20,7 @@ use crate::gate::mode::ensure_orders_act;
 use crate::own_guest::find_guest_running_pitlane;
 use crate::reading::Reading;
 use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::never_off::may_run_taken_guests;
 use crate::recovery::power_off_evidence::fresh_power_reading;
 
 pub(super) struct PowerConditions<'a> {
@@ -67,14 +68,15 @@ impl<'a> PowerConditions<'a> {
         })?;
         let outage =
             self.outage.filter(|_| cluster.nodes.contains_key(node)).ok_or_else(|| describe_missing_outage(node))?;
+        let may_run_guests = may_run_taken_guests(node, self.facts.view);
         if to == OnOff::On {
             return self.ensure_may_switch_on(outage, cluster).map(|()| None);
         } else if !outage.is_cause_present() {
             return Err(format!("{node} works again, and pitlane switches only a failed node"));
-        } else if outage.response.is_closed() {
+        } else if outage.response.is_closed() && !may_run_guests {
             return Err(describe_missing_outage(node));
-        } else if outage.guests_still_down().next().is_none() {
-            // With no guest waiting, nothing outweighs the risk of interrupting a firmware update.
+        } else if outage.guests_still_down().next().is_none() && !may_run_guests {
+            // With no guest waiting or running twice, nothing outweighs the risk of interrupting a firmware update.
             self.ensure_no_technician_has_node()?;
         }
         if !self.is_node_online(cluster) {

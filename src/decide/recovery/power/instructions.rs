@@ -8,6 +8,7 @@ use pitlane_model::text::words::format_guest_ids;
 use super::conditions::PowerConditions;
 use crate::reading::Reading;
 use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::never_off::may_run_taken_guests;
 use crate::recovery::power_off_evidence::verified_power_state_or_reason;
 
 /// Leaves the plan as it is unless the node has an outage and a power account.
@@ -21,7 +22,10 @@ pub(in crate::recovery) fn add_power_control(mut plan: RecoveryPlan, facts: &Rec
     let mut first = Vec::from_iter(order_instruction(&control));
     if !outage.has_running_power_order() {
         let may_guests_hang = !plan.offline && plan.begun && outage.guests_still_down().next().is_some();
-        first.extend((place.is_some() || may_guests_hang).then(|| power_off_instruction(outage, &control.off)));
+        let may_run_guests = plan.offline && may_run_taken_guests(&outage.node, facts.view);
+        first.extend(
+            (place.is_some() || may_guests_hang || may_run_guests).then(|| power_off_instruction(outage, &control.off)),
+        );
         if control.state == Some(OnOff::Off) && control.on.refusal.is_none() {
             plan.home.push(power_on_instruction(outage, &control.on));
         }
