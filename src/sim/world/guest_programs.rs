@@ -134,7 +134,9 @@ fn orphan_cloudinit_drive(guest: &mut SimGuest) {
 /// node.
 pub(super) fn move_config_file(world: &mut SimCluster, id: GuestId, to: &NodeName) {
     world.safety.recovered_guests.insert(id);
-    let has_replica = world.backups.jobs.iter().any(|job| job.guest == id && job.target.as_ref() == Some(to));
+    let reversed = world.replication_jobs(id);
+    let has_replica =
+        world.backups.jobs.iter().chain(&reversed).any(|job| job.guest == id && job.target.as_ref() == Some(to));
     let Some(guest) = world.guests.get_mut(&id) else { return };
     let local = guest.local_disks.keys().chain(&guest.volumes.unused);
     guest.volumes.missing =

@@ -78,7 +78,10 @@ impl SimCluster {
     }
 
     fn require_replica(&self, job: &RunningJob, name: &str) -> StepResult<()> {
-        let mut jobs = self.backups.jobs.iter().filter(|one| one.job == name && one.guest == job.request.guest);
+        // A migration reverses a job, and leaves its snapshots on both nodes.
+        let reversed = self.replication_jobs(job.request.guest);
+        let mut jobs =
+            self.backups.jobs.iter().chain(&reversed).filter(|one| one.job == name && one.guest == job.request.guest);
         let is_usable = jobs.any(|one| one.synced.is_some() && one.target.as_ref() == Some(&job.request.node));
         self.refuse_if(!is_usable, RestoreRefusal::ReplicaUnusable, || format!("there is no snapshot of job {name}"))
     }
