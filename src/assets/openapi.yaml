@@ -1350,6 +1350,7 @@ components:
             hash: {type: string}
             guests: {type: array, items: {type: integer}}
             data_loss: {type: string}
+            warnings: {type: array, items: {type: string}, description: Faults of the targets and replicas that cannot be used}
             last_back_at: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
             first_approver: {type: [string, "null"], description: Set if a second person still has to approve}
         why_no_offer: {type: [string, "null"]}

@@ -1,12 +1,15 @@
 //! A guest goes only to a node that is online, and that neither a case nor a person has taken out of service.
 
-use pitlane_model::case::Case;
+use pitlane_model::case::{Case, CaseEnding, Phase};
 use pitlane_model::ids::NodeName;
+use pitlane_model::owed::NodeRecheck;
+use pitlane_model::recovery::Outage;
 use pitlane_model::seen::Seen;
 use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::{ActionKind, Intent, RuleScope, refuse_target};
 use crate::migratability::MigrationObstacle;
+use crate::reading::Reading;
 use crate::view::DecisionView;
 
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
@@ -24,11 +27,13 @@ fn ensure_targets_in_service(intent: &Intent, view: &DecisionView) -> Result<(),
     for (guest, node) in &intent.guests {
         // A case holds its node until its guests are back.
         let is_own_node = intent.case.is_some_and(|case| &case.node == node);
-        let why = if !is_own_node && is_taken_out_by_case(node, view) {
-            Some("in maintenance")
+        let is_taken_out = if intent.kind == ActionKind::Recover {
+            is_closed_to_recovery_by_case(node, view)
         } else {
-            why_node_is_out_of_service(node, view)?
+            cases_taking_node_out(node, view).next().is_some()
         };
+        let why =
+            if !is_own_node && is_taken_out { Some("in maintenance") } else { why_node_is_out_of_service(node, view)? };
         refuse_target(*guest, node, why.map(|why| MigrationObstacle::new(why, "")))?;
     }
     Ok(())
@@ -73,8 +78,25 @@ pub(crate) fn why_node_is_being_emptied(node: &NodeName, view: &DecisionView) ->
 }
 
 /// A node whose disk is replaced while it runs stays in service.
-pub(crate) fn is_taken_out_by_case(node: &NodeName, view: &DecisionView) -> bool {
+fn cases_taking_node_out<'a>(node: &NodeName, view: &DecisionView<'a>) -> impl Iterator<Item = &'a Case> {
     let takes_out =
         |case: &Case| case.is_holding_node() && case.in_place.is_none() && !case.owed.is_settled_except_work_order();
-    view.state.cases.iter().any(|case| &case.node == node && takes_out(case))
+    view.state.cases.iter().filter(move |case| &case.node == node && takes_out(case))
+}
+
+/// In an outage, a node that is fit for its own guests takes recovered ones too. Its case may be waiting for those.
+pub(crate) fn is_closed_to_recovery_by_case(node: &NodeName, view: &DecisionView) -> bool {
+    let has_outage = view.state.outages.iter().any(Outage::is_cause_present);
+    cases_taking_node_out(node, view).any(|case| !has_outage || !is_only_waiting_for_guests(case, view))
+}
+
+fn is_only_waiting_for_guests(case: &Case, view: &DecisionView) -> bool {
+    matches!(
+        case.phase,
+        Phase::GivingBack { why: CaseEnding::Returned | CaseEnding::FalseAlarm | CaseEnding::Aborted { .. }, .. }
+    ) && case.owed.maintenance.is_none()
+        && case.conversation.hold().is_none()
+        && case.owed.noout.is_none()
+        && matches!(case.owed.recheck, None | Some(NodeRecheck::PassedAt(_)))
+        && view.first_blocking_fault(case).is_known_and("the node stays out of service", |fault| fault.is_none())
 }

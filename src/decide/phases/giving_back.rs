@@ -13,6 +13,7 @@ use pitlane_model::wait::{CephWait, FlagWait, MaintenanceWait, RepairWait, Wait}
 
 use super::proving::return_to_technician;
 use super::{fault_after_abort, presence, recheck, work_hold};
+use crate::capacity::{ArrivalCause, RoomUser, expected_arrivals};
 use crate::effects::{
     close_work_order, ensure_ha_failback_is_compatible, release_maintenance, release_noout, release_silence,
     return_guests, switch_off_locate_leds, try_abandon_locate_leds, wait_for_ha_storages,
@@ -138,8 +139,12 @@ pub(super) fn is_nothing_given_back(context: &CaseContext) -> Result<bool, Wait>
 fn is_still_drained(context: &CaseContext) -> Result<bool, Wait> {
     let coming =
         context.case.owed.guests_to_return().any(|(_, debt)| matches!(debt.at, GuestLocation::Returning { .. }));
+    let is_recovery_target = expected_arrivals(RoomUser::Case, context.view)
+        .iter()
+        .any(|arrival| arrival.to == context.case.node && arrival.cause == ArrivalCause::RunningRecovery);
     Ok(!was_flag_release_tried(context)
         && !coming
+        && !is_recovery_target
         && emptiness::active_guests_on(context.view.cluster()?, &context.case.node).is_empty())
 }
 

@@ -15,7 +15,7 @@ use crate::capacity::{
     resources_still_needed_by_recovery,
 };
 use crate::gate::target_fault::find_faulty_targets;
-use crate::gate::target_in_service::{is_taken_out_by_case, why_node_is_being_emptied};
+use crate::gate::target_in_service::{is_closed_to_recovery_by_case, why_node_is_being_emptied};
 use crate::placement::{self, ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
 use crate::reading::{Conversion, Reading};
 use crate::requests::MANUAL_POLICY;
@@ -35,17 +35,7 @@ pub(crate) struct RecoveryCapacity<'a> {
 impl<'a> RecoveryCapacity<'a> {
     pub(crate) fn new(facts: &'a RecoveryFacts<'a>) -> Self {
         let view = facts.view;
-        // A plan is also shown while HA cannot be read. The gate sends no job then.
-        let held = |node: &NodeName| {
-            is_taken_out_by_case(node, view)
-                || view
-                    .ha_status()
-                    .is_known_and("the gate sends no job without HA's status", |ha| ha.is_maintenance_requested(node))
-        };
-        let open = facts.nodes.iter().filter(|(node, row)| row.online && !held(node));
-        let open = open.filter(|(node, _)| super::ensure_rebooted_since_takeover(node, view).is_ok());
-        // If unknown, the gate sends no job.
-        let open = open.filter(|(node, _)| !matches!(why_node_is_being_emptied(node, view), Ok(Some(_))));
+        let open = facts.nodes.iter().filter(|(node, _)| can_take_recovered_guests(node, facts));
         let ledger = CapacityLedger::new(open, RoomUser::RecoveryPlan, Some(facts.guests), view);
         let ha = Rc::new(HaRestarts::new(ledger.rooms().map(|(node, _)| node).collect(), facts));
         let faulty = find_faulty_targets(None, view)
@@ -104,7 +94,7 @@ impl<'a> RecoveryCapacity<'a> {
         let GuestRestore { recovery_info, restore_plan, .. } = restore;
         restore_plan.target.as_ref().is_none_or(|node| {
             self.is_in_service(node)
-                && !self.has_approved_guest_lost_its_room(restore, node)
+                && !self.has_guest_lost_its_room(restore, node)
                 && !self.has_better_target(recovery_info, restore_plan, node)
                 && match &restore_plan.way {
                     RestoreMethod::Move => {
@@ -117,14 +107,16 @@ impl<'a> RecoveryCapacity<'a> {
     }
 
     /// The gate would refuse the guest's job, so it needs another plan, even one that only names the obstacle.
-    fn has_approved_guest_lost_its_room(&self, restore: &GuestRestore, target: &NodeName) -> bool {
-        if !restore.execution.is_queued() {
+    fn has_guest_lost_its_room(&self, restore: &GuestRestore, target: &NodeName) -> bool {
+        let is_queued = restore.execution.is_queued();
+        if restore.execution.approved.is_some() && !is_queued {
             return false;
         }
         let need = resources_still_needed_by_recovery(restore, target, self.facts.view);
         // Reservations are left out: a restore that runs may have allocated its disks already, and would count twice.
         let reported_free = |storage: &String| self.facts.nodes.get(target)?.storages.get(storage)?.free;
-        need.disks.iter().any(|(storage, bytes)| reported_free(storage).unwrap_or(0) < *bytes)
+        let lacks_space = need.disks.iter().any(|(storage, bytes)| reported_free(storage).unwrap_or(0) < *bytes);
+        (is_queued && lacks_space)
             || self.ledger.room_of(target).is_none_or(|room| room.missing_memory_bytes(&need).is_some())
     }
 
@@ -293,4 +285,18 @@ impl<'a> RecoveryCapacity<'a> {
             self.reserve_devices(recovery_info, target);
         }
     }
+}
+
+pub(super) fn can_take_recovered_guests(node: &NodeName, facts: &RecoveryFacts) -> bool {
+    let view = facts.view;
+    let is_in_maintenance = view
+        .ha_status()
+        .is_known_and("the gate sends no job without HA's status", |ha| ha.is_maintenance_requested(node));
+    // If unknown, the gate sends no job.
+    let is_being_emptied = matches!(why_node_is_being_emptied(node, view), Ok(Some(_)));
+    facts.nodes.get(node).is_some_and(|row| row.online)
+        && !is_in_maintenance
+        && !is_being_emptied
+        && !is_closed_to_recovery_by_case(node, view)
+        && super::ensure_rebooted_since_takeover(node, view).is_ok()
 }

@@ -70,7 +70,8 @@ pub(crate) fn is_delaying_drain(outage: &Outage, context: &CaseContext) -> bool 
 /// Whether the guest has moved and has an enabled replication job, which will write to its old node.
 pub(crate) fn has_active_replication(restore: &GuestRestore, facts: &RecoveryFacts) -> bool {
     let moved = facts.guests.get(&restore.recovery_info.guest).filter(|now| now.node != restore.recovery_info.node);
-    moved.is_some_and(|now| now.replicas.iter().any(|job| !job.disabled))
+    // The catalog may still name the node that the guest left just before the outage.
+    has_left_home_node(restore) && moved.is_some_and(|now| now.replicas.iter().any(|job| !job.disabled))
 }
 
 /// The outage's guests that are on another node than their original one, in the order of their IDs.

@@ -13,6 +13,7 @@ use super::capacity::RecoveryCapacity;
 use super::execution::view as execution_view;
 use super::facts::RecoveryFacts;
 use super::forecast::{self, HA_RESTART_TIMEOUT, RecoveryForecast};
+use super::plan_warnings::find_plan_warnings;
 use super::progress::guest_ha_state;
 use super::requests::has_stopped_with_fault;
 use super::{
@@ -254,6 +255,7 @@ impl InstructionBuilder<'_> {
                 .collect();
             notes.extend((!needed.is_empty()).then(|| format!("wait for {}", format_list(needed))));
             notes.extend(way.obstacle.iter().map(|why| format!("before it can start, fix this: {why}")));
+            notes.extend(find_plan_warnings(&[restore], self.facts));
             notes.extend(way.basis.iter().chain(&way.notes).cloned());
             notes.extend(backup_reading::notes_on_backup_list_freshness(restore, self.outage, self.facts));
         }

@@ -168,6 +168,7 @@ impl<'a> OutageTracker<'a> {
                 notices::notify_replication_reversal(outage, restore, self.view, decision);
             }
         }
+        super::replanning::improve_waiting_plans(&mut self.outages, facts);
         execution::run_approved_recoveries(&mut self.outages, actions, facts, decision);
         for outage in &mut self.outages {
             failback::automatic::advance_failback(outage, actions, facts, decision);

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use pitlane_model::case::{Handover, Phase};
-use pitlane_model::ids::GuestId;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::{JournalEntry, JournalEvent, RecoveryEvent};
 use pitlane_model::observed::{ClusterSnapshot, Guest, PowerState};
 use pitlane_model::owed::GuestLocation;
@@ -139,7 +139,8 @@ fn guest_info_at_outage_start(id: GuestId, listed_guest: &Guest, facts: &Recover
         runs: !is_spare && listed_guest.power != PowerState::Stopped,
         ..GuestRecoveryInfo::from_listed_guest(id, listed_guest)
     };
-    let recovery_info = facts.guests.get(&id).cloned().unwrap_or_else(listed);
+    let mut recovery_info = facts.guests.get(&id).cloned().unwrap_or_else(listed);
+    reverse_replication_after_migration(&mut recovery_info, &listed_guest.node, facts);
     let meant_off = facts.view.state.cases.iter().filter(|case| case.node == listed_guest.node).any(|case| {
         let shut_down =
             |at: &GuestLocation| matches!(at, GuestLocation::ShutDown | GuestLocation::Leaving { to: None, .. });
@@ -151,6 +152,21 @@ fn guest_info_at_outage_start(id: GuestId, listed_guest: &Guest, facts: &Recover
         ha: listed_guest.ha,
         runs: listed_guest.power == PowerState::Running || (recovery_info.runs && !meant_off),
         ..recovery_info
+    }
+}
+
+/// Proxmox reverses a replication job when the guest migrates to its target, which may have happened since the job was
+/// saved. The migration ran the job, so the replica is at least as new as the saved time.
+fn reverse_replication_after_migration(saved: &mut GuestRecoveryInfo, present_node: &NodeName, facts: &RecoveryFacts) {
+    // What a recovery has left behind is no replica.
+    let was_recovered = facts.view.state.outages.iter().any(|outage| {
+        outage.node == saved.node && !outage.only_failback_remains() && outage.find_restore(saved.guest).is_some()
+    });
+    if was_recovered {
+        return;
+    }
+    for job in saved.replicas.iter_mut().filter(|job| job.target.as_ref() == Some(present_node)) {
+        job.target = Some(saved.node.clone());
     }
 }
 

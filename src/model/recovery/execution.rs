@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use super::{GuestRecoveryInfo, GuestRestore, Outage, RestoreJob, RestoreMethod, RestorePlan, RestoreStep};
+use crate::fault::FaultKey;
 use crate::ids::{NodeName, Person, PlanHash};
 use crate::observed::GuestKind;
 use crate::text::hex;
@@ -153,6 +154,16 @@ impl Outage {
             .map(|GuestRestore { recovery_info, restore_plan: plan, .. }| (recovery_info.guest, plan.effect()))
             .collect();
         let bytes = serde_json::to_vec(&(&self.node, self.since, effects)).expect("names and times always serialise");
+        PlanHash(hex::encode(Sha256::digest(bytes)))
+    }
+
+    /// Equals [`Self::approval_hash`] if no target has a fault.
+    pub fn approval_hash_with_faults(&self, guests: &[&GuestRestore], target_faults: &BTreeSet<FaultKey>) -> PlanHash {
+        let hash = self.approval_hash(guests);
+        if target_faults.is_empty() {
+            return hash;
+        }
+        let bytes = serde_json::to_vec(&(hash, target_faults)).expect("names always serialise");
         PlanHash(hex::encode(Sha256::digest(bytes)))
     }
 }

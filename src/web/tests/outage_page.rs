@@ -92,6 +92,7 @@ fn offered_plan() -> RecoveryPlan {
         hash: PlanHash(HASH.into()),
         guests: vec![GuestId(301), GuestId(302)],
         data_loss: "db and scans lose 5h12m of data.".into(),
+        warnings: Vec::new(),
         last_back_at: Some(time_after_noon(38 * 60)),
         first_approver: None,
     };

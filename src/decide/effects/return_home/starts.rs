@@ -7,7 +7,7 @@ use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::is_within_last;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{DrainWait, Wait};
 
 use crate::effects::guest_health::restart::{START_SETTLE_TIME, may_move_back, try_move_back, try_request_guest_start};
 use crate::effects::moves::guest::{give_up_return, set_guest_location};
@@ -22,6 +22,9 @@ pub(super) fn start_returned_guest(
     guest: &Guest,
     debt: &GuestDebt,
 ) -> Result<(), Wait> {
+    if is_recovery_unfinished(context, id) {
+        return Err(DrainWait::GuestsNotHome { guests: vec![id] }.into());
+    }
     let key = StepKey::Start(id);
     let now = context.view.now;
     if context.last_attempt(&key).is_some_and(|last| is_within_last(now, last.at, START_SETTLE_TIME))
@@ -51,6 +54,14 @@ pub(super) fn start_returned_guest(
         set_guest_location(context, id, GuestLocation::Returning { from: from.clone(), since: now });
     }
     context.ensure_not_refused(&key)
+}
+
+/// A recovery that brings the guest home starts it itself, after it has adjusted the configuration.
+fn is_recovery_unfinished(context: &CaseContext, id: GuestId) -> bool {
+    let outages = context.view.state.outages.iter().filter(|outage| outage.is_cause_present());
+    outages
+        .filter_map(|outage| outage.find_restore(id))
+        .any(|restore| restore.recovery_info.runs && restore.progress.is_open())
 }
 
 /// Whether this return has sent the guest back because it does not start at home.

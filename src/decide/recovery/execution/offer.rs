@@ -1,6 +1,6 @@
 //! Decides which guests pitlane can bring back, and keeps each approval tied to the plan that was shown.
 
-use pitlane_model::ids::GuestId;
+use pitlane_model::ids::{GuestId, PlanHash};
 use pitlane_model::observed::storage_name_of_volume;
 use pitlane_model::recovery::{ExecutionEvent, GuestRestore, Outage, RestoreMethod, RestorePlan};
 use pitlane_model::state::TurnDecision;
@@ -12,6 +12,7 @@ use crate::recovery::backup_reading::is_waiting_for_backups;
 use crate::recovery::capacity::RecoveryCapacity;
 use crate::recovery::ensure_no_former_node_runs_guest;
 use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::plan_warnings::faults_of_targets;
 use crate::recovery::power_off_evidence::name_of_source_proving_power_off;
 
 #[derive(Debug, PartialEq, Eq)]
@@ -115,6 +116,11 @@ pub(super) fn ensure_approvable(outage: &Outage, facts: &RecoveryFacts) -> Resul
     }
 }
 
+/// The hash covers the faults of the targets, so that nobody approves one that the plan did not show.
+pub(super) fn hash_of_offer(outage: &Outage, guests: &[&GuestRestore], facts: &RecoveryFacts) -> PlanHash {
+    outage.approval_hash_with_faults(guests, &faults_of_targets(guests, facts.view))
+}
+
 pub(super) fn guest_ids(guests: &[&GuestRestore]) -> Vec<GuestId> {
     guests.iter().map(|restore| restore.recovery_info.guest).collect()
 }
@@ -177,7 +183,7 @@ pub(super) fn announce_further_offer(outage: &mut Outage, facts: &RecoveryFacts,
     if waiting.iter().all(|restore| restore.execution.is_offer_announced) {
         return;
     }
-    let hash = outage.approval_hash(&waiting);
+    let hash = hash_of_offer(outage, &waiting, facts);
     let guests = guest_ids(&waiting);
     for restore in outage.lines.iter_mut().filter(|restore| guests.contains(&restore.recovery_info.guest)) {
         restore.execution.is_offer_announced = true;

@@ -42,7 +42,7 @@ pub(crate) fn check_approval(
             outage.execution.approvals.last().map(|last| format!("{} has approved the plan already, and ", last.by));
         return Err(format!("{}no guest waits for an approval; see pitlane recovery {node}", by.unwrap_or_default()));
     }
-    let hash = shown.approval_hash(&guests);
+    let hash = offer::hash_of_offer(shown, &guests, facts);
     hash.verify_starts_with(hash_prefix.as_str()).map_err(|why| format!("{why}: pitlane recovery {node}"))?;
     let rule = ApprovalRule::for_recovery(node, facts.view);
     let approvers = rule.approve(first_approver_of(&hash, outage), approver).map_err(|why| why.to_string())?;

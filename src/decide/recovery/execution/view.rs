@@ -9,7 +9,7 @@ use pitlane_model::api::recovery::{
 };
 use pitlane_model::ids::NodeName;
 use pitlane_model::recovery::{DataState, GuestRestore, JobFailure, JobPurpose, JobRun, Outage, RestoreStep};
-use pitlane_model::text::words::{format_count, format_list};
+use pitlane_model::text::words::{capitalize_first, format_count, format_list};
 use pitlane_model::time::{Period, age_at};
 use pitlane_model::wait::{ApprovalWait, Wait};
 
@@ -20,6 +20,7 @@ use crate::recovery::capacity::RecoveryCapacity;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::forecast::forecast_recovery;
 use crate::recovery::plan::find_restore_plan;
+use crate::recovery::plan_warnings::find_plan_warnings;
 use crate::recovery::power_off_evidence::may_run_recovery_commands;
 use crate::view::DecisionView;
 
@@ -36,13 +37,17 @@ pub(crate) fn build_approval_view(
     let may_follow = !guests.is_empty() || outage.lines.iter().any(|one| is_waiting_for_backups(one, outage, facts));
     let why_no_offer = offer::ensure_approvable(outage, facts).err().filter(|_| may_follow);
     let offer = (!guests.is_empty() && why_no_offer.is_none()).then(|| {
-        let hash = outage.approval_hash(&guests);
+        let hash = offer::hash_of_offer(outage, &guests, facts);
         let times = forecast_recovery(outage, earlier_outages, facts.view.now, facts);
         let mut running = guests.iter().filter(|restore| restore.recovery_info.runs);
         RecoveryOffer {
             first_approver: requests::first_approver_of(&hash, outage).cloned(),
             guests: offer::guest_ids(&guests),
             data_loss: describe_data_loss(&guests, outage),
+            warnings: find_plan_warnings(&guests, facts)
+                .iter()
+                .map(|text| format!("{}.", capitalize_first(text)))
+                .collect(),
             last_back_at: running
                 .try_fold(facts.view.now, |last, restore| Some(last.max(*times.get(&restore.recovery_info.guest)?))),
             hash,
@@ -124,10 +129,12 @@ pub(crate) fn approval_instructions(
     if let Some(offer) = &approval.offer {
         let begins = if outage.response.was_begun() { "" } else { " Approving opens the case and notifies customers." };
         let second = offer.first_approver.as_ref().map(|by| format!(" {by} has approved; a second person has to."));
+        let mut consequences = vec![offer.data_loss.as_str()];
+        consequences.extend(offer.warnings.iter().map(String::as_str));
         let text = format!(
             "pitlane can bring {} back. {}{begins}{} To approve:",
             format_count(offer.guests.len(), "guest"),
-            offer.data_loss,
+            consequences.join(" "),
             second.unwrap_or_default()
         );
         let command = format!("pitlane recovery approve {node} --plan {}", offer.hash.short_form());

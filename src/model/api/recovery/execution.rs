@@ -31,6 +31,9 @@ pub struct RecoveryOffer {
     pub guests: Vec<GuestId>,
     /// The data that they lose, in whole sentences.
     pub data_loss: String,
+    /// Faults of the targets, and replicas that cannot be used, in one sentence each.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub warnings: Vec<String>,
     /// When the last of them would run if the plan were approved now.
     pub last_back_at: Option<Time>,
     /// Set if the policy requires two people, and this one has approved.

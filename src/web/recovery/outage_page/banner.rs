@@ -144,6 +144,7 @@ fn render_offer(page: &OutagePage<'_>, offer: &RecoveryOffer) -> Markup {
             b { (formatting::humanize_times(page.now, &offer.data_loss)) }
             @if let Some(at) = offer.last_back_at { " The last guest runs at about " (formatting::render_time(page.now, at)) "." }
         }
+        @for warning in &offer.warnings { p { b { (formatting::humanize_times(page.now, warning)) } } }
         @if let Some(first) = &offer.first_approver { p { (first) " has approved this plan. A second person has to approve it, too." } }
         p { small { "Plan " code.whole { (offer.hash.short_form()) } } }
         (render_who_must_act(page.caller, AccessRight::Approve))
