@@ -33,11 +33,12 @@ use crate::plan::{PriorPlan, TargetScope, replan_drain};
 use crate::turn::CaseContext;
 use drain_progress::{DrainProgress, MoveRefusal};
 use replan::replan_lost_targets;
-use retarget::{ensure_approved_targets_work, record_failed_target, retarget_failed_moves};
+use retarget::{carry_tries_into_new_plan, ensure_approved_targets_work, record_failed_target, retarget_failed_moves};
 use unmigrated_guests::{shut_down_guest, track_guest_move_by_ha};
 
 /// Moves every guest of the plan off the node. Returns `Ok` when no guest is left that has to go.
 pub(crate) fn evacuate_guests(context: &mut CaseContext) -> Result<(), Wait> {
+    carry_tries_into_new_plan(&mut context.case);
     if !context.view.cluster()?.is_online(&context.case.node) {
         return Ok(());
     }

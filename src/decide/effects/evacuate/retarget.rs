@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pitlane_model::case::Phase;
+use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::step_key::StepKey;
@@ -14,6 +14,7 @@ use pitlane_model::wait::{ApprovalWait, HaWait, TargetWait, Wait};
 
 use super::drain_progress::DrainProgress;
 use super::replan::adopt_moves_and_list_retargeted_guests;
+use crate::capacity::targets_of_moving_guests;
 use crate::effects::moves::move_retries::failed_moves;
 use crate::plan::{MOVE_FAILED, PlanWithProblems, PriorPlan, TargetScope, plan_drain_without_targets, replan_drain};
 use crate::turn::CaseContext;
@@ -50,6 +51,10 @@ pub(crate) fn ensure_approved_targets_work(context: &mut CaseContext, progress: 
             && !targets.iter().any(was_reached)
     });
     let Some((guest, targets)) = failing else { return Ok(()) };
+    // In the turn that finds the failure, the planner would still take the guest for one that is on its way.
+    if targets_of_moving_guests(context.view).contains_key(guest) {
+        return Ok(());
+    }
     let policy = context.view.case_policy(&context.case)?;
     // If unknown, the approved plan goes on.
     let Ok(Some(_)) = plan_drain_without_targets(&context.case, targets, policy, context.view) else {
@@ -57,6 +62,13 @@ pub(crate) fn ensure_approved_targets_work(context: &mut CaseContext, progress: 
     };
     context.case.owed.failed_targets.clone_from(targets);
     Err(ApprovalWait::OutsideApproval { guest: *guest }.into())
+}
+
+/// Failed moves are counted for each phase. A plan with other targets must not allow a container more restarts.
+pub(crate) fn carry_tries_into_new_plan(case: &mut Case) {
+    if !case.owed.failed_targets.is_empty() {
+        case.owed.tries.values_mut().for_each(|tries| tries.phase = case.phase.since());
+    }
 }
 
 /// Records the target of the failed move that was requested at `requested_at`.
