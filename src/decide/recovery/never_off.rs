@@ -155,7 +155,10 @@ fn current_takeover(node: &NodeName, view: &DecisionView) -> Option<GuestTakeove
         for restore in outage.lines.iter().filter(|restore| restore.recovery_info.runs) {
             let guest = restore.recovery_info.guest;
             let is_elsewhere = cluster.guests.get(&guest).is_some_and(|row| &row.node != node);
-            let has_left_earlier = restore.recovered_at().is_some_and(|at| at < offline_since);
+            // A guest that HA took in an earlier offline period may never have started.
+            let was_taken_by_ha_earlier = offline_since > outage.since && &restore.folder != node;
+            let has_left_earlier =
+                was_taken_by_ha_earlier || restore.recovered_at().is_some_and(|at| at < offline_since);
             if is_elsewhere && !has_left_earlier {
                 let new = || GuestTakeover {
                     node: node.clone(),

@@ -225,7 +225,7 @@ pub(super) fn record_outage_event(
 /// Plans the guests that have no restore plan. Their order changes only when guests join the outage.
 fn update_outage_plan(outage: &mut Outage, capacity: &mut RecoveryCapacity, facts: &RecoveryFacts) {
     let stored = facts.view.state.outages.iter().find(|old| old.key() == outage.key());
-    let grown = stored.is_none_or(|old| old.lines.len() != outage.lines.len());
+    let grown = stored.is_none_or(|old| old.lines.len() != outage.lines.len() || !old.is_cause_present());
     plan::add_missing_restore_plans(outage, capacity, facts, grown);
     if outage.guests_still_down().any(|restore| restore.forecast.is_none()) {
         let back = announcements::recovery_forecast_for_customers(outage, &[], facts);

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{ClusterSnapshot, Guest, PowerState};
+use pitlane_model::observed::{ClusterSnapshot, Guest, NodeStatus, PowerState};
 use pitlane_model::recovery::{GuestRestore, Outage};
 use pitlane_model::time::Time;
 
@@ -19,9 +19,14 @@ const RECENT_BOOT: Duration = Duration::from_secs(3600);
 pub(super) fn rebooted_nodes_with_guests_down(
     cluster: &ClusterSnapshot,
 ) -> impl Iterator<Item = (&NodeName, Duration)> {
-    let online = cluster.nodes.iter().filter(|(_, row)| row.online);
-    let uptimes = online.filter_map(|(node, row)| Some((node, Duration::from_secs(row.capacity?.uptime))));
-    uptimes.filter(|(node, uptime)| *uptime < RECENT_BOOT && cluster.guests_on(node).any(|(_, row)| is_down(row)))
+    let uptimes = cluster.nodes.iter().filter_map(|(node, row)| Some((node, uptime_after_recent_boot(row)?)));
+    uptimes.filter(|(node, _)| cluster.guests_on(node).any(|(_, row)| is_down(row)))
+}
+
+/// Proxmox reports an uptime of zero if the node's statistics are missing.
+fn uptime_after_recent_boot(node: &NodeStatus) -> Option<Duration> {
+    let uptime = Duration::from_secs(node.capacity?.uptime);
+    (node.online && !uptime.is_zero() && uptime < RECENT_BOOT).then_some(uptime)
 }
 
 /// Opens an outage for each node with guests that ran before its boot and have not been seen running since.
@@ -56,8 +61,11 @@ pub(super) fn add_outages_of_rebooted_nodes(
     }
 }
 
-/// Whether a guest of the outage has not started again, and no case is going to start or report it.
+/// Whether a guest of the outage has not started after the reboot, and no case is going to start or report it.
 pub(super) fn has_unstarted_guest(outage: &Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) -> bool {
+    if cluster.nodes.get(&outage.node).and_then(uptime_after_recent_boot).is_none() {
+        return false;
+    }
     let mut guests = outage.guests_still_down().map(|restore| restore.recovery_info.guest);
     guests.any(|id| cluster.guests.get(&id).is_some_and(is_down) && !is_owed_by_case(id, facts))
 }
