@@ -4,11 +4,13 @@
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::recovery::RestoreStep;
+use pitlane_model::text::words::format_size;
 use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::{ActionDetail, ActionKind, Intent, RuleScope, ScriptPurpose, refuse_target};
 use crate::capacity::{
     CapacityLedger, GuestArrival, NodeRoom, RoomUser, resources_needed_at_home, resources_needed_on_target,
+    targets_of_moving_guests,
 };
 use crate::migratability::MigrationObstacle;
 use crate::view::{DecisionView, unread_source_wait};
@@ -22,7 +24,7 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
             RuleScope::Checked(|intent, view| ensure_room_for_job(intent, RoomUser::FailbackOrTest, view))
         }
         HaEvacuate => RuleScope::Exempt("HA chooses the targets, so the whole drain is planned again in the same turn"),
-        HaReturn => RuleScope::Exempt("the node has to leave maintenance, and HA then decides alone"),
+        HaReturn => RuleScope::Checked(ensure_memory_for_ha_return),
         MoveBack => RuleScope::Exempt("the guest is down, and ran there a moment ago"),
         Restart | UndoStop | PutBack => RuleScope::Exempt("the guest is on that node already"),
         Shutdown | NodeJob | Power | Hold | Chore | Release | CallOff => RuleScope::Unrelated,
@@ -67,6 +69,27 @@ fn ensure_room_for_migration(intent: &Intent, view: &DecisionView) -> Result<(),
         refuse_target(*guest, node, shortage.map(|why| MigrationObstacle::new(why, "")))?;
     }
     Ok(())
+}
+
+/// HA moves all its guests home at once. The node ran them before, so only memory that is really in use keeps them out.
+fn ensure_memory_for_ha_return(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    let Some((first, home)) = intent.guests.first() else { return Ok(()) };
+    let in_ledger = targets_of_moving_guests(view);
+    let mut needed = 0_u64;
+    for (id, _) in intent.guests.iter().filter(|(id, _)| in_ledger.get(id) != Some(home)) {
+        needed = needed.saturating_add(view.listed_guest(*id)?.memory_used);
+    }
+    if needed == 0 {
+        return Ok(());
+    }
+    let ledger = CapacityLedger::for_node(home, RoomUser::Case, None, view)?;
+    let why = match ledger.room_of(home) {
+        Some(room) if room.memory.has_unused_bytes(needed) => return Ok(()),
+        Some(_) => format!("memory: its HA guests use {}, and less is free", format_size(needed)),
+        None => "its size is not known".to_owned(),
+    };
+    let remedy = format!("check the memory of {home} and free some, or switch off the failback of an HA guest");
+    refuse_target(*first, home, Some(MigrationObstacle::new(why, remedy)))
 }
 
 /// A job that only finishes a recovery passes, because its guest is on the node already.

@@ -10,8 +10,9 @@ use crate::view::DecisionView;
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
     use ActionKind::*;
     match kind {
-        Evacuate | HaEvacuate | Shutdown | Return | Failback => RuleScope::Checked(ensure_no_storage_is_interrupted),
-        HaReturn => RuleScope::Exempt("the node has to leave maintenance, and HA then decides alone"),
+        Evacuate | HaEvacuate | Shutdown | Return | HaReturn | Failback => {
+            RuleScope::Checked(ensure_no_storage_is_interrupted)
+        }
         NodeJob | Power => RuleScope::Exempt("the storages of a whole node are part of the check that it may stop"),
         MoveBack | Restart | UndoStop | Recover | PutBack | RestoreTest | Hold | Chore | Release | CallOff => {
             RuleScope::Unrelated

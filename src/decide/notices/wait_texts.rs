@@ -15,6 +15,7 @@ pub(super) fn notice_for_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
     let id = case.id;
     let node = &case.node;
     let show = format!("pitlane show {id}");
+    let is_returning = matches!(case.phase, Phase::GivingBack { .. });
     let text = match wait {
         Wait::Alarm(AlarmWait::SecondFailure { what: event, .. }) => notice_text(
             Page,
@@ -39,7 +40,7 @@ pub(super) fn notice_for_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
                 format!("tell the technician at once, then {}. {show}", wait.remedy()),
             )
         }
-        Wait::Storage(StorageWait::GuestServesStorage { .. }) => notice_text(
+        Wait::Storage(StorageWait::GuestServesStorage { .. }) if !is_returning => notice_text(
             Page,
             wait.name(),
             format!("the drain of {node} waits: {wait}"),
@@ -75,13 +76,17 @@ pub(super) fn notice_for_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
                 wait.remedy_for_case(id),
             )
         }
-        Wait::Target(TargetWait::NoTarget { .. }) if matches!(case.phase, Phase::GivingBack { .. }) => notice_text(
-            Page,
-            "return-waits",
-            format!("the return to {node} waits: {wait}"),
-            "leaves the guests where they run, and goes on when that is fixed.",
-            format!("{}. {show}", wait.remedy()),
-        ),
+        Wait::Target(TargetWait::NoTarget { .. }) | Wait::Storage(StorageWait::GuestServesStorage { .. })
+            if is_returning =>
+        {
+            notice_text(
+                Page,
+                "return-waits",
+                format!("the return to {node} waits: {wait}"),
+                "leaves the guests where they run, and goes on when that is fixed.",
+                format!("{}. {show}", wait.remedy()),
+            )
+        }
         // Proxmox never clears the lock of a migration that was killed.
         Wait::Guest(GuestWait::GuestLocked { guest, lock, .. })
             if lock == "migrate" && case.owed.tries.contains_key(guest) =>

@@ -9,16 +9,17 @@ use pitlane_model::proof::SettledProof;
 use pitlane_model::rules::FaultResponse;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::{CephWait, FlagWait, MaintenanceWait, RepairWait, Wait};
+use pitlane_model::wait::{AccessWait, CephWait, FlagWait, MaintenanceWait, ReadingSource, RepairWait, Wait};
 
 use super::proving::return_to_technician;
 use super::{fault_after_abort, presence, recheck, work_hold};
 use crate::capacity::{ArrivalCause, RoomUser, expected_arrivals};
 use crate::effects::{
     close_work_order, ensure_ha_failback_is_compatible, release_maintenance, release_noout, release_silence,
-    return_guests, switch_off_locate_leds, try_abandon_locate_leds, wait_for_ha_storages,
+    return_guests, start_stopped_guests_at_home, switch_off_locate_leds, try_abandon_locate_leds, wait_for_ha_storages,
 };
 use crate::emptiness;
+use crate::gate::is_refusal_final;
 use crate::turn::CaseContext;
 
 pub(super) fn run_giving_back_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
@@ -61,7 +62,7 @@ pub(super) fn run_giving_back_phase(context: &mut CaseContext) -> Result<Phase, 
     if context.case.owed.maintenance.is_some() {
         health.clone()?;
     }
-    release_maintenance(context)?;
+    let_ha_guests_return(context)?;
     // Guests that are down are started while the node is checked.
     if let Err(wait) = return_guests(context) {
         health?;
@@ -71,6 +72,29 @@ pub(super) fn run_giving_back_phase(context: &mut CaseContext) -> Result<Phase, 
     close_work_order(context, &format!("Closed: {why}."))?;
     silence?;
     close_case(context)
+}
+
+/// Ends HA maintenance. If the gate keeps it, the guests that were left stopped on the node do not wait for that.
+fn let_ha_guests_return(context: &mut CaseContext) -> Result<(), Wait> {
+    let Err(wait) = release_maintenance(context) else { return Ok(()) };
+    if is_refusal_final(&wait) {
+        start_stopped_guests_at_home(context)?;
+    } else if matches!(wait, Wait::Access(AccessWait::CannotSee { source: ReadingSource::Storages, .. })) {
+        record_nodes_of_ha_guests(context)?;
+    }
+    Err(wait)
+}
+
+/// Only the recorded nodes are read in detail, and HA may have moved a guest since.
+fn record_nodes_of_ha_guests(context: &mut CaseContext) -> Result<(), Wait> {
+    let cluster = context.view.cluster()?;
+    for (id, debt) in &mut context.case.owed.guests {
+        let Some(guest) = cluster.guests.get(id) else { continue };
+        if guest.ha && guest.node != debt.home && !debt.is_settled() {
+            debt.at = GuestLocation::Away { node: guest.node.clone() };
+        }
+    }
+    Ok(())
 }
 
 /// Stops the return if the node's fault fires again. If nothing has been released yet, the node goes straight back to

@@ -136,6 +136,11 @@ impl MemoryRoom {
         self.limit + if has_room_for_all { 0 } else { self.real_minus_configured_free_bytes().min(0) }
     }
 
+    /// Whether this much is really free, whatever the guests' configured sizes are.
+    pub(crate) fn has_unused_bytes(&self, bytes: u64) -> bool {
+        self.by_use >= i128::from(bytes)
+    }
+
     /// The bytes that are missing for this demand; `None` if it fits.
     pub(crate) fn missing_bytes(&self, demand: MemoryDemand) -> Option<u64> {
         let short = (i128::from(demand.by_size) - self.by_size).max(i128::from(demand.by_use) - self.by_use);
