@@ -3,7 +3,6 @@
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::plan::MoveMethod;
-use pitlane_model::recovery::RestoreStep;
 use pitlane_model::text::words::format_size;
 use pitlane_model::wait::{ReadingSource, Wait};
 
@@ -92,13 +91,9 @@ fn ensure_memory_for_ha_return(intent: &Intent, view: &DecisionView) -> Result<(
     refuse_target(*first, home, Some(MigrationObstacle::new(why, remedy)))
 }
 
-/// A job that only finishes a recovery passes, because its guest is on the node already.
+/// A job that neither brings nor starts a guest passes.
 fn ensure_room_for_recovery(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
-    let brings_guest =
-        |step: &RestoreStep| matches!(step, RestoreStep::Restore { .. } | RestoreStep::MoveConfig { .. });
-    if let ActionDetail::Script(job, _) = intent.detail
-        && !job.steps.iter().any(brings_guest)
-    {
+    if intent.guests.is_empty() {
         return Ok(());
     }
     ensure_room_for_job(intent, RoomUser::RecoveryJob, view)

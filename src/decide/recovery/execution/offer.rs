@@ -1,12 +1,16 @@
 //! Decides which guests pitlane can bring back, and keeps each approval tied to the plan that was shown.
 
 use pitlane_model::ids::{GuestId, PlanHash};
-use pitlane_model::observed::storage_name_of_volume;
-use pitlane_model::recovery::{ExecutionEvent, GuestRestore, Outage, RestoreMethod, RestorePlan};
+use pitlane_model::observed::{PowerState, storage_name_of_volume};
+use pitlane_model::recovery::{
+    ExecutionEvent, GuestRestore, Outage, RestoreJob, RestoreMethod, RestorePlan, RestoreStep,
+};
 use pitlane_model::state::TurnDecision;
 
 use super::{jobs, notices, put_back, scripts};
 use crate::approval::ApprovalRule;
+use crate::capacity::last_listed_guest;
+use crate::gate::{Intent, ScriptPurpose, find_known_target_refusal};
 use crate::reading::{LastReading, Reading};
 use crate::recovery::backup_reading::is_waiting_for_backups;
 use crate::recovery::capacity::RecoveryCapacity;
@@ -75,9 +79,38 @@ pub(super) fn who_recovers(restore: &GuestRestore, outage: &Outage, facts: &Reco
         "an earlier attempt has moved its own configuration file".to_owned()
     } else if let Some(volume) = cloudinit_drive_in_the_way(restore, facts).filter(|_| !execution.has_arrived) {
         format!("its cloud-init drive {volume} has to be freed before the restore, and pitlane removes no volume")
+    } else if let Some(why) = why_arrived_guest_may_not_start(restore, outage, facts) {
+        why
     } else {
         return RecoveredBy::Script;
     })
+}
+
+/// A guest that has reached its target is not planned again, so only the gate notices that the target no longer fits.
+pub(super) fn why_arrived_guest_may_not_start(
+    restore: &GuestRestore,
+    outage: &Outage,
+    facts: &RecoveryFacts,
+) -> Option<String> {
+    let info = &restore.recovery_info;
+    if !restore.execution.has_arrived || restore.execution.failure.is_some() || !info.runs {
+        return None;
+    }
+    let listed = last_listed_guest(info.guest, facts.view)?;
+    if listed.power == PowerState::Running || !facts.nodes.get(&listed.node)?.online {
+        return None;
+    }
+    let start = RestoreJob {
+        id: String::new(),
+        node: listed.node.clone(),
+        guest: info.guest,
+        kind: info.kind,
+        copy: None,
+        steps: vec![RestoreStep::Start],
+    };
+    let intent = Intent::of_restore_job(&start, ScriptPurpose::Recover(outage, restore));
+    let refusal = find_known_target_refusal(&intent, facts.view)?;
+    Some(format!("it is on {}, and may not start there: {refusal}", listed.node))
 }
 
 fn cloudinit_drive_in_the_way<'r>(restore: &'r GuestRestore, facts: &RecoveryFacts) -> Option<&'r String> {

@@ -11,7 +11,7 @@ use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::time::{Time, age_at, time_after};
 
-use super::{notices, put_back, scripts};
+use super::{notices, offer, put_back, scripts};
 use crate::gate::{ClearedActions, ScriptPurpose};
 use crate::node_jobs::{JobHistory, JobLimits, JobProgress, UnlistedJob};
 use crate::recovery::facts::RecoveryFacts;
@@ -32,10 +32,16 @@ pub(super) fn track_guest(
     let now = facts.view.now;
     let status = outage.lines[index].execution.run.as_ref().and_then(|run| status_of(run, outage, cluster, facts.view));
     let restore = &mut outage.lines[index];
-    let event = match &status {
+    let mut event = match &status {
         Some(status) => apply_status(restore, status, now),
         None => fail_if_started_guest_stopped(restore, now),
     };
+    if let Some(ExecutionEvent::CalledOff { why, .. }) = &mut event
+        && outage.affects_guest(&outage.lines[index].recovery_info)
+        && let Some(refusal) = offer::why_arrived_guest_may_not_start(&outage.lines[index], outage, facts)
+    {
+        *why = refusal;
+    }
     let left_off = event.as_ref().zip(status.as_ref());
     let left_off =
         left_off.and_then(|(event, status)| report_guest_left_off(event, status, &outage.lines[index], outage));
