@@ -337,6 +337,7 @@ fn track_migration(
     facts: &RecoveryFacts,
     decision: &mut TurnDecision,
 ) {
+    let refusal = find_refusal_of_stored_migration(outage, facts);
     let Some(migration) = &mut outage.failback.current else { return };
     let now = facts.view.now;
     let job = migration.job.clone();
@@ -352,20 +353,25 @@ fn track_migration(
     };
     // A migration without a result may still run, so no other is begun beside it.
     let failure = match (progress, why_silent) {
-        (JobProgress::Ended(status), _) => describe_migration_failure(&job, status),
+        (JobProgress::Ended(status), _) => describe_migration_failure(&job, status, refusal),
         (JobProgress::Unlisted(UnlistedJob::Forgotten), _) => {
             let cause = describe_forgotten_job(&job);
             call_off_failback(outage, cause.clone(), facts, decision);
             Some(format!("{cause}; look at that node's tasks"))
         }
-        (_, Some(why)) => {
+        (progress, Some(why)) => {
             let since = record_silence(&mut migration.silent_since, now);
             if !is_silence_too_long(since, now, &JobLimits::FAILBACK) {
                 return;
             }
-            let cause = format!("pitlane-restore does not answer on {}", job.node);
-            call_off_failback(outage, cause.clone(), facts, decision);
-            Some(format!("{cause} ({why}); look at that node's tasks"))
+            if let Some(refusal) = refusal.filter(|_| progress.needs_sending()) {
+                call_off_failback(outage, refusal.to_string(), facts, decision);
+                Some(refusal.to_string())
+            } else {
+                let cause = format!("pitlane-restore does not answer on {}", job.node);
+                call_off_failback(outage, cause.clone(), facts, decision);
+                Some(format!("{cause} ({why}); look at that node's tasks"))
+            }
         }
         (_, None) => {
             migration.silent_since = None;
@@ -379,10 +385,18 @@ fn track_migration(
     }
 }
 
-fn describe_migration_failure(job: &RestoreJob, status: &RestoreJobStatus) -> Option<String> {
+fn find_refusal_of_stored_migration(outage: &Outage, facts: &RecoveryFacts) -> Option<Wait> {
+    let migration = outage.failback.current.as_ref().filter(|migration| !migration.is_called_off)?;
+    gate::check_intent(&Intent::of_restore_job(&migration.job, ScriptPurpose::Failback(outage)), facts.view).err()
+}
+
+fn describe_migration_failure(job: &RestoreJob, status: &RestoreJobStatus, refusal: Option<Wait>) -> Option<String> {
     match status.state {
         RestoreJobState::Running | RestoreJobState::Succeeded => None,
-        RestoreJobState::Cancelled => Some("its migration was called off".to_owned()),
+        RestoreJobState::Cancelled => Some(match refusal.filter(gate::is_refusal_final) {
+            Some(refusal) => refusal.to_string(),
+            None => "its migration was called off".to_owned(),
+        }),
         RestoreJobState::Failed | RestoreJobState::Lost => {
             Some(status.reason.clone().unwrap_or_else(|| format!("its job on {} ended without a result", job.node)))
         }
