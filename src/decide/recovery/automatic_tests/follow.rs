@@ -148,6 +148,7 @@ impl TestTurn<'_> {
         let mut reason = describe_forgotten_job(&copy.job);
         if !is_marked {
             reason += &format!("; if the test's copy is left there as guest {}, remove it", copy.id);
+            notices::notify_forgotten_copy(copy, self.view, self.decision);
         }
         (lost_status(0, reason.clone()), TestOutcome::NoResult { cause: NoResultCause::Node, reason })
     }

@@ -25,6 +25,17 @@ pub(super) fn notify_test_not_run(reason: &str, view: &DecisionView, decision: &
     add_test_notice(text, None, false, view, decision);
 }
 
+pub(super) fn notify_forgotten_copy(copy: &TestCopy, view: &DecisionView, decision: &mut TurnDecision) {
+    let text = notice_text(
+        Tell,
+        &format!("test-copy/{}/forgotten", copy.job.id),
+        format!("test copy {} may be left on {}", copy.id, copy.job.node),
+        "cannot remove it, because the node has lost its record of the copy.",
+        format!("if guest {} is there and is a copy of guest {}, remove it.", copy.id, copy.job.guest),
+    );
+    add_test_notice(text, Some(copy), false, view, decision);
+}
+
 pub(super) fn notify_stuck_copy(copy: &TestCopy, reason: &str, view: &DecisionView, decision: &mut TurnDecision) {
     let node = &copy.job.node;
     // The copy on a node that is down can wait, and the node's failure has its own alert.
