@@ -257,12 +257,13 @@ impl<'a> DecisionView<'a> {
     }
 
     /// Returns a fault that would have blocked the node's return after `since`, had a turn seen it firing. A stop from a
-    /// BMC's log has ended by the time it is stored, whereas Alertmanager's alerts outlast a turn.
+    /// BMC's log has ended by the time it is stored, and a flapping alert may end between two turns. An older
+    /// alert that Alertmanager delivers late does not count.
     pub(crate) fn first_brief_fault_after(&self, case: &Case, since: Time) -> Result<Option<&Fault>, Wait> {
         let is_brief = |episode: &AlertEpisode| {
             episode.received_at > since
                 && !episode.is_firing()
-                && AlertOrigin::of_labels(&episode.labels) != AlertOrigin::Alertmanager
+                && (episode.starts_at > since || AlertOrigin::of_labels(&episode.labels) != AlertOrigin::Alertmanager)
         };
         let mut faults = self.all_faults()?.iter();
         Ok(faults.find(|fault| self.may_fault_block(case, fault) && fault.episodes.iter().any(is_brief)))
