@@ -9,7 +9,6 @@ use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::{ActionKind, Intent, RuleScope, refuse_target};
 use crate::migratability::MigrationObstacle;
-use crate::reading::Reading;
 use crate::view::DecisionView;
 
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
@@ -28,7 +27,7 @@ fn ensure_targets_in_service(intent: &Intent, view: &DecisionView) -> Result<(),
         // A case holds its node until its guests are back.
         let is_own_node = intent.case.is_some_and(|case| &case.node == node);
         let is_taken_out = if intent.kind == ActionKind::Recover {
-            is_closed_to_recovery_by_case(node, view)
+            is_closed_to_recovery_by_case(node, view)?
         } else {
             cases_taking_node_out(node, view).next().is_some()
         };
@@ -85,12 +84,17 @@ fn cases_taking_node_out<'a>(node: &NodeName, view: &DecisionView<'a>) -> impl I
 }
 
 /// In an outage, a node that is fit for its own guests takes recovered ones too. Its case may be waiting for those.
-pub(crate) fn is_closed_to_recovery_by_case(node: &NodeName, view: &DecisionView) -> bool {
+pub(crate) fn is_closed_to_recovery_by_case(node: &NodeName, view: &DecisionView) -> Result<bool, Wait> {
     let has_outage = view.state.outages.iter().any(Outage::is_cause_present);
-    cases_taking_node_out(node, view).any(|case| !has_outage || !is_only_waiting_for_guests(case, view))
+    for case in cases_taking_node_out(node, view) {
+        if !has_outage || !is_only_waiting_for_guests(case) || view.first_blocking_fault(case)?.is_some() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
 }
 
-fn is_only_waiting_for_guests(case: &Case, view: &DecisionView) -> bool {
+fn is_only_waiting_for_guests(case: &Case) -> bool {
     matches!(
         case.phase,
         Phase::GivingBack { why: CaseEnding::Returned | CaseEnding::FalseAlarm | CaseEnding::Aborted { .. }, .. }
@@ -98,5 +102,4 @@ fn is_only_waiting_for_guests(case: &Case, view: &DecisionView) -> bool {
         && case.conversation.hold().is_none()
         && case.owed.noout.is_none()
         && matches!(case.owed.recheck, None | Some(NodeRecheck::PassedAt(_)))
-        && view.first_blocking_fault(case).is_known_and("the node stays out of service", |fault| fault.is_none())
 }

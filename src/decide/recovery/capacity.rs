@@ -297,6 +297,6 @@ pub(super) fn can_take_recovered_guests(node: &NodeName, facts: &RecoveryFacts) 
     facts.nodes.get(node).is_some_and(|row| row.online)
         && !is_in_maintenance
         && !is_being_emptied
-        && !is_closed_to_recovery_by_case(node, view)
+        && is_closed_to_recovery_by_case(node, view).is_known_and("the node is no target", |is_closed| !is_closed)
         && super::ensure_rebooted_since_takeover(node, view).is_ok()
 }
