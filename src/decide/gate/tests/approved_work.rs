@@ -116,6 +116,7 @@ fn begun_case(kind: ActionKind) -> Case {
         let since = secs_after_noon(0);
         case.phase = Phase::HandedOver { since, handover: Handover::UpdatingInPlace, claim: None, cancelled: None };
         case.work = Some(Box::new(NodeWork {
+            was_job_listed: false,
             round: "march".into(),
             work: RoundWork::Upgrade,
             script: None,
@@ -179,6 +180,7 @@ fn power_order() -> PowerOrder {
 /// It takes 60 GiB of `tank`.
 fn test_copy() -> TestCopy {
     TestCopy {
+        was_job_listed: false,
         id: GuestId(9000),
         job: script_job(RestoreTest),
         name: String::new(),
