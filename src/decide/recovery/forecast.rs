@@ -19,6 +19,8 @@ const OVERDUE_DIVISOR: u32 = 5;
 const PERCENT_MIN: u8 = 10;
 /// The time from a guest's start until Proxmox lists it as running.
 const LISTING_DELAY: Duration = Duration::from_secs(10);
+/// The job that starts a restored guest is sent by the turn that sees the restore end.
+const START_JOB_DELAY: Duration = Duration::from_secs(10);
 /// If HA has not restarted a guest this long after its node failed, HA counts as failed and no time is forecast.
 pub(crate) const HA_RESTART_TIMEOUT: Duration = Duration::from_secs(600);
 
@@ -127,7 +129,8 @@ fn time_when_script_may_begin(
         .or_else(|| needed.try_fold(now, |at, other| Some(at.max(*recovery_times.get(&other.recovery_info.guest)?))))
 }
 
-/// Returns when the guest's job ends, and keeps its lanes until then. `end_if_begun_at` applies its planned duration.
+/// Returns when the guest's last job ends, and keeps its lanes for the restore. `end_if_begun_at` applies its planned
+/// duration.
 fn schedule_job(
     restore: &GuestRestore,
     ready: Option<Time>,
@@ -146,7 +149,8 @@ fn schedule_job(
     let begins = lanes.iter().filter_map(|lane| queues.get(lane)).try_fold(ready, |at, free| Some(at.max((*free)?)));
     let ends = end_of_running_restore(restore, facts).or_else(|| end_if_begun_at(begins));
     queues.extend(lanes.into_iter().map(|lane| (lane, ends)));
-    ends
+    let has_start_job = restore.is_from_backup() && restore.recovery_info.runs;
+    if has_start_job { ends.map(|at| time_after(at, START_JOB_DELAY)) } else { ends }
 }
 
 /// Extrapolates the progress that the guest's job reports.
