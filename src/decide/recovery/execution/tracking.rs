@@ -12,7 +12,7 @@ use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::time::{Time, age_at, time_after};
 
 use super::{notices, offer, put_back, scripts};
-use crate::gate::{ClearedActions, ScriptPurpose};
+use crate::gate::{ClearedActions, Intent, ScriptPurpose, check_intent, is_refusal_final};
 use crate::node_jobs::{JobHistory, JobLimits, JobProgress, UnlistedJob};
 use crate::recovery::facts::RecoveryFacts;
 use crate::view::DecisionView;
@@ -31,11 +31,18 @@ pub(super) fn track_guest(
 ) {
     let now = facts.view.now;
     let status = outage.lines[index].execution.run.as_ref().and_then(|run| status_of(run, outage, cluster, facts.view));
+    let is_cancelled = status.as_ref().is_some_and(|status| status.state == RestoreJobState::Cancelled);
+    let why_cancelled = if is_cancelled { why_job_was_cancelled(&outage.lines[index], outage, facts) } else { None };
     let restore = &mut outage.lines[index];
     let mut event = match &status {
         Some(status) => apply_status(restore, status, now),
         None => fail_if_started_guest_stopped(restore, now),
     };
+    if let Some(ExecutionEvent::CalledOff { why, .. }) = &mut event
+        && let Some(cause) = why_cancelled
+    {
+        *why = cause;
+    }
     if let Some(ExecutionEvent::CalledOff { why, .. }) = &mut event
         && outage.affects_guest(&outage.lines[index].recovery_info)
         && let Some(refusal) = offer::why_arrived_guest_may_not_start(&outage.lines[index], outage, facts)
@@ -47,6 +54,22 @@ pub(super) fn track_guest(
         left_off.and_then(|(event, status)| report_guest_left_off(event, status, &outage.lines[index], outage));
     for event in event.into_iter().chain(left_off) {
         notices::record_execution_event(outage, event, facts, decision);
+    }
+}
+
+fn why_job_was_cancelled(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> Option<String> {
+    let job = &restore.execution.run.as_ref()?.current;
+    let node = &outage.node;
+    if !outage.affects_guest(&restore.recovery_info) {
+        let was_offline = job.steps.iter().any(|step| matches!(step, RestoreStep::AssertNodeOffline { .. }));
+        Some(if was_offline { format!("{node} is online") } else { format!("its storage on {node} works again") })
+    } else if !restore.progress.is_open() {
+        None
+    } else if restore.execution.approved.is_none() {
+        Some("its approval was withdrawn".to_owned())
+    } else {
+        let intent = Intent::of_restore_job(job, ScriptPurpose::Recover(outage, restore));
+        check_intent(&intent, facts.view).err().filter(is_refusal_final).map(|refusal| refusal.to_string())
     }
 }
 
