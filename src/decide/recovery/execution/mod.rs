@@ -53,7 +53,7 @@ pub(super) fn run_approved_recoveries(
     let view = facts.view;
     // If unknown, no job begins or ends.
     let Ok(cluster) = view.ensure_guests_visible().and(view.cluster()) else { return };
-    let may_act = view.name_of_pausing_person_or_file().is_none() && scripts::why_script_is_not_used(view).is_none();
+    let may_act = scripts::may_send_jobs(view);
     for outage in outages.iter_mut() {
         if !outage.is_cause_present() {
             outage.execution.first_approval = None;

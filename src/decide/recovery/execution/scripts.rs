@@ -11,7 +11,7 @@ use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::Time;
 
-use super::{jobs, notices};
+use super::{jobs, notices, tracking};
 use crate::gate::mode::ensure_orders_act;
 use crate::gate::{ClearedActions, ScriptPurpose, is_refusal_final};
 use crate::node_jobs::{JobHistory, JobLimits, JobProgress, follow_job, is_silence_too_long, record_silence};
@@ -30,6 +30,10 @@ pub(crate) fn why_script_is_not_used(view: &DecisionView) -> Option<&'static str
     } else {
         None
     }
+}
+
+pub(super) fn may_send_jobs(view: &DecisionView) -> bool {
+    view.name_of_pausing_person_or_file().is_none() && why_script_is_not_used(view).is_none()
 }
 
 /// This turn's reading of the node's jobs.
@@ -103,7 +107,29 @@ fn is_job_sent_again(node: &NodeName, view: &DecisionView, actions: &ClearedActi
     })
 }
 
-/// Pages once for each node whose script is needed and has not answered for a while.
+/// What to report if the node's jobs stay as they are. Empty if nothing hinders them.
+fn describe_standstill(
+    node: &NodeName,
+    outage: &Outage,
+    actions: &ClearedActions,
+    view: &DecisionView,
+) -> Vec<ExecutionEvent> {
+    let silence = |why: String| vec![ExecutionEvent::ScriptSilent { on: node.clone(), why }];
+    match read_jobs_of(node, view) {
+        Err(why) => silence(why.to_string()),
+        Ok(_) if is_job_sent_again(node, view, actions) => silence(JOB_NOT_ACCEPTED.to_owned()),
+        Ok(_) => tracking::find_held_guests(node, outage, view)
+            .into_iter()
+            .map(|(restore, wait)| ExecutionEvent::LeftToPerson {
+                guest: restore.recovery_info.guest,
+                name: restore.recovery_info.name.clone(),
+                why: format!("{wait}; its job on {node} begins once that is resolved"),
+            })
+            .collect(),
+    }
+}
+
+/// Pages once for each node whose script is needed and has not answered for a while, or whose jobs the gate holds back.
 pub(super) fn report_silent_scripts(
     outage: &mut Outage,
     cluster: &ClusterSnapshot,
@@ -119,19 +145,17 @@ pub(super) fn report_silent_scripts(
             needed.extend(jobs::nodes_for_recovery(restore, outage).filter(|node| cluster.is_online(node)).cloned());
         }
     }
-    let why_silent = |node: &NodeName| match read_jobs_of(node, view) {
-        Ok(_) => is_job_sent_again(node, view, actions).then(|| JOB_NOT_ACCEPTED.to_owned()),
-        Err(why) => Some(why.to_string()),
-    };
-    let silent: BTreeMap<_, _> =
-        needed.into_iter().filter_map(|node| why_silent(&node).map(|why| (node, why))).collect();
+    let mut silent: BTreeMap<_, _> =
+        needed.into_iter().map(|node| (node.clone(), describe_standstill(&node, outage, actions, view))).collect();
+    silent.retain(|_, events| !events.is_empty());
     outage.execution.silent_since.retain(|node, _| silent.contains_key(node));
-    for (node, why) in silent {
+    for (node, events) in silent {
         let since = record_silence(&mut outage.execution.silent_since.remove(&node), view.now);
         outage.execution.silent_since.insert(node.clone(), since);
         if has_been_silent_for_long(&node, outage, view.now) && outage.execution.reported_silent.insert(node.clone()) {
-            let event = ExecutionEvent::ScriptSilent { on: node, why };
-            notices::record_execution_event(outage, event, facts, decision);
+            for event in events {
+                notices::record_execution_event(outage, event, facts, decision);
+            }
         }
     }
     let execution = &mut outage.execution;

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use pitlane_model::ids::NodeName;
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::recovery::{
     ExecutionEvent, GuestRestore, JobFailure, JobPurpose, JobRun, Outage, RestoreJobState, RestoreJobStatus,
@@ -10,11 +11,13 @@ use pitlane_model::recovery::{
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::time::{Time, age_at, time_after};
+use pitlane_model::wait::Wait;
 
 use super::{notices, offer, put_back, scripts};
 use crate::gate::{ClearedActions, Intent, ScriptPurpose, check_intent, is_refusal_final};
 use crate::node_jobs::{JobHistory, JobLimits, JobProgress, UnlistedJob};
 use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::power_off_evidence::may_run_recovery_commands;
 use crate::view::DecisionView;
 
 /// A guest that was started and is not listed as running after this time has stopped again.
@@ -257,6 +260,33 @@ fn fail_if_started_guest_stopped(restore: &mut GuestRestore, now: Time) -> Optio
     Some(record_failure(restore, failure))
 }
 
+/// Why the gate holds the guest's next job back, without refusing it for good. Missing evidence that the node is off
+/// is left out, because it is reported for the whole outage.
+pub(super) fn why_job_is_held(restore: &GuestRestore, outage: &Outage, view: &DecisionView) -> Option<Wait> {
+    let run = restore.execution.run.as_ref().filter(|run| run.purpose == JobPurpose::Recover)?;
+    let is_due = is_recovery_needed(restore, outage) && follow_current_job(run, view).needs_sending();
+    if !is_due || !scripts::may_send_jobs(view) || !may_run_recovery_commands(outage, view) {
+        return None;
+    }
+    let intent = Intent::of_restore_job(&run.current, ScriptPurpose::Recover(outage, restore));
+    check_intent(&intent, view).err().filter(|refusal| !is_refusal_final(refusal))
+}
+
+/// The guests whose next job on this node is held back by the gate, each with the reason.
+pub(super) fn find_held_guests<'o>(
+    node: &NodeName,
+    outage: &'o Outage,
+    view: &DecisionView,
+) -> Vec<(&'o GuestRestore, Wait)> {
+    let on_node =
+        outage.lines.iter().filter(|one| one.execution.run.as_ref().is_some_and(|run| &run.current.node == node));
+    on_node.filter_map(|restore| Some((restore, why_job_is_held(restore, outage, view)?))).collect()
+}
+
+fn is_recovery_needed(restore: &GuestRestore, outage: &Outage) -> bool {
+    restore.progress.is_open() && outage.affects_guest(&restore.recovery_info)
+}
+
 /// Sends each stored job that its node does not report. One that must not begin any more is cancelled instead, because
 /// an earlier call may still arrive.
 pub(super) fn send_unreported_jobs(outage: &Outage, view: &DecisionView, actions: &mut ClearedActions) {
@@ -265,7 +295,7 @@ pub(super) fn send_unreported_jobs(outage: &Outage, view: &DecisionView, actions
         if !follow_current_job(run, view).needs_sending() {
             continue;
         }
-        let is_needed = restore.progress.is_open() && outage.affects_guest(&restore.recovery_info);
+        let is_needed = is_recovery_needed(restore, outage);
         let job = &run.current;
         match run.purpose {
             JobPurpose::Recover if !is_needed => actions.cancel_restore_job(job, view),

@@ -14,7 +14,7 @@ use pitlane_model::time::{Period, age_at};
 use pitlane_model::wait::{ApprovalWait, Wait};
 
 use super::offer::{self, RecoveredBy};
-use super::{jobs, put_back, queue, requests, scripts};
+use super::{jobs, put_back, queue, requests, scripts, tracking};
 use crate::recovery::backup_reading::is_waiting_for_backups;
 use crate::recovery::capacity::RecoveryCapacity;
 use crate::recovery::facts::RecoveryFacts;
@@ -158,7 +158,11 @@ pub(crate) fn add_execution_to_lines(lines: &mut [GuestRestoreView], outage_inde
     for (index, (line, restore)) in lines.iter_mut().zip(&outage.lines).enumerate() {
         let wait = waits.remove(&(outage_index, index)).flatten();
         line.execution = describe_execution(restore, outage, wait, facts);
-        let is_silent = |node: &NodeName| scripts::has_been_silent_for_long(node, outage, facts.view.now);
+        // No commands are printed for a job that the gate holds back.
+        let is_silent = |node: &NodeName| {
+            scripts::has_been_silent_for_long(node, outage, facts.view.now)
+                && tracking::find_held_guests(node, outage, facts.view).is_empty()
+        };
         match &line.execution {
             Some(GuestExecutionView::Running { node, .. }) if !is_silent(node) => {
                 line.state = if line.state.is_open() { GuestRestoreState::UnderWay } else { line.state };
@@ -203,7 +207,8 @@ fn describe_execution(
         let has_next_copy = has_next_copy(restore, outage, facts);
         return Some(GuestExecutionView::Failed { node, at, step, cause, lines, has_next_copy });
     } else if let Some(run) = &execution.run {
-        return Some(describe_run(run, facts));
+        let hold = tracking::why_job_is_held(restore, outage, facts.view);
+        return Some(describe_run(run, hold, facts));
     } else if !restore.progress.is_open() {
         return None;
     } else if let Some(at) = execution.finished_at {
@@ -221,7 +226,7 @@ fn describe_execution(
     }
 }
 
-fn describe_run(run: &JobRun, facts: &RecoveryFacts) -> GuestExecutionView {
+fn describe_run(run: &JobRun, hold: Option<Wait>, facts: &RecoveryFacts) -> GuestExecutionView {
     let status = scripts::reported_status(run, facts.view);
     let is_restoring = matches!(run.remaining_steps().next(), Some(RestoreStep::Restore { .. }));
     let step = match run.purpose {
@@ -233,7 +238,10 @@ fn describe_run(run: &JobRun, facts: &RecoveryFacts) -> GuestExecutionView {
     GuestExecutionView::Running {
         node: run.current.node.clone(),
         since: run.since,
-        step: format!("{}{step}", if is_old { "last seen " } else { "" }),
+        step: match hold {
+            Some(wait) => format!("waiting ({wait}) to start its job"),
+            None => format!("{}{step}", if is_old { "last seen " } else { "" }),
+        },
         steps_done: run.earlier_steps + run.steps_done.unwrap_or(0),
         steps: run.earlier_steps + run.jobs().map(|job| job.steps.len()).sum::<usize>(),
         percent: status.and_then(|status| status.percent).filter(|_| is_restoring),
