@@ -18,7 +18,7 @@ pub(super) use guest_health::restart::{
 pub(super) use guest_health::{observe_guests, plan_guest_reads};
 pub(super) use holds::flags::{
     fail_over_mgr, hold_noout, keep_flags_set_after_handover, keep_node_in_ha_maintenance, release_maintenance,
-    release_noout,
+    release_noout, restart_time_box,
 };
 pub(super) use holds::locate_led::{light_locate_leds, switch_off_locate_leds, try_abandon_locate_leds};
 pub(super) use holds::silence::{

@@ -8,7 +8,7 @@ use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::wait::Wait;
 
 use super::giving_back::prepare_new_drain;
-use crate::effects::start_stopped_guests_at_home;
+use crate::effects::{restart_time_box, start_stopped_guests_at_home};
 use crate::faults::fault_confirmation;
 use crate::gate::target_fault::{ensure_no_fault_since_abort, find_faults_since_abort};
 use crate::reading::Reading;
@@ -31,9 +31,9 @@ pub(super) fn stop_return_for_later_fault(context: &mut CaseContext) -> Result<O
     start_stopped_guests_at_home(context)?;
     let confirmed = faults.into_iter().find_map(|fault| {
         let policy = view.rules.find_policy(&fault.policy)?;
-        Some((fault, fault_confirmation(fault, policy, view.now)?))
+        Some((fault, policy, fault_confirmation(fault, policy, view.now)?))
     });
-    let Some((fault, confirmation)) = confirmed else {
+    let Some((fault, policy, confirmation)) = confirmed else {
         return ensure_no_fault_since_abort(guest, &context.case, view).map(|()| None);
     };
     let phase = prepare_new_drain(context, &format!("{} fails", fault.key))?;
@@ -48,6 +48,7 @@ pub(super) fn stop_return_for_later_fault(context: &mut CaseContext) -> Result<O
     context.case.schedule.date = None;
     context.case.schedule.emergency = false;
     context.case.work = None;
+    restart_time_box(context, policy.respond.time_box.0);
     Ok(Some(phase))
 }
 

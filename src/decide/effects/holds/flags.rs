@@ -274,6 +274,27 @@ pub(crate) fn release_maintenance(context: &mut CaseContext) -> Result<(), Wait>
     Err(context.step_failure(&END_MAINTENANCE).unwrap_or(still))
 }
 
+/// Takes what the case holds over for new work, whose time limit counts from now.
+pub(crate) fn restart_time_box(context: &mut CaseContext, time_box: Duration) {
+    let now = context.view.now;
+    let renew = |debt: &Debt, set_step: &StepKey| Debt {
+        since: now,
+        alarm_at: time_after(now, time_box),
+        // Attempts before `since` are disregarded, so their possible effect is recorded here.
+        unsure: may_flag_be_set_by_pitlane(context, debt, set_step),
+        ..debt.clone()
+    };
+    let maintenance = context.case.owed.maintenance.as_ref().map(|debt| renew(debt, &StepKey::Maintenance(OnOff::On)));
+    let noout = context.case.owed.noout.as_ref().map(|(host, debt)| (host.clone(), renew(debt, &SET_NOOUT)));
+    context.case.owed.maintenance = maintenance;
+    context.case.owed.noout = noout;
+    if let Some(order) = &mut context.case.owed.work_order {
+        order.since = now;
+    }
+    context.case.late = false;
+    context.case.overran = false;
+}
+
 /// Whether pitlane may have set the flag. `false` only if every attempt certainly had no effect.
 fn may_flag_be_set_by_pitlane(context: &CaseContext, debt: &Debt, set_step: &StepKey) -> bool {
     let without_effect = |outcome: &StepOutcome| {
