@@ -6,7 +6,7 @@ use std::time::Duration;
 use pitlane_model::case::{Handover, Phase};
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::OsdId;
-use pitlane_model::rules::{AlarmsSetup, ProofCheck};
+use pitlane_model::rules::{AlarmsSetup, Policy, ProofCheck};
 use pitlane_model::state::ProofCheckStatus;
 use pitlane_model::text::words::{format_list, format_osds_with_is_or_are};
 use pitlane_model::time::age_at;
@@ -31,7 +31,8 @@ pub(crate) fn proof_check_results(context: &CaseContext) -> Vec<ProofCheckStatus
     // If unknown, no checks are shown.
     let Ok(policy) = context.view.case_policy(&context.case) else { return Vec::new() };
     let about_the_part = |check: &ProofCheck| matches!(check, ProofCheck::AlertsClear | ProofCheck::SensorsOk);
-    let wanted = policy.prove.checks.iter().filter(|check| cancelled.is_none() || !about_the_part(check));
+    let checks = required_proof_checks(policy, context);
+    let wanted = checks.iter().filter(|check| cancelled.is_none() || !about_the_part(check));
     let wanted = wanted.filter(|check| is_check_applicable(**check, context));
     let line = |check: &ProofCheck| {
         let why = run_proof_check(*check, context).err().map(|why| match why {
@@ -41,6 +42,23 @@ pub(crate) fn proof_check_results(context: &CaseContext) -> Vec<ProofCheckStatus
         ProofCheckStatus { check: *check, why }
     };
     wanted.map(line).collect()
+}
+
+/// The checks of the case's policy, and the sensors if the policy of a fault that joined the case asks for them.
+pub(super) fn required_proof_checks(policy: &Policy, context: &CaseContext) -> Vec<ProofCheck> {
+    let mut checks: Vec<_> = policy.prove.checks.to_vec();
+    if !checks.contains(&ProofCheck::SensorsOk) && context.case.faults.iter().any(|key| needs_good_sensor(key, context))
+    {
+        checks.push(ProofCheck::SensorsOk);
+    }
+    checks
+}
+
+fn needs_good_sensor(fault: &FaultKey, context: &CaseContext) -> bool {
+    let rules = context.view.rules;
+    let policies =
+        [rules.find_policy(&context.case.policy), rules.policy_for_fault(&context.case.policy, &fault.class)];
+    policies.into_iter().flatten().any(|policy| policy.prove.checks.contains(&ProofCheck::SensorsOk))
 }
 
 /// Why the node would fail its health checks before any work. Only the checks that need no baseline are run.
@@ -92,7 +110,11 @@ pub(super) fn run_proof_check(check: ProofCheck, context: &CaseContext) -> Resul
     let case = &context.case;
     match check {
         ProofCheck::AlertsClear => check_alerts_clear(context)?,
-        ProofCheck::SensorsOk => case.faults.iter().try_for_each(|key| check_sensor(key, context))?,
+        ProofCheck::SensorsOk => case
+            .faults
+            .iter()
+            .filter(|key| needs_good_sensor(key, context))
+            .try_for_each(|key| check_sensor(key, context))?,
         ProofCheck::Inventory => {
             inventory::compare_parts_with_baseline(case, view).map_err(|mismatch| match mismatch {
                 PartsMismatch::Unseen(wait) => ProofFailure::Unseen(wait),

@@ -11,7 +11,7 @@ use pitlane_model::rules::ProofCheck;
 use pitlane_model::time::{Time, age_at, time_after};
 use pitlane_model::wait::{ApprovalWait, ClusterWait, RepairWait, Wait};
 
-use super::health_checks::{ProofFailure, run_proof_check};
+use super::health_checks::{ProofFailure, required_proof_checks, run_proof_check};
 use super::presence::{self, detect_node_death};
 use crate::effects::{is_ticket_open_again, keep_flags_set_after_handover, release_noout, release_silence};
 use crate::time_box::MAX_SOAK_AFTER_ABORT;
@@ -70,7 +70,7 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
     if policy.prove.checks.contains(&ProofCheck::Inventory) {
         inventory::journal_replaced_parts(context);
     }
-    for check in &policy.prove.checks {
+    for check in &required_proof_checks(policy, context) {
         let about_the_part = matches!(check, ProofCheck::AlertsClear | ProofCheck::SensorsOk);
         if cancelled.is_some() && about_the_part {
             continue;
