@@ -284,7 +284,7 @@ pub(crate) fn restart_time_box(context: &mut CaseContext, time_box: Duration) {
         unsure: may_flag_be_set_by_pitlane(context, debt, set_step),
         ..debt.clone()
     };
-    let maintenance = context.case.owed.maintenance.as_ref().map(|debt| renew(debt, &StepKey::Maintenance(OnOff::On)));
+    let maintenance = context.case.owed.maintenance.as_ref().map(|debt| renew(debt, &SET_MAINTENANCE));
     let noout = context.case.owed.noout.as_ref().map(|(host, debt)| (host.clone(), renew(debt, &SET_NOOUT)));
     context.case.owed.maintenance = maintenance;
     context.case.owed.noout = noout;
