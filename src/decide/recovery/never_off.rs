@@ -148,18 +148,22 @@ pub(super) fn track_takeovers(outages: &[Outage], view: &DecisionView, decision:
 /// The stored takeover, and the guests that have left the offline node since the last turn, whoever took them.
 fn current_takeover(node: &NodeName, view: &DecisionView) -> Option<GuestTakeover> {
     let mut takeover = view.state.takeovers.iter().find(|takeover| &takeover.node == node).cloned();
-    for outage in view.state.outages.iter().filter(|outage| &outage.node == node && outage.response.is_reported()) {
-        let Some(offline_since) = outage.availability.offline_since() else { continue };
+    for outage in view.state.outages.iter().filter(|outage| &outage.node == node) {
         // If unknown, the stored takeover counts.
         let Ok(cluster) = view.cluster() else { continue };
+        let newly_offline_since = (!cluster.is_online(node)).then_some(view.now);
+        let Some(offline_since) = outage.availability.offline_since().or(newly_offline_since) else { continue };
+        let is_reported_offline = outage.response.is_reported() && outage.is_node_offline();
         for restore in outage.lines.iter().filter(|restore| restore.recovery_info.runs) {
             let guest = restore.recovery_info.guest;
-            let is_elsewhere = cluster.guests.get(&guest).is_some_and(|row| &row.node != node);
+            let Some(listed) = cluster.guests.get(&guest).filter(|row| &row.node != node) else { continue };
+            // `folder` follows an HA guest in this turn, so later turns cannot tell when it left.
+            let is_newly_taken_by_ha = listed.ha && restore.progress.is_open() && &restore.folder == node;
             // A guest that HA took in an earlier offline period may never have started.
             let was_taken_by_ha_earlier = offline_since > outage.since && &restore.folder != node;
             let has_left_earlier =
                 was_taken_by_ha_earlier || restore.recovered_at().is_some_and(|at| at < offline_since);
-            if is_elsewhere && !has_left_earlier {
+            if is_newly_taken_by_ha || (is_reported_offline && !has_left_earlier) {
                 let new = || GuestTakeover {
                     node: node.clone(),
                     guests: BTreeSet::new(),
