@@ -4,6 +4,7 @@
 pub(super) mod automatic;
 mod migration;
 mod old_volumes;
+pub(super) mod stopped_guests;
 
 use old_volumes::cloudinit_volume_left_at_home;
 pub(crate) use old_volumes::old_cloudinit_warnings;

@@ -173,6 +173,7 @@ impl<'a> OutageTracker<'a> {
         for outage in &mut self.outages {
             failback::automatic::advance_failback(outage, actions, facts, decision);
         }
+        failback::stopped_guests::report_guests_left_stopped(&mut self.outages, cluster, facts, decision);
         self.outages.retain(|outage| !is_outage_finished(outage, cluster, facts));
     }
 

@@ -132,7 +132,11 @@ pub(crate) fn reset_unstarted_plans(outage: &mut Outage) {
 
 /// Combines the saved recovery info with the resource list. The list is newer, but a node that is shutting down lists
 /// its guests as stopped.
-fn guest_info_at_outage_start(id: GuestId, listed_guest: &Guest, facts: &RecoveryFacts) -> GuestRecoveryInfo {
+pub(super) fn guest_info_at_outage_start(
+    id: GuestId,
+    listed_guest: &Guest,
+    facts: &RecoveryFacts,
+) -> GuestRecoveryInfo {
     // Nothing is known about the guests of a spare node that has always been off.
     let is_spare = facts.view.rules.budgets.spare_nodes.contains(&listed_guest.node);
     let listed = || GuestRecoveryInfo {

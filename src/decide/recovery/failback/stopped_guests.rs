@@ -1,0 +1,54 @@
+//! Reports a guest that a failed migration of the failback has left stopped. It joins an outage of the node that it is
+//! on, so that the status shows it until it runs.
+
+use pitlane_model::ids::GuestId;
+use pitlane_model::journal::{JournalEvent, RecoveryEvent};
+use pitlane_model::observed::{ClusterSnapshot, PowerState};
+use pitlane_model::record::Record as _;
+use pitlane_model::recovery::{GuestRestore, MigrationMode, Outage, RestoreStep};
+use pitlane_model::state::TurnDecision;
+
+use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::outages::record_outage_event;
+use crate::recovery::progress::guest_info_at_outage_start;
+
+/// Call it after the failbacks have advanced.
+pub(crate) fn report_guests_left_stopped(
+    outages: &mut Vec<Outage>,
+    cluster: &ClusterSnapshot,
+    facts: &RecoveryFacts,
+    decision: &mut TurnDecision,
+) {
+    let view = facts.view;
+    for stored in &view.state.outages {
+        let Some(guest) = running_guest_whose_migration_failed(stored, outages) else { continue };
+        let Some(listed) = cluster.guests.get(&guest) else { continue };
+        let node = &listed.node;
+        // The guests of an offline node join its outage anyway.
+        if listed.power == PowerState::Running || !cluster.is_online(node) {
+            continue;
+        }
+        let open = outages.iter().position(|outage| &outage.node == node && !outage.only_failback_remains());
+        let index = open.unwrap_or(outages.len());
+        if open.is_none() {
+            outages.push(Outage { returned_at: Some(view.now), ..Outage::new(node.clone(), view.now) });
+        }
+        let mut recovery_info = guest_info_at_outage_start(guest, listed, facts);
+        recovery_info.runs = true;
+        let outage = &mut outages[index];
+        outage.lines.retain(|restore| restore.recovery_info.guest != guest);
+        outage.lines.push(GuestRestore::new(recovery_info));
+        outage.response.mark_reported();
+        let event = RecoveryEvent::OutageSeen { node: node.clone(), headline: outage.headline() };
+        record_outage_event(outage, JournalEvent::Recovery(event), view, decision);
+    }
+}
+
+/// The guest whose migration has failed in this turn, if it ran before.
+fn running_guest_whose_migration_failed(stored: &Outage, outages: &[Outage]) -> Option<GuestId> {
+    let job = &stored.failback.current.as_ref()?.job;
+    let failback = &outages.iter().find(|outage| outage.key() == stored.key())?.failback;
+    let was_stopped =
+        job.steps.iter().any(|step| matches!(step, RestoreStep::Migrate { how: MigrationMode::Offline, .. }));
+    (!was_stopped && failback.current.is_none() && failback.failures.contains_key(&job.guest)).then_some(job.guest)
+}
