@@ -1,5 +1,5 @@
 //! An invariant checked in every story: no guest of an open case is down or frozen for minutes without a notice that
-//! names it.
+//! names it. Without quorum no guest can be read, so then the page about the unreadable cluster counts.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -18,9 +18,12 @@ use crate::story_store::StoryStore;
 /// Enough for a start, its retries, and one failed poll in between.
 const MAX_UNREPORTED_DOWNTIME: Duration = Duration::from_secs(240);
 
-/// The time since which each guest has been unexpectedly down.
 #[derive(Default)]
-pub(crate) struct DowntimeWatch(BTreeMap<GuestId, Time>);
+pub(crate) struct DowntimeWatch {
+    /// The time since which each guest has been unexpectedly down.
+    down_since: BTreeMap<GuestId, Time>,
+    last_quorum_at: Option<Time>,
+}
 
 impl DowntimeWatch {
     /// Updates the downtimes. Call it after each turn.
@@ -36,9 +39,14 @@ impl DowntimeWatch {
         let owed = cases.iter().filter(|case| case.is_open()).flat_map(|case| &case.owed.guests);
         let down_guests: Vec<GuestId> =
             owed.filter(|(id, debt)| is_unexpectedly_down(world, **id, debt)).map(|(id, _)| *id).collect();
-        self.0.retain(|id, _| down_guests.contains(id));
+        if world.nodes.keys().any(|node| world.has_quorum(node)) {
+            self.last_quorum_at = Some(world.now);
+        } else if self.is_lost_quorum_reported(store) {
+            self.down_since.clear();
+        }
+        self.down_since.retain(|id, _| down_guests.contains(id));
         for id in down_guests {
-            let since = *self.0.entry(id).or_insert(world.now);
+            let since = *self.down_since.entry(id).or_insert(world.now);
             let named =
                 |notice: &Notice| notice.title.contains(&id.to_string()) || notice.body.contains(&id.to_string());
             if age_at(world.now, since) > MAX_UNREPORTED_DOWNTIME && !store.recorded_notices().iter().any(named) {
@@ -50,6 +58,11 @@ impl DowntimeWatch {
             }
         }
         Ok(())
+    }
+
+    fn is_lost_quorum_reported(&self, store: &StoryStore) -> bool {
+        let is_report = |notice: &Notice| notice.id.0.starts_with("blind/") && Some(notice.at) > self.last_quorum_at;
+        store.recorded_notices().iter().any(is_report)
     }
 }
 

@@ -15,6 +15,8 @@ use crate::view::DecisionView;
 
 /// Being unable to observe the cluster for this long is an incident in itself.
 const CLUSTER_UNSEEN_MAX: Duration = Duration::from_secs(600);
+/// The same while a node is out of service. A second failure that costs quorum shows in no other way.
+const CLUSTER_UNSEEN_WITH_NODE_OUT_MAX: Duration = Duration::from_secs(180);
 
 /// Adds notices about pitlane's own problems: an unobservable cluster, its clock, its store backup and failing
 /// channels.
@@ -28,16 +30,19 @@ pub(crate) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDe
         mode: view.rules.mode,
         over: false,
     };
+    let is_node_out = view.state.cases.iter().any(|case| case.is_holding_node());
+    let unseen_max = if is_node_out { CLUSTER_UNSEEN_WITH_NODE_OUT_MAX } else { CLUSTER_UNSEEN_MAX };
     if let Some(since) = view.seen.blind_since
-        && age_at(view.now, since) >= CLUSTER_UNSEEN_MAX
+        && age_at(view.now, since) >= unseen_max
     {
-        let span = Period(CLUSTER_UNSEEN_MAX);
+        let span = Period(unseen_max);
         let text = notice_text(
             Page,
             "",
             format!("pitlane has not reached the cluster for {span}"),
             "changes nothing while it cannot read the cluster.",
-            "check that the nodes answer and that the token is valid; pitlane status says more".to_owned(),
+            "check that the nodes answer and have quorum, and that the token is valid; pitlane status says more"
+                .to_owned(),
         );
         let added =
             add_notice(draft(format!("blind/{since}"), text, NoticeRecipients::default()), false, view, decision);
