@@ -4,7 +4,7 @@ use pitlane_model::case::{Case, Phase};
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::wait::{
     AlarmWait, ApprovalWait, BudgetWait, CephWait, CheckWait, ClusterWait, DrainWait, GuestWait, HaWait,
-    MaintenanceWait, StorageWait, TargetWait, Wait,
+    MaintenanceWait, StorageWait, TargetWait, Wait, WorkWait,
 };
 
 use super::case_texts::{NoticeText, notice_text};
@@ -99,6 +99,20 @@ pub(super) fn notice_for_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
                 wait.remedy_for_case(id),
             )
         }
+        Wait::Guest(GuestWait::LockLeftBehind { guest, .. }) if is_returning => notice_text(
+            Tell,
+            &format!("locked-{guest}"),
+            format!("the return to {node} waits: {wait}"),
+            "unlocks no guest, and waits.",
+            wait.remedy_for_case(id),
+        ),
+        Wait::Work(WorkWait::HaFailbackToOlder { .. }) => notice_text(
+            Page,
+            wait.name(),
+            format!("the return to {node} waits: {wait}"),
+            "keeps the HA maintenance, and with it the node out.",
+            wait.remedy_for_case(id),
+        ),
         Wait::Ha(HaWait::HaStuck { guest, .. }) => notice_text(
             Page,
             &format!("ha-stuck-{guest}"),

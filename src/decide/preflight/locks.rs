@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{Guest, NodeDetail};
-use pitlane_model::time::is_within_last;
+use pitlane_model::time::{Time, is_within_last};
 use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{GuestWait, Wait};
 
@@ -34,7 +34,7 @@ fn evaluate_locks(context: &CheckContext) -> Result<CheckResult, Wait> {
             Some(lock) if lock == "migrate" && ours(*id) => {}
             // A hibernated guest or a template stays on the node, so its lock does not matter.
             Some(lock) if lock == HIBERNATED || guest.template => {}
-            Some(lock) => result.add_blocker(wait_reason_for_locked_guest(context, *id, guest, lock, detail)),
+            Some(lock) => result.add_blocker(wait_reason_for_locked_guest(context.view.now, *id, guest, lock, detail)),
             None => {}
         }
     }
@@ -54,8 +54,8 @@ fn evaluate_locks(context: &CheckContext) -> Result<CheckResult, Wait> {
 
 /// The wait for a locked guest. It distinguishes a lock that a running task holds from one that a dead task left
 /// behind. A running task that names no guest may hold the lock too, because a backup task for many guests names none.
-fn wait_reason_for_locked_guest(
-    context: &CheckContext,
+pub(crate) fn wait_reason_for_locked_guest(
+    now: Time,
     id: GuestId,
     guest: &Guest,
     lock: &str,
@@ -68,7 +68,7 @@ fn wait_reason_for_locked_guest(
     let works_on_guest = detail.tasks.iter().any(|task| task.is_running() && about(task.guest));
     let ended = detail.tasks.iter().filter(|task| task.guest == Some(id));
     let since = ended.filter_map(|task| task.ended.as_ref().map(|end| end.at)).max();
-    if works_on_guest || since.is_some_and(|since| is_within_last(context.view.now, since, TASK_JUST_ENDED)) {
+    if works_on_guest || since.is_some_and(|since| is_within_last(now, since, TASK_JUST_ENDED)) {
         return GuestWait::GuestLocked { guest: id, lock, kind: Some(kind), node: Some(node) }.into();
     }
     GuestWait::LockLeftBehind { guest: id, lock, kind, node, since }.into()

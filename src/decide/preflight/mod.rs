@@ -13,7 +13,7 @@ mod foreign_moves;
 mod guests;
 mod ha;
 mod in_place;
-mod locks;
+pub(crate) mod locks;
 mod mds;
 mod n_plus_one;
 mod neighbours;

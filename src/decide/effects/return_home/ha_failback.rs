@@ -12,7 +12,7 @@ use pitlane_model::observed::{Guest, HaNodeState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{GuestWait, Wait};
 
 use super::cpu_compatibility;
 use super::failback_plan::{MANUAL_MAINTENANCE, try_start_return_migration};
@@ -22,6 +22,7 @@ use crate::effects::moves::guest::{give_up_return, is_unlocked, leave_guest_on_n
 use crate::ha::{commands_to_clear_ha_error, ha_lets_guest_stay, is_failback_disabled};
 use crate::migratability;
 use crate::phases::recheck::is_home_being_rechecked;
+use crate::preflight::locks::wait_reason_for_locked_guest;
 use crate::turn::CaseContext;
 
 /// The duration of two cycles of the HA manager. If HA has not begun a move within this time, it does not intend to.
@@ -64,6 +65,9 @@ pub(super) fn return_ha_guest(
     let service = ha.services.get(&id);
     let moving_now = service.is_some_and(|s| s.target.is_some() || s.command || s.state != "started");
     let refusal = why_ha_refuses_to_move_guest(context, id, guest)?;
+    if refusal.is_none() {
+        ensure_no_lock_is_left_behind(context, id, guest)?;
+    }
     if refusal.is_none() && is_failback_disabled(id, context.view.ha_rules()?) {
         if !moving_now && is_unlocked(guest) {
             leave_guest_on_node(context, id, debt, &guest.node, NO_FAILBACK);
@@ -122,6 +126,17 @@ pub(super) fn return_ha_guest(
     }
     try_start_return_migration(context, id, guest, debt, how, within);
     context.ensure_not_refused(&StepKey::Return(id))
+}
+
+/// HA moves no locked guest, and Proxmox never clears the lock of a task that was killed.
+fn ensure_no_lock_is_left_behind(context: &CaseContext, id: GuestId, guest: &Guest) -> Result<(), Wait> {
+    let view = context.view;
+    let is_overdue = age_at(view.now, context.case.phase.since()) >= view.rules.limits.ha_return_within.0;
+    let Some(lock) = guest.lock.as_ref().filter(|_| is_overdue) else { return Ok(()) };
+    match wait_reason_for_locked_guest(view.now, id, guest, lock, view.node_detail(&guest.node)?) {
+        wait @ Wait::Guest(GuestWait::LockLeftBehind { .. }) => Err(wait),
+        _ => Ok(()),
+    }
 }
 
 /// Whether HA will move the guest away from `current_node` in its next cycle. HA does so if the guest once left another
