@@ -72,6 +72,13 @@ impl SimTask {
         self.state == SimTaskState::Running
     }
 
+    pub fn migration_target(&self) -> Option<&NodeName> {
+        match &self.work {
+            SimTaskWork::Migration(migration) => Some(&migration.call.target),
+            SimTaskWork::Waiting { .. } => None,
+        }
+    }
+
     /// Returns the task's log, including its final status line.
     pub fn log_lines(&self) -> Vec<String> {
         let mut lines = self.log.clone();

@@ -96,7 +96,9 @@ fn says_that_nobody_is_needed(run: &SequenceRun) -> bool {
 fn could_be_taken_back(world: &SimCluster, id: GuestId) -> bool {
     let Some(guest) = world.guests.get(&id) else { return false };
     let last_move = world.tasks.iter().rfind(|task| task.guest == Some(id) && task.kind.ends_with("migrate"));
-    let Some(task) = last_move.filter(|task| task.by == SimActor::Pitlane && task.node != guest.node) else {
+    let Some(task) =
+        last_move.filter(|task| task.by == SimActor::Pitlane && task.migration_target() == Some(&guest.node))
+    else {
         return false;
     };
     let has_worked = |node| world.has_quorum(node) && world.nodes[node].since < task.started;

@@ -3,7 +3,7 @@
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::node_state::{NextActor, RecoveryStep};
-use pitlane_model::wait::{RepairWait, Wait};
+use pitlane_model::wait::{ClusterWait, RepairWait, Wait, WorkWait};
 use pitlane_sim::world::ha::SimHaServiceState;
 
 use super::judge;
@@ -132,11 +132,23 @@ pub(super) fn reset_reported_nodes(run: &mut SequenceRun) -> Result<(), String> 
     Ok(())
 }
 
+fn upgrade_to_version_of_host(run: &mut SequenceRun, node: &NodeName, guest: GuestId) -> Result<(), String> {
+    let Some(host) = run.world().guests.get(&guest).map(|guest| guest.node.clone()) else { return Ok(()) };
+    let version = run.world().nodes[&host].version.clone();
+    run.queue_line(&format!("node {node} runs {version}"))
+}
+
 /// Answers each case that is stuck and asks for a person. Work that cannot go on is given up.
 pub(super) fn answer_stuck_cases(run: &mut SequenceRun) -> Result<(), String> {
     let snapshot = run.turn_snapshot();
     let technician = Some(Wait::Repair(RepairWait::Technician));
     for case in snapshot.state.cases.iter().filter(|case| case.needs_a_person() || case.wait == technician) {
+        if let Some(Wait::Work(WorkWait::HaFailbackToOlder { guest, node })) = &case.wait {
+            upgrade_to_version_of_host(run, node, *guest)?;
+        }
+        if let Some(Wait::Cluster(ClusterWait::NodeNeverOff { node, .. })) = &case.wait {
+            run.queue_line(&format!("dies {node}"))?;
+        }
         let answer = match case.phase {
             Phase::GivingBack { .. } => "retry",
             Phase::HandedOver { .. } => run.pick_word(&["done", "abort stuck"]),
