@@ -5,7 +5,7 @@
 
 #![allow(clippy::disallowed_methods)]
 
-use std::net::AddrParseError;
+use core::net::AddrParseError;
 use std::num::{ParseFloatError, ParseIntError, TryFromIntError};
 
 use pitlane_model::seen::Seen;

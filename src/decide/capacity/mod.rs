@@ -97,6 +97,7 @@ impl<'a> CapacityLedger<'a> {
         let rooms =
             nodes.into_iter().filter_map(|(node, row)| Some((node, NodeRoom::without_guests(node, row, view)?)));
         let mut ledger = Self { rooms: rooms.collect() };
+        // If unknown, the saved guests count.
         for (id, guest) in last_snapshot(view).into_iter().flat_map(|cluster| &cluster.guests) {
             ledger.deduct_listed_guest(*id, guest, view);
         }

@@ -161,7 +161,9 @@ pub(super) fn run_proof_check(check: ProofCheck, context: &CaseContext) -> Resul
 fn check_sensor(fault: &FaultKey, context: &CaseContext) -> Result<(), ProofFailure> {
     let view = context.view;
     let case = &context.case;
-    let is_accepted = case.parts.accepted_without_sensor.contains_key(fault);
+    // A test alert names a part that does not exist, and must not hold a manual case.
+    let is_sensor_optional = !view.case_policy(case)?.prove.checks.contains(&ProofCheck::SensorsOk);
+    let is_accepted = is_sensor_optional || case.parts.accepted_without_sensor.contains_key(fault);
     let Some(query) = part_health::sensor_query_for_fault(fault, case, view)? else {
         let text = format!("policy {} names no sensor", view.fault_policy(case, fault)?.name);
         return if is_accepted { Ok(()) } else { Err(ProofFailure::Elsewhere(text)) };
