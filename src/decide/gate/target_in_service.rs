@@ -76,11 +76,16 @@ pub(crate) fn why_node_is_being_emptied(node: &NodeName, view: &DecisionView) ->
     }))
 }
 
-/// A node whose disk is replaced while it runs stays in service.
 fn cases_taking_node_out<'a>(node: &NodeName, view: &DecisionView<'a>) -> impl Iterator<Item = &'a Case> {
-    let takes_out =
-        |case: &Case| case.is_holding_node() && case.in_place.is_none() && !case.owed.is_settled_except_work_order();
-    view.state.cases.iter().filter(move |case| &case.node == node && takes_out(case))
+    view.state.cases.iter().filter(move |case| &case.node == node && is_taking_node_out(case))
+}
+
+/// A node whose disk is replaced, or that is updated, while it runs stays in service. Any other is out until its case
+/// gives it back, even if nothing is owed, as for a failed node that has booted in the technician's hands.
+fn is_taking_node_out(case: &Case) -> bool {
+    let may_serve = matches!(case.phase, Phase::GivingBack { .. }) || case.is_updated_in_place();
+    let serves = case.in_place.is_some() || (may_serve && case.owed.is_settled_except_work_order());
+    case.is_holding_node() && !serves
 }
 
 /// In an outage, a node that is fit for its own guests takes recovered ones too. Its case may be waiting for those.
