@@ -137,6 +137,9 @@ impl<'a> RecoveryCapacity<'a> {
 
     /// The storage's free bytes after reservations, or `None` if the node cannot use it.
     pub(crate) fn free_storage_bytes(&self, node: &NodeName, storage: &str) -> Option<u64> {
+        if self.facts.is_storage_declared_lost(node, storage) {
+            return None;
+        }
         let storages = match self.ledger.room_of(node) {
             Some(room) => &room.storages,
             None => &self.facts.nodes.get(node)?.storages,

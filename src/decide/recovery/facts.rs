@@ -69,6 +69,12 @@ impl<'a> RecoveryFacts<'a> {
         loss
     }
 
+    /// Whether an operator has given up the storage that `node` has under this name. Proxmox may list it as working.
+    pub(crate) fn is_storage_declared_lost(&self, node: &NodeName, storage: &str) -> bool {
+        let mut declaring = self.view.state.outages.iter().filter(|outage| outage.declared.contains(storage));
+        declaring.any(|outage| &outage.node == node || self.cluster.is_storage_shared(storage))
+    }
+
     /// The disks that no other node can reach.
     pub(crate) fn lost_disks<'w>(
         &self,

@@ -73,7 +73,7 @@ struct NodeTraits<'a> {
     has_fault: bool,
     threads: Option<u32>,
     machine: Option<&'a NodeCapabilities>,
-    /// The storages that the node lists, and whether each is inactive.
+    /// The storages that the node lists, and whether each is inactive or declared lost.
     listed_storages: Vec<(&'a str, bool)>,
     /// The shared storages that are configured for the node.
     shared_storages: Vec<&'a str>,
@@ -89,7 +89,9 @@ impl<'a> NodeTraits<'a> {
             has_fault: capacity.has_fault(node),
             threads: row.and_then(|row| row.capacity).map(|capacity| capacity.cores),
             machine: facts.cluster.machines.get(node),
-            listed_storages: listed.map(|(name, storage)| (name.as_str(), storage.inactive)).collect(),
+            listed_storages: listed
+                .map(|(name, storage)| (name.as_str(), storage.inactive || facts.is_storage_declared_lost(node, name)))
+                .collect(),
             shared_storages: configured.map(|(name, _)| name.as_str()).collect(),
         }
     }
