@@ -17,10 +17,11 @@ use pitlane_model::request::RequestKind;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_guest_ids;
-use pitlane_model::time::is_within_last;
+use pitlane_model::time::{age_at, is_within_last};
 use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
 
 use super::migration::ReturningGuest;
+use super::stopped_guests::{POWER_STATE_LAG, is_power_state_in_doubt};
 use crate::approval::{ApprovalRule, Approvers, SECOND_PERSON_WITHIN};
 use crate::gate::{self, ClearedActions, Intent, ScriptPurpose};
 use crate::node_jobs::{JobHistory, JobLimits, JobProgress, UnlistedJob, is_silence_too_long, record_silence};
@@ -345,7 +346,17 @@ fn track_migration(
     let runs_at_home =
         cluster.guests.get(&guest).is_some_and(|row| row.node == outage.node && row.power == PowerState::Running);
     let progress = follow_migration(migration, facts);
-    migration.was_job_listed |= progress.is_listed();
+    if progress.is_listed() && !migration.was_job_listed {
+        migration.was_job_listed = true;
+        migration.silent_since = None;
+    }
+    if matches!(&progress, JobProgress::Ended(status) if is_power_state_in_doubt(&job, status, runs_at_home)) {
+        // What is awaited here is the node's next report of the guest.
+        let since = record_silence(&mut migration.silent_since, now);
+        if age_at(now, since) < POWER_STATE_LAG {
+            return;
+        }
+    }
     let why_silent = match &progress {
         JobProgress::Unread(why) => Some(why.to_string()),
         _ if progress.needs_sending() && !is_paused => Some(JOB_NOT_ACCEPTED.to_owned()),

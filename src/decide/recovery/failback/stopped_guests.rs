@@ -1,16 +1,34 @@
-//! Reports a guest that a failed migration of the failback has left stopped. It joins an outage of the node that it is
+//! Reports a guest that a migration of the failback has left stopped. It joins an outage of the node that it is
 //! on, so that the status shows it until it runs.
+
+use std::time::Duration;
 
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::{JournalEvent, RecoveryEvent};
 use pitlane_model::observed::{ClusterSnapshot, PowerState};
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{GuestRestore, MigrationMode, Outage, RestoreStep};
+use pitlane_model::recovery::{
+    GuestRestore, MigrationMode, Outage, RestoreJob, RestoreJobState, RestoreJobStatus, RestoreStep,
+};
 use pitlane_model::state::TurnDecision;
 
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::outages::record_outage_event;
 use crate::recovery::progress::guest_info_at_outage_start;
+
+/// How long a guest may still be listed with its former power state. Nodes report every 10 s.
+pub(super) const POWER_STATE_LAG: Duration = Duration::from_secs(20);
+
+/// Whether the ended job may have left a running guest stopped, whatever it reports.
+pub(super) fn is_power_state_in_doubt(job: &RestoreJob, status: &RestoreJobStatus, runs_at_home: bool) -> bool {
+    status.state != RestoreJobState::Cancelled
+        && job.steps.iter().any(|step| match step {
+            RestoreStep::Migrate { how: MigrationMode::Offline, .. } => false,
+            RestoreStep::Migrate { how: MigrationMode::Restart, .. } => true,
+            RestoreStep::Migrate { .. } => !runs_at_home,
+            _ => false,
+        })
+}
 
 /// Call it after the failbacks have advanced.
 pub(crate) fn report_guests_left_stopped(
@@ -21,7 +39,7 @@ pub(crate) fn report_guests_left_stopped(
 ) {
     let view = facts.view;
     for stored in &view.state.outages {
-        let Some(guest) = running_guest_whose_migration_failed(stored, outages) else { continue };
+        let Some(guest) = running_guest_whose_migration_ended(stored, outages) else { continue };
         let Some(listed) = cluster.guests.get(&guest) else { continue };
         let node = &listed.node;
         // The guests of an offline node join its outage anyway.
@@ -44,11 +62,11 @@ pub(crate) fn report_guests_left_stopped(
     }
 }
 
-/// The guest whose migration has failed in this turn, if it ran before.
-fn running_guest_whose_migration_failed(stored: &Outage, outages: &[Outage]) -> Option<GuestId> {
+/// The guest whose migration has ended in this turn, if it ran before.
+fn running_guest_whose_migration_ended(stored: &Outage, outages: &[Outage]) -> Option<GuestId> {
     let job = &stored.failback.current.as_ref()?.job;
     let failback = &outages.iter().find(|outage| outage.key() == stored.key())?.failback;
     let was_stopped =
         job.steps.iter().any(|step| matches!(step, RestoreStep::Migrate { how: MigrationMode::Offline, .. }));
-    (!was_stopped && failback.current.is_none() && failback.failures.contains_key(&job.guest)).then_some(job.guest)
+    (!was_stopped && failback.current.is_none()).then_some(job.guest)
 }
