@@ -45,6 +45,7 @@ mod replanning;
 mod requests;
 mod restore_planner;
 mod restore_test;
+mod second_outage;
 mod steps;
 pub(super) mod vendor;
 pub(super) mod verdict;

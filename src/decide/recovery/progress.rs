@@ -144,6 +144,7 @@ pub(super) fn guest_info_at_outage_start(
         ..GuestRecoveryInfo::from_listed_guest(id, listed_guest)
     };
     let mut recovery_info = facts.guests.get(&id).cloned().unwrap_or_else(listed);
+    super::second_outage::apply_earlier_recovery(&mut recovery_info, &listed_guest.node, facts.view);
     reverse_replication_after_migration(&mut recovery_info, &listed_guest.node, facts);
     let meant_off = facts.view.state.cases.iter().filter(|case| case.node == listed_guest.node).any(|case| {
         let shut_down =

@@ -25,7 +25,10 @@ pub(crate) fn recovery_steps(
     let recovery_info = &restore.recovery_info;
     let folder = &restore.folder;
     let mut all = Vec::from_iter(assert_still_offline(outage));
-    if is_listed && restore.failed.is_empty() {
+    // The volumes of an unstarted restore have unknown names, and hold nothing but the backup.
+    let is_unstarted =
+        super::second_outage::find_unstarted_restore(recovery_info.guest, &outage.node, facts.view).is_some();
+    if is_listed && restore.failed.is_empty() && !is_unstarted {
         all.extend(assert_lost_disks_unchanged(restore, outage, facts));
     }
     all.extend(check_backup_or_replica(restore, facts));

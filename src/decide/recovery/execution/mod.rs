@@ -21,6 +21,7 @@ pub(super) use put_back::{can_put_back, is_leftover_of_other_outage};
 
 use super::facts::RecoveryFacts;
 use super::power_off_evidence::may_run_recovery_commands;
+use super::second_outage::failed_target;
 use crate::gate::ClearedActions;
 
 /// Reads the script wherever it is or will be needed, so that the turn that accepts an approval can start the jobs.
@@ -93,11 +94,13 @@ fn find_stage(outage: &Outage, may_act: bool, facts: &RecoveryFacts) -> Option<A
     let can_approve = outage.is_cause_present()
         && scripts::why_script_is_not_used(facts.view).is_none()
         && offer::guests_awaiting_approval(outage, facts).iter().any(|restore| restore.recovery_info.runs);
+    let has_failed_target =
+        outage.guests_still_down().any(|restore| failed_target(restore, outage, facts.view).is_some());
     if can_approve {
         Some(AutomaticRecoveryStage::AwaitsApproval)
     } else if outage.execution.approvals.is_empty() || !outage.is_cause_present() {
         None
-    } else if is_any_down(|restore| restore.execution.failure.is_some()) {
+    } else if has_failed_target || is_any_down(|restore| restore.execution.failure.is_some()) {
         Some(AutomaticRecoveryStage::NeedsOperator)
     } else if !may_act && is_any_down(|restore| restore.execution.is_queued()) {
         Some(AutomaticRecoveryStage::HeldBack)

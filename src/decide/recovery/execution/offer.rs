@@ -18,6 +18,7 @@ use crate::recovery::ensure_no_former_node_runs_guest;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::plan_warnings::faults_of_targets;
 use crate::recovery::power_off_evidence::name_of_source_proving_power_off;
+use crate::recovery::second_outage::describe_newer_disks;
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum RecoveredBy {
@@ -55,10 +56,13 @@ pub(super) fn who_recovers(restore: &GuestRestore, outage: &Outage, facts: &Reco
     });
     let has_other_config = listed.is_none() || jobs::is_file_of_failed_attempt(restore);
     let former_node_wait = ensure_no_former_node_runs_guest(recovery_info.guest, outage, facts.view).err();
+    let newer_disks = describe_newer_disks(recovery_info.guest, &outage.node, facts.view);
     RecoveredBy::Person(if is_ha {
         "HA manages it, and pitlane never moves a guest of HA".to_owned()
     } else if let Some(wait) = former_node_wait {
         format!("an earlier node may still run it: {wait}")
+    } else if let Some(advice) = newer_disks.filter(|_| !is_ours) {
+        advice
     } else if let RestoreMethod::None { why } = &plan.way {
         why.clone()
     } else if let Some(obstacle) = &plan.obstacle {

@@ -18,6 +18,7 @@ use crate::gate::{ClearedActions, Intent, ScriptPurpose, check_intent, is_refusa
 use crate::node_jobs::{JobHistory, JobLimits, JobProgress, UnlistedJob};
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::power_off_evidence::may_run_recovery_commands;
+use crate::recovery::second_outage::failed_target;
 use crate::view::DecisionView;
 
 /// A guest that was started and is not listed as running after this time has stopped again.
@@ -123,6 +124,12 @@ fn status_of(
         JobProgress::Unread(why) if scripts::is_script_missing(node, view) => why.to_string(),
         JobProgress::Unread(_) if !scripts::has_been_silent_for_long(node, outage, view.now) => return None,
         JobProgress::Unread(why) if is_settled => why.to_string(),
+        // Putting the file back would take the guest's ID from the plan of that node.
+        JobProgress::Unread(_)
+            if on_node.is_none() && failed_target(outage.find_restore(job.guest)?, outage, view).is_some() =>
+        {
+            return None;
+        }
         // A guest that has reached the node may run there. It then belongs to the outage of that node.
         JobProgress::Unread(_) if !cluster.is_online(node) && (on_node.is_none() || interrupted_restore.is_some()) => {
             format!("{node} is offline")

@@ -22,6 +22,7 @@ use crate::recovery::forecast::forecast_recovery;
 use crate::recovery::plan::find_restore_plan;
 use crate::recovery::plan_warnings::find_plan_warnings;
 use crate::recovery::power_off_evidence::may_run_recovery_commands;
+use crate::recovery::second_outage::failed_target;
 use crate::view::DecisionView;
 
 /// `None` if pitlane has no key for the script, and never had one in this outage.
@@ -156,6 +157,14 @@ pub(crate) fn add_execution_to_lines(lines: &mut [GuestRestoreView], outage_inde
     let is_approvable = offer::ensure_approvable(outage, facts).is_ok();
     let times = forecast_recovery(outage, &outages[..outage_index], facts.view.now, facts);
     for (index, (line, restore)) in lines.iter_mut().zip(&outage.lines).enumerate() {
+        if let Some(target) = failed_target(restore, outage, facts.view).filter(|_| restore.progress.is_open()) {
+            let why = format!("its target {target} has failed too; go on with pitlane recovery {target}");
+            line.execution = Some(GuestExecutionView::NeedsPerson { why });
+            line.state = GuestRestoreState::NoWay;
+            line.todo = None;
+            line.back_at = None;
+            continue;
+        }
         let wait = waits.remove(&(outage_index, index)).flatten();
         line.execution = describe_execution(restore, outage, wait, facts);
         // No commands are printed for a job that the gate holds back.
