@@ -559,6 +559,7 @@ components:
             next_step: {enum: [prove-off, begin, restore-guests, repair]}
             automatic: {enum: [awaits-approval, at-work, held-back, needs-operator], description: "Refines `begin` and `restore-guests` if pitlane can bring the guests back itself"}
             left_down: {type: array, items: {type: integer}, description: "The guests that are still down, but were skipped, singly or by closing the recovery"}
+            may_run_twice: {type: array, items: {type: integer}, description: "The guests that were taken from the offline node, if it has answered since"}
     Node:
       type: object
       required: [name, state]

@@ -126,8 +126,7 @@ impl StoredState {
 
     /// The most urgent fact about the outage's node.
     pub fn outage_headline(&self, outage: &Outage) -> String {
-        let takeover = self.takeovers.iter().find(|takeover| takeover.node == outage.node);
-        if let Some(takeover) = takeover.filter(|one| one.signs == SignsOfLife::Paged && outage.is_node_offline()) {
+        if let Some(takeover) = self.takeover_of_answering_node(outage) {
             return takeover.describe_risk_while_offline();
         }
         match self.guests_that_may_run_twice(&outage.node) {
@@ -137,6 +136,12 @@ impl StoredState {
             }
             None => outage.headline(),
         }
+    }
+
+    /// What was taken from the outage's node, if it is offline and operators were paged that it is alive.
+    pub(crate) fn takeover_of_answering_node(&self, outage: &Outage) -> Option<&GuestTakeover> {
+        let takeover = self.takeovers.iter().find(|takeover| takeover.node == outage.node);
+        takeover.filter(|one| one.signs == SignsOfLife::Paged && outage.is_node_offline())
     }
 
     /// The guests that were taken from the node, if it has rejoined without a reboot.

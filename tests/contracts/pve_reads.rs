@@ -369,3 +369,10 @@ async fn only_installed_packages_are_listed_with_their_versions() {
     assert_eq!(listed.candidates["lvm2"], "2.03.31-2");
     assert!(listed.kernel.starts_with(|c: char| c.is_ascii_digit()), "{listed:?}");
 }
+
+#[tokio::test]
+async fn nodes_in_maintenance_are_not_called_unconfigured() {
+    let (_, view) = poll_scripted(healthy_cluster(), ["pve1", "pve2"]).await;
+    let why = expect_unknown(&view.second).message().to_owned();
+    assert!(why.contains("does not ask pve1 and pve2"), "{why}");
+}

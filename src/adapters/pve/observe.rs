@@ -143,6 +143,13 @@ impl ObservationReader<'_> {
         let mut route = self.route.clone();
         route.avoid.insert(first_member.to_string());
         let allowed = self.pve.client.endpoints().iter().any(|endpoint| route.allows_endpoint(endpoint));
+        if !allowed && self.pve.client.endpoints().iter().any(|endpoint| self.route.avoid.contains(&endpoint.node)) {
+            return Err(PortError::Unreachable(format!(
+                "pitlane does not ask {} (being checked or in maintenance), which leaves only {first_member} of the \
+                 nodes in proxmox.endpoints",
+                pitlane_model::text::words::format_list(self.route.avoid.iter())
+            )));
+        }
         if !allowed {
             let why = format!("no node other than {first_member} may be queried; add one to proxmox.endpoints");
             return Err(PortError::NotConfigured(why));

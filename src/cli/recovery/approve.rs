@@ -82,14 +82,29 @@ async fn explain_missing_hash(client: &ServiceClient, node: &NodeName) -> Result
 }
 
 /// How the recovery stands after an approval was given or withdrawn.
-pub(super) async fn describe_approval_state(client: &ServiceClient, node: &NodeName) -> Result<String, CliError> {
+pub(super) async fn describe_approval_state(
+    client: &ServiceClient,
+    node: &NodeName,
+    request: &RecoveryRequest,
+) -> Result<String, CliError> {
     let Some(plan) = fetch_plan(client, node).await? else { return Ok(super::format_plan_command(node)) };
     let mut text = format!("{}.\n", plan.headline);
     let at_work = guests_with(&plan, GuestExecutionView::is_in_progress);
     if !at_work.is_empty() {
-        text += &format!("pitlane brings {} back.\n", format_guest_ids(&at_work));
+        text += &describe_guests_at_work(&at_work, request);
     }
     Ok(text + &describe_what_needs_people(&plan) + &super::format_plan_command(node))
+}
+
+/// A stop also calls off a start that is held back, so a job that remains may not bring its guest back.
+fn describe_guests_at_work(guests: &[GuestId], request: &RecoveryRequest) -> String {
+    let guests = format_guest_ids(guests);
+    match request {
+        RecoveryRequest::Stop { .. } => {
+            format!("pitlane begins no further guest. A job that has begun for {guests} runs to its end.\n")
+        }
+        _ => format!("pitlane brings {guests} back.\n"),
+    }
 }
 
 fn guests_with(plan: &RecoveryPlan, is_wanted: impl Fn(&GuestExecutionView) -> bool) -> Vec<GuestId> {
@@ -196,4 +211,15 @@ fn result_if_wait_is_over(plan: &RecoveryPlan, printed: &BTreeMap<GuestId, Strin
     let down: Vec<_> = down.map(|line| line.guest).collect();
     let text = format!("pitlane has not brought {} back", format_guest_ids(&down));
     Some(if down.is_empty() { Ok(CliExit::Done) } else { Err(CliError::new(CliExit::Failed, text)) })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_answer_to_a_stop_promises_no_recovery() {
+        let text = describe_guests_at_work(&[GuestId(201)], &RecoveryRequest::Stop { node: "pve2".into() });
+        assert!(text.contains("guest 201") && !text.contains("brings"), "{text}");
+    }
 }

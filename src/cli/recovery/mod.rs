@@ -293,7 +293,7 @@ pub(crate) async fn describe_recovery_after(
         RecoveryRequest::PowerOff { node, .. }
         | RecoveryRequest::PowerOn { node }
         | RecoveryRequest::Approve { node, .. }
-        | RecoveryRequest::Stop { node } => return approve::describe_approval_state(client, node).await,
+        | RecoveryRequest::Stop { node } => return approve::describe_approval_state(client, node, request).await,
         RecoveryRequest::Begin { node, .. } => {
             let Some(plan) = fetch_plan(node).await? else { return Ok(format_plan_command(node)) };
             let advice = RecoveryInstruction::for_unowned_guests(&plan.unowned);

@@ -29,6 +29,9 @@ pub struct NodeFailure {
     /// The guests that are still down, but were skipped, singly or by closing the recovery.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left_down: Vec<GuestId>,
+    /// The guests that were taken from the offline node, if it has answered since.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub may_run_twice: Vec<GuestId>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -61,9 +64,12 @@ impl NodeFailure {
     ) -> Option<Self> {
         let is_stranded = matches!(case, Some(Case { phase: Phase::Stranded { .. }, .. }));
         let is_current = |outage: &&Outage| {
-            // An unreported outage may be a dropout of a few seconds, unless it has already stranded a case.
-            (outage.response.is_reported() || is_stranded)
-                && (outage.is_cause_present() || outage.guests_still_down().next().is_some())
+            let has_guests_down = outage.guests_still_down().next().is_some();
+            let is_seen_off = has_guests_down && outage.availability.power_off_confirmed_by().is_some();
+            // Any other outage may be a dropout of a few seconds.
+            let is_certain = outage.response.is_reported() || is_seen_off;
+            (is_stranded || (is_certain && !outage.is_back_with_guests_running()))
+                && (outage.is_cause_present() || has_guests_down)
         };
         let outage = turn.state.outages.iter().rev().filter(|outage| &outage.node == node).find(is_current);
         outage.map(|outage| Self::from_outage(outage, turn)).or_else(|| Self::from_case(case?, is_online))
@@ -79,7 +85,10 @@ impl NodeFailure {
         };
         let guests_down = outage.guests_still_down().count();
         let begun = outage.response.was_begun();
+        let takeover = turn.state.takeover_of_answering_node(outage);
+        let may_run_twice: Vec<GuestId> = takeover.into_iter().flat_map(|one| &one.guests).copied().collect();
         let next_step = match cause {
+            _ if !may_run_twice.is_empty() => RecoveryStep::ProveOff,
             _ if guests_down == 0 => RecoveryStep::Repair,
             FailureCause::Offline if !proved_off => RecoveryStep::ProveOff,
             FailureCause::Offline | FailureCause::StorageLost if !begun => RecoveryStep::Begin,
@@ -94,7 +103,18 @@ impl NodeFailure {
             cluster.is_none_or(|cluster| cluster.guests.get(guest).is_some_and(|listed| listed.node == outage.node))
         };
         let left_down = outage.guests_left_down().filter(is_on_node).collect();
-        Self { cause, since: outage.since, guests_down, has_plan, proved_off, begun, next_step, automatic, left_down }
+        Self {
+            cause,
+            since: outage.since,
+            guests_down,
+            has_plan,
+            proved_off,
+            begun,
+            next_step,
+            automatic,
+            left_down,
+            may_run_twice,
+        }
     }
 
     /// The failure as far as a case knows it. This is all that is known if recovery is disabled.
@@ -121,10 +141,11 @@ impl NodeFailure {
             next_step,
             automatic: None,
             left_down: Vec::new(),
+            may_run_twice: Vec::new(),
         })
     }
 
-    /// Whether guests stay down until somebody has switched the machine off and read its serial number.
+    /// Whether somebody has to switch the machine off and read its serial number.
     pub fn awaits_power_off(&self) -> bool {
         self.next_step == RecoveryStep::ProveOff
     }
@@ -155,6 +176,13 @@ impl NodeFailure {
 
     /// The next step as a sentence without its full stop.
     pub fn describe_next_step(&self) -> String {
+        if !self.may_run_twice.is_empty() {
+            let guests = format_guest_ids(&self.may_run_twice);
+            return format!(
+                "It has answered although it counted as off, so {guests} may run twice. Unless you know that it has \
+                 rebooted, switch it off at once, and read its serial number"
+            );
+        }
         if self.left_down.is_empty() || !self.only_repair_remains() {
             return self.automatic.map_or_else(|| self.describe_manual_step(), describe_automatic_stage).to_owned();
         }

@@ -194,9 +194,17 @@ impl Outage {
         }
     }
 
+    /// Whether the cause is gone, and every guest that does not count as recovered yet is listed as running.
+    pub(crate) fn is_back_with_guests_running(&self) -> bool {
+        !self.is_cause_present() && self.guests_still_down().all(|restore| restore.progress.running_since().is_some())
+    }
+
     pub fn headline(&self) -> String {
         match self.guests_still_down().count() {
             0 => format!("{}: only the failback is left", self.describe_cause()),
+            _ if self.is_back_with_guests_running() => {
+                format!("{}: pitlane checks that its guests keep running", self.describe_cause())
+            }
             down => format!("{}: {} down", self.describe_cause(), format_count(down, "guest")),
         }
     }

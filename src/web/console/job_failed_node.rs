@@ -61,7 +61,7 @@ impl<'a> FailedNodeSheet<'a> {
     pub(crate) fn for_case(web_state: &WebState, code: &str, case_view: &'a CaseView) -> Option<Self> {
         let node = &case_view.case.node;
         let failure = case_view.situation.as_ref()?.failure.as_ref()?;
-        if failure.cause != FailureCause::Offline || !failure.has_plan || failure.only_repair_remains() {
+        if failure.cause != FailureCause::Offline || !failure.has_plan || failure.guests_down == 0 {
             return None;
         }
         let snapshot = web_state.last_turn.borrow().clone();

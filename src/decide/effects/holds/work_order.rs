@@ -226,7 +226,8 @@ fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wait> {
         node: case.node.clone(),
         title: match enough.first() {
             None if let (CaseOrigin::Person { reason, .. }, false) = (&case.origin, case.schedule.has_begun())
-                && context.down_guests.is_some() =>
+                && context.down_guests.is_some()
+                && !reason.trim().is_empty() =>
             {
                 sanitize_title(reason)
             }

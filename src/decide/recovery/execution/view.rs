@@ -8,7 +8,9 @@ use pitlane_model::api::recovery::{
     RecoveryOffer,
 };
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{DataState, GuestRestore, JobFailure, JobPurpose, JobRun, Outage, RestoreStep};
+use pitlane_model::recovery::{
+    DataState, GuestRestore, JobFailure, JobPurpose, JobRun, Outage, RestoreResult, RestoreStep,
+};
 use pitlane_model::text::words::{capitalize_first, format_count, format_list};
 use pitlane_model::time::{Period, age_at};
 use pitlane_model::wait::{ApprovalWait, Wait};
@@ -195,8 +197,16 @@ pub(crate) fn add_execution_to_lines(lines: &mut [GuestRestoreView], outage_inde
             _ => {}
         }
         if restore.execution.parked.is_some() && !outage.affects_guest(&restore.recovery_info) {
-            line.notes =
-                vec![format!("its own disks on {} are newer, so pitlane starts it there instead", outage.node)];
+            let node = &outage.node;
+            line.notes = match restore.progress.result() {
+                None if restore.recovery_info.runs => {
+                    vec![format!("its own disks on {node} are newer, so pitlane starts it there instead")]
+                }
+                None | Some(RestoreResult::Skipped) => {
+                    vec![format!("pitlane puts its own file back on {node}, and does not start it")]
+                }
+                Some(_) => Vec::new(),
+            };
         }
         if let Some(parked) = restore.execution.parked.as_ref().filter(|_| restore.execution.run.is_none()) {
             line.notes
