@@ -255,6 +255,10 @@ impl InstructionBuilder<'_> {
                 .collect();
             notes.extend((!needed.is_empty()).then(|| format!("wait for {}", format_list(needed))));
             notes.extend(way.obstacle.iter().map(|why| format!("before it can start, fix this: {why}")));
+            if self.outage.is_node_offline() && !self.may_run_commands {
+                notes.extend(super::never_off::describe_start_at_boot_risk(restore));
+            }
+            notes.extend(super::second_outage::describe_older_disks(restore, &self.outage.node, self.facts.view));
             notes.extend(find_plan_warnings(&[restore], self.facts));
             notes.extend(way.basis.iter().chain(&way.notes).cloned());
             notes.extend(backup_reading::notes_on_backup_list_freshness(restore, self.outage, self.facts));

@@ -10,7 +10,7 @@ use pitlane_model::journal::RecoveryEvent;
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::observed::{ClusterSnapshot, PowerState};
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{GuestTakeover, Outage, SignsOfLife};
+use pitlane_model::recovery::{GuestRestore, GuestTakeover, Outage, SignsOfLife};
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::{Time, age_at};
@@ -43,6 +43,10 @@ pub(crate) fn ensure_rebooted_since_takeover(node: &NodeName, view: &DecisionVie
     let Some(takeover) = current_takeover(node, view) else { return Ok(()) };
     match judge_uptime(&takeover, view.cluster()?, view.now) {
         UptimeFinding::Offline | UptimeFinding::Rebooted => Ok(()),
+        UptimeFinding::NeverOff { .. } if are_all_guests_unstarted(&takeover, view) => {
+            let why = PortError::NotFound(format!("{node} was never off, and its guests' files are not back yet"));
+            Err(AccessWait::CannotSee { source: ReadingSource::Node, why: UnseenReason::Unknown(why) }.into())
+        }
         UptimeFinding::NeverOff { .. } => Err(never_off_wait(&takeover)),
         UptimeFinding::Unknown => {
             let why = UnseenReason::Unknown(PortError::NotFound(format!("{node} has not reported its uptime")));
@@ -110,7 +114,10 @@ pub(super) fn track_takeovers(outages: &[Outage], view: &DecisionView, decision:
             decision.records.extend(stored.iter().filter(|old| &old.node == node).map(GuestTakeover::to_removal));
             continue;
         }
-        let Some(mut takeover) = current_takeover(node, view) else { continue };
+        let Some(mut takeover) = current_takeover(node, view) else {
+            decision.records.extend(stored.iter().filter(|old| &old.node == node).map(GuestTakeover::to_removal));
+            continue;
+        };
         match judge_uptime(&takeover, cluster, view.now) {
             UptimeFinding::Offline => {
                 takeover.rejoined_at = None;
@@ -125,6 +132,8 @@ pub(super) fn track_takeovers(outages: &[Outage], view: &DecisionView, decision:
                 }
             }
             UptimeFinding::Unknown => {}
+            // A reboot would end the only instance of each guest.
+            UptimeFinding::NeverOff { .. } if are_all_guests_unstarted(&takeover, view) => {}
             UptimeFinding::NeverOff { uptime_secs } => {
                 page_once(&mut takeover, uptime_secs, view, decision);
                 if takeover.paged_uptime_secs.is_some() {
@@ -176,7 +185,59 @@ fn current_takeover(node: &NodeName, view: &DecisionView) -> Option<GuestTakeove
             }
         }
     }
-    takeover
+    let mut takeover = takeover?;
+    // Proxmox lists the process again once the guest has its file back.
+    let has_file_back = |guest: &GuestId| {
+        is_unstarted_restore(*guest, &takeover, view)
+            && view.cluster().is_known_and("the guest still counts as taken", |cluster| {
+                cluster.guests.get(guest).is_some_and(|row| &row.node == node)
+            })
+    };
+    let still_taken = takeover.guests.iter().copied().filter(|guest| !has_file_back(guest)).collect();
+    takeover.guests = still_taken;
+    (!takeover.guests.is_empty()).then_some(takeover)
+}
+
+/// Whether pitlane has parked the guest's file for a restore, and nothing suggests that the guest was started since.
+fn is_unstarted_restore(guest: GuestId, takeover: &GuestTakeover, view: &DecisionView) -> bool {
+    let outage = view.state.outages.iter().rfind(|outage| outage.node == takeover.node);
+    let outage = outage.filter(|outage| outage.since <= takeover.offline_since);
+    takeover.signs != SignsOfLife::Paged
+        && outage.and_then(|outage| outage.find_restore(guest)).is_some_and(|restore| {
+            restore.execution.parked.is_some()
+                && !restore.execution.was_started
+                && restore.failed.is_empty()
+                && restore.progress.running_since().is_none()
+                && restore.recovered_at().is_none()
+        })
+}
+
+/// A guest on an offline node may have been started unseen.
+fn are_all_guests_unstarted(takeover: &GuestTakeover, view: &DecisionView) -> bool {
+    view.cluster().is_known_and("the guests count as started", |cluster| {
+        takeover.guests.iter().all(|guest| {
+            is_unstarted_restore(*guest, takeover, view)
+                && cluster.guests.get(guest).is_none_or(|row| cluster.is_online(&row.node))
+        })
+    })
+}
+
+/// Says how to keep the target from starting a guest that may still run on its old node. A restored guest has the
+/// setting of its backup, which is unknown.
+pub(super) fn describe_start_at_boot_risk(restore: &GuestRestore) -> Option<String> {
+    let recovery_info = &restore.recovery_info;
+    let target = restore.restore_plan.target.as_ref().filter(|target| **target != recovery_info.node)?;
+    let has_begun = restore.progress.started_at().is_some() || restore.execution.run.is_some();
+    let awaits_start = recovery_info.runs && restore.progress.is_open() && restore.progress.running_since().is_none();
+    let may_start_at_boot = !recovery_info.ha && (recovery_info.setup.onboot || restore.is_from_backup());
+    let guest = recovery_info.guest;
+    let program = recovery_info.kind.cli_command();
+    (has_begun && awaits_start && may_start_at_boot).then(|| {
+        format!(
+            "if {guest} has \"Start at boot\", a reboot of {target} starts a second instance: once it is there and \
+             unlocked, run {program} set {guest} --onboot 0 on {target}, and undo that after the recovery"
+        )
+    })
 }
 
 /// Any boot since the node went offline counts, because a node without quorum starts no guest.

@@ -99,6 +99,10 @@ pub(crate) fn add_outage_notice(
     let at_work = outage.guests_still_down().next().is_some()
         && (outage.response.was_begun() || outage.lines.iter().any(|restore| restore.progress.started_at().is_some()));
     let is_approved = !outage.execution.approvals.is_empty();
+    let with_boot_risks = |todo: String| {
+        let risks = outage.lines.iter().filter_map(super::never_off::describe_start_at_boot_risk);
+        risks.fold(todo, |text, risk| format!("{text}; {risk}"))
+    };
     let (urgency, subject, does, todo) = match event {
         JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }) if outage.response.is_closed() => return,
         JournalEvent::Recovery(RecoveryEvent::OutageSeen { .. }) if !outage.is_cause_present() => {
@@ -115,7 +119,7 @@ pub(crate) fn add_outage_notice(
             "begins no further guest, and withholds the recovery commands. A restore that has begun goes on, but its \
              guest is not started."
                 .to_owned(),
-            format!("make sure that {node} is off; see {plan}"),
+            with_boot_risks(format!("make sure that {node} is off; see {plan}")),
         ),
         JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }) if at_work && is_approved => (
             Page,
@@ -123,9 +127,12 @@ pub(crate) fn add_outage_notice(
             format!("begins no further guest. A guest that is still being restored gets its own disks on {node} back."),
             format!("paste nothing from an older plan; {plan} shows what is left"),
         ),
-        JournalEvent::Recovery(RecoveryEvent::OffProofLost { .. }) if at_work => {
-            (Page, "unproved", "withholds the recovery commands.".to_owned(), format!("paste nothing more; see {plan}"))
-        }
+        JournalEvent::Recovery(RecoveryEvent::OffProofLost { .. }) if at_work => (
+            Page,
+            "unproved",
+            "withholds the recovery commands.".to_owned(),
+            with_boot_risks(format!("paste nothing more; see {plan}")),
+        ),
         JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }) => (
             if at_work { Page } else { Tell },
             "back",

@@ -89,3 +89,20 @@ pub(super) fn describe_newer_disks(guest: GuestId, node: &NodeName, view: &Decis
         outage.node
     ))
 }
+
+/// Whether the guest is lost with `node`, to which it was recovered, or with a storage of that node.
+pub(super) fn has_failed_again(guest: GuestId, node: &NodeName, view: &DecisionView) -> bool {
+    view.state.outages.iter().filter(|outage| &outage.node == node).any(|outage| {
+        let restore = outage.find_restore(guest).filter(|restore| restore.recovered_at().is_none());
+        restore.is_some_and(|restore| outage.affects_guest(&restore.recovery_info))
+    })
+}
+
+/// Points to the disks that an earlier restore has left behind, if nothing else can bring the guest back.
+pub(super) fn describe_older_disks(restore: &GuestRestore, node: &NodeName, view: &DecisionView) -> Option<String> {
+    let (outage, earlier) = find_recovery_to(restore.recovery_info.guest, node, view)?;
+    let home = &outage.node;
+    let are_listed = earlier.is_from_backup() && earlier.recovered_at().is_some() && !outage.response.is_closed();
+    (are_listed && !restore.has_restore_method())
+        .then(|| format!("its disks from before the failure of {home} may still exist; see pitlane recovery {home}"))
+}

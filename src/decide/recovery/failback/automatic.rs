@@ -32,6 +32,7 @@ use crate::recovery::execution::scripts::{
 };
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::notices::add_recovery_notice;
+use crate::recovery::second_outage::has_failed_again;
 
 /// Reads what the gate needs to know about the guests and their node, from the turn that answers the order.
 pub(crate) fn plan_failback_reads(outage: &Outage, state: &StoredState, read_plan: &mut ReadPlan) {
@@ -273,6 +274,8 @@ fn find_movable_guest<'a>(
     let (restore, listed) = restore.zip(cluster.guests.get(&guest)).ok_or("it was not recovered in this outage")?;
     if listed.node == outage.node {
         return Err(format!("it is on {} already", outage.node));
+    } else if has_failed_again(guest, &listed.node, facts.view) {
+        return Err(format!("it has failed again on {}", listed.node));
     } else if listed.ha {
         return Err("HA manages it".to_owned());
     } else if restore.execution.finished_at.is_none() {

@@ -19,6 +19,7 @@ use crate::ha;
 use crate::reading::Reading;
 use crate::recovery::commands::{self, StepPrinter};
 use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::second_outage::has_failed_again;
 
 /// Returns one piece of advice per source node and warning. Proxmox passes the migration of an HA guest on to HA, so
 /// these guests get the same commands. Without a rule that prefers their original node, HA does not move them back.
@@ -36,6 +37,12 @@ pub(crate) fn migration_advice(
     for (restore, listed) in
         recovered.clone().filter(|(restore, _)| !moved_by_pitlane.contains(&restore.recovery_info.guest))
     {
+        if has_failed_again(restore.recovery_info.guest, &listed.node, facts.view) {
+            let name = restore.recovery_info.id_and_name();
+            let text = format!("{name} cannot move back: it has failed again on {}. See that plan:", listed.node);
+            others.push(RecoveryInstruction::new(text, [format!("pitlane recovery {}", listed.node)]));
+            continue;
+        }
         let guest = ReturningGuest::new(restore, listed, home, facts);
         if guest.is_kept_away_by_ha_rule() {
             let text = format!(

@@ -18,6 +18,7 @@ use pitlane_model::wait::{DrainWait, Wait};
 use super::{has_left_data_behind, has_left_home_node};
 use crate::reading::Reading;
 use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::second_outage::has_failed_again;
 use crate::recovery::{adjustments, commands};
 use crate::view::DecisionView;
 
@@ -36,6 +37,20 @@ pub(crate) fn old_volume_advice(
     let (only_copies, outdated): (Vec<&GuestDisk>, Vec<_>) = old_disks.partition(|disk| guest.is_only_copy(disk));
     let mut all: Vec<_> = only_copies.into_iter().filter_map(|disk| guest.advice_to_keep_disk(disk)).collect();
     all.extend(guest.unused_volume_advice());
+    if !outdated.is_empty() && has_failed_again(current.guest, &listed_guest.node, facts.view) {
+        let volumes = outdated
+            .iter()
+            .map(|disk| format!("{}{}", disk.volume, guest.on_node_suffix_if_volume_local(&disk.volume)));
+        let text = format!(
+            "KEEP {} and the files {}.conf.parked-*: {} has failed again on {}, so they may be its last copy.",
+            format_list(volumes),
+            current.guest,
+            current.id_and_name(),
+            listed_guest.node
+        );
+        all.push(RecoveryInstruction::new(text, []));
+        return all;
+    }
     all.extend(guest.deletable_leftovers_advice(&outdated).map(|list| {
         if current.node == listed_guest.node {
             return list;
