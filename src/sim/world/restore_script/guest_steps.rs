@@ -174,7 +174,9 @@ impl SimCluster {
     fn start_recovered_guest(&mut self, job: &mut RunningJob) -> StepResult<()> {
         let mut mark = self.require_marked_guest(job, VALID_FOR_RECOVERY)?;
         self.require_released(job, &mark)?;
-        self.start_for_job(job, job.request.guest)?;
+        if self.guests.get(&job.request.guest).is_none_or(|guest| !guest.is_active()) {
+            self.start_for_job(job, job.request.guest)?;
+        }
         mark.was_started = true;
         mark.has_returned = mark.was_unparked && mark.original_node == job.request.node;
         self.save_mark(job.request.guest, mark);

@@ -235,6 +235,7 @@ impl SimCluster {
             self.restore_script.parked_files.remove(index);
         }
         self.guests.insert(id, config);
+        self.reattach_running_process(id, node);
         job.log_change(format!("unparked on {node}"));
         Ok(())
     }

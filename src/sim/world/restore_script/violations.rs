@@ -79,6 +79,16 @@ impl SimCluster {
         }
     }
 
+    /// Proxmox finds a process again when its configuration file has returned to `node`.
+    pub(super) fn reattach_running_process(&mut self, id: GuestId, node: &NodeName) {
+        if self.node_of_detached_process(id) == Some(node)
+            && let Some(guest) = self.guests.get_mut(&id)
+        {
+            guest.run = SimRunState::Running;
+            self.restore_script.watch.detached_processes.remove(&id);
+        }
+    }
+
     /// A person tells pitlane that the node is off, whether or not it is.
     pub fn record_power_off_confirmation(&mut self, name: &NodeName) {
         let wrongly_confirmed = &mut self.restore_script.watch.wrongly_confirmed_off;
