@@ -1,8 +1,9 @@
 //! Notices to operators about planned work and its customers.
 
-use pitlane_model::case::{Case, Phase};
+use pitlane_model::case::{Case, Handover, Phase};
 use pitlane_model::journal::{CaseEvent, CustomerEvent, JournalEvent};
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
+use pitlane_model::time::format_timestamp;
 use pitlane_model::wait::{AccessWait, CheckWait, CustomerWait, ReadingSource, Wait};
 
 use super::case_texts::{NoticeText, notice_text};
@@ -70,6 +71,9 @@ pub(super) fn planned_work_notice(event: &JournalEvent, case: &Case) -> Option<N
 pub(super) fn planned_date_notices(context: &CaseContext) -> Vec<NoticeText> {
     let case = &context.case;
     let view = context.view;
+    if matches!(case.phase, Phase::HandedOver { handover: Handover::Died { .. }, .. }) {
+        return dropped_date_notice(case).into_iter().collect();
+    }
     let open = case.schedule.pending_date().is_some_and(|date| !is_date_missed(date, case, view));
     if !open || is_time_unknown(view) || !matches!(case.phase, Phase::Preparing { .. }) {
         return Vec::new();
@@ -104,6 +108,21 @@ pub(super) fn planned_date_notices(context: &CaseContext) -> Vec<NoticeText> {
         ));
     }
     all
+}
+
+/// The case of a node that died before its date becomes the repair, and closes with it.
+fn dropped_date_notice(case: &Case) -> Option<NoticeText> {
+    if case.belongs_to_round() {
+        return None;
+    }
+    let begins = format_timestamp(case.schedule.pending_date()?.begins);
+    Some(notice_text(
+        Tell,
+        &notice_subject_with_work_date(case, "date-dropped"),
+        format!("{}: the maintenance planned for {begins} is dropped, because the node has failed", case.node),
+        "closes the case after the repair, and does not drain the node at that date.",
+        "have the planned maintenance done with the repair, or plan it again afterwards".to_owned(),
+    ))
 }
 
 /// Builds the part of a notice's id that says what it is about. It includes the work's date, so that rescheduled work
