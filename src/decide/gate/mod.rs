@@ -9,6 +9,7 @@
 pub(crate) mod approval;
 mod intent;
 mod locks;
+pub(crate) mod lost_storage;
 pub(crate) mod mode;
 mod node_off;
 pub(crate) mod old_disks;
@@ -42,7 +43,7 @@ use crate::migratability::MigrationObstacle;
 use crate::view::DecisionView;
 
 /// The rules with their names, in the order in which they are asked.
-const RULES: [(&str, Rule); 14] = [
+const RULES: [(&str, Rule); 15] = [
     ("pause", pause::rule_for),
     ("approval", approval::rule_for),
     ("mode", mode::rule_for),
@@ -56,6 +57,7 @@ const RULES: [(&str, Rule); 14] = [
     ("old disks", old_disks::rule_for),
     ("requirements", requirements::rule_for),
     ("room", room::rule_for),
+    ("lost storage", lost_storage::rule_for),
     ("served storage", served_storage::rule_for),
 ];
 

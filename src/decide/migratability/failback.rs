@@ -31,7 +31,7 @@ pub(crate) fn failback_method(
     } else {
         node_bindings::migration_obstacle_while_running(targets.guest_needs(), detail, case_node, view)?
     };
-    if let Some(obstacle) = tie {
+    if let Some(obstacle) = targets.find_lost_storage_on(&guest.node).or(tie) {
         return Ok(Err(obstacle));
     }
     if let Some(obstacle) = targets.refusal_by_node(home) {

@@ -133,6 +133,9 @@ fn stopped_guest_migratability(
     if let Some(volume) = detail.local_disks.keys().next() {
         return Migratability::Stays(format!("stopped, and its disk {volume} is on this node"));
     }
+    if let Some(lost) = targets.find_lost_storage_on(&guest.node) {
+        return Migratability::Stays(format!("stopped, and {}", lost.why));
+    }
     if let Some(image) = &detail.local_cdrom {
         return Migratability::Stays(format!("stopped, and its CD drive holds {image}, which is on this node"));
     }

@@ -7,9 +7,11 @@ use pitlane_model::case::Worker;
 use pitlane_model::case::rounds::NodeWork;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{ClusterSnapshot, Guest, GuestDetail, NodeStatus, NodeSurvey, PowerState};
+use pitlane_model::recovery::Outage;
 use pitlane_model::wait::Wait;
 
 use super::{MigrationObstacle, replicas};
+use crate::gate::lost_storage::find_lost_storage_of_guest;
 use crate::gate::old_disks::find_disabled_replication_to;
 use crate::gate::target_fault::find_faulty_targets;
 use crate::placement::storages::find_volume_of_unknown_size;
@@ -27,6 +29,7 @@ pub(crate) struct MigrationTargets<'a> {
     /// The rolling update for which a node is drained, and that node.
     round: Option<(&'a NodeWork, &'a NodeName)>,
     moved_by_ha: bool,
+    outages: &'a [Outage],
     faulty: BTreeMap<NodeName, MigrationObstacle>,
 }
 
@@ -101,7 +104,17 @@ impl<'a> MigrationTargets<'a> {
         let cluster = view.cluster()?;
         let source = NodeOffer::from_survey(&row.node, cluster.nodes.get(&row.node).unwrap_or(&NO_MEMBER), survey);
         let needs = GuestNeeds::for_migration(id, row, detail, source);
-        Ok(Self { needs, row, detail, cluster, survey, round: None, moved_by_ha: false, faulty: BTreeMap::new() })
+        Ok(Self {
+            needs,
+            row,
+            detail,
+            cluster,
+            survey,
+            round: None,
+            moved_by_ha: false,
+            outages: &view.state.outages,
+            faulty: BTreeMap::new(),
+        })
     }
 
     /// Adapts the check to a migration by HA. HA can move a replicated guest even to a node without its replica, unless
@@ -141,7 +154,15 @@ impl<'a> MigrationTargets<'a> {
     /// Returns what any of the gate's rules has against this guest on the node.
     pub(crate) fn refusal_by_node(&self, node: &NodeName) -> Option<MigrationObstacle> {
         let fault = self.faulty.get(node).cloned();
-        fault.or_else(|| find_disabled_replication_to(node, self.detail)).or_else(|| self.why_node_is_unfit(node))
+        fault
+            .or_else(|| self.find_lost_storage_on(&self.row.node))
+            .or_else(|| self.find_lost_storage_on(node))
+            .or_else(|| find_disabled_replication_to(node, self.detail))
+            .or_else(|| self.why_node_is_unfit(node))
+    }
+
+    pub(super) fn find_lost_storage_on(&self, node: &NodeName) -> Option<MigrationObstacle> {
+        find_lost_storage_of_guest(node, self.detail, self.outages)
     }
 
     /// Returns why the migration would fail, or the guest would not run on the node.

@@ -14,6 +14,7 @@ use crate::capacity::{
     CapacityLedger, RoomUser, last_listed_guest, recovery_memory_demand, resources_needed_by_restore_plan,
     resources_still_needed_by_recovery,
 };
+use crate::gate::lost_storage::storages_used_after_recovery;
 use crate::gate::target_fault::find_faulty_targets;
 use crate::gate::target_in_service::{is_closed_to_recovery_by_case, why_node_is_being_emptied};
 use crate::placement::{self, ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
@@ -101,6 +102,9 @@ impl<'a> RecoveryCapacity<'a> {
                         self.can_reach_disks(&recovery_info.without_disks(&restore_plan.without), node)
                     }
                     RestoreMethod::Restore { to, .. } => self.free_storage_bytes(node, to).is_some(),
+                    RestoreMethod::Replica { .. } => !storages_used_after_recovery(restore)
+                        .iter()
+                        .any(|storage| self.facts.is_storage_declared_lost(node, storage)),
                     _ => true,
                 }
         })

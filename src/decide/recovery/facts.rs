@@ -55,12 +55,14 @@ impl<'a> RecoveryFacts<'a> {
     }
 
     /// The node and storages that this outage takes away. A shared storage that other nodes still use is not lost; only
-    /// this node's connection to it is.
+    /// this node's connection to it is. A shared storage that was declared lost on any node is lost for all.
     pub(crate) fn loss_in_outage(&self, outage: &Outage) -> LostResources {
         let used = |name: &String| {
             self.nodes.values().any(|row| row.online && row.storages.get(name).is_some_and(|one| !one.inactive))
         };
-        let lost = outage.storages.iter().filter(|name| !used(name)).chain(&outage.declared);
+        let others = self.view.state.outages.iter().filter(|other| other.node != outage.node);
+        let declared = outage.declared.iter().chain(others.flat_map(|other| &other.declared));
+        let lost = outage.storages.iter().filter(|name| !used(name)).chain(declared);
         let mut loss = self
             .loss_of_node(&outage.node, lost.filter(|name| self.cluster.is_storage_shared(name)).cloned().collect());
         if outage.is_node_offline() {

@@ -1,0 +1,102 @@
+//! No guest is migrated or restored onto a storage that an operator has declared lost, and none is migrated off it.
+//! Proxmox may list such a storage as working. A migration would copy the damaged disks, overwrite a sound replica, and
+//! take the guest out of its recovery.
+
+use std::collections::BTreeSet;
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{GuestDetail, storage_name_of_volume};
+use pitlane_model::recovery::{GuestRestore, Outage, RestoreMethod, RestoreStep};
+use pitlane_model::wait::Wait;
+
+use super::{ActionDetail, ActionKind, Intent, RuleScope, ScriptPurpose, refuse_target};
+use crate::migratability::MigrationObstacle;
+use crate::view::DecisionView;
+
+pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
+    use ActionKind::*;
+    match kind {
+        Evacuate | HaEvacuate | MoveBack | Return | HaReturn | Failback => {
+            RuleScope::Checked(ensure_migration_avoids_lost_storages)
+        }
+        Recover | RestoreTest => RuleScope::Checked(ensure_job_avoids_lost_storages),
+        Restart | UndoStop | PutBack => RuleScope::Exempt("the guest is on that node already"),
+        Shutdown | NodeJob | Power | Hold | Chore | Release | CallOff => RuleScope::Unrelated,
+    }
+}
+
+fn ensure_migration_avoids_lost_storages(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    let outages = &view.state.outages;
+    if outages.iter().all(|outage| outage.declared.is_empty()) {
+        return Ok(());
+    }
+    for (guest, target) in &intent.guests {
+        let detail = view.guest_detail(*guest)?;
+        let source = &view.listed_guest(*guest)?.node;
+        refuse_target(*guest, target, find_lost_storage_of_guest(source, detail, outages))?;
+        if !is_failback_after_repair(intent) {
+            refuse_target(*guest, target, find_lost_storage_of_guest(target, detail, outages))?;
+        }
+    }
+    Ok(())
+}
+
+/// An operator orders this failback once the case for the lost storage has ended. After a repair without a reboot, the
+/// declaration lasts until the recovery is closed, which would end the failback too.
+fn is_failback_after_repair(intent: &Intent) -> bool {
+    matches!(intent.detail, ActionDetail::Script(_, ScriptPurpose::Failback(outage)) if !outage.declared.is_empty())
+}
+
+fn ensure_job_avoids_lost_storages(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    let ActionDetail::Script(job, purpose) = intent.detail else { return Ok(()) };
+    let Some((guest, target)) = intent.guests.first() else { return Ok(()) };
+    let mut used: BTreeSet<String> = BTreeSet::new();
+    for step in &job.steps {
+        if let RestoreStep::Restore { storage } | RestoreStep::RestoreCopy { storage } = step {
+            used.insert(storage.clone());
+        }
+    }
+    if let ScriptPurpose::Recover(_, restore) = purpose
+        && restore.restore_plan.target.as_ref() == Some(target)
+    {
+        used.extend(storages_used_after_recovery(restore));
+    }
+    for outage in &view.state.outages {
+        for storage in outage.declared.intersection(&used) {
+            let listed = view.cluster()?.nodes.get(target).and_then(|row| row.storages.get(storage));
+            if &outage.node == target || listed.is_none_or(|status| status.shared) {
+                return refuse_target(*guest, target, Some(describe_lost_storage(storage, &outage.node)));
+            }
+        }
+    }
+    Ok(())
+}
+
+pub(crate) fn storages_used_after_recovery(restore: &GuestRestore) -> BTreeSet<String> {
+    let plan = &restore.restore_plan;
+    if let RestoreMethod::Restore { to, .. } = &plan.way {
+        return BTreeSet::from([to.clone()]);
+    }
+    restore.recovery_info.without_disks(&plan.without).setup.disk_storages()
+}
+
+/// Finds a storage of the guest's disks that was declared lost on `node`, the source or target of a migration.
+pub(crate) fn find_lost_storage_of_guest(
+    node: &NodeName,
+    detail: &GuestDetail,
+    outages: &[Outage],
+) -> Option<MigrationObstacle> {
+    let holds_disk = |storage: &str| {
+        detail.storages.contains(storage)
+            || detail.local_disks.keys().any(|volume| storage_name_of_volume(volume) == storage)
+    };
+    let mut declared = outages.iter().filter(|outage| &outage.node == node).flat_map(|outage| &outage.declared);
+    declared.find(|storage| holds_disk(storage.as_str())).map(|storage| describe_lost_storage(storage, node))
+}
+
+fn describe_lost_storage(storage: &str, node: &NodeName) -> MigrationObstacle {
+    MigrationObstacle::new(
+        format!("storage {storage} on {node} was declared lost"),
+        format!("follow pitlane recovery {node}; if the storage works again: pitlane recovery close {node}"),
+    )
+}
