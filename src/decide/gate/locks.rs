@@ -1,9 +1,11 @@
-//! A guest that another task has locked is left alone.
+//! A guest that another task has locked, or that a recovery is still working on, is left alone.
 
-use pitlane_model::wait::Wait;
+use pitlane_model::ids::GuestId;
+use pitlane_model::wait::{DrainWait, Wait};
 
 use super::{ActionKind, Intent, RuleScope};
 use crate::effects::guest_locked_wait;
+use crate::migratability::MigrationObstacle;
 use crate::view::DecisionView;
 
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
@@ -25,6 +27,22 @@ fn ensure_unlocked(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
         if let Some(lock) = &guest.lock {
             return Err(guest_locked_wait(*id, guest, lock));
         }
+        ensure_no_recovery_holds_guest(*id, intent.kind, view)?;
     }
     Ok(())
+}
+
+/// Between the jobs of its recovery, a guest has no lock in Proxmox.
+fn ensure_no_recovery_holds_guest(id: GuestId, kind: ActionKind, view: &DecisionView) -> Result<(), Wait> {
+    let holding = view.state.outages.iter().find(|outage| {
+        outage
+            .find_restore(id)
+            .is_some_and(|restore| restore.progress.is_open() && restore.execution.has_unfinished_changes())
+    });
+    let Some(outage) = holding else { return Ok(()) };
+    if kind == ActionKind::Return {
+        return Err(DrainWait::GuestsNotHome { guests: vec![id] }.into());
+    }
+    let remedy = format!("finish it first: pitlane recovery {}", outage.node);
+    Err(MigrationObstacle::new("its recovery is unfinished", remedy).into_wait(id))
 }

@@ -1,5 +1,6 @@
 //! A guest is taken from an offline node only with evidence that the node is off. It would run twice otherwise.
-//! The same holds for each node from which it was taken earlier, until that node has rebooted.
+//! The same holds for each node from which it was taken earlier, until that node has rebooted. Until then, no
+//! case starts the guest either.
 
 use pitlane_model::seen::{PortError, UnseenReason};
 use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
@@ -12,10 +13,15 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
     use ActionKind::*;
     match kind {
         Recover => RuleScope::Checked(ensure_guest_cannot_run_on_failed_node),
+        Restart | UndoStop => RuleScope::Checked(ensure_guests_run_nowhere_else),
         PutBack => RuleScope::Exempt("it takes from an offline node only a half-restored guest, which has never run"),
-        Evacuate | HaEvacuate | Shutdown | MoveBack | Restart | Return | HaReturn | UndoStop | NodeJob | Failback
-        | RestoreTest | Power | Hold | Chore | Release | CallOff => RuleScope::Unrelated,
+        Evacuate | HaEvacuate | Shutdown | MoveBack | Return | HaReturn | NodeJob | Failback | RestoreTest | Power
+        | Hold | Chore | Release | CallOff => RuleScope::Unrelated,
     }
+}
+
+fn ensure_guests_run_nowhere_else(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    intent.guests.iter().try_for_each(|(guest, node)| ensure_no_former_node_runs_guest(*guest, node, view))
 }
 
 /// If only a storage has failed, the job itself stops the guest.
@@ -25,7 +31,7 @@ fn ensure_guest_cannot_run_on_failed_node(intent: &Intent, view: &DecisionView) 
         return Err(unread_source_wait(source));
     };
     if may_run_recovery_commands(outage, view) {
-        return ensure_no_former_node_runs_guest(job.guest, outage, view);
+        return ensure_no_former_node_runs_guest(job.guest, &outage.node, view);
     }
     // The node's own answer is the more useful reason.
     ensure_node_is_silent(&outage.node, view)?;

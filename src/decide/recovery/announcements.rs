@@ -92,8 +92,8 @@ pub(crate) fn recovery_forecast_for_customers(
     let mut recovery_times = forecast::forecast_recovery(outage, earlier_outages, facts.view.now, facts);
     let cleared = power_off_evidence::may_run_recovery_commands(outage, facts.view);
     for restore in outage.lines.iter().filter(|restore| restore.progress == RestoreProgress::Waiting) {
-        let cleared =
-            cleared && super::ensure_no_former_node_runs_guest(restore.recovery_info.guest, outage, facts.view).is_ok();
+        let cleared = cleared
+            && super::ensure_no_former_node_runs_guest(restore.recovery_info.guest, &outage.node, facts.view).is_ok();
         if !outage.affects_guest(&restore.recovery_info) || !(cleared || restore.restore_plan.way == RestoreMethod::Ha)
         {
             recovery_times.remove(&restore.recovery_info.guest);

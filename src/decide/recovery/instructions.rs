@@ -349,7 +349,8 @@ impl InstructionBuilder<'_> {
         if restore.progress.running_since().is_some() {
             return None;
         }
-        if let Err(wait) = super::ensure_no_former_node_runs_guest(restore.recovery_info.guest, outage, self.facts.view)
+        if let Err(wait) =
+            super::ensure_no_former_node_runs_guest(restore.recovery_info.guest, &outage.node, self.facts.view)
         {
             return Some(format!("{wait}. Reboot that node first, or switch it off and confirm that"));
         }

@@ -55,13 +55,13 @@ pub(crate) fn ensure_rebooted_since_takeover(node: &NodeName, view: &DecisionVie
     }
 }
 
-/// Checks that no node from which the guest was taken before this outage may still run it.
+/// Checks that no node from which the guest was taken, other than `present_node`, may still run it.
 pub(crate) fn ensure_no_former_node_runs_guest(
     guest: GuestId,
-    outage: &Outage,
+    present_node: &NodeName,
     view: &DecisionView,
 ) -> Result<(), Wait> {
-    let of_other_nodes = view.state.takeovers.iter().filter(|takeover| takeover.node != outage.node);
+    let of_other_nodes = view.state.takeovers.iter().filter(|takeover| &takeover.node != present_node);
     of_other_nodes
         .filter(|takeover| takeover.guests.contains(&guest))
         .try_for_each(|takeover| ensure_old_processes_are_gone(takeover, view))

@@ -55,7 +55,7 @@ pub(super) fn who_recovers(restore: &GuestRestore, outage: &Outage, facts: &Reco
             .is_known_and("no job is sent to a node that does not answer", |reading| reading.tests_only)
     });
     let has_other_config = listed.is_none() || jobs::is_file_of_failed_attempt(restore);
-    let former_node_wait = ensure_no_former_node_runs_guest(recovery_info.guest, outage, facts.view).err();
+    let former_node_wait = ensure_no_former_node_runs_guest(recovery_info.guest, &outage.node, facts.view).err();
     let newer_disks = describe_newer_disks(recovery_info.guest, &outage.node, facts.view);
     RecoveredBy::Person(if is_ha {
         "HA manages it, and pitlane never moves a guest of HA".to_owned()
