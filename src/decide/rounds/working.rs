@@ -202,8 +202,12 @@ impl NodeWorker<'_, '_> {
             return Ok(());
         };
         let limits = JobLimits::for_node_work(self.work.back_within.0);
-        let progress = follow_job(listed, *at, self.job_history(job), &limits);
-        self.work.was_job_listed |= progress.is_listed();
+        let history = self.job_history(job);
+        let progress = follow_job(listed, *at, history, &limits);
+        // The stored answer of an accepted call says as much.
+        if !matches!(history, JobHistory::Accepted { .. }) {
+            self.work.was_job_listed |= progress.is_listed();
+        }
         match progress {
             JobProgress::Running(report) => {
                 if self.work.result.lines.is_empty() && overdue::is_work_overdue(self.turn, self.work) {
