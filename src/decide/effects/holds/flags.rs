@@ -194,7 +194,7 @@ pub(crate) fn keep_flags_set_after_handover(context: &mut CaseContext) -> Result
     let drained = matches!(handover, Some(Handover::Drained { .. }))
         || matches!(context.case.phase, Phase::HandedOver { handover: Handover::Died { .. }, .. });
     let in_place = matches!(handover, Some(Handover::InPlace { .. }));
-    if drained || context.case.owed.maintenance.is_some() {
+    if drained || (context.case.owed.maintenance.is_some() && !is_failed_node_proved_without_maintenance(context)) {
         match keep_node_in_ha_maintenance(context) {
             // HA gives an offline node no guests, and the request is made when it is back. noout must not wait for that.
             Err(Wait::Maintenance(MaintenanceWait::NoMaintenanceCall {
@@ -208,6 +208,13 @@ pub(crate) fn keep_flags_set_after_handover(context: &mut CaseContext) -> Result
         hold_noout(context)?;
     }
     Ok(())
+}
+
+/// The helper refuses a second node's maintenance while a drain has its own, and that drain waits for this node.
+fn is_failed_node_proved_without_maintenance(context: &CaseContext) -> bool {
+    matches!(context.case.phase, Phase::Proving { handover: Handover::Died { .. }, .. })
+        && context.case.owed.maintenance.as_ref().is_some_and(|debt| !debt.seen)
+        && context.step_failure(&SET_MAINTENANCE).is_some()
 }
 
 /// Clears pitlane's noout, and drops the debt once the flag is observed to be gone.
