@@ -67,7 +67,9 @@ fn is_fault_cleared(key: &FaultKey, view: &DecisionView) -> bool {
         let quiet = fault.last_alert_ended_at().zip(view.rules.find_policy(&fault.policy));
         quiet.is_some_and(|(since, policy)| age_at(view.now, since) >= policy.confirm.clears_after.0)
     };
+    // `find_fault` omits a fault whose case was cancelled, although it may still fire.
     view.find_fault(key).is_known_and("the fault stays known", |fault| fault.is_none_or(cleared))
+        && !view.derived.firing_faults().any(|fault| &fault.key == key)
 }
 
 /// Removes unrepaired faults from a closed case, because the faults of a closed case count as resolved. If no
