@@ -2,7 +2,7 @@
 //! disables it because the disks there hold the only copy of what was written since the last replication.
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::GuestDetail;
+use pitlane_model::observed::ReplicationJob;
 use pitlane_model::wait::Wait;
 
 use super::{ActionKind, Intent, RuleScope, refuse_target};
@@ -24,13 +24,16 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
 
 fn ensure_no_disks_are_overwritten(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
     for (guest, node) in &intent.guests {
-        refuse_target(*guest, node, find_disabled_replication_to(node, view.guest_detail(*guest)?))?;
+        refuse_target(*guest, node, find_disabled_replication_to(node, &view.guest_detail(*guest)?.replicas))?;
     }
     Ok(())
 }
 
-pub(crate) fn find_disabled_replication_to(node: &NodeName, detail: &GuestDetail) -> Option<MigrationObstacle> {
-    let job = &detail.replicas.iter().find(|job| job.disabled && job.target.as_ref() == Some(node))?.job;
+pub(crate) fn find_disabled_replication_to<'a>(
+    node: &NodeName,
+    jobs: impl IntoIterator<Item = &'a ReplicationJob>,
+) -> Option<MigrationObstacle> {
+    let job = &jobs.into_iter().find(|job| job.disabled && job.target.as_ref() == Some(node))?.job;
     Some(MigrationObstacle::new(
         format!(
             "a migration would run the disabled replication job {job} and overwrite the old disks there, which may hold \

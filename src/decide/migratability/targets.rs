@@ -16,11 +16,12 @@ use crate::gate::old_disks::find_disabled_replication_to;
 use crate::gate::target_fault::find_faulty_targets;
 use crate::placement::storages::find_volume_of_unknown_size;
 use crate::placement::{self, ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
-use crate::reading::Reading;
+use crate::reading::{LastReading, Reading};
 use crate::view::DecisionView;
 
 /// Checks which of the other nodes can take one guest.
 pub(crate) struct MigrationTargets<'a> {
+    id: GuestId,
     needs: GuestNeeds<'a>,
     row: &'a Guest,
     detail: &'a GuestDetail,
@@ -105,6 +106,7 @@ impl<'a> MigrationTargets<'a> {
         let source = NodeOffer::from_survey(&row.node, cluster.nodes.get(&row.node).unwrap_or(&NO_MEMBER), survey);
         let needs = GuestNeeds::for_migration(id, row, detail, source);
         Ok(Self {
+            id,
             needs,
             row,
             detail,
@@ -157,8 +159,17 @@ impl<'a> MigrationTargets<'a> {
         fault
             .or_else(|| self.find_lost_storage_on(&self.row.node))
             .or_else(|| self.find_lost_storage_on(node))
-            .or_else(|| find_disabled_replication_to(node, self.detail))
+            .or_else(|| find_disabled_replication_to(node, &self.detail.replicas))
+            .or_else(|| self.find_leftover_replication_to(node))
             .or_else(|| self.why_node_is_unfit(node))
+    }
+
+    /// A guest that was restored to shared storage keeps its disabled job. Only the survey lists that job, because a
+    /// guest's detail has jobs only if it has local disks.
+    fn find_leftover_replication_to(&self, node: &NodeName) -> Option<MigrationObstacle> {
+        let survey = self.survey.filter(|_| self.detail.local_disks.is_empty())?;
+        let jobs = survey.replicas.last_known("the verdict warns that replication cannot be read")?;
+        find_disabled_replication_to(node, jobs.iter().filter(|job| job.guest == self.id))
     }
 
     pub(super) fn find_lost_storage_on(&self, node: &NodeName) -> Option<MigrationObstacle> {
