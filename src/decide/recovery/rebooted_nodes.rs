@@ -87,8 +87,10 @@ fn is_watched_already(id: GuestId, outages: &[Outage], facts: &RecoveryFacts) ->
     is_owed_by_case(id, facts) || down.any(|restore| restore.recovery_info.guest == id)
 }
 
+/// A case that found the guest stopped neither starts nor reports it.
 fn is_owed_by_case(id: GuestId, facts: &RecoveryFacts) -> bool {
-    facts.view.state.cases.iter().any(|case| case.owed.guests.get(&id).is_some_and(|debt| !debt.is_settled()))
+    let mut debts = facts.view.state.cases.iter().filter_map(|case| case.owed.guests.get(&id));
+    debts.any(|debt| debt.was == PowerState::Running && !debt.is_settled())
 }
 
 /// For some seconds after a boot, the list still has the state from before the crash.
