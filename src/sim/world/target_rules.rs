@@ -1,6 +1,7 @@
 //! The safety rules about where pitlane puts a guest, by a migration, a recovery, a failback or a restore test.
 
 use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::PowerState;
 use pitlane_model::recovery::{RestoreJob, RestoreStep};
 
 use super::{GIB, SimCluster, SimGuest};
@@ -36,6 +37,11 @@ impl SimCluster {
         self.assert_faulty_target_is_last_choice(id, to);
         if self.is_known_in_maintenance(to) {
             self.assert_no_sound_node_has_room(id, to, "leaving");
+        }
+        // A guest that stays stopped needs no memory. One that ran may be started by a later job.
+        let was_stopped = self.origin.get(&id).is_some_and(|(_, power)| *power == PowerState::Stopped);
+        if was_stopped && !job.steps.iter().any(|step| matches!(step, RestoreStep::Start | RestoreStep::StartCopy)) {
+            return;
         }
         let needed = self.guests.get(&id).map_or(0, |guest| guest.memory_used);
         if self.nodes.get(to).is_some_and(|node| self.committed_memory_bytes(to) + needed > node.memory) {
