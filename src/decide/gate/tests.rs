@@ -11,7 +11,7 @@ use pitlane_model::observation::Observed;
 use pitlane_model::observed::{
     ClusterLayout, CorosyncVotes, GuestDetail, GuestKind, GuestStorages, ReplicationJob, StorageDefinition,
 };
-use pitlane_model::recovery::{GuestTakeover, PowerOrderState, SignsOfLife};
+use pitlane_model::recovery::{GuestTakeover, Outage, PowerOrderState, SignsOfLife};
 use pitlane_model::rules::{AutomationMode, Rules};
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
@@ -83,6 +83,18 @@ fn each_trouble_alone_is_refused_with_its_reason() {
         let refusal = check_with(kind, trouble).expect_err(reason).to_string();
         assert!(refusal.contains(reason), "{kind:?}: {refusal}");
     }
+}
+
+#[test]
+fn nothing_is_restored_to_a_storage_that_was_declared_lost() {
+    let mut work = ApprovedWork::new(RestoreTest);
+    let mut outage = Outage::new("pve2".into(), work.seen.at);
+    work.state.outages = vec![outage.clone()];
+    assert_eq!(work.check(), Ok(()));
+    outage.declared.insert("tank".into());
+    work.state.outages = vec![outage];
+    let refusal = work.check().expect_err("the storage is lost").to_string();
+    assert!(refusal.contains("storage tank on pve2 was declared lost"), "{refusal}");
 }
 
 #[test]
