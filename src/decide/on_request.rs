@@ -83,11 +83,15 @@ pub(super) fn policy_of_manual_drain(case: &Case, view: &DecisionView) -> Policy
 /// The case as it would be after a request to drain its node. A case that has already taken the node out would refuse
 /// the request, and is returned unchanged.
 fn as_manual_drain(case: &Case, view: &DecisionView) -> Case {
+    let origin = CaseOrigin::Person { by: "".into(), reason: String::new(), yes: false };
+    if matches!(case.phase, Phase::GivingBack { .. }) && case.owed.is_settled() {
+        // It is about to close, unless pitlane is paused, and the drain will be a case of its own.
+        return Case { origin, policy: MANUAL_POLICY.into(), in_place: None, ..case.clone() };
+    }
     let waits = matches!(case.phase, Phase::Confirming { .. } | Phase::Preparing { .. });
     if !waits && case.in_place.is_none() {
         return case.clone();
     }
-    let origin = CaseOrigin::Person { by: "".into(), reason: String::new(), yes: false };
     Case { origin, policy: policy_of_manual_drain(case, view), in_place: None, ..case.clone() }
 }
 
