@@ -8,7 +8,8 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{ClusterSnapshot, PowerState, PveTask};
 use pitlane_model::owed::GuestLocation;
 use pitlane_model::proof::EmptyObservation;
-use pitlane_model::wait::{DrainWait, GuestWait, Wait};
+use pitlane_model::seen::{PortError, UnseenReason};
+use pitlane_model::wait::{AccessWait, DrainWait, GuestWait, ReadingSource, Wait};
 
 use super::view::DecisionView;
 
@@ -55,6 +56,10 @@ pub(crate) fn confirm_node_is_empty(node: &NodeName, view: &DecisionView) -> Res
     }
     if has_running_backup {
         return Err(GuestWait::BackupRunning { node: node.clone() }.into());
+    }
+    if members.iter().all(|member| member == node) {
+        let why = UnseenReason::Unknown(PortError::Unreachable(format!("only {node} itself reports that it is empty")));
+        return Err(AccessWait::CannotSee { source: ReadingSource::SecondMember, why }.into());
     }
     Ok(EmptyObservation { at: view.now, members })
 }

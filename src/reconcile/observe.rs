@@ -6,13 +6,13 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use pitlane_model::case::{Case, Worker};
+use pitlane_model::case::{Case, Phase, Worker};
 use pitlane_model::clock::STEP_MIN;
 use pitlane_model::customers::CustomerList;
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{HostName, NodeName, OsdId};
 use pitlane_model::observation::{Observed, ReadPlan};
-use pitlane_model::observed::{CephView, MemoryUse, OkToStop, PveView};
+use pitlane_model::observed::{CephView, ClusterSnapshot, MemoryUse, OkToStop, PveView};
 use pitlane_model::rules::{CephSetup, HelperSetup, Rules};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
@@ -26,6 +26,8 @@ use super::{Ports, alarms, budget_slots, clock_check, machines, recovery, rounds
 /// The timeout of each source. All readings must still be fresh when the slowest arrives, and `check` must answer
 /// within 15 s.
 pub(super) const SOURCE_TIMEOUT: Duration = Duration::from_secs(11);
+/// The time for finding a member with quorum if one node is avoided. It adds to [`SOURCE_TIMEOUT`].
+const MEMBER_SEARCH_TIMEOUT: Duration = Duration::from_secs(3);
 /// If two observations are further apart than this, the period of uninterrupted observation starts again.
 const UNWATCHED_MAX: Duration = Duration::from_secs(120);
 const JUMP_SECS_MIN: u64 = STEP_MIN.as_secs();
@@ -51,7 +53,7 @@ pub(crate) async fn observe_all(
     let clock_off = previous.clock_off.saturating_add(jumped.unwrap_or(0));
     // The age of readings from before a clock jump is unknown, so none of them is reused.
     let previous = if jumped.is_some() { &nothing } else { previous };
-    let relaxed_plan = allow_one_member_if_all_are_avoided(ports, read_plan, previous).await;
+    let relaxed_plan = allow_one_member_if_all_are_avoided(ports, read_plan, state, previous).await;
     let read_plan = relaxed_plan.as_ref().unwrap_or(read_plan);
     let window = rules.policies.iter().map(|policy| policy.confirm.within.0).max().unwrap_or_default();
     let since = time_before(ports.clock.now(), window.max(EPISODES_KEPT));
@@ -198,23 +200,37 @@ fn start_of_uninterrupted_observation(previous: &Observed, now: Time) -> Time {
     if age_at(now, previous.at) <= UNWATCHED_MAX { previous.watching_since } else { now }
 }
 
-/// Cases can hold both nodes of a cluster, if one of them has failed. Neither case could end without a member to ask.
+/// Allows a held or checked node to be asked if only such nodes have quorum. Otherwise the failure of the other nodes
+/// would stay hidden, and no case could end. `decide` does not let that node confirm its own emptiness.
 async fn allow_one_member_if_all_are_avoided(
     ports: &Ports,
     read_plan: &ReadPlan,
+    state: &StoredState,
     previous: &Observed,
 ) -> Option<ReadPlan> {
-    let are_all_avoided = |view: &PveView| {
-        view.first.last_value().is_none_or(|cluster| cluster.nodes.keys().all(|node| read_plan.avoid.contains(node)))
+    // Without quorum, a member cannot tell which of the others work.
+    let are_all_avoided = |cluster: &ClusterSnapshot| {
+        cluster.nodes.iter().all(|(node, row)| read_plan.avoid.contains(node) || (cluster.quorate && !row.online))
     };
-    if read_plan.avoid.len() < 2 || !are_all_avoided(&previous.pve) {
+    let avoids_several = read_plan.avoid.len() > 1;
+    let may_lack_member = previous.cluster_read_error().is_some()
+        || previous.pve.first.last_value().map_or(avoids_several, are_all_avoided);
+    if read_plan.avoid.is_empty() || !may_lack_member {
         return None;
     }
+    let timeout = if avoids_several { SOURCE_TIMEOUT } else { MEMBER_SEARCH_TIMEOUT };
     let nothing = ReadPlan::default();
     let through_any_member = ports.pve.observe_cluster(&nothing.nodes, &nothing.guests, &nothing.avoid);
-    let view = tokio::time::timeout(SOURCE_TIMEOUT, through_any_member).await.ok().filter(are_all_avoided)?;
+    let view = tokio::time::timeout(timeout, through_any_member).await.ok()?;
+    let cluster = view.first.last_value().filter(|cluster| are_all_avoided(cluster))?;
+    let is_draining = |node: &NodeName| {
+        state.cases.iter().any(|case| &case.node == node && matches!(case.phase, Phase::Draining { .. }))
+    };
+    // A drain can end only if another member reports the node as empty.
+    let mut candidates = std::iter::once(&cluster.member).chain(cluster.nodes.keys());
+    let member = candidates.find(|node| cluster.is_online(node) && !is_draining(node)).unwrap_or(&cluster.member);
     let mut relaxed = read_plan.clone();
-    relaxed.avoid.remove(&view.first.last_value()?.member);
+    relaxed.avoid.remove(member);
     Some(relaxed)
 }
 

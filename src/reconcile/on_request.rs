@@ -35,7 +35,10 @@ impl Reconciler {
             let before = Arc::clone(&self.snapshot.borrow());
             let mut observed = observe::observe_all(ports, rules, &read_plan, state, &before.observed).await?;
             let more = pitlane_decide::guests_that_might_make_room(node, state, &observed, rules);
-            if !more.is_empty() {
+            // A new process learns only from its first observation that no other member can be asked.
+            let has_found_no_other_member = before.observed.pve.first.last_value().is_none()
+                && observed.pve.first.last_value().is_some_and(|cluster| read_plan.avoid.contains(&cluster.member));
+            if !more.is_empty() || has_found_no_other_member {
                 read_plan.guests.extend(more);
                 observed = observe::observe_all(ports, rules, &read_plan, state, &observed).await?;
             }
