@@ -6,23 +6,25 @@ use std::collections::BTreeMap;
 use pitlane_model::case::Worker;
 use pitlane_model::case::rounds::NodeWork;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{ClusterSnapshot, Guest, GuestDetail, NodeStatus, NodeSurvey, PowerState};
+use pitlane_model::observed::{
+    ClusterSnapshot, Guest, GuestDetail, NodeStatus, NodeSurvey, PowerState, ReplicationJob,
+};
 use pitlane_model::recovery::Outage;
 use pitlane_model::wait::Wait;
 
 use super::{MigrationObstacle, replicas};
 use crate::gate::lost_storage::find_lost_storage_of_guest;
-use crate::gate::old_disks::find_disabled_replication_to;
+use crate::gate::old_disks::{find_disabled_replication_to, replication_jobs_of};
 use crate::gate::target_fault::find_faulty_targets;
 use crate::placement::storages::find_volume_of_unknown_size;
 use crate::placement::{self, ArrivalMethod, GuestNeeds, NodeOffer, UnmetRequirement};
-use crate::reading::{LastReading, Reading};
+use crate::reading::Reading;
 use crate::view::DecisionView;
 
 /// Checks which of the other nodes can take one guest.
 pub(crate) struct MigrationTargets<'a> {
-    id: GuestId,
     needs: GuestNeeds<'a>,
+    replication_jobs: Vec<&'a ReplicationJob>,
     row: &'a Guest,
     detail: &'a GuestDetail,
     cluster: &'a ClusterSnapshot,
@@ -106,8 +108,8 @@ impl<'a> MigrationTargets<'a> {
         let source = NodeOffer::from_survey(&row.node, cluster.nodes.get(&row.node).unwrap_or(&NO_MEMBER), survey);
         let needs = GuestNeeds::for_migration(id, row, detail, source);
         Ok(Self {
-            id,
             needs,
+            replication_jobs: replication_jobs_of(id, &row.node, detail, view),
             row,
             detail,
             cluster,
@@ -159,17 +161,8 @@ impl<'a> MigrationTargets<'a> {
         fault
             .or_else(|| self.find_lost_storage_on(&self.row.node))
             .or_else(|| self.find_lost_storage_on(node))
-            .or_else(|| find_disabled_replication_to(node, &self.detail.replicas))
-            .or_else(|| self.find_leftover_replication_to(node))
+            .or_else(|| find_disabled_replication_to(node, self.replication_jobs.iter().copied()))
             .or_else(|| self.why_node_is_unfit(node))
-    }
-
-    /// A guest that was restored to shared storage keeps its disabled job. Only the survey lists that job, because a
-    /// guest's detail has jobs only if it has local disks.
-    fn find_leftover_replication_to(&self, node: &NodeName) -> Option<MigrationObstacle> {
-        let survey = self.survey.filter(|_| self.detail.local_disks.is_empty())?;
-        let jobs = survey.replicas.last_known("the verdict warns that replication cannot be read")?;
-        find_disabled_replication_to(node, jobs.iter().filter(|job| job.guest == self.id))
     }
 
     pub(super) fn find_lost_storage_on(&self, node: &NodeName) -> Option<MigrationObstacle> {
