@@ -125,7 +125,7 @@ impl<'a> RecoveryCapacity<'a> {
     }
 
     /// Whether the target has a fault or has filled up, while the guest would start on a sound node.
-    fn has_better_target(&self, guest: &GuestRecoveryInfo, plan: &RestorePlan, target: &NodeName) -> bool {
+    pub(super) fn has_better_target(&self, guest: &GuestRecoveryInfo, plan: &RestorePlan, target: &NodeName) -> bool {
         let has_filled_up = plan.obstacle.is_none() && self.memory_obstacle(guest, target).is_some();
         if !self.has_fault(target) && !has_filled_up {
             return false;

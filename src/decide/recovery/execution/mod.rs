@@ -79,7 +79,7 @@ pub(super) fn run_approved_recoveries(
     }
     for outage in outages {
         if may_act {
-            tracking::send_unreported_jobs(outage, view, actions);
+            tracking::send_unreported_jobs(outage, facts, actions);
         }
         scripts::report_silent_scripts(outage, cluster, actions, facts, decision);
         let stage = find_stage(outage, may_act, facts);

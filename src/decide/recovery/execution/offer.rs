@@ -117,6 +117,31 @@ pub(super) fn why_arrived_guest_may_not_start(
     Some(format!("it is on {}, and may not start there: {refusal}", listed.node))
 }
 
+/// An approval does not cover the start on a target that has begun to fail since, if a sound node has room.
+pub(super) fn why_start_needs_new_approval(
+    restore: &GuestRestore,
+    outage: &Outage,
+    facts: &RecoveryFacts,
+) -> Option<String> {
+    let view = facts.view;
+    let run = restore.execution.run.as_ref()?;
+    let target = &run.current.node;
+    if !restore.execution.has_arrived || !run.current.steps.iter().any(|step| matches!(step, RestoreStep::Start)) {
+        return None;
+    }
+    // An approval that is newer than the run is for other guests.
+    let approved_at = outage.execution.approvals.iter().rev().find(|approval| approval.at <= run.since)?.at;
+    let fault = view.derived.firing_faults().find(|fault| {
+        let mut firing = fault.episodes.iter().filter(|episode| episode.is_firing());
+        &fault.key.node == target
+            && view.does_fault_drain(fault)
+            && firing.all(|episode| episode.received_at > approved_at)
+    })?;
+    let has_sound_node =
+        RecoveryCapacity::new(facts).has_better_target(&restore.recovery_info, &restore.restore_plan, target);
+    has_sound_node.then(|| format!("it is on {target}, and {} began to fail after the approval", fault.key))
+}
+
 fn cloudinit_drive_in_the_way<'r>(restore: &'r GuestRestore, facts: &RecoveryFacts) -> Option<&'r String> {
     let RestoreMethod::Restore { to, .. } = &restore.restore_plan.way else { return None };
     let (_, volume) = restore.recovery_info.setup.cloudinit.as_ref()?;

@@ -71,6 +71,8 @@ fn why_job_was_cancelled(restore: &GuestRestore, outage: &Outage, facts: &Recove
         None
     } else if restore.execution.approved.is_none() {
         Some("its approval was withdrawn".to_owned())
+    } else if let Some(why) = offer::why_start_needs_new_approval(restore, outage, facts) {
+        Some(why)
     } else {
         let intent = Intent::of_restore_job(job, ScriptPurpose::Recover(outage, restore));
         check_intent(&intent, facts.view).err().filter(is_refusal_final).map(|refusal| refusal.to_string())
@@ -296,7 +298,8 @@ fn is_recovery_needed(restore: &GuestRestore, outage: &Outage) -> bool {
 
 /// Sends each stored job that its node does not report. One that must not begin any more is cancelled instead, because
 /// an earlier call may still arrive.
-pub(super) fn send_unreported_jobs(outage: &Outage, view: &DecisionView, actions: &mut ClearedActions) {
+pub(super) fn send_unreported_jobs(outage: &Outage, facts: &RecoveryFacts, actions: &mut ClearedActions) {
+    let view = facts.view;
     for restore in &outage.lines {
         let Some(run) = &restore.execution.run else { continue };
         if !follow_current_job(run, view).needs_sending() {
@@ -305,7 +308,11 @@ pub(super) fn send_unreported_jobs(outage: &Outage, view: &DecisionView, actions
         let is_needed = is_recovery_needed(restore, outage);
         let job = &run.current;
         match run.purpose {
-            JobPurpose::Recover if !is_needed => actions.cancel_restore_job(job, view),
+            JobPurpose::Recover
+                if !is_needed || offer::why_start_needs_new_approval(restore, outage, facts).is_some() =>
+            {
+                actions.cancel_restore_job(job, view)
+            }
             JobPurpose::Recover => {
                 scripts::begin_or_cancel_job(job, ScriptPurpose::Recover(outage, restore), actions, view)
             }
