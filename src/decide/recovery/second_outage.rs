@@ -1,9 +1,12 @@
 //! A guest whose new node fails during its recovery, or before its configuration was read there. The outage of that
 //! node takes the guest over, and learns from the first recovery what the catalog does not know.
 
+use std::collections::BTreeMap;
+
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::GuestKind;
 use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod};
+use pitlane_model::time::Time;
 
 use crate::view::DecisionView;
 
@@ -96,6 +99,32 @@ pub(super) fn has_failed_again(guest: GuestId, node: &NodeName, view: &DecisionV
         let restore = outage.find_restore(guest).filter(|restore| restore.recovered_at().is_none());
         restore.is_some_and(|restore| outage.affects_guest(&restore.recovery_info))
     })
+}
+
+/// The script moves a guest back only to the node from which it last took it. An earlier recovery from another node
+/// therefore stops counting as the script's own. That is stored, because the later outage may be closed first.
+pub(super) fn forget_superseded_recoveries(outages: &mut [Outage]) {
+    let mut latest: BTreeMap<GuestId, (Time, NodeName)> = BTreeMap::new();
+    for outage in outages.iter() {
+        for restore in &outage.lines {
+            let guest = restore.recovery_info.guest;
+            if let Some(at) = restore.execution.finished_at
+                && latest.get(&guest).is_none_or(|(other, _)| *other < at)
+            {
+                latest.insert(guest, (at, outage.node.clone()));
+            }
+        }
+    }
+    for outage in outages {
+        for restore in &mut outage.lines {
+            let Some((_, last_node)) = latest.get(&restore.recovery_info.guest) else { continue };
+            // The script may keep the first node in the mark of a guest that it has never started.
+            let has_started_guest = restore.execution.was_started && restore.execution.finished_at.is_some();
+            if *last_node != outage.node && has_started_guest && restore.recovered_at().is_some() {
+                restore.execution.withdraw_approval();
+            }
+        }
+    }
 }
 
 /// Points to the disks that an earlier restore has left behind, if nothing else can bring the guest back.

@@ -21,7 +21,7 @@ pub(super) use put_back::{can_put_back, is_leftover_of_other_outage};
 
 use super::facts::RecoveryFacts;
 use super::power_off_evidence::may_run_recovery_commands;
-use super::second_outage::failed_target;
+use super::second_outage::{failed_target, forget_superseded_recoveries};
 use crate::gate::ClearedActions;
 
 /// Reads the script wherever it is or will be needed, so that the turn that accepts an approval can start the jobs.
@@ -69,6 +69,7 @@ pub(super) fn run_approved_recoveries(
         }
         offer::announce_further_offer(outage, facts, decision);
     }
+    forget_superseded_recoveries(outages);
     if may_act {
         for ((outage, index), wait) in queue::find_waits(outages, facts) {
             let outage = &mut outages[outage];

@@ -279,7 +279,7 @@ fn find_movable_guest<'a>(
     } else if listed.ha {
         return Err("HA manages it".to_owned());
     } else if restore.execution.finished_at.is_none() {
-        return Err("pitlane did not bring it back itself".to_owned());
+        return Err("pitlane did not bring it back itself, or has recovered it from another node since".to_owned());
     }
     let returning = ReturningGuest::new(restore, listed, &outage.node, facts);
     if let Some(storage) = returning.served_storage().filter(|_| returning.restarts_to_migrate()) {
