@@ -22,6 +22,11 @@ pub(crate) fn is_moved_by_ha(guest: GuestId, ha: &HaView, rules: &HaRules) -> bo
         && rules.resources.get(&guest).is_some_and(|r| r.requested == "started")
 }
 
+/// Whether HA has fenced the guest's node and has found no other node to start it on.
+pub(crate) fn is_waiting_for_recovery_node(guest: GuestId, ha: &HaView) -> bool {
+    ha.services.get(&guest).is_some_and(|service| service.state == "recovery")
+}
+
 /// Whether a person has disabled the guest's failback (`nofailback` of its group in Proxmox 8). HA then leaves it where
 /// maintenance put it.
 pub(crate) fn is_failback_disabled(guest: GuestId, rules: &HaRules) -> bool {

@@ -14,7 +14,7 @@ use pitlane_model::wait::{AccessWait, HaWait, ReadingSource, Wait, WorkWait};
 
 use crate::effects::moves::first_home::original_home;
 use crate::effects::moves::guest::HOME_NODE_TIMEOUT;
-use crate::ha::is_failback_disabled;
+use crate::ha::{is_failback_disabled, is_waiting_for_recovery_node};
 use crate::placement::host_processor::{describe_cpu_features, is_host_cpu_passed_through, missing_cpu_features};
 use crate::placement::proxmox_version;
 use crate::reading::Reading;
@@ -141,6 +141,10 @@ pub(crate) fn ensure_ha_failback_is_compatible(context: &CaseContext) -> Result<
         let Some(guest) = cluster.guests.get(&id).filter(|guest| guest.ha && &guest.node != node) else {
             continue;
         };
+        // Such a guest is started, not migrated, and this node may be the only one that can take it.
+        if is_waiting_for_recovery_node(id, context.view.ha_status()?) {
+            continue;
+        }
         let rules = context.view.ha_rules()?;
         let brings = rules.resources.get(&id).is_some_and(|resource| resource.requested == "started")
             && !is_failback_disabled(id, rules);

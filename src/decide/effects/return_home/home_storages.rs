@@ -9,7 +9,7 @@ use pitlane_model::time::age_at;
 use pitlane_model::wait::{AccessWait, ReadingSource, TargetWait, Wait};
 
 use crate::effects::moves::guest::HOME_NODE_TIMEOUT;
-use crate::ha::is_failback_disabled;
+use crate::ha::{is_failback_disabled, is_waiting_for_recovery_node};
 use crate::migratability::MigrationTargets;
 use crate::placement::storages::{is_node_reporting, is_storage_down};
 use crate::turn::CaseContext;
@@ -46,6 +46,7 @@ pub(crate) fn wait_for_ha_storages(context: &CaseContext) -> Result<(), Wait> {
     for (id, debt) in context.case.owed.guests_to_return().filter(|(_, debt)| debt.ha && &debt.home == node) {
         if let Some(guest) = guests.get(&id).filter(|guest| guest.ha && &guest.node != node)
             && !is_failback_disabled(id, context.view.ha_rules()?)
+            && !is_waiting_for_recovery_node(id, context.view.ha_status()?)
         {
             check_home_storages_active(context, id, guest, debt)?;
         }
