@@ -18,6 +18,7 @@ use pitlane_model::wait::{DrainWait, Wait};
 use super::{has_left_data_behind, has_left_home_node};
 use crate::reading::Reading;
 use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::guest_identity::last_config_read_time;
 use crate::recovery::second_outage::has_failed_again;
 use crate::recovery::{adjustments, commands};
 use crate::view::DecisionView;
@@ -124,6 +125,13 @@ impl RecoveredGuest<'_> {
         self.is_on_shared_storage(volume) || self.current.node == self.old.node
     }
 
+    /// The configuration from before the recovery still names the local disks that were left behind.
+    fn is_known_to_be_attached(&self, volume: &str) -> bool {
+        let read_at = last_config_read_time(self.current, self.facts.cluster);
+        let is_outdated = read_at < self.restore.progress.started_at() && !self.is_on_shared_storage(volume);
+        !is_outdated && self.is_visible_to_guest(volume) && self.is_volume_name_used(volume)
+    }
+
     fn on_node_suffix_if_volume_local(&self, volume: &str) -> String {
         if self.is_on_shared_storage(volume) { String::new() } else { format!(" on {}", self.old.node) }
     }
@@ -131,7 +139,7 @@ impl RecoveredGuest<'_> {
     fn advice_to_keep_disk(&self, disk: &GuestDisk) -> Option<RecoveryInstruction> {
         let old = self.old;
         let GuestDisk { key, volume, .. } = disk;
-        if self.is_visible_to_guest(volume) && self.is_volume_name_used(volume) {
+        if self.is_known_to_be_attached(volume) {
             return None;
         }
         let is_replicated = disk.replicated && !self.is_on_shared_storage(volume) && !old.replicas.is_empty();
