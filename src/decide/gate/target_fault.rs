@@ -40,22 +40,34 @@ fn ensure_abort_covers_faults(intent: &Intent, view: &DecisionView) -> Result<()
 }
 
 pub(crate) fn ensure_no_fault_since_abort(guest: GuestId, case: &Case, view: &DecisionView) -> Result<(), Wait> {
+    let when = if case.belongs_to_round() { "during the rolling update" } else { "after the abort" };
     let obstacle = find_faults_since_abort(case, view)?.first().map(|fault| {
         MigrationObstacle::new(
-            format!("{} began to fail after the abort", fault.key),
+            format!("{} began to fail {when}", fault.key),
             "check the part; the return goes on if the alert ends, and a repair is planned if it is confirmed",
         )
     });
     refuse_target(guest, &case.node, obstacle)
 }
 
-/// The firing faults that drain the node of an aborted case, and of which the person who aborted it could not know.
+/// The firing faults that drain the node of an aborted case, and that the abort does not cover.
 pub(crate) fn find_faults_since_abort<'v>(case: &Case, view: &'v DecisionView) -> Result<Vec<&'v Fault>, Wait> {
     let Phase::GivingBack { why: CaseEnding::Aborted { .. }, since, .. } = &case.phase else { return Ok(Vec::new()) };
     let aborted_at = case.owed.aborted_at.unwrap_or(*since);
     let mut faults = view.blocking_faults(case)?;
-    faults.retain(|fault| view.does_fault_drain(fault) && has_begun_after(aborted_at, fault, case, view));
+    faults.retain(|fault| {
+        view.does_fault_drain(fault)
+            && (has_begun_after(aborted_at, fault, case, view) || has_begun_during_update(fault, case))
+    });
     Ok(faults)
+}
+
+/// Stopping a rolling update dismisses no fault. Alerts since the node's reboot are left out, because it raises some.
+fn has_begun_during_update(fault: &Fault, case: &Case) -> bool {
+    let Some(work) = &case.work else { return false };
+    fault.episodes.iter().filter(|episode| episode.is_firing()).any(|episode| {
+        episode.received_at > case.opened_at && work.result.rebooted_at.is_none_or(|at| episode.received_at < at)
+    })
 }
 
 fn has_begun_after(aborted_at: Time, fault: &Fault, case: &Case, view: &DecisionView) -> bool {

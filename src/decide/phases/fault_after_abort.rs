@@ -1,5 +1,6 @@
 //! An abort covers only the faults that fired then. A later fault holds the return while it is unconfirmed, and then
 //! turns the case into its repair. A new case could not do that: HA moves its guests home when this one ends.
+//! The same holds for a fault that began while a stopped rolling update drained the node or installed on it.
 
 use pitlane_model::case::{CaseOrigin, Phase};
 use pitlane_model::ids::GuestId;
