@@ -15,6 +15,9 @@ use pitlane_model::wait::{HaWait, Wait};
 use crate::reading::Reading;
 pub(crate) use scheduler::BasicScheduler;
 
+/// Proxmox itself considers a manager with an older timestamp dead.
+pub(crate) const DEAD_AFTER_SECS: u64 = 30;
+
 /// Whether HA moves this guest when its node enters maintenance. It moves only guests whose requested state is
 /// "started" and that are not in the error state.
 pub(crate) fn is_moved_by_ha(guest: GuestId, ha: &HaView, rules: &HaRules) -> bool {

@@ -11,12 +11,9 @@ use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{BudgetWait, ClusterWait, HaWait, MaintenanceWait, ReadingSource, Wait};
 
 use super::context::{CheckContext, CheckResult};
-use crate::ha::is_failback_disabled;
+use crate::ha::{DEAD_AFTER_SECS, is_failback_disabled};
 use crate::maintenance_route::{check_api_can_switch, other_nodes_in_maintenance};
 use crate::reading::{LastReading, Reading};
-
-/// Proxmox itself considers a manager with an older timestamp dead.
-const DEAD_AFTER_SECS: u64 = 30;
 
 pub(super) fn check_ha(context: &CheckContext) -> VerdictCheck {
     if context.view.ha_status().is_known_and("the check runs, and reports it", |ha| !ha.is_in_use()) {

@@ -19,6 +19,7 @@ use pitlane_model::step_key::StepKey;
 use pitlane_model::time::{Time, age_at, time_after};
 use pitlane_model::wait::{CephWait, FlagWait, HaWait, MaintenanceWait, Wait};
 
+use crate::ha::DEAD_AFTER_SECS;
 use crate::maintenance_route::{check_no_request_is_under_way, is_request_queued, maintenance_step};
 use crate::nodes_out::check_nodes_out_budget;
 use crate::plan::needs_ha_maintenance;
@@ -263,6 +264,12 @@ pub(crate) fn release_maintenance(context: &mut CaseContext) -> Result<(), Wait>
     if !ha.is_maintenance_requested(&node) && !in_effect {
         if may_step_still_take_effect(context, &debt, &SET_MAINTENANCE) {
             return Err(MaintenanceWait::MaintenanceStillOn.into());
+        }
+        // The request stays in HA's queue until the next manager takes over.
+        let may_be_queued = !debt.seen && may_flag_be_set_by_pitlane(context, &debt, &SET_MAINTENANCE);
+        let is_manager_dead = ha.crm_at.is_some_and(|at| age_at(context.view.now, at).as_secs() > DEAD_AFTER_SECS);
+        if may_be_queued && is_manager_dead && ha.armed && ha.is_in_use() {
+            return Err(HaWait::HaDead { who: "HA's manager (CRM)".to_owned() }.into());
         }
         context.case.owed.maintenance = None;
         context.record_event(HoldEvent::MaintenanceGone { node });
