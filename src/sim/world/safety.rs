@@ -221,10 +221,11 @@ impl SimCluster {
         });
     }
 
-    /// Returns whether the guest is stopped and `target` is the node on which it originally ran. Such a guest may
+    /// Returns whether the guest is stopped and `target` is a node on which it ran before. Such a guest may
     /// return even if that node is in maintenance, because running there is better than staying down.
     fn is_return_of_stopped_guest(&self, id: GuestId, target: &NodeName) -> bool {
-        let ran = self.origin.get(&id).is_some_and(|(node, power)| node == target && *power == PowerState::Running);
+        let Some((origin, PowerState::Running)) = self.origin.get(&id) else { return false };
+        let ran = origin == target || self.safety.taken_from.contains(&(id, target.clone()));
         ran && self.guests.get(&id).is_some_and(|guest| guest.run == SimRunState::Stopped)
     }
 
