@@ -173,7 +173,11 @@ pub(super) fn notice_for_wait(wait: &Wait, case: &Case) -> Option<NoticeText> {
         | Wait::Budget(BudgetWait::TimeBoxTooShort { .. }) => notice_text(
             Tell,
             "may-not-leave",
-            format!("{node} has a fault and cannot be drained now"),
+            if case.faults.is_empty() {
+                format!("{node} cannot be drained now")
+            } else {
+                format!("{node} has a fault and cannot be drained now")
+            },
             &format!("waits: {wait}."),
             wait.remedy_for_case(id),
         ),
