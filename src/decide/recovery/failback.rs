@@ -59,7 +59,7 @@ pub(crate) fn is_delaying_drain(outage: &Outage, context: &CaseContext) -> bool 
     let is_quiet = |key| {
         view.find_fault(key).is_known_and("the verdict refuses the drain", |fault| !fault.is_some_and(Fault::is_firing))
     };
-    // The plan would miss the guests that are on their way. A fault of the node ends the failback at the gate.
+    // The plan would miss the guests that are on their way. The open case calls off those that still wait.
     let is_failing_back = outage.failback.current.is_some() || !outage.failback.waiting.is_empty();
     if is_failing_back && outage.node == case.node && case.schedule.date.is_none() {
         return true;
