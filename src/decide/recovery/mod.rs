@@ -22,6 +22,7 @@ mod facts;
 mod failback;
 mod findings;
 mod forecast;
+mod guard_settings;
 mod guest_identity;
 mod ha_restarts;
 mod instructions;

@@ -6,6 +6,7 @@ mod execution;
 mod execution_event;
 mod failback;
 mod finding;
+mod guard_settings;
 mod history;
 mod losses;
 mod outage;
@@ -33,6 +34,7 @@ pub use execution::{
 pub use execution_event::ExecutionEvent;
 pub use failback::{Failback, FailbackEvent, FailbackMigration, FailbackOrder};
 pub use finding::{CardColour, CardCounts, FindingKind, ReadinessCounts, RecoveryFinding};
+pub use guard_settings::{GuardSettings, MovableDisks};
 pub use history::{GuestHistory, KnownGuest};
 pub use losses::{LostDisk, RecoveryLosses};
 pub use outage::{GuestOutcome, GuestRestore, Outage, RefutedEvidence, RestoreResult};

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::RestoreStep;
+use super::{DiskEntry, GuardSettings, RestoreStep};
 use crate::ids::{GuestId, NodeName};
 use crate::observed::GuestKind;
 use crate::time::Time;
@@ -26,6 +26,9 @@ pub struct RestoreJob {
     /// if it made it.
     pub copy: Option<GuestId>,
     pub steps: Vec<RestoreStep>,
+    /// The adapter leaves this out for a script that does not know it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub guards: Option<GuardSettings>,
 }
 
 /// A call of the script. It is made after the decision is committed, and may be repeated.
@@ -82,6 +85,9 @@ pub struct RestoreJobStatus {
     pub reason: Option<String>,
     /// The last lines of the job's log.
     pub lines: Vec<String>,
+    /// After [`RestoreRefusal::DisksDiffer`]: all disks that the guest's file has on storages.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub found_disks: Vec<DiskEntry>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -121,6 +127,14 @@ pub enum RestoreRefusal {
     Busy,
     /// The node's own settings do not allow the job.
     NotAllowed,
+    /// The storage lacks the space for the backup's disks and the reserve.
+    NoSpace,
+    /// The node lacks the memory that the backup or the guest's configuration asks for.
+    NoMemory,
+    /// The storage of the backup does not answer, which says nothing about the backup.
+    BackupStorageAway,
+    /// The guest's file has a disk that the plan does not know and the new node cannot reach. The file was not moved.
+    DisksDiffer,
     /// A cause that this release does not know.
     #[serde(other)]
     Other,

@@ -53,7 +53,15 @@ fn adapter_with_real_script(dir: &Path) -> SshRestoreScript {
 
 fn job_on_pve1(id: &str, copy: Option<u32>, steps: Vec<RestoreStep>) -> RestoreJob {
     let copy = copy.map(GuestId);
-    RestoreJob { id: id.into(), node: "pve1".into(), guest: GuestId(101), kind: GuestKind::Qemu, copy, steps }
+    RestoreJob {
+        id: id.into(),
+        node: "pve1".into(),
+        guest: GuestId(101),
+        kind: GuestKind::Qemu,
+        copy,
+        steps,
+        guards: None,
+    }
 }
 
 fn every_recovery_step() -> Vec<RestoreStep> {

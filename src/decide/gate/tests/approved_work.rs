@@ -161,6 +161,7 @@ fn script_job(kind: ActionKind) -> RestoreJob {
         kind: GuestKind::Qemu,
         copy: None,
         steps: vec![step],
+        guards: None,
     }
 }
 

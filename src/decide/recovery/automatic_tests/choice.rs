@@ -17,6 +17,7 @@ use super::test_rules_if_enabled;
 use crate::reading::LastReading;
 use crate::recovery::capacity::RecoveryCapacity;
 use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::guard_settings::guard_settings_for_test;
 use crate::recovery::steps::restore_test_steps;
 use crate::view::DecisionView;
 
@@ -130,6 +131,7 @@ impl<'a> TestPlanner<'a> {
                 kind: guest.kind,
                 copy: Some(id),
                 steps,
+                guards: Some(guard_settings_for_test(self.facts)),
             },
             name: guest.name.clone(),
             from: from.clone(),

@@ -111,6 +111,7 @@ fn removal_job(copy: &TestCopy, attempt: u32) -> RestoreJob {
     RestoreJob {
         id: format!("{}-remove-{attempt}", copy.job.id),
         steps: vec![RestoreStep::RemoveCopy],
+        guards: None,
         ..copy.job.clone()
     }
 }

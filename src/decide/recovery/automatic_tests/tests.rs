@@ -39,7 +39,7 @@ fn sent_copy(maker: CopyMaker) -> TestCopy {
     let node = "pve2".into();
     TestCopy {
         id: COPY,
-        job: RestoreJob { id, node, guest: GuestId(101), kind: GuestKind::Qemu, copy: Some(COPY), steps },
+        job: RestoreJob { id, node, guest: GuestId(101), kind: GuestKind::Qemu, copy: Some(COPY), steps, guards: None },
         name: "shop".into(),
         from: "pbs".into(),
         to: "scratch".into(),
@@ -66,6 +66,7 @@ fn job_status(state: RestoreJobState, steps_done: usize, refusal: Option<Restore
         boot_millis: (steps_done > 4).then_some(7_600),
         refusal,
         reason: Some("why".into()),
+        found_disks: Vec::new(),
         lines: Vec::new(),
     }
 }

@@ -2,7 +2,9 @@
 //! one guest may be split between two nodes.
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{GuestRestore, JobPurpose, JobRun, Outage, ParkedConfig, RestoreJob, RestoreStep};
+use pitlane_model::recovery::{
+    GuardSettings, GuestRestore, JobPurpose, JobRun, Outage, ParkedConfig, RestoreJob, RestoreStep,
+};
 use pitlane_model::time::Time;
 
 use crate::reading::Reading;
@@ -96,7 +98,14 @@ fn split_between_nodes(mut all: Vec<RestoreStep>, giver: &NodeName, target: &Nod
 }
 
 /// Stores the jobs, and with them the duty to put back the file that a recovery parks. They are sent afterwards.
-pub(super) fn store_run(outage: &mut Outage, index: usize, purpose: JobPurpose, stages: Vec<JobStage>, now: Time) {
+pub(super) fn store_run(
+    outage: &mut Outage,
+    index: usize,
+    purpose: JobPurpose,
+    stages: Vec<JobStage>,
+    guards: Option<&GuardSettings>,
+    now: Time,
+) {
     let restore = &mut outage.lines[index];
     let issued = &mut outage.execution.jobs_issued;
     let guest = restore.recovery_info.guest;
@@ -115,7 +124,15 @@ pub(super) fn store_run(outage: &mut Outage, index: usize, purpose: JobPurpose, 
     let since = outage.since.strftime("%Y%m%d%H%M%S").to_string();
     let mut jobs = stages.into_iter().map(|(node, steps)| {
         *issued += 1;
-        RestoreJob { id: format!("recover-{since}-{guest}-{issued}"), node, guest, kind, copy: None, steps }
+        RestoreJob {
+            id: format!("recover-{since}-{guest}-{issued}"),
+            node,
+            guest,
+            kind,
+            copy: None,
+            steps,
+            guards: guards.cloned(),
+        }
     });
     let Some(current) = jobs.next() else { return };
     let later = jobs.collect();

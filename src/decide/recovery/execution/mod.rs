@@ -20,6 +20,7 @@ use pitlane_model::state::{StoredState, TurnDecision};
 pub(super) use put_back::{can_put_back, is_leftover_of_other_outage};
 
 use super::facts::RecoveryFacts;
+use super::guard_settings::guard_settings_for_recovery;
 use super::power_off_evidence::may_run_recovery_commands;
 use super::second_outage::{failed_target, forget_superseded_recoveries};
 use crate::gate::ClearedActions;
@@ -115,7 +116,8 @@ fn find_stage(outage: &Outage, may_act: bool, facts: &RecoveryFacts) -> Option<A
 
 fn begin_recovery_of_guest(outage: &mut Outage, index: usize, facts: &RecoveryFacts, decision: &mut TurnDecision) {
     let stages = jobs::stages_of_recovery(&outage.lines[index], outage, facts);
-    jobs::store_run(outage, index, JobPurpose::Recover, stages, facts.view.now);
+    let guards = guard_settings_for_recovery(&outage.lines[index], &facts.loss_in_outage(outage), facts);
+    jobs::store_run(outage, index, JobPurpose::Recover, stages, Some(&guards), facts.view.now);
     let restore = &outage.lines[index];
     let guest = restore.recovery_info.guest;
     let name = restore.recovery_info.name.clone();

@@ -111,6 +111,7 @@ pub(super) fn why_arrived_guest_may_not_start(
         kind: info.kind,
         copy: None,
         steps: vec![RestoreStep::Start],
+        guards: None,
     };
     let intent = Intent::of_restore_job(&start, ScriptPurpose::Recover(outage, restore));
     let refusal = find_known_target_refusal(&intent, facts.view)?;

@@ -112,7 +112,7 @@ pub(super) fn begin_put_back_if_due(outage: &mut Outage, index: usize, cluster: 
         is_home_usable && node == &parked.node && restore.recovery_info.runs && restore.progress.is_open();
     steps.extend(should_start.then_some(RestoreStep::Start));
     stages.push((node.clone(), steps));
-    jobs::store_run(outage, index, JobPurpose::PutFileBack, stages, view.now);
+    jobs::store_run(outage, index, JobPurpose::PutFileBack, stages, None, view.now);
 }
 
 /// Any node with quorum can rename the file, so each failed attempt is followed by one on the next node.

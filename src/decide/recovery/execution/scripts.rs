@@ -82,6 +82,7 @@ pub(crate) fn lost_status(steps_done: usize, reason: String) -> RestoreJobStatus
         refusal: None,
         reason: Some(reason),
         lines: Vec::new(),
+        found_disks: Vec::new(),
     }
 }
 

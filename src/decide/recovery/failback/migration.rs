@@ -120,6 +120,7 @@ impl<'a> ReturningGuest<'a> {
             kind: self.listed.kind,
             copy: None,
             steps: self.migration_steps(),
+            guards: None,
         }
     }
 

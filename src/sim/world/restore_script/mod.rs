@@ -102,6 +102,7 @@ fn new_status(state: RestoreJobState) -> RestoreJobStatus {
         refusal: None,
         reason: None,
         lines: Vec::new(),
+        found_disks: Vec::new(),
     }
 }
 

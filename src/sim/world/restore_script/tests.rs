@@ -26,7 +26,7 @@ fn cluster_with_dead_node() -> SimCluster {
 }
 
 fn job_on_pve1(id: &str, guest: GuestId, steps: Vec<RestoreStep>) -> RestoreJob {
-    RestoreJob { id: id.to_owned(), node: "pve1".into(), guest, kind: GuestKind::Qemu, copy: None, steps }
+    RestoreJob { id: id.to_owned(), node: "pve1".into(), guest, kind: GuestKind::Qemu, copy: None, steps, guards: None }
 }
 
 fn find_newest_backup() -> RestoreStep {

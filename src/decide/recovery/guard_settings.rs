@@ -1,0 +1,59 @@
+//! Tells the guards on a node what the plan counts on. They are never stricter than the planner, which would otherwise
+//! offer the same refused plan again.
+
+use pitlane_model::recovery::{GuardSettings, GuestRecoveryInfo, GuestRestore, MovableDisks, RestoreMethod};
+
+use super::adjustments::node_can_use_storage;
+use super::backups::LostResources;
+use super::facts::RecoveryFacts;
+use crate::capacity::MemoryDemand;
+
+pub(crate) fn guard_settings_for_recovery(
+    restore: &GuestRestore,
+    loss: &LostResources,
+    facts: &RecoveryFacts,
+) -> GuardSettings {
+    let guest = &restore.recovery_info;
+    let is_started = guest.runs && restore.restore_plan.obstacle.is_none();
+    GuardSettings {
+        keep_free_space_mib: 0,
+        memory_margin_mib: is_started.then(|| recovery_memory_margin_mib(guest, facts)),
+        movable_disks: find_movable_disks(restore, loss, facts),
+    }
+}
+
+pub(crate) fn guard_settings_for_test(facts: &RecoveryFacts) -> GuardSettings {
+    let rules = facts.view.rules;
+    let tests = rules.recovery.tests.clone().unwrap_or_default();
+    GuardSettings {
+        keep_free_space_mib: tests.keep_free_space >> 20,
+        memory_margin_mib: Some(to_mib(tests.keep_free_memory) - to_mib(rules.packing.reclaimable_memory)),
+        movable_disks: None,
+    }
+}
+
+/// The guest's present use is left out, because the printed commands would otherwise change with every poll.
+fn recovery_memory_margin_mib(guest: &GuestRecoveryInfo, facts: &RecoveryFacts) -> i64 {
+    let packing = &facts.view.rules.packing;
+    let least_use = MemoryDemand::for_arrival(guest.kind, guest.memory, 0, packing).by_use;
+    -to_mib(guest.memory.saturating_sub(least_use)) - to_mib(packing.reclaimable_memory)
+}
+
+fn find_movable_disks(restore: &GuestRestore, loss: &LostResources, facts: &RecoveryFacts) -> Option<MovableDisks> {
+    if !matches!(restore.restore_plan.way, RestoreMethod::Move | RestoreMethod::Replica { .. }) {
+        return None;
+    }
+    let target = restore.restore_plan.target.as_ref()?;
+    let storages = facts.cluster.stores.iter().filter(|(name, store)| {
+        let holds_disks = store.content.contains("images") || store.content.contains("rootdir");
+        holds_disks && facts.cluster.is_storage_shared(name) && node_can_use_storage(target, name, loss, facts)
+    });
+    Some(MovableDisks {
+        volumes: restore.recovery_info.setup.disks.iter().map(|disk| disk.volume.clone()).collect(),
+        storages: storages.map(|(name, _)| name.clone()).collect(),
+    })
+}
+
+fn to_mib(bytes: u64) -> i64 {
+    (bytes >> 20).cast_signed()
+}

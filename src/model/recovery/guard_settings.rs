@@ -1,0 +1,26 @@
+//! What the guards of a job or a printed block must know of the plan. The JSON form is the script's input.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+/// The sizes of the guest are not given: the node reads them from the backup, or from the guest's configuration.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GuardSettings {
+    /// The space that must stay free on the storage after a restore.
+    pub keep_free_space_mib: u64,
+    /// The memory that the node must have available beyond the guest's configured memory. It is negative if the plan
+    /// counts on reclaimable memory, or on a guest that uses less than it may. `None`: memory is not checked.
+    pub memory_margin_mib: Option<i64>,
+    /// `None`: the disks are not checked before the guest's file is moved.
+    pub movable_disks: Option<MovableDisks>,
+}
+
+/// The disks with which a guest's file may be moved to another node.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct MovableDisks {
+    /// The volumes that the plan was made for.
+    pub volumes: BTreeSet<String>,
+    /// The shared storages that the new node can use. A disk that was added or moved there does not affect the plan.
+    pub storages: BTreeSet<String>,
+}
