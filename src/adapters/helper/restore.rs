@@ -7,6 +7,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::recovery::{NodeRestoreJobs, RestoreJob};
 use pitlane_model::seen::PortError;
 use pitlane_ports::RestorePort;
+use serde::Deserialize;
 
 use super::{HelperConfig, HelperError, validate_name_as_argument};
 
@@ -17,6 +18,13 @@ const CANCEL_VERB: &str = "restore-cancel";
 /// A client for `pitlane-restore` on the nodes of one cluster.
 pub struct SshRestoreScript {
     config: HelperConfig,
+}
+
+/// The part of the answer to `restore-look` that says which optional fields a job may have.
+#[derive(Deserialize)]
+struct KnownJobFields {
+    #[serde(default)]
+    guards: bool,
 }
 
 impl SshRestoreScript {
@@ -37,6 +45,14 @@ impl SshRestoreScript {
             (format!("{CANCEL_VERB} ID"), CallEffect::Change),
         ];
         requests.map(describe).into()
+    }
+
+    /// A script refuses a job with a field that it does not know, and that uses up the job's ID.
+    async fn accepts_guard_settings(&self, node: &NodeName) -> Result<bool, PortError> {
+        let printed = self.send_request(node, &[LOOK_VERB], "").await?;
+        let known: KnownJobFields = serde_json::from_str(&printed)
+            .map_err(|why| HelperError::BadResponse { member: node.clone(), why: why.to_string() })?;
+        Ok(known.guards)
     }
 
     /// Sends one request to the node, and returns the script's output.
@@ -72,7 +88,11 @@ impl RestorePort for SshRestoreScript {
 
     async fn begin_restore_job(&self, job: &RestoreJob) -> Result<(), PortError> {
         validate_name_as_argument(&job.id)?;
-        let input = serde_json::to_string(job).map_err(|why| PortError::Refused(format!("job {}: {why}", job.id)))?;
+        let mut job = job.clone();
+        if job.guards.is_some() && !self.accepts_guard_settings(&job.node).await? {
+            job.guards = None;
+        }
+        let input = serde_json::to_string(&job).map_err(|why| PortError::Refused(format!("job {}: {why}", job.id)))?;
         self.send_request(&job.node, &[BEGIN_VERB], &input).await.map(drop)
     }
 

@@ -100,9 +100,10 @@ macro_rules! restore_modules {
     };
 }
 
-const RESTORE_MODULES: [(&str, &str); 19] = restore_modules!(
+const RESTORE_MODULES: [(&str, &str); 21] = restore_modules!(
     "Adjustments",
     "Backups",
+    "Capacity",
     "Cluster",
     "Commands",
     "CopyRecords",
@@ -115,6 +116,7 @@ const RESTORE_MODULES: [(&str, &str); 19] = restore_modules!(
     "Preconditions",
     "Recovery",
     "RestoreTest",
+    "Rules",
     "RunningJob",
     "Storages",
     "System",

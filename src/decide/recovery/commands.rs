@@ -2,15 +2,20 @@
 //! first failure.
 
 mod find_backup;
+mod guard_printer;
+mod isolate_copy;
 mod step_printer;
+#[cfg(test)]
+mod tests;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::GuestKind;
-use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, Outage, RestoreStep};
+use pitlane_model::recovery::{GuardSettings, GuestRecoveryInfo, GuestRestore, Outage, RestoreStep};
 use pitlane_model::text::sanitize::quote_for_shell;
 pub(crate) use step_printer::StepPrinter;
 
 use super::facts::RecoveryFacts;
+use super::guard_settings::guard_settings_for_recovery;
 use super::{adjustments, steps};
 
 /// Wraps the commands into one block for root's shell on `node`.
@@ -27,8 +32,9 @@ pub(crate) fn shell_block_for_steps(
     recovery_info: &GuestRecoveryInfo,
     node: &NodeName,
     steps: &[RestoreStep],
+    guards: &GuardSettings,
 ) -> Vec<String> {
-    wrap_commands_in_shell_block(node, StepPrinter::for_guest(recovery_info, node).print_steps(steps))
+    wrap_commands_in_shell_block(node, StepPrinter::for_guest(recovery_info, node).print_guarded_steps(steps, guards))
 }
 
 /// The block for [`steps::steps_to_finish_recovery`], or `None` if the guest only has to be started.
@@ -45,6 +51,7 @@ pub(crate) fn shell_block_to_finish_recovery(
             &restore.recovery_info,
             node,
             &steps::steps_to_finish_recovery(restore, node, outage, facts),
+            &guard_settings_for_recovery(restore, &facts.loss_in_outage(outage), facts),
         )
     })
 }

@@ -6,7 +6,7 @@ use pitlane_model::recovery::{GuardSettings, GuestRecoveryInfo, GuestRestore, Mo
 use super::adjustments::node_can_use_storage;
 use super::backups::LostResources;
 use super::facts::RecoveryFacts;
-use crate::capacity::MemoryDemand;
+use crate::placement::memory::MemoryDemand;
 
 pub(crate) fn guard_settings_for_recovery(
     restore: &GuestRestore,
@@ -15,9 +15,11 @@ pub(crate) fn guard_settings_for_recovery(
 ) -> GuardSettings {
     let guest = &restore.recovery_info;
     let is_started = guest.runs && restore.restore_plan.obstacle.is_none();
+    // A node does not count its free huge pages as available memory.
+    let needs_memory = is_started && !guest.setup.requirements.needs_huge_pages();
     GuardSettings {
         keep_free_space_mib: 0,
-        memory_margin_mib: is_started.then(|| recovery_memory_margin_mib(guest, facts)),
+        memory_margin_mib: needs_memory.then(|| recovery_memory_margin_mib(guest, facts)),
         movable_disks: find_movable_disks(restore, loss, facts),
     }
 }

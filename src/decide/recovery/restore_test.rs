@@ -11,6 +11,7 @@ use pitlane_model::time::age_at;
 use super::capacity::RecoveryCapacity;
 use super::commands::{self, StepPrinter};
 use super::facts::RecoveryFacts;
+use super::guard_settings::guard_settings_for_test;
 use super::restore_planner::RestorePlanner;
 use super::{notices, steps};
 use crate::view::DecisionView;
@@ -74,7 +75,10 @@ fn plan_restore_test(
             format!(
                 "As root on {node}, at a quiet hour. The copy has no network, and the guest itself is not touched:"
             ),
-            commands::wrap_commands_in_shell_block(&node, printer.print_steps(&block)),
+            commands::wrap_commands_in_shell_block(
+                &node,
+                printer.print_guarded_steps(&block, &guard_settings_for_test(facts)),
+            ),
         ),
         RecoveryInstruction::new(
             "See in its console that it boots. Then note the \"real\" time, such as 12m30s, or write --failed:",

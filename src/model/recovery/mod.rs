@@ -2,6 +2,7 @@
 //! Operators run its steps as printed commands, or approve that the script `pitlane-restore` runs them.
 
 mod card;
+pub mod config_patterns;
 mod execution;
 mod execution_event;
 mod failback;
@@ -19,6 +20,7 @@ mod restore_job;
 mod restore_plan;
 mod restore_progress;
 mod restore_step;
+mod step_guard;
 mod stored_outage;
 mod takeover;
 mod test_events;
@@ -51,6 +53,7 @@ pub use restore_job::{
 pub use restore_plan::{DataState, RestoreMethod, RestorePlan, StartDoubt};
 pub use restore_progress::RestoreProgress;
 pub use restore_step::{BackupSearch, DiskEntry, MigrationMode, RestoreStep};
+pub use step_guard::StepGuard;
 pub use takeover::{GuestTakeover, SignsOfLife};
 pub use test_events::{RestoreTestChange, RestoreTestEvent};
 pub use test_ledger::{CopyMaker, CopyRemoval, Postponement, RestoreTestLedger, SpentTest, TestCopy, TestCopyPhase};

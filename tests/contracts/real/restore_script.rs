@@ -10,10 +10,12 @@ use pitlane::adapters::helper::{HelperConfig, HelperMember, SshRestoreScript};
 use pitlane::model::ids::{GuestId, NodeName};
 use pitlane::model::observed::GuestKind;
 use pitlane::model::recovery::{
-    BackupSearch, DiskEntry, MigrationMode, RestoreJob, RestoreJobState, RestoreRefusal, RestoreStep,
+    BackupSearch, DiskEntry, GuardSettings, MigrationMode, MovableDisks, RestoreJob, RestoreJobState, RestoreRefusal,
+    RestoreStep, config_patterns,
 };
 use pitlane::model::seen::PortError;
 use pitlane::ports::RestorePort;
+use serde_json::json;
 
 use crate::contracts::ceph_program::write_script;
 
@@ -117,12 +119,8 @@ fn every_recovery_step() -> Vec<RestoreStep> {
     ]
 }
 
-#[tokio::test]
-async fn the_script_accepts_every_step_and_its_report_is_understood() {
-    let dir = tempfile::tempdir().expect("a directory");
-    let script = adapter_with_real_script(dir.path());
-    let node = NodeName::from("pve1");
-    let test_steps = vec![
+fn every_test_step() -> Vec<RestoreStep> {
+    vec![
         RestoreStep::RemoveCopy,
         RestoreStep::FindBackup(BackupSearch {
             storage: "pbs".into(),
@@ -135,11 +133,61 @@ async fn the_script_accepts_every_step_and_its_report_is_understood() {
         RestoreStep::EjectImages { kept: vec![] },
         RestoreStep::StartCopy,
         RestoreStep::AskAgent { seconds: 300 },
-    ];
+    ]
+}
+
+fn guarded_recovery_job() -> RestoreJob {
+    let movable = MovableDisks { volumes: ["tank:vm-101-disk-0".into()].into(), storages: ["nas".into()].into() };
+    let guards =
+        GuardSettings { keep_free_space_mib: 20_480, memory_margin_mib: Some(-512), movable_disks: Some(movable) };
+    RestoreJob { guards: Some(guards), ..job_on_pve1("recovery", None, every_recovery_step()) }
+}
+
+/// `PITLANE_BLESS=1` rewrites the tables.
+#[test]
+fn the_scripts_rules_are_those_of_the_printed_commands() {
+    let mut lines = vec!["our %GUARDS_OF_STEP = (".to_owned()];
+    for step in every_recovery_step().iter().chain(&every_test_step()).filter(|step| !step.guards().is_empty()) {
+        lines.push(
+            format!("    {} => {},", json!(step)["step"], json!(step.guards()))
+                .replace("\",", "\", ")
+                .replace('"', "'"),
+        );
+    }
+    lines.push(");\nour %PATTERNS = (".to_owned());
+    lines.extend(config_patterns::ALL_BY_NAME.map(|(name, pattern)| format!("    {name} => qr'{pattern}'a,")));
+    lines.push(");\n\n1;\n".to_owned());
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/src/adapters/helper/PitlaneRestore/Rules.pm");
+    let stored = fs::read_to_string(path).expect("the module");
+    let (head, _) = stored.split_once(&lines[0]).expect("the first table");
+    let generated = format!("{head}{}", lines.join("\n"));
+    if std::env::var_os("PITLANE_BLESS").is_some() {
+        fs::write(path, generated).expect("ours");
+    } else {
+        assert_eq!(stored, generated, "PITLANE_BLESS=1 rewrites {path}");
+    }
+}
+
+#[tokio::test]
+async fn only_a_script_that_knows_guard_settings_gets_them() {
+    for (report, is_sent) in [(r#"{"restore":1}"#, false), (r#"{"restore":1,"guards":true}"#, true)] {
+        let dir = tempfile::tempdir().expect("a directory");
+        let received = dir.path().join("job");
+        let ssh = format!("case \"$*\" in *restore-look) echo '{report}';; *) cat >{};; esac", received.display());
+        adapter_with_ssh(dir.path(), &ssh).begin_restore_job(&guarded_recovery_job()).await.expect("received");
+        assert_eq!(fs::read_to_string(received).expect("a job").contains("guards"), is_sent, "{report}");
+    }
+}
+
+#[tokio::test]
+async fn the_script_accepts_every_step_and_its_report_is_understood() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let script = adapter_with_real_script(dir.path());
+    let node = NodeName::from("pve1");
     script.cancel_restore_job(&node, "late").await.expect("the ID is used up");
     for job in [
-        job_on_pve1("recovery", None, every_recovery_step()),
-        job_on_pve1("test", Some(9_000_101), test_steps),
+        guarded_recovery_job(),
+        job_on_pve1("test", Some(9_000_101), every_test_step()),
         job_on_pve1("invalid", None, vec![RestoreStep::Restore { storage: "--force".into() }]),
         job_on_pve1("late", None, vec![RestoreStep::Start]),
     ] {

@@ -7,6 +7,7 @@ use PitlaneRestore::Commands qw(run_command);
 use PitlaneRestore::CopyRecords qw(require_own_copy);
 use PitlaneRestore::GuestConfig qw(config_path drive_options drive_volume edit_config guest_program is_cd_drive is_cloudinit_volume
     is_guest_stopped list_parked_files parse_config);
+use PitlaneRestore::Rules qw(%PATTERNS);
 use PitlaneRestore::Storages qw(is_volume_readable);
 use PitlaneRestore::System qw(log_line read_file refuse_job this_node);
 use PitlaneRestore::TakeoverMarks qw(assert_released require_marked_guest save_mark);
@@ -27,9 +28,7 @@ sub detach_disks($job, $step) {
 # The job only chooses among the disks of the parked file. Their options come from that file too.
 sub attach_disks($job, $step) {
     my ($mark, $config) = require_adjustable_guest($job);
-    my $parked = $mark->{parked} // refuse_job('not-ours', "guest $job->{guest} has no parked configuration to take disks from");
-    my $path = config_path($parked->{node}, @$job{qw(kind guest)}) . ".parked-$parked->{suffix}";
-    my $before = parse_config(read_file($path) // refuse_job('config-gone', "$path does not exist"))->{settings};
+    my $before = read_parked_config($job, $mark)->{settings};
     my @changes;
     for my $disk (@{ $step->{disks} }) {
         my ($key, $volume) = @$disk{qw(key volume)};
@@ -58,7 +57,7 @@ sub forget_volume($job, $step) {
     require_adjustable_guest($job);
     return edit_config(@$job{qw(kind guest)}, sub ($config) {
         my @kept = grep { !/^unused\d+: \Q$step->{volume}\E$/ } @{ $config->{lines} };
-        return join('', map { "$_\n" } @kept) . ($config->{sections} =~ s/\A(?=.)/\n/r);
+        return config_text_with_lines($config, @kept);
     });
 }
 
@@ -79,6 +78,30 @@ sub eject_images($job, $step) {
         is_cd_drive($settings->{$_}) && !is_cloudinit_volume($image) && !any { $_ eq $image } 'none', @{ $step->{kept} };
     } grep { /^(?:ide|sata|scsi)\d+$/ } sort keys %$settings;
     return @keys && empty_cd_drives($job->{copy} // $job->{guest}, @keys);
+}
+
+# A backup may name a device or a directory that the guest has given up since. On this node, that is somebody else's.
+sub update_host_settings($job, $step) {
+    my ($mark, $config) = require_marked_guest($job, 'recovery');
+    my @restored = list_host_settings($config) or return;
+    my %is_restored_key = map { key_of($_) => 1 } @restored;
+    my @current = grep { $is_restored_key{ key_of($_) } } list_host_settings(read_parked_config($job, $mark));
+    return if "@restored" eq "@current";
+    require_adjustable_guest($job);
+    log_line('Using the configuration from before the failure for: ' . join ' ', sort keys %is_restored_key);
+    return edit_config(@$job{qw(kind guest)}, sub ($locked) {
+        return config_text_with_lines($locked, (grep { !/$PATTERNS{host_setting}/ } @{ $locked->{lines} }), @current);
+    });
+}
+
+sub list_host_settings($config) { return grep { /$PATTERNS{host_setting}/ } @{ $config->{lines} } }
+sub key_of($line) { return $line =~ s/[:=\s].*//r }
+sub config_text_with_lines($config, @lines) { return join('', map { "$_\n" } @lines) . ($config->{sections} =~ s/\A(?=.)/\n/r) }
+
+sub read_parked_config($job, $mark) {
+    my $parked = $mark->{parked} // refuse_job('not-ours', "guest $job->{guest} has no parked configuration to take disks or devices from");
+    my $path = config_path($parked->{node}, @$job{qw(kind guest)}) . ".parked-$parked->{suffix}";
+    return parse_config(read_file($path) // refuse_job('config-gone', "$path does not exist"));
 }
 
 sub show_changes($job, $step) {

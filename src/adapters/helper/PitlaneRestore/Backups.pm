@@ -13,10 +13,13 @@ use PitlaneRestore::System qw(describe_error log_line monotonic_seconds refuse_j
 our @EXPORT_OK = qw(chosen_backup has_worker_output read_restore_percent run_restore);
 
 my $SIZE_OF_UNFINISHED_BACKUP = 1;
+my $CONNECTION_ERROR = qr/connection (?:refused|reset|closed|timed out)|error trying to connect|client error \(Connect\)|can't connect|no route to host/i;
+# If tar runs out of space, the container's files do not fit into its own volume, and no other storage would help.
+my $SPACE_ERROR = qr/^(?!tar: ).*(?:no space left on device|out of space|insufficient free space|not enough space)/im;
 
 sub find_backup($job, $search) {
     my $storage = $search->{storage};
-    my $listed = query_api('/nodes/' . this_node() . "/storage/$storage/content", qw(--content backup --vmid), $job->{guest});
+    my $listed = list_backups($job, $storage);
     my @candidates = grep { is_finished_backup_of($job, $storage, $_) } @$listed;
     if (defined $search->{volume}) {
         @candidates = grep { $_->{volid} eq $search->{volume} } @candidates;
@@ -30,18 +33,31 @@ sub find_backup($job, $search) {
         $job->assert_not_stopped;
         my $text = eval { query_command(qw(pvesm extractconfig), $backup->{volid}) };
         if (defined $text && has_identifier($text, $search->{identifiers})) {
-            $job->{backup} = { volume => $backup->{volid}, config => parse_config($text) };
+            $job->{backup} = { storage => $storage, volume => $backup->{volid}, config => parse_config($text) };
             log_line("Backup: $backup->{volid}");
             return $job->update_status(backup => $backup->{volid}, backup_bytes => $backup->{size});
         }
         $problem = defined $text ? "$backup->{volid} is the backup of another guest that had the ID $job->{guest}"
             : "the configuration in $backup->{volid} cannot be read: " . describe_error($@);
         log_line($problem);
+        assert_backup_storage_answers($job, $storage, $problem) if !defined $text;
         ($unreadable, $why_unreadable) = ($backup->{volid}, $problem) if !defined $text && !defined $unreadable;
     }
     # Naming the backup tells pitlane that it exists and is at fault, as opposed to one that was pruned meanwhile.
     $job->update_status(backup => $unreadable) if defined $unreadable;
     return refuse_job('backup-unusable', $why_unreadable // $problem);
+}
+
+sub list_backups($job, $storage) {
+    return eval { query_api('/nodes/' . this_node() . "/storage/$storage/content", qw(--content backup --vmid), $job->{guest}) }
+        // refuse_job('backup-storage-away', "storage $storage cannot be listed: " . describe_error($@));
+}
+
+# A failed read says nothing about the backup if its storage was away. The output tells of a storage that is back by now.
+sub assert_backup_storage_answers($job, $storage, $output) {
+    my ($line) = $output =~ /^(.*$CONNECTION_ERROR.*)/m;
+    refuse_job('backup-storage-away', "storage $storage did not answer: $line") if defined $line;
+    return list_backups($job, $storage);
 }
 
 sub is_finished_backup_of($job, $storage, $backup) {
@@ -63,7 +79,11 @@ sub run_restore($job, $id, $storage, @overrides) {
     if (!eval { $job->run_long_task(@command, '--storage', $storage, @overrides); 1 }) {
         my $error = $@;
         my $is_id_refused = !has_worker_output($job->read_task_output) && $error =~ /\b(?:VM|CT|ID) '?$id\b|\bvmid\b/i;
-        $is_id_refused ? refuse_job('would-overwrite', describe_error($error)) : die $error;
+        refuse_job('would-overwrite', describe_error($error)) if $is_id_refused;
+        die $error if $job->should_stop;
+        refuse_job('no-space', "$storage ran out of space: " . describe_error($error)) if $job->read_task_output =~ $SPACE_ERROR;
+        assert_backup_storage_answers($job, chosen_backup($job)->{storage}, $job->read_task_output);
+        die $error;
     }
     return $job->update_status(percent => 100, restore_millis => int 1000 * (monotonic_seconds() - $start));
 }

@@ -33,7 +33,7 @@ sub report_jobs($limits) {
     my @running = grep { is_running($_) } list_directory("$STATE/jobs");
     my %statuses = map { report_job($_) } uniq @running, tail($JOBS_REPORTED, list_job_ids());
     # The copies are read last: a job that is reported as ended has no copy that this list lacks.
-    return { restore => $SCRIPT_VERSION, node => this_node(), jobs => \%statuses, copies => list_copies(),
+    return { restore => $SCRIPT_VERSION, node => this_node(), jobs => \%statuses, copies => list_copies(), guards => JSON::PP::true,
         $limits->{tests_only} ? (tests_only => JSON::PP::true) : () };
 }
 
@@ -51,8 +51,11 @@ sub report_job($id) {
         (map { $_ => $status->{$_} } qw(restore_millis boot_millis refusal)),
         (map { $_ => defined $status->{$_} ? printable_line($status->{$_}) : undef } qw(backup reason)),
         lines => [map { printable_line($_) } tail $LOG_LINES_REPORTED, @lines],
+        $status->{found_disks} ? (found_disks => [map { printable_fields($_) } @{ $status->{found_disks} }]) : (),
     };
 }
+
+sub printable_fields($object) { return { map { $_ => printable_line($object->{$_}) } keys %$object } }
 
 sub begin_job($text, $limits, $script_path) {
     my $job = decode_object($text);

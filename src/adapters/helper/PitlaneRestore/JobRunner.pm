@@ -5,6 +5,7 @@ use Exporter qw(import);
 
 use PitlaneRestore::Adjustments;
 use PitlaneRestore::Backups;
+use PitlaneRestore::Capacity;
 use PitlaneRestore::Cluster qw(assert_quorum);
 use PitlaneRestore::CopyRecords qw(read_copy);
 use PitlaneRestore::CopyRemoval;
@@ -12,6 +13,7 @@ use PitlaneRestore::JobRecords qw(claim_prepared_job report_job_again);
 use PitlaneRestore::Preconditions;
 use PitlaneRestore::Recovery;
 use PitlaneRestore::RestoreTest;
+use PitlaneRestore::Rules qw(%GUARDS_OF_STEP);
 use PitlaneRestore::RunningJob;
 use PitlaneRestore::System qw(describe_error log_line refuse_job this_node write_to_journal);
 use PitlaneRestore::Takeover;
@@ -48,6 +50,16 @@ my %ACTIONS = (
     'ask-agent' => \&PitlaneRestore::RestoreTest::wait_for_boot,
     'remove-copy' => \&PitlaneRestore::CopyRemoval::remove_copy,
 );
+# A guard is called like an action, with the step that it precedes.
+my %GUARDS = (
+    'not-managed-by-ha' => \&PitlaneRestore::Preconditions::assert_not_managed_by_ha,
+    'disks-movable' => \&PitlaneRestore::Preconditions::assert_disks_movable,
+    'backup-fits' => \&PitlaneRestore::Capacity::assert_backup_fits,
+    'memory-fits' => \&PitlaneRestore::Capacity::assert_memory_fits,
+    'replication-disabled' => \&PitlaneRestore::Takeover::disable_all_replication,
+    'host-settings-current' => \&PitlaneRestore::Adjustments::update_host_settings,
+    'copy-id-unused' => \&PitlaneRestore::RestoreTest::assert_copy_id_unused,
+);
 
 sub run_prepared_job($token) {
     my ($request, $directory, $lock) = claim_prepared_job($token);
@@ -80,6 +92,7 @@ sub run_steps($job) {
     my $steps_done = 0;
     for my $step (@{ $job->{steps} }) {
         $job->assert_not_stopped if $step->{step} ne 'remove-copy';
+        $GUARDS{$_}->($job, $step) for @{ $GUARDS_OF_STEP{ $step->{step} } // [] };
         $ACTIONS{ $step->{step} }->($job, $step);
         $job->update_status(steps_done => ++$steps_done);
     }

@@ -27,6 +27,11 @@ my $replication_job = text_matching(qr/[1-9][0-9]{2,8}-[0-9]{1,9}/);
 my $guest_id = number_between(100, 999_999_999);
 my $boolean = sub ($value) { JSON::PP::is_bool($value) };
 my $new_drive_option = qr/(?:efitype|pre-enrolled-keys|version|format|backup|replicate|media)=[A-Za-z0-9.]{1,16}/;
+my $guard_settings = object_with(
+    keep_free_space_mib => text_matching(qr/[0-9]{1,15}/),
+    memory_margin_mib => null_or(text_matching(qr/-?[0-9]{1,15}/)),
+    movable_disks => null_or(object_with(volumes => list_of(text_matching(qr/[^\x00-\x1f]+/)), storages => list_of($storage))),
+);
 
 my %SHARED_STEPS = (
     'find-backup' => {
@@ -80,6 +85,7 @@ sub assert_job_valid($job) {
     assert_fields('the job', $job, {
         id => text_matching($JOB_ID), node => $node, guest => $guest_id, kind => text_matching(qr/qemu|lxc/), copy => null_or($guest_id),
         steps => sub ($steps) { ref $steps eq 'ARRAY' && @$steps && @$steps <= $STEPS_MAX && all { ref eq 'HASH' } @$steps },
+        guards => null_or($guard_settings),
     });
     my ($known_steps, $purpose) = defined $job->{copy} ? (\%TEST_STEPS, 'a restore test') : (\%RECOVERY_STEPS, 'a recovery');
     my $number = 0;

@@ -1,11 +1,12 @@
-# The steps of a recovery that only check something.
+# The steps and guards of a recovery that only check something.
 package PitlaneRestore::Preconditions;
 use v5.36;
-use List::Util qw(maxstr uniq);
+use List::Util qw(any first maxstr uniq);
 
-use PitlaneRestore::Cluster qw(is_node_offline);
+use PitlaneRestore::Cluster qw(assert_not_ha_guest assert_quorum is_node_offline);
 use PitlaneRestore::Commands qw(query_command);
-use PitlaneRestore::GuestConfig qw(drive_volume is_cloudinit_volume is_guest_stopped read_config);
+use PitlaneRestore::GuestConfig qw(drive_options drive_volume is_cloudinit_volume is_guest_stopped read_config);
+use PitlaneRestore::Rules qw(%PATTERNS);
 use PitlaneRestore::Storages qw(list_guest_volumes);
 use PitlaneRestore::System qw(describe_error refuse_job);
 
@@ -17,6 +18,26 @@ sub assert_disk_unchanged($job, $step) {
     my $drive = read_config($step->{node}, @$job{qw(kind guest)})->{settings}{ $step->{key} } // '';
     return drive_volume($drive) eq $step->{volume}
         || refuse_job('guest-changed', "$step->{key} of guest $job->{guest} is not $step->{volume}, as the plan assumes");
+}
+
+sub assert_not_managed_by_ha($job, $step) {
+    assert_quorum();
+    return assert_not_ha_guest($job->{guest});
+}
+
+# The refusal reports the disks, because the API cannot read the configuration of a guest on a dead node.
+sub assert_disks_movable($job, $step) {
+    my $movable = $job->{guards}{movable_disks} // return;
+    my $settings = read_config($step->{from}, @$job{qw(kind guest)})->{settings};
+    my @disks = map { { key => $_, volume => drive_volume($settings->{$_}), options => join ',', drive_options($settings->{$_}) } }
+        grep { "$_: $settings->{$_}" =~ $PATTERNS{disk_volume} } sort keys %$settings;
+    my $unplanned = (first { !is_movable_volume($movable, $_->{volume}) } @disks) // return;
+    $job->update_status(found_disks => \@disks);
+    return refuse_job('disks-differ', "$unplanned->{key} of guest $job->{guest} is $unplanned->{volume}, which the plan does not know");
+}
+
+sub is_movable_volume($movable, $volume) {
+    return (any { $_ eq $volume } @{ $movable->{volumes} }) || any { index($volume, "$_:") == 0 } @{ $movable->{storages} };
 }
 
 sub assert_guest_stopped($job, $step) {

@@ -16,11 +16,6 @@ my $ANSWER_SECONDS = 15;
 
 sub restore_copy($job, $step) {
     my ($id, $storage, $backup) = ($job->{copy}, $step->{storage}, chosen_backup($job));
-    refuse_job('would-overwrite', "the copy cannot have the ID of guest $id itself") if $id == $job->{guest};
-    assert_id_unused($id);
-    assert_no_volume_has_id($id, $storage);
-    # Listing the storages took seconds.
-    assert_id_unused($id);
     $job->assert_not_stopped;
     my $mark = 'pitlane-restore-' . random_token();
     save_copy({ id => $id, job => $job->{id}, kind => $job->{kind}, storage => $storage, mark => $mark, claimed_at => time });
@@ -36,6 +31,15 @@ sub network_overrides($job, $backup) {
     my @numbers = map { /^net(\d+)$/ } sort keys %{ $backup->{config}{settings} };
     return map { ("--net$_", "name=eth$_,link_down=1") } @numbers if $job->{kind} eq 'lxc';
     return qw(--unique 1), map { ("--net$_", 'virtio,link_down=1') } @numbers;
+}
+
+sub assert_copy_id_unused($job, $step) {
+    my $id = $job->{copy};
+    refuse_job('would-overwrite', "the copy cannot have the ID of guest $id itself") if $id == $job->{guest};
+    assert_id_unused($id);
+    assert_no_volume_has_id($id, $step->{storage});
+    # Listing the storages took seconds.
+    return assert_id_unused($id);
 }
 
 # Whatever still refers to the ID would apply to the copy, or be deleted with it.
@@ -64,7 +68,7 @@ sub assert_no_volume_has_id($id, $scratch_storage) {
         my $volumes = eval { [list_guest_volumes($storage, $id)] };
         if (!$volumes) {
             my $problem = "storage $storage cannot be listed: " . describe_error($@);
-            $storage eq $scratch_storage ? die "$problem\n" : log_line($problem);
+            $storage eq $scratch_storage ? refuse_job('no-space', $problem) : log_line($problem);
         } elsif (@$volumes) {
             refuse_job('would-overwrite', "the volume $volumes->[0] has the ID $id");
         }

@@ -36,6 +36,15 @@ sub disable_replication($job, $step) {
     return disable_jobs(grep { $_->{id} eq $step->{job} } read_replication_jobs($job->{guest}));
 }
 
+# Replication would reverse its direction and overwrite the old disks. This also covers jobs that the plan does not know.
+sub disable_all_replication($job, $step) {
+    my @enabled = grep { !$_->{is_disabled} } read_replication_jobs($job->{guest}) or return;
+    my $node = $step->{from} // $step->{node};
+    authorize_takeover($job, $node);
+    assert_guest_idle($job, $node);
+    return disable_jobs(@enabled);
+}
+
 sub park_config($job, $step) {
     my $path = config_path($step->{node}, @$job{qw(kind guest)});
     my $parked_path = "$path.parked-$step->{suffix}";
@@ -110,12 +119,16 @@ sub find_unreadable_disk($config) {
     return $volume;
 }
 
-sub take_config($job, $mark, $node, $new_path) {
+sub assert_guest_idle($job, $node) {
     my ($kind, $id) = @$job{qw(kind guest)};
     refuse_job('guest-runs', "guest $id is running on $node") if !is_node_offline($node) && !is_guest_stopped($node, $kind, $id);
     refuse_job('busy', "a task of Proxmox is working on guest $id") if $node eq this_node() && is_config_in_use($kind, $id);
-    # Replication would reverse its direction and overwrite the old disks. This also covers jobs that the plan does not know.
-    disable_jobs(read_replication_jobs($id));
+    return;
+}
+
+sub take_config($job, $mark, $node, $new_path) {
+    my ($kind, $id) = @$job{qw(kind guest)};
+    assert_guest_idle($job, $node);
     # The commands above took seconds, in which the node may have returned.
     authorize_takeover($job, $node);
     # The mark comes first, so that no guest is taken without one.

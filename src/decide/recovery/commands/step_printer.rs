@@ -10,18 +10,14 @@ use pitlane_model::text::sanitize::quote_for_shell;
 use super::find_backup::commands_to_find_backup;
 use super::{command_to_assert_offline, config_path, quoted_guest_api_path};
 
-/// A command that prints the configuration keys through which a copy could affect production: network cards, devices,
-/// scripts, host paths and shared memory.
-const LIST_UNSAFE_KEYS: &str = r"sed -nE 's/^((net|hostpci|usb|parallel|virtiofs|dev)[0-9]+|hookscript|cicustom|args|ivshmem):.*/\1/p; s/^((mp|serial)[0-9]+): \/.*/\1/p'";
-
 pub(crate) struct StepPrinter<'a> {
-    recovery_info: &'a GuestRecoveryInfo,
+    pub(super) recovery_info: &'a GuestRecoveryInfo,
     /// The node on which the commands are run.
-    node: &'a NodeName,
+    pub(super) node: &'a NodeName,
     /// The guest on which the commands act: the guest itself, or its test copy.
-    id: GuestId,
+    pub(super) id: GuestId,
     /// `qm` or `pct`.
-    program: &'static str,
+    pub(super) program: &'static str,
 }
 
 impl<'a> StepPrinter<'a> {
@@ -87,13 +83,22 @@ impl<'a> StepPrinter<'a> {
             RestoreStep::EjectImages { kept } => vec![self.eject_images(kept)],
             RestoreStep::ShowChanges { outage, parked_on } => self.show_changes(outage, parked_on.as_ref()),
             RestoreStep::Start | RestoreStep::StartCopy => vec![format!("{program} start {id}")],
-            RestoreStep::RestoreCopy { storage } => vec![format!("time {} --unique 1", self.restore_backup(storage))],
+            RestoreStep::RestoreCopy { storage } => vec![
+                format!("storage={}", quote_for_shell(storage)),
+                format!("time {} --unique 1", self.restore_backup(storage)),
+            ],
             RestoreStep::IsolateCopy => self.isolate_copy(),
             // A person looks at the copy's console instead.
             RestoreStep::AskAgent { .. } => Vec::new(),
             RestoreStep::RemoveCopy => vec![format!("{program} stop {id}; {program} destroy {id}")],
             RestoreStep::Migrate { to, how, storages } => vec![self.migration_command(to, *how, storages)],
         }
+    }
+
+    /// The file of the guest on which the commands act.
+    pub(super) fn config_file_on(&self, node: &NodeName) -> String {
+        let folder = if self.recovery_info.kind == GuestKind::Lxc { "lxc" } else { "qemu-server" };
+        quote_for_shell(&format!("/etc/pve/nodes/{node}/{folder}/{}.conf", self.id))
     }
 
     fn parked_path(&self, node: &NodeName, suffix: &str) -> String {
@@ -156,31 +161,23 @@ impl<'a> StepPrinter<'a> {
         format!("for key in $(qm config {id} | {others} | {keys}); do qm set {id} \"--$key\" none,media=cdrom; done")
     }
 
-    fn show_changes(&self, outage: &str, parked_on: Option<&NodeName>) -> Vec<String> {
-        let before = match parked_on {
+    /// The file from before the fault; see [`RestoreStep::ShowChanges`].
+    pub(super) fn oldest_parked_path(&self, outage: &str, parked_on: Option<&NodeName>) -> String {
+        match parked_on {
             Some(node) => self.parked_path(node, &format!("{outage}-0")),
             None => {
                 let file = self.recovery_info.relative_config_path();
                 format!("\"$(ls -tr /etc/pve/nodes/*/{file}.parked-{outage}-* | head -n 1)\"")
             }
-        };
+        }
+    }
+
+    fn show_changes(&self, outage: &str, parked_on: Option<&NodeName>) -> Vec<String> {
+        let before = self.oldest_parked_path(outage, parked_on);
         vec![
             r#"settings() { sed -E '/^\[/,$d; /^(vmgenid|parent|lock):/d' "$1" | sort; }"#.to_owned(),
             "echo 'Settings before the fault (<) and as restored (>):'".to_owned(),
             format!("diff <(settings {before}) <(settings {}) || true", config_path(self.recovery_info, self.node)),
-        ]
-    }
-
-    fn isolate_copy(&self) -> Vec<String> {
-        let Self { id, program, .. } = self;
-        vec![
-            format!("{program} set {id} --onboot 0 --protection 0"),
-            format!("config=$({program} config {id})"),
-            format!(
-                "for key in $(echo \"$config\" | {LIST_UNSAFE_KEYS}); do {program} set {id} --delete \"$key\"; done"
-            ),
-            // `pct` cannot remove raw `lxc.*` mounts, network cards and hooks, so a copy that has any is not started.
-            r#"test -z "$(echo "$config" | grep -E '^lxc\.(mount|net|hook)')""#.to_owned(),
         ]
     }
 

@@ -170,7 +170,10 @@ fn apply_status(restore: &mut GuestRestore, status: &RestoreJobStatus, now: Time
 fn record_effects(restore: &mut GuestRestore, run: &JobRun, status: &RestoreJobStatus) {
     let execution = &mut restore.execution;
     let is_interrupted = matches!(status.state, RestoreJobState::Failed | RestoreJobState::Lost);
-    let tried = status.steps_done.saturating_add(usize::from(is_interrupted && status.refusal.is_none()));
+    // The script also gives these two causes for a restore that has begun.
+    let may_have_begun =
+        matches!(status.refusal, None | Some(RestoreRefusal::NoSpace | RestoreRefusal::BackupStorageAway));
+    let tried = status.steps_done.saturating_add(usize::from(is_interrupted && may_have_begun));
     for (index, step) in run.current.steps.iter().enumerate().take(tried) {
         let is_done = index < status.steps_done;
         let may_be_done = is_done || status.state == RestoreJobState::Lost;

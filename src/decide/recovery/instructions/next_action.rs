@@ -2,11 +2,12 @@
 
 use pitlane_model::api::recovery::{GuestRestoreState, RecoveryAction, RecoveryInstruction};
 use pitlane_model::observed::Guest;
-use pitlane_model::recovery::{GuestRestore, RestoreMethod};
+use pitlane_model::recovery::{GuardSettings, GuestRestore, RestoreMethod};
 use pitlane_model::text::words::capitalize_first;
 
 use super::InstructionBuilder;
 use crate::reading::Reading;
+use crate::recovery::guard_settings::guard_settings_for_recovery;
 use crate::recovery::{commands, ensure_no_former_node_runs_guest, second_outage, steps};
 
 impl InstructionBuilder<'_> {
@@ -57,7 +58,8 @@ impl InstructionBuilder<'_> {
             _ => "",
         };
         let steps = steps::recovery_steps(restore, target, !unlisted, lock.is_some(), self.outage, self.facts);
-        let block = commands::shell_block_for_steps(recovery_info, target, &steps);
+        let guards = guard_settings_for_recovery(restore, &self.facts.loss_in_outage(self.outage), self.facts);
+        let block = commands::shell_block_for_steps(recovery_info, target, &steps, &guards);
         if second_outage::describe_newer_disks(id, node, self.facts.view).is_some() {
             let text = format!(
                 "{first}Only if its own disks are of no use and {node} is confirmed off, remove the # and paste this \
@@ -123,7 +125,7 @@ impl InstructionBuilder<'_> {
             }
             return (GuestRestoreState::NoWay, RecoveryInstruction::new(text, []));
         };
-        let block = commands::shell_block_for_steps(recovery_info, node, &steps);
+        let block = commands::shell_block_for_steps(recovery_info, node, &steps, &GuardSettings::default());
         (
             GuestRestoreState::Ready,
             RecoveryInstruction::new(format!("Its own disks are back. As root on {node}:"), block),

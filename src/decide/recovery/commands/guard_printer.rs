@@ -1,0 +1,155 @@
+//! Prints steps with their guards. The commands need nothing but Proxmox VE.
+
+use std::collections::BTreeSet;
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::observed::GuestKind;
+use pitlane_model::recovery::config_patterns::{
+    CONTAINER_DISK_SIZE, DISK_VOLUME, HOST_SETTING, MEMORY_MIB, VM_DISK_SIZE,
+};
+use pitlane_model::recovery::{GuardSettings, RestoreStep, StepGuard};
+use pitlane_model::text::sanitize::quote_for_shell;
+
+use super::StepPrinter;
+
+/// Prints a configuration without its snapshots and pending changes.
+pub(super) const CURRENT_SECTION: &str = r"sed '/^\[/,$d'";
+
+impl StepPrinter<'_> {
+    /// Each guard is printed once, before the first step that has it.
+    pub(crate) fn print_guarded_steps(&self, steps: &[RestoreStep], settings: &GuardSettings) -> Vec<String> {
+        let disables_all_jobs = steps.iter().any(|step| step.guards().contains(&StepGuard::ReplicationDisabled));
+        let mut printed_guards = BTreeSet::new();
+        let mut commands = Vec::new();
+        for step in steps {
+            for guard in step.guards() {
+                if printed_guards.insert(*guard) {
+                    commands.extend(self.print_guard(*guard, step, steps, settings));
+                }
+            }
+            // A planned job that has been deleted since must not stop the block.
+            if !(disables_all_jobs && matches!(step, RestoreStep::DisableReplication { .. })) {
+                commands.extend(self.print_step(step));
+            }
+        }
+        commands
+    }
+
+    fn print_guard(
+        &self,
+        guard: StepGuard,
+        step: &RestoreStep,
+        steps: &[RestoreStep],
+        settings: &GuardSettings,
+    ) -> Vec<String> {
+        let storage = steps.iter().find_map(RestoreStep::restore_storage).map(quote_for_shell);
+        let file = self.config_file_on(if let RestoreStep::MoveConfig { from, .. } = step { from } else { self.node });
+        match guard {
+            StepGuard::NotManagedByHa => self.assert_not_managed_by_ha(),
+            StepGuard::DisksMovable => assert_disks_movable(&file, settings),
+            StepGuard::BackupFits => {
+                storage.map_or_else(Vec::new, |storage| self.assert_backup_fits(&storage, settings))
+            }
+            StepGuard::MemoryFits if steps.iter().any(RestoreStep::is_start) => {
+                self.assert_memory_fits(&format!("{CURRENT_SECTION} {file}"), "guest_mib", settings)
+            }
+            StepGuard::MemoryFits => Vec::new(),
+            StepGuard::ReplicationDisabled => self.disable_all_replication(),
+            StepGuard::HostSettingsCurrent => match step {
+                RestoreStep::ShowChanges { outage, parked_on } => {
+                    self.update_host_settings(&file, outage, parked_on.as_ref())
+                }
+                _ => Vec::new(),
+            },
+            StepGuard::CopyIdUnused => storage.map_or_else(Vec::new, |storage| self.assert_copy_id_unused(&storage)),
+        }
+    }
+
+    /// HA has let go of a guest once its state is `ignored` and the HA manager has dropped it from its own status.
+    pub(crate) fn assert_not_managed_by_ha(&self) -> Vec<String> {
+        let id = self.id;
+        vec![
+            format!(
+                r"ha_resource=$(grep -sPzo '(?m)^(vm|ct): *{id}\b.*(\n\h.*)*' /etc/pve/ha/resources.cfg | tr -d '\0')"
+            ),
+            r#"test -z "$ha_resource" || grep -qP '^\h+state ignored' <<<"$ha_resource""#.to_owned(),
+            format!(r#"test -z "$ha_resource" || test -z "$(grep -sE '"(vm|ct):{id}"' /etc/pve/ha/manager_status)""#),
+        ]
+    }
+
+    /// A storage that reports no size is not checked. `pvesm status` has the total and the free KiB in columns 4 and 6.
+    fn assert_backup_fits(&self, storage: &str, settings: &GuardSettings) -> Vec<String> {
+        let size = if self.recovery_info.kind == GuestKind::Lxc { CONTAINER_DISK_SIZE } else { VM_DISK_SIZE };
+        let reserve = settings.keep_free_space_mib;
+        let mut commands = vec![
+            format!(r#"config=$(pvesm extractconfig "$backup" | {CURRENT_SECTION})"#),
+            format!(r#"sizes=$(echo "$config" | grep -oP '{size}' || echo 0)"#),
+            r"disks_mib=$(LC_ALL=C numfmt --from=iec --to-unit=Mi $sizes | awk '{sum += $1} END {print sum}')"
+                .to_owned(),
+            format!(
+                r#"space_mib=$(pvesm status --storage {storage} | awk '$4 + 0 {{print int($6 / 1024) - {reserve}}}'); test "${{space_mib:-$disks_mib}}" -ge "$disks_mib""#
+            ),
+        ];
+        commands.extend(self.assert_memory_fits("echo \"$config\"", "backup_mib", settings));
+        commands
+    }
+
+    /// `variable` gets the memory of the configuration that `print_config` prints. Proxmox's default is 512 MiB.
+    fn assert_memory_fits(&self, print_config: &str, variable: &str, settings: &GuardSettings) -> Vec<String> {
+        let Some(margin) = settings.memory_margin_mib else { return Vec::new() };
+        let node = quote_for_shell(self.node.as_str());
+        vec![
+            format!(r"{variable}=$({print_config} | grep -oP '{MEMORY_MIB}' || echo 512)"),
+            format!(
+                r"free_memory_mib=$(pvesh get /nodes/{node}/status --output-format json | perl -MJSON::PP -0ne '$m = decode_json($_)->{{memory}} and print int(($m->{{total}} - $m->{{used}}) / 2**20)')"
+            ),
+            format!(r#"test -z "$free_memory_mib" || test "$free_memory_mib" -ge $(( {variable} + {margin} ))"#),
+        ]
+    }
+
+    fn disable_all_replication(&self) -> Vec<String> {
+        let id = self.id;
+        vec![format!(
+            r#"for job in $(grep -soP '^\w+: *\K{id}-\d+' /etc/pve/replication.cfg); do pvesr disable "$job"; done"#
+        )]
+    }
+
+    /// The file is edited directly, because `pct` cannot remove raw `lxc.*` lines.
+    fn update_host_settings(&self, file: &str, outage: &str, parked_on: Option<&NodeName>) -> Vec<String> {
+        let parked = self.oldest_parked_path(outage, parked_on);
+        vec![
+            format!(r"host_setting='{HOST_SETTING}'"),
+            format!(r#"host_keys=$(grep -P "$host_setting" {file} | sed 's/[:= ].*/[:= ]/; s/^/^/')"#),
+            format!(r#"test -z "$host_keys" || parked=$({CURRENT_SECTION} {parked})"#),
+            format!(
+                r#"test -z "$host_keys" || config=$(echo "$parked" | grep -P "$host_setting" | grep "$host_keys"; grep -vP "$host_setting" {file})"#
+            ),
+            format!(r#"test -z "$host_keys" || echo "$config" >{file}"#),
+        ]
+    }
+
+    /// A volume with the ID on another storage is dropped from the copy by its isolation.
+    fn assert_copy_id_unused(&self, storage: &str) -> Vec<String> {
+        let id = self.id;
+        vec![
+            format!(
+                r#"test -z "$(grep -lsw {id} /etc/pve/{{ha/resources,replication,jobs,user}}.cfg; find /etc/pve/ -name '{id}.*')""#
+            ),
+            format!(r#"test -z "$(pvesm list {storage} --vmid {id} | grep -E ' (images|rootdir) ')""#),
+        ]
+    }
+}
+
+fn assert_disks_movable(file: &str, settings: &GuardSettings) -> Vec<String> {
+    let Some(movable) = &settings.movable_disks else { return Vec::new() };
+    let volumes = movable.volumes.iter().map(|volume| quote_for_shell(volume));
+    let storages = movable.storages.iter().map(|storage| format!("{}:*", quote_for_shell(storage)));
+    let patterns: Vec<_> = volumes.chain(storages).collect();
+    let planned = if patterns.is_empty() { "''".to_owned() } else { patterns.join(" | ") };
+    vec![
+        format!(r"disks=$({CURRENT_SECTION} {file} | grep -oP '{DISK_VOLUME}' || true)"),
+        format!(
+            r#"for disk in $disks; do case $disk in {planned} ) ;; *) echo "The plan does not know $disk"; false ;; esac; done"#
+        ),
+    ]
+}
