@@ -1,6 +1,7 @@
 //! Recovery: how each guest is restored when its node or storage has failed. pitlane plans and tracks the recovery.
 //! Operators run its steps as printed commands, or approve that the script `pitlane-restore` runs them.
 
+mod backup_description;
 mod card;
 mod execution;
 mod execution_event;
@@ -25,6 +26,7 @@ mod test_ledger;
 mod test_result;
 mod vendor;
 
+pub use backup_description::{BackupContent, BackupDescription};
 pub use card::{FoundBackup, LastBackup, RecoverabilityCard, ReplicaState, ReplicaSummary, RestoreTime};
 pub use execution::{
     AutomaticRecoveryStage, GuestExecution, JobFailure, JobPurpose, JobRun, OutageExecution, ParkedConfig,

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::{FindingKind, GuestHistory, KnownGuest};
+use super::{BackupDescription, FindingKind, GuestHistory, KnownGuest};
 use crate::ids::{CustomerId, GuestId, NodeName};
 use crate::observed::{
     AddressSet, BackupJob, CephView, CorosyncVotes, Guest, GuestBackup, GuestKind, GuestSetup, HA_SERVICES, HaRules,
@@ -41,6 +41,9 @@ pub struct GuestRecoveryInfo {
     pub replicas: Vec<ReplicationJob>,
     /// The newest few backups on each storage.
     pub backups: Vec<BackupCopy>,
+    /// The backups that have been read, by volume ID. Decisions use [`Self::backup_content`].
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub descriptions: BTreeMap<String, BackupDescription>,
     /// When the guest appeared, if that was after the first reading.
     pub created_at: Option<Time>,
     #[serde(default, skip_serializing_if = "GuestHistory::is_empty")]
@@ -117,6 +120,7 @@ impl GuestRecoveryInfo {
             setup: GuestSetup::default(),
             replicas: Vec::new(),
             backups: Vec::new(),
+            descriptions: BTreeMap::new(),
             created_at: None,
             history: GuestHistory::default(),
             paged: BTreeMap::new(),
