@@ -1397,6 +1397,7 @@ components:
         cause: {type: string}
         lines: {type: array, items: {type: string}, description: The last lines of the job's log}
         has_next_copy: {type: boolean}
+        lacks_room: {type: boolean, description: The target had no space or memory. The next plan keeps the backup}
     Witness:
       type: object
       properties:

@@ -103,9 +103,11 @@ impl GuestArrival {
     }
 
     pub(crate) fn of_test_copy(copy: &TestCopy, view: &DecisionView) -> Self {
-        let size = last_listed_guest(copy.job.guest, view).map_or(0, |tested| tested.memory);
+        let size_of_guest = || last_listed_guest(copy.job.guest, view).map_or(0, |tested| tested.memory);
+        let size = copy.memory.unwrap_or_else(size_of_guest);
+        let space = copy.space.unwrap_or(copy.bytes);
         let memory = test_copy_memory_demand(copy.job.kind, size, &view.rules.packing);
-        let need = ResourceNeed { memory, cpus: 0, disks: [(copy.to.clone(), copy.bytes)].into() };
+        let need = ResourceNeed { memory, cpus: 0, disks: [(copy.to.clone(), space)].into() };
         Self { is_memory_unknown: size == 0, ..Self::new(copy.id, &copy.job.node, ArrivalCause::TestCopy, need) }
     }
 }

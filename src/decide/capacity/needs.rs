@@ -5,11 +5,11 @@ use std::collections::BTreeMap;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{Guest, GuestDetail, GuestKind, GuestRequirements, PowerState, storage_name_of_volume};
 use pitlane_model::plan::MoveMethod;
-use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, RestoreMethod, RestorePlan};
+use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, RecoveryNeeds, RestoreMethod, RestorePlan};
 use pitlane_model::rules::PackingRules;
 
 use super::last_listed_guest;
-use crate::placement::memory::MemoryDemand;
+use crate::placement::memory::{MemoryDemand, round_up_memory_use};
 use crate::view::DecisionView;
 
 /// The resources that a guest needs on its target.
@@ -74,13 +74,24 @@ pub(crate) fn arrival_memory_demand(guest: &Guest, packing: &PackingRules) -> Me
     MemoryDemand::for_arrival(guest.kind, guest.memory, guest.memory_used, packing)
 }
 
-/// The memory use of a dead node's guests cannot be read, so a share of their configured memory counts instead.
-pub(crate) fn recovery_memory_demand(guest: &GuestRecoveryInfo, view: &DecisionView) -> MemoryDemand {
-    if let Some(demand) = huge_page_demand(&guest.setup.requirements, guest.memory, &view.rules.packing) {
+/// What the guest was seen to use says nothing about a backup that has more memory, so all of that counts.
+pub(crate) fn recovery_memory_demand(
+    guest: &GuestRecoveryInfo,
+    needs: &RecoveryNeeds<'_>,
+    view: &DecisionView,
+) -> MemoryDemand {
+    if let Some(demand) = huge_page_demand(&needs.setup.requirements, needs.memory, &view.rules.packing) {
         return demand;
     }
-    let used = last_listed_guest(guest.guest, view).map_or(0, |row| row.memory_used);
-    MemoryDemand::for_arrival(guest.kind, guest.memory, used, &view.rules.packing)
+    let listed = last_listed_guest(guest.guest, view).map_or(0, |row| row.memory_used);
+    let used = if needs.memory > guest.memory { needs.memory } else { listed.max(guest.memory_used.unwrap_or(0)) };
+    MemoryDemand::for_arrival(guest.kind, needs.memory, used, &view.rules.packing)
+}
+
+/// The value for [`GuestRecoveryInfo::memory_used`]. Without overcommit, every guest counts in full anyway.
+pub(crate) fn memory_use_to_save(listed: &Guest, packing: &PackingRules) -> Option<u64> {
+    let is_needed = packing.memory_overcommit > 1.0 && listed.memory_used > 0;
+    is_needed.then(|| round_up_memory_use(listed.memory, listed.memory_used))
 }
 
 /// A test copy boots with all its memory, however little the guest uses.
@@ -95,12 +106,13 @@ pub(crate) fn resources_needed_by_restore_plan(
     plan: &RestorePlan,
     view: &DecisionView,
 ) -> ResourceNeed {
+    let planned = guest.needs_of_plan(plan);
     let mut need = ResourceNeed::default();
     if guest.runs && plan.obstacle.is_none() {
-        need.memory = recovery_memory_demand(guest, view);
+        need.memory = recovery_memory_demand(guest, &planned, view);
     }
     if let RestoreMethod::Restore { to, .. } = &plan.way {
-        need.disks.insert(to.clone(), guest.restore_bytes());
+        need.disks.insert(to.clone(), planned.space);
     }
     need
 }

@@ -51,8 +51,7 @@ impl MemoryDemand {
     /// The demand of a guest on a node other than its home node. The guest's use may grow there, so it counts with at
     /// least [`bytes_counted_against_memory_limit`], even if it uses less now.
     pub(crate) fn for_arrival(kind: GuestKind, configured_bytes: u64, used_bytes: u64, packing: &PackingRules) -> Self {
-        let part = (configured_bytes / USE_ROUNDING_STEPS).max(1);
-        let used_bytes = used_bytes.div_ceil(part).saturating_mul(part).min(configured_bytes);
+        let used_bytes = round_up_memory_use(configured_bytes, used_bytes);
         let cost = bytes_counted_against_memory_limit(kind, configured_bytes, packing)
             .max(packing.memory_bytes_with_overhead(kind, used_bytes));
         Self { by_size: cost, by_use: cost, huge_pages: 0 }
@@ -69,6 +68,11 @@ impl MemoryDemand {
     pub(crate) fn for_return(guest: &Guest, packing: &PackingRules) -> Self {
         Self { by_use: guest.memory_used, ..Self::for_arrival(guest.kind, guest.memory, guest.memory_used, packing) }
     }
+}
+
+pub(crate) fn round_up_memory_use(configured_bytes: u64, used_bytes: u64) -> u64 {
+    let part = (configured_bytes / USE_ROUNDING_STEPS).max(1);
+    used_bytes.div_ceil(part).saturating_mul(part).min(configured_bytes)
 }
 
 /// The bytes that a running guest counts against the node's limit on configured memory, overhead included.

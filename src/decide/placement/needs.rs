@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{
-    FileRole, Guest, GuestDetail, GuestKind, GuestRequirements, NetworkCard, NodeCapabilities, NodeNetwork, NodeStatus,
-    NodeSurvey, PowerState, SettingNeed, SettingNeedKind, StorageDefinition, storage_name_of_volume,
+    FileRole, Guest, GuestDetail, GuestKind, GuestRequirements, GuestSetup, NetworkCard, NodeCapabilities, NodeNetwork,
+    NodeStatus, NodeSurvey, PowerState, SettingNeed, SettingNeedKind, StorageDefinition, storage_name_of_volume,
 };
 use pitlane_model::recovery::{ClusterSetup, GuestRecoveryInfo};
 use pitlane_model::rules::PackingRules;
@@ -114,14 +114,14 @@ impl<'a> GuestNeeds<'a> {
         }
     }
 
-    /// What the guest needs in order to start on its existing disks after a failure. `arrival` is `StartByHand` or
+    /// What the guest needs in order to start with this configuration after a failure. `arrival` is `StartByHand` or
     /// `StartByHa`.
     pub(crate) fn for_recovery(
         recovery_info: &'a GuestRecoveryInfo,
+        setup: &'a GuestSetup,
         cluster: &'a ClusterSetup,
         arrival: ArrivalMethod,
     ) -> Self {
-        let setup = &recovery_info.setup;
         let source_machine = cluster.machines.get(&recovery_info.node);
         let is_local = |volume: &str| !cluster.is_storage_shared(storage_name_of_volume(volume));
         let script = setup.hookscript.as_deref().map(|script| (FileRole::HookScript, script));

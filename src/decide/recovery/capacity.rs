@@ -1,11 +1,14 @@
 //! Which nodes a recovery plan can use: their room in the ledger of `crate::capacity`, and whether a guest can start
 //! there according to `crate::placement`.
 
+mod restored_guest;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, RestoreMethod, RestorePlan};
+use pitlane_model::observed::GuestSetup;
+use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, RecoveryNeeds, RestoreMethod, RestorePlan};
 use pitlane_model::text::words::format_size;
 
 use super::facts::RecoveryFacts;
@@ -46,7 +49,7 @@ impl<'a> RecoveryCapacity<'a> {
             .collect();
         let mut rooms = Self { facts, ledger, faulty, device_users: BTreeMap::new(), ha };
         for recovery_info in facts.guests.values().filter(|recovery_info| recovery_info.runs) {
-            rooms.reserve_devices(recovery_info, &recovery_info.node);
+            rooms.reserve_devices(recovery_info.guest, &recovery_info.setup, &recovery_info.node);
         }
         rooms
     }
@@ -127,17 +130,23 @@ impl<'a> RecoveryCapacity<'a> {
 
     /// Whether the target has a fault or has filled up, while the guest would start on a sound node.
     pub(super) fn has_better_target(&self, guest: &GuestRecoveryInfo, plan: &RestorePlan, target: &NodeName) -> bool {
-        let has_filled_up = plan.obstacle.is_none() && self.memory_obstacle(guest, target).is_some();
+        let planned = guest.needs_of_plan(plan);
+        let has_filled_up = plan.obstacle.is_none() && self.memory_obstacle(guest, &planned, target).is_some();
         if !self.has_fault(target) && !has_filled_up {
             return false;
         }
-        let needs = match plan.way {
-            RestoreMethod::Move => self.guest_needs(guest, ArrivalMethod::StartByHand),
-            RestoreMethod::Restore { .. } => self.guest_needs_after_restore(guest),
-            _ => return false,
-        };
-        let mut others = self.other_nodes_by_free_memory(&guest.node).into_iter();
-        others.any(|node| !self.has_fault(node) && self.start_obstacle(guest, &needs, node).is_none())
+        let mut sound = self.other_nodes_by_free_memory(&guest.node).into_iter().filter(|node| !self.has_fault(node));
+        match plan.way {
+            RestoreMethod::Move => {
+                let needs = self.guest_needs(guest, ArrivalMethod::StartByHand);
+                sound.any(|node| self.start_obstacle(guest, &needs, node).is_none())
+            }
+            RestoreMethod::Restore { .. } => {
+                let needs = self.guest_needs_after_restore(guest, &planned);
+                sound.any(|node| self.obstacle_after_restore(guest, &planned, &needs, node).is_none())
+            }
+            _ => false,
+        }
     }
 
     /// The storage's free bytes after reservations, or `None` if the node cannot use it.
@@ -157,24 +166,25 @@ impl<'a> RecoveryCapacity<'a> {
     where
         'a: 'w,
     {
-        let mut needs = GuestNeeds::for_recovery(recovery_info, self.facts.cluster, arrival)
+        self.guest_needs_with_setup(recovery_info, &recovery_info.setup, arrival)
+    }
+
+    fn guest_needs_with_setup<'w>(
+        &self,
+        recovery_info: &'w GuestRecoveryInfo,
+        setup: &'w GuestSetup,
+        arrival: ArrivalMethod,
+    ) -> GuestNeeds<'w>
+    where
+        'a: 'w,
+    {
+        let mut needs = GuestNeeds::for_recovery(recovery_info, setup, self.facts.cluster, arrival)
             .with_declared_offers(&self.facts.view.rules.packing);
         // If another guest serves a storage, do not require that storage now. It becomes available once its server is
         // recovered.
         needs.storages.retain(|storage| !self.facts.servers.contains_key(storage));
         let manual = self.facts.view.rules.find_policy(&MANUAL_POLICY.into());
         needs.local_snippets.retain(|_| !manual.is_some_and(|policy| policy.respond.hookscripts_everywhere));
-        needs
-    }
-
-    /// Returns what the guest needs in order to start after a restore, apart from a storage for its disks.
-    pub(crate) fn guest_needs_after_restore<'w>(&self, recovery_info: &'w GuestRecoveryInfo) -> GuestNeeds<'w>
-    where
-        'a: 'w,
-    {
-        let mut needs = self.guest_needs(recovery_info, ArrivalMethod::StartByHand);
-        let of_disks = recovery_info.setup.disk_storages();
-        needs.storages.retain(|storage| !of_disks.contains(*storage) && self.facts.cluster.is_storage_shared(storage));
         needs
     }
 
@@ -187,16 +197,17 @@ impl<'a> RecoveryCapacity<'a> {
     ) -> Option<UnmetRequirement> {
         placement::find_tie_to_node(needs)
             .or_else(|| self.unmet_requirement(needs, node))
-            .or_else(|| self.memory_obstacle(recovery_info, node))
+            .or_else(|| self.memory_obstacle(recovery_info, &recovery_info.needs_on_existing_disks(), node))
     }
 
     /// Returns the memory that `node` lacks for the guest, if any. A stopped guest needs none.
     pub(crate) fn memory_obstacle(
         &self,
         recovery_info: &GuestRecoveryInfo,
+        needs: &RecoveryNeeds<'_>,
         node: &NodeName,
     ) -> Option<UnmetRequirement> {
-        let demand = recovery_memory_demand(recovery_info, self.facts.view);
+        let demand = recovery_memory_demand(recovery_info, needs, self.facts.view);
         let memory = self.ledger.room_of(node).map(|room| &room.memory);
         if recovery_info.runs
             && let Some(short) = memory.and_then(|memory| memory.missing_huge_page_bytes(demand))
@@ -208,7 +219,7 @@ impl<'a> RecoveryCapacity<'a> {
         let short = i128::from(demand.by_size) - self.free_memory_bytes(node);
         let short = u64::try_from(short).into_option().filter(|short| recovery_info.runs && *short > 0)?;
         let reason = format!("{node} lacks {} of memory", format_size(short));
-        let needs_huge_pages = recovery_info.setup.requirements.needs_huge_pages();
+        let needs_huge_pages = needs.setup.requirements.needs_huge_pages();
         let key = memory.and_then(|memory| memory.config_hint_for_more_room(demand.by_use, needs_huge_pages));
         let remedy = key.map_or_else(String::new, |key| format!("free memory on another node; {key}"));
         Some(UnmetRequirement { reason, remedy, is_certain: true })
@@ -242,9 +253,9 @@ impl<'a> RecoveryCapacity<'a> {
         Some(NodeOffer { name, row, machine: self.facts.cluster.machines.get(node) })
     }
 
-    fn reserve_devices(&mut self, recovery_info: &GuestRecoveryInfo, node: &NodeName) {
-        for mapping in recovery_info.setup.requirements.mappings.values().filter(|mapping| !mapping.shareable) {
-            self.device_users.insert((node.clone(), mapping.name.clone()), recovery_info.guest);
+    fn reserve_devices(&mut self, guest: GuestId, setup: &GuestSetup, node: &NodeName) {
+        for mapping in setup.requirements.mappings.values().filter(|mapping| !mapping.shareable) {
+            self.device_users.insert((node.clone(), mapping.name.clone()), guest);
         }
     }
 
@@ -318,7 +329,7 @@ impl<'a> RecoveryCapacity<'a> {
 
     fn reserve_devices_for_plan(&mut self, recovery_info: &GuestRecoveryInfo, plan: &RestorePlan, target: &NodeName) {
         if recovery_info.runs && plan.obstacle.is_none() {
-            self.reserve_devices(recovery_info, target);
+            self.reserve_devices(recovery_info.guest, &recovery_info.needs_of_plan(plan).setup, target);
         }
     }
 }

@@ -20,6 +20,7 @@ use pitlane_model::time::{Time, age_at, is_within_last};
 
 use super::ownership::BackupOwner;
 use super::{backup_reading, guest_identity};
+use crate::capacity::memory_use_to_save;
 use crate::reading::{LastReading, Reading};
 use crate::view::DecisionView;
 
@@ -176,10 +177,13 @@ fn updated_guest_info(
 ) -> Option<GuestRecoveryInfo> {
     let old = catalog.guests.get(&id);
     let read = readings.configs.remove(&id);
+    // The use is saved only with the configuration, so that it does not rewrite the catalog at every update.
+    let memory_used = if read.is_some() { memory_use_to_save(listed, &view.rules.packing) } else { old?.memory_used };
     let is_read_alone = read.is_some() && !readings.all_configs;
     let setup =
         read.or_else(|| old.filter(|old| !differs_from_listed_guest(old, listed)).map(|old| old.setup.clone()))?;
-    let mut recovery_info = GuestRecoveryInfo { setup, ..GuestRecoveryInfo::from_listed_guest(id, listed) };
+    let mut recovery_info =
+        GuestRecoveryInfo { memory_used, setup, ..GuestRecoveryInfo::from_listed_guest(id, listed) };
     let mut known = KnownGuest::from(&recovery_info);
     let is_same_guest = guest_identity::fill_history_and_match_stored_guest(id, &mut known, catalog, view.now);
     recovery_info.created_at = known.created_at;

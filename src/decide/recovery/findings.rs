@@ -8,7 +8,7 @@ use pitlane_model::recovery::{
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::Period;
 
-use super::automatic_tests::{is_test_overdue, test_rules_if_enabled};
+use super::automatic_tests::{is_first_test_missed, is_test_overdue, test_rules_if_enabled};
 use super::backup_jobs;
 use super::backup_schedule::{GuestBackupSchedule, OverdueBackup};
 use super::backups::{BackupChoice, BackupFlaw, why_storages_hidden};
@@ -49,6 +49,7 @@ impl CardInputs<'_> {
             self.unreadable_backup_finding(),
             self.restore_test_finding(),
             self.overdue_test_finding(),
+            self.never_tested_finding(),
             job,
             self.replication_finding(),
             self.excluded_disk_finding(),
@@ -238,6 +239,17 @@ impl CardInputs<'_> {
             FindingKind::TestOverdue,
             is_test_overdue(recovery_info, *at, facts).then(|| "its restore test is overdue".to_owned())?,
             "pitlane recovery says why tests wait; widen the calendar or the budget in recovery.tests",
+        )
+    }
+
+    fn never_tested_finding(&self) -> Option<RecoveryFinding> {
+        if !is_first_test_missed(self.planner.recovery_info, self.planner.facts) {
+            return None;
+        }
+        build_finding(
+            FindingKind::NeverTested,
+            "its restore test is configured, but has never run to a result".to_owned(),
+            "pitlane recovery and the guest's page say why; fix that, then: pitlane recovery test GUEST",
         )
     }
 

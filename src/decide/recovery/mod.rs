@@ -20,6 +20,7 @@ mod data_loss;
 mod execution;
 mod facts;
 mod failback;
+mod failed_attempts;
 mod findings;
 mod forecast;
 mod guard_settings;

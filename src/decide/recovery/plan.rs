@@ -11,6 +11,7 @@ use super::backups::LostResources;
 use super::capacity::RecoveryCapacity;
 use super::execution::approved_plan_if_still_good;
 use super::facts::RecoveryFacts;
+use super::failed_attempts::is_full_target_id;
 use super::node_loss::backdate_data_to_storage_server_replica;
 use super::restore_planner::RestorePlanner;
 
@@ -81,12 +82,29 @@ pub(super) fn find_restore_plan(
         loss,
         facts,
     );
+    if let Some(again) = plan_with_full_targets(&way, &planner) {
+        return again;
+    }
     if restore.failed.is_empty() || !matches!(way.way, RestoreMethod::None { .. }) {
         return way;
     }
     let mut again = RestorePlanner { failed: &[], ..planner }.best_plan(false);
     again.notes.insert(0, "every copy has failed, so this is the best one again".to_owned());
     again
+}
+
+/// A target that had no room is tried again if no other fits, because an operator may have made room there.
+fn plan_with_full_targets(best_elsewhere: &RestorePlan, planner: &RestorePlanner) -> Option<RestorePlan> {
+    let fits_elsewhere = best_elsewhere.target.is_some() && best_elsewhere.obstacle.is_none();
+    if fits_elsewhere || !planner.failed.iter().any(|id| is_full_target_id(id)) {
+        return None;
+    }
+    let failed_copies: Vec<String> = planner.failed.iter().filter(|id| !is_full_target_id(id)).cloned().collect();
+    let mut again = RestorePlanner { failed: &failed_copies, ..*planner }.best_plan(false);
+    again
+        .notes
+        .insert(0, "an earlier attempt lacked space or memory, and no other target fits; make room first".to_owned());
+    (again.target.is_some() || failed_copies.is_empty()).then_some(again)
 }
 
 /// Sorts the guests into the order of recovery. HA guests come first, then the guests that the recovery itself needs,

@@ -20,6 +20,7 @@ use super::execution::is_leftover_of_other_outage;
 use super::facts::RecoveryFacts;
 use super::rates::restore_time_at_rate;
 use super::restore_planner::set_restore_time;
+use crate::capacity::memory_use_to_save;
 use crate::reading::Reading;
 
 /// How long a guest must be listed as running to count as recovered. A moved guest keeps its last status from the dead
@@ -156,6 +157,7 @@ pub(super) fn guest_info_at_outage_start(
     GuestRecoveryInfo {
         node: listed_guest.node.clone(),
         ha: listed_guest.ha,
+        memory_used: memory_use_to_save(listed_guest, &facts.view.rules.packing).max(recovery_info.memory_used),
         runs: listed_guest.power == PowerState::Running || (recovery_info.runs && !meant_off),
         ..recovery_info
     }
@@ -272,7 +274,7 @@ pub(crate) fn update_restore_estimates(outage: &mut Outage, ended_index: usize, 
         Some((
             restore.progress.started_at().filter(|at| facts.view.is_cluster_watched_continuously_since(*at))?,
             restore.recovered_at()?,
-            restore.recovery_info.setup.backup_bytes(),
+            restore.planned_needs().copied_bytes,
         ))
     });
     let mut until = Time::MIN;
@@ -287,13 +289,10 @@ pub(crate) fn update_restore_estimates(outage: &mut Outage, ended_index: usize, 
     }
     if took >= MIN_MEASURED_RESTORE && bytes > 0 {
         for restore in open {
+            let copied_bytes = restore.planned_needs().copied_bytes;
             set_restore_time(
                 &mut restore.restore_plan,
-                restore_time_at_rate(
-                    restore.recovery_info.setup.backup_bytes(),
-                    bytes / took.as_secs(),
-                    "as measured in this outage",
-                ),
+                restore_time_at_rate(copied_bytes, bytes / took.as_secs(), "as measured in this outage"),
                 facts.rules,
             );
         }

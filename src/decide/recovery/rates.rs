@@ -71,11 +71,11 @@ impl<'a> RestoreTestIndex<'a> {
 /// a restore depends on how full the disks are.
 pub(crate) fn estimate_guest_restore_time(
     guest: &GuestRecoveryInfo,
+    bytes: u64,
     source_storage: &str,
     target_storage: &str,
     facts: &RecoveryFacts,
 ) -> RestoreTime {
-    let bytes = guest.setup.backup_bytes();
     let source = storage_name_of_volume(source_storage);
     let mut own = facts.tests.tests_of(guest).filter(|test| test.automatic.is_some() && test.from == source);
     own.find_map(|test| time_from_own_test(test, bytes, target_storage))

@@ -14,6 +14,7 @@ use pitlane_model::text::words::{format_guest_ids, format_list};
 use pitlane_model::time::{Period, Time, age_at};
 
 use super::facts::RecoveryFacts;
+use super::failed_attempts::id_to_avoid_after_failure;
 use super::outages::{OutageTracker, record_outage_event};
 use super::power::{PowerRequest, accept_power_request};
 use super::{execution, failback, lost_quorum, power_off_evidence, progress};
@@ -333,14 +334,14 @@ impl RecoveryRequestHandler<'_> {
                         row.node
                     ));
                 }
-                let copy = restore.restore_plan.backup_or_replica_id().ok_or_else(|| {
+                let avoided = id_to_avoid_after_failure(restore, self.facts).ok_or_else(|| {
                     format!(
                         "the recovery of {guest} uses no replica or backup; if its disks are lost: pitlane \
                              recovery begin {} --storage NAME",
                         outage.node
                     )
                 })?;
-                restore.failed.push(copy.clone());
+                restore.failed.push(avoided);
                 restore.folder = row.filter(|_| !is_cleared_away).map_or(&restore.folder, |row| &row.node).clone();
                 restore.progress = RestoreProgress::Waiting;
                 restore.reset_restore_plan();

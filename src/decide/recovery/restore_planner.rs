@@ -9,7 +9,9 @@ use std::time::Duration;
 pub(crate) use lost_disks::firmware_state_finding;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::storage_name_of_volume;
-use pitlane_model::recovery::{DataState, GuestRecoveryInfo, RestoreMethod, RestorePlan, RestoreTime, StartDoubt};
+use pitlane_model::recovery::{
+    DataState, GuestRecoveryInfo, RecoveryNeeds, RestoreMethod, RestorePlan, RestoreTime, StartDoubt,
+};
 use pitlane_model::rules::recovery::RecoveryRules;
 use pitlane_model::text::words::{format_list, format_size};
 use pitlane_model::time::{Period, Time};
@@ -104,8 +106,13 @@ impl RestorePlanner<'_> {
     }
 
     /// Completes the plan of a restore with `node` as its target.
-    fn with_restore_target(&self, node: &NodeName, plan: RestorePlan) -> RestorePlan {
-        self.with_target_and_start_obstacles(node, &self.capacity.guest_needs_after_restore(self.recovery_info), plan)
+    fn with_restore_target(&self, node: &NodeName, backup: &RecoveryNeeds<'_>, plan: RestorePlan) -> RestorePlan {
+        let guest = self.recovery_info;
+        let needs = self.capacity.guest_needs_after_restore(guest, backup);
+        let mut found = Vec::from_iter(self.capacity.obstacle_after_restore(guest, backup, &needs, node));
+        found.extend(self.capacity.possible_start_obstacles(&needs, node));
+        found.extend(self.capacity.find_unlisted_bridge_of_backup(guest, backup));
+        with_obstacles(RestorePlan { target: Some(node.clone()), ..plan }, found)
     }
 
     fn with_target_and_start_obstacles(&self, node: &NodeName, needs: &GuestNeeds, plan: RestorePlan) -> RestorePlan {
@@ -171,10 +178,11 @@ impl RestorePlanner<'_> {
 
     fn plan_restore_from(&self, store: &str, volume: Option<&String>, data: DataState) -> RestorePlan {
         let from = storage_name_of_volume(store);
-        let Some((node, to)) = self.find_target_node_and_storage(store) else {
+        let backup = self.recovery_info.needs_of_backup(volume.map(String::as_str));
+        let Some((node, to)) = self.find_target_node_and_storage(store, &backup) else {
             return RestorePlan::unrecoverable(format!(
                 "no other node that reaches {from} has {} free on one storage",
-                format_size(self.recovery_info.restore_bytes())
+                format_size(backup.space)
             ));
         };
         let mut plan = RestorePlan::new(
@@ -184,7 +192,7 @@ impl RestorePlanner<'_> {
         );
         set_restore_time(
             &mut plan,
-            estimate_guest_restore_time(self.recovery_info, from, to, self.facts),
+            estimate_guest_restore_time(self.recovery_info, backup.copied_bytes, from, to, self.facts),
             self.facts.rules,
         );
         if volume.is_none() {
@@ -194,7 +202,7 @@ impl RestorePlanner<'_> {
         }
         self.add_restore_losses(&mut plan, node, to);
         let doubt = self.find_stopping_restore_storage(to);
-        self.with_restore_target(node, with_obstacles(plan, Vec::from_iter(doubt)))
+        self.with_restore_target(node, &backup, with_obstacles(plan, Vec::from_iter(doubt)))
     }
 
     /// Ceph can stop with the failed node. A guest that has disks there already gets a finding of its own.

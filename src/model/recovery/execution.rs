@@ -6,7 +6,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
-use super::{GuestRecoveryInfo, GuestRestore, Outage, RestoreJob, RestoreMethod, RestorePlan, RestoreStep};
+use super::{
+    GuestRecoveryInfo, GuestRestore, Outage, OutsideCause, RestoreJob, RestoreMethod, RestorePlan, RestoreStep,
+};
 use crate::fault::FaultKey;
 use crate::ids::{NodeName, Person, PlanHash};
 use crate::observed::GuestKind;
@@ -77,6 +79,8 @@ pub struct JobFailure {
     pub step: String,
     pub cause: String,
     pub lines: Vec<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub outside_cause: Option<OutsideCause>,
 }
 
 /// A guest's own configuration file, which a job parks in order to restore the guest under its ID.

@@ -45,6 +45,8 @@ pub enum FindingKind {
     /// The last restore test restored the guest, but nothing shows that the copy booted.
     BootNotSeen,
     TestOverdue,
+    /// The guest's first restore test could not begin, or ended without a result.
+    NeverTested,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

@@ -12,9 +12,11 @@ mod history;
 mod losses;
 mod outage;
 mod outage_states;
+mod outside_cause;
 mod power;
 mod promises;
 mod recovery_info;
+mod recovery_needs;
 mod request;
 mod restore_job;
 mod restore_plan;
@@ -41,11 +43,13 @@ pub use history::{GuestHistory, KnownGuest};
 pub use losses::{LostDisk, RecoveryLosses};
 pub use outage::{GuestOutcome, GuestRestore, Outage, RefutedEvidence, RestoreResult};
 pub use outage_states::{NodeAvailability, OutageResponse};
+pub use outside_cause::OutsideCause;
 pub use power::{
     PowerCall, PowerCallOutcome, PowerCallReport, PowerOrder, PowerOrderState, PowerReading, format_power_command,
     power_state_name,
 };
 pub use recovery_info::{BackupCopy, ClusterSetup, GuestRecoveryInfo, RecoveryCatalog};
+pub use recovery_needs::RecoveryNeeds;
 pub use request::RecoveryRequest;
 pub use restore_job::{
     NodeRestoreJobs, RestoreCall, RestoreCallAction, RestoreJob, RestoreJobState, RestoreJobStatus, RestoreRefusal,

@@ -76,7 +76,7 @@ pub struct GuestRestore {
     pub was_ha: bool,
     /// The node whose directory held the guest's configuration file when the restore was planned.
     pub folder: NodeName,
-    /// The backups and replicas that operators tried without success.
+    /// For each failed attempt, the ID of its backup or replica, or of the target that had no room.
     pub failed: Vec<String>,
     /// The guest's expected downtime, as estimated when operators were first allowed to run its restore commands.
     pub forecast: Option<Period>,

@@ -35,6 +35,9 @@ pub struct GuestRecoveryInfo {
     pub ha: bool,
     pub template: bool,
     pub memory: u64,
+    /// The memory that the guest was seen to use, if memory is overcommitted. Proxmox forgets it soon after a node dies.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub memory_used: Option<u64>,
     pub pool: Option<String>,
     pub owner: Option<CustomerId>,
     pub setup: GuestSetup,
@@ -115,6 +118,7 @@ impl GuestRecoveryInfo {
             ha: row.ha,
             template: row.template,
             memory: row.memory,
+            memory_used: None,
             pool: row.pool.clone(),
             owner: None,
             setup: GuestSetup::default(),
@@ -131,13 +135,6 @@ impl GuestRecoveryInfo {
     /// The guest's ID and name: `101 (shop)`.
     pub fn id_and_name(&self) -> String {
         format!("{} ({})", self.guest, self.name)
-    }
-
-    /// The storage space that a restore needs. A container's mount points that are not backed up are also created,
-    /// empty and at full size.
-    pub fn restore_bytes(&self) -> u64 {
-        let created = self.setup.disks.iter().filter(|disk| disk.backed_up || self.kind == GuestKind::Lxc);
-        created.fold(0, |sum, disk| sum.saturating_add(disk.bytes))
     }
 
     /// Returns a copy without the disks that have these keys.

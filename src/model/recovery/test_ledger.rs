@@ -26,6 +26,9 @@ pub struct RestoreTestLedger {
     pub recent: Vec<SpentTest>,
     /// The guests whose last test ended without a result.
     pub postponed_guests: BTreeMap<GuestId, Postponement>,
+    /// The guests whose turn has come without leading to a result. A search drops those that have ever had one.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub untested_guests: BTreeSet<GuestId>,
     /// The nodes whose script did not answer or refused a test.
     pub postponed_nodes: BTreeMap<NodeName, Postponement>,
     /// When the last search found no guest to test. A search loads the recovery catalog, so not every turn repeats it.
@@ -55,6 +58,11 @@ pub struct TestCopy {
     pub from: String,
     pub to: String,
     pub bytes: u64,
+    /// The space and the memory that the copy takes. `None` in a record that an older release wrote.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub space: Option<u64>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub memory: Option<u64>,
     /// `None` if the test was due.
     pub requested_by: Option<Person>,
     pub started_at: Time,

@@ -192,8 +192,14 @@ mod tests {
         outage.lines[..2].iter_mut().for_each(|line| line.execution.approved = Some(plan.clone()));
         let node = "pve1".into();
         let at = Time::UNIX_EPOCH;
-        outage.lines[0].execution.failure =
-            Some(JobFailure { node, at, step: String::new(), cause: String::new(), lines: Vec::new() });
+        outage.lines[0].execution.failure = Some(JobFailure {
+            node,
+            at,
+            step: String::new(),
+            cause: String::new(),
+            lines: Vec::new(),
+            outside_cause: None,
+        });
         state.outages.push(outage);
         let text = export(&state);
         for line in [

@@ -178,10 +178,12 @@ async fn progress_is_updated_in_place_and_a_failure_brings_its_buttons() {
             cause: "a chunk is broken".into(),
             lines: vec!["<b>db</b>: verify failed".into()],
             has_next_copy,
+            lacks_room: !has_next_copy,
         });
         let failed = show(plan, Role::Operate, "").await;
         assert_says(&failed, &["scans did not come back", "A chunk is broken.", "verify failed", "Try scans again"]);
         assert_eq!(failed.contains("Plan with the next backup"), has_next_copy);
+        assert_eq!(failed.contains("Plan with another target"), !has_next_copy);
         assert!(shape(&failed) != shape(&page) && !failed.contains("/stop"), "{failed}");
     }
 }

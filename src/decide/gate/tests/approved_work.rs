@@ -188,6 +188,8 @@ fn test_copy() -> TestCopy {
         from: "pbs".into(),
         to: "tank".into(),
         bytes: 60 << 30,
+        space: None,
+        memory: None,
         requested_by: None,
         started_at: secs_after_noon(NOW),
         ends_by: secs_after_noon(NOW + 600),

@@ -46,6 +46,13 @@ pub(crate) fn is_test_overdue(guest: &GuestRecoveryInfo, at: Time, facts: &Recov
     })
 }
 
+/// Whether the guest has never had a test with a result, although its turn has come.
+pub(crate) fn is_first_test_missed(guest: &GuestRecoveryInfo, facts: &RecoveryFacts) -> bool {
+    facts.view.state.test_ledger.untested_guests.contains(&guest.guest)
+        && facts.tests.newest_of(guest).is_none()
+        && test_rules_if_enabled(facts.view.rules).is_some_and(|tests| is_tested_regularly(guest, tests, facts))
+}
+
 impl<'a> TestPlanner<'a> {
     pub(super) fn new(
         tests: &'a RestoreTestRules,
@@ -76,11 +83,16 @@ impl<'a> TestPlanner<'a> {
         guests
     }
 
-    /// Plans the test of the most overdue guest that can be tested at present, if there is one.
+    /// Plans the test of the most overdue guest that can be tested at present, if there is one. The guests before it
+    /// that cannot be tested are added to `passed_over`.
     ///
     /// # Errors
     /// No ID is left for a copy.
-    pub(super) fn plan_due_test(&self, activity: &ClusterActivity) -> Result<Option<TestCopy>, String> {
+    pub(super) fn plan_due_test(
+        &self,
+        activity: &ClusterActivity,
+        passed_over: &mut Vec<GuestId>,
+    ) -> Result<Option<TestCopy>, String> {
         let view = self.facts.view;
         if view.ensure_guests_visible().and(view.cluster()).is_err() {
             return Ok(None);
@@ -90,13 +102,17 @@ impl<'a> TestPlanner<'a> {
                 continue;
             }
             // If unknown, or if no node fits, the guest is not tested.
-            let Ok(placement) = place_test(guest, false, self) else { continue };
+            let Ok(placement) = place_test(guest, false, self) else {
+                passed_over.push(guest.guest);
+                continue;
+            };
             match earliest_start(placement.expected, self.ledger, self.tests, view.rules, view.now) {
                 Ok(calendar_closes) if activity.reason_to_give_way(placement.expected).is_none() => {
                     return Ok(Some(TestCopy { calendar_closes, ..self.build_copy(guest, &placement)? }));
                 }
                 // If smaller guests took whatever the budget frees, a large guest would never get its turn.
                 Err(delay) if delay.is_for_budget => break,
+                Err(delay) if delay.until.is_none() => passed_over.push(guest.guest),
                 _ => {}
             }
         }
@@ -120,7 +136,8 @@ impl<'a> TestPlanner<'a> {
         let TestPlacement { node, from, volume, to, .. } = placement;
         let now = self.facts.view.now;
         let id = next_copy_id(self.ledger, self.tests, self.facts.view)?;
-        let bytes = guest.setup.backup_bytes();
+        let backup = guest.needs_of_backup(volume.as_deref());
+        let bytes = backup.copied_bytes;
         let steps = restore_test_steps(guest, from, volume.as_ref(), to, self.tests.agent_wait.0.as_secs().max(1));
         Ok(TestCopy {
             id,
@@ -137,6 +154,8 @@ impl<'a> TestPlanner<'a> {
             from: from.clone(),
             to: to.clone(),
             bytes,
+            space: Some(backup.space),
+            memory: Some(backup.memory),
             requested_by: None,
             started_at: now,
             ends_by: time_after(now, self.tests.time_limit_for(bytes)),

@@ -249,6 +249,7 @@ impl TestTurn<'_> {
             self.ledger.postponed_nodes.insert(copy.job.node.clone(), postponement(NODE_POSTPONEMENT));
         }
         if cause != NoResultCause::Interrupted {
+            self.ledger.untested_guests.insert(copy.job.guest);
             let text = format!("guest {} ({}): {reason}", copy.job.guest, copy.name);
             notices::notify_test_not_run(&text, self.view, self.decision);
         }

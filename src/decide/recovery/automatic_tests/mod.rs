@@ -17,7 +17,7 @@ mod tests;
 use std::time::Duration;
 
 use choice::TestPlanner;
-pub(super) use choice::is_test_overdue;
+pub(super) use choice::{is_first_test_missed, is_test_overdue};
 use follow::TestTurn;
 use gate::ClusterActivity;
 pub use hiding::hide_test_copies;
@@ -169,7 +169,11 @@ fn start_due_test(turn: &mut TestTurn, tests: &RestoreTestRules, facts: &Recover
         test.automatic.is_some() && !facts.guests.contains_key(&test.guest) && age_at(now, test.at) > tests.every.0
     });
     turn.decision.records.extend(obsolete.map(|test| test.to_removal()));
-    let planned = TestPlanner::new(tests, &turn.ledger, facts).plan_due_test(turn.activity);
+    let mut passed_over = Vec::new();
+    let planned = TestPlanner::new(tests, &turn.ledger, facts).plan_due_test(turn.activity, &mut passed_over);
+    let untested = &mut turn.ledger.untested_guests;
+    untested.extend(passed_over);
+    untested.retain(|id| facts.guests.get(id).is_some_and(|guest| facts.tests.newest_of(guest).is_none()));
     match planned {
         Ok(Some(copy)) => turn.add_planned_copy(copy),
         Ok(None) => turn.ledger.searched_at = Some(now),

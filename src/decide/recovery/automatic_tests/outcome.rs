@@ -1,8 +1,8 @@
 //! What the end of a test's job says about the backup. It counts against the backup only if Proxmox tried and failed to
-//! read it, to restore it or to start the copy.
+//! read it, to restore it or to start the copy, although there was room and the backup's storage answered.
 
 use pitlane_model::recovery::{
-    AutomaticTestDetails, RestoreJobState, RestoreJobStatus, RestoreRefusal, RestoreStep, RestoreTest,
+    AutomaticTestDetails, OutsideCause, RestoreJobState, RestoreJobStatus, RestoreRefusal, RestoreStep, RestoreTest,
     RestoreTestResult, TestCopy, TestCopyPhase,
 };
 use pitlane_model::time::{Period, Time};
@@ -21,7 +21,7 @@ pub(super) enum NoResultCause {
     Node,
     /// This guest's test would end in the same way if it were repeated at once.
     Guest,
-    /// The node did not find the backup, which may have been pruned since it was listed.
+    /// The node did not find the backup: its storage is away, or it was pruned since it was listed.
     BackupGone,
     /// The test gave way to something else.
     Interrupted,
@@ -41,6 +41,11 @@ pub(super) fn judge_job(copy: &TestCopy, status: &RestoreJobStatus, now: Time) -
     if let TestCopyPhase::Cancelling { since, reason } = &copy.phase {
         let is_too_slow = *since >= copy.ends_by || copy.calendar_closes.is_some_and(|closes| *since >= closes);
         return no_result(if is_too_slow { NoResultCause::Guest } else { NoResultCause::Interrupted }, reason.clone());
+    }
+    match status.find_outside_cause(&copy.job) {
+        Some(OutsideCause::NoSpace | OutsideCause::NoMemory) => return no_result(NoResultCause::Guest, reason),
+        Some(OutsideCause::StorageAway) => return no_result(NoResultCause::BackupGone, reason),
+        None => {}
     }
     match (status.state, status.refusal, copy.job.steps.get(status.steps_done)) {
         (RestoreJobState::Lost, ..) => {

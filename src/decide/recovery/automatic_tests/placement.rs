@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{GuestKind, GuestRequirements, SettingNeed, storage_name_of_volume};
-use pitlane_model::recovery::GuestRecoveryInfo;
+use pitlane_model::recovery::{GuestRecoveryInfo, RecoveryNeeds};
 use pitlane_model::text::words::format_size;
 
 use super::choice::TestPlanner;
@@ -48,6 +48,7 @@ pub(super) fn place_test(
         None => (recovery.guess_backup_storage().ok_or("it has no usable backup")?.clone(), None),
     };
     let from = storage_name_of_volume(&store).to_owned();
+    let backup = guest.needs_of_backup(volume.as_deref());
     let mut nodes = capacity.other_nodes_by_free_memory(&guest.node);
     nodes.extend(capacity.is_in_service(&guest.node).then_some(&guest.node));
     let mut first_obstacle = None;
@@ -61,11 +62,11 @@ pub(super) fn place_test(
             Some(format!("{node} cannot reach its backup on {from}"))
         } else {
             (postponed.map(|postponed| postponed.reason.clone()))
-                .or_else(|| storage_obstacle(guest, node, to, planner))
-                .or_else(|| start_obstacle(guest, node, planner))
+                .or_else(|| storage_obstacle(guest, backup.space, node, to, planner))
+                .or_else(|| start_obstacle(guest, &backup, node, planner))
         };
         if obstacle.is_none() {
-            let expected = expected_duration(guest, &from, to, planner);
+            let expected = expected_duration(guest, backup.copied_bytes, &from, to, planner);
             return Ok(TestPlacement { node: node.clone(), from, volume, to: to.clone(), expected });
         }
         first_obstacle = first_obstacle.or(obstacle);
@@ -75,6 +76,7 @@ pub(super) fn place_test(
 
 fn storage_obstacle(
     guest: &GuestRecoveryInfo,
+    needed: u64,
     node: &NodeName,
     storage: &str,
     planner: &TestPlanner,
@@ -86,7 +88,6 @@ fn storage_obstacle(
     if !planner.facts.cluster.stores.get(storage).is_some_and(|store| store.content.contains(content)) {
         return Some(format!("the storage {storage} does not allow the content type {content}"));
     }
-    let needed = guest.restore_bytes();
     let kept = planner.tests.keep_free_space;
     (free < needed.saturating_add(kept)).then(|| {
         let [free, needed, kept] = [free, needed, kept].map(format_size);
@@ -95,13 +96,18 @@ fn storage_obstacle(
 }
 
 /// Why the copy would not start on the node. That would look like a broken backup.
-fn start_obstacle(guest: &GuestRecoveryInfo, node: &NodeName, planner: &TestPlanner) -> Option<String> {
+fn start_obstacle(
+    guest: &GuestRecoveryInfo,
+    backup: &RecoveryNeeds<'_>,
+    node: &NodeName,
+    planner: &TestPlanner,
+) -> Option<String> {
     let capacity = &planner.capacity;
     // The copy loses its network, devices, scripts and images, so it needs none of them.
     let requirements = GuestRequirements {
         mappings: Default::default(),
         files: Default::default(),
-        ..guest.setup.requirements.clone()
+        ..backup.setup.requirements.clone()
     };
     let offers = &planner.facts.view.rules.packing.every_node_offers;
     let is_kept_in_copy = |need: &&SettingNeed| need.is_numa_binding() && !need.is_declared_in(offers);
@@ -114,20 +120,23 @@ fn start_obstacle(guest: &GuestRecoveryInfo, node: &NodeName, planner: &TestPlan
         local_cd: None,
         settings: requirements.settings.iter().filter(is_kept_in_copy).collect(),
         local_snippets: Vec::new(),
-        ..capacity.guest_needs_after_restore(guest)
+        ..capacity.guest_needs_after_restore(guest, backup)
     };
-    if let Some(unmet) = capacity.unmet_requirement(&isolated, node).filter(|_| *node != guest.node) {
+    let saved = &guest.setup.requirements;
+    let has_same_processor = requirements.cpu == saved.cpu && requirements.vcpus == saved.vcpus;
+    let is_known_to_start = *node == guest.node && has_same_processor;
+    if !is_known_to_start && let Some(unmet) = capacity.unmet_requirement(&isolated, node) {
         return Some(unmet.reason);
     }
-    let needed = test_copy_memory_demand(guest.kind, guest.memory, &planner.facts.view.rules.packing).by_size;
+    let needed = test_copy_memory_demand(guest.kind, backup.memory, &planner.facts.view.rules.packing).by_size;
     let short = i128::from(needed.saturating_add(planner.tests.keep_free_memory)) - capacity.free_memory_bytes(node);
     let short = u64::try_from(short).into_option().filter(|short| *short > 0)?;
     Some(format!("{node} lacks {} of memory for the copy", format_size(short)))
 }
 
-fn expected_duration(guest: &GuestRecoveryInfo, from: &str, to: &str, planner: &TestPlanner) -> Duration {
-    let estimate = estimate_guest_restore_time(guest, from, to, planner.facts).at_least;
-    let restoring = estimate.map_or(Duration::from_secs(guest.setup.backup_bytes() / ASSUMED_RATE), |time| time.0);
+fn expected_duration(guest: &GuestRecoveryInfo, bytes: u64, from: &str, to: &str, planner: &TestPlanner) -> Duration {
+    let estimate = estimate_guest_restore_time(guest, bytes, from, to, planner.facts).at_least;
+    let restoring = estimate.map_or(Duration::from_secs(bytes / ASSUMED_RATE), |time| time.0);
     let waiting = planner.facts.tests.boot_time_of(guest).unwrap_or(planner.tests.agent_wait).0;
     restoring.saturating_add(waiting).saturating_add(JOB_OVERHEAD)
 }

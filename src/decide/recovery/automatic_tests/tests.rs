@@ -44,6 +44,8 @@ fn sent_copy(maker: CopyMaker) -> TestCopy {
         from: "pbs".into(),
         to: "scratch".into(),
         bytes: 1 << 30,
+        space: None,
+        memory: None,
         requested_by: None,
         started_at: secs_after_noon(NOW - 60),
         ends_by: secs_after_noon(NOW + 600),
@@ -101,6 +103,29 @@ fn only_a_failed_restore_or_start_counts_against_the_backup() {
             TestOutcome::NoResult { cause, .. } => Err(cause),
         };
         assert_eq!(judged, expected, "{status:?}");
+    }
+}
+
+#[test]
+fn no_room_and_a_backup_server_that_is_away_are_no_result_with_any_script() {
+    let cases = [
+        (1, Some(RestoreRefusal::NoSpace), "", false),
+        (3, Some(RestoreRefusal::NoMemory), "", false),
+        (1, Some(RestoreRefusal::BackupStorageAway), "", false),
+        (1, None, "restore failed: No space left on device", false),
+        (1, None, "zfs error: cannot create 'tank/vm-9-disk-0': out of space", false),
+        (3, None, "kvm: cannot set up guest memory 'pc.ram': Cannot allocate memory", false),
+        (1, None, "restore failed: connection reset", false),
+        (0, Some(RestoreRefusal::BackupUnusable), "Error: client error (Connect)", false),
+        (1, None, "restore failed: blob too small (0 bytes)", true),
+        (3, None, "unable to connect to VM 9 qmp socket - Connection refused", true),
+    ];
+    for (steps_done, refusal, line, has_result) in cases {
+        let failed = job_status(RestoreJobState::Failed, steps_done, refusal);
+        let backup = Some("pbs:backup/vm/101/1".to_owned());
+        let status = RestoreJobStatus { backup, lines: vec![line.to_owned()], ..failed };
+        let outcome = judge_job(&sent_copy(CopyMaker::Script), &status, secs_after_noon(NOW));
+        assert_eq!(matches!(outcome, TestOutcome::Result(_)), has_result, "{status:?}");
     }
 }
 

@@ -1,9 +1,10 @@
 //! The inputs that affect the recovery cards of every node. They exclude each node's own guests and the free memory and
 //! storage.
 
+use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use pitlane_model::ids::NodeName;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{HaRules, NodeCapabilities};
 use pitlane_model::recovery::RestoreTest;
 use pitlane_model::rules::Rules;
@@ -28,6 +29,7 @@ pub(super) struct SharedInputs {
     observed_ha_rules: Option<HaRules>,
     restore_tests: Vec<RestoreTest>,
     tests_enabled_since: Option<Time>,
+    untested_guests: BTreeSet<GuestId>,
     downtimes: Vec<NodeDowntime>,
     /// A hash of each node's `NodeTraits` and of what the cluster would lose if that node failed.
     nodes_hash: u64,
@@ -64,6 +66,7 @@ impl SharedInputs {
             observed_ha_rules: view.ha_rules().if_known("it only tells whether the cache is outdated").cloned(),
             restore_tests: view.state.trials.clone(),
             tests_enabled_since: view.state.test_ledger.enabled_since,
+            untested_guests: view.state.test_ledger.untested_guests.clone(),
             downtimes: node_downtimes(view),
             nodes_hash: hasher.finish(),
         }

@@ -10,6 +10,7 @@ use super::offer::{RecoveredBy, who_recovers};
 use super::view::has_next_copy;
 use crate::notices::case_texts::notice_text;
 use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::failed_attempts::find_full_target_id;
 use crate::recovery::notices::add_recovery_notice;
 
 pub(super) fn record_execution_event(
@@ -44,6 +45,10 @@ fn add_execution_notice(outage: &Outage, event: &ExecutionEvent, facts: &Recover
             let mut todo = format!("read the job's log with {plan}. To try again: pitlane recovery retry {guest}");
             if outage.find_restore(*guest).is_some_and(|restore| has_next_copy(restore, outage, facts)) {
                 todo += &format!("\nTo use the next backup or replica: pitlane recovery failed {guest} --reason WHY");
+            }
+            if outage.find_restore(*guest).is_some_and(|restore| find_full_target_id(restore, facts).is_some()) {
+                todo +=
+                    &format!("\nTo restore the same backup elsewhere: pitlane recovery failed {guest} --reason WHY");
             }
             (Page, format!("failed-{guest}"), "goes on with the other guests. No disk or backup was removed.", todo)
         }

@@ -198,14 +198,18 @@ pub(crate) fn approved_plan_if_still_good(
     let approved = restore.execution.approved.as_ref()?;
     let has_room = match (&approved.way, &approved.target) {
         (RestoreMethod::Restore { to, .. }, Some(target)) => {
-            capacity.free_storage_bytes(target, to).is_some_and(|free| free >= restore.recovery_info.restore_bytes())
+            let needed = restore.recovery_info.needs_of_plan(approved).space;
+            capacity.free_storage_bytes(target, to).is_some_and(|free| free >= needed)
         }
         _ => true,
     };
     let is_same_copy = std::mem::discriminant(&approved.way) == std::mem::discriminant(&new_plan.way)
         && (approved.backup_or_replica_id(), &approved.without) == (new_plan.backup_or_replica_id(), &new_plan.without);
     let as_approved = GuestRestore { restore_plan: approved.clone(), ..restore.clone() };
-    (is_same_copy && has_room && capacity.is_target_still_usable(&as_approved)).then_some(as_approved.restore_plan)
+    // The backup may have been read since the approval, and need a device or a bridge.
+    let has_new_obstacle = as_approved.is_from_backup() && capacity.is_target_unfit_for_backup(&as_approved);
+    (is_same_copy && has_room && !has_new_obstacle && capacity.is_target_still_usable(&as_approved))
+        .then_some(as_approved.restore_plan)
 }
 
 /// Withdraws the guest's approval if the script cannot or need not recover it, if its plan has changed, or if

@@ -232,6 +232,7 @@ fn end_recovery(
         step: run.describe_step().to_owned(),
         cause: describe_cause(status),
         lines: lines.map(|line| join_into_one_line(line)).collect(),
+        outside_cause: status.find_outside_cause(&run.current),
     };
     Some(record_failure(restore, failure))
 }
@@ -265,6 +266,7 @@ fn fail_if_started_guest_stopped(restore: &mut GuestRestore, now: Time) -> Optio
         step: RestoreStep::Start.describe().to_owned(),
         cause: "its job succeeded, but Proxmox does not list it as running".to_owned(),
         lines: Vec::new(),
+        outside_cause: None,
     };
     Some(record_failure(restore, failure))
 }

@@ -20,6 +20,7 @@ use super::{jobs, put_back, queue, requests, scripts, tracking};
 use crate::recovery::backup_reading::is_waiting_for_backups;
 use crate::recovery::capacity::RecoveryCapacity;
 use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::failed_attempts::find_full_target_id;
 use crate::recovery::forecast::forecast_recovery;
 use crate::recovery::plan::find_restore_plan;
 use crate::recovery::plan_warnings::find_plan_warnings;
@@ -222,9 +223,10 @@ fn describe_execution(
     facts: &RecoveryFacts,
 ) -> Option<GuestExecutionView> {
     let execution = &restore.execution;
-    if let Some(JobFailure { node, at, step, cause, lines }) = execution.failure.clone() {
+    if let Some(JobFailure { node, at, step, cause, lines, .. }) = execution.failure.clone() {
         let has_next_copy = has_next_copy(restore, outage, facts);
-        return Some(GuestExecutionView::Failed { node, at, step, cause, lines, has_next_copy });
+        let lacks_room = find_full_target_id(restore, facts).is_some();
+        return Some(GuestExecutionView::Failed { node, at, step, cause, lines, has_next_copy, lacks_room });
     } else if let Some(run) = &execution.run {
         // The job of a failed target stays stored for a while after another recovery has brought the guest back.
         if restore.recovered_at().is_some() && scripts::reported_status(run, facts.view).is_none() {
@@ -274,6 +276,9 @@ fn describe_run(run: &JobRun, hold: Option<Wait>, facts: &RecoveryFacts) -> Gues
 /// Whether the guest would be planned with another backup or replica if its present one were marked as failed.
 pub(super) fn has_next_copy(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> bool {
     let Some(present) = restore.restore_plan.backup_or_replica_id() else { return false };
+    if find_full_target_id(restore, facts).is_some() {
+        return false;
+    }
     let mut without = restore.clone();
     without.failed.push(present.clone());
     let loss = facts.loss_in_outage(outage);

@@ -16,13 +16,14 @@ impl RestorePlanner<'_> {
     pub(crate) fn is_plan_node_independent(&self, plan: &RestorePlan, nodes: &[&NodeName]) -> bool {
         let guest = self.recovery_info;
         let capacity = self.capacity;
+        let planned = guest.needs_of_plan(plan);
         // A plan for a guest with a device mapping always depends on the node. A mapping exists only on certain nodes,
         // and guests compete for its devices.
-        if plan.obstacle.is_some() || !plan.doubts.is_empty() || !guest.setup.requirements.mappings.is_empty() {
+        if plan.obstacle.is_some() || !plan.doubts.is_empty() || !planned.setup.requirements.mappings.is_empty() {
             return false;
         }
         // The pools of huge pages differ between nodes that are otherwise equal.
-        if guest.setup.requirements.needs_huge_pages() {
+        if planned.setup.requirements.needs_huge_pages() {
             return false;
         }
         let starts_on_all = |needs: GuestNeeds| {
@@ -46,7 +47,7 @@ impl RestorePlanner<'_> {
                     && storages.contains(to)
                     && self.facts.cluster.is_storage_shared(from)
                     && nodes.iter().all(|node| self.can_reach_backup(node, from) && is_like_target(node))
-                    && starts_on_all(capacity.guest_needs_after_restore(guest))
+                    && starts_on_all(capacity.guest_needs_after_restore(guest, &planned))
             }
             _ => false,
         }
@@ -58,10 +59,11 @@ impl RestorePlanner<'_> {
             RestoreMethod::Ha => self.capacity.expected_ha_target(self.recovery_info)?,
             _ => self.capacity.other_node_with_most_free_memory(&self.loss.node)?.clone(),
         };
+        let planned = self.recovery_info.needs_of_plan(plan);
         let has_disk_space = match &plan.way {
-            RestoreMethod::Restore { to, .. } => self.best_restore_storage(&node) == Some(to),
+            RestoreMethod::Restore { to, .. } => self.best_restore_storage(&node, planned.space) == Some(to),
             _ => true,
         };
-        (has_disk_space && self.capacity.memory_obstacle(self.recovery_info, &node).is_none()).then_some(node)
+        (has_disk_space && self.capacity.memory_obstacle(self.recovery_info, &planned, &node).is_none()).then_some(node)
     }
 }

@@ -2,22 +2,30 @@
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{GuestDisk, GuestKind, storage_name_of_volume};
-use pitlane_model::recovery::{DataState, RestorePlan};
+use pitlane_model::recovery::{DataState, RecoveryNeeds, RestorePlan};
 use pitlane_model::text::words::{format_list, format_size};
 
 use super::RestorePlanner;
 use crate::recovery::adjustments::node_can_use_storage;
+use crate::recovery::failed_attempts::{full_node_id, full_storage_id};
 
 impl RestorePlanner<'_> {
     /// The node and storage to restore to. It prefers a node on which the guest starts, then a storage that the guest
     /// used before, then the most free memory.
-    pub(super) fn find_target_node_and_storage(&self, backup_storage: &str) -> Option<(&NodeName, &String)> {
-        let needs = self.capacity.guest_needs_after_restore(self.recovery_info);
+    pub(super) fn find_target_node_and_storage(
+        &self,
+        backup_storage: &str,
+        backup: &RecoveryNeeds<'_>,
+    ) -> Option<(&NodeName, &String)> {
+        let needs = self.capacity.guest_needs_after_restore(self.recovery_info, backup);
         let nodes = self.capacity.other_nodes_by_free_memory(&self.loss.node).into_iter();
         let mut best = None;
         for node in nodes.filter(|node| self.can_reach_backup(node, backup_storage)) {
-            let Some(storage) = self.best_restore_storage(node) else { continue };
-            let cannot_start = self.capacity.start_obstacle(self.recovery_info, &needs, node).is_some();
+            if self.failed.iter().any(|id| *id == full_node_id(node)) {
+                continue;
+            }
+            let Some(storage) = self.best_restore_storage(node, backup.space) else { continue };
+            let cannot_start = self.capacity.obstacle_after_restore(self.recovery_info, backup, &needs, node).is_some();
             let drawbacks = (cannot_start, self.capacity.has_fault(node), !self.has_disk_on(storage));
             if drawbacks == (false, false, false) {
                 return Some((node, storage));
@@ -38,18 +46,18 @@ impl RestorePlanner<'_> {
             && (!is_listed || node_can_use_storage(node, storage_name_of_volume(store), self.loss, self.facts))
     }
 
-    /// The node's storage to restore to. It must have room for all of the guest's disks; one that the guest used before
-    /// is preferred.
-    pub(super) fn best_restore_storage(&self, node: &NodeName) -> Option<&String> {
+    /// The node's storage to restore to. It must have room for all of the backup's disks; one that the guest used
+    /// before is preferred.
+    pub(super) fn best_restore_storage(&self, node: &NodeName, bytes: u64) -> Option<&String> {
         let stores = &self.facts.cluster.stores;
-        let bytes = self.recovery_info.restore_bytes();
         let content = if self.recovery_info.kind == GuestKind::Lxc { "rootdir" } else { "images" };
         let takes_disks = |name: &&String| {
             stores.get(*name).is_some_and(|one| one.content.contains(content)) && !self.loss.storages.contains(*name)
         };
         let roomy = self.facts.nodes.get(node)?.storages.keys().filter(takes_disks).filter_map(|name| {
             let free = self.capacity.free_storage_bytes(node, name).filter(|free| *free >= bytes)?;
-            Some((self.has_disk_on(name), free, name))
+            let was_full = self.failed.iter().any(|id| *id == full_storage_id(node, name, self.facts));
+            (!was_full).then(|| (self.has_disk_on(name), free, name))
         });
         roomy.max().map(|(.., name)| name)
     }

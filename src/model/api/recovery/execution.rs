@@ -55,8 +55,17 @@ pub enum GuestExecutionView {
     /// The job has succeeded. The line is done once the guest has been listed as running for a moment.
     Finished { at: Time },
     /// `lines` end the job's log. `recovery retry` runs what remains. If `has_next_copy`, `recovery failed` plans with
-    /// another backup.
-    Failed { node: NodeName, at: Time, step: String, cause: String, lines: Vec<String>, has_next_copy: bool },
+    /// another backup. If `lacks_room`, it plans the same backup with another storage or node.
+    Failed {
+        node: NodeName,
+        at: Time,
+        step: String,
+        cause: String,
+        lines: Vec<String>,
+        has_next_copy: bool,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        lacks_room: bool,
+    },
 }
 
 impl GuestExecutionView {

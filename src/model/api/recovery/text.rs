@@ -62,9 +62,16 @@ impl fmt::Display for GuestRestoreView {
         )?;
         self.notes.iter().try_for_each(|note| writeln!(f, "   {}.", capitalize_first(&join_into_one_line(note))))?;
         self.execution.iter().try_for_each(|execution| writeln!(f, "   {execution}"))?;
-        if let Some(GuestExecutionView::Failed { lines, has_next_copy, .. }) = &self.execution {
+        if let Some(GuestExecutionView::Failed { lines, has_next_copy, lacks_room, .. }) = &self.execution {
             lines.iter().try_for_each(|line| writeln!(f, "   | {line}"))?;
             writeln!(f, "   To try again: pitlane recovery retry {}", self.guest)?;
+            if *lacks_room {
+                writeln!(
+                    f,
+                    "   To restore the same backup elsewhere: pitlane recovery failed {} --reason WHY",
+                    self.guest
+                )?;
+            }
             if *has_next_copy {
                 writeln!(
                     f,

@@ -144,7 +144,7 @@ pub(super) fn render_failed_guests(page: &OutagePage<'_>) -> Markup {
     let lines: Vec<_> = page.failed_guests().collect();
     html! { @if !lines.is_empty() { section.card #failed {
         h2 { (format_count(lines.len(), "guest")) " that did not come back" }
-        ul.list.why { @for line in &lines { @if let Some(GuestExecutionView::Failed { node, at, step, cause, lines: log, has_next_copy }) = &line.execution {
+        ul.list.why { @for line in &lines { @if let Some(GuestExecutionView::Failed { node, at, step, cause, lines: log, has_next_copy, .. }) = &line.execution {
             li.no { (StatusMark::Stop.render_icon()) div {
                 b { (render_name(line)) }
                 p { "It failed on " (node) " at " (formatting::render_time(page.now, *at)) ", while " (step) ". " (words::to_sentence(cause.trim_end_matches('.'), 1_000)) "." }
@@ -157,11 +157,13 @@ pub(super) fn render_failed_guests(page: &OutagePage<'_>) -> Markup {
 }
 
 fn render_retry_form(page: &OutagePage<'_>, line: &GuestRestoreView, has_next_copy: bool) -> Markup {
+    let lacks_room = matches!(line.execution, Some(GuestExecutionView::Failed { lacks_room: true, .. }));
     let fields = html! {
         input type="hidden" name="guest" value=(line.guest);
         input type="hidden" name="text" value="its recovery failed";
         div.row {
             button.btn.main.whole { "Try " (line.name) " again" }
+            @if lacks_room { button.btn formaction={ (page.path) "/failed" } { "Plan with another target" } }
             @if has_next_copy { button.btn formaction={ (page.path) "/failed" } { "Plan with the next backup" } }
             button.btn formaction={ (page.path) "/skip" } { "Leave it off" }
         }

@@ -1,0 +1,52 @@
+//! What the next plan avoids after a failed attempt: the storage or the node if it lacked room, and otherwise the backup
+//! or replica. `GuestRestore::failed` has one ID for each attempt.
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::recovery::{GuestRestore, OutsideCause, RestoreMethod};
+
+use super::facts::RecoveryFacts;
+use crate::capacity::last_listed_guest;
+
+/// No ID of a storage, a volume or a replication job begins like this.
+const FULL_TARGET_PREFIX: &str = "@full/";
+
+/// `None` if the plan uses neither a backup nor a replica.
+pub(super) fn id_to_avoid_after_failure(restore: &GuestRestore, facts: &RecoveryFacts) -> Option<String> {
+    find_full_target_id(restore, facts).or_else(|| restore.restore_plan.backup_or_replica_id().cloned())
+}
+
+/// The storage or node that had no room for the guest's restore.
+pub(super) fn find_full_target_id(restore: &GuestRestore, facts: &RecoveryFacts) -> Option<String> {
+    let RestoreMethod::Restore { to, .. } = &restore.restore_plan.way else { return None };
+    let node = restore.restore_plan.target.as_ref()?;
+    match restore.execution.failure.as_ref().and_then(|failure| failure.outside_cause) {
+        Some(OutsideCause::NoSpace) => Some(full_storage_id(node, to, facts)),
+        Some(OutsideCause::NoMemory) => Some(full_node_id(node)),
+        Some(OutsideCause::StorageAway) => None,
+        None if restore.execution.failure.is_some() => None,
+        None => is_storage_seen_too_full(restore, node, to, facts).then(|| full_storage_id(node, to, facts)),
+    }
+}
+
+/// Pasted commands report no cause. The storage's figures tell it, unless they include the restored disks.
+fn is_storage_seen_too_full(restore: &GuestRestore, node: &NodeName, storage: &str, facts: &RecoveryFacts) -> bool {
+    let has_arrived = last_listed_guest(restore.recovery_info.guest, facts.view).is_some_and(|row| &row.node == node);
+    let free = facts.nodes.get(node).and_then(|row| row.storages.get(storage)?.free);
+    !has_arrived && free.is_some_and(|free| free < restore.planned_needs().space)
+}
+
+pub(super) fn full_storage_id(node: &NodeName, storage: &str, facts: &RecoveryFacts) -> String {
+    if facts.cluster.is_storage_shared(storage) {
+        format!("{FULL_TARGET_PREFIX}storage/{storage}")
+    } else {
+        format!("{FULL_TARGET_PREFIX}storage/{storage}/{node}")
+    }
+}
+
+pub(super) fn full_node_id(node: &NodeName) -> String {
+    format!("{FULL_TARGET_PREFIX}node/{node}")
+}
+
+pub(super) fn is_full_target_id(id: &str) -> bool {
+    id.starts_with(FULL_TARGET_PREFIX)
+}
