@@ -15,6 +15,7 @@ use pitlane_sim::SimCluster;
 use pitlane_sim::world::GIB;
 use pitlane_sim::world::backups::SimBackup;
 
+use crate::guest_change_commands::change_guest_at;
 use crate::recovery::parse_guest_id;
 use crate::setup::parse_number;
 
@@ -32,13 +33,19 @@ pub(crate) fn apply_backup_command(world: &mut SimCluster, words: &[&str]) -> Re
         }
         ["replaced", guest, "by", name, how @ ..] => {
             let guest = parse_guest_id(guest)?;
+            world.preserve_backup_content(guest, world.now);
             let mut row = world.parked.remove(&guest).or(world.guests.remove(&guest)).ok_or("no such guest")?;
             row.name = (*name).to_owned();
             row.started = Some(world.now);
             world.guests.insert(guest, row);
-            let origin = world.backups.origins.entry(guest).or_default();
-            origin.predecessors += 1;
-            origin.ctime = how.is_empty().then_some(world.now);
+            world.give_id_to_new_guest(guest, how.is_empty().then_some(world.now));
+        }
+        ["changed", guest, rest @ ..] => {
+            let (at, change) = match rest {
+                [aged, "ago", change @ ..] => (time_ago(world, aged)?, change),
+                _ => (world.now, rest),
+            };
+            change_guest_at(world, parse_guest_id(guest)?, at, change)?;
         }
         ["destroyed", guest] => world.parked.extend(world.guests.remove_entry(&parse_guest_id(guest)?)),
         ["restored", guest] => world.guests.extend(world.parked.remove_entry(&parse_guest_id(guest)?)),

@@ -13,6 +13,7 @@ mod crash_points;
 mod customers;
 pub mod events;
 mod external_events;
+mod guest_change_commands;
 mod guest_programs;
 mod ha_commands;
 mod hardware_events;

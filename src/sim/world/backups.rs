@@ -13,8 +13,10 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
 
+use super::backup_content::SimBackupContent;
 use super::build::{CD_DRIVE, GIB};
 use super::identity::SimGuestOrigin;
+use super::restored_guest::SimSpaceDemand;
 use super::{SimCluster, SimGuest};
 
 /// The nightly backup job starts at 01:00.
@@ -63,6 +65,14 @@ pub struct SimBackups {
     /// Whether the installed helper is new enough to list backups.
     #[serde(default)]
     pub helper_lists: bool,
+    /// When each guest changed, and what the backups before that hold. Oldest first.
+    #[serde(default)]
+    pub earlier_contents: BTreeMap<GuestId, Vec<(Time, SimBackupContent)>>,
+    /// The time of the backup that `$backup` names in each guest's pasted block.
+    #[serde(default)]
+    pub found_by_shell: BTreeMap<GuestId, Time>,
+    #[serde(default)]
+    pub space_demands: Vec<SimSpaceDemand>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -112,6 +122,9 @@ impl Default for SimBackups {
             slow: BTreeSet::new(),
             origins: BTreeMap::new(),
             helper_lists: false,
+            earlier_contents: BTreeMap::new(),
+            found_by_shell: BTreeMap::new(),
+            space_demands: Vec::new(),
             stores: [(NIGHTLY_STORAGE.to_owned(), nightly)].into(),
             custom_backups: BTreeMap::new(),
             jobs: Vec::new(),
@@ -268,7 +281,7 @@ impl SimCluster {
             found.extend(stored.map(|stored| GuestBackup {
                 guest: *id,
                 at: stored.at,
-                bytes: stored.bytes.unwrap_or_else(|| self.guest_setup(*id, guest).backup_bytes()),
+                bytes: stored.bytes.unwrap_or_else(|| self.bytes_in_backup(*id, guest, stored.at)),
                 notes: stored.notes.clone(),
                 verified: stored.verified,
                 volume: self.backup_volume_id(*id, guest.kind, stored),
@@ -276,6 +289,13 @@ impl SimCluster {
             }));
         }
         found
+    }
+
+    fn bytes_in_backup(&self, id: GuestId, guest: &SimGuest, at: Time) -> u64 {
+        match self.earlier_content_at(id, at) {
+            Some(content) => content.setup.backup_bytes(),
+            None => self.configured_disks(id, guest).iter().filter(|disk| disk.backed_up).map(|disk| disk.bytes).sum(),
+        }
     }
 
     pub fn nightly_backup(&self) -> SimBackup {
@@ -297,10 +317,13 @@ impl SimCluster {
         }
     }
 
-    /// Returns the guest's configuration, as the Proxmox port reports it.
-    pub fn guest_setup(&self, id: GuestId, guest: &SimGuest) -> GuestSetup {
-        let shared =
-            self.guest_shared_storage(guest).map(|storage| (format!("{storage}:vm-{id}-disk-0"), SHARED_DISK_SIZE));
+    pub(crate) fn configured_disks(&self, id: GuestId, guest: &SimGuest) -> Vec<GuestDisk> {
+        let mut shared = guest.volumes.shared_disks.clone();
+        if shared.is_empty()
+            && let Some(storage) = self.guest_shared_storage(guest)
+        {
+            shared.insert(format!("{storage}:vm-{id}-disk-0"), SHARED_DISK_SIZE);
+        }
         let disks = shared.into_iter().chain(guest.local_disks.clone()).enumerate().map(|(n, (volume, bytes))| {
             let key = match (guest.kind, n) {
                 (GuestKind::Qemu, _) => format!("scsi{n}"),
@@ -315,7 +338,12 @@ impl SimCluster {
                 bytes,
             }
         });
-        let disks: Vec<_> = disks.map(|disk| guest.volumes.apply_overrides_to_disk(disk)).collect();
+        disks.map(|disk| guest.volumes.apply_overrides_to_disk(disk)).collect()
+    }
+
+    /// Returns the guest's configuration, as the Proxmox port reports it.
+    pub fn guest_setup(&self, id: GuestId, guest: &SimGuest) -> GuestSetup {
+        let disks = self.configured_disks(id, guest);
         let setup = GuestSetup {
             identity: self.guest_identity(id, guest),
             drive_options: disks.iter().filter_map(super::volumes::drive_key_and_options).collect(),
@@ -347,9 +375,9 @@ impl SimCluster {
 
     /// Returns the storages that hold the guest's disks.
     pub(crate) fn guest_storages(&self, guest: &SimGuest) -> Vec<String> {
-        let local = guest.local_disks.keys().filter_map(|volume| volume.split_once(':'));
-        let local = local.map(|(storage, _)| storage.to_owned());
-        self.guest_shared_storage(guest).into_iter().chain(local).collect()
+        let volumes = guest.volumes.shared_disks.keys().chain(guest.local_disks.keys());
+        let storages = volumes.filter_map(|volume| volume.split_once(':')).map(|(storage, _)| storage.to_owned());
+        self.guest_shared_storage(guest).into_iter().chain(storages).collect()
     }
 
     /// Returns the shared storage that holds the guest's disk. By default, a guest without local disks has one disk on

@@ -159,6 +159,27 @@ impl SimGuest {
         self.hardware.mapped.keys().any(|key| key.starts_with("virtiofs"))
     }
 
+    /// The key and the value of each passed-through device and bind mount.
+    pub(crate) fn device_config_lines(&self) -> impl Iterator<Item = (&str, &'static str)> {
+        self.devices.iter().map(|device| {
+            let key = device.split_whitespace().next().unwrap_or(device);
+            let value = match self.kind {
+                GuestKind::Qemu if key.starts_with("usb") => "host=0951:1666",
+                GuestKind::Qemu => "0000:01:00.0",
+                GuestKind::Lxc if key.starts_with("mp") => "/mnt/host,mp=/mnt/host",
+                GuestKind::Lxc => "/dev/ttyUSB0",
+            };
+            (key, value)
+        })
+    }
+
+    /// Removes a device or a bind mount, and returns whether the guest had it.
+    pub fn remove_device(&mut self, key: &str) -> bool {
+        let count = self.devices.len();
+        self.devices.retain(|device| device.split_whitespace().next() != Some(key));
+        self.hardware.mapped.remove(key).is_some() || self.devices.len() < count
+    }
+
     fn current_status(&self) -> ListedStatus {
         match self.run {
             SimRunState::Running | SimRunState::Paused => ListedStatus::Running,

@@ -4,6 +4,7 @@
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{GuestDisk, GuestKind, storage_name_of_volume};
 
+use super::guest_disks::{SimDisk, SimDiskData};
 use super::volumes::CLOUDINIT_DRIVE;
 use super::{GIB, SimActor, SimCluster, SimGuest, SimMigrateCall};
 
@@ -58,7 +59,6 @@ pub(super) fn run_guest_command(line: &str, id: GuestId, host: &NodeName, world:
 /// Simulates `qm set` and `pct set`. A removed or replaced disk stays in the configuration as unused.
 pub(super) fn set_guest_option(world: &mut SimCluster, id: GuestId, option: &str, value: &str) -> bool {
     let key = if option == "--delete" { value } else { option.trim_start_matches('-') };
-    let old = guest_disks(world, id).into_iter().find(|disk| disk.key == key);
     let Some(guest) = world.guests.get_mut(&id).filter(|guest| guest.lock.is_none()) else { return false };
     let is_forbidden = guest.volumes.protected && (option == "--delete" || guest.kind == GuestKind::Lxc);
     let volume = value.split(',').next().unwrap_or(value);
@@ -71,19 +71,43 @@ pub(super) fn set_guest_option(world: &mut SimCluster, id: GuestId, option: &str
                 if storage_name_of_volume(volume) == SHARED_STORAGE { (None, Some(new)) } else { (Some(new), None) };
         }
         _ if is_forbidden || key == "rootfs" => return false,
+        _ if option == "--delete" => {
+            if !guest.remove_device(key) {
+                replace_disk(world, id, key, None);
+            }
+        }
         _ => {
-            if let Some(old) = old {
-                guest.local_disks.remove(&old.volume);
-                guest.volumes.unused.insert(old.volume);
-            }
-            if option != "--delete" && storage_name_of_volume(volume) != SHARED_STORAGE {
-                guest.local_disks.insert(volume.to_owned(), GIB);
-                guest.volumes.keys.insert(volume.to_owned(), key.to_owned());
-                guest.volumes.unused.remove(volume);
-            }
+            let disk = disk_to_attach(world, id, key, volume);
+            replace_disk(world, id, key, Some(disk));
         }
     }
     true
+}
+
+/// A volume that the guest once had comes with its data. `STORAGE:1` allocates an empty one.
+fn disk_to_attach(world: &SimCluster, id: GuestId, key: &str, volume: &str) -> SimDisk {
+    let key = key.to_owned();
+    let earlier: Vec<SimDisk> = world.earlier_contents_of(id).flat_map(|content| content.disks_with_data()).collect();
+    if let Some(SimDisk { config, data }) = earlier.into_iter().rfind(|disk| disk.config.volume == volume) {
+        return SimDisk { config: GuestDisk { key, ..config }, data };
+    }
+    let volume =
+        volume.strip_suffix(":1").map_or_else(|| volume.to_owned(), |storage| world.new_volume_name(id, storage));
+    SimDisk {
+        config: GuestDisk { key, volume, bytes: GIB, backed_up: true, replicated: true },
+        data: SimDiskData::Empty,
+    }
+}
+
+fn replace_disk(world: &mut SimCluster, id: GuestId, key: &str, new: Option<SimDisk>) {
+    let mut disks = world.disks_of_guest(id);
+    let Some(guest) = world.guests.get_mut(&id) else { return };
+    guest.volumes.unused.extend(disks.extract_if(.., |disk| disk.config.key == key).map(|disk| disk.config.volume));
+    if let Some(disk) = new {
+        guest.volumes.unused.remove(&disk.config.volume);
+        disks.push(disk);
+    }
+    world.set_guest_disks(id, disks);
 }
 
 /// Deletes a volume's `unused` line, without freeing the volume.
@@ -103,10 +127,6 @@ pub(super) fn old_cloudinit_drive<'g>(guest: &'g SimGuest, node: &NodeName, stor
     guest.volumes.old_cloudinit.iter().find(is_in_the_way).map(|(_, volume)| volume)
 }
 
-fn guest_disks(world: &SimCluster, id: GuestId) -> Vec<GuestDisk> {
-    world.guests.get(&id).map(|guest| world.guest_setup(id, guest).disks).unwrap_or_default()
-}
-
 fn free_cloudinit(world: &mut SimCluster, id: GuestId, host: &NodeName, storage: &str) {
     for guest in [world.guests.get_mut(&id), world.parked.get_mut(&id)].into_iter().flatten() {
         let is_freed = |node: &NodeName, volume: &str| {
@@ -119,6 +139,7 @@ fn free_cloudinit(world: &mut SimCluster, id: GuestId, host: &NodeName, storage:
 /// Moves the guest's configuration file out of the cluster. Its cloud-init drive is orphaned until the file is put
 /// back.
 pub(super) fn park_guest(world: &mut SimCluster, id: GuestId) {
+    world.preserve_backup_content(id, world.now);
     if let Some(mut guest) = world.guests.remove(&id).filter(|guest| !guest.is_empty_shell) {
         orphan_cloudinit_drive(&mut guest);
         world.parked.insert(id, guest);
@@ -133,6 +154,7 @@ fn orphan_cloudinit_drive(guest: &mut SimGuest) {
 /// Moves the guest's configuration file to another node. Local volumes go missing, unless they are replicated to that
 /// node.
 pub(super) fn move_config_file(world: &mut SimCluster, id: GuestId, to: &NodeName) {
+    world.preserve_backup_content(id, world.now);
     world.safety.recovered_guests.insert(id);
     let reversed = world.replication_jobs(id);
     let has_replica =
@@ -145,51 +167,6 @@ pub(super) fn move_config_file(world: &mut SimCluster, id: GuestId, to: &NodeNam
         orphan_cloudinit_drive(guest);
     }
     guest.node = to.clone();
-}
-
-/// Restores a parked guest from backup. Fails if its ID is in use, or if the storage already has a cloud-init drive for
-/// that ID.
-pub(super) fn restore_guest(world: &mut SimCluster, id: GuestId, node: &NodeName, storage: &str) -> bool {
-    let Some(mut guest) = world.parked.get(&id).cloned().filter(|_| !world.guests.contains_key(&id)) else {
-        return false;
-    };
-    if guest.cloudinit_key_and_volume().is_some() && old_cloudinit_drive(&guest, node, storage).is_some() {
-        return false;
-    }
-    for disk in world.guest_setup(id, &guest).disks.iter().filter(|disk| !disk.backed_up) {
-        if guest.kind == GuestKind::Qemu {
-            guest.local_disks.remove(&disk.volume);
-        }
-    }
-    put_disks_on(world, id, &mut guest, node, storage);
-    guest.local_cdrom = guest.volumes.image_in_backups.clone().or(guest.local_cdrom);
-    guest.snapshots.clear();
-    guest.volumes.unused.clear();
-    guest.volumes.missing.clear();
-    guest.node = node.clone();
-    world.guests.insert(id, guest);
-    true
-}
-
-/// Places a restored guest's disks. A simulated guest has at most one shared disk, so its local disks stay local if the
-/// node can hold them.
-fn put_disks_on(world: &SimCluster, id: GuestId, guest: &mut SimGuest, node: &NodeName, storage: &str) {
-    let row = |name: &str| world.nodes.get(node).and_then(|node| node.storages.get(name));
-    let had_shared_disk = guest.storage_on.is_some() || guest.local_disks.is_empty();
-    if row(storage).is_some_and(|row| row.shared) {
-        guest.local_disks.retain(|volume, _| row(storage_name_of_volume(volume)).is_some_and(|row| !row.inactive));
-        let is_unusable = |volume: &mut String| row(storage_name_of_volume(volume)).is_none_or(|row| row.inactive);
-        if guest.cloudinit.take_if(is_unusable).is_some() {
-            guest.volumes.shared_cloudinit = Some(format!("{storage}:vm-{id}-cloudinit"));
-        }
-        if had_shared_disk || guest.local_disks.is_empty() {
-            let nodes = world.nodes.iter().filter(|(_, node)| node.storages.contains_key(storage));
-            guest.storage_on = Some((storage.to_owned(), nodes.map(|(name, _)| name.clone()).collect()));
-        }
-    } else if had_shared_disk {
-        guest.storage_on = None;
-        guest.local_disks.insert(format!("{storage}:vm-{id}-disk-{}", guest.local_disks.len()), 32 * GIB);
-    }
 }
 
 /// Whether the guest is unlocked and has all its local volumes. The simulated cluster may still refuse the start for

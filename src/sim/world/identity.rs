@@ -29,7 +29,16 @@ impl SimCluster {
             return GuestIdentity::default();
         }
         let id = guest.test_copy.as_ref().map_or(id, |copy| copy.original);
-        let SimGuestOrigin { predecessors, ctime } = self.backups.origins.get(&id).copied().unwrap_or_default();
+        self.backups.origins.get(&id).copied().unwrap_or_default().to_identity(id, guest)
+    }
+}
+
+impl SimGuestOrigin {
+    /// The owner of a backup that is older than the guest with its ID.
+    pub(super) const UNKNOWN_PREDECESSOR: Self = Self { predecessors: u8::MAX, ctime: None };
+
+    pub(super) fn to_identity(self, id: GuestId, guest: &SimGuest) -> GuestIdentity {
+        let Self { predecessors, ctime } = self;
         let is_vm = guest.kind == GuestKind::Qemu;
         let address = guest_mac(id, guest.kind).replacen("11", &format!("{:02x}", predecessors.wrapping_add(0x11)), 1);
         GuestIdentity {

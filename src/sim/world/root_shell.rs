@@ -38,7 +38,8 @@ pub fn run_shell_command(
         ["pvesh", "create", path, ..] if at(path).is_some() => {
             world.guests.get_mut(&guest).ok_or("no such guest")?.run = SimRunState::Stopped
         }
-        ["test" | "copied()" | "backup=$(pvesm" | "pvesh" | "settings()" | "diff", ..] => {}
+        ["backup=$(pvesm", "list", storage, ..] => find_backup_for_block(line, guest, host, storage, world),
+        ["test" | "copied()" | "pvesh" | "settings()" | "diff", ..] => {}
         ["pvesr", "delete", name, "--force"] => world.backups.jobs.retain(|job| job.job != name),
         [first, ..] if first.starts_with("backup") || first == "echo" => {}
         ["pvesr", "disable", name] => {
@@ -59,7 +60,8 @@ pub fn run_shell_command(
         ["mv", _, to] if to.contains(".parked") => guest_programs::park_guest(world, guest),
         ["mv", _, to] => guest_programs::move_config_file(world, guest, &node_in(to)),
         ["qmrestore", .., "--storage", to] | ["pct", "restore", .., "--storage", to] => {
-            return Ok(guest_programs::restore_guest(world, guest, host, to));
+            let backup_at = world.backups.found_by_shell.get(&guest).copied();
+            return Ok(backup_at.is_some_and(|at| world.restore_guest(guest, at, host, to)));
         }
         [_, "unlock", _] => world.set_lock(guest, None),
         [_, "start", _] if !guest_programs::can_start(world, guest) => return Ok(false),
@@ -73,6 +75,14 @@ pub fn run_shell_command(
         _ => return Err(format!("the simulated shell does not know: {line}")),
     }
     Ok(true)
+}
+
+/// Finds the backup that the line names, or else the newest.
+fn find_backup_for_block(line: &str, id: GuestId, host: &NodeName, storage: &str, world: &mut SimCluster) {
+    let listed = world.all_backups_on(storage, host).into_iter().filter(|backup| backup.guest == id);
+    let found = listed.max_by_key(|backup| (line.contains(&backup.volume), backup.at));
+    world.backups.found_by_shell.remove(&id);
+    world.backups.found_by_shell.extend(found.map(|backup| (id, backup.at)));
 }
 
 /// Puts a parked guest's configuration back on this node. Fails if its ID is in use.

@@ -5,9 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::GuestDisk;
+use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
 
 use super::SimGuest;
+use super::guest_disks::SimDiskData;
 
 pub const CLOUDINIT_DRIVE: &str = "ide3";
 
@@ -29,6 +31,15 @@ pub struct SimGuestVolumes {
     pub old_cloudinit: BTreeSet<(NodeName, String)>,
     /// The CD image that was in the guest's drive when its backups were made.
     pub image_in_backups: Option<String>,
+    /// The size in bytes of each volume on shared storage. If there is none, the guest may have the default shared disk.
+    #[serde(default)]
+    pub shared_disks: BTreeMap<String, u64>,
+    /// A volume that is not listed holds intact data of its own name.
+    #[serde(default)]
+    pub data: BTreeMap<String, SimDiskData>,
+    /// The time of the backup from which the guest was restored.
+    #[serde(default)]
+    pub restored_from: Option<Time>,
 }
 
 impl SimGuestVolumes {
@@ -47,11 +58,23 @@ pub fn drive_key_and_options(disk: &GuestDisk) -> Option<(String, String)> {
     let options = match disk.key.as_str() {
         "efidisk0" => "efitype=4m,pre-enrolled-keys=1".to_owned(),
         "tpmstate0" => "version=v2.0".to_owned(),
+        key if key.starts_with("mp") && disk.backed_up => format!("mp=/srv/{key},backup=1"),
         key if key.starts_with("mp") => format!("mp=/srv/{key}"),
         _ if !disk.backed_up => "backup=0".to_owned(),
         _ => return None,
     };
     Some((disk.key.clone(), options))
+}
+
+/// Returns the disk as a guest's configuration has it.
+pub(crate) fn disk_config_value(disk: &GuestDisk) -> String {
+    let mut parts = vec![disk.volume.clone()];
+    parts.extend(drive_key_and_options(disk).map(|(_, options)| options));
+    if !disk.replicated {
+        parts.push("replicate=0".to_owned());
+    }
+    parts.push(format!("size={}M", disk.bytes >> 20));
+    parts.join(",")
 }
 
 impl SimGuest {

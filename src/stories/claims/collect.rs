@@ -1,9 +1,9 @@
 //! Collects a story's facts from the simulated cluster, from the store, and from what the harness saw on the way.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::case::Case;
-use pitlane_model::ids::{CaseId, RequestId};
+use pitlane_model::ids::{CaseId, GuestId, RequestId};
 use pitlane_model::journal::{CaseEvent, JournalEvent, PlanEvent, UpdateEvent};
 use pitlane_model::notice::{Notice, NoticeUrgency};
 use pitlane_model::request::RequestReply;
@@ -13,6 +13,7 @@ use pitlane_model::verdict::Verdict;
 use pitlane_model::wait::Wait;
 use pitlane_sim::SimCluster;
 use pitlane_sim::world::SimActor;
+use pitlane_sim::world::guest_disks::{SimDisk, SimDiskData};
 use serde_json::{Value, json};
 
 use super::facts::{FactKind, StoryFact, flatten_fields};
@@ -110,6 +111,25 @@ impl StoryObservations {
         }
     }
 
+    fn record_final_disks(&mut self, world: &SimCluster, id: GuestId) {
+        let earlier = world.earlier_contents_of(id).flat_map(|content| &content.setup.disks);
+        let mut absent: BTreeSet<String> = earlier.map(|disk| disk.key.clone()).collect();
+        for SimDisk { config, data } in world.disks_of_guest(id) {
+            absent.remove(&config.key);
+            let data = match data {
+                _ if world.guests[&id].volumes.missing.contains(&config.volume) => "missing",
+                SimDiskData::Intact(_) => "intact",
+                SimDiskData::Restored(_) => "restored",
+                SimDiskData::Empty => "empty",
+            };
+            let fields = json!({"guest": id, "key": config.key, "data": data, "storage": config.storage_name()});
+            self.record(world.now, FactKind::Disk, &fields);
+        }
+        for key in absent {
+            self.record(world.now, FactKind::Disk, &json!({"guest": id, "key": key, "data": "absent"}));
+        }
+    }
+
     fn record_final_cluster(&mut self, world: &SimCluster) {
         for node in world.nodes.keys() {
             self.record(world.now, FactKind::Node, &json!({"node": node}));
@@ -119,6 +139,9 @@ impl StoryObservations {
             let changed = world.origin.contains_key(id) && !world.is_in_initial_state(*id);
             let fields = json!({"guest": id, "node": guest.node, "state": state, "changed": changed});
             self.record(world.now, FactKind::Guest, &fields);
+            let devices = guest.devices.len() + guest.hardware.mapped.len();
+            self.record(world.now, FactKind::Guest, &json!({"id": id, "gib": guest.memory >> 30, "devices": devices}));
+            self.record_final_disks(world, *id);
         }
         for id in world.origin.keys().filter(|id| !world.guests.contains_key(id)) {
             self.record(world.now, FactKind::Guest, &json!({"guest": id, "changed": true}));

@@ -29,6 +29,7 @@ pub(super) enum FactKind {
     Round,
     Request,
     Held,
+    Disk,
     Channel,
 }
 

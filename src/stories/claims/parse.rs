@@ -30,6 +30,13 @@ fn parse_final_state(words: &[&str]) -> Option<(FactPattern, Option<usize>)> {
         ["guest", id, "is", state, "on", node] => {
             exists(FactKind::Guest, &[("guest", id), ("state", state), ("node", node)])
         }
+        ["guest", id, "has", count, unit @ ("gib" | "devices")] => {
+            exists(FactKind::Guest, &[("id", id), (unit, count)])
+        }
+        ["disk", id, key, "is", data] => exists(FactKind::Disk, &[("guest", id), ("key", key), ("data", data)]),
+        ["disk", id, key, "is", data, "on", storage] => {
+            exists(FactKind::Disk, &[("guest", id), ("key", key), ("data", data), ("storage", storage)])
+        }
         ["case", id, "is", phase] => exists(FactKind::Case, &[("id", id), ("phase", phase)]),
         ["case", id, "waits", reason] => exists(FactKind::Case, &[("id", id), ("wait", reason)]),
         ["round", number, "is", state] => exists(FactKind::Round, &[("number", number), ("state", state)]),

@@ -12,6 +12,7 @@ use crate::http::response::SimResponse;
 use crate::world::backups::guest_mac;
 use crate::world::build::{CD_DRIVE, DEFAULT_CPU};
 use crate::world::guest_settings::SimConfigVersion;
+use crate::world::volumes::disk_config_value;
 use crate::world::{SimCluster, SimGuest, SimRefusal};
 
 /// The slot of a VM's cloud-init drive.
@@ -99,9 +100,15 @@ impl SimApiCall<'_> {
         let id = self.guest_id();
         let guest = self.guest_named_in_path(kind)?;
         let mut config = match kind {
-            GuestKind::Qemu => qemu_config(id, guest, self.volume_config_values(id, guest)),
-            GuestKind::Lxc => lxc_config(id, guest, self.volume_config_values(id, guest)),
+            GuestKind::Qemu => qemu_config(id, guest),
+            GuestKind::Lxc => lxc_config(id, guest),
         };
+        for disk in self.world.configured_disks(id, guest) {
+            config[&disk.key] = json!(disk_config_value(&disk));
+        }
+        for (key, value) in guest.device_config_lines() {
+            config[key] = json!(value);
+        }
         add_hardware_settings_to_config(&mut config, guest, self.world);
         let version =
             if self.params.is_true("current") { SimConfigVersion::Current } else { SimConfigVersion::WithPending };
@@ -182,24 +189,9 @@ impl SimApiCall<'_> {
         }
         rows
     }
-
-    /// Returns the guest's volumes as they are written in its configuration.
-    fn volume_config_values(&self, id: GuestId, guest: &SimGuest) -> Vec<String> {
-        let disks = self.world.guest_setup(id, guest).disks.into_iter();
-        disks
-            .map(|disk| {
-                format!(
-                    "{}{},size={}M",
-                    disk.volume,
-                    if disk.replicated { "" } else { ",replicate=0" },
-                    disk.bytes >> 20
-                )
-            })
-            .collect()
-    }
 }
 
-fn qemu_config(id: GuestId, guest: &SimGuest, volumes: Vec<String>) -> Value {
+fn qemu_config(id: GuestId, guest: &SimGuest) -> Value {
     let seed = config_digest(&format!("{id}"));
     let mut config = json!({
         "name": guest.name, "memory": (guest.memory >> 20).to_string(), "cores": guest.cpus,
@@ -207,19 +199,11 @@ fn qemu_config(id: GuestId, guest: &SimGuest, volumes: Vec<String>) -> Value {
         "net0": format!("virtio={},{}", guest_mac(id, guest.kind).to_uppercase(), guest.network_card_options()),
         "vmgenid": format!("{}-{}-4000-8000-{}", &seed[24..32], &seed[32..36], &seed[..12]),
     });
-    for (number, volume) in volumes.into_iter().enumerate() {
-        config[format!("scsi{number}")] = json!(volume);
-    }
     if let Some(image) = &guest.local_cdrom {
         config[CD_DRIVE] = json!(format!("{image},media=cdrom"));
     }
     if let Some(volume) = &guest.cloudinit {
         config[CLOUDINIT_DRIVE] = json!(format!("{volume},media=cdrom"));
-    }
-    for device in &guest.devices {
-        // The device is a key such as `hostpci0`, optionally followed by a description.
-        let key = device.split_whitespace().next().unwrap_or(device);
-        config[key] = json!(if key.starts_with("usb") { "host=0951:1666" } else { "0000:01:00.0" });
     }
     config
 }
@@ -263,20 +247,10 @@ fn add_further_settings_to_config(config: &mut Value, guest: &SimGuest, version:
     }
 }
 
-fn lxc_config(id: GuestId, guest: &SimGuest, volumes: Vec<String>) -> Value {
-    let mut config = json!({
+fn lxc_config(id: GuestId, guest: &SimGuest) -> Value {
+    json!({
         "hostname": guest.name, "memory": guest.memory >> 20, "cores": guest.cpus, "swap": 0,
         "arch": "amd64", "ostype": "debian", "unprivileged": 1,
         "net0": format!("name=eth0,{},hwaddr={}", guest.network_card_options(), guest_mac(id, guest.kind).to_uppercase()),
-    });
-    let mut volumes = volumes.into_iter();
-    config["rootfs"] = json!(volumes.next());
-    for (number, volume) in volumes.enumerate() {
-        config[format!("mp{}", number + 10)] = json!(format!("{volume},mp=/srv/{number}"));
-    }
-    for device in &guest.devices {
-        let key = device.split_whitespace().next().unwrap_or(device);
-        config[key] = json!(if key.starts_with("mp") { "/mnt/host,mp=/mnt/host" } else { "/dev/ttyUSB0" });
-    }
-    config
+    })
 }

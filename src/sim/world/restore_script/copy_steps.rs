@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::faults::{SimBackupSetting, SimGuestAgent};
 use super::{RunningJob, StepProgress, StepResult, fail_command};
+use crate::world::backup_content::SimBackupContent;
 use crate::world::{SimCluster, SimGuest, SimRunState};
 
 pub const COPY_TAG: &str = "pitlane-restore-test";
@@ -77,10 +78,13 @@ impl SimCluster {
             return Ok(StepProgress::Running);
         }
         self.end_transfer(job, copy)?;
-        let Some(guest) = self.copy_from_backup(original, copy, &node, storage) else {
+        let content = job.backup.as_ref().and_then(|backup| self.backup_content(original, backup.at));
+        let Some(guest) = content.and_then(|content| self.copy_from_backup(original, content, copy, &node, storage))
+        else {
             return fail_command(format!("the backup of {original} is gone"));
         };
         let bytes = guest.test_copy.as_ref().and_then(|copy| copy.space.as_ref()).map_or(0, |(_, bytes)| *bytes);
+        self.record_space_demand(copy, &node, storage, bytes);
         self.change_free_space(&node, storage, |free| free.saturating_sub(bytes));
         self.guests.insert(copy, guest);
         self.record_restore(&job.request);
@@ -88,8 +92,15 @@ impl SimCluster {
         Ok(StepProgress::Done)
     }
 
-    fn copy_from_backup(&self, id: GuestId, copy: GuestId, node: &NodeName, storage: &str) -> Option<SimGuest> {
-        let original = self.guest_in_backups(id)?.clone();
+    fn copy_from_backup(
+        &self,
+        id: GuestId,
+        content: SimBackupContent,
+        copy: GuestId,
+        node: &NodeName,
+        storage: &str,
+    ) -> Option<SimGuest> {
+        let original = content.guest;
         let mut settings = self.restore_script.faults.faults_of_guest(id).in_backup;
         let has_device = !original.devices.is_empty() || !original.hardware.mapped.is_empty();
         let inherited = [
@@ -100,7 +111,7 @@ impl SimCluster {
             (SimBackupSetting::Protection, original.volumes.protected),
         ];
         settings.extend(inherited.into_iter().filter(|(_, has)| *has).map(|(setting, _)| setting));
-        let bytes = self.guest_setup(id, &original).backup_bytes();
+        let bytes = content.setup.backup_bytes();
         let is_shared = self.nodes.get(node)?.storages.get(storage)?.shared;
         Some(SimGuest {
             node: node.clone(),

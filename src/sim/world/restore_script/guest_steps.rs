@@ -105,8 +105,8 @@ impl SimCluster {
             return Ok(StepProgress::Running);
         }
         self.end_transfer(job, id)?;
-        if !programs::restore_guest(self, id, &node, storage) {
-            return fail_command(format!("the cloud-init drive of {id} already exists on {storage}"));
+        if !job.backup.as_ref().is_some_and(|backup| self.restore_guest(id, backup.at, &node, storage)) {
+            return fail_command(format!("the cloud-init drive of {id} already exists on {storage}, or it is full"));
         }
         self.set_lock(id, None);
         self.withhold_start_at_boot(job);
@@ -241,13 +241,12 @@ impl SimCluster {
         // The disks of the parked file are still on the original node.
         let parked = self.restore_script.parked_files.iter().filter(|file| file.guest == id && &file.config.node == to);
         let mut taken: BTreeSet<String> = parked.flat_map(|file| file.config.local_disks.keys().cloned()).collect();
-        if let Some(guest) = self.guests.get_mut(&id) {
-            for (volume, bytes) in std::mem::take(&mut guest.local_disks) {
-                let volume = free_volume_name(map_storage(volume, storages), &taken);
-                taken.insert(volume.clone());
-                guest.local_disks.insert(volume, bytes);
-            }
+        let mut disks = self.disks_of_guest(id);
+        for disk in disks.iter_mut().filter(|disk| !self.is_shared_storage(disk.config.storage_name())) {
+            disk.config.volume = free_volume_name(map_storage(disk.config.volume.clone(), storages), &taken);
+            taken.insert(disk.config.volume.clone());
         }
+        self.set_guest_disks(id, disks);
         self.restore_script.marks.entry(id).and_modify(|mark| mark.has_returned = true);
         job.migration = None;
         job.log_change(format!("migrated to {to}"));

@@ -205,7 +205,7 @@ impl SimCluster {
         self.refuse_if(self.parked_file_index(id, node, suffix).is_some(), RestoreRefusal::WouldOverwrite, || {
             format!("{id}.conf.parked-{suffix} exists on {node}")
         })?;
-        // Later attempts restore the same backup, so the simulation keeps the first configuration as its content.
+        // The first parked configuration names the old volumes, also during later attempts.
         let first_parked = self.parked.get(&id).filter(|_| mark.was_parked).cloned();
         mark.was_parked |= !self.config_in_directory(id, node)?.is_empty_shell;
         self.take_guest(job, node, mark)?;

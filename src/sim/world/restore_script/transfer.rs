@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{GuestBackup, GuestKind};
 use pitlane_model::recovery::{BackupSearch, RestoreRefusal};
-use pitlane_model::time::age_at;
+use pitlane_model::time::{Time, age_at};
 use serde::{Deserialize, Serialize};
 
 use super::{RunningJob, StepFailure, StepResult, fail_command};
@@ -19,6 +19,8 @@ const DAMAGE_AT_PERCENT: u8 = 50;
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct ChosenBackup {
+    #[serde(default)]
+    pub at: Time,
     storage: String,
     bytes: u64,
     /// The percentage at which a restore fails, and why.
@@ -44,8 +46,8 @@ impl Transfer {
 }
 
 impl SimCluster {
-    /// The configuration that the guest's backups hold.
-    pub(super) fn guest_in_backups(&self, id: GuestId) -> Option<&SimGuest> {
+    /// The configuration that a backup would hold if it were made now.
+    pub(in crate::world) fn guest_in_backups(&self, id: GuestId) -> Option<&SimGuest> {
         self.guests.get(&id).filter(|guest| !guest.is_empty_shell).or(self.parked.get(&id))
     }
 
@@ -74,21 +76,18 @@ impl SimCluster {
         } else {
             None
         };
-        job.backup = Some(ChosenBackup { storage: storage.clone(), bytes: found.bytes, defect });
+        job.backup = Some(ChosenBackup { at: found.at, storage: storage.clone(), bytes: found.bytes, defect });
         job.status.backup = Some(found.volume);
         Ok(())
     }
 
-    /// Whether the backup's configuration has one of the identifiers. A backup that is older than a guest with a reused
-    /// ID is its predecessor's.
+    /// Whether the backup's configuration has one of the identifiers.
     fn has_identifier(&self, backup: &GuestBackup, search: &BackupSearch) -> bool {
-        let Some(guest) = self.guest_in_backups(backup.guest) else { return false };
-        let origin = self.backups.origins.get(&backup.guest).copied().unwrap_or_default();
-        let is_inherited = origin.predecessors > 0 && Some(backup.at) < origin.ctime.or(guest.started);
-        let identity = self.guest_identity(backup.guest, guest);
+        let Some(content) = self.backup_content(backup.guest, backup.at) else { return false };
+        let identity = content.setup.identity;
         let mut own = identity.uuid.iter().chain(&identity.macs);
         search.identifiers.is_empty()
-            || !is_inherited && own.any(|own| search.identifiers.iter().any(|wanted| wanted.eq_ignore_ascii_case(own)))
+            || own.any(|own| search.identifiers.iter().any(|wanted| wanted.eq_ignore_ascii_case(own)))
     }
 
     /// Begins a restore. As in Proxmox, an empty and locked guest holds the ID from the start.
@@ -105,6 +104,7 @@ impl SimCluster {
         };
         if let Some(free) = status.free.filter(|free| *free < backup.bytes) {
             backup.defect = Some((percent_of(free, backup.bytes), "no space left on device".to_owned()));
+            self.record_space_demand(id, node, storage, backup.bytes);
         }
         if let Some(percent) = self.restore_script.faults.take_restore_failure(job.request.guest) {
             backup.defect = Some((percent, "connection reset by peer".to_owned()));
@@ -161,7 +161,7 @@ impl SimCluster {
     }
 
     /// Changes the free space of a storage, on every node if it is shared.
-    pub(super) fn change_free_space(&mut self, node: &NodeName, storage: &str, change: impl Fn(u64) -> u64) {
+    pub(in crate::world) fn change_free_space(&mut self, node: &NodeName, storage: &str, change: impl Fn(u64) -> u64) {
         for (name, member) in &mut self.nodes {
             if let Some(status) = member.storages.get_mut(storage).filter(|status| status.shared || name == node) {
                 status.free = status.free.map(&change);
