@@ -6,6 +6,7 @@
 //! - `restore answer-lost [N]`, `restore call-lost [N]`: the next calls get no answer, or never arrive.
 //! - `restore rate pbs 100`: MiB/s for all restores from that storage together; the default is 200.
 //! - `restore 101 fails-at 40 [times N]`, `restore 101 start-fails [times N]`, `restore 101 ignores-stop`.
+//! - `restore 101 error-is TEXT`: what the restores of `fails-at` report.
 //! - `restore 101 boots-in 90s`; the default is 20 s. Also `no-agent` and `silent-agent`.
 //! - `restore 101 backup-has extra-card`; also `card-without-bridge`, `hookscript`, `args`, `device`, `shared-folder`,
 //!   `protection`, `raw-mount` and `template`.
@@ -91,6 +92,7 @@ fn add_guest_fault(world: &mut SimCluster, guest: GuestId, words: &[&str]) -> Re
         ["fails-at", percent, count @ ..] => {
             faults.restores_fail_at = vec![parse_number(percent)?.min(100) as u8; parse_count(count)? as usize];
         }
+        ["error-is", error @ ..] => faults.restore_error = Some(error.join(" ")),
         ["start-fails", count @ ..] => faults.failing_starts = parse_count(count)?,
         ["ignores-stop"] => faults.ignores_stop = true,
         ["boots-in", span] => {

@@ -165,6 +165,19 @@ fn a_guest_that_takes_the_last_room_turns_a_card_of_another_node_red_at_once() {
     );
 }
 
+#[test]
+fn the_listed_size_counts_for_a_backup_that_has_not_been_read() {
+    let mut cluster = TestCluster::new(2, 64, 100);
+    let mut guest = backed_up_guest(1, &node_name(1), "tank");
+    guest.descriptions.clear();
+    for (listed_gib, fits) in [(90, true), (110, false)] {
+        guest.backups[0].backup.bytes = listed_gib * GIB;
+        cluster.add_guest(guest.clone());
+        let cards = cluster.update_cache_and_assert_correct("");
+        assert_eq!(cards[0].kinds.contains(&FindingKind::NoWayBack), !fits, "{listed_gib} GiB");
+    }
+}
+
 fn random_guest(id: u32, node_count: u32, rng: &mut StdRng) -> GuestRecoveryInfo {
     let storage = |rng: &mut StdRng| DISK_STORAGES[rng.random_range(0..DISK_STORAGES.len())].0;
     let mut guest = backed_up_guest(id, &node_name(rng.random_range(1..=node_count)), storage(rng));

@@ -25,6 +25,8 @@ pub struct SimRestoreFaults {
 pub struct SimGuestRestoreFaults {
     /// The percentage at which each of the next restores fails.
     pub restores_fail_at: Vec<u8>,
+    /// What those restores report. `None` is a damaged backup.
+    pub restore_error: Option<String>,
     /// How many more starts of the guest or its copy fail.
     pub failing_starts: u32,
     /// The guest hangs on its disks, and a stop has no effect.
@@ -77,6 +79,11 @@ impl SimRestoreFaults {
     pub(super) fn take_restore_failure(&mut self, guest: GuestId) -> Option<u8> {
         let planned = &mut self.guests.get_mut(&guest)?.restores_fail_at;
         (!planned.is_empty()).then(|| planned.remove(0))
+    }
+
+    pub(super) fn restore_error_of(&self, guest: GuestId) -> String {
+        let error = self.guests.get(&guest).and_then(|faults| faults.restore_error.as_deref());
+        error.unwrap_or("blob too small (0 bytes)").to_owned()
     }
 
     pub(super) fn take_start_failure(&mut self, guest: GuestId) -> bool {

@@ -107,7 +107,7 @@ impl SimCluster {
             self.record_space_demand(id, node, storage, backup.bytes);
         }
         if let Some(percent) = self.restore_script.faults.take_restore_failure(job.request.guest) {
-            backup.defect = Some((percent, "connection reset by peer".to_owned()));
+            backup.defect = Some((percent, self.restore_script.faults.restore_error_of(job.request.guest)));
         }
         let shell = SimGuest {
             name: format!("{} {id}", if kind == GuestKind::Lxc { "CT" } else { "VM" }),
