@@ -1083,6 +1083,12 @@ components:
           type: array
           description: What people wrote about the work
           items: {type: object, properties: {at: {$ref: "#/components/schemas/Time"}, text: {type: string}, by: {type: string}}}
+        outage:
+          type: object
+          description: From the failure until the last guest was back or given up
+          properties:
+            since: {$ref: "#/components/schemas/Time"}
+            until: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
         recovered: {type: array, items: {$ref: "#/components/schemas/GuestOutcome"}}
         vendor: {type: array, items: {$ref: "#/components/schemas/Line"}}
         phases:
@@ -1422,6 +1428,7 @@ components:
         state: {enum: [waits, ready, left-to-ha, under-way, no-way, done, skipped]}
         way: {type: string}
         takes: {anyOf: [{$ref: "#/components/schemas/Span"}, {type: "null"}]}
+        was_off: {type: boolean, description: "The guest did not run at the failure, and counts neither as down nor as back"}
         back_at: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
         lost: {type: string}
         notes: {type: array, items: {type: string}}
@@ -1727,6 +1734,7 @@ components:
         text: {type: string}
         ends: {type: [string, "null"], format: date-time}
         next: {type: [string, "null"], format: date-time}
+        began: {$ref: "#/components/schemas/Time"}
         next_by_pitlane: {type: boolean, description: pitlane itself writes the promised post}
         revised_end: {enum: [on-time, late, unknown], description: Set if the news of this post is a changed end}
         lead: {type: [string, "null"]}

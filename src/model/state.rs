@@ -62,7 +62,7 @@ pub struct StoredState {
     /// The public maintenances of the open cases and unfinished rounds.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub maintenances: Vec<PublicMaintenance>,
-    /// Their letters. Like all customer data, they are left out when the API shows a turn.
+    /// Their letters, and those of outages. Like all customer data, they are left out when the API shows a turn.
     #[serde(skip)]
     pub letters: Vec<CustomerLetter>,
     #[serde(skip)]

@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::case::{self, Case, Phase};
-use pitlane_model::customers::RoundOwnerHints;
+use pitlane_model::customers::{CustomerLetter, RoundOwnerHints};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::CaseId;
 use pitlane_model::patches::ClusterPatchState;
@@ -102,7 +102,7 @@ pub(super) fn load_state(
     let (mut upcoming_rounds, mut running_rounds): (Vec<Round>, Vec<Round>) =
         records::parse_cached_records::<Round>(round, cache)?.into_iter().partition(Round::is_upcoming);
     upcoming_rounds.sort_by_key(|round| round.date.map(|date| date.begins));
-    let state = StoredState {
+    let mut state = StoredState {
         cases: cases::parse_cases_with_drain_starts(open, cache)?.into_iter().map(|(case, _)| case).collect(),
         past: parse_closed_cases(closed, cache)?,
         earlier: parse_archived_cases(earlier)?,
@@ -128,8 +128,22 @@ pub(super) fn load_state(
         patches: records::parse_records(recovery)?.pop().unwrap_or_default(),
         vendors: records::parse_records(records)?,
     };
+    add_letters_of_closed_outage_cases(tx, &mut state)?;
     cache.remove_unused();
     Ok((state, meta))
+}
+
+/// An outage can outlast its case, and its next letter depends on the earlier ones.
+fn add_letters_of_closed_outage_cases(tx: &mut dyn SqlTransaction, state: &mut StoredState) -> Result<(), StoreError> {
+    let begun = state.outages.iter().filter(|outage| outage.response.was_begun());
+    let mut closed: BTreeSet<CaseId> = begun.filter_map(|outage| outage.case).collect();
+    closed.retain(|id| state.cases.iter().all(|open| open.id != *id));
+    for case in closed {
+        for document in records::load_documents(tx, CustomerLetter::KIND, &RecordFilter::OfCase(case))? {
+            state.letters.push(from_json::<CustomerLetter>("a letter", &document)?);
+        }
+    }
+    Ok(())
 }
 
 /// Lists open cases before closed ones, newest first within each group.

@@ -69,9 +69,12 @@ answer.expired: Dieser Link ist ungültig oder abgelaufen
 letter.title.outage: Server von Ihnen sind ausgefallen
 letter.title.outage_update: Neues zu Ihren Servern
 letter.title.recovered: Ausfall Ihrer Server; die Wiederherstellung ist beendet
+letter.title.still_down: Ein Server von Ihnen ist weiterhin ausgefallen
 letter.intro.outage: Eine Maschine, auf der Server von Ihnen laufen, ist ausgefallen. Wir stellen die Server wieder her und bitten um Entschuldigung.
 letter.intro.outage_update: Wir stellen Ihre Server noch wieder her. Das ist der Stand.
 letter.intro.recovered: Eine Maschine, auf der Server von Ihnen liefen, ist ausgefallen. Wir bitten um Entschuldigung. Den Zeitraum des Ausfalls finden Sie unten. Wir haben die Wiederherstellung beendet. Bitte prüfen Sie Ihre Server und deren neueste Daten.
+letter.intro.still_down: Eine Maschine, auf der Server von Ihnen liefen, ist ausgefallen. Wir bitten um Entschuldigung. Wir haben nicht alle Server wiederhergestellt. Unten steht, welche weiterhin ausgefallen sind.
+letter.since: seit {begins}
 letter.outage.down: Ausgefallen.
 letter.outage.back: Läuft wieder.
 letter.outage.left: Weiterhin ausgefallen. Bitte melden Sie sich bei uns.

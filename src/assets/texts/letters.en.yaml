@@ -69,9 +69,12 @@ answer.expired: This link is not valid, or has expired
 letter.title.outage: Servers of yours are down
 letter.title.outage_update: News about your servers
 letter.title.recovered: Servers of yours were down; the recovery is over
+letter.title.still_down: A server of yours is still down
 letter.intro.outage: A host that runs some of your servers has failed. We are bringing them back, and we are sorry.
 letter.intro.outage_update: We are still bringing your servers back. This is the current status.
 letter.intro.recovered: A host that ran some of your servers failed, and we are sorry. The time of the outage is given below. We have finished the recovery. Please check your servers and their newest data.
+letter.intro.still_down: A host that ran some of your servers failed, and we are sorry. We have not brought all of them back. The list below says which are still down.
+letter.since: since {begins}
 letter.outage.down: Down.
 letter.outage.back: Runs again.
 letter.outage.left: Still down. Please contact us.

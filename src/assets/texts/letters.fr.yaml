@@ -69,9 +69,12 @@ answer.expired: Ce lien n’est pas valable ou a expiré
 letter.title.outage: Certains de vos serveurs sont en panne
 letter.title.outage_update: Des nouvelles de vos serveurs
 letter.title.recovered: Panne de vos serveurs, la remise en service est terminée
+letter.title.still_down: Un de vos serveurs est toujours en panne
 letter.intro.outage: Une machine qui héberge certains de vos serveurs est tombée en panne. Nous les remettons en service et vous prions de nous excuser.
 letter.intro.outage_update: La remise en service de vos serveurs se poursuit. Voici où nous en sommes.
 letter.intro.recovered: Une machine qui hébergeait certains de vos serveurs est tombée en panne, et nous vous prions de nous en excuser. La période de la panne est indiquée ci-dessous. Nous avons terminé la remise en service. Veuillez vérifier vos serveurs et leurs données les plus récentes.
+letter.intro.still_down: Une machine qui hébergeait certains de vos serveurs est tombée en panne, et nous vous prions de nous en excuser. Nous ne les avons pas tous remis en service. La liste ci-dessous indique ceux qui sont toujours en panne.
+letter.since: depuis le {begins}
 letter.outage.down: En panne.
 letter.outage.back: De nouveau en service.
 letter.outage.left: Toujours en panne. Veuillez nous contacter.

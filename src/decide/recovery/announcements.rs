@@ -42,11 +42,7 @@ pub(crate) fn announce_outage(
     decision: &mut TurnDecision,
 ) {
     let view = facts.view;
-    if !outage.response.was_begun()
-        || !view.rules.public
-        || view.rules.mode == AutomationMode::Observe
-        || outage.over_at.is_some_and(|at| at != view.now)
-    {
+    if !outage.response.was_begun() || !view.rules.public || view.rules.mode == AutomationMode::Observe {
         return;
     }
     let recovery_times = recovery_forecast_for_customers(outage, earlier_outages, facts);
@@ -55,7 +51,7 @@ pub(crate) fn announce_outage(
     }
     let Some(case) = outage.case.filter(|_| view.rules.customers.is_some()) else { return };
     let mut owners = BTreeMap::<_, Vec<_>>::new();
-    for restore in outage.lines.iter().filter(|restore| restore.recovery_info.runs) {
+    for restore in outage.guests_that_ran() {
         restore.recovery_info.owner.iter().for_each(|owner| owners.entry(owner).or_default().push(restore));
     }
     owners.retain(|_, restores| {
@@ -129,6 +125,24 @@ fn new_end_time_to_announce(
     (!holds).then(|| (eta, time_after(estimate.unwrap_or(now), MARGIN * (1 << alike.min(6)))))
 }
 
+pub(super) fn has_skipped_guest_down(outage: &Outage, view: &DecisionView) -> bool {
+    let cluster = view.ensure_guests_visible().and(view.cluster()).if_known("no guest counts as deleted");
+    !outage.existing_skipped_guests(cluster).is_empty()
+}
+
+/// Whether an outage that is over needs another post after the incident's `posts`, which are sorted oldest first.
+fn needs_final_post(outage: &Outage, posts: &[&StatusPost], view: &DecisionView) -> bool {
+    let has_just_ended = outage.over_at == Some(view.now);
+    let Some(last) = posts.last() else { return has_just_ended };
+    if has_skipped_guest_down(outage, view) {
+        // An operator decides whether the incident ends. This post withdraws pitlane's estimate and its next update.
+        return last.is_open() && last.next_by_pitlane;
+    }
+    // Later, only the deletion of a skipped guest resolves it, and not against an operator who has reopened it.
+    let was_left_open = outage.skipped_guests().next().is_some() && posts.iter().all(|post| post.is_open());
+    last.is_open() && (has_just_ended || was_left_open)
+}
+
 /// Posts an update to the status page. The title, services and next update time that an operator entered are kept, and
 /// an incident that an operator resolved stays resolved.
 fn post_status_update(
@@ -142,9 +156,12 @@ fn post_status_update(
     let incident = id(0);
     let now = view.now;
     let over = outage.over_at.is_some();
-    let last = view.seen.posts.iter().filter(|post| post.incident == incident).max_by_key(|post| post.order);
+    let is_resolved = over && !has_skipped_guest_down(outage, view);
+    let mut posts: Vec<&StatusPost> = view.seen.posts.iter().filter(|post| post.incident == incident).collect();
+    posts.sort_by_key(|post| post.order);
+    let last = posts.last().copied();
     let announcement = if over {
-        Some((EtaStatus::Unknown, now))
+        needs_final_post(outage, &posts, view).then_some((EtaStatus::Unknown, now))
     } else {
         // With no guest down, the outage is open because one may run twice, and nobody knows for how long.
         let has_guest_down = outage.guests_still_down().next().is_some();
@@ -155,19 +172,22 @@ fn post_status_update(
         return;
     };
     let (say, revised_end) = match (outage.posted.last(), eta) {
-        _ if over => (Some(Sentence::Resolved), None),
+        _ if is_resolved => (Some(Sentence::Resolved), None),
         (None, _) => (Some(Sentence::Found), None),
         (Some((EtaStatus::Unknown, _)), EtaStatus::Unknown) => (Some(Sentence::NoNews), None),
         (Some(_), eta) => (None, Some(eta)),
     };
     let promised_by_person =
         last.filter(|last| !last.next_by_pitlane).and_then(|last| last.next).filter(|by| *by > now);
+    // When `ends` has come, `new_end_time_to_announce` asks for another post.
+    let promised_by_pitlane = (!over).then_some(ends);
     let post = StatusPost {
         id: id(outage.posted.len()),
         at: now,
+        began: Some(outage.since),
         order: last.map_or(now, |last| now.max(time_after(last.order, Duration::from_millis(1)))),
         title: last.and_then(|last| last.title.clone()),
-        progress: if over { Progress::Resolved } else { Progress::Identified },
+        progress: if is_resolved { Progress::Resolved } else { Progress::Identified },
         impact: last.map_or(Impact::Partial, |last| last.impact),
         services: last
             .map_or_else(|| Vec::from_iter(view.rules.recovery.service.clone()), |last| last.services.clone()),
@@ -175,8 +195,7 @@ fn post_status_update(
         revised_end,
         text: String::new(),
         ends: (eta != EtaStatus::Unknown).then_some(ends),
-        // When `ends` has come, `new_end_time_to_announce` asks for another post.
-        next: (!over).then_some(promised_by_person.unwrap_or(ends)),
+        next: if is_resolved { None } else { promised_by_person.or(promised_by_pitlane) },
         next_by_pitlane: !over && promised_by_person.is_none(),
         lead: None,
         corrects: None,
@@ -200,9 +219,12 @@ fn next_outage_letter(
         .flat_map(|correspondence| &correspondence.letters)
         .filter(|letter| letter.occasion.is_about_outage() && letter.update.begins == outage.since);
     let said: Vec<_> = of_outage.clone().map(|letter| (letter.update.eta, letter.update.ends)).collect();
+    if said.is_empty() && outage.over_at.is_some_and(|at| at != view.now) {
+        return None;
+    }
     let (occasion, stage, (eta, ends)) =
         match restores.iter().try_fold(Time::MIN, |last, restore| Some(last.max(restore.progress.ended_at()?))) {
-            Some(_) if of_outage.next_back().is_some_and(|last| last.occasion == LetterOccasion::Recovered) => {
+            Some(_) if of_outage.next_back().is_some_and(|last| has_announced_end(last, restores)) => {
                 return None;
             }
             Some(ended) => (LetterOccasion::Recovered, MaintenanceStage::Done, (EtaStatus::OnTime, ended)),
@@ -249,6 +271,15 @@ fn next_outage_letter(
             ..LetterDelivery::default()
         },
     })
+}
+
+/// Whether the letter reports the end of the recovery, and is still right about which guests are back.
+fn has_announced_end(letter: &CustomerLetter, restores: &[&GuestRestore]) -> bool {
+    letter.occasion == LetterOccasion::Recovered
+        && restores.iter().all(|restore| {
+            let told = letter.guests.get(&restore.recovery_info.guest);
+            told.is_some_and(|told| (told.harm == GuestHarm::Nothing) == restore.recovered_at().is_some())
+        })
 }
 
 /// Whether the guests already run and only await confirmation, or are expected back shortly and before the `promised`

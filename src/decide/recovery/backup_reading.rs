@@ -98,6 +98,7 @@ pub(crate) fn waiting_for_backups_view(
         name: restore.recovery_info.name.clone(),
         owner: restore.recovery_info.owner.clone(),
         state: GuestRestoreState::Waits,
+        was_off: !restore.recovery_info.runs,
         way: "its recovery depends on its backups".to_owned(),
         takes: None,
         back_at: None,

@@ -31,6 +31,7 @@ mod node_answers;
 mod node_loss;
 mod node_loss_texts;
 pub(super) mod notices;
+mod outage_record;
 mod outages;
 mod owners;
 mod ownership;

@@ -167,6 +167,16 @@ pub(crate) fn add_outage_notice(
                 format!("give the order again, or use the server's BMC or button; see {plan}"),
             ),
         },
+        JournalEvent::Recovery(RecoveryEvent::OutageOver { .. })
+            if !outage.posted.is_empty() && super::announcements::has_skipped_guest_down(outage, view) =>
+        {
+            (
+                Tell,
+                OVER_SUBJECT,
+                "does not resolve the incident on the status page while a skipped guest is down.".to_owned(),
+                format!("resolve it yourself if nobody waits for that guest, and read the failback steps: {plan}"),
+            )
+        }
         JournalEvent::Recovery(RecoveryEvent::OutageOver { .. }) => (
             Tell,
             OVER_SUBJECT,

@@ -19,7 +19,10 @@ use super::capacity::RecoveryCapacity;
 use super::catalog::inactive_storages;
 use super::facts::RecoveryFacts;
 use super::rebooted_nodes::{add_outages_of_rebooted_nodes, has_unstarted_guest, rebooted_nodes_with_guests_down};
-use super::{announcements, backup_reading, execution, failback, notices, owners, plan, power_off_evidence, progress};
+use super::{
+    announcements, backup_reading, execution, failback, notices, outage_record, owners, plan, power_off_evidence,
+    progress,
+};
 use crate::gate::ClearedActions;
 use crate::reading::{ConversionResult, LastReading};
 use crate::turn::CaseContext;
@@ -87,7 +90,7 @@ impl<'a> OutageTracker<'a> {
                     outages.push(Outage::new(node.clone(), view.now.checked_sub(unnoticed).or_fallback(view.now)));
                 }
             }
-            for outage in outages.iter_mut().filter(|outage| !outage.only_failback_remains()) {
+            for outage in &mut outages {
                 progress::update_outage(outage, cluster, facts, decision);
             }
             outages.iter_mut().for_each(|outage| backup_reading::update_wait_for_backup_lists(outage, facts));
@@ -118,8 +121,8 @@ impl<'a> OutageTracker<'a> {
                 context.case.node == outage.node
                     && (context.case.is_holding_node() || outage.case == Some(context.case.id))
             });
-            outage.case = context.as_ref().map(|context| context.case.id);
             if let Some(context) = context {
+                outage_record::link_case(outage, context.case.id);
                 context.down_guests = outage
                     .is_cause_present()
                     .then(|| outage.guests_still_down().map(|restore| restore.recovery_info.guest).collect());
@@ -159,6 +162,8 @@ impl<'a> OutageTracker<'a> {
             if outage.is_cause_present() {
                 update_outage_plan(outage, &mut capacity, facts);
             }
+            outage_record::give_up_deleted_guests(outage, self.view);
+            outage_record::journal_guests_moved_back(outage, cluster, self.view, decision);
             journal_outage_changes(outage, facts, decision);
             for restore in outage.lines.iter().filter(|restore| {
                 outage.is_reported_or_in_recovery()
@@ -174,7 +179,6 @@ impl<'a> OutageTracker<'a> {
             failback::automatic::advance_failback(outage, actions, facts, decision);
         }
         failback::stopped_guests::report_guests_left_stopped(&mut self.outages, cluster, facts, decision);
-        self.outages.retain(|outage| !is_outage_finished(outage, cluster, facts));
     }
 
     pub(crate) fn has_running_power_order(&self) -> bool {
@@ -189,6 +193,13 @@ impl<'a> OutageTracker<'a> {
                 let (earlier, rest) = self.outages.split_at_mut(n);
                 announcements::announce_outage(&mut rest[0], earlier, facts, decision);
             }
+            // If unknown, the stored outages stay as they are.
+            if let Ok(cluster) = self.view.ensure_guests_visible().and(self.view.cluster()) {
+                self.outages.retain(|outage| !is_outage_finished(outage, cluster, facts));
+            }
+        }
+        for outage in &mut self.outages {
+            outage_record::link_closed_case(outage, self.view);
         }
         for outage in self.outages.iter().filter(|outage| outage.response.was_begun()) {
             let unowned = owners::unowned_guests(outage, self.view);
@@ -312,25 +323,24 @@ fn track_outage_end(outage: &mut Outage, facts: &RecoveryFacts, decision: &mut T
     }
     if outage.guests_still_down().next().is_some() {
         outage.over_at = None;
-    } else if outage.over_at.is_none() && !super::never_off::may_guest_run_twice(&node, view) {
+    } else if outage_record::needs_end_entry(outage, view) {
         outage.over_at = Some(view.now);
-        let ran = outage.lines.iter().filter(|restore| restore.recovery_info.runs);
-        let guests = ran
+        let guests = outage
+            .guests_that_ran()
             .map(|restore| restore.to_outcome(outage.since, facts.rules.promised_recovery_time(&restore.recovery_info)))
             .collect();
         record_outage_event(outage, JournalEvent::Recovery(RecoveryEvent::OutageOver { node, guests }), view, decision);
     }
 }
 
-/// Whether the outage can be deleted. That is never so in the turn in which it ends, because that turn publishes its
-/// last announcement.
+/// Whether the outage can be deleted. That is never so in the turn in which it ends.
 fn is_outage_finished(outage: &Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) -> bool {
     let now = facts.view.now;
-    let home = |returned| {
-        outage.response.is_closed()
-            || age_at(now, returned) >= MAX_FAILBACK_TIME
-            || failback::failback_advice(outage, cluster, facts).is_empty()
-    };
+    // A skipped guest may still be started, which its owner, the status page and the report have to learn.
+    let awaits_guest = outage.response.was_begun() && !outage.existing_skipped_guests(Some(cluster)).is_empty();
+    let is_failback_over =
+        || outage.response.is_closed() || failback::failback_advice(outage, cluster, facts).is_empty();
+    let home = |returned| age_at(now, returned) >= MAX_FAILBACK_TIME || (!awaits_guest && is_failback_over());
     outage.over_at.is_some_and(|at| at != now)
         && !outage.has_running_power_order()
         && !outage.has_unfinished_changes()

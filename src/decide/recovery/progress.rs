@@ -13,6 +13,7 @@ use pitlane_model::recovery::{
     DataState, GuestRecoveryInfo, GuestRestore, NodeAvailability, Outage, RestoreMethod, RestoreProgress, RestoreResult,
 };
 use pitlane_model::state::TurnDecision;
+use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::time::{Period, Time, age_at};
 
 use super::catalog::inactive_storages;
@@ -37,28 +38,50 @@ pub(crate) fn update_outage(
     decision: &mut TurnDecision,
 ) {
     let now = facts.view.now;
-    let unseen = age_at(now, outage.seen_at);
-    if unseen > MAX_OBSERVATION_GAP {
-        outage.availability.restart_offline_period(now);
+    let is_current = !outage.only_failback_remains();
+    if is_current {
+        record_observation_time(outage, now);
+        update_outage_cause(outage, cluster, facts);
     }
-    if unseen > MAX_OBSERVATION_GAP / 5 {
-        outage.seen_at = now;
-    }
-    update_outage_cause(outage, cluster, facts);
     for n in 0..outage.lines.len() {
         let hit = outage.affects_guest(&outage.lines[n].recovery_info);
         let restore = &mut outage.lines[n];
-        let Some(row) = update_progress_returning_recovered_guest(restore, hit, cluster, facts) else { continue };
+        let was_off = !restore.recovery_info.runs;
+        let is_skipped = !was_off && restore.progress.result() == Some(RestoreResult::Skipped);
+        let recovered = if is_skipped {
+            track_skipped_guest(restore, hit, cluster, facts)
+        } else if is_current {
+            update_progress_returning_recovered_guest(restore, hit, cluster, facts)
+        } else {
+            None
+        };
+        let Some(row) = recovered else { continue };
         let guest = restore.recovery_info.guest;
         let name = restore.recovery_info.name.clone();
         let down = Period::rounded_up_to_minutes(age_at(restore.recovered_at().unwrap_or(now), outage.since));
-        let what = JournalEvent::Recovery(RecoveryEvent::GuestRecovered { guest, name, node: row.node.clone(), down });
+        let what = JournalEvent::Recovery(RecoveryEvent::GuestRecovered {
+            guest,
+            name,
+            node: row.node.clone(),
+            down,
+            was_off,
+        });
         decision.notes.extend(outage.response.is_reported().then_some(JournalEntry {
             at: now,
             case: outage.case,
             what,
         }));
         update_restore_estimates(outage, n, facts);
+    }
+}
+
+fn record_observation_time(outage: &mut Outage, now: Time) {
+    let unseen = age_at(now, outage.seen_at);
+    if unseen > MAX_OBSERVATION_GAP {
+        outage.availability.restart_offline_period(now);
+    }
+    if unseen > MAX_OBSERVATION_GAP / 5 {
+        outage.seen_at = now;
     }
 }
 
@@ -174,6 +197,31 @@ fn reverse_replication_after_migration(saved: &mut GuestRecoveryInfo, present_no
     for job in saved.replicas.iter_mut().filter(|job| job.target.as_ref() == Some(present_node)) {
         job.target = Some(saved.node.clone());
     }
+}
+
+/// A skipped guest stays skipped until it counts as recovered by the same rule as any other. In that turn, this returns
+/// the guest as Proxmox lists it.
+fn track_skipped_guest<'c>(
+    restore: &mut GuestRestore,
+    is_affected: bool,
+    cluster: &'c ClusterSnapshot,
+    facts: &RecoveryFacts,
+) -> Option<&'c Guest> {
+    let mut reopened = restore.clone();
+    reopened.progress.reopen_if_skipped();
+    let recovered = update_progress_returning_recovered_guest(&mut reopened, is_affected, cluster, facts);
+    if let RestoreProgress::Ended { running_since, .. } = &mut restore.progress {
+        *running_since = reopened.progress.running_since();
+    }
+    // The ID of a guest that was given up may have gone to a new guest.
+    let listed = recovered.filter(|listed| sanitize_name(&listed.name) == restore.recovery_info.name)?;
+    let has_moved_since = restore.progress.started_at().is_none() && reopened.progress.started_at().is_some();
+    if has_moved_since && reopened.is_from_backup() {
+        // A skipped guest has no commands, so the operator may have taken any backup.
+        reopened.restore_plan.data = DataState::Unknown;
+    }
+    *restore = reopened;
+    Some(listed)
 }
 
 /// Updates one guest's progress. In the turn that confirms the guest's recovery, it returns the guest as Proxmox lists

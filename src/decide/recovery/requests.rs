@@ -54,7 +54,7 @@ pub(crate) fn apply_recovery_request<'a>(
             let (at, context, begun) = request.begin_recovery(node, storages, contexts, next_case_id, view)?;
             context.record_event(begun);
             request.outages[at].backups_requested_at = Some(view.now);
-            Ok(request.outages[at].case)
+            Ok(Some(context.case.id))
         }
         RecoveryRequest::Approve { node, plan } => {
             let at = request.index_of_open_outage(node)?;
@@ -196,14 +196,15 @@ impl RecoveryRequestHandler<'_> {
         let at = self.declare_outage_returning_index(node, lost_storages)?;
         let outage = &mut self.outages[at];
         let context = open_or_strand_case(outage, self.by, contexts, next_case_id, view)?;
-        outage.case = Some(context.case.id);
+        super::outage_record::link_case(outage, context.case.id);
         outage.response = OutageResponse::Begun { by: self.by.clone() };
         outage.unpaged_since = None;
         let begun = JournalEvent::Recovery(RecoveryEvent::RecoveryBegun {
             node: node.clone(),
             by: self.by.clone(),
             cause: outage.describe_cause(),
-            guests: outage.lines.iter().filter(|restore| restore.recovery_info.runs).count(),
+            guests: outage.guests_that_ran().count(),
+            since: Some(outage.since),
         });
         Ok((at, context, begun))
     }

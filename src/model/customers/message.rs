@@ -6,7 +6,7 @@ use jiff::tz::TimeZone;
 
 use super::answer::AnswerLink;
 use super::directory::Customer;
-use super::letter::{CustomerLetter, GuestEffect, LetterOccasion};
+use super::letter::{CustomerLetter, GuestEffect, LetterOccasion, worst_harm};
 use crate::harm::GuestHarm;
 use crate::ids::CustomerId;
 use crate::recovery::{DataState, RecoveryLosses};
@@ -145,6 +145,9 @@ impl LetterWording<'_> {
     pub fn describe_period(&self) -> String {
         let update = &self.letter.update;
         let moment = |at| self.language.format_date_time(at, self.zone);
+        if self.ends_with_guest_down() {
+            return self.language.render_text("letter.since", &[("begins", &moment(update.begins))]);
+        }
         match update.eta {
             EtaStatus::Unknown => self
                 .language
@@ -254,9 +257,14 @@ impl LetterWording<'_> {
         self.language.render_text("letter.servers", &[]) + &lines.collect::<String>()
     }
 
+    fn ends_with_guest_down(&self) -> bool {
+        self.letter.occasion == LetterOccasion::Recovered && worst_harm(&self.letter.guests) != GuestHarm::Nothing
+    }
+
     fn occasion_translation_key(&self) -> &'static str {
         match self.letter.occasion {
             LetterOccasion::Begun if self.letter.update.emergency => "emergency",
+            _ if self.ends_with_guest_down() => "still_down",
             occasion => occasion.name(),
         }
     }

@@ -7,7 +7,7 @@ use serde::{Deserialize, Serialize};
 use crate::ids::{GuestId, NodeName, Person};
 use crate::recovery::{ExecutionEvent, FailbackEvent, GuestOutcome, RestoreTest, RestoreTestEvent, VendorEntry};
 use crate::text::words::{format_count, format_guest_ids, format_reason_as_suffix};
-use crate::time::Period;
+use crate::time::{Period, Time};
 
 /// A journal event about red cards, outages and vendors.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -32,6 +32,9 @@ pub enum RecoveryEvent {
         by: Person,
         cause: String,
         guests: usize,
+        /// When the outage began; `None` in the entries of older releases.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        since: Option<Time>,
     },
     #[serde(rename = "seen-off")]
     PowerOffAttested {
@@ -74,6 +77,9 @@ pub enum RecoveryEvent {
         name: String,
         node: NodeName,
         down: Period,
+        /// The guest did not run at the failure, and was moved without being started.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        was_off: bool,
     },
     #[serde(rename = "line-marked")]
     RestoreMarked {
@@ -136,7 +142,10 @@ impl fmt::Display for RecoveryEvent {
             Self::RebootedAfterRejoin { node } => write!(f, "{node} has rebooted, so no guest runs twice."),
             Self::Failback { progress, .. } => write!(f, "{progress}"),
             Self::RecoveryExecution { progress, .. } => write!(f, "{progress}"),
-            Self::GuestRecovered { guest, name, node, down } => {
+            Self::GuestRecovered { guest, name, node, was_off: true, .. } => {
+                write!(f, "{guest} ({name}) was off, and is now on {node}.")
+            }
+            Self::GuestRecovered { guest, name, node, down, was_off: false } => {
                 write!(f, "{guest} ({name}) is back on {node} after {down}.")
             }
             Self::RestoreMarked { guest, name, by, mark, reason } => {

@@ -1,7 +1,7 @@
 //! What an outage stores about the guests that pitlane moves back to their original node, and the journal's entries
 //! about them.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -28,6 +28,9 @@ pub struct Failback {
     /// One person alone gave the latest order.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_single_approver: bool,
+    /// The recovered guests that have been seen on their original node again, whoever moved them.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub moved_back: BTreeSet<GuestId>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

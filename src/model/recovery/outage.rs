@@ -11,6 +11,7 @@ use super::{
     PowerOrder, RecoveryLosses, RestoreMethod, RestorePlan, RestoreProgress,
 };
 use crate::ids::{CaseId, GuestId, NodeName};
+use crate::observed::ClusterSnapshot;
 use crate::record::Record;
 use crate::status_page::maintenance::EtaStatus;
 use crate::text::words::{format_count, format_list};
@@ -33,6 +34,7 @@ pub struct Outage {
     pub unpaged_since: Option<Time>,
     /// When the outage was last observed, accurate to a few minutes.
     pub seen_at: Time,
+    /// The case that holds the journal and the letters of the outage. It may be closed.
     pub case: Option<CaseId>,
     pub lines: Vec<GuestRestore>,
     /// When this outage requested a new reading of the backups. Restores that depend on backups wait for that reading.
@@ -180,16 +182,34 @@ impl Outage {
         matches!(self.response, OutageResponse::Reported | OutageResponse::Begun { .. })
     }
 
-    /// The guests that were running and are not yet recovered.
-    pub fn guests_still_down(&self) -> impl Iterator<Item = &GuestRestore> {
-        self.lines.iter().filter(|restore| restore.recovery_info.runs && restore.progress.is_open())
+    /// The guests that were running at the failure. Only they are counted as down or as back.
+    pub fn guests_that_ran(&self) -> impl Iterator<Item = &GuestRestore> {
+        self.lines.iter().filter(|restore| restore.recovery_info.runs)
     }
 
-    /// The guests that were running and were skipped, singly or by closing the recovery, while the cause remains.
+    /// The guests that were running and are not yet recovered.
+    pub fn guests_still_down(&self) -> impl Iterator<Item = &GuestRestore> {
+        self.guests_that_ran().filter(|restore| restore.progress.is_open())
+    }
+
+    /// The guests that were running, were skipped, singly or by closing the recovery, and have not run since.
+    pub fn skipped_guests(&self) -> impl Iterator<Item = &GuestRestore> {
+        self.guests_that_ran().filter(|restore| restore.progress.result() == Some(RestoreResult::Skipped))
+    }
+
+    /// The skipped guests without those that are known to be deleted.
+    pub fn existing_skipped_guests(&self, cluster: Option<&ClusterSnapshot>) -> Vec<&GuestRecoveryInfo> {
+        let existing = self.skipped_guests().filter(|restore| {
+            let is_listed = cluster.is_none_or(|cluster| cluster.guests.contains_key(&restore.recovery_info.guest));
+            is_listed || restore.execution.has_unfinished_changes()
+        });
+        existing.map(|restore| &restore.recovery_info).collect()
+    }
+
+    /// The skipped guests that cannot run, because the cause remains.
     pub fn guests_left_down(&self) -> impl Iterator<Item = GuestId> {
-        let skipped = self.lines.iter().filter(|restore| restore.progress.result() == Some(RestoreResult::Skipped));
-        let infos = skipped.map(|restore| &restore.recovery_info);
-        infos.filter(|info| info.runs && self.affects_guest(info)).map(|info| info.guest)
+        let infos = self.skipped_guests().map(|restore| &restore.recovery_info);
+        infos.filter(|info| self.affects_guest(info)).map(|info| info.guest)
     }
 
     pub fn find_restore(&self, guest: GuestId) -> Option<&GuestRestore> {
@@ -211,7 +231,11 @@ impl Outage {
     }
 
     pub fn headline(&self) -> String {
+        let skipped = self.skipped_guests().count();
         match self.guests_still_down().count() {
+            0 if skipped > 0 && !self.is_cause_present() => {
+                format!("{}: {} left out", self.describe_cause(), format_count(skipped, "guest"))
+            }
             0 => format!("{}: only the failback is left", self.describe_cause()),
             _ if self.is_back_with_guests_running() => {
                 format!("{}: pitlane checks that its guests keep running", self.describe_cause())

@@ -18,13 +18,14 @@ pub use guest_impact::GuestImpact;
 pub use list::{CaseReportList, CaseSummary};
 pub use people::WrittenNote;
 pub use post_mortem::PostMortem;
+pub use recovery::OutagePeriod;
 pub use rounds::RoundReport;
 use serde::{Deserialize, Serialize};
 
 use super::case::PhaseName;
 use super::ids::{CaseId, NodeName};
 use super::journal::{JournalEntry, JournalEvent};
-use super::recovery::GuestOutcome;
+use super::recovery::{FailbackEvent, GuestOutcome};
 use super::rounds::InPlaceUpdateEvent;
 use super::time::{Period, Time, age_at, time_after};
 use super::timeline::TimelineEntry;
@@ -33,7 +34,7 @@ use crate::journal::{
     CaseEvent, DiskEvent, DrainEvent, NoticeEvent, PersonEvent, PlanEvent, RecoveryEvent, RepairEvent, ReturnEvent,
     WorkEvent,
 };
-use crate::wait::{CheckWait, RepairWait};
+use crate::wait::{CheckWait, DrainWait, RepairWait};
 
 /// The maximum number of lines in a section of a report. Longer sections are truncated.
 pub const LINES_MAX: usize = 500;
@@ -59,6 +60,9 @@ pub struct CaseReport {
     /// The impact on each guest, longest interruption first.
     #[serde(default)]
     pub touched: Vec<GuestImpact>,
+    /// Set if guests were down because the node or its storage failed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub outage: Option<OutagePeriod>,
     /// The outcome for each guest of an outage.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub recovered: Vec<GuestOutcome>,
@@ -115,7 +119,7 @@ pub struct HeldItem {
 /// Counts of what happened to guests that customers could have noticed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GuestCounts {
-    /// Guests migrated off the node by pitlane or by HA.
+    /// Guests migrated off the node by pitlane or by HA, or back to it after an outage.
     pub moved: usize,
     /// The moved guests that were restarted.
     pub restarted: usize,
@@ -162,6 +166,7 @@ impl CaseReport {
             held: held_items::collect_held_items(entries),
             guests: count_guests(entries),
             touched: guest_impact::collect_guest_impacts(entries, end),
+            outage: recovery::outage_period(entries),
             recovered: recovery::guest_outcomes(entries),
             vendor: recovery::vendor_updates(entries),
             written: people::written_notes(entries),
@@ -265,7 +270,8 @@ fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSummary> {
     let mut all: Vec<WaitSummary> = Vec::new();
     for (n, entry) in entries.iter().enumerate() {
         let JournalEvent::Case(CaseEvent::Waits { wait }) = &entry.what else { continue };
-        let over = entries[n + 1..].iter().find(|later| is_end_of_wait(&later.what)).map_or(end, |later| later.at);
+        let over =
+            entries[n + 1..].iter().find(|later| is_end_of_wait(&later.what, wait)).map_or(end, |later| later.at);
         let reasons: Vec<&Wait> = match wait {
             Wait::Check(
                 CheckWait::Verdict { reasons }
@@ -302,7 +308,12 @@ fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSummary> {
 }
 
 /// Whether this event ends the case's current wait. Some events, such as notes, can occur while a wait continues.
-fn is_end_of_wait(event: &JournalEvent) -> bool {
+fn is_end_of_wait(event: &JournalEvent, wait: &Wait) -> bool {
+    // The whole recovery is journaled while the case waits for it.
+    if matches!(wait, Wait::Drain(DrainWait::StrandedGuests { .. } | DrainWait::StorageLost { .. })) {
+        return matches!(event, JournalEvent::Case(CaseEvent::Waits { .. } | CaseEvent::Closed { .. }))
+            || phase_started_by(event).is_some_and(|phase| phase != PhaseName::Stranded);
+    }
     !matches!(
         event,
         JournalEvent::Person(
@@ -331,6 +342,7 @@ fn count_guests(entries: &[JournalEntry]) -> GuestCounts {
     let mut counts = GuestCounts::default();
     let mut moved = std::collections::BTreeSet::new();
     let mut restarted = std::collections::BTreeSet::new();
+    let mut home = std::collections::BTreeSet::new();
     for JournalEntry { what, .. } in entries {
         match what {
             JournalEvent::Drain(DrainEvent::GuestLeaves { guest, how, .. }) if how.is_restart() => {
@@ -340,7 +352,15 @@ fn count_guests(entries: &[JournalEntry]) -> GuestCounts {
                 moved.insert(*guest);
             }
             JournalEvent::Drain(DrainEvent::ShutsDown { .. }) => counts.shut_down += 1,
-            JournalEvent::Return(ReturnEvent::GuestHome { .. } | ReturnEvent::StaysDown { .. }) => counts.home += 1,
+            JournalEvent::Return(ReturnEvent::GuestHome { guest, .. } | ReturnEvent::StaysDown { guest, .. }) => {
+                home.insert(*guest);
+            }
+            JournalEvent::Recovery(RecoveryEvent::Failback {
+                progress: FailbackEvent::Moved { guest, .. }, ..
+            }) => {
+                moved.insert(*guest);
+                home.insert(*guest);
+            }
             JournalEvent::Return(ReturnEvent::StaysAway { .. } | ReturnEvent::LeftThere { .. }) => counts.stay += 1,
             JournalEvent::Drain(DrainEvent::MoveFailed { .. }) => counts.moves_failed += 1,
             JournalEvent::Case(CaseEvent::NodeDied { aboard: on_node, .. }) => counts.aboard_when_it_died += on_node,
@@ -350,7 +370,12 @@ fn count_guests(entries: &[JournalEntry]) -> GuestCounts {
             _ => {}
         }
     }
-    GuestCounts { moved: moved.len(), restarted: restarted.len(), ..counts }
+    // The case also counts the guests that were off. The outage knows which ones ran.
+    let ran: std::collections::BTreeSet<_> = recovery::guest_outcomes(entries).iter().map(|one| one.guest).collect();
+    if !ran.is_empty() {
+        counts.aboard_when_it_died = ran.len();
+    }
+    GuestCounts { moved: moved.len(), restarted: restarted.len(), home: home.len(), ..counts }
 }
 
 /// The phase that starts with this event, if any. The start of every phase is recorded in the journal.

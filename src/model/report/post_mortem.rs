@@ -13,16 +13,16 @@ pub struct PostMortem<'a>(pub &'a CaseReport);
 impl fmt::Display for PostMortem<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let report = self.0;
-        writeln!(f, "# Post-mortem: maintenance of {} (case {})\n", report.node, report.case)?;
+        writeln!(f, "# Post-mortem: {} of {} (case {})\n", report.describe_kind(), report.node, report.case)?;
         writeln!(
             f,
             "Replace each line that begins with TO ANSWER. Ask what made sense at that time, not who is to blame.\n"
         )?;
         let ask = |f: &mut fmt::Formatter<'_>, question: &str| writeln!(f, "TO ANSWER: {question}\n");
         writeln!(f, "## In short\n")?;
-        if let Some(at) = report.opened_at {
+        if let Some(at) = report.began_at() {
             write!(f, "It began {}", format_timestamp(at))?;
-            match report.closed_at {
+            match report.ended_at() {
                 Some(at) => {
                     writeln!(f, ", and ended {}: {}.\n", format_timestamp(at), escape_markdown(&report.ending))?
                 }

@@ -285,3 +285,14 @@ fn what_people_wrote_names_its_author() {
     assert_eq!(report.written, [WrittenNote { at: test_time_at_second(5), text: "new fan".into(), by: "kim".into() }]);
     assert!(report.to_string().contains("2026-03-01T10:00:05Z kim: new fan"));
 }
+
+#[test]
+fn the_wait_for_stranded_guests_lasts_through_their_recovery() {
+    let wait = DrainWait::StrandedGuests { guests: [GuestId(7)].into() }.into();
+    let entries = [
+        journal_entry(0, CaseEvent::Waits { wait }),
+        journal_entry(0, RecoveryEvent::GuestsProvedOff { node: "pve2".into(), witness: "a person".into() }),
+        journal_entry(600, RepairEvent::HandedOver { node: "pve2".into() }),
+    ];
+    assert_eq!(summarize_waits(&entries, test_time_at_second(900))[0].took, Period::mins(10));
+}

@@ -9,8 +9,12 @@ use crate::timeline::TimelineEntry;
 
 impl fmt::Display for CaseReport {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        writeln!(f, "# Case {}: maintenance of {}\n", self.case, self.node)?;
+        writeln!(f, "# Case {}: {} of {}\n", self.case, self.describe_kind(), self.node)?;
         let at = |at: Option<crate::time::Time>| at.map_or_else(|| "-".to_owned(), format_timestamp);
+        if let Some(outage) = self.outage {
+            let end = outage.until.map(|until| format!(", and ended {}", format_timestamp(until))).unwrap_or_default();
+            writeln!(f, "The outage began {}{end}.", format_timestamp(outage.since))?;
+        }
         writeln!(f, "Opened {}, closed {}.", at(self.opened_at), at(self.closed_at))?;
         match self.ending.as_str() {
             "" => writeln!(f, "It is still open.\n")?,
@@ -80,14 +84,17 @@ impl CaseReport {
     pub(super) fn write_customer_impact(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let guests = &self.guests;
         writeln!(f, "## What customers could notice\n")?;
-        writeln!(f, "- moved to other nodes: {}, of these with a restart: {}", guests.moved, guests.restarted)?;
-        writeln!(f, "- shut down for the work: {}", guests.shut_down)?;
-        writeln!(f, "- moves that failed and were tried again: {}", guests.moves_failed)?;
+        if !self.is_outage_only() {
+            writeln!(f, "- moved to other nodes: {}, of these with a restart: {}", guests.moved, guests.restarted)?;
+            writeln!(f, "- shut down for the work: {}", guests.shut_down)?;
+            writeln!(f, "- moves that failed and were tried again: {}", guests.moves_failed)?;
+        }
         if guests.aboard_when_it_died > 0 {
             writeln!(f, "- on the node when it failed: {}", guests.aboard_when_it_died)?;
         }
-        // After an outage the operator moves the guests back, so the case has nothing to count.
-        if self.recovered.is_empty() || guests.home + guests.stay > 0 {
+        if self.is_outage_only() {
+            writeln!(f, "- moved back: {}", guests.home)?;
+        } else if self.recovered.is_empty() || guests.home + guests.stay > 0 {
             writeln!(f, "- moved back: {}, not moved back: {}", guests.home, guests.stay)?;
         }
         if !self.recovered.is_empty() {

@@ -74,6 +74,7 @@ impl PostDraft {
             incident: before.map_or(&id, |post| &post.incident).clone(),
             id,
             at: corrected.map_or(now, |post| post.at),
+            began: corrected.and_then(|post| post.began),
             order: corrected.map_or(after_the_last, |post| post.order),
             title: as_single_line_unless_empty(self.title.as_deref()).or_else(|| before?.title.clone()),
             progress: self

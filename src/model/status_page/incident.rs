@@ -14,7 +14,7 @@ pub struct StatusIncident<'a> {
 
 impl<'a> StatusIncident<'a> {
     pub(super) fn from_posts(posts: Vec<&'a StatusPost>) -> Option<Self> {
-        let began = posts.first()?.at;
+        let began = posts.iter().filter_map(|post| post.began).fold(posts.first()?.at, Time::min);
         let latest = *posts.last()?;
         Some(Self { posts, latest, began })
     }

@@ -22,6 +22,9 @@ pub struct StatusPost {
     /// The id of the incident's first post.
     pub incident: String,
     pub at: Time,
+    /// When the failure began, if pitlane has observed it. The incident counts from then.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub began: Option<Time>,
     /// The time by which posts are sorted. It is `at`, moved if necessary to just after the newest post that the author
     /// had seen. This way a wrong clock on the author's laptop cannot reorder posts.
     pub order: Time,
@@ -158,7 +161,7 @@ impl StatusPost {
     /// copy, and their IDs become file names.
     pub fn validation_errors(&self) -> Vec<String> {
         let is_id = |id: &String| id.len() == 2 * ID_BYTES && id.bytes().all(|byte| byte.is_ascii_hexdigit());
-        let mut times = [self.at, self.order].into_iter().chain(self.ends).chain(self.next);
+        let mut times = [self.at, self.order].into_iter().chain(self.ends).chain(self.next).chain(self.began);
         let mut mistakes: Vec<String> = [
             length_error("text", &self.text, TEXT_MAX),
             length_error("title", self.title.as_deref().unwrap_or_default(), NAME_MAX),

@@ -143,12 +143,14 @@ impl StatusPost {
         self.corrects.as_ref() == Some(&self.id)
     }
 
-    /// The tombstone keeps `at`, which names the history page to overwrite. Its `order` is the time of the withdrawal.
+    /// The tombstone keeps `at` and `began`, which name the history page to overwrite.
+    /// Its `order` is the time of the withdrawal.
     fn to_tombstone(&self, withdrawn_at: Time) -> Self {
         Self {
             id: self.id.clone(),
             incident: self.incident.clone(),
             at: self.at,
+            began: self.began,
             order: withdrawn_at,
             title: None,
             progress: Progress::Resolved,

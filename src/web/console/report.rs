@@ -112,12 +112,12 @@ fn render_case_report(base_path: &str, report: &CaseReport, now: Time) -> Markup
     let interruptions =
         [("restarted", guests.restarted), ("shut down", guests.shut_down), ("did not move back", guests.stay)];
     let summary = CaseSummary::from_report(report, now);
-    let began = report.opened_at.unwrap_or(now);
+    let began = report.began_at().unwrap_or(now);
     html! {
         div.rep.narrow {
             div { p.dim { (formatting::format_long_date(began)) " · node " (report.node) " · case " (report.case) }
                 h1 { (words::to_sentence(&report.why, 200)) }
-                p { @if let Some(end) = report.closed_at { "From " (formatting::render_time(now, began)) " to " (formatting::render_time(now, end)) ". " (words::to_sentence(&report.ending, 400)) "." }
+                p { @if let Some(end) = report.ended_at() { "From " (formatting::render_time(now, began)) " to " (formatting::render_time(now, end)) ". " (words::to_sentence(&report.ending, 400)) "." }
                     @else { "It began at " (formatting::render_time(now, began)) ", and is not over." } } }
             section.card { h2 { "What was done" }
                 dl.nums {

@@ -151,7 +151,7 @@ fn outcomes_of_lasting_outages(web_state: &WebState) -> Vec<(Option<Time>, Guest
     for outage in
         snapshot.state.outages.iter().filter(|outage| outage.is_reported_or_in_recovery() && outage.over_at.is_none())
     {
-        for restore in outage.lines.iter().filter(|restore| restore.recovery_info.runs) {
+        for restore in outage.guests_that_ran() {
             let promised = web_state.rules.recovery.promised_recovery_time(&restore.recovery_info);
             outcomes.push((None, restore.to_outcome(outage.since, promised)));
         }

@@ -117,7 +117,7 @@ impl<'a> OutagePage<'a> {
             NextStep::FixFailures
         } else if self.guests_for_a_person().any(is_ready) {
             NextStep::StartByHand
-        } else if self.has_guests_down() {
+        } else if self.has_guests_down() || self.open_guests().any(|line| line.execution.is_some()) {
             NextStep::Wait
         } else {
             NextStep::Failback
@@ -133,7 +133,7 @@ impl<'a> OutagePage<'a> {
     }
 
     fn has_guests_down(&self) -> bool {
-        self.open_guests().next().is_some()
+        self.open_guests().any(|line| !line.was_off)
     }
 
     fn open_guests(&self) -> impl Iterator<Item = &'a GuestRestoreView> + use<'a> {

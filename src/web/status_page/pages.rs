@@ -39,9 +39,9 @@ pub(crate) async fn show_status_page_editor(
     let base = base.as_deref();
     let (open, resolved): (Vec<_>, Vec<_>) = site.incidents().into_iter().partition(|one| one.latest.is_open());
     let title = |one: &StatusIncident| site.settings.default_wording().post_title(one.latest);
-    let situations = web_state.last_turn.borrow().node_situations();
+    let last_turn = web_state.last_turn.borrow().clone();
     let main = html! {
-        div data-live="promise" { (render_status_banner(&web_state.base_path(), site, &situations, now)) }
+        div data-live="promise" { (render_status_banner(&web_state.base_path(), site, &last_turn, now)) }
         div.cols {
             div {
                 @for one in &open { section.card { h2 { (title(one)) } (render_incident(site, one, base, now)) } }

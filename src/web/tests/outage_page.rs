@@ -26,6 +26,7 @@ fn restored_guest(id: u32, name: &str, execution: GuestExecutionView) -> GuestRe
         name: name.into(),
         owner: Some("brook".parse().expect("a customer")),
         state: GuestRestoreState::Waits,
+        was_off: false,
         way: "restore from pbs to tank on pve4".into(),
         takes: Some(Period::mins(38)),
         back_at: Some(time_after_noon(38 * 60)),
@@ -202,6 +203,20 @@ async fn when_all_guests_are_back_the_page_leads_to_the_failback() {
     let page = show(plan, Role::Operate, "").await;
     assert_says(&page, &["All guests are back", "3 of 3", "Switch pve3 on through its BMC"]);
     assert_eq!(page.matches("power-on").count(), 1);
+}
+
+#[tokio::test]
+async fn a_guest_that_was_off_is_listed_apart_and_a_skipped_one_is_late() {
+    let mut plan = running_plan(100);
+    for line in &mut plan.lines {
+        line.state = GuestRestoreState::Done;
+        line.promised = Some(Period::hours(9));
+        line.todo = None;
+    }
+    plan.lines[0].was_off = true;
+    plan.lines[1].state = GuestRestoreState::Skipped;
+    let page = show(plan, Role::Operate, "").await;
+    assert_says(&page, &["1 guest is back. 1 left out", "1 of 2", "Was off, is now on pve4", "promised 9"]);
 }
 
 #[tokio::test]

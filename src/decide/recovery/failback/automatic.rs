@@ -395,7 +395,10 @@ fn track_migration(
     outage.failback.current = None;
     match failure {
         Some(cause) if !runs_at_home => record_failure(outage, guest, &cause, facts, decision),
-        _ => record_event(outage, FailbackEvent::Moved { guest, name: guest_name(guest, outage) }, facts, decision),
+        _ => {
+            outage.failback.moved_back.insert(guest);
+            record_event(outage, FailbackEvent::Moved { guest, name: guest_name(guest, outage) }, facts, decision);
+        }
     }
 }
 

@@ -71,6 +71,7 @@ impl InstructionBuilder<'_> {
             name: recovery_info.name.clone(),
             owner: recovery_info.owner.clone(),
             state,
+            was_off: !recovery_info.runs && !is_started_anyway,
             way: if stays { format!("stays on {}", recovery_info.node) } else { restore.describe_method_used() },
             takes: way.takes.filter(|_| !stays),
             back_at: self.forecast.get(&recovery_info.guest).copied().filter(|_| !stays),

@@ -119,6 +119,9 @@ pub struct GuestRestoreView {
     pub name: String,
     pub owner: Option<CustomerId>,
     pub state: GuestRestoreState,
+    /// The guest did not run at the failure and is not started, so it counts neither as down nor as back.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub was_off: bool,
     pub way: String,
     pub takes: Option<Period>,
     /// The expected or observed time of recovery.
@@ -185,6 +188,16 @@ pub struct RestoreTestPlan {
     pub from: String,
     pub to: String,
     pub steps: Vec<RecoveryInstruction>,
+}
+
+impl RecoveryPlan {
+    pub fn guests_that_ran(&self) -> impl Iterator<Item = &GuestRestoreView> {
+        self.lines.iter().filter(|line| !line.was_off)
+    }
+
+    pub fn count_guests_back(&self) -> usize {
+        self.guests_that_ran().filter(|line| line.state == GuestRestoreState::Done).count()
+    }
 }
 
 impl RecoveryView {

@@ -43,7 +43,9 @@ impl GuestRestoreView {
     pub fn describe_times(&self) -> String {
         let open = self.state.is_open();
         let takes = self.takes.filter(|_| open).map(|takes| format!("Takes {takes}. "));
-        let back = self.back_at.map(|at| format!("Back {} {}. ", if open { "by" } else { "at" }, format_timestamp(at)));
+        let verb = if self.was_off { "Moved" } else { "Back" };
+        let back =
+            self.back_at.map(|at| format!("{verb} {} {}. ", if open { "by" } else { "at" }, format_timestamp(at)));
         format!("{}{}Lost: {}.", takes.unwrap_or_default(), back.unwrap_or_default(), self.lost)
     }
 }

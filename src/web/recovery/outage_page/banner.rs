@@ -19,7 +19,7 @@ const NAMES_SHOWN: usize = 3;
 pub(super) fn render_banner(page: &OutagePage<'_>, step: NextStep<'_>) -> Markup {
     let link = |to: &str, label: &str| html! { div.row { a.btn.main href=(to) { (label) } } };
     let node = &page.plan.node;
-    let back = count_guests_back(page);
+    let back = page.plan.count_guests_back();
     let so_far = match back {
         0 => String::new(),
         1 => "1 guest is back. ".to_owned(),
@@ -38,7 +38,7 @@ pub(super) fn render_banner(page: &OutagePage<'_>, step: NextStep<'_>) -> Markup
         NextStep::Approve(offer) => {
             let is_first = page.plan.offline && page.approval.given.is_empty();
             let known = if is_first { format!("{node} is off. ") } else { so_far };
-            let title = format!("{known}May pitlane bring {} back?", format_count(offer.guests.len(), "guest"));
+            let title = format!("{known}May pitlane {}?", describe_offered_work(page, offer));
             (StatusMark::ActionNeeded, title, render_offer(page, offer), render_approve_form(page, offer))
         }
         NextStep::Blocked(why) => {
@@ -66,7 +66,7 @@ pub(super) fn render_banner(page: &OutagePage<'_>, step: NextStep<'_>) -> Markup
             (StatusMark::Working, title, render_work_in_progress(page), html! {})
         }
         NextStep::Failback => {
-            let title = match page.plan.lines.len() - back {
+            let title = match page.plan.guests_that_ran().count() - back {
                 0 => "All guests are back".to_owned(),
                 skipped => format!("{so_far}{skipped} left out"),
             };
@@ -84,14 +84,24 @@ pub(super) fn render_banner(page: &OutagePage<'_>, step: NextStep<'_>) -> Markup
             } else {
                 link("#failback", "Go to the failback")
             };
-            (StatusMark::Good, title, text, action)
+            let mark = if back == page.plan.guests_that_ran().count() { StatusMark::Good } else { StatusMark::Warning };
+            (mark, title, text, action)
         }
     };
     html! { section class={ "call " (mark.css_class()) } { (mark.render_icon()) div data-live="call" { h2 { (title) } (text) } (action) } }
 }
 
-fn count_guests_back(page: &OutagePage<'_>) -> usize {
-    page.plan.lines.iter().filter(|line| line.state == GuestRestoreState::Done).count()
+/// How many of the offered guests were off, and are only moved.
+fn count_offered_stopped_guests(page: &OutagePage<'_>, offer: &RecoveryOffer) -> usize {
+    page.plan.lines.iter().filter(|line| line.was_off && offer.guests.contains(&line.guest)).count()
+}
+
+fn describe_offered_work(page: &OutagePage<'_>, offer: &RecoveryOffer) -> String {
+    let stopped = count_offered_stopped_guests(page, offer);
+    let ran = offer.guests.len() - stopped;
+    let bring_back = (ran > 0).then(|| format!("bring {} back", format_count(ran, "guest")));
+    let move_stopped = (stopped > 0).then(|| format!("move {}", format_count(stopped, "stopped guest")));
+    format_list(bring_back.into_iter().chain(move_stopped))
 }
 
 fn list_names<'a>(lines: impl Iterator<Item = &'a GuestRestoreView>) -> String {
@@ -152,12 +162,14 @@ fn render_offer(page: &OutagePage<'_>, offer: &RecoveryOffer) -> Markup {
 }
 
 fn render_approve_form(page: &OutagePage<'_>, offer: &RecoveryOffer) -> Markup {
-    let guests = match offer.guests.len() {
-        1 => "this guest".to_owned(),
-        count => format!("these {count} guests"),
+    let label = match offer.guests.len() - count_offered_stopped_guests(page, offer) {
+        0 => "Move the stopped guests".to_owned(),
+        1 => "Bring this guest back".to_owned(),
+        count => format!("Bring these {count} guests back"),
     };
     // live.js hides a form whose field `plan` is not the current plan's hash.
-    let fields = html! { input type="hidden" name="plan" value=(offer.hash.as_str()); button.btn.main.wide { "Bring " (guests) " back" } };
+    let fields =
+        html! { input type="hidden" name="plan" value=(offer.hash.as_str()); button.btn.main.wide { (label) } };
     html! { @if page.caller.role.has_right(AccessRight::Approve) { (render_form_with_idempotency_key(&format!("{}/approve", page.path), fields)) } }
 }
 
@@ -190,7 +202,8 @@ pub(super) fn render_step_strip(page: &OutagePage<'_>, step: NextStep<'_>) -> Ma
         NextStep::Blocked(_) => given.is_some(),
         NextStep::ConfirmPowerOff | NextStep::Approve(_) | NextStep::Failback => false,
     };
-    let progress = html! { "Guests come back " small { (count_guests_back(page)) " of " (plan.lines.len()) } };
+    let progress =
+        html! { "Guests come back " small { (page.plan.count_guests_back()) " of " (plan.guests_that_ran().count()) } };
     html! { ol.five {
         li.no { "Failed " @if let Some(since) = plan.since { small { (formatting::render_time(now, since)) } } }
         @if matches!(step, NextStep::ConfirmPowerOff) { li.here.you aria-current="step" { "Confirm it is off " small { "now" } } }

@@ -19,7 +19,8 @@ use crate::recovery::forms::render_guest_restore_outcome_form;
 
 pub(super) fn is_later_than_promised(line: &GuestRestoreView, plan: &RecoveryPlan) -> bool {
     let down = line.back_at.zip(plan.since).map(|(back, since)| Period(age_at(back, since)));
-    line.state != GuestRestoreState::Skipped && line.promised.is_some_and(|promised| down > Some(promised))
+    let is_skipped = line.state == GuestRestoreState::Skipped;
+    !line.was_off && line.promised.is_some_and(|promised| is_skipped || down > Some(promised))
 }
 
 fn loses_data(line: &GuestRestoreView) -> bool {
@@ -35,18 +36,20 @@ fn is_stuck_with_commands(line: &GuestRestoreView) -> bool {
 
 pub(super) fn render_guest_table(page: &OutagePage<'_>) -> Markup {
     let lines: Vec<_> = page.plan.lines.iter().filter(|line| !needs_person(line, page.plan)).collect();
+    let (were_off, ran): (Vec<&GuestRestoreView>, Vec<&GuestRestoreView>) =
+        lines.iter().copied().partition(|line| line.was_off);
     let is_approved = !page.approval.given.is_empty();
-    let all = format_count(lines.len(), "guest");
+    let all = format_count(ran.len(), "guest");
     let has_begun = is_approved || !page.has_guests_down();
     html! { section.card data-live="guests" { @if !lines.is_empty() {
         div.head {
             h2 { @if !page.has_guests_down() { "How the guests came back" } @else if is_approved { "pitlane brings " (all) " back" } @else { (all) " that can come back without commands" } }
             small { "in this order" @if !has_begun { "; times from your approval" } }
         }
-        (render_totals(page, &lines, has_begun))
+        (render_totals(page, &ran, has_begun))
         table.stack.tight.order {
             thead { tr { @for head in ["Guest", "Recovery method", "Data lost", if has_begun { "Progress" } else { "Back in" }] { th scope="col" { (head) } } } }
-            tbody { @for line in &lines { tr {
+            tbody { @for line in ran.iter().chain(&were_off) { tr {
                 th scope="row" { (render_name(line)) }
                 td { (render_method(line)) }
                 @if loses_data(line) { td data-of="Data lost" { span.say.you { (describe_loss(line, page.now)) } } }
@@ -64,20 +67,22 @@ fn render_totals(page: &OutagePage<'_>, lines: &[&GuestRestoreView], has_begun: 
     // One guest without a time leaves the end unknown.
     let last =
         open.iter().map(|line| line.back_at).collect::<Option<Vec<_>>>().and_then(|times| times.into_iter().max());
-    let back = lines.iter().filter(|line| line.state == GuestRestoreState::Done).count();
-    let losing = lines.iter().filter(|line| loses_data(line)).count();
-    let late = lines.iter().filter(|line| is_later_than_promised(line, page.plan)).count();
+    let back = page.plan.count_guests_back();
+    let down = page.plan.guests_that_ran().count() - back;
+    let losing =
+        page.plan.lines.iter().filter(|line| !needs_person(line, page.plan)).filter(|line| loses_data(line)).count();
+    let late = page.plan.lines.iter().filter(|line| is_later_than_promised(line, page.plan)).count();
     let warning =
         |count: usize, words: &str| html! { div { dt { (words) } dd.big.say[count > 0].you[count > 0] { (count) } } };
     html! { dl.nums {
         @if has_begun || back > 0 { div { dt { "back" } dd.big { (back) } } }
-        @if !open.is_empty() { div { dt { "still down" } dd.big { (open.len()) } } }
+        @if down > 0 { div { dt { "still down" } dd.big { (down) } } }
         @if let Some(last) = last {
             @if has_begun { div { dt { "the last is back" } dd.big { (formatting::render_time(page.now, last)) } } }
             @else { div { dt { "until the last is back" } dd.big { (format_time_left(page.now, last)) } } }
         }
         (warning(losing, "with lost data"))
-        @if lines.iter().any(|line| line.promised.is_some()) { (warning(late, "later than promised")) }
+        @if page.plan.guests_that_ran().any(|line| line.promised.is_some()) { (warning(late, "later than promised")) }
     } }
 }
 
@@ -86,7 +91,7 @@ fn format_time_left(now: Time, until: Time) -> String {
 }
 
 fn render_name(line: &GuestRestoreView) -> Markup {
-    html! { (line.name) " " small { (line.guest) @if let Some(owner) = &line.owner { ", " (owner) } } }
+    html! { (line.name) " " small { (line.guest) @if let Some(owner) = &line.owner { ", " (owner) } @if line.was_off && line.state != GuestRestoreState::Done { ", was off" } } }
 }
 
 fn render_method(line: &GuestRestoreView) -> Markup {
@@ -112,6 +117,11 @@ fn describe_loss(line: &GuestRestoreView, now: Time) -> String {
 fn render_progress(line: &GuestRestoreView, now: Time) -> Markup {
     let at = |words: &str| html! { @if let Some(at) = line.back_at { " " small { (words) " " (formatting::render_time(now, at)) } } };
     match (line.state, &line.execution) {
+        (GuestRestoreState::Done, _) if line.was_off => {
+            let target = line.way_back.as_ref().and_then(|way| way.target.as_ref());
+            let place = target.map(|node| format!(", is now on {node}")).unwrap_or_default();
+            StatusMark::Idle.render_inline(&format!("Was off{place}"))
+        }
         (GuestRestoreState::Done, _) => html! { (StatusMark::Good.render_inline("Back")) (at("since")) },
         (GuestRestoreState::Skipped, _) => StatusMark::Idle.render_inline("Left out"),
         (_, Some(GuestExecutionView::Queued { waits_for })) => html! {

@@ -87,7 +87,8 @@ pub(crate) fn render_history_pages(renderer: &SiteRenderer) -> Vec<SiteFile> {
 /// month's old page in the static copy.
 fn render_emptied_months(renderer: &SiteRenderer, past: &[PastEvent]) -> Vec<SiteFile> {
     let month_of = |at: Time| renderer.words.time_zone().to_datetime(at).date().first_of_month();
-    let mut months: BTreeSet<Date> = renderer.site.withdrawn.iter().map(|tombstone| month_of(tombstone.at)).collect();
+    let mut months: BTreeSet<Date> =
+        renderer.site.withdrawn.iter().map(|tombstone| month_of(tombstone.began.unwrap_or(tombstone.at))).collect();
     months.retain(|month| past.iter().all(|event| event.month != *month));
     let render_month = |month: Date| {
         let name = renderer.words.language.format_month(month);
