@@ -8,7 +8,7 @@ use super::{RestoreJob, RestoreJobState, RestoreJobStatus, RestoreRefusal, Resto
 const NO_SPACE_ERRORS: &[&str] =
     &["no space left on device", "out of space", "insufficient free space", "free space in thin pool"];
 const NO_MEMORY_ERRORS: &[&str] = &["cannot allocate memory", "out of memory", "hugepage allocation failed"];
-/// Parts of the errors of Proxmox's storage layer and its backup client, in lower case.
+/// Parts of the errors of Proxmox's storage layer, its backup client and the script, in lower case.
 const STORAGE_AWAY_ERRORS: &[&str] = &[
     "can't connect to",
     "client error (connect)",
@@ -19,6 +19,7 @@ const STORAGE_AWAY_ERRORS: &[&str] = &[
     "could not activate storage",
     "error fetching datastores",
     "error trying to connect",
+    "extractconfig did not end in time",
     "http request timed out",
     "is not online",
     "maintenance mode",
