@@ -1,6 +1,7 @@
 //! Recovery: how each guest is restored when its node or storage has failed. pitlane plans and tracks the recovery.
 //! Operators run its steps as printed commands, or approve that the script `pitlane-restore` runs them.
 
+mod backup_description;
 mod card;
 pub mod config_patterns;
 mod execution;
@@ -12,9 +13,11 @@ mod history;
 mod losses;
 mod outage;
 mod outage_states;
+mod outside_cause;
 mod power;
 mod promises;
 mod recovery_info;
+mod recovery_needs;
 mod request;
 mod restore_job;
 mod restore_plan;
@@ -28,6 +31,7 @@ mod test_ledger;
 mod test_result;
 mod vendor;
 
+pub use backup_description::{BackupContent, BackupDescription};
 pub use card::{FoundBackup, LastBackup, RecoverabilityCard, ReplicaState, ReplicaSummary, RestoreTime};
 pub use execution::{
     AutomaticRecoveryStage, GuestExecution, JobFailure, JobPurpose, JobRun, OutageExecution, ParkedConfig,
@@ -41,11 +45,13 @@ pub use history::{GuestHistory, KnownGuest};
 pub use losses::{LostDisk, RecoveryLosses};
 pub use outage::{GuestOutcome, GuestRestore, Outage, RefutedEvidence, RestoreResult};
 pub use outage_states::{NodeAvailability, OutageResponse};
+pub use outside_cause::OutsideCause;
 pub use power::{
     PowerCall, PowerCallOutcome, PowerCallReport, PowerOrder, PowerOrderState, PowerReading, format_power_command,
     power_state_name,
 };
 pub use recovery_info::{BackupCopy, ClusterSetup, GuestRecoveryInfo, RecoveryCatalog};
+pub use recovery_needs::RecoveryNeeds;
 pub use request::RecoveryRequest;
 pub use restore_job::{
     NodeRestoreJobs, RestoreCall, RestoreCallAction, RestoreJob, RestoreJobState, RestoreJobStatus, RestoreRefusal,
