@@ -56,13 +56,14 @@ class Cluster:
         self.kind, self.folder = kind, "lxc" if kind == "lxc" else "qemu-server"
         for node in NODES:
             self.write(node + "/proc/sys/kernel/hostname", node + ".example.com\n")
+            self.write(node + "/proc/meminfo", "MemAvailable: %d kB\n" % (16 << 20))
             (self.top / node / "etc").mkdir()
             (self.top / node / "etc/pve").symlink_to(self.top / "pve")
             for folder in ("qemu-server", "lxc"):
                 (self.top / "pve/nodes" / node / folder).mkdir(parents=True)
         labkit.put(self.top / "bin/systemd-run", SYSTEMD_RUN, 0o755)
         # A shell reads these, so a thread that forks while they are written cannot make them "text file busy".
-        for program in ("qm", "pct", "pvesh", "pvesm", "pvesr", "zfs"):
+        for program in ("hostname", "qm", "qmrestore", "pct", "pvesh", "pvesm", "pvesr", "zfs"):
             labkit.put(self.top / "bin" / program, '#!/bin/sh\nexec %s -S %s %s "$@"\n' % (sys.executable, HERE / "restore_proxmox.py", program), 0o755)
         self.write("bin/KillAt.pm", KILL_MODULE)
         self.write("pve/storage.cfg", STORAGES)
@@ -108,6 +109,13 @@ class Cluster:
         environment = {"PATH": "%s:%s" % (self.top / "bin", os.environ["PATH"]), "PITLANE_RESTORE_ROOT": str(self.top / node),
                        "SSH_ORIGINAL_COMMAND": request, "PERL5OPT": "-I%s -MKillAt" % (self.top / "bin"), **variables}
         return subprocess.run([SCRIPT, *options], input=text, env=environment, capture_output=True, text=True, check=False)
+
+    def paste(self, block, node="pve2"):
+        environment = {"PATH": "%s:%s" % (self.top / "bin", os.environ["PATH"]), "PITLANE_RESTORE_ROOT": str(self.top / node), "TIMEFORMAT": ""}
+        commands = block.replace("/etc/pve", str(self.top / "pve"))
+        done = subprocess.run(["bash", "-c", commands], stdin=subprocess.DEVNULL, env=environment, capture_output=True, text=True, check=False)
+        self.check("Proxmox is not misused", self.read("violations") is None, self.read("violations"))
+        return done
 
     def look(self, node="pve2"):
         done = self.ask("restore-look", node=node)

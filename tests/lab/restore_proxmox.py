@@ -63,6 +63,12 @@ def read_backup(volume):
     return json.loads(read("backups/" + volume.split("/")[-1]))["config"]
 
 
+def list_backups():
+    if has_fault("storage-down-backups"):
+        fail("storage 'backups' is not online")
+    return [json.loads(read("backups/" + name))["row"] for name in names_in("backups")]
+
+
 def parse(text):
     return dict(line.split(": ", 1) for line in text.split("\n[")[0].splitlines() if ": " in line and line[0] != "#")
 
@@ -112,6 +118,8 @@ class Guest:
         if has_fault("backup-has-firewall"):
             write("pve/firewall/%s.fw" % self.id, "old rules\n")
         self.copy_data(made)
+        if has_fault("memory-fills-during-restore"):
+            write(NODE + "/proc/meminfo", "MemAvailable: 1024 kB\n")
         if options.pop("unique", None) and self.is_container:
             options = {key: value for key, value in options.items() if not key.startswith("net")}
         notes = "#%s\n" % options.pop("description") if "description" in options else ""
@@ -210,6 +218,11 @@ def run_storage_command(verb, name, rest):
         print(read_backup(name) or fail("wrong signature in manifest"))
     elif has_fault("storage-down-" + name.split(":")[0]):
         fail("storage '%s' is not online" % name.split(":")[0])
+    elif verb == "status":
+        print("Name Type Status Total (KiB) Used (KiB) Available (KiB) %%\n%s dir active 209715200 104857600 104857600 50.00%%" % rest[0])
+    elif "backup" in rest:
+        for row in list_backups():
+            print("%(volid)s vma backup %(size)s %(vmid)s" % row)
     elif verb == "path":
         print("rbd:pool/" + name if name.startswith("shared:") else os.path.join(TOP, volume_path(name)))
     elif verb == "free":
@@ -228,6 +241,10 @@ def main(program, *arguments):
     if program in ("qm", "pct"):
         verb, guest, *rest = arguments[arguments[0] == "guest":]
         run_guest_command(program, verb, Guest(program, guest), rest)
+    elif program == "qmrestore":
+        Guest("qm", arguments[1]).restore(arguments[0], options_of(arguments[2:]))
+    elif program == "hostname":
+        print(NODE)
     elif program == "pvesm":
         run_storage_command(arguments[0], arguments[1], arguments[2:])
     elif program == "pvesr":
@@ -235,7 +252,10 @@ def main(program, *arguments):
     elif program == "zfs":
         print(read("snapshots/" + arguments[-1]) or fail("cannot open '%s': dataset does not exist" % arguments[-1]))
     elif arguments[1].endswith("/content"):
-        print(json.dumps([json.loads(read("backups/" + name))["row"] for name in names_in("backups")]))
+        print(json.dumps(list_backups()))
+    elif arguments[1] == "/nodes/%s/status" % NODE:
+        available = int(read(NODE + "/proc/meminfo").split()[1]) << 10
+        print(json.dumps({"memory": {"total": 64 << 30, "used": (64 << 30) - available}}))
     else:
         print(json.dumps({"status": "running" if read("running/" + arguments[1].split("/")[4]) else "stopped"}))
 

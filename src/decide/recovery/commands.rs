@@ -5,8 +5,6 @@ mod find_backup;
 mod guard_printer;
 mod isolate_copy;
 mod step_printer;
-#[cfg(test)]
-mod tests;
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::GuestKind;
@@ -81,3 +79,6 @@ pub(crate) fn command_to_set_ha_state(recovery_info: &GuestRecoveryInfo, state: 
         recovery_info.guest
     )
 }
+
+#[cfg(test)]
+mod tests;

@@ -1,7 +1,7 @@
 //! Tells the guards on a node what the plan counts on. They are never stricter than the planner, which would otherwise
 //! offer the same refused plan again.
 
-use pitlane_model::recovery::{GuardSettings, GuestRecoveryInfo, GuestRestore, MovableDisks, RestoreMethod};
+use pitlane_model::recovery::{GuardSettings, GuestRestore, MovableDisks, RestoreMethod};
 
 use super::adjustments::node_can_use_storage;
 use super::backups::LostResources;
@@ -19,26 +19,29 @@ pub(crate) fn guard_settings_for_recovery(
     let needs_memory = is_started && !guest.setup.requirements.needs_huge_pages();
     GuardSettings {
         keep_free_space_mib: 0,
-        memory_margin_mib: needs_memory.then(|| recovery_memory_margin_mib(guest, facts)),
+        memory_margin_mib: needs_memory.then(|| recovery_memory_margin_mib(restore, facts)),
         movable_disks: find_movable_disks(restore, loss, facts),
     }
 }
 
 pub(crate) fn guard_settings_for_test(facts: &RecoveryFacts) -> GuardSettings {
     let rules = facts.view.rules;
-    let tests = rules.recovery.tests.clone().unwrap_or_default();
+    let tests = rules.recovery.tests.as_ref();
+    let keep_free_memory = tests.map_or(0, |tests| tests.keep_free_memory);
     GuardSettings {
-        keep_free_space_mib: tests.keep_free_space >> 20,
-        memory_margin_mib: Some(to_mib(tests.keep_free_memory) - to_mib(rules.packing.reclaimable_memory)),
+        keep_free_space_mib: tests.map_or(0, |tests| tests.keep_free_space >> 20),
+        memory_margin_mib: Some(to_mib(keep_free_memory) - to_mib(rules.packing.reclaimable_memory)),
         movable_disks: None,
     }
 }
 
 /// The guest's present use is left out, because the printed commands would otherwise change with every poll.
-fn recovery_memory_margin_mib(guest: &GuestRecoveryInfo, facts: &RecoveryFacts) -> i64 {
+fn recovery_memory_margin_mib(restore: &GuestRestore, facts: &RecoveryFacts) -> i64 {
+    let guest = &restore.recovery_info;
+    let memory = restore.backup_content().map_or(guest.memory, |content| content.memory);
     let packing = &facts.view.rules.packing;
-    let least_use = MemoryDemand::for_arrival(guest.kind, guest.memory, 0, packing).by_use;
-    -to_mib(guest.memory.saturating_sub(least_use)) - to_mib(packing.reclaimable_memory)
+    let least_use = MemoryDemand::for_arrival(guest.kind, memory, 0, packing).by_use;
+    -to_mib(memory.saturating_sub(least_use)) - to_mib(packing.reclaimable_memory)
 }
 
 fn find_movable_disks(restore: &GuestRestore, loss: &LostResources, facts: &RecoveryFacts) -> Option<MovableDisks> {

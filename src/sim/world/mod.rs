@@ -29,6 +29,7 @@ pub(crate) mod migration_progress;
 pub mod network;
 pub mod node;
 pub mod node_changes;
+mod node_guards;
 mod quorum_device;
 pub mod refusal;
 mod requirements;

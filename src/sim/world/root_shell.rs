@@ -2,7 +2,7 @@
 
 use pitlane_model::ids::{GuestId, NodeName};
 
-use super::{SimCluster, SimGuest, SimRunState, guest_programs};
+use super::{SimCluster, SimGuest, SimRunState, guest_programs, node_guards};
 
 /// Simulates one command and returns whether it succeeds. A check of the host's name sets `host`.
 ///
@@ -14,6 +14,9 @@ pub fn run_shell_command(
     host: &mut NodeName,
     world: &mut SimCluster,
 ) -> Result<bool, String> {
+    if let Some(passed) = node_guards::run_guard_command(line, guest, host, world) {
+        return Ok(passed);
+    }
     if let Some(accepted) = guest_programs::run_guest_command(line, guest, host, world) {
         return Ok(accepted);
     }

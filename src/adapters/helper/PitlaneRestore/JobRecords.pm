@@ -33,7 +33,7 @@ sub report_jobs($limits) {
     my @running = grep { is_running($_) } list_directory("$STATE/jobs");
     my %statuses = map { report_job($_) } uniq @running, tail($JOBS_REPORTED, list_job_ids());
     # The copies are read last: a job that is reported as ended has no copy that this list lacks.
-    return { restore => $SCRIPT_VERSION, node => this_node(), jobs => \%statuses, copies => list_copies(), guards => JSON::PP::true,
+    return { restore => $SCRIPT_VERSION, node => this_node(), jobs => \%statuses, copies => list_copies(),
         $limits->{tests_only} ? (tests_only => JSON::PP::true) : () };
 }
 

@@ -4,6 +4,7 @@
 
 mod copy_steps;
 pub mod faults;
+mod guards;
 mod guest_steps;
 mod takeover;
 mod transfer;
@@ -286,6 +287,9 @@ impl SimCluster {
             return fail_command("unable to write the configuration: Permission denied");
         }
         self.refuse_if(!self.has_quorum(&node), RestoreRefusal::NoQuorum, || format!("{node} has no quorum"))?;
+        if job.transfer.is_none() {
+            self.run_step_guards(job, step)?;
+        }
         match (step, job.request.copy) {
             (RestoreStep::FindBackup(search), _) => self.find_backup(job, search).map(|()| StepProgress::Done),
             (_, Some(copy)) => self.run_copy_step(job, copy, step),

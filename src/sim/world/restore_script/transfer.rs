@@ -8,7 +8,7 @@ use pitlane_model::recovery::{BackupSearch, RestoreRefusal};
 use pitlane_model::time::{Time, age_at};
 use serde::{Deserialize, Serialize};
 
-use super::{RunningJob, StepFailure, StepResult, fail_command};
+use super::{RunningJob, StepFailure, StepResult, fail_command, refuse};
 use crate::world::{SimCluster, SimGuest, SimRunState};
 
 const DEFAULT_BYTES_PER_SEC: u64 = 200 << 20;
@@ -55,7 +55,7 @@ impl SimCluster {
         let id = job.request.guest;
         let storage = &search.storage;
         if self.backups.stores.get(storage).is_none_or(|store| store.hangs) {
-            return fail_command(format!("could not activate storage '{storage}'"));
+            return refuse(RestoreRefusal::BackupStorageAway, format!("could not activate storage '{storage}'"));
         }
         let is_wanted = |backup: &GuestBackup| match &search.volume {
             Some(volume) => &backup.volume == volume,
