@@ -17,6 +17,7 @@ use pitlane_model::observed::{
 use pitlane_model::on_off::OnOff;
 use pitlane_model::patches::ListedPackages;
 use pitlane_model::plan::MoveMethod;
+use pitlane_model::recovery::BackupDescription;
 use pitlane_model::seen::{PortError, Seen};
 
 /// Proxmox VE, through its HTTP API.
@@ -103,6 +104,14 @@ pub trait PvePort: Send + Sync {
     ) -> Result<BTreeSet<String>, PortError>;
 
     async fn read_ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<HaRules, PortError>;
+
+    /// Reads the guest configuration in a backup, on this node. This takes seconds, so never call it within a turn.
+    async fn read_backup_description(
+        &self,
+        node: &NodeName,
+        kind: GuestKind,
+        volume: &str,
+    ) -> Result<BackupDescription, PortError>;
 
     async fn read_backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, PortError>;
 

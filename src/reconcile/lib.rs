@@ -6,6 +6,7 @@
 
 mod act;
 mod alarms;
+mod backup_descriptions;
 mod backup_lists;
 mod budget_slots;
 mod clock_check;
@@ -52,6 +53,7 @@ use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 use backoff::backoff::Backoff;
+pub use backup_descriptions::DESCRIPTIONS_PER_RENEWAL_MAX;
 pub use backup_lists::{BackupListLimit, BackupLister};
 use futures::future::BoxFuture;
 use heartbeat::Heartbeat;

@@ -1,6 +1,7 @@
 //! Keeps the guests' recovery info up to date in a background task. It reads one guest at a time, so that a turn always
 //! finds a free connection to each member.
 
+use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
 use std::time::Duration;
@@ -14,8 +15,9 @@ use pitlane_model::rules::Rules;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
 use pitlane_model::status_page::StatusPost;
-use pitlane_model::time::{Time, is_within_last};
+use pitlane_model::time::{Time, age_at, is_within_last};
 
+use super::backup_descriptions::add_backup_descriptions;
 use super::stored_catalog::reload_catalog;
 use super::{Ports, Reconciler, observe};
 
@@ -33,7 +35,17 @@ pub(super) struct LastRenewal {
     renewed: Option<(Time, u64)>,
     /// When an outage last asked for the list of backups, as of the last renewal.
     request: Option<Time>,
+    /// The backups whose content outages had to guess, as of the last renewal.
+    guessed_backups: BTreeSet<String>,
+    /// How long after the last renewal the next description of a backup is due.
+    descriptions_due_in: Option<Duration>,
     cards: CardCache,
+}
+
+impl LastRenewal {
+    fn are_descriptions_due(&self, now: Time) -> bool {
+        self.renewed.zip(self.descriptions_due_in).is_some_and(|((at, _), delay)| age_at(now, at) >= delay)
+    }
 }
 
 impl Reconciler {
@@ -56,31 +68,48 @@ impl Reconciler {
             };
             let mut last = self.recovery_refresh.lock().await;
             let listed = guest_list_hash(cluster, &snapshot.state);
-            let due = CatalogReadPlan::is_backup_poll_due(snapshot.state.card_counts.read_at, &snapshot.state, now);
+            let due = CatalogReadPlan::is_backup_poll_due(snapshot.state.card_counts.read_at, &snapshot.state, now)
+                || last.are_descriptions_due(now);
             let request = recovery::backup_lists_requested_at(&snapshot.state);
             let is_new = |newest: Option<Time>, served: Option<Time>| newest.is_some() && newest != served;
             let can_wait =
                 |(at, before): (Time, u64)| is_within_last(now, at, RENEWAL_INTERVAL_MIN) || (before == listed && !due);
-            if !is_new(request, last.request) && last.renewed.is_some_and(can_wait) {
+            let guessed: BTreeSet<String> = recovery::guessed_backups_in_outages(&snapshot.state).cloned().collect();
+            let is_urgent = is_new(request, last.request) || !guessed.is_subset(&last.guessed_backups);
+            if !is_urgent && last.renewed.is_some_and(can_wait) {
                 return Ok(());
             }
             last.renewed = Some((now, listed));
             last.request = request;
+            last.guessed_backups = guessed;
             let catalog = reload_catalog(&*ports.records, &snapshot.observed).await?.catalog;
+            let is_overtaken = || is_new(recovery::backup_lists_requested_at(&self.snapshot.borrow().state), request);
             let readings = {
-                let is_overtaken =
-                    || is_new(recovery::backup_lists_requested_at(&self.snapshot.borrow().state), request);
                 let due = CatalogReadPlan::new(&catalog, cluster, &snapshot.state, now);
                 let privileges = snapshot.observed.pve.privileges.last_value();
                 read_recovery_info(ports, due, cluster, privileges, &snapshot.state, is_overtaken).await
             };
-            // Load the state again: an outage may have begun during the reads.
-            let state = self.store_cache.load_state(ports).await?;
-            let rules = rules.clone();
+            let rules = Arc::new(Rules::clone(rules));
             let mut cards = std::mem::take(&mut last.cards);
+            let merging = {
+                // Load the state again after reads: an outage may have begun during them.
+                let state = self.store_cache.load_state(ports).await?;
+                let catalog = Arc::clone(&catalog);
+                let snapshot = Arc::clone(&snapshot);
+                let rules = Arc::clone(&rules);
+                run_on_blocking_thread(move || {
+                    let seen = &snapshot.observed;
+                    (recovery::merge_catalog_readings(&catalog, readings, &state, seen, &rules, &mut cards), cards)
+                })
+            };
+            let (Some(merged), mut cards) = merging.await? else { return Ok(()) };
+            let described =
+                add_backup_descriptions(merged, ports, &snapshot, &rules, || is_urgent || is_overtaken()).await?;
+            last.descriptions_due_in = described.next_due_in;
+            let state = self.store_cache.load_state(ports).await?;
             let (decision, cards) = run_on_blocking_thread(move || {
                 let seen = &snapshot.observed;
-                (recovery::decide_catalog_update(&catalog, readings, &state, seen, &rules, &mut cards), cards)
+                (recovery::decide_catalog_update(&catalog, described.catalog, &state, seen, &rules, &mut cards), cards)
             })
             .await?;
             last.cards = cards;
@@ -88,7 +117,7 @@ impl Reconciler {
                 ports.store.commit_decision(&decision, now).await.map_err(|why| PortError::Refused(why.to_string()))?;
                 crate::turn::log_journal_entries(&decision.notes);
                 self.delivery.notify_one();
-                if request.is_some() {
+                if is_urgent || request.is_some() {
                     self.wake.notify_one();
                 }
             }
@@ -131,7 +160,9 @@ impl Reconciler {
 
 /// Runs `work` on another thread. Computing the cards of thousands of guests would block the thread that runs the turns
 /// for too long.
-async fn run_on_blocking_thread<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, PortError> {
+pub(super) async fn run_on_blocking_thread<T: Send + 'static>(
+    work: impl FnOnce() -> T + Send + 'static,
+) -> Result<T, PortError> {
     tokio::task::spawn_blocking(work)
         .await
         .map_err(|why| PortError::BadResponse(format!("the recovery status cannot be computed: {why}")))
@@ -226,8 +257,12 @@ pub(super) async fn add_recovery_catalog(
             .recovery_catalog
             .last_value()
             .is_some_and(|catalog| catalog.cluster.read_at == state.card_counts.read_at);
+        let lacks_description = recovery::guessed_backups_in_outages(state).next().is_some();
         match previous.recovery_catalog.observed_at().filter(|at| {
-            is_within_last(observed.at, *at, RENEWAL_INTERVAL_MIN) && state.requests.is_empty() && has_last_reading
+            is_within_last(observed.at, *at, RENEWAL_INTERVAL_MIN)
+                && state.requests.is_empty()
+                && has_last_reading
+                && !lacks_description
         }) {
             Some(_) => Ok((previous.recovery_catalog.clone(), previous.catalog_documents_hash, posts)),
             None => {

@@ -48,6 +48,6 @@ async fn make_call(ports: &Ports, action: &RestoreCallAction) -> Result<(), Port
     }
 }
 
-fn missing_key() -> PortError {
+pub(super) fn missing_key() -> PortError {
     PortError::NotConfigured("hand.restore_key is not configured".to_owned())
 }

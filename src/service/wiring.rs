@@ -137,7 +137,7 @@ pub(super) fn build_ssh_helper(config: &ClusterConfig, clock: &Arc<dyn Clock>) -
 
 pub(super) fn build_restore_script(config: &ClusterConfig) -> Option<SshRestoreScript> {
     let key = config.helper.as_ref()?.restore_key.clone()?;
-    Some(SshRestoreScript::new(HelperConfig { key, ..build_helper_config(config)? }))
+    Some(SshRestoreScript::new(HelperConfig { key, ..build_helper_config(config)? }, pve::parse_backup_description))
 }
 
 fn build_helper_config(config: &ClusterConfig) -> Option<HelperConfig> {

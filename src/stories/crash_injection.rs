@@ -29,6 +29,7 @@ use pitlane_model::on_off::OnOff;
 use pitlane_model::patches::ListedPackages;
 use pitlane_model::rates::MeasuredMigration;
 use pitlane_model::record::{Record, RecordFilter, RecordWrite};
+use pitlane_model::recovery::BackupDescription;
 use pitlane_model::recovery::{PowerCallOutcome, PowerReading};
 use pitlane_model::request::{OperatorRequest, RequestReply};
 use pitlane_model::rules::SensorQuery;
@@ -145,6 +146,15 @@ impl PvePort for CrashingPorts {
 
     async fn read_ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<pitlane_model::observed::HaRules, PortError> {
         self.ports.read_ha_rules(avoid).await
+    }
+
+    async fn read_backup_description(
+        &self,
+        node: &NodeName,
+        kind: GuestKind,
+        volume: &str,
+    ) -> Result<BackupDescription, PortError> {
+        self.ports.read_backup_description(node, kind, volume).await
     }
 
     async fn read_backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, PortError> {

@@ -16,8 +16,9 @@
 
 use async_trait::async_trait;
 use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::GuestKind;
 use pitlane_model::record::RecordFilter;
-use pitlane_model::recovery::{NodeRestoreJobs, PastRestoreTest, RestoreJob};
+use pitlane_model::recovery::{BackupDescription, NodeRestoreJobs, PastRestoreTest, RestoreJob};
 use pitlane_model::rules::Rules;
 use pitlane_model::seen::PortError;
 use pitlane_model::time::Period;
@@ -178,6 +179,15 @@ impl StoryRunner {
 impl RestorePort for CrashingPorts {
     async fn read_restore_jobs(&self, node: &NodeName) -> Result<NodeRestoreJobs, PortError> {
         self.ports.read_restore_jobs(node).await
+    }
+
+    async fn describe_backup(
+        &self,
+        node: &NodeName,
+        kind: GuestKind,
+        volume: &str,
+    ) -> Result<BackupDescription, PortError> {
+        self.ports.describe_backup(node, kind, volume).await
     }
 
     async fn begin_restore_job(&self, job: &RestoreJob) -> Result<(), PortError> {

@@ -103,7 +103,7 @@ fn every_call_is_in_the_list() {
                 .collect::<Vec<_>>()
                 .join(" ")
         };
-        // The restore script's three requests are constants of its own adapter.
+        // The restore script's requests are constants of its own adapter.
         let is_listed = |call: &&ExternalCall| call.system == system && !call.path.starts_with("pitlane-restore ");
         let distinct: BTreeSet<String> = list_possible_external_calls().iter().filter(is_listed).map(word).collect();
         assert_eq!(distinct.len(), count_variants(file, head), "{distinct:?}");

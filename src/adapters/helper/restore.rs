@@ -4,25 +4,31 @@
 use async_trait::async_trait;
 use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{NodeRestoreJobs, RestoreJob};
+use pitlane_model::observed::GuestKind;
+use pitlane_model::recovery::{BackupDescription, NodeRestoreJobs, RestoreJob};
 use pitlane_model::seen::PortError;
 use pitlane_ports::RestorePort;
 
 use super::{HelperConfig, HelperError, validate_name_as_argument};
 
 const LOOK_VERB: &str = "restore-look";
+const DESCRIBE_VERB: &str = "restore-describe";
 const BEGIN_VERB: &str = "restore-begin";
 const CANCEL_VERB: &str = "restore-cancel";
+
+/// Parses the guest configuration in a backup. The format is Proxmox's, so its adapter provides this.
+type DescriptionParser = fn(GuestKind, &str) -> Result<BackupDescription, PortError>;
 
 /// A client for `pitlane-restore` on the nodes of one cluster.
 pub struct SshRestoreScript {
     config: HelperConfig,
+    parse_description: DescriptionParser,
 }
 
 impl SshRestoreScript {
     /// `config.key` is the key whose forced command is `pitlane-restore`.
-    pub fn new(config: HelperConfig) -> Self {
-        Self { config }
+    pub fn new(config: HelperConfig, parse_description: DescriptionParser) -> Self {
+        Self { config, parse_description }
     }
 
     /// Returns every request that pitlane can send to the script.
@@ -33,6 +39,7 @@ impl SshRestoreScript {
         };
         let requests = [
             (LOOK_VERB.to_owned(), CallEffect::Read),
+            (DESCRIBE_VERB.to_owned(), CallEffect::Read),
             (BEGIN_VERB.to_owned(), CallEffect::Change),
             (format!("{CANCEL_VERB} ID"), CallEffect::Change),
         ];
@@ -68,6 +75,16 @@ impl RestorePort for SshRestoreScript {
             return Err(garbled(format!("it calls itself {}; are the addresses mixed up?", answer.node)).into());
         }
         Ok(answer)
+    }
+
+    async fn describe_backup(
+        &self,
+        node: &NodeName,
+        kind: GuestKind,
+        volume: &str,
+    ) -> Result<BackupDescription, PortError> {
+        let printed = self.send_request(node, &[DESCRIBE_VERB], volume).await?;
+        (self.parse_description)(kind, &printed)
     }
 
     async fn begin_restore_job(&self, job: &RestoreJob) -> Result<(), PortError> {

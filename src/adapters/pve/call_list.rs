@@ -60,6 +60,8 @@ const LIST_STORAGES: &str = "anybody; Datastore.Audit on /storage/STORAGE, or th
 const LIST_GUESTS: &str = "anybody; VM.Audit on /vms/VMID, or the row is missing";
 const LIST_NODE_TASKS: &str = "anybody for its own; Sys.Audit on /nodes/NODE for those of others";
 const LIST_BACKUPS: &str = "Datastore.Audit on /storage/STORAGE; each backup also Datastore.AllocateSpace there and VM.Backup on /vms/VMID, or it is missing";
+const READ_BACKUP: &str =
+    "Datastore.AllocateSpace on /storage/STORAGE and VM.Backup on /vms/VMID; not called without them";
 const LIST_RESOURCES: &str = "anybody; VM.Audit on /vms/VMID, Sys.Audit on /nodes/NODE, or the row is missing";
 const LIST_SDN: &str = "anybody; SDN.Audit on /sdn/zones/ZONE, or the row is missing";
 const LIST_BRIDGES: &str = "anybody; SDN.Audit on /sdn/zones/localnetwork/BRIDGE, or the row is missing";
@@ -113,6 +115,7 @@ pub fn example_calls(newest_version: PveMajorVersion) -> Vec<UntypedCall> {
         example!(node_time(NODE), AUDIT_NODE),
         example!(node_services(NODE), AUDIT_NODE),
         example!(storage_backups(NODE, "STORAGE"), LIST_BACKUPS),
+        example!(backup_config(NODE, "VOLUME"), READ_BACKUP),
         example!(replication_jobs(NODE), LIST_GUESTS),
         example!(node_disks(NODE), "Sys.Audit on / or on /nodes/NODE"),
         example!(disk_smart(NODE, "/dev/sda"), AUDIT_CLUSTER),

@@ -155,6 +155,10 @@ pub fn node_services(node: &str) -> PveCall<Vec<ServiceRow>> {
 pub fn storage_backups(node: &str, storage: &str) -> PveCall<Vec<BackupRow>> {
     PveCall::on_node(Method::GET, node, &["storage", storage, "content"]).with_param("content", "backup")
 }
+/// Reads the guest configuration that is stored in a backup, as text.
+pub(crate) fn backup_config(node: &str, volume: &str) -> PveCall<String> {
+    PveCall::on_node(Method::GET, node, &["vzdump", "extractconfig"]).with_param("volume", volume)
+}
 pub fn replication_jobs(node: &str) -> PveCall<Vec<ReplicationJobRow>> {
     PveCall::on_node(Method::GET, node, &["replication"])
 }

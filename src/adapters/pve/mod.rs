@@ -8,6 +8,7 @@
 //! unknown, and never turns an unreadable response into an empty one. It has no call that deletes a guest, a disk, a
 //! backup or a snapshot.
 
+mod backup_description;
 mod backup_rows;
 pub(crate) mod bindings;
 pub mod call_list;
@@ -55,6 +56,7 @@ pub mod views;
 mod votes;
 pub mod wire;
 
+pub use backup_description::parse_backup_description;
 pub use client::{MemberRoute, PveCallLimits, PveClient, PveResponse};
 pub use discovery::{DetectedCeph, DiscoveryTrust, fetch_node_name};
 pub use endpoint::PveEndpoint;

@@ -18,6 +18,7 @@ use pitlane_model::observed::{
 };
 use pitlane_model::on_off::OnOff;
 use pitlane_model::patches::ListedPackages;
+use pitlane_model::recovery::BackupDescription;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_net::tls::TlsTrust;
 use pitlane_ports::{Clock, MaintenanceCallError, MigrationRequest, PvePort};
@@ -263,6 +264,15 @@ impl PvePort for ProxmoxAdapter {
 
     async fn read_ha_rules(&self, avoid: &BTreeSet<NodeName>) -> Result<pitlane_model::observed::HaRules, PortError> {
         super::observe::read_ha_rules(self, avoid).await
+    }
+
+    async fn read_backup_description(
+        &self,
+        node: &NodeName,
+        kind: GuestKind,
+        volume: &str,
+    ) -> Result<BackupDescription, PortError> {
+        super::backup_description::read_backup_description(&self.client, node, kind, volume).await
     }
 
     async fn read_backup_jobs(&self, avoid: &BTreeSet<NodeName>) -> Result<Vec<BackupJob>, PortError> {

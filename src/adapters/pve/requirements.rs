@@ -136,7 +136,7 @@ fn property_value<'a>(text: &'a str, name: &str) -> Option<&'a str> {
 }
 
 /// Returns the value of the property whose name may be omitted, as in `host,flags=+aes` or `cputype=host`.
-fn named_or_bare_property_value<'a>(text: &'a str, name: &str) -> Option<&'a str> {
+pub(super) fn named_or_bare_property_value<'a>(text: &'a str, name: &str) -> Option<&'a str> {
     property_value(text, name).or_else(|| text.split(',').find(|part| !part.is_empty() && !part.contains('=')))
 }
 

@@ -100,8 +100,9 @@ macro_rules! restore_modules {
     };
 }
 
-const RESTORE_MODULES: [(&str, &str); 19] = restore_modules!(
+const RESTORE_MODULES: [(&str, &str); 20] = restore_modules!(
     "Adjustments",
+    "BackupDescription",
     "Backups",
     "Cluster",
     "Commands",

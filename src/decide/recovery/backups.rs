@@ -216,7 +216,7 @@ impl BackupStores<'_> {
         }
     }
 
-    fn describe_missing_backup_privilege(&self, storage: &str, guest: GuestId) -> Option<String> {
+    pub(super) fn describe_missing_backup_privilege(&self, storage: &str, guest: GuestId) -> Option<String> {
         let storage = format!("/storage/{storage}");
         let vm = format!("/vms/{guest}");
         let allows = |privilege, path: &str| self.privileges.has_privilege(privilege, path);

@@ -7,6 +7,8 @@
 
 #[cfg(test)]
 mod data_loss_tests;
+#[cfg(test)]
+mod description_tests;
 mod shared_inputs;
 #[cfg(test)]
 mod tests;

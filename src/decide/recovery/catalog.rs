@@ -195,9 +195,11 @@ fn updated_guest_info(
                     view.cluster().if_known("the catalog keeps what it has")?,
                 )));
         let stopped_at = if old.runs { Some(view.now) } else { old.stopped_at }.filter(|_| !runs);
-        let GuestRecoveryInfo { owner, replicas, backups, paged, red_since, .. } = old;
+        let GuestRecoveryInfo { owner, replicas, backups, descriptions, paged, red_since, .. } = old;
         recovery_info =
             GuestRecoveryInfo { runs, stopped_at, owner, replicas, backups, paged, red_since, ..recovery_info };
+        recovery_info.descriptions = descriptions;
+        super::descriptions::copy_nodes_lacking_mappings(&mut recovery_info);
     }
     if let Some(jobs) = readings.replicas.get(&listed.node) {
         recovery_info.replicas = jobs.iter().filter(|job| job.guest == id).cloned().collect();
@@ -292,7 +294,8 @@ fn assign_backups_to_guests(RecoveryCatalog { cluster, guests }: &mut RecoveryCa
             let category = (backup.guest, ownership, backup.is_unfinished(), backup.verified, backup.key.clone());
             let count = counts.entry(category).or_default();
             *count += 1;
-            if *count <= BACKUPS_KEPT {
+            // Without its description, another guest's backup would come back as a candidate with the next list.
+            if *count <= BACKUPS_KEPT || recovery_info.descriptions.contains_key(&backup.volume) {
                 recovery_info.backups.push(BackupCopy { store: name.clone(), backup });
             }
         }

@@ -12,6 +12,7 @@ use super::automatic_tests::{is_test_overdue, test_rules_if_enabled};
 use super::backup_jobs;
 use super::backup_schedule::{GuestBackupSchedule, OverdueBackup};
 use super::backups::{BackupChoice, BackupFlaw, why_storages_hidden};
+use super::descriptions::guessed_content_finding;
 use super::restore_planner::RestorePlanner;
 use crate::replication::{awaited_run, replica_state};
 
@@ -54,6 +55,7 @@ impl CardInputs<'_> {
             self.excluded_disk_finding(),
             self.disk_newer_than_backup_finding(),
         ];
+        all.extend(self.choice.best.map(|copy| guessed_content_finding(recovery_info, copy, facts)));
         all.extend(super::node_loss_texts::node_loss_findings(recovery_info, facts));
         // If storages are hidden from the API token, it is unknown which disks are local.
         if why_storages_hidden(&facts.cluster.privileges).is_none() {

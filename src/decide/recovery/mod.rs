@@ -17,6 +17,7 @@ mod cards;
 mod catalog;
 mod commands;
 mod data_loss;
+mod descriptions;
 mod execution;
 mod facts;
 mod failback;
@@ -61,6 +62,10 @@ pub use backup_reading::backup_lists_requested_at;
 pub(crate) use card_cache::CardSummary;
 pub use card_cache::{CardCache, CardWork};
 pub use catalog::{CatalogReadPlan, CatalogReadings};
+pub use descriptions::{
+    DescriptionRead, DescriptionReadPlan, DescriptionSource, guessed_backups_in_outages, plan_description_reads,
+    record_description,
+};
 use facts::RecoveryFacts;
 pub(super) use failback::old_cloudinit_warnings;
 pub(crate) use never_off::{ensure_no_former_node_runs_guest, ensure_rebooted_since_takeover, missing_evidence_wait};
@@ -105,10 +110,26 @@ pub fn plan_outage_reads(state: &StoredState, read_plan: &mut ReadPlan) {
     read_plan.restore_jobs.extend(migrations.map(|migration| migration.job.node.clone()));
 }
 
+/// Returns the catalog with these readings, or `None` if it has to stay as it is.
+pub fn merge_catalog_readings(
+    old_catalog: &RecoveryCatalog,
+    readings: CatalogReadings,
+    state: &StoredState,
+    observed: &Observed,
+    rules: &Rules,
+    cards: &mut CardCache,
+) -> Option<RecoveryCatalog> {
+    if readings.survey.is_some() || readings.layout.is_some() {
+        // Clear the cache, because every card depends on the storages, jobs and machines that were just read.
+        *cards = CardCache::default();
+    }
+    catalog::updated_catalog(old_catalog, readings, &DecisionView::new(state, observed, rules))
+}
+
 /// Returns the changed recovery info and the notices about new red cards, which are committed together.
 pub fn decide_catalog_update(
     old_catalog: &RecoveryCatalog,
-    readings: CatalogReadings,
+    mut new: RecoveryCatalog,
     state: &StoredState,
     observed: &Observed,
     rules: &Rules,
@@ -116,11 +137,6 @@ pub fn decide_catalog_update(
 ) -> TurnDecision {
     let view = DecisionView::new(state, observed, rules);
     let mut out = TurnDecision::default();
-    if readings.survey.is_some() || readings.layout.is_some() {
-        // Clear the cache, because every card depends on the storages, jobs and machines that were just read.
-        *cards = CardCache::default();
-    }
-    let Some(mut new) = catalog::updated_catalog(old_catalog, readings, &view) else { return out };
     red_cards::alert_on_red_cards(&mut new, cards, &view, &mut out);
     restore_test::remind_of_restore_test(&mut new, &view, &mut out);
     out.records.extend((new.cluster != old_catalog.cluster).then(|| new.cluster.to_write()));

@@ -187,6 +187,9 @@ fn update_progress_returning_recovered_guest<'c>(
     let id = restore.recovery_info.guest;
     let now = facts.view.now;
     let row = cluster.guests.get(&id);
+    if !restore.progress.may_be_replanned() {
+        super::descriptions::add_description_of_restored_backup(restore, facts);
+    }
     if let RestoreProgress::Ended { result, started_at, .. } = &mut restore.progress {
         let runs_at_home = !is_affected
             && row.is_some_and(|row| row.node == restore.recovery_info.node && row.power == PowerState::Running);
@@ -243,6 +246,7 @@ fn reset_plan_if_stale(restore: &mut GuestRestore, is_ha_managed: bool, facts: &
             restore.reset_restore_plan();
         }
     }
+    super::descriptions::replan_with_new_descriptions(restore, facts);
 }
 
 pub(crate) fn guest_ha_state<'a>(guest: GuestId, facts: &RecoveryFacts<'a>) -> Option<&'a str> {

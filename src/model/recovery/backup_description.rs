@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{BackupCopy, DataState, GuestRecoveryInfo, GuestRestore, RestoreMethod, RestorePlan};
 use crate::observed::{GuestDisk, GuestKind, GuestSetup};
+use crate::time::Time;
 
 /// The guest as it was when a backup was made.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -13,6 +14,15 @@ pub struct BackupDescription {
     pub memory: u64,
     /// A disk's `volume` is the one that was backed up, and `backed_up` says whether this backup holds its data.
     pub setup: GuestSetup,
+}
+
+/// Why a backup, or every backup on a storage, could not be read.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DescriptionFailure {
+    pub reason: String,
+    /// How many attempts in a row have failed.
+    pub attempts: u32,
+    pub failed_at: Time,
 }
 
 /// The content of one backup, as far as it is known.

@@ -45,6 +45,8 @@ pub enum FindingKind {
     /// The last restore test restored the guest, but nothing shows that the copy booted.
     BootNotSeen,
     TestOverdue,
+    /// The backup has not been read, so the guest's saved configuration stands in for its content.
+    BackupContentGuessed,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]

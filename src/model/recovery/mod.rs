@@ -27,7 +27,7 @@ mod test_ledger;
 mod test_result;
 mod vendor;
 
-pub use backup_description::{BackupContent, BackupDescription};
+pub use backup_description::{BackupContent, BackupDescription, DescriptionFailure};
 pub use card::{FoundBackup, LastBackup, RecoverabilityCard, ReplicaState, ReplicaSummary, RestoreTime};
 pub use execution::{
     AutomaticRecoveryStage, GuestExecution, JobFailure, JobPurpose, JobRun, OutageExecution, ParkedConfig,

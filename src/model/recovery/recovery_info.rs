@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::{BackupDescription, FindingKind, GuestHistory, KnownGuest};
+use super::{BackupDescription, DescriptionFailure, FindingKind, GuestHistory, KnownGuest};
 use crate::ids::{CustomerId, GuestId, NodeName};
 use crate::observed::{
     AddressSet, BackupJob, CephView, CorosyncVotes, Guest, GuestBackup, GuestKind, GuestSetup, HA_SERVICES, HaRules,
@@ -79,6 +79,9 @@ pub struct ClusterSetup {
     /// When each storage last listed its backups.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub listed_at: BTreeMap<String, Time>,
+    /// By the backup's volume ID, or by the storage's name if the cause is not in one backup.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub description_failures: BTreeMap<String, DescriptionFailure>,
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub destroyed_guests: BTreeMap<GuestId, KnownGuest>,
     /// Guests that were listed at the first reading and have no recovery info yet.

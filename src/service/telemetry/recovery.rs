@@ -168,6 +168,7 @@ mod tests {
             setup: Default::default(),
             replicas: Vec::new(),
             backups: Vec::new(),
+            descriptions: Default::default(),
             created_at: None,
             history: Default::default(),
             paged: Default::default(),

@@ -16,6 +16,7 @@ use pitlane_model::observed::{
 use pitlane_model::on_off::OnOff;
 use pitlane_model::patches::ListedPackages;
 use pitlane_model::plan::MoveMethod;
+use pitlane_model::recovery::BackupDescription;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_ports::{MaintenanceCallError, MigrationRequest, PvePort};
 
@@ -180,6 +181,18 @@ impl PvePort for SimulatedPorts {
         self.run_query(PortCall::PveSurvey, |world| {
             pick_reachable_member(world, |name| avoid.contains(name))?;
             world.refuse_without_sys_audit_privilege("/").map(|()| world.ha_rules())
+        })
+    }
+
+    async fn read_backup_description(
+        &self,
+        node: &NodeName,
+        _kind: GuestKind,
+        volume: &str,
+    ) -> Result<BackupDescription, PortError> {
+        self.run_query(PortCall::BackupDescription, |world| {
+            world.proxy_to_node(pick_reachable_member(world, |_| false)?, node)?;
+            world.read_backup_description(node, volume)
         })
     }
 

@@ -2,7 +2,8 @@
 
 use async_trait::async_trait;
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{NodeRestoreJobs, RestoreJob};
+use pitlane_model::observed::GuestKind;
+use pitlane_model::recovery::{BackupDescription, NodeRestoreJobs, RestoreJob};
 use pitlane_model::seen::PortError;
 use pitlane_ports::RestorePort;
 
@@ -13,6 +14,18 @@ use crate::world::PortCall;
 impl RestorePort for SimulatedPorts {
     async fn read_restore_jobs(&self, node: &NodeName) -> Result<NodeRestoreJobs, PortError> {
         self.run_query(PortCall::RestoreLook, |world| world.read_restore_jobs(node))
+    }
+
+    async fn describe_backup(
+        &self,
+        node: &NodeName,
+        _kind: GuestKind,
+        volume: &str,
+    ) -> Result<BackupDescription, PortError> {
+        self.run_query(PortCall::BackupDescription, |world| {
+            world.require_restore_script_on(node)?;
+            world.read_backup_description(node, volume)
+        })
     }
 
     async fn begin_restore_job(&self, job: &RestoreJob) -> Result<(), PortError> {

@@ -56,6 +56,7 @@ pub enum PortCall {
     WorkBegin,
     RestoreLook,
     RestoreCall,
+    BackupDescription,
     DiskList,
     DiskSmart,
     ZfsPools,

@@ -7,6 +7,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use pitlane::adapters::helper::{HelperConfig, HelperMember, SshRestoreScript};
+use pitlane::adapters::pve::parse_backup_description;
 use pitlane::model::ids::{GuestId, NodeName};
 use pitlane::model::observed::GuestKind;
 use pitlane::model::recovery::{
@@ -21,16 +22,19 @@ use crate::contracts::ceph_program::write_script;
 fn adapter_with_ssh(dir: &Path, body: &str) -> SshRestoreScript {
     write_script(&dir.join("ssh"), body);
     let member = |node: &str| HelperMember { node: node.into(), address: "192.0.2.1".into(), port: 22 };
-    SshRestoreScript::new(HelperConfig {
-        ssh: dir.join("ssh"),
-        key: dir.join("restore-key"),
-        work_key: None,
-        known_hosts: dir.join("known_hosts"),
-        user: "root".into(),
-        members: vec![member("pve1"), member("pve2")],
-        call_timeout: Duration::from_secs(60),
-        total_timeout: Duration::from_secs(60),
-    })
+    SshRestoreScript::new(
+        HelperConfig {
+            ssh: dir.join("ssh"),
+            key: dir.join("restore-key"),
+            work_key: None,
+            known_hosts: dir.join("known_hosts"),
+            user: "root".into(),
+            members: vec![member("pve1"), member("pve2")],
+            call_timeout: Duration::from_secs(60),
+            total_timeout: Duration::from_secs(60),
+        },
+        parse_backup_description,
+    )
 }
 
 /// Every address leads to the real script on pve1, a node without quorum. Its jobs end before the call returns.

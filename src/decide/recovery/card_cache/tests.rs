@@ -7,7 +7,9 @@ use pitlane_model::observed::{
     AffinityKind, BackupJob, ClusterSnapshot, CorosyncVotes, GuestBackup, GuestDisk, HaRules, HaScheduler, JobGuests,
     NodeCapacity, NodeStatus, ReplicationJob, ResourceAffinity, ResourceMapping, StorageDefinition, StorageStatus,
 };
-use pitlane_model::recovery::{BackupCopy, FindingKind, GuestRecoveryInfo, RecoveryCatalog, RestoreTest};
+use pitlane_model::recovery::{
+    BackupCopy, BackupDescription, FindingKind, GuestRecoveryInfo, RecoveryCatalog, RestoreTest,
+};
 use pitlane_model::rules::Rules;
 use pitlane_model::rules::recovery::DeclaredRate;
 use pitlane_model::seen::Seen;
@@ -47,6 +49,7 @@ pub(super) fn backed_up_guest(id: u32, node: &NodeName, storage: &str) -> GuestR
     guest.setup.disks.push(disk_on(storage, "scsi0", 10));
     let at = secs_after_noon(NOW - 3600);
     let volume = format!("pbs:backup/vm/{id}/last");
+    guest.descriptions.insert(volume.clone(), BackupDescription { memory: guest.memory, setup: guest.setup.clone() });
     let backup = GuestBackup { guest: guest.guest, at, bytes: GIB, verified: None, volume, key: None, notes: None };
     guest.backups.push(BackupCopy { store: "pbs".to_owned(), backup });
     guest

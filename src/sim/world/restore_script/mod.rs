@@ -324,7 +324,7 @@ impl SimCluster {
         self.mark_changed();
     }
 
-    fn require_restore_script_on(&self, node: &NodeName) -> Result<(), PortError> {
+    pub(crate) fn require_restore_script_on(&self, node: &NodeName) -> Result<(), PortError> {
         let is_reachable = self.nodes.get(node).is_some_and(|node| node.is_reachable());
         if !is_reachable || self.restore_script.unreachable.contains(node) {
             return Err(PortError::Unreachable(format!("{node}: no route to host")));

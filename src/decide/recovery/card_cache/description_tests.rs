@@ -1,0 +1,77 @@
+//! Which backups are read, when a failed read is repeated, and what the card says meanwhile.
+
+use std::time::Duration;
+
+use pitlane_model::ids::GuestId;
+use pitlane_model::recovery::{BackupDescription, CardColour, FindingKind, GuestRestore, Outage};
+use pitlane_model::seen::PortError;
+
+use super::tests::{TestCluster, backed_up_guest, node_name};
+use crate::fixture::{NOW, secs_after_noon};
+use crate::recovery::{DescriptionReadPlan, plan_description_reads, record_description};
+
+fn cluster_with_unread_backups(guests: u32) -> TestCluster {
+    let mut cluster = TestCluster::new(3, 64, 1000);
+    for id in 1..=guests {
+        let mut guest = backed_up_guest(id, &node_name(id), "ceph");
+        guest.descriptions.clear();
+        cluster.add_guest(guest);
+    }
+    cluster
+}
+
+fn plan_reads(cluster: &mut TestCluster) -> DescriptionReadPlan {
+    plan_description_reads(&mut cluster.catalog, &cluster.state, &cluster.seen, &cluster.rules)
+}
+
+fn read_next_backup(cluster: &mut TestCluster) {
+    let read = plan_reads(cluster).reads.remove(0);
+    let guest = &cluster.catalog.guests[&read.guest];
+    let description = BackupDescription { memory: guest.memory, setup: guest.setup.clone() };
+    record_description(&mut cluster.catalog, &read, Ok(description), cluster.seen.at);
+}
+
+#[test]
+fn a_card_is_a_guess_until_its_backup_has_been_read_once() {
+    let mut cluster = cluster_with_unread_backups(1);
+    assert_eq!(cluster.update_cache_and_assert_correct("unread")[0].kinds, [FindingKind::BackupContentGuessed]);
+    read_next_backup(&mut cluster);
+    assert_eq!(cluster.update_cache_and_assert_correct("read")[0].colour, CardColour::Green);
+    assert_eq!(plan_reads(&mut cluster).next_due_in, None);
+}
+
+#[test]
+fn the_description_of_a_new_backup_replaces_the_old_one() {
+    let mut cluster = cluster_with_unread_backups(1);
+    read_next_backup(&mut cluster);
+    let guest = cluster.catalog.guests.get_mut(&GuestId(1)).expect("added");
+    let mut newer = guest.backups[0].clone();
+    newer.backup.at = secs_after_noon(NOW - 60);
+    newer.backup.volume = "pbs:backup/vm/1/newer".to_owned();
+    guest.backups.push(newer);
+    read_next_backup(&mut cluster);
+    assert_eq!(Vec::from_iter(cluster.catalog.guests[&GuestId(1)].descriptions.keys()), ["pbs:backup/vm/1/newer"]);
+}
+
+#[test]
+fn a_guest_that_is_down_goes_first() {
+    let mut cluster = cluster_with_unread_backups(2);
+    let lines = vec![GuestRestore::new(cluster.catalog.guests[&GuestId(2)].clone())];
+    cluster.state.outages.push(Outage { lines, ..Outage::new(node_name(2), cluster.seen.at) });
+    assert_eq!(plan_reads(&mut cluster).reads[0].guest, GuestId(2));
+}
+
+#[test]
+fn a_broken_backup_delays_only_itself_and_a_missing_script_delays_all() {
+    let missing = PortError::NotConfigured("no script".to_owned());
+    let broken = PortError::Refused("wrong signature".to_owned());
+    for (errors, due, delay_secs) in [(vec![missing.clone(), broken], 1, 0), (vec![missing], 0, 240)] {
+        let mut cluster = cluster_with_unread_backups(2);
+        let read = plan_reads(&mut cluster).reads.remove(0);
+        for _ in 0..3 {
+            record_description(&mut cluster.catalog, &read, Err(errors.clone()), cluster.seen.at);
+        }
+        let plan = plan_reads(&mut cluster);
+        assert_eq!((plan.reads.len(), plan.next_due_in), (due, Some(Duration::from_secs(delay_secs))));
+    }
+}
