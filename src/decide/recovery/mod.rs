@@ -21,6 +21,7 @@ mod descriptions;
 mod execution;
 mod facts;
 mod failback;
+mod failed_attempts;
 mod findings;
 mod forecast;
 mod guard_settings;

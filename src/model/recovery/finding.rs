@@ -47,6 +47,8 @@ pub enum FindingKind {
     TestOverdue,
     /// The backup has not been read, so the guest's saved configuration stands in for its content.
     BackupContentGuessed,
+    /// The guest's first restore test could not begin, or ended without a result.
+    NeverTested,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
