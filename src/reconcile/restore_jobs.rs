@@ -1,4 +1,4 @@
-//! Reads and starts the jobs of the script `pitlane-restore`.
+//! Reads and starts the jobs of the script `pitlane-restore`, and makes a failback's calls of the API.
 
 use std::collections::BTreeMap;
 
@@ -6,8 +6,10 @@ use futures::future::join_all;
 use pitlane_decide::Cleared;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observation::ReadPlan;
+use pitlane_model::observed::GuestKind;
 use pitlane_model::recovery::{NodeRestoreJobs, RestoreCall, RestoreCallAction};
 use pitlane_model::seen::{PortError, Seen};
+use pitlane_ports::MigrationRequest;
 use tracing::warn;
 
 use super::observe::{SOURCE_TIMEOUT, timed_out_reading};
@@ -35,16 +37,36 @@ pub(crate) async fn make_restore_calls(ports: &Ports, calls: &[Cleared<RestoreCa
             match &call.action {
                 RestoreCallAction::Begin(job) => warn!("job {} could not be started on {}: {error}", job.id, job.node),
                 RestoreCallAction::Cancel { node, id } => warn!("job {id} could not be cancelled on {node}: {error}"),
+                RestoreCallAction::Migrate { guest, to, .. } => {
+                    warn!("guest {guest} could not be sent to {to}: {error}")
+                }
+                RestoreCallAction::StartContainer { guest, .. } => warn!("guest {guest} could not be started: {error}"),
             }
         }
     }
 }
 
 async fn make_call(ports: &Ports, action: &RestoreCallAction) -> Result<(), PortError> {
-    let script = ports.restore.as_ref().ok_or_else(missing_key)?;
+    let script = ports.restore.as_ref().ok_or_else(missing_key);
     match action {
-        RestoreCallAction::Begin(job) => script.begin_restore_job(job).await,
-        RestoreCallAction::Cancel { node, id } => script.cancel_restore_job(node, id).await,
+        RestoreCallAction::Begin(job) => script?.begin_restore_job(job).await,
+        RestoreCallAction::Cancel { node, id } => script?.cancel_restore_job(node, id).await,
+        RestoreCallAction::Migrate { guest, kind, from, to, how } => {
+            let request = MigrationRequest {
+                guest: *guest,
+                kind: *kind,
+                from: from.clone(),
+                to: to.clone(),
+                how: *how,
+                avoid: to.clone(),
+            };
+            ports.pve.migrate(&request).await?;
+            Ok(())
+        }
+        RestoreCallAction::StartContainer { guest, on, home } => {
+            ports.pve.start_guest(*guest, GuestKind::Lxc, on, home).await?;
+            Ok(())
+        }
     }
 }
 

@@ -117,7 +117,7 @@ fn work_approved_by(request: &RequestKind, cases: &[Case]) -> Option<SimWork> {
             RoundRequest::Start { yes: true, .. } | RoundRequest::Approve { .. } | RoundRequest::SaveSchedule { .. },
         ) => SimWork::Update,
         RequestKind::Recovery(RecoveryRequest::Approve { .. }) => SimWork::Recovery,
-        RequestKind::Recovery(RecoveryRequest::Failback { .. }) => SimWork::Failback,
+        RequestKind::Recovery(RecoveryRequest::Failback { node, .. }) => SimWork::Failback(node.clone()),
         RequestKind::Recovery(RecoveryRequest::PowerOff { node, .. } | RecoveryRequest::PowerOn { node }) => {
             SimWork::Power(node.clone())
         }

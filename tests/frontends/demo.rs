@@ -182,7 +182,7 @@ async fn a_dead_node_is_recovered_and_customers_answer_after_a_restart() {
     let moved_back = demo.follow_suggestions(&revived);
     let text = moved_back["text"].as_str().expect("text");
     assert!(text.contains("pitlane recovery failback pve3") && text.ends_with("are back on pve3."), "{text}");
-    assert!(text.contains("qm migrate 301 pve3"), "HA does not move its guests back: {text}");
+    assert!(!text.contains("qm migrate 301 pve3"), "pitlane moves the HA guests too: {text}");
     let (_, plan) = demo.try_command("recovery pve3");
     assert!(!plan.contains("recovery failback") && !plan.contains("migrate"), "every guest is back: {plan}");
     demo.follow_suggestions(&moved_back);

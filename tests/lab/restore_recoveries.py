@@ -44,6 +44,24 @@ def test_restore_and_failback(cluster):
     cluster.refuses("not-ours", "is back", [START], node="pve1")
 
 
+def test_old_cloudinit_drive(cluster):
+    free = [step("free-old-cloudinit", storage="local")]
+    for volume in ("pve1/local:vm-101-cloudinit", "pve2/local:vm-101-cloudinit", "pve2/local:vm-101-disk-0", "pve2/local:vm-102-cloudinit"):
+        cluster.write("volumes/" + volume)
+    cluster.refuses("not-ours", "not on another node", free, node="pve1")
+    cluster.refuses("not-ours", "not on another node", free, guest=102)
+    cluster.write(cluster.config_path("pve1"), VM + "lock: migrate\n")
+    cluster.refuses("busy", "is locked", free)
+    cluster.write(cluster.config_path("pve1"), VM)
+    for shared in ("dir: local\n\tshared 1\n", "dir: local\n\tshared\n", "rbd: local\n\tpool vms\n"):
+        cluster.write("pve/storage.cfg", shared)
+        cluster.refuses("not-allowed", "not known to be local", free)
+    cluster.write("pve/storage.cfg", "dir: local\n\tcontent images\n")
+    cluster.succeeds(free)
+    cluster.succeeds(free)
+    cluster.check("only that drive is freed", cluster.calls("pvesm free") == ["pvesm free local:vm-101-cloudinit"])
+
+
 def test_guest_of_healthy_node(cluster):
     cluster.write("running/101", "pve1")
     cluster.write("pve/replication.cfg", REPLICATION)

@@ -46,6 +46,11 @@ fn a_crash_at_any_point_of_a_failback_moves_each_guest_once() {
     check_end_state_and_crashes(FAILBACK_SCRIPT, &expected);
 }
 
+#[test]
+fn a_crash_at_any_point_of_a_failback_by_the_api_leaves_no_guest_behind() {
+    check_end_state_and_crashes(include_str!("crash-failback-by-api.script"), &["guests not as they were: none"]);
+}
+
 /// `expected` shows that the story without crashes does what it is meant to.
 fn check_end_state_and_crashes(text: &str, expected: &[&str]) {
     let played = play_to_end_state(&parse_script(text), CrashInjector::never_crashing(), None);

@@ -301,10 +301,11 @@ pub(crate) async fn describe_recovery_after(
             return Ok(format!("{}.\n{advice}{}", plan.headline, format_plan_command(node)));
         }
         RecoveryRequest::Failback { node, .. } => {
-            return Ok(format!(
-                "pitlane moves the guests back to {node}, one at a time.\n{}",
-                format_plan_command(node)
-            ));
+            let staying = fetch_plan(node).await?.map(|plan| plan.staying).unwrap_or_default();
+            let mut lines = vec![format!("pitlane moves the guests back to {node}, one at a time.")];
+            lines.extend(staying.iter().map(|guest| join_into_one_line(&guest.to_string())));
+            lines.push(format_plan_command(node));
+            return Ok(lines.join("\n"));
         }
         RecoveryRequest::Close { node } => return super::outcome::describe_closed_recovery(client, node).await,
         RecoveryRequest::Done { guest }

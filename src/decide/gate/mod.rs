@@ -32,7 +32,8 @@ pub(crate) use intent::{ActionKind, Intent, ScriptPurpose};
 use pitlane_model::case::Case;
 use pitlane_model::helper_job::WorkCall;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::recovery::{PowerCall, PowerOrder, RestoreCall, RestoreCallAction, RestoreJob};
+use pitlane_model::plan::MoveMethod;
+use pitlane_model::recovery::{Outage, PowerCall, PowerOrder, RestoreCall, RestoreCallAction, RestoreJob};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::step::Step;
 use pitlane_model::step_key::StepKey;
@@ -153,8 +154,56 @@ impl ClearedActions {
         purpose: ScriptPurpose,
         view: &DecisionView,
     ) -> Result<(), Wait> {
-        let call = restore_call(RestoreCallAction::Begin(job.clone()), view);
-        self.restore_calls.push(clear_action(call, &Intent::of_restore_job(job, purpose), view)?);
+        self.add_restore_call(RestoreCallAction::Begin(job.clone()), &Intent::of_restore_job(job, purpose), view)
+    }
+
+    /// A cleanup is allowed whenever the migration that it prepares is.
+    pub(crate) fn begin_failback_cleanup(
+        &mut self,
+        cleanup: &RestoreJob,
+        migration: &RestoreJob,
+        outage: &Outage,
+        view: &DecisionView,
+    ) -> Result<(), Wait> {
+        let intent = Intent::of_restore_job(migration, ScriptPurpose::Failback(outage));
+        self.add_restore_call(RestoreCallAction::Begin(cleanup.clone()), &intent, view)
+    }
+
+    /// Has the API carry out the job's migration, under the same rules as the script.
+    pub(crate) fn request_failback_migration(
+        &mut self,
+        job: &RestoreJob,
+        how: MoveMethod,
+        outage: &Outage,
+        view: &DecisionView,
+    ) -> Result<(), Wait> {
+        let action = RestoreCallAction::Migrate {
+            guest: job.guest,
+            kind: job.kind,
+            from: job.node.clone(),
+            to: outage.node.clone(),
+            how,
+        };
+        self.add_restore_call(action, &Intent::of_restore_job(job, ScriptPurpose::Failback(outage)), view)
+    }
+
+    pub(crate) fn start_container_after_failback(
+        &mut self,
+        job: &RestoreJob,
+        home: &NodeName,
+        view: &DecisionView,
+    ) -> Result<(), Wait> {
+        let action = RestoreCallAction::StartContainer { guest: job.guest, on: job.node.clone(), home: home.clone() };
+        self.add_restore_call(action, &Intent::for_guest(ActionKind::UndoStop, job.guest, &job.node), view)
+    }
+
+    fn add_restore_call(
+        &mut self,
+        action: RestoreCallAction,
+        intent: &Intent,
+        view: &DecisionView,
+    ) -> Result<(), Wait> {
+        self.restore_calls.push(clear_action(restore_call(action, view), intent, view)?);
         Ok(())
     }
 

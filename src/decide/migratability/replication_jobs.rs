@@ -20,7 +20,7 @@ pub(crate) fn replication_jobs_of<'a>(
     let survey = view.node_survey(current_node).if_known("the catalog lists the jobs too");
     let surveyed = survey.and_then(|survey| survey.replicas.last_known("the catalog lists the jobs too"));
     let catalog =
-        view.seen.recovery_catalog.last_known("a drain warns of unread jobs, and a failback's script reads them");
+        view.seen.recovery_catalog.last_known("a drain warns of unread jobs, and a failback needs the catalog");
     let saved = catalog.and_then(|catalog| catalog.guests.get(&guest)).map(|info| &info.replicas);
     surveyed.or(saved).into_iter().flatten().filter(|job| job.guest == guest).collect()
 }

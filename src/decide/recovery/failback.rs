@@ -1,9 +1,15 @@
 //! Advice for the failback after an outage: which guests the node starts when it returns, what would overwrite its old
 //! disks, and which volumes are left over. `automatic` carries out the migrations that destroy nothing.
 
+mod api_migration;
 pub(super) mod automatic;
+mod cloudinit_cleanup;
+mod events;
 mod migration;
+pub(super) mod offer;
 mod old_volumes;
+pub(super) mod orders;
+mod script_migration;
 pub(super) mod stopped_guests;
 
 use old_volumes::cloudinit_volume_left_at_home;

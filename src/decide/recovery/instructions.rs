@@ -74,6 +74,11 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
                     .flatten(),
             )
             .collect(),
+        staying: view
+            .cluster()
+            .for_display()
+            .map(|cluster| failback::offer::list_staying_guests(outage, cluster, facts))
+            .unwrap_or_default(),
         away: view
             .cluster()
             .for_display()
@@ -120,6 +125,7 @@ fn plan_for_hypothetical_outage(node: &NodeName, is_offline: bool, facts: &Recov
         lines: outage.lines.iter().map(|restore| reader.guest_instructions(restore)).collect(),
         home: Vec::new(),
         away: Vec::new(),
+        staying: Vec::new(),
     }
 }
 

@@ -101,8 +101,6 @@ pub fn plan_outage_reads(state: &StoredState, read_plan: &mut ReadPlan) {
         }
     }
     execution::plan_script_reads(state, read_plan);
-    let migrations = state.outages.iter().filter_map(|outage| outage.failback.current.as_ref());
-    read_plan.restore_jobs.extend(migrations.map(|migration| migration.job.node.clone()));
 }
 
 /// Returns the changed recovery info and the notices about new red cards, which are committed together.

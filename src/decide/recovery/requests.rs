@@ -73,12 +73,12 @@ pub(crate) fn apply_recovery_request<'a>(
         }
         RecoveryRequest::Failback { node, guests } => {
             let outage = find_newest_open_outage(request.outages, node)?;
-            failback::automatic::order_failback(outage, guests, operator, facts, request.out).map(|()| outage.case)
+            failback::orders::order_failback(outage, guests, operator, facts, request.out).map(|()| outage.case)
         }
         RecoveryRequest::Stop { node } => {
             let outage = find_newest_open_outage(request.outages, node)?;
             if outage.failback.is_running() {
-                return failback::automatic::stop_failback(outage, operator, facts, request.out).map(|()| outage.case);
+                return failback::orders::stop_failback(outage, operator, facts, request.out).map(|()| outage.case);
             }
             let at = request.index_of_open_outage(node)?;
             execution::requests::withdraw_approval_of_queued_guests(

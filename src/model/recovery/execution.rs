@@ -198,6 +198,7 @@ impl RestoreStep {
             Self::Start | Self::StartCopy => "starting the guest",
             Self::AskAgent { .. } => "waiting for the guest to answer",
             Self::RemoveCopy => "removing the copy",
+            Self::FreeOldCloudinit { .. } => "freeing the old cloud-init drive",
             Self::Migrate { .. } => "migrating the guest",
             _ => "adjusting the configuration",
         }

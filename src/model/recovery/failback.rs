@@ -39,6 +39,7 @@ pub struct FailbackOrder {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FailbackMigration {
+    /// Describes the migration, even if the API carries it out.
     pub job: RestoreJob,
     /// Since when the job's node has not answered.
     pub silent_since: Option<Time>,
@@ -47,6 +48,25 @@ pub struct FailbackMigration {
     pub was_job_listed: bool,
     /// The job is cancelled, unless its node has begun it.
     pub is_called_off: bool,
+    /// The job that first frees the guest's old cloud-init drive on its original node, until that job has ended.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cleanup: Option<RestoreJob>,
+    /// Set if Proxmox's API migrates the guest instead of the script.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub via_api: Option<FailbackRequests>,
+    /// Since when the guest has been stopped while its original node is offline.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stranded_since: Option<Time>,
+}
+
+/// What Proxmox's API was asked for one guest. Each request is stored before it is sent.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct FailbackRequests {
+    pub migration_count: u32,
+    pub last_migration_at: Option<Time>,
+    /// The start of a container that its failed migration has left stopped.
+    pub start_at: Option<Time>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

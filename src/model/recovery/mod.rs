@@ -32,7 +32,7 @@ pub use execution::{
     RecoveryApproval,
 };
 pub use execution_event::ExecutionEvent;
-pub use failback::{Failback, FailbackEvent, FailbackMigration, FailbackOrder};
+pub use failback::{Failback, FailbackEvent, FailbackMigration, FailbackOrder, FailbackRequests};
 pub use finding::{CardColour, CardCounts, FindingKind, ReadinessCounts, RecoveryFinding};
 pub use guard_settings::{GuardSettings, MovableDisks};
 pub use history::{GuestHistory, KnownGuest};

@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use super::{DiskEntry, GuardSettings, RestoreStep};
 use crate::ids::{GuestId, NodeName};
 use crate::observed::GuestKind;
+use crate::plan::MoveMethod;
 use crate::time::Time;
 
 /// Steps for one guest, which one node runs in order until the first failure.
@@ -31,7 +32,7 @@ pub struct RestoreJob {
     pub guards: Option<GuardSettings>,
 }
 
-/// A call of the script. It is made after the decision is committed, and may be repeated.
+/// A call of the script, or of Proxmox's API for a failback. It is made after the decision is committed.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct RestoreCall {
     pub action: RestoreCallAction,
@@ -48,6 +49,20 @@ pub enum RestoreCallAction {
     Cancel {
         node: NodeName,
         id: String,
+    },
+    /// Has the API migrate a guest that the script may not touch.
+    Migrate {
+        guest: GuestId,
+        kind: GuestKind,
+        from: NodeName,
+        to: NodeName,
+        how: MoveMethod,
+    },
+    /// Has the API start a container whose migration to `home` has failed.
+    StartContainer {
+        guest: GuestId,
+        on: NodeName,
+        home: NodeName,
     },
 }
 

@@ -55,8 +55,12 @@ pub enum RestoreStep {
         to: NodeName,
     },
     /// A restore fails if the storage has a cloud-init drive with the guest's ID. The printed commands free that drive.
-    /// The script removes nothing, so it fails and names the drive.
+    /// The script fails and names the drive.
     ClearCloudinit {
+        storage: String,
+    },
+    /// Frees the generated cloud-init drive that a guest of another node has left on this node's local storage.
+    FreeOldCloudinit {
         storage: String,
     },
     /// Restores the backup that `FindBackup` found, under the guest's own ID, which must be free.

@@ -107,7 +107,7 @@ fn guest_disks(world: &SimCluster, id: GuestId) -> Vec<GuestDisk> {
     world.guests.get(&id).map(|guest| world.guest_setup(id, guest).disks).unwrap_or_default()
 }
 
-fn free_cloudinit(world: &mut SimCluster, id: GuestId, host: &NodeName, storage: &str) {
+pub(super) fn free_cloudinit(world: &mut SimCluster, id: GuestId, host: &NodeName, storage: &str) {
     for guest in [world.guests.get_mut(&id), world.parked.get_mut(&id)].into_iter().flatten() {
         let is_freed = |node: &NodeName, volume: &str| {
             storage_name_of_volume(volume) == storage && (storage == SHARED_STORAGE || node == host)

@@ -23,7 +23,7 @@ pub enum SimWork {
     Recovery,
     /// Keeping a failed node out of service until it is repaired.
     Repair(NodeName),
-    Failback,
+    Failback(NodeName),
     Power(NodeName),
 }
 
@@ -50,6 +50,12 @@ impl SimCluster {
     }
 
     /// Any node's drain counts, because a drain may move the guests of other nodes to make room.
+    pub(super) fn assert_migration_is_approved(&mut self, target: &NodeName) {
+        self.assert_is_approved("a migration", |work| {
+            matches!(work, SimWork::Drain(_) | SimWork::Update) || *work == SimWork::Failback(target.clone())
+        });
+    }
+
     pub(super) fn assert_some_drain_is_approved(&mut self, action: &str) {
         self.assert_is_approved(action, |work| matches!(work, SimWork::Drain(_) | SimWork::Update));
     }
@@ -60,7 +66,9 @@ impl SimCluster {
                 RestoreStep::Restore { .. } | RestoreStep::MoveConfig { .. } => {
                     self.assert_is_approved("a recovery", |work| *work == SimWork::Recovery);
                 }
-                RestoreStep::Migrate { .. } => self.assert_is_approved("a failback", |work| *work == SimWork::Failback),
+                RestoreStep::Migrate { .. } | RestoreStep::FreeOldCloudinit { .. } => {
+                    self.assert_is_approved("a failback", |work| matches!(work, SimWork::Failback(_)))
+                }
                 RestoreStep::RestoreCopy { .. } => self.assert_mode_allows("a restore test"),
                 _ => {}
             }

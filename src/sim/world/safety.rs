@@ -182,7 +182,7 @@ impl SimCluster {
         self.assert_kill_switch_not_pulled("moving a guest");
         self.assert_target_can_take_guest(call);
         if !self.safety.taken_from.contains(&(call.guest, call.target.clone())) {
-            self.assert_some_drain_is_approved("a migration");
+            self.assert_migration_is_approved(&call.target);
             self.assert_faulty_target_is_last_choice(call.guest, &call.target);
         } else if let Some(since) = self.safety.faulty_after_abort.get(&call.target)
             && self.has_pitlane_had_time_to_notice(*since)

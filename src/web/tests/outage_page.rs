@@ -68,6 +68,7 @@ fn unproved_plan() -> RecoveryPlan {
         ],
         home: Vec::new(),
         away: Vec::new(),
+        staying: Vec::new(),
         unowned: Vec::new(),
         approval: Some(RecoveryApprovalView { why_no_offer: Some("pve3 may run".into()), ..Default::default() }),
         power: Some(PowerControl {

@@ -270,6 +270,7 @@ async fn a_command_does_not_stand_beside_its_button() {
         lines: Vec::new(),
         home: Vec::new(),
         away: Vec::new(),
+        staying: Vec::new(),
         unowned: Default::default(),
     };
     let fixture = fixture_showing(RecoveryView { plan: Some(plan), ..RecoveryView::default() });

@@ -93,6 +93,7 @@ fn every_recovery_step() -> Vec<RestoreStep> {
         RestoreStep::UnparkConfig { node: node(), suffix: "202608010300-0".into() },
         RestoreStep::MoveConfig { from: node(), to: "pve1".into() },
         RestoreStep::ClearCloudinit { storage: storage() },
+        RestoreStep::FreeOldCloudinit { storage: storage() },
         RestoreStep::Restore { storage: storage() },
         RestoreStep::Unlock,
         RestoreStep::DetachDisks { keys: vec!["scsi1".into()], protected: true },

@@ -33,6 +33,7 @@ my %ACTIONS = (
     'move-config' => \&PitlaneRestore::Takeover::move_config,
     'restore' => \&PitlaneRestore::Recovery::restore_guest,
     'start' => \&PitlaneRestore::Recovery::start_guest,
+    'free-old-cloudinit' => \&PitlaneRestore::Recovery::free_old_cloudinit_drive,
     'migrate' => \&PitlaneRestore::Recovery::migrate_to_original_node,
     'unlock' => \&PitlaneRestore::Adjustments::unlock_guest,
     'detach-disks' => \&PitlaneRestore::Adjustments::detach_disks,

@@ -65,6 +65,7 @@ my %RECOVERY_STEPS = (
     'eject-cd' => { key => text_matching(qr/(?:ide|sata|scsi)[0-9]{1,2}/) },
     'show-changes' => { outage => $suffix, parked_on => null_or($node) },
     'start' => {},
+    'free-old-cloudinit' => { storage => $storage },
     'migrate' => { to => $node, how => text_matching(qr/offline|online|online-with-local-disks|restart/), storages => \&is_storage_map },
 );
 my %TEST_STEPS = (

@@ -6,7 +6,8 @@ use List::Util qw(first uniq);
 use PitlaneRestore::Backups qw(chosen_backup run_restore);
 use PitlaneRestore::Cluster qw(assert_quorum is_node_online read_replication_jobs);
 use PitlaneRestore::Commands qw(run_command);
-use PitlaneRestore::GuestConfig qw(config_path guest_identifiers guest_program is_guest_stopped locate_guest);
+use PitlaneRestore::GuestConfig qw(config_path guest_identifiers guest_program is_guest_stopped locate_guest read_config);
+use PitlaneRestore::Storages qw(is_local_storage list_guest_volumes);
 use PitlaneRestore::System qw(describe_error log_line refuse_job this_node);
 use PitlaneRestore::TakeoverMarks qw(assert_released put_back_firewall_rules read_firewall_rules require_mark require_marked_guest save_mark);
 
@@ -69,6 +70,22 @@ sub start_if_stopped($job, $mark) {
 
 # For a command that follows a failure, whose cause is the one to report.
 sub run_command_or_log(@command) { return eval { run_command(@command); 1 } || log_line(describe_error($@)) }
+
+# Proxmox generates a cloud-init drive from the configuration, and a guest on another node cannot use this node's storage.
+# So nothing is lost, and the step needs no mark: HA or a person may have recovered the guest.
+sub free_old_cloudinit_drive($job, $step) {
+    my ($id, $storage) = ($job->{guest}, $step->{storage});
+    refuse_job('not-allowed', "storage $storage is not known to be local") if !is_local_storage($storage);
+    for my $volume (grep { m{[:/]vm-$id-cloudinit(?:\.(?:qcow2|raw|vmdk))?\z} } list_guest_volumes($storage, $id)) {
+        assert_quorum();
+        my $place = locate_guest($id);
+        refuse_job('not-ours', "guest $id is not on another node") if !$place || $place->{node} eq this_node();
+        # A running migration may have made this drive.
+        refuse_job('busy', "guest $id is locked") if read_config($place->{node}, 'qemu', $id)->{settings}{lock};
+        run_command(qw(pvesm free), $volume);
+    }
+    return;
+}
 
 sub migrate_to_original_node($job, $step) {
     my ($kind, $id, $to) = (@$job{qw(kind guest)}, $step->{to});

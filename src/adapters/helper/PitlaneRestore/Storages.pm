@@ -8,7 +8,7 @@ use PitlaneRestore::Cluster qw(read_sections);
 use PitlaneRestore::Commands qw(query_command try_command);
 use PitlaneRestore::System qw(this_node);
 
-our @EXPORT_OK = qw(is_volume_readable list_disk_storages list_guest_volumes);
+our @EXPORT_OK = qw(is_local_storage is_volume_readable list_disk_storages list_guest_volumes);
 
 my $READ_SECONDS = 30;
 
@@ -20,6 +20,11 @@ sub list_disk_storages() {
         ($options->{disable} // '0') eq '0' && $_->{type} ne 'pbs' && ($options->{content} // 'images') =~ /images|rootdir/
             && any { $_ eq $node } split /[,;\s]+/, $options->{nodes} // $node;
     } read_sections('storage.cfg');
+}
+
+sub is_local_storage($storage) {
+    return any { $_->{name} eq $storage && $_->{type} =~ /\A(?:btrfs|dir|lvm|lvmthin|zfspool)\z/ && ($_->{options}{shared} // '0') eq '0' }
+        read_sections('storage.cfg');
 }
 
 # The disks on the storage that carry the guest's ID. Fails if the storage cannot be listed.

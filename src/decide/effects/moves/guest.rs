@@ -53,6 +53,10 @@ impl<'a> MigrationTasks<'a> {
         self.last_failure.filter(|(at, _)| is_task_time_at_or_after(*at, requested_at) && !old(*at))
     }
 
+    pub(crate) fn has_succeeded_since(&self, requested_at: Time) -> bool {
+        self.arrived.is_some_and(|at| is_task_time_at_or_after(at, requested_at))
+    }
+
     /// Whether the migration is running, or was requested or finished so recently that the cluster may not show it yet.
     pub(crate) fn is_in_progress(&self, requested_at: Time, previous_failure_at: Option<Time>, now: Time) -> bool {
         let arrived = self

@@ -64,7 +64,9 @@ impl<'a> StepPrinter<'a> {
             RestoreStep::ParkConfig { node, suffix } => move_file(&path(node), &self.parked_path(node, suffix)),
             RestoreStep::UnparkConfig { node, suffix } => move_file(&self.parked_path(node, suffix), &path(node)),
             RestoreStep::MoveConfig { from, to } => vec![format!("mv {} {}", path(from), path(to))],
-            RestoreStep::ClearCloudinit { storage } => self.free_cloudinit_drive(storage),
+            RestoreStep::ClearCloudinit { storage } | RestoreStep::FreeOldCloudinit { storage } => {
+                self.free_cloudinit_drive(storage)
+            }
             RestoreStep::Restore { storage } => vec![self.restore_backup(storage)],
             RestoreStep::Unlock => vec![format!("{program} unlock {id}")],
             RestoreStep::DetachDisks { keys, protected } => {

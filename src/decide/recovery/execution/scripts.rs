@@ -90,7 +90,7 @@ pub(crate) fn reported_status<'a>(run: &JobRun, view: &DecisionView<'a>) -> Opti
     read_jobs_of(&run.current.node, view).if_known("the job has not ended")?.jobs.get(&run.current.id)
 }
 
-pub(super) fn is_script_missing(node: &NodeName, view: &DecisionView) -> bool {
+pub(crate) fn is_script_missing(node: &NodeName, view: &DecisionView) -> bool {
     matches!(read_jobs_of(node, view), Err(UnseenReason::Unknown(PortError::NotConfigured(_))))
 }
 

@@ -4,16 +4,18 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::api::recovery::RecoveryInstruction;
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, PowerState, storage_name_of_volume};
+use pitlane_model::observed::{
+    AffinityKind, ClusterSnapshot, Guest, GuestKind, HaRules, PowerState, storage_name_of_volume,
+};
 use pitlane_model::recovery::{
-    DataState, GuestRecoveryInfo, GuestRestore, MigrationMode, Outage, RestoreJob, RestoreStep,
+    DataState, GuestRecoveryInfo, GuestRestore, KnownGuest, MigrationMode, Outage, RestoreJob, RestoreStep,
 };
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::format_list;
 use pitlane_model::wait::Wait;
 
-use super::automatic::{automatic_failback_advice, keeps_guests_away};
 use super::cloudinit_volume_left_at_home;
+use super::offer::{automatic_failback_advice, keeps_guests_away, list_staying_guests};
 use crate::gate::{self, Intent, ScriptPurpose};
 use crate::ha;
 use crate::reading::Reading;
@@ -30,7 +32,10 @@ pub(crate) fn migration_advice(
     facts: &RecoveryFacts,
 ) -> Vec<RecoveryInstruction> {
     let home = &outage.node;
-    let (automatic, moved_by_pitlane) = automatic_failback_advice(outage, cluster, facts);
+    let (mut automatic, moved_by_pitlane) = automatic_failback_advice(outage, cluster, facts);
+    let mut staying = list_staying_guests(outage, cluster, facts);
+    // The advice names failures already.
+    staying.retain(|left| outage.failback.failures.get(&left.guest) != Some(&left.why));
     let recovered = guests_away.iter().filter(|(restore, _)| restore.recovered_at().is_some());
     let mut migrations = BTreeMap::<_, Vec<_>>::new();
     let mut others = Vec::new();
@@ -60,7 +65,11 @@ pub(crate) fn migration_advice(
         }
         match guest.why_migration_would_be_refused() {
             Some(why) => others.push(guest.offline_move_advice(&why)),
-            None => migrations.entry(guest.advice_heading()).or_default().extend(guest.migration_commands()),
+            None => {
+                let left = staying.iter().find(|left| left.guest == restore.recovery_info.guest);
+                automatic.extend(left.map(|left| RecoveryInstruction::new(left.to_string(), [])));
+                migrations.entry(guest.advice_heading()).or_default().extend(guest.migration_commands());
+            }
         }
     }
     let migrations = migrations.into_iter().map(|(text, commands)| RecoveryInstruction::new(text, commands));
@@ -124,6 +133,55 @@ impl<'a> ReturningGuest<'a> {
         }
     }
 
+    /// The script migrates only a guest that it has last taken from this node, and none that HA manages.
+    pub(super) fn is_moved_by_script(&self) -> bool {
+        self.facts.view.rules.recovery.has_restore_key
+            && !self.listed.ha
+            && self.restore.execution.finished_at.is_some()
+    }
+
+    /// `None` also for a guest that the script moves.
+    pub(super) fn why_api_cannot_migrate(&self) -> Option<String> {
+        let home = self.home;
+        if self.is_moved_by_script() {
+            None
+        } else if self.is_another_guest() {
+            Some("its ID seems to belong to another guest than before the outage".to_owned())
+        } else if let Some(rule) = self.find_rule_with_companions() {
+            Some(format!("HA would move other guests along with it, because of rule {rule}"))
+        } else if let Some(storage) = self.storages_missing_at_home().first() {
+            Some(format!("it uses storage {storage}, which {home} lacks"))
+        } else if self.steps_to_eject_cds().next().is_some() {
+            Some("its local CD image has to be ejected first".to_owned())
+        } else if self.facts.view.rules.recovery.has_restore_key {
+            None
+        } else {
+            let volume = self.old_cloudinit_volume()?;
+            Some(format!("without hand.restore_key, pitlane cannot free its old cloud-init drive {volume} on {home}"))
+        }
+    }
+
+    fn is_another_guest(&self) -> bool {
+        let before = KnownGuest::from(&self.restore.recovery_info);
+        self.listed.kind != self.restore.recovery_info.kind
+            || before.identity.is_same_guest(&KnownGuest::from(self.current).identity) == Some(false)
+    }
+
+    /// The guests that HA would move along have not passed the gate.
+    fn find_rule_with_companions(&self) -> Option<&String> {
+        let mut together = self.ha_rules()?.guests.iter().filter(|rule| rule.kind == AffinityKind::Together);
+        together.find(|rule| self.listed.ha && rule.guests.contains(&self.current.guest)).map(|rule| &rule.rule)
+    }
+
+    /// The drive on the original node that has the name which the migration needs for the guest's current one.
+    pub(super) fn old_cloudinit_volume(&self) -> Option<&String> {
+        let (_, current) = self.current.setup.cloudinit.as_ref()?;
+        if !self.is_local_storage(storage_name_of_volume(current)) {
+            return None;
+        }
+        cloudinit_volume_left_at_home(self.restore, |storage| !self.is_local_storage(storage))
+    }
+
     /// What the gate has against the original node. During its repair, the advice is about the time afterwards.
     pub(super) fn refusal_by_home(&self, outage: &Outage) -> Option<Wait> {
         let view = self.facts.view;
@@ -171,10 +229,13 @@ impl<'a> ReturningGuest<'a> {
         !self.facts.cluster.is_storage_shared(storage)
     }
 
+    fn ha_rules(&self) -> Option<&HaRules> {
+        self.facts.view.ha_rules().if_known("the catalog's copy counts").or(self.facts.cluster.ha_rules.as_ref())
+    }
+
     /// Whether HA would refuse the guest's migration to its original node, or undo it.
-    fn is_kept_away_by_ha_rule(&self) -> bool {
-        let rules =
-            self.facts.view.ha_rules().if_known("the catalog's copy counts").or(self.facts.cluster.ha_rules.as_ref());
+    pub(super) fn is_kept_away_by_ha_rule(&self) -> bool {
+        let rules = self.ha_rules();
         let online = self.facts.nodes.iter().filter(|(_, row)| row.online).map(|(node, _)| node);
         let usable: BTreeSet<&NodeName> = online.chain([self.home]).collect();
         rules.filter(|_| self.listed.ha).is_some_and(|rules| {

@@ -3,21 +3,48 @@
 
 use std::time::Duration;
 
-use pitlane_model::ids::GuestId;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::{JournalEvent, RecoveryEvent};
 use pitlane_model::observed::{ClusterSnapshot, PowerState};
 use pitlane_model::record::Record as _;
 use pitlane_model::recovery::{
-    GuestRestore, MigrationMode, Outage, RestoreJob, RestoreJobState, RestoreJobStatus, RestoreStep,
+    FailbackMigration, GuestRestore, MigrationMode, Outage, RestoreJob, RestoreJobState, RestoreJobStatus, RestoreStep,
 };
 use pitlane_model::state::TurnDecision;
+use pitlane_model::time::{Time, age_at};
 
+use super::automatic::MigrationEnd;
+use crate::node_jobs::record_silence;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::outages::record_outage_event;
 use crate::recovery::progress::guest_info_at_outage_start;
 
 /// How long a guest may still be listed with its former power state. Nodes report every 10 s.
 pub(super) const POWER_STATE_LAG: Duration = Duration::from_secs(20);
+/// How long a migration to a node that has gone offline gets to fail by itself, while its guest is stopped.
+const STRANDED_MAX: Duration = Duration::from_secs(120);
+
+/// Stops waiting for a migration that hangs because its target has died, so that its stopped guest is reported.
+pub(super) fn give_up_if_stranded(
+    migration: &mut FailbackMigration,
+    home: &NodeName,
+    cluster: &ClusterSnapshot,
+    now: Time,
+) -> Option<MigrationEnd> {
+    let job = &migration.job;
+    let is_stopped = cluster.guests.get(&job.guest).is_some_and(|row| row.power == PowerState::Stopped);
+    if cluster.is_online(home) || !is_stopped || was_guest_stopped(job) {
+        migration.stranded_since = None;
+        return None;
+    }
+    let since = record_silence(&mut migration.stranded_since, now);
+    let cause = format!("{home} went offline, and the migration hangs; stop its task on {}", job.node);
+    (age_at(now, since) >= STRANDED_MAX).then_some(MigrationEnd::Failed(cause))
+}
+
+pub(super) fn was_guest_stopped(job: &RestoreJob) -> bool {
+    job.steps.iter().any(|step| matches!(step, RestoreStep::Migrate { how: MigrationMode::Offline, .. }))
+}
 
 /// Whether the ended job may have left a running guest stopped, whatever it reports.
 pub(super) fn is_power_state_in_doubt(job: &RestoreJob, status: &RestoreJobStatus, runs_at_home: bool) -> bool {
@@ -64,9 +91,9 @@ pub(crate) fn report_guests_left_stopped(
 
 /// The guest whose migration has ended in this turn, if it ran before.
 fn running_guest_whose_migration_ended(stored: &Outage, outages: &[Outage]) -> Option<GuestId> {
-    let job = &stored.failback.current.as_ref()?.job;
+    let migration = stored.failback.current.as_ref()?;
+    let job = &migration.job;
     let failback = &outages.iter().find(|outage| outage.key() == stored.key())?.failback;
-    let was_stopped =
-        job.steps.iter().any(|step| matches!(step, RestoreStep::Migrate { how: MigrationMode::Offline, .. }));
-    (!was_stopped && failback.current.is_none()).then_some(job.guest)
+    let was_unsent = migration.via_api.is_some_and(|requests| requests.last_migration_at.is_none());
+    (!was_unsent && !was_guest_stopped(job) && failback.current.is_none()).then_some(job.guest)
 }

@@ -94,6 +94,9 @@ pub struct RecoveryPlan {
     /// The guests that are on other nodes and have not moved back.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub away: Vec<GuestId>,
+    /// Those of them that pitlane does not move back.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub staying: Vec<GuestLeftByFailback>,
     /// The guests that are down and whose owner is unknown, so that nobody is told.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unowned: Vec<GuestId>,
@@ -103,6 +106,14 @@ pub struct RecoveryPlan {
     /// Set during an outage if the node's BMC has a power account.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub power: Option<PowerControl>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GuestLeftByFailback {
+    pub guest: GuestId,
+    pub name: String,
+    pub node: NodeName,
+    pub why: String,
 }
 
 /// One source of evidence, and whether it proves that the guests are not running on their node.

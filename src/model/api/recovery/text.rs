@@ -7,6 +7,12 @@ use crate::text::sanitize::join_into_one_line;
 use crate::text::words::capitalize_first;
 use crate::time::format_timestamp;
 
+impl fmt::Display for super::GuestLeftByFailback {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "pitlane leaves {} ({}) on {}: {}.", self.guest, self.name, self.node, self.why)
+    }
+}
+
 impl fmt::Display for RecoveryPlan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let since = self.since.map(|since| format!(" Since {}.", format_timestamp(since))).unwrap_or_default();

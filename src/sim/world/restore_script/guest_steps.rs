@@ -49,6 +49,12 @@ impl SimCluster {
             RestoreStep::ShowChanges { .. } => {}
             RestoreStep::Start => self.start_recovered_guest(job)?,
             RestoreStep::Migrate { to, how, storages } => return self.migrate_back(job, to, *how, storages),
+            RestoreStep::FreeOldCloudinit { storage } => {
+                let node = job.request.node.clone();
+                let may_be_used = self.guests.get(&id).is_none_or(|guest| guest.node == node || guest.lock.is_some());
+                self.refuse_if(may_be_used, RestoreRefusal::NotOurs, || format!("guest {id} may use the drive"))?;
+                programs::free_cloudinit(self, id, &node, storage);
+            }
             RestoreStep::EjectCd { .. } => {
                 self.require_marked_guest(job, VALID_FOR_FAILBACK)?;
                 self.adjust_config(job, step)?;

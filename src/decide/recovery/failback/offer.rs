@@ -1,0 +1,169 @@
+//! Which guests pitlane offers to move back, and why the others stay.
+
+use pitlane_model::api::recovery::{GuestLeftByFailback, RecoveryAction, RecoveryInstruction};
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::{ClusterSnapshot, GuestKind, PowerState};
+use pitlane_model::recovery::Outage;
+use pitlane_model::text::words::format_guest_ids;
+
+use super::guests_not_moved_back;
+use super::migration::ReturningGuest;
+use crate::gate::mode::ensure_orders_act;
+use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::second_outage::has_failed_again;
+
+const OBSERVE_ONLY: &str = "pitlane changes nothing in mode observe; set another mode, or paste the plan's commands";
+
+/// What pitlane does or offers to do, and the guests that therefore need no printed commands.
+pub(super) fn automatic_failback_advice(
+    outage: &Outage,
+    cluster: &ClusterSnapshot,
+    facts: &RecoveryFacts,
+) -> (Vec<RecoveryInstruction>, Vec<GuestId>) {
+    let node = &outage.node;
+    let failback = &outage.failback;
+    let is_away = |guest: &GuestId| cluster.guests.get(guest).is_some_and(|row| &row.node != node);
+    let failures = failback.failures.iter().filter(|(guest, _)| is_away(guest));
+    let mut advice: Vec<_> = failures
+        .map(|(guest, cause)| RecoveryInstruction::new(format!("Guest {guest} could not be moved back: {cause}."), []))
+        .collect();
+    let mut guests = movable_guests(outage, cluster, facts);
+    if failback.is_running() {
+        let ordered: Vec<_> = failback.ordered_guests().collect();
+        let text = format!("pitlane is moving {} back to {node}, one at a time.", format_guest_ids(&ordered));
+        advice.push(RecoveryInstruction::new(text, []));
+        guests.extend(ordered);
+    } else if !guests.is_empty() {
+        advice.push(describe_offer(&guests, outage, cluster, facts));
+        if !facts.view.rules.recovery.has_restore_key {
+            // Operators who recover guests by pasting commands may move them back in the same way.
+            guests.clear();
+        }
+    }
+    guests.retain(|guest| !failback.failures.contains_key(guest));
+    (advice, guests)
+}
+
+pub(crate) fn list_staying_guests(
+    outage: &Outage,
+    cluster: &ClusterSnapshot,
+    facts: &RecoveryFacts,
+) -> Vec<GuestLeftByFailback> {
+    let failback = &outage.failback;
+    let describe = |guest: GuestId| {
+        if failback.ordered_guests().any(|ordered| ordered == guest) {
+            return None;
+        }
+        let why = find_movable_guest(guest, outage, cluster, facts)
+            .err()
+            .or_else(|| failback.failures.get(&guest).cloned())
+            .or_else(|| failback.is_running().then(|| "it is not part of this order".to_owned()))?;
+        let name = outage.find_restore(guest)?.recovery_info.name.clone();
+        Some(GuestLeftByFailback { guest, name, node: cluster.guests.get(&guest)?.node.clone(), why })
+    };
+    guests_not_moved_back(outage, cluster).into_iter().filter_map(describe).collect()
+}
+
+fn describe_offer(
+    guests: &[GuestId],
+    outage: &Outage,
+    cluster: &ClusterSnapshot,
+    facts: &RecoveryFacts,
+) -> RecoveryInstruction {
+    let node = &outage.node;
+    let is_restarted = |guest: &&GuestId| {
+        cluster.guests.get(*guest).is_some_and(|row| row.kind == GuestKind::Lxc && row.power != PowerState::Stopped)
+    };
+    let containers: Vec<_> = guests.iter().filter(is_restarted).copied().collect();
+    let mut text = format!("pitlane can move {} back to {node}. The old disks stay.", format_guest_ids(guests));
+    if !containers.is_empty() {
+        text += &format!(" Containers are restarted for it: {}.", format_guest_ids(&containers));
+    }
+    match why_no_guest_may_move(outage, cluster, facts) {
+        Some(why) => RecoveryInstruction::new(format!("{text} Not yet: {why}."), []),
+        None => RecoveryInstruction::new(text, [format!("pitlane recovery failback {node}")])
+            .with_action(RecoveryAction::Failback { node: node.clone() }),
+    }
+}
+
+pub(super) fn why_no_guest_may_move(
+    outage: &Outage,
+    cluster: &ClusterSnapshot,
+    facts: &RecoveryFacts,
+) -> Option<String> {
+    let state = facts.view.state;
+    let node = &outage.node;
+    if ensure_orders_act(facts.view.rules).is_err() {
+        Some(OBSERVE_ONLY.to_owned())
+    } else if outage.response.is_closed() {
+        Some("the recovery is closed".to_owned())
+    } else if !cluster.is_online(node) {
+        Some(format!("{node} is offline"))
+    } else if let Err(wait) = crate::recovery::ensure_rebooted_since_takeover(node, facts.view) {
+        Some(format!("{wait}; {}", wait.remedy()))
+    } else if let Some(case) = state.cases.iter().find(|case| &case.node == node && keeps_guests_away(case)) {
+        Some(format!("case {} of {node} is open, and pitlane status shows what it waits for", case.id))
+    } else if let Some(case) = state.cases.iter().find(|case| case.is_holding_node()) {
+        Some(format!("{} is out of service for case {}", case.node, case.id))
+    } else if state.round.is_some() {
+        Some("a rolling update is unfinished, so the nodes' versions may differ".to_owned())
+    } else {
+        None
+    }
+}
+
+/// Work for a later date does not, and neither does a case that only waits for its work order to be closed.
+pub(super) fn keeps_guests_away(case: &Case) -> bool {
+    case.is_holding_node() || (case.schedule.date.is_none() && !matches!(case.phase, Phase::GivingBack { .. }))
+}
+
+pub(super) fn movable_guests(outage: &Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) -> Vec<GuestId> {
+    if ensure_orders_act(facts.view.rules).is_err() {
+        return Vec::new();
+    }
+    let guests = outage.lines.iter().map(|restore| restore.recovery_info.guest);
+    guests.filter(|guest| find_movable_guest(*guest, outage, cluster, facts).is_ok()).collect()
+}
+
+/// Returns the guest, or the reason why pitlane cannot move it.
+pub(super) fn find_movable_guest<'a>(
+    guest: GuestId,
+    outage: &'a Outage,
+    cluster: &'a ClusterSnapshot,
+    facts: &'a RecoveryFacts<'a>,
+) -> Result<ReturningGuest<'a>, String> {
+    let restore = outage.find_restore(guest).filter(|restore| restore.recovered_at().is_some());
+    let (restore, listed) = restore.zip(cluster.guests.get(&guest)).ok_or("it was not recovered in this outage")?;
+    if listed.node == outage.node {
+        return Err(format!("it is on {} already", outage.node));
+    } else if has_failed_again(guest, &listed.node, facts.view) {
+        return Err(format!("it has failed again on {}", listed.node));
+    } else if is_ordered_to_another_node(guest, outage, facts) {
+        return Err("the failback of another node moves it".to_owned());
+    }
+    let returning = ReturningGuest::new(restore, listed, &outage.node, facts);
+    if returning.is_kept_away_by_ha_rule() {
+        return Err(format!("an HA rule prefers other nodes to {}", outage.node));
+    }
+    if let Some(storage) = returning.served_storage().filter(|_| returning.restarts_to_migrate()) {
+        return Err(format!("it serves storage {storage}, and has to restart to move"));
+    }
+    if let Some(refusal) = returning.refusal_by_home(outage) {
+        return Err(refusal.to_string());
+    }
+    let obstacle = returning
+        .why_migration_would_be_refused()
+        .or_else(|| returning.why_old_disks_are_at_risk())
+        .or_else(|| returning.why_api_cannot_migrate());
+    match obstacle {
+        Some(why) => Err(why),
+        None => Ok(returning),
+    }
+}
+
+/// A guest that was recovered twice is part of two outages.
+fn is_ordered_to_another_node(guest: GuestId, outage: &Outage, facts: &RecoveryFacts) -> bool {
+    let others = facts.view.state.outages.iter().filter(|other| other.node != outage.node);
+    others.flat_map(|other| other.failback.ordered_guests()).any(|ordered| ordered == guest)
+}
