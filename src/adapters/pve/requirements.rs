@@ -80,11 +80,16 @@ fn network_cards(kind: GuestKind, config: &RawGuestConfig) -> Vec<NetworkCard> {
         Some(NetworkCard {
             bridge: property_value(text, "bridge")?.to_owned(),
             tag: property_value(text, "tag").filter(|_| is_connected).and_then(|tag| tag.parse().ok()),
-            trunks: property_value(text, "trunks").and_then(VlanSet::parse).unwrap_or_default(),
+            trunks: property_value(text, "trunks").and_then(parse_trunks).unwrap_or_default(),
             mtu: mtu.and_then(|mtu| mtu.parse().ok()),
         })
     });
     cards.filter(NetworkCard::has_vlans_or_mtu).collect()
+}
+
+/// A list that cannot be read may name any VLAN.
+fn parse_trunks(list: &str) -> Option<VlanSet> {
+    VlanSet::parse(list).or_else(|| VlanSet::parse("1-4094"))
 }
 
 fn is_card_connected(card: &str) -> bool {
@@ -189,6 +194,12 @@ mod tests {
         assert_eq!(card.vlans().collect::<Vec<_>>(), [5, 7, 8, 20]);
         assert_eq!(card.mtu, Some(9000));
         assert!(read.is_emulated);
+    }
+
+    #[test]
+    fn unreadable_trunks_count_as_every_vlan() {
+        let read = vm_requirements(r#"{"net0":"virtio=BC:24:11:00:00:01,bridge=vmbr1,trunks=7;20-99999"}"#);
+        assert_eq!(read.network_cards[0].trunks.to_string(), "1-4094");
     }
 
     #[test]

@@ -73,12 +73,13 @@ pub(super) fn compare_with_peers(peers: &[NodeDescription], current: &NodeDescri
     common
 }
 
-fn completeness_rank(peer: &NodeDescription) -> [bool; 4] {
+fn completeness_rank(peer: &NodeDescription) -> [bool; 5] {
     [
         peer.network().is_some(),
         !peer.has_hidden_settings(),
         !peer.capabilities.services.is_empty(),
         peer.links.is_some(),
+        !peer.capabilities.are_directories_unread,
     ]
 }
 
@@ -105,6 +106,10 @@ fn compare_capabilities(expected: &NodeCapabilities, current: &NodeCapabilities)
         if *was_running && is_service_lost(service, current) {
             found.push(NodeDifference::new(DifferenceKind::Service, service, format!("{service} is not running")));
         }
+    }
+    if current.are_directories_unread && !expected.directories.is_empty() {
+        let text = "the list of storages cannot be read, so their mounts cannot be checked";
+        found.push(NodeDifference::new(DifferenceKind::Unreadable, "storage-mounts", text));
     }
     for (storage, before) in &expected.directories {
         if current.directories.get(storage).is_some_and(|after| after.is_mount_missing(storage, before)) {

@@ -1,6 +1,6 @@
 use pitlane_model::case::comparison::{NodeComparison, NodeDescription};
 use pitlane_model::observed::description::NodeLinks;
-use pitlane_model::observed::{NetworkInterface, NodeCapabilities, VlanSet};
+use pitlane_model::observed::{FileSystemUsage, NetworkInterface, NodeCapabilities, StorageDirectory, VlanSet};
 use pitlane_model::wait::NodeDifference;
 use serde_json::json;
 
@@ -193,4 +193,16 @@ fn an_old_script_leaves_a_bond_unchecked() {
     assert!(!has_unchecked_bond(&node));
     node.links = Some(NodeLinks::default());
     assert!(has_unchecked_bond(&node));
+}
+
+#[test]
+fn mounts_that_were_known_must_be_readable_again() {
+    let mut before = node_with_bond(["eno1", "eno2"]);
+    let mut unread = before.clone();
+    unread.capabilities.are_directories_unread = true;
+    let usage = FileSystemUsage { total_bytes: 96, used_bytes: 12 };
+    before.capabilities.directories.insert("data".to_owned(), StorageDirectory::new(usage, None));
+    assert_eq!(joined_names(&compare_with_baseline(&before, &unread)), "storage-mounts");
+    assert_eq!(joined_names(&compare_with_baseline(&unread, &unread)), "");
+    assert_eq!(joined_names(&compare_with_peers(&[unread.clone(), before], &unread)), "storage-mounts");
 }

@@ -161,7 +161,7 @@ fn a_filtered_card_needs_the_firewall_that_runs_on_its_own_node() {
             .map(|runs| NodeCapabilities { services: [(service.to_owned(), runs)].into(), ..unread.clone() });
         assert_eq!(is_ruled_out(&filtered, &running, &dead), expected, "{service}");
         assert_eq!(is_ruled_out(&filtered, &dead, &dead), None);
-        assert_eq!(is_ruled_out(&filtered, &running, &unread), None);
+        assert_eq!(is_ruled_out(&filtered, &running, &unread), expected.and(Some(false)), "{service}");
         assert_eq!(is_ruled_out(&json!({}), &running, &dead), None);
     }
 }

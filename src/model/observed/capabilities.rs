@@ -44,6 +44,9 @@ pub struct NodeCapabilities {
     /// The active storages that are directories which Proxmox does not mount itself.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub directories: BTreeMap<String, StorageDirectory>,
+    /// The list of storages could not be read, so `directories` is empty.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub are_directories_unread: bool,
     /// `None` if the datacenter names no network for migrations, or the node's addresses are unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub migration_network: Option<MigrationNetwork>,

@@ -181,6 +181,7 @@ impl ClusterSetup {
             storages_hang: false,
             is_root_full: false,
             directories: BTreeMap::new(),
+            are_directories_unread: false,
             link_reading: None,
             migration_network: None,
             network: observed.network.clone().or_else(|| known.network.clone()),

@@ -89,6 +89,7 @@ impl SurveyReader<'_> {
             revisions: machines.into_iter().flatten().map(|row| row.id.0).collect(),
             migration_network: cidr_and_network.and_then(|(cidr, network)| count_addresses_in_network(cidr, network)),
             directories: directories_from_rows(storages.as_deref().unwrap_or_default(), &status),
+            are_directories_unread: storages.is_err(),
             ..capabilities_from_status(&status)
         };
         machine.update_network_and_services(condition);
