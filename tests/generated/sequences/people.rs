@@ -208,6 +208,20 @@ pub(super) fn answer_stuck_cases(run: &mut SequenceRun) -> Result<(), String> {
         {
             run.queue_line(&format!("node {} uses 2", case.node))?;
         }
+        if let Some(Wait::Ha(HaWait::HaServicesStopped { node, services })) = &case.wait
+            && matches!(case.phase, Phase::GivingBack { .. })
+        {
+            for service in services {
+                run.queue_line(&format!("service {node} {service} runs"))?;
+            }
+        }
+        // A return cannot be given up, so the operator provides the storage of the unused volume.
+        if let Some(Wait::Target(TargetWait::NoTarget { blockers, .. })) = &case.wait
+            && matches!(case.phase, Phase::GivingBack { .. })
+            && blockers.iter().any(|(_, why)| why.contains("has no storage spare"))
+        {
+            run.queue_line(&format!("shared-storage spare on {}", case.node))?;
+        }
         // The guest that failed may never run at home, so the operator lets another one go first.
         if let Some(Wait::Guest(GuestWait::ArrivalFailed { .. })) = &case.wait
             && matches!(case.phase, Phase::GivingBack { .. })

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::journal::ReturnEvent;
-use pitlane_model::observed::{Guest, HaNodeState};
+use pitlane_model::observed::{Guest, HA_WORKER_SERVICE, HaNodeState};
 use pitlane_model::owed::{GuestDebt, GuestLocation};
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::age_at;
@@ -27,6 +27,7 @@ use crate::ha::{
 use crate::migratability;
 use crate::phases::recheck::is_home_being_rechecked;
 use crate::preflight::locks::wait_reason_for_locked_guest;
+use crate::reading::Reading;
 use crate::turn::CaseContext;
 
 /// The duration of two cycles of the HA manager. If HA has not begun a move within this time, it does not intend to.
@@ -114,6 +115,9 @@ pub(super) fn return_ha_guest(
         return Ok(());
     }
     let within = context.view.rules.limits.ha_return_within.0;
+    if age_at(now, since) >= within {
+        ensure_ha_worker_runs(context, &guest.node)?;
+    }
     let patience = if brings || will_ha_move_guest_back(context, id, &guest.node)? { within } else { TWO_HA_CYCLES };
     if moving_now || !is_unlocked(guest) || age_at(now, since) < patience || is_home_being_rechecked(context, debt) {
         return Ok(());
@@ -156,6 +160,17 @@ pub(super) fn return_ha_guest(
     }
     try_start_return_migration(context, id, guest, debt, how, within);
     context.ensure_not_refused(&StepKey::Return(id))
+}
+
+/// The worker on a guest's node carries out its migration. Without it, HA lists the guest as migrating for ever.
+fn ensure_ha_worker_runs(context: &CaseContext, node: &NodeName) -> Result<(), Wait> {
+    let machine = context.view.node_capabilities(node, &context.case.node);
+    let Some(machine) = machine.if_known("the return goes on, and a later turn asks again") else { return Ok(()) };
+    let services: Vec<String> = machine.stopped_ha_services().map(str::to_owned).collect();
+    if services.iter().any(|service| service == HA_WORKER_SERVICE) {
+        return Err(HaWait::HaServicesStopped { node: node.clone(), services }.into());
+    }
+    Ok(())
 }
 
 /// HA moves no locked guest, and Proxmox never clears the lock of a task that was killed.
