@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::{FindingKind, GuestHistory, KnownGuest};
+use super::{BackupDescription, FindingKind, GuestHistory, KnownGuest};
 use crate::ids::{CustomerId, GuestId, NodeName};
 use crate::observed::{
     AddressSet, BackupJob, CephView, CorosyncVotes, Guest, GuestBackup, GuestKind, GuestSetup, HA_SERVICES, HaRules,
@@ -35,12 +35,18 @@ pub struct GuestRecoveryInfo {
     pub ha: bool,
     pub template: bool,
     pub memory: u64,
+    /// The memory that the guest was seen to use, if memory is overcommitted. Proxmox forgets it soon after a node dies.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub memory_used: Option<u64>,
     pub pool: Option<String>,
     pub owner: Option<CustomerId>,
     pub setup: GuestSetup,
     pub replicas: Vec<ReplicationJob>,
     /// The newest few backups on each storage.
     pub backups: Vec<BackupCopy>,
+    /// The backups that have been read, by volume ID. Decisions use [`Self::backup_content`].
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub descriptions: BTreeMap<String, BackupDescription>,
     /// When the guest appeared, if that was after the first reading.
     pub created_at: Option<Time>,
     #[serde(default, skip_serializing_if = "GuestHistory::is_empty")]
@@ -112,11 +118,13 @@ impl GuestRecoveryInfo {
             ha: row.ha,
             template: row.template,
             memory: row.memory,
+            memory_used: None,
             pool: row.pool.clone(),
             owner: None,
             setup: GuestSetup::default(),
             replicas: Vec::new(),
             backups: Vec::new(),
+            descriptions: BTreeMap::new(),
             created_at: None,
             history: GuestHistory::default(),
             paged: BTreeMap::new(),
@@ -127,13 +135,6 @@ impl GuestRecoveryInfo {
     /// The guest's ID and name: `101 (shop)`.
     pub fn id_and_name(&self) -> String {
         format!("{} ({})", self.guest, self.name)
-    }
-
-    /// The storage space that a restore needs. A container's mount points that are not backed up are also created,
-    /// empty and at full size.
-    pub fn restore_bytes(&self) -> u64 {
-        let created = self.setup.disks.iter().filter(|disk| disk.backed_up || self.kind == GuestKind::Lxc);
-        created.fold(0, |sum, disk| sum.saturating_add(disk.bytes))
     }
 
     /// Returns a copy without the disks that have these keys.

@@ -26,6 +26,7 @@ fn restored_guest(id: u32, name: &str, execution: GuestExecutionView) -> GuestRe
         name: name.into(),
         owner: Some("brook".parse().expect("a customer")),
         state: GuestRestoreState::Waits,
+        was_off: false,
         way: "restore from pbs to tank on pve4".into(),
         takes: Some(Period::mins(38)),
         back_at: Some(time_after_noon(38 * 60)),
@@ -179,10 +180,12 @@ async fn progress_is_updated_in_place_and_a_failure_brings_its_buttons() {
             cause: "a chunk is broken".into(),
             lines: vec!["<b>db</b>: verify failed".into()],
             has_next_copy,
+            lacks_room: !has_next_copy,
         });
         let failed = show(plan, Role::Operate, "").await;
         assert_says(&failed, &["scans did not come back", "A chunk is broken.", "verify failed", "Try scans again"]);
         assert_eq!(failed.contains("Plan with the next backup"), has_next_copy);
+        assert_eq!(failed.contains("Plan with another target"), !has_next_copy);
         assert!(shape(&failed) != shape(&page) && !failed.contains("/stop"), "{failed}");
     }
 }
@@ -203,6 +206,20 @@ async fn when_all_guests_are_back_the_page_leads_to_the_failback() {
     let page = show(plan, Role::Operate, "").await;
     assert_says(&page, &["All guests are back", "3 of 3", "Switch pve3 on through its BMC"]);
     assert_eq!(page.matches("power-on").count(), 1);
+}
+
+#[tokio::test]
+async fn a_guest_that_was_off_is_listed_apart_and_a_skipped_one_is_late() {
+    let mut plan = running_plan(100);
+    for line in &mut plan.lines {
+        line.state = GuestRestoreState::Done;
+        line.promised = Some(Period::hours(9));
+        line.todo = None;
+    }
+    plan.lines[0].was_off = true;
+    plan.lines[1].state = GuestRestoreState::Skipped;
+    let page = show(plan, Role::Operate, "").await;
+    assert_says(&page, &["1 guest is back. 1 left out", "1 of 2", "Was off, is now on pve4", "promised 9"]);
 }
 
 #[tokio::test]

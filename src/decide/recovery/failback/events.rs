@@ -12,7 +12,8 @@ use crate::notices::case_texts::notice_text;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::notices::add_recovery_notice;
 
-pub(super) fn record_arrival(outage: &Outage, guest: GuestId, facts: &RecoveryFacts, decision: &mut TurnDecision) {
+pub(super) fn record_arrival(outage: &mut Outage, guest: GuestId, facts: &RecoveryFacts, decision: &mut TurnDecision) {
+    outage.failback.moved_back.insert(guest);
     record_event(outage, FailbackEvent::Moved { guest, name: guest_name(guest, outage) }, facts, decision);
 }
 
