@@ -333,7 +333,7 @@ impl StoryRunner {
         self.read_stored_records(RecordFilter::OfCase(CASE)).await
     }
 
-    async fn read_stored_records<R: Record + FromJson>(&self, filter: RecordFilter) -> Result<Vec<R>, String> {
+    pub async fn read_stored_records<R: Record + FromJson>(&self, filter: RecordFilter) -> Result<Vec<R>, String> {
         let records: &dyn RecordPort = &*self.store.inner;
         records.read_records(filter).await.map_err(|why| why.to_string())
     }

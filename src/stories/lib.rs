@@ -20,6 +20,7 @@ mod hardware_events;
 pub mod harness;
 mod history;
 mod infrastructure_commands;
+pub mod listed_volumes;
 mod node_change_commands;
 mod notice_contents;
 pub mod operator;

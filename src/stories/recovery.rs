@@ -206,6 +206,10 @@ impl StoryRunner {
             ["go-home", guest] => return self.run_failback_commands(parse_guest_id(guest)?).await,
             ["copy" | "paste" | "rest", ..] => return self.play_shell_event(words).await,
             _ => {
+                if let ["home", node] = words {
+                    let plan = self.recovery_plan(node).await?;
+                    self.observations.record_listed_volumes(now, &plan);
+                }
                 let text = self.render_recovery_output(words).await?;
                 let lines: Vec<_> = text.lines().filter(|line| !line.is_empty()).collect();
                 self.remarks.push((now, format!("({})", lines.join("\n           "))));

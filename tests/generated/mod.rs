@@ -1,6 +1,7 @@
 //! Seeded generators: random inputs, and properties that must hold for each of them.
 
 mod clusters;
+mod restores;
 mod sequences;
 
 fn number_from_env(name: &str) -> Option<u64> {

@@ -24,6 +24,7 @@ pub(super) fn read_guest_detail(
     // details report the lock anyway.
     let not_allowed = world.migration_preconditions(called_member, node, id).map(|p| p.not_allowed).unwrap_or_default();
     let is_qemu = guest.kind == GuestKind::Qemu;
+    let setup = world.guest_setup(id, guest);
     let mut detail = GuestDetail {
         live: Some(GuestLiveState {
             power: guest.power_state(),
@@ -43,17 +44,17 @@ pub(super) fn read_guest_detail(
         },
         replicas: if guest.local_disks.is_empty() { Vec::new() } else { world.replication_jobs(id) },
         unreplicated: guest.unreplicated.clone(),
-        backup_bytes: world.guest_setup(id, guest).backup_bytes(),
-        identity: world.guest_identity(id, guest),
+        backup_bytes: setup.backup_bytes(),
+        identity: setup.identity.clone(),
         hookscript: guest.hookscript.as_ref().map(|(script, _)| script.clone()),
         bridges: [guest.bridge.clone().unwrap_or_else(|| DEFAULT_BRIDGE.to_owned())]
             .into_iter()
             .filter(|_| guest.has_network())
             .collect(),
         storages: world.guest_storages(guest).into_iter().collect(),
-        addresses: world.guest_setup(id, guest).ip_addresses().map(str::to_owned).collect(),
-        macs: world.guest_identity(id, guest).macs,
-        requirements: world.guest_requirements(guest),
+        addresses: setup.ip_addresses().map(str::to_owned).collect(),
+        macs: setup.identity.macs,
+        requirements: setup.requirements,
         tags: guest.tags.iter().cloned().collect(),
         customer: guest.notes.as_deref().and_then(parse_customer_id_from_notes),
         refused: not_allowed

@@ -16,7 +16,7 @@ use serde::{Deserialize, Serialize};
 use super::backup_content::SimBackupContent;
 use super::build::{CD_DRIVE, GIB};
 use super::identity::SimGuestOrigin;
-use super::restored_guest::SimSpaceDemand;
+use super::restored_guest::{SimMemoryDemand, SimSpaceDemand};
 use super::{SimCluster, SimGuest};
 
 /// The nightly backup job starts at 01:00.
@@ -73,6 +73,8 @@ pub struct SimBackups {
     pub found_by_shell: BTreeMap<GuestId, Time>,
     #[serde(default)]
     pub space_demands: Vec<SimSpaceDemand>,
+    #[serde(default)]
+    pub memory_demands: Vec<SimMemoryDemand>,
 }
 
 #[derive(Clone, Debug, Serialize, Deserialize)]
@@ -125,6 +127,7 @@ impl Default for SimBackups {
             earlier_contents: BTreeMap::new(),
             found_by_shell: BTreeMap::new(),
             space_demands: Vec::new(),
+            memory_demands: Vec::new(),
             stores: [(NIGHTLY_STORAGE.to_owned(), nightly)].into(),
             custom_backups: BTreeMap::new(),
             jobs: Vec::new(),

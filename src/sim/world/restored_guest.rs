@@ -22,6 +22,14 @@ pub struct SimSpaceDemand {
     pub free_bytes: u64,
 }
 
+/// The memory of a node just after a job or a pasted block has started a restored guest there.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct SimMemoryDemand {
+    pub guest: GuestId,
+    pub needed_bytes: u64,
+    pub total_bytes: u64,
+}
+
 impl SimCluster {
     /// Restores a parked guest from its backup of that time. Fails if its ID is in use, if the storage already has a
     /// cloud-init drive for that ID, or if the disks do not fit.
@@ -63,6 +71,15 @@ impl SimCluster {
         let is_test = !self.parked.contains_key(&id);
         let demand = SimSpaceDemand { guest: id, is_test, storage: storage.to_owned(), bytes, free_bytes };
         self.backups.space_demands.push(demand);
+    }
+
+    pub(super) fn record_memory_demand(&mut self, id: GuestId) {
+        let Some(guest) = self.guests.get(&id).filter(|guest| guest.is_active()) else { return };
+        if guest.test_copy.is_some() || guest.volumes.restored_from.is_some() {
+            let needed_bytes = self.node_memory_needed_bytes(&guest.node);
+            let total_bytes = self.nodes[&guest.node].memory;
+            self.backups.memory_demands.push(SimMemoryDemand { guest: id, needed_bytes, total_bytes });
+        }
     }
 
     pub fn free_bytes_on(&self, node: &NodeName, storage: &str) -> Option<u64> {

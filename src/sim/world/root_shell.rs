@@ -38,7 +38,9 @@ pub fn run_shell_command(
         ["pvesh", "create", path, ..] if at(path).is_some() => {
             world.guests.get_mut(&guest).ok_or("no such guest")?.run = SimRunState::Stopped
         }
-        ["backup=$(pvesm", "list", storage, ..] => find_backup_for_block(line, guest, host, storage, world),
+        ["backup=$(pvesm" | "backups=$(pvesm", "list", storage, ..] => {
+            find_backup_for_block(line, guest, host, storage, world)
+        }
         ["test" | "copied()" | "pvesh" | "settings()" | "diff", ..] => {}
         ["pvesr", "delete", name, "--force"] => world.backups.jobs.retain(|job| job.job != name),
         [first, ..] if first.starts_with("backup") || first == "echo" => {}
@@ -67,6 +69,7 @@ pub fn run_shell_command(
         [_, "start", _] if !guest_programs::can_start(world, guest) => return Ok(false),
         [_, "start", _] => {
             world.human_starts_guest(guest);
+            world.record_memory_demand(guest);
             return Ok(world.guests[&guest].is_active());
         }
         ["ha-manager", "set", _, "--state", state, ..] => {
@@ -77,10 +80,10 @@ pub fn run_shell_command(
     Ok(true)
 }
 
-/// Finds the backup that the line names, or else the newest.
+/// Finds the backup that the line names, or else the newest finished one.
 fn find_backup_for_block(line: &str, id: GuestId, host: &NodeName, storage: &str, world: &mut SimCluster) {
     let listed = world.all_backups_on(storage, host).into_iter().filter(|backup| backup.guest == id);
-    let found = listed.max_by_key(|backup| (line.contains(&backup.volume), backup.at));
+    let found = listed.max_by_key(|backup| (line.contains(&backup.volume), backup.bytes > 1, backup.at));
     world.backups.found_by_shell.remove(&id);
     world.backups.found_by_shell.extend(found.map(|backup| (id, backup.at)));
 }

@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::api::recovery::RecoveryPlan;
 use pitlane_model::case::Case;
 use pitlane_model::ids::{CaseId, GuestId, RequestId};
 use pitlane_model::journal::{CaseEvent, JournalEvent, PlanEvent, UpdateEvent};
@@ -18,6 +19,7 @@ use serde_json::{Value, json};
 
 use super::facts::{FactKind, StoryFact, flatten_fields};
 use crate::harness::StoryRunner;
+use crate::listed_volumes::{volumes_listed_as_kept, volumes_listed_as_outdated};
 
 /// The facts so far. The harness records those that cannot be read at the end of the story.
 #[derive(Clone)]
@@ -76,6 +78,16 @@ impl StoryObservations {
     pub(crate) fn record_clearance(&mut self, at: Time, node: &str, is_safe: bool) {
         let answer = if is_safe { "safe" } else { "unsafe" };
         self.record(at, FactKind::Shown, &json!({"answer": answer, "node": node}));
+    }
+
+    /// A volume that is in both lists counts as outdated, because an operator may delete it.
+    pub(crate) fn record_listed_volumes(&mut self, at: Time, plan: &RecoveryPlan) {
+        self.facts.retain(|fact| fact.kind != FactKind::Volume);
+        let outdated = volumes_listed_as_outdated(plan);
+        for volume in outdated.iter().chain(&volumes_listed_as_kept(plan)) {
+            let listed = if outdated.contains(volume) { "outdated" } else { "kept" };
+            self.record(at, FactKind::Volume, &json!({"volume": volume, "listed": listed}));
+        }
     }
 
     fn record(&mut self, at: Time, kind: FactKind, fields: &Value) {

@@ -30,6 +30,8 @@ pub(super) enum FactKind {
     Request,
     Held,
     Disk,
+    /// An old volume, as the last `recovery home` event listed it.
+    Volume,
     Channel,
 }
 

@@ -37,6 +37,7 @@ fn parse_final_state(words: &[&str]) -> Option<(FactPattern, Option<usize>)> {
         ["disk", id, key, "is", data, "on", storage] => {
             exists(FactKind::Disk, &[("guest", id), ("key", key), ("data", data), ("storage", storage)])
         }
+        ["volume", volume, "is", listed] => exists(FactKind::Volume, &[("volume", volume), ("listed", listed)]),
         ["case", id, "is", phase] => exists(FactKind::Case, &[("id", id), ("phase", phase)]),
         ["case", id, "waits", reason] => exists(FactKind::Case, &[("id", id), ("wait", reason)]),
         ["round", number, "is", state] => exists(FactKind::Round, &[("number", number), ("state", state)]),

@@ -96,7 +96,7 @@ impl GeneratedCluster {
         could_exist(&world, &rules).then_some(larger)
     }
 
-    fn build_simulation(&self) -> Result<(SimCluster, Rules), String> {
+    pub(crate) fn build_simulation(&self) -> Result<(SimCluster, Rules), String> {
         build_cluster_and_rules(&script::parse_story_script(&self.to_script())?)
     }
 }

@@ -5,10 +5,12 @@
 //!   ([`drain`]).
 //! - A NO verdict names an obstacle that really exists ([`obstacles`]).
 //! - A guest with a green card runs again after its node dies, through the printed plan or HA ([`node_failure`]).
+//! - The restore of a guest that has changed loses no more than was said, and fits ([`changed_guests`]).
 //!
 //! `PITLANE_CLUSTERS=5000` sets the number of seeds and `PITLANE_CLUSTERS_FROM` the first one. A failure prints its
 //! seed and a minimized story script.
 
+mod changed_guests;
 pub(crate) mod cluster;
 mod drain;
 mod features;
@@ -20,6 +22,8 @@ use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
 
 use crate::number_from_env;
+use crate::restores::RestoreProperty;
+use crate::restores::changes::cluster_with_changed_guests;
 use cluster::GeneratedCluster;
 use trial::{TrialFailure, TrialFn, TrialOutcome};
 
@@ -31,26 +35,42 @@ const MIN_SEEDS_FOR_SHARES: u64 = 50;
 
 #[test]
 fn yes_comes_true_and_no_names_a_real_obstacle() {
-    let outcomes = try_seeds(drain::try_drain);
-    assert_share(&outcomes, TrialOutcome::Drained, 20);
-    assert_share(&outcomes, TrialOutcome::Refused, 15);
+    let outcomes = try_seeds(GeneratedCluster::from_seed, drain::try_drain);
+    assert_share(&outcomes, &TrialOutcome::Drained, 20);
+    assert_share(&outcomes, &TrialOutcome::Refused, 15);
 }
 
 #[test]
 fn a_guest_with_a_green_card_comes_back() {
-    let outcomes = try_seeds(node_failure::try_node_death);
-    assert_share(&outcomes, TrialOutcome::Recovered, 40);
-    assert_share(&outcomes, TrialOutcome::NoGreenCard, 5);
+    let outcomes = try_seeds(GeneratedCluster::from_seed, node_failure::try_node_death);
+    assert_share(&outcomes, &TrialOutcome::Recovered, 40);
+    assert_share(&outcomes, &TrialOutcome::NoGreenCard, 5);
+}
+
+#[test]
+fn changed_guests_lose_no_more_than_was_said() {
+    let outcomes = try_seeds(cluster_with_changed_guests, changed_guests::try_restores);
+    let mut counts = BTreeMap::from(RestoreProperty::ALL.map(|property| (property, 0_u64)));
+    for outcome in &outcomes {
+        let TrialOutcome::Judged(properties) = outcome else { continue };
+        for property in properties {
+            *counts.entry(*property).or_default() += 1;
+        }
+    }
+    println!("checks in {} seeds: {counts:?}", outcomes.len());
+    if outcomes.len() as u64 >= MIN_SEEDS_FOR_SHARES {
+        assert!(counts.values().all(|count| *count > 0), "a property was never judged");
+    }
 }
 
 /// Runs the trial on the cluster of each seed, on all cores, and fails if any breaks a property.
-fn try_seeds(trial: TrialFn) -> Vec<TrialOutcome> {
+fn try_seeds(generate: fn(u64) -> GeneratedCluster, trial: TrialFn) -> Vec<TrialOutcome> {
     let first = number_from_env("PITLANE_CLUSTERS_FROM").unwrap_or(0);
     let end = first + number_from_env("PITLANE_CLUSTERS").unwrap_or(DEFAULT_SEED_COUNT);
     let next = AtomicU64::new(first);
     let work = || -> Vec<_> {
         let seeds = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed));
-        seeds.take_while(|seed| *seed < end).map(|seed| (seed, trial(&GeneratedCluster::from_seed(seed)))).collect()
+        seeds.take_while(|seed| *seed < end).map(|seed| (seed, trial(&generate(seed)))).collect()
     };
     let cores = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     let results: BTreeMap<u64, Result<TrialOutcome, TrialFailure>> = std::thread::scope(|scope| {
@@ -61,13 +81,13 @@ fn try_seeds(trial: TrialFn) -> Vec<TrialOutcome> {
     let mut outcomes = Vec::new();
     for (seed, result) in &results {
         match result {
-            Ok(outcome) => outcomes.push(*outcome),
+            Ok(outcome) => outcomes.push(outcome.clone()),
             Err(failure) => {
                 println!("seed {seed}: {failure}");
                 let count: &mut usize = printed.entry(failure.kind).or_default();
                 *count += 1;
                 if *count <= SCRIPTS_PER_KIND {
-                    let short = minimize_failure(GeneratedCluster::from_seed(*seed), failure.clone(), trial);
+                    let short = minimize_failure(generate(*seed), failure.clone(), trial);
                     println!("# {short}\n{}", short.script);
                 }
             }
@@ -90,8 +110,8 @@ fn minimize_failure(mut cluster: GeneratedCluster, mut failure: TrialFailure, tr
 }
 
 /// Asserts that enough seeds end with this outcome; a property that no seed exercises would hold vacuously.
-fn assert_share(outcomes: &[TrialOutcome], wanted: TrialOutcome, percent_min: usize) {
-    let count = outcomes.iter().filter(|outcome| **outcome == wanted).count();
+fn assert_share(outcomes: &[TrialOutcome], wanted: &TrialOutcome, percent_min: usize) {
+    let count = outcomes.iter().filter(|outcome| *outcome == wanted).count();
     println!("{wanted:?}: {count} of {} seeds", outcomes.len());
     let is_enough = (outcomes.len() as u64) < MIN_SEEDS_FOR_SHARES || count * 100 >= outcomes.len() * percent_min;
     assert!(is_enough, "fewer than {percent_min} % of the seeds end as {wanted:?}");

@@ -9,6 +9,7 @@ use pitlane_model::time::age_at;
 use pitlane_sim::SimCluster;
 
 use super::cluster::GeneratedCluster;
+use crate::restores::RestoreProperty;
 use pitlane_stories::crash_injection::CrashInjector;
 use pitlane_stories::harness::StoryRunner;
 use pitlane_stories::script::{self, StoryEnd};
@@ -16,12 +17,14 @@ use pitlane_stories::script::{self, StoryEnd};
 pub(crate) type TrialFn = fn(&GeneratedCluster) -> Result<TrialOutcome, TrialFailure>;
 
 /// How a trial ended if it violated no property.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum TrialOutcome {
     Drained,
     Refused,
     Recovered,
     NoGreenCard,
+    /// Has an entry for each time that a property was judged.
+    Judged(Vec<RestoreProperty>),
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -40,6 +43,7 @@ pub(crate) enum TrialFailureKind {
     NotHome,
     FalseNo,
     FalseGreen,
+    Restore(RestoreProperty),
 }
 
 #[derive(Clone, Debug)]

@@ -4,8 +4,11 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use pitlane_model::api::recovery::RecoveryPlan;
+use pitlane_model::customers::CustomerLetter;
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::PowerState;
+use pitlane_model::record::RecordFilter;
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::time::{Time, age_at};
 use pitlane_sim::SimCluster;
@@ -13,6 +16,7 @@ use pitlane_sim::world::{SimActor, SimRunState};
 
 use super::SequenceProperty;
 use super::run::SequenceRun;
+use crate::restores::{RecoveryStatements, judge_recovered_guests, judge_space_and_memory};
 
 /// Longer than HA takes to restart a guest, and than pitlane waits before it reports an outage or gives up a start.
 pub(super) const NOTICE_WITHIN: Duration = Duration::from_secs(300);
@@ -113,21 +117,37 @@ fn could_be_taken_back(world: &SimCluster, id: GuestId) -> bool {
     guest.lock.is_none() && has_worked(&task.node) && has_worked(&guest.node)
 }
 
-/// No printed command frees a volume on a failed node that exists nowhere else.
-pub(super) async fn check_deletion_advice(run: &mut SequenceRun<'_>) {
+/// Judges the restores so far, and the plan of each outage.
+pub(super) async fn check_recoveries(run: &mut SequenceRun<'_>) {
+    let mut checks = judge_space_and_memory(&run.world());
     for outage in &run.turn_snapshot().state.outages {
         // There is no plan while the cluster cannot be read.
-        let Ok(plan) = run.teller.recovery_plan(outage.node.as_str()).await else { continue };
-        let world = run.world();
-        let unrestored = world.parked.iter().filter(|(id, _)| !world.guests.contains_key(id));
-        let on_node = world.guests.iter().chain(unrestored).filter(|(_, guest)| guest.node == outage.node);
-        let mut only_copies: Vec<String> = on_node.flat_map(|(_, guest)| guest.local_disks.keys().cloned()).collect();
-        only_copies.extend(world.guests.values().flat_map(|guest| guest.volumes.missing.iter().cloned()));
-        drop(world);
-        let advice = plan.first.iter().chain(&plan.home).chain(plan.lines.iter().flat_map(|line| &line.todo));
-        let mut deletions = advice.flat_map(|one| &one.commands).filter(|command| command.contains("pvesm free"));
-        let harmful = deletions.find(|command| only_copies.iter().any(|volume| command.contains(volume)));
-        run.findings
-            .record_check(SequenceProperty::OnlyCopyIsKept, harmful.is_none(), || format!("advice: {harmful:?}"));
+        let Ok(mut plan) = run.teller.recovery_plan(outage.node.as_str()).await else { continue };
+        check_deletion_advice(run, &plan);
+        // pitlane says so if a trouble has kept it from reading a backup.
+        for restore in outage.lines.iter().filter(|one| one.backup_content().is_some_and(|content| content.is_guess)) {
+            plan.lines.retain(|line| line.guest != restore.recovery_info.guest);
+        }
+        let letters: Vec<CustomerLetter> =
+            run.teller.read_stored_records(RecordFilter::All).await.expect("the letters can be read");
+        let said = RecoveryStatements { cards: &[], plan: &plan, letters: &letters };
+        checks.extend(judge_recovered_guests(&run.world(), run.teller.began, &said));
     }
+    for check in checks {
+        run.findings.record_check(SequenceProperty::Restore(check.property), check.holds, || check.subject);
+    }
+}
+
+/// No printed command frees a volume on a failed node that exists nowhere else.
+fn check_deletion_advice(run: &mut SequenceRun, plan: &RecoveryPlan) {
+    let world = run.world();
+    let unrestored = world.parked.iter().filter(|(id, _)| !world.guests.contains_key(id));
+    let on_node = world.guests.iter().chain(unrestored).filter(|(_, guest)| guest.node == plan.node);
+    let mut only_copies: Vec<String> = on_node.flat_map(|(_, guest)| guest.local_disks.keys().cloned()).collect();
+    only_copies.extend(world.guests.values().flat_map(|guest| guest.volumes.missing.iter().cloned()));
+    drop(world);
+    let advice = plan.first.iter().chain(&plan.home).chain(plan.lines.iter().flat_map(|line| &line.todo));
+    let mut deletions = advice.flat_map(|one| &one.commands).filter(|command| command.contains("pvesm free"));
+    let harmful = deletions.find(|command| only_copies.iter().any(|volume| command.contains(volume)));
+    run.findings.record_check(SequenceProperty::OnlyCopyIsKept, harmful.is_none(), || format!("advice: {harmful:?}"));
 }

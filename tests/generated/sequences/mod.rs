@@ -29,6 +29,7 @@ use std::time::Duration;
 use pitlane_stories::check_in_parallel;
 
 use crate::number_from_env;
+use crate::restores::RestoreProperty;
 use plan::SequencePlan;
 
 const DEFAULT_SEED_COUNT: u64 = 64;
@@ -37,6 +38,14 @@ const RARE_SEEDS: [u64; 2] = [120, 216];
 const DEFAULT_SCRIPT_COUNT: u64 = 10;
 /// A run with at least this many seeds must reach every pair.
 const SEEDS_FOR_ALL_PAIRS: usize = 5000;
+/// Such a run must also judge these. The other properties of restores are required of the generated clusters.
+const RESTORE_PROPERTIES: [RestoreProperty; 5] = [
+    RestoreProperty::PlanNamesLostDisk,
+    RestoreProperty::DataIsAsNewAsSaid,
+    RestoreProperty::TestKeepsReserve,
+    RestoreProperty::RecoveryFitsStorage,
+    RestoreProperty::RestoreFitsMemory,
+];
 const SECS_PER_YEAR: f64 = 365.25 * 86_400.0;
 
 /// The properties that are checked. The default run must exercise each of them, so that none holds vacuously.
@@ -60,6 +69,8 @@ enum SequenceProperty {
     MovedGuestRuns,
     OnlyCopyIsKept,
     Progress,
+    /// Few sequences restore a guest, so only a long run must exercise these.
+    Restore(RestoreProperty),
 }
 
 impl SequenceProperty {
@@ -173,6 +184,9 @@ fn troubles_that_meet_do_no_harm() {
     }
     if seeds.len() >= SEEDS_FOR_ALL_PAIRS {
         assert_eq!(totals.pairs.unreached_pairs(), [], "some pairs were not reached");
+        for property in RESTORE_PROPERTIES.map(SequenceProperty::Restore) {
+            assert!(totals.checked.contains_key(&property), "no sequence exercised {property:?}");
+        }
     }
 }
 

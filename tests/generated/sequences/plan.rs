@@ -5,6 +5,7 @@ use pitlane_sim::world::SeededRng;
 use super::damage::{NodeDamage, draw_damage};
 use super::pairs::ACTIVITIES;
 use crate::clusters::cluster::GeneratedCluster;
+use crate::restores::changes::draw_earlier_configurations;
 
 const EVENTS_PER_SEQUENCE: usize = 9;
 /// One seed in so many compares the answers of the features, which is slow and needs readings that do not fail.
@@ -104,6 +105,9 @@ impl SequencePlan {
         add_settings(&mut cluster, &mut rng);
         let damage = draw_damage(seed, &mut cluster);
         let compares_answers = seed.is_multiple_of(COMPARING_SEEDS_APART);
+        if !compares_answers {
+            draw_earlier_configurations(seed, &mut cluster);
+        }
         if seed % AIMING_SEEDS_APART == 1 {
             let events = aim_troubles_at_activities((seed / AIMING_SEEDS_APART) as usize, &mut rng);
             return Self { cluster, events, compares_answers, damage };

@@ -92,10 +92,10 @@ impl SequenceRun<'_> {
             endless::check_endless_waits(self).await?;
             self.compare_answers().await?;
         }
-        judge::check_deletion_advice(self).await;
+        judge::check_recoveries(self).await;
         self.rng = SeededRng::new(0);
         progress::check_progress(self).await?;
-        judge::check_deletion_advice(self).await;
+        judge::check_recoveries(self).await;
         Ok(())
     }
 

@@ -211,6 +211,7 @@ impl SimCluster {
         if !self.try_start_guest(SimActor::Human, id) {
             return fail_command(self.start_error_message_on_current_node(id).unwrap_or_default());
         }
+        self.record_memory_demand(id);
         Ok(())
     }
 
