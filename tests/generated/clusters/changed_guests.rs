@@ -14,7 +14,7 @@ use crate::restores::{RecoveryStatements, judge_recovered_guests, judge_space_an
 
 /// Restores are so fast that the largest takes seconds.
 const SETTINGS: &str = "recovery rate pbs 50000\nrestore-script\nrestore rate pbs 50000\n";
-const DESCRIPTIONS_READ_SECS: u64 = 300;
+const DESCRIPTIONS_READ_SECS: u64 = 120;
 /// pitlane reads a guest's configuration again after an hour, at its next poll of the backups.
 const CHANGE_NOTICED_SECS: u64 = 80 * 60;
 

@@ -66,16 +66,13 @@ fn draw_earlier_configuration(world: &SimCluster, id: GuestId, rng: &mut SeededR
         }
         (1, _) => changes.remove_device(guest.kind),
         (2 | 3, Some(disk)) => {
-            changes.add_backed_up_disk(&disk_key(guest.kind, 7), 1, "local-lvm");
+            // A backup without any disk would not be restored.
+            changes.remove_disk(guest.kind, 1);
             changes.before_backup.push(format!("disk {} excluded", disk.key));
             changes.after_backup.push(format!("disk {} included", disk.key));
-            changes.after_backup.push(format!("disk {} removed", disk_key(guest.kind, 7)));
         }
-        _ => {
-            // The large disk fits nowhere, so no sequence has to wait for its restore.
-            changes.add_backed_up_disk(&disk_key(guest.kind, 7), pick_one(rng, &[1, 1, 5000]), "local-lvm");
-            changes.after_backup.push(format!("disk {} removed", disk_key(guest.kind, 7)));
-        }
+        // The large disk fits nowhere, so no sequence has to wait for its restore.
+        _ => changes.remove_disk(guest.kind, pick_one(rng, &[1, 1, 5000])),
     }
     changes.to_lines(id, false)
 }
@@ -107,6 +104,12 @@ impl GuestChanges {
 
     fn add_backed_up_disk(&mut self, key: &str, gib: u64, storage: &str) {
         self.before_backup.extend(lines_to_add_disk(key, gib, storage));
+    }
+
+    fn remove_disk(&mut self, kind: GuestKind, gib: u64) {
+        let key = disk_key(kind, 7);
+        self.add_backed_up_disk(&key, gib, "local-lvm");
+        self.after_backup.push(format!("disk {key} removed"));
     }
 
     fn change_memory(&mut self, from_gib: u64, to_gib: u64) {
