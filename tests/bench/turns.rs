@@ -6,13 +6,16 @@
 //! polling, decoding, deciding and publishing. The turns of one minute run one after another, as in a service that
 //! spreads them out. Halfway through, all loops are recreated, as after a restart.
 //!
-//! With `--cards` it measures the recovery cards of one cluster instead.
+//! With `--cards` it measures the recovery cards of one cluster instead, and with `--descriptions` the reading of its
+//! backups.
 
+mod minimal_ports;
 mod rules;
 mod turns {
     pub mod bodies;
     pub mod cards;
     pub mod cost;
+    pub mod descriptions;
     pub mod fleet;
 }
 
@@ -36,6 +39,7 @@ struct TurnsBenchArgs {
     turns: u32,
     sqlite: bool,
     cards: bool,
+    descriptions: bool,
 }
 
 impl TurnsBenchArgs {
@@ -52,6 +56,7 @@ impl TurnsBenchArgs {
             turns: number("--turns", 60),
             sqlite: after("--store").is_some_and(|word| word == "sqlite"),
             cards: words.iter().any(|word| word == "--cards"),
+            descriptions: words.iter().any(|word| word == "--descriptions"),
         }
     }
 }
@@ -183,6 +188,9 @@ async fn measure_turns(args: &TurnsBenchArgs, state: Option<&Path>) {
 fn main() {
     let args = TurnsBenchArgs::from_command_line();
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().expect("a runtime");
+    if args.descriptions {
+        return runtime.block_on(turns::descriptions::measure_descriptions(args.nodes, args.guests));
+    }
     if args.cards {
         println!("the recovery cards of {} guests on {} nodes", args.guests, args.nodes);
         return runtime.block_on(turns::cards::measure_cards(args.nodes, args.guests));

@@ -55,6 +55,7 @@ const SERVED_CALLS: &[(&str, &str)] = &[
     ("GET", "/nodes/{node}/status"),
     ("GET", "/nodes/{node}/storage"),
     ("GET", "/nodes/{node}/storage/{storage}/content"),
+    ("GET", "/nodes/{node}/vzdump/extractconfig"),
     ("GET", "/nodes/{node}/tasks"),
     ("GET", "/nodes/{node}/tasks/{upid}/log"),
     ("GET", "/nodes/{node}/tasks/{upid}/status"),

@@ -35,7 +35,7 @@ async fn check_pve1(site: &TestSite) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_helper_alone_makes_a_card_green() {
+async fn the_helper_alone_finds_a_good_backup_whose_content_is_a_guess() {
     let mut site = start_site_with_default_token().await;
     let helpers = HelperLabs::start(&site, &["pve2"], None);
     let rows = json!([{"volid": "pbs:backup/vm/101/x", "vmid": 101, "ctime": an_hour_ago(), "size": 1 << 30}]);
@@ -50,9 +50,16 @@ async fn the_helper_alone_makes_a_card_green() {
     assert!(works.contains("the token may do all that is needed"), "{works}");
 
     site.start_service().await;
-    let is_green = |view: &Option<Value>| view.as_ref().is_some_and(|view| view["cards"][0]["colour"] == "green");
-    site.wait_until("the card is green", EVENT_TIMEOUT, async || site.api_get("/api/v1/recovery").await, is_green)
-        .await;
+    let is_only_a_guess = |view: &Option<Value>| {
+        view.as_ref().is_some_and(|view| view["cards"][0]["findings"][0]["kind"] == "backup-content-guessed")
+    };
+    site.wait_until(
+        "the backup is known",
+        EVENT_TIMEOUT,
+        async || site.api_get("/api/v1/recovery").await,
+        is_only_a_guess,
+    )
+    .await;
     let verdict = site.run_cli("alice", &["--json", "check", "pve1"]).await.out;
     assert!(verdict.contains("1 of 1 guest with a good backup"), "{verdict}");
 }

@@ -7,6 +7,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{GuestDisk, GuestKind, GuestSetup};
 use pitlane_model::recovery::BackupDescription;
 use pitlane_model::seen::PortError;
+use pitlane_model::text::sanitize::sanitize_name;
 use serde_json::json;
 
 use super::bindings::DriveSetting;
@@ -53,7 +54,8 @@ pub fn parse_backup_description(kind: GuestKind, text: &str) -> Result<BackupDes
         }
     };
     mark_held_disks(&mut setup, &config, text);
-    Ok(BackupDescription { memory: memory_mib.saturating_mul(1 << 20), setup })
+    let name = sanitize_name(config.get("name").or(config.get("hostname")).unwrap_or_default());
+    Ok(BackupDescription { name, memory: memory_mib.saturating_mul(1 << 20), setup })
 }
 
 /// Returns the settings in the form of the API. A restore brings back neither snapshots nor unused volumes, and tags may

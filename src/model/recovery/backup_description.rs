@@ -11,6 +11,7 @@ use crate::time::Time;
 /// The guest as it was when a backup was made.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct BackupDescription {
+    pub name: String,
     pub memory: u64,
     /// A disk's `volume` is the one that was backed up, and `backed_up` says whether this backup holds its data.
     pub setup: GuestSetup,
@@ -54,7 +55,7 @@ impl GuestRecoveryInfo {
     /// The content of the backup with this volume ID, which is `None` if backups cannot be listed. `data` is the
     /// backup's time: a guess does not count on disks that were added later.
     pub fn backup_content(&self, volume: Option<&str>, data: DataState) -> BackupContent<'_> {
-        if let Some(BackupDescription { memory, setup }) = volume.and_then(|volume| self.descriptions.get(volume)) {
+        if let Some(BackupDescription { memory, setup, .. }) = volume.and_then(|volume| self.descriptions.get(volume)) {
             return BackupContent { kind: self.kind, memory: *memory, setup: Cow::Borrowed(setup), is_guess: false };
         }
         let mut setup = Cow::Borrowed(&self.setup);

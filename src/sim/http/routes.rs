@@ -227,6 +227,9 @@ pub(super) static ROUTES: &[SimRoute] = &[
         On("/storage/{storage}", &["Datastore.Audit", "Datastore.AllocateSpace"]),
         |call| call.get_storage_content(),
     ),
+    route_for_get("/nodes/{node}/vzdump/extractconfig", &[required_param("volume", Text)], AnyToken, |call| {
+        call.get_backup_config()
+    }),
     route_for_get("/nodes/{node}/replication", &[optional_param("guest", Vmid)], AnyToken, |call| {
         call.get_replication_jobs()
     }),

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 pub mod alarms;
 pub mod audit;
 pub mod backup_content;
+mod backup_descriptions;
 pub mod backups;
 pub mod bmc_log;
 mod bmc_power;

@@ -4,16 +4,19 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use pitlane::adapters::store::SqlStore;
-use pitlane::decide::recovery::{CardCache, CatalogReadings, decide_catalog_update};
+use pitlane::decide::recovery::{
+    CardCache, CatalogReadings, decide_catalog_update, merge_catalog_readings, plan_description_reads,
+};
 use pitlane::model::ids::GuestId;
 use pitlane::model::observation::Observed;
 use pitlane::model::observed::{
     BackupJob, ClusterSnapshot, Guest, GuestBackup, GuestDisk, GuestKind, HaRules, JobGuests, StorageDefinition,
 };
 use pitlane::model::record::Record as _;
-use pitlane::model::recovery::{BackupCopy, CardCounts, GuestRecoveryInfo, RecoveryCatalog};
+use pitlane::model::recovery::{BackupCopy, BackupDescription, CardCounts, GuestRecoveryInfo, RecoveryCatalog};
+use pitlane::model::rules::Rules;
 use pitlane::model::seen::Seen;
-use pitlane::model::state::StoredState;
+use pitlane::model::state::{StoredState, TurnDecision};
 use pitlane::model::time::Time;
 use pitlane::ports::RecordPort;
 use pitlane::reconcile::load_recovery_catalog;
@@ -37,7 +40,6 @@ pub async fn measure_cards(nodes: u32, guests: u32) {
     let records = catalog.guests.values().map(|guest| guest.to_write()).chain([catalog.cluster.to_write()]);
     store.write_records(records.collect()).await.expect("the catalog is stored");
 
-    let state = StoredState::default();
     let mut rules = bench_rules();
     rules.limits.recovery.restore_rate = Some(200 << 20);
     let mut loads = Vec::new();
@@ -50,13 +52,13 @@ pub async fn measure_cards(nodes: u32, guests: u32) {
 
         let mut cache = CardCache::default();
         let began = UsageSnapshot::now();
-        let decision = decide_catalog_update(&catalog, CatalogReadings::default(), &state, &seen, &rules, &mut cache);
+        let decision = update_catalog(&catalog, CatalogReadings::default(), &seen, &rules, &mut cache);
         all_cards.push(began.cpu_since());
         let first_work = cache.work_done_in_last_update();
 
         let (changed, readings) = double_first_guests_memory(&seen, &catalog);
         let began = UsageSnapshot::now();
-        decide_catalog_update(&catalog, readings, &state, &changed, &rules, &mut cache);
+        update_catalog(&catalog, readings, &changed, &rules, &mut cache);
         one_guest.push(began.cpu_since());
         if repetition == 0 {
             let counts = decision.records.iter().find(|record| record.kind == CardCounts::KIND);
@@ -67,6 +69,19 @@ pub async fn measure_cards(nodes: u32, guests: u32) {
     for (what, times) in [("loading the catalog", loads), ("all cards", all_cards), ("one guest changed", one_guest)] {
         println!("{what:<22} cpu {:.1} ms (median of {REPETITIONS})", to_millis(median(times.into_iter())));
     }
+}
+
+fn update_catalog(
+    old: &RecoveryCatalog,
+    readings: CatalogReadings,
+    seen: &Observed,
+    rules: &Rules,
+    cache: &mut CardCache,
+) -> TurnDecision {
+    let state = StoredState::default();
+    let mut new = merge_catalog_readings(old, readings, &state, seen, rules, cache).expect("the guests are visible");
+    assert!(plan_description_reads(&mut new, &state, seen, rules).reads.is_empty(), "no backup is read twice");
+    decide_catalog_update(old, new, &state, seen, rules, cache)
 }
 
 /// Returns the observation and the readings after the change.
@@ -116,5 +131,7 @@ fn generate_guest(id: GuestId, row: &Guest, now: Time) -> GuestRecoveryInfo {
         let backup = GuestBackup { guest: id, at, bytes, verified: Some(true), volume, key: None, notes: None };
         guest.backups.push(BackupCopy { store: "backup".to_owned(), backup });
     }
+    let description = BackupDescription { name: guest.name.clone(), memory: guest.memory, setup: guest.setup.clone() };
+    guest.descriptions.insert(guest.backups[0].backup.volume.clone(), description);
     guest
 }

@@ -15,8 +15,8 @@ my $READ_SECONDS = 15;
 
 # The settings, without their numbers, whose values say what a guest needs of a node. Of all others only the name is shown.
 my %IS_SHOWN = map { $_ => 1 } qw(
-    affinity agent amd-sev arch audio bios cdrom cicustom citype cmode cores cpu dev efidisk features hookscript hostpci hotplug
-    hugepages ide intel-tdx ipconfig ivshmem kvm machine memory meta mp net numa onboot ostype parallel protection rng rootfs sata
+    affinity agent amd-sev arch audio bios cdrom cicustom citype cmode cores cpu dev efidisk features hookscript hostname hostpci hotplug
+    hugepages ide intel-tdx ipconfig ivshmem kvm machine memory meta mp name net numa onboot ostype parallel protection rng rootfs sata
     scsi scsihw serial sockets startup tpmstate usb vcpus vga virtio virtiofs watchdog);
 my $SHOWN_LXC_KEY = qr/\Alxc\.(?:apparmor\.profile|cgroup2?\.|idmap|include|mount\.fstab|net\.|rootfs\.(?:mount|path)|seccomp\.profile)/;
 

@@ -28,7 +28,7 @@ pub use ceph::PveCephStatusResponse;
 pub(crate) use cluster::QdeviceResponse;
 pub use cluster::{ClusterMemberRow, ClusterOptionsResponse, ClusterStatusResponse, ResourceRow};
 pub(crate) use disk_health::{SmartAttributeRow, SmartResponse, ZfsDeviceRow, ZfsPoolRow, ZfsPoolStatusResponse};
-pub use guest::{GuestRow, RawGuestConfig};
+pub use guest::{GuestRow, RawConfigValue, RawGuestConfig};
 pub(crate) use ha::HaStatusRow;
 pub use ha::{HaGroupRow, HaResourceRow, HaRuleRow, ManagerStatusResponse, RawServiceStatus};
 pub(crate) use hardware::{DiskRow, MachineRow, NetworkRow};

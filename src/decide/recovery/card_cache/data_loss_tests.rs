@@ -22,6 +22,8 @@ fn guest_with_backups(ages: &[u64]) -> GuestRecoveryInfo {
         let mut copy = template.clone();
         copy.backup.at = secs_after_noon(NOW - age);
         copy.backup.volume = format!("pbs:backup/vm/1/{age}");
+        let description = guest.descriptions[&template.backup.volume].clone();
+        guest.descriptions.insert(copy.backup.volume.clone(), description);
         guest.backups.push(copy);
     }
     guest

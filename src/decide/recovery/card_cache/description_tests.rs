@@ -27,7 +27,7 @@ fn plan_reads(cluster: &mut TestCluster) -> DescriptionReadPlan {
 fn read_next_backup(cluster: &mut TestCluster) {
     let read = plan_reads(cluster).reads.remove(0);
     let guest = &cluster.catalog.guests[&read.guest];
-    let description = BackupDescription { memory: guest.memory, setup: guest.setup.clone() };
+    let description = BackupDescription { name: guest.name.clone(), memory: guest.memory, setup: guest.setup.clone() };
     record_description(&mut cluster.catalog, &read, Ok(description), cluster.seen.at);
 }
 

@@ -49,7 +49,10 @@ pub(super) fn backed_up_guest(id: u32, node: &NodeName, storage: &str) -> GuestR
     guest.setup.disks.push(disk_on(storage, "scsi0", 10));
     let at = secs_after_noon(NOW - 3600);
     let volume = format!("pbs:backup/vm/{id}/last");
-    guest.descriptions.insert(volume.clone(), BackupDescription { memory: guest.memory, setup: guest.setup.clone() });
+    guest.descriptions.insert(
+        volume.clone(),
+        BackupDescription { name: guest.name.clone(), memory: guest.memory, setup: guest.setup.clone() },
+    );
     let backup = GuestBackup { guest: guest.guest, at, bytes: GIB, verified: None, volume, key: None, notes: None };
     guest.backups.push(BackupCopy { store: "pbs".to_owned(), backup });
     guest

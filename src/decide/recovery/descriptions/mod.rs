@@ -50,7 +50,7 @@ fn prune_descriptions(guest: &mut GuestRecoveryInfo, oldest_used_at: Option<Time
     descriptions.retain(|volume, description| {
         let Some(copy) = backups.iter().find(|copy| copy.backup.volume == *volume) else { return false };
         let is_superseded = oldest_used_at.is_some_and(|at| copy.backup.at < at);
-        !is_superseded || setup.identity.is_same_guest(&description.setup.identity) == Some(false)
+        !is_superseded || setup.identity.uuid_or_macs() != description.setup.identity.uuid_or_macs()
     });
 }
 

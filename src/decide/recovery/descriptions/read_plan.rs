@@ -106,8 +106,8 @@ fn index_open_restores(state: &StoredState) -> BTreeMap<GuestId, (&Outage, &Gues
     restores
 }
 
-/// The backups that the guest's outage, restore test and card use. Newer doubtful ones count too, because their
-/// descriptions may settle whose they are.
+/// The backups that the guest's outage, restore test and card use. Newer ones that seem to be another guest's count
+/// too, because their descriptions may settle whose they are.
 fn find_used_backups<'g>(
     guest: &'g GuestRecoveryInfo,
     restore: Option<(&Outage, &GuestRestore)>,
@@ -117,7 +117,10 @@ fn find_used_backups<'g>(
     let choose = |loss: &LostResources, failed: &[String]| -> Vec<String> {
         let planner = RestorePlanner { recovery_info: guest, loss, at: facts.view.now, failed, capacity, facts };
         let choice = planner.choose_backup();
-        let doubtful = choice.passed_over.iter().filter(|(_, flaw)| matches!(flaw, BackupFlaw::Doubtful(_)));
+        let doubtful = choice
+            .passed_over
+            .iter()
+            .filter(|(_, flaw)| matches!(flaw, BackupFlaw::Doubtful(_) | BackupFlaw::Foreign(_)));
         doubtful.map(|(copy, _)| *copy).chain(choice.best).map(|copy| copy.backup.volume.clone()).collect()
     };
     let mut volumes = BTreeSet::<String>::new();

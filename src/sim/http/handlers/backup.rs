@@ -1,7 +1,7 @@
 //! Handlers for backups, backup jobs and replication jobs.
 
 use pitlane_model::ids::GuestId;
-use pitlane_model::observed::{GuestBackup, GuestKind, JobGuests};
+use pitlane_model::observed::{GuestBackup, GuestKind, JobGuests, storage_name_of_volume};
 use serde_json::{Value, json};
 
 use super::cluster::guest_type_name;
@@ -35,6 +35,18 @@ impl SimApiCall<'_> {
         });
         let pbs = store.kind == "pbs";
         Ok(SimResponse::from_data(rows.map(|backup| self.backup_row(&backup, pbs)).collect::<Vec<_>>()))
+    }
+
+    /// Handles `/nodes/N/vzdump/extractconfig`.
+    pub(crate) fn get_backup_config(&self) -> CallResult {
+        let volume = self.params.get_text("volume").unwrap_or_default();
+        if let Some(backup) = self.world.find_backup_volume(self.executing_node, &volume)
+            && !self.may_see_backups_of(storage_name_of_volume(&volume), backup.guest)
+        {
+            return Err(SimRefusal::permission_denied(&format!("/vms/{}", backup.guest), "VM.Backup"));
+        }
+        let content = self.world.open_backup(self.executing_node, &volume)?;
+        Ok(SimResponse::from_data(json!(content.extracted_config())))
     }
 
     fn may_see_backups_of(&self, storage: &str, guest: GuestId) -> bool {
