@@ -13,7 +13,7 @@ use crate::rules::bench_rules;
 const TURNS_PER_MINUTE: u64 = 3;
 
 pub async fn measure_descriptions(nodes: u32, guests: u32) {
-    let mut builder = SimCluster::builder(nodes as usize);
+    let mut builder = SimCluster::builder(nodes);
     for index in 0..guests {
         builder = builder.with_vm(100 + index, &format!("pve{}", index % nodes + 1));
     }
