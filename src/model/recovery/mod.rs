@@ -3,6 +3,7 @@
 
 mod backup_description;
 mod card;
+pub mod config_patterns;
 mod execution;
 mod execution_event;
 mod failback;
@@ -22,6 +23,7 @@ mod restore_job;
 mod restore_plan;
 mod restore_progress;
 mod restore_step;
+mod step_guard;
 mod stored_outage;
 mod takeover;
 mod test_events;
@@ -57,6 +59,7 @@ pub use restore_job::{
 pub use restore_plan::{DataState, RestoreMethod, RestorePlan, StartDoubt};
 pub use restore_progress::RestoreProgress;
 pub use restore_step::{BackupSearch, DiskEntry, MigrationMode, RestoreStep};
+pub use step_guard::StepGuard;
 pub use takeover::{GuestTakeover, SignsOfLife};
 pub use test_events::{RestoreTestChange, RestoreTestEvent};
 pub use test_ledger::{CopyMaker, CopyRemoval, Postponement, RestoreTestLedger, SpentTest, TestCopy, TestCopyPhase};
