@@ -54,6 +54,16 @@ impl SshRestoreScript {
         requests.map(describe).into()
     }
 
+    /// Whether the node's script knows all of this version's requests. Guard settings and `restore-describe` came
+    /// together.
+    ///
+    /// # Errors
+    /// The script does not answer, or does so under another node's name.
+    pub async fn is_script_current(&self, node: &NodeName) -> Result<bool, PortError> {
+        self.read_restore_jobs(node).await?;
+        self.accepts_guard_settings(node).await
+    }
+
     /// A script refuses a job with a field that it does not know, and that uses up the job's ID.
     async fn accepts_guard_settings(&self, node: &NodeName) -> Result<bool, PortError> {
         let printed = self.send_request(node, &[LOOK_VERB], "").await?;

@@ -55,6 +55,15 @@ pub(super) fn add_backup_findings(checks: &BackupChecks, config: &ClusterConfig,
             store.origin.unreadable_groups
         ));
     }
+    let recovery = &config.rules.recovery;
+    let needs_script = checks.stores.values().any(|store| !store.origin.is_proxmox_api());
+    if needs_script && recovery.enabled && !recovery.has_restore_key {
+        findings.could_be_added.push(
+            "hand.restore_key: without pitlane-restore the content of backups is a guess, and the recovery status is \
+             yellow at best (docs/reference/backups.md#what-a-backup-holds)"
+                .to_owned(),
+        );
+    }
     add_server_token_findings(checks, config, findings);
 }
 

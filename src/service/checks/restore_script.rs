@@ -4,15 +4,14 @@ use futures::future::join_all;
 use pitlane_config::ClusterConfig;
 use pitlane_model::ids::NodeName;
 use pitlane_model::seen::PortError;
-use pitlane_ports::RestorePort;
 
 use crate::service::wiring;
 
-/// Returns nothing without `hand.restore_key`.
-pub(super) async fn probe_restore_scripts(config: &ClusterConfig) -> Vec<(NodeName, Result<(), PortError>)> {
+/// Returns whether each script is current, and nothing without `hand.restore_key`.
+pub(super) async fn probe_restore_scripts(config: &ClusterConfig) -> Vec<(NodeName, Result<bool, PortError>)> {
     let (Some(script), Some(helper)) = (&wiring::build_restore_script(config), &config.helper) else {
         return Vec::new();
     };
     let nodes = helper.members.iter().map(|member| &member.node);
-    join_all(nodes.map(|node| async move { (node.clone(), script.read_restore_jobs(node).await.map(drop)) })).await
+    join_all(nodes.map(|node| async move { (node.clone(), script.is_script_current(node).await) })).await
 }
