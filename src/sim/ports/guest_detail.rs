@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::customers::parse_customer_id_from_notes;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{GuestDetail, GuestKind, GuestLiveState};
+use pitlane_model::observed::{ClusterSnapshot, GuestDetail, GuestKind, GuestLiveState};
 use pitlane_model::seen::PortError;
 
 use crate::world::SimCluster;
@@ -82,4 +82,22 @@ fn devices_preventing_migration(world: &SimCluster, id: GuestId, guest: &crate::
     let others: BTreeSet<String> =
         mapped.map(|(key, _)| key.clone()).chain(world.local_resource_names(id, guest)).collect();
     guest.devices.iter().cloned().chain(others).collect()
+}
+
+/// Succeeds only if every online member can be asked and none of them lists the guest.
+pub(super) fn confirm_guest_absent(
+    world: &SimCluster,
+    snapshot: &ClusterSnapshot,
+    called_member: &NodeName,
+    id: GuestId,
+) -> Result<(), PortError> {
+    for name in snapshot.nodes.keys().filter(|name| snapshot.is_online(name)) {
+        world.proxy_to_node(called_member, name)?;
+        if world.guests.get(&id).is_some_and(|guest| &guest.node == name)
+            && world.has_privilege(&format!("/vms/{id}"), "VM.Audit")
+        {
+            return Err(PortError::Refused(format!("{name} knows guest {id}, and the cluster's list does not")));
+        }
+    }
+    Ok(())
 }

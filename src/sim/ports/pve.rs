@@ -20,7 +20,7 @@ use pitlane_model::recovery::BackupDescription;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_ports::{MaintenanceCallError, MigrationRequest, PvePort};
 
-use super::guest_detail::read_guest_detail;
+use super::guest_detail::{confirm_guest_absent, read_guest_detail};
 use super::{SimulatedPorts, pick_reachable_member};
 use crate::world::{PortCall, SimActor, SimCluster, SimMigrateCall, SimNodeState, SimTask, SimTaskState};
 
@@ -387,24 +387,6 @@ impl SimulatedPorts {
         }
         found
     }
-}
-
-/// Succeeds only if every online member can be asked and none of them lists the guest.
-fn confirm_guest_absent(
-    world: &SimCluster,
-    snapshot: &ClusterSnapshot,
-    called_member: &NodeName,
-    id: GuestId,
-) -> Result<(), PortError> {
-    for name in snapshot.nodes.keys().filter(|name| snapshot.is_online(name)) {
-        world.proxy_to_node(called_member, name)?;
-        if world.guests.get(&id).is_some_and(|guest| &guest.node == name)
-            && world.has_privilege(&format!("/vms/{id}"), "VM.Audit")
-        {
-            return Err(PortError::Refused(format!("{name} knows guest {id}, and the cluster's list does not")));
-        }
-    }
-    Ok(())
 }
 
 /// Reads a snapshot from another member, whether or not it has quorum. The nodes in `avoid` are never asked.

@@ -187,6 +187,10 @@ fn the_listed_size_counts_for_a_backup_that_has_not_been_read() {
 fn random_guest(id: u32, node_count: u32, rng: &mut StdRng) -> GuestRecoveryInfo {
     let storage = |rng: &mut StdRng| DISK_STORAGES[rng.random_range(0..DISK_STORAGES.len())].0;
     let mut guest = backed_up_guest(id, &node_name(rng.random_range(1..=node_count)), storage(rng));
+    // A guess follows the random settings below, while a description differs from them.
+    if !id.is_multiple_of(4) {
+        guest.descriptions.clear();
+    }
     guest.memory = rng.random_range(1..=16) * GIB;
     guest.ha = rng.random_bool(0.3);
     guest.runs = rng.random_bool(0.9);
