@@ -89,6 +89,10 @@ impl GuestSetup {
         self.disks.iter().filter(|disk| disk.backed_up).fold(0, |sum, disk| sum.saturating_add(disk.bytes))
     }
 
+    pub fn has_disk_with(&self, volume: &str) -> bool {
+        self.disks.iter().any(|disk| disk.volume == volume)
+    }
+
     pub fn disk_storages(&self) -> BTreeSet<String> {
         self.disks.iter().map(|disk| disk.storage_name().to_owned()).collect()
     }
@@ -109,6 +113,25 @@ impl GuestDisk {
     /// Whether the disk holds EFI variables or TPM state. The guest can boot with a new, empty one.
     pub fn is_firmware_state(&self) -> bool {
         self.key.starts_with("efidisk") || self.key.starts_with("tpmstate")
+    }
+
+    /// A container's root disk can be neither detached nor attached.
+    pub fn is_container_root(&self) -> bool {
+        self.key == "rootfs"
+    }
+
+    /// The size of firmware state is ignored, because each type of storage rounds it differently.
+    pub fn has_size_of(&self, other: &Self) -> bool {
+        self.bytes == other.bytes || (self.is_firmware_state() && self.key == other.key)
+    }
+
+    /// Proxmox does not shrink disks.
+    pub(crate) fn may_have_grown_from(&self, earlier: &Self) -> bool {
+        self.has_size_of(earlier) || self.bytes > earlier.bytes
+    }
+
+    pub fn may_be_moved_from(&self, earlier: &Self) -> bool {
+        self.has_size_of(earlier) && self.storage_name() != earlier.storage_name()
     }
 
     pub fn storage_name(&self) -> &str {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
-use super::GuestRecoveryInfo;
+use super::{DataState, GuestRecoveryInfo};
 use crate::observed::{GuestIdentity, GuestKind};
 use crate::time::Time;
 
@@ -31,10 +31,29 @@ pub struct GuestHistory {
     /// For each disk key, the last reading at which that disk was not included in backups.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub added_disks: BTreeMap<String, Time>,
+    /// The volumes that pitlane saw appear, by volume ID.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub volume_origins: BTreeMap<String, VolumeOrigin>,
     /// When this guest's configuration was last read individually. The hourly reading of all guests does not update
     /// this time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub setup_read_at: Option<Time>,
+}
+
+/// How a guest got a volume, with the last reading before that.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum VolumeOrigin {
+    Created(Time),
+    /// It took the place of a volume of the same size, as after a disk move, a migration or a restore.
+    Moved(Time),
+}
+
+impl VolumeOrigin {
+    pub(super) fn is_later_than(self, data: DataState) -> bool {
+        let (Self::Created(absent_at) | Self::Moved(absent_at)) = self;
+        matches!(data, DataState::AsOf(copied_at) if copied_at <= absent_at)
+    }
 }
 
 /// A guest as it was last seen. It is kept after the guest is destroyed, because it may be restored.

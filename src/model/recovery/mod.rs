@@ -25,6 +25,7 @@ mod test_events;
 mod test_ledger;
 mod test_result;
 mod vendor;
+mod volume_fate;
 
 pub use backup_description::{BackupContent, BackupDescription};
 pub use card::{FoundBackup, LastBackup, RecoverabilityCard, ReplicaState, ReplicaSummary, RestoreTime};
@@ -35,7 +36,7 @@ pub use execution::{
 pub use execution_event::ExecutionEvent;
 pub use failback::{Failback, FailbackEvent, FailbackMigration, FailbackOrder};
 pub use finding::{CardColour, CardCounts, FindingKind, ReadinessCounts, RecoveryFinding};
-pub use history::{GuestHistory, KnownGuest};
+pub use history::{GuestHistory, KnownGuest, VolumeOrigin};
 pub use losses::{LostDisk, RecoveryLosses};
 pub use outage::{GuestOutcome, GuestRestore, Outage, RefutedEvidence, RestoreResult};
 pub use outage_states::{NodeAvailability, OutageResponse};
@@ -56,3 +57,4 @@ pub use test_events::{RestoreTestChange, RestoreTestEvent};
 pub use test_ledger::{CopyMaker, CopyRemoval, Postponement, RestoreTestLedger, SpentTest, TestCopy, TestCopyPhase};
 pub use test_result::{AutomaticTestDetails, PastRestoreTest, RestoreTest, RestoreTestResult};
 pub use vendor::{VendorCase, VendorEntry};
+pub use volume_fate::{BackupMatch, VolumeFate};

@@ -1,0 +1,128 @@
+//! What becomes of each of a guest's disks in a recovery. Status, plan, steps, letters and the list of old volumes all
+//! follow from it.
+//!
+//! Proxmox gives a volume no identity: a move renames it, and a new volume takes the first free name. So a backup's
+//! disk is recognized by name and size, and by what pitlane has seen of the guest since.
+
+#[cfg(test)]
+mod tests;
+
+use std::time::Duration;
+
+use super::{BackupContent, DataState, GuestRecoveryInfo, RestoreMethod, RestorePlan, VolumeOrigin};
+use crate::observed::{GuestDisk, GuestKind};
+use crate::time::age_at;
+
+/// The longest usual time between two readings of a guest's configuration: an hour, and one poll of the backups.
+const READING_GAP_MAX: Duration = Duration::from_secs(75 * 60);
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum VolumeFate {
+    Restored(BackupMatch),
+    Replicated,
+    /// The recovered guest uses the volume itself.
+    Intact,
+    /// The recovered guest has none of its data.
+    Lost,
+}
+
+/// How sure it is that a disk in a backup is an earlier state of a volume.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum BackupMatch {
+    Certain,
+    /// The backup has not been read.
+    Guessed,
+    /// The disk seems to have been moved or enlarged since, but a new disk in its place would look the same.
+    Changed,
+}
+
+impl VolumeFate {
+    /// Whether the old volume may be offered for deletion.
+    pub fn is_outdated(self) -> bool {
+        self == Self::Restored(BackupMatch::Certain)
+    }
+}
+
+impl GuestRecoveryInfo {
+    /// The fate of each disk under `plan`. `is_reachable` says whether the plan's target can use the disk's own volume.
+    /// A disk that the plan has given up stays lost.
+    pub fn volume_fates(
+        &self,
+        plan: &RestorePlan,
+        is_reachable: impl Fn(&GuestDisk) -> bool,
+    ) -> Vec<(&GuestDisk, VolumeFate)> {
+        let backup = self.content_of_planned_backup(plan);
+        let fate_of = |disk: &GuestDisk| match (&backup, &plan.way) {
+            _ if plan.without.contains(&disk.key) => VolumeFate::Lost,
+            (Some(backup), _) => self.fate_in_restore(disk, backup, plan.data, is_reachable(disk)),
+            _ if is_reachable(disk) => VolumeFate::Intact,
+            (_, RestoreMethod::Replica { .. } | RestoreMethod::Ha) if disk.replicated => VolumeFate::Replicated,
+            _ => VolumeFate::Lost,
+        };
+        self.setup.disks.iter().map(|disk| (disk, fate_of(disk))).collect()
+    }
+
+    /// The disk of `backup` that holds an earlier state of `disk`, under whatever key. `data` is the backup's time.
+    pub fn find_disk_in_backup<'b>(
+        &self,
+        disk: &GuestDisk,
+        backup: &'b BackupContent<'_>,
+        data: DataState,
+    ) -> Option<(&'b GuestDisk, BackupMatch)> {
+        let origin = self.history.volume_origins.get(&disk.volume).filter(|origin| origin.is_later_than(data));
+        let under_key = backup.held_disks().find(|held| held.key == disk.key);
+        if backup.is_guess {
+            let is_moved = matches!(origin, Some(VolumeOrigin::Moved(_)));
+            return Some((under_key?, if is_moved { BackupMatch::Changed } else { BackupMatch::Guessed }));
+        }
+        match origin {
+            Some(VolumeOrigin::Created(_)) => return None,
+            Some(VolumeOrigin::Moved(_)) => {
+                let held = under_key.filter(|held| disk.may_have_grown_from(held))?;
+                return Some((held, BackupMatch::Changed));
+            }
+            None => {}
+        }
+        if let Some(held) = backup.held_disks().find(|held| held.volume == disk.volume) {
+            let found = if disk.has_size_of(held) { BackupMatch::Certain } else { BackupMatch::Changed };
+            return disk.may_have_grown_from(held).then_some((held, found));
+        }
+        let held = under_key?;
+        let is_another_disk = self.setup.has_disk_with(&held.volume) || backup.setup.has_disk_with(&disk.volume);
+        (!is_another_disk && disk.may_be_moved_from(held)).then_some((held, BackupMatch::Changed))
+    }
+
+    fn fate_in_restore(
+        &self,
+        disk: &GuestDisk,
+        backup: &BackupContent<'_>,
+        data: DataState,
+        is_reachable: bool,
+    ) -> VolumeFate {
+        let can_attach = || is_reachable && self.can_attach_after_restore(disk, backup, data);
+        let Some((held, found)) = self.find_disk_in_backup(disk, backup, data) else {
+            return if can_attach() { VolumeFate::Intact } else { VolumeFate::Lost };
+        };
+        let is_own_volume_better = match found {
+            // Who excludes a disk from backups does not expect a restore to roll it back.
+            BackupMatch::Certain => !disk.backed_up && held.key == disk.key,
+            BackupMatch::Guessed => self.may_have_been_added_after(disk, data),
+            BackupMatch::Changed => false,
+        };
+        if is_own_volume_better && can_attach() { VolumeFate::Intact } else { VolumeFate::Restored(found) }
+    }
+
+    /// A volume is attached under its own key, where it must not displace the restored data of another disk.
+    fn can_attach_after_restore(&self, disk: &GuestDisk, backup: &BackupContent<'_>, data: DataState) -> bool {
+        let lacks_mount_path = self.kind == GuestKind::Lxc && !self.setup.drive_options.contains_key(&disk.key);
+        let others = self.setup.disks.iter().filter(|other| other.key != disk.key);
+        let mut restored = others.filter_map(|other| self.find_disk_in_backup(other, backup, data));
+        !disk.is_container_root() && !lacks_mount_path && restored.all(|(held, _)| held.key != disk.key)
+    }
+
+    /// Whether the backup may be from between the last reading without the disk and the first one with it.
+    fn may_have_been_added_after(&self, disk: &GuestDisk, data: DataState) -> bool {
+        let Some(lacked_at) = self.history.added_disks.get(&disk.key) else { return false };
+        matches!(data, DataState::AsOf(backup_at) if age_at(backup_at, *lacked_at) < READING_GAP_MAX)
+    }
+}

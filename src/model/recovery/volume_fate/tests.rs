@@ -1,0 +1,82 @@
+use super::BackupMatch::{Certain, Changed, Guessed};
+use super::VolumeFate::{Intact, Lost, Restored};
+use super::*;
+use crate::observed::GuestSetup;
+use crate::recovery::BackupDescription;
+use crate::time::Time;
+
+const BACKUP: &str = "pbs:backup/vm/101/1970-01-01T00:00:00Z";
+
+/// Each disk is written as `KEY VOLUME SIZE [excluded]`.
+fn setup_with(disks: &str) -> GuestSetup {
+    let parse = |disk: &str| {
+        let words: Vec<_> = disk.split(' ').collect();
+        GuestDisk {
+            key: words[0].to_owned(),
+            volume: words[1].to_owned(),
+            bytes: words[2].parse().unwrap(),
+            backed_up: words.len() == 3,
+            replicated: true,
+        }
+    };
+    GuestSetup { disks: disks.split(", ").map(parse).collect(), ..GuestSetup::default() }
+}
+
+fn guest_with(disks_in_backup: &str, disks_now: &str) -> GuestRecoveryInfo {
+    let stored = serde_json::json!({
+        "guest": 101, "name": "db", "kind": GuestKind::Qemu, "node": "pve1", "runs": true, "ha": false,
+        "template": false, "memory": 1, "setup": setup_with(disks_now), "replicas": [], "backups": [], "paged": {},
+    });
+    let mut guest: GuestRecoveryInfo = serde_json::from_value(stored).unwrap();
+    let description = BackupDescription { setup: setup_with(disks_in_backup), ..BackupDescription::default() };
+    guest.descriptions.insert(BACKUP.to_owned(), description);
+    guest
+}
+
+/// Only the storage `nas` survives.
+fn fates_in_restore(guest: &GuestRecoveryInfo) -> Vec<VolumeFate> {
+    let method = RestoreMethod::Restore { from: "pbs".into(), volume: Some(BACKUP.into()), to: "tank".into() };
+    let plan = RestorePlan::new(method, None, DataState::AsOf(Time::UNIX_EPOCH));
+    guest.volume_fates(&plan, |disk| disk.storage_name() == "nas").into_iter().map(|(_, fate)| fate).collect()
+}
+
+#[test]
+fn a_disk_is_restored_only_if_the_backup_holds_its_volume() {
+    let cases = [
+        ("scsi0 tank:a 8", "scsi0 tank:a 8, scsi1 tank:b 8, scsi2 nas:c 8", vec![Restored(Certain), Lost, Intact]),
+        ("scsi0 tank:a 8", "scsi0 tank:b 8", vec![Lost]),
+        ("scsi0 tank:a 8", "scsi0 tank:a 4", vec![Lost]),
+        ("scsi0 tank:a 8", "scsi0 tank:a 9", vec![Restored(Changed)]),
+        ("scsi0 nas:a 8", "scsi0 tank:a 8", vec![Restored(Changed)]),
+        ("scsi0 nas:a 8", "scsi0 nas:b 8", vec![Intact]),
+        ("rootfs nas:a 8", "rootfs nas:b 8", vec![Lost]),
+        ("efidisk0 nas:a 4", "efidisk0 tank:a 1", vec![Restored(Changed)]),
+        ("scsi0 tank:a 8 excluded", "scsi0 tank:a 8", vec![Lost]),
+        ("scsi0 nas:a 8 excluded", "scsi0 nas:a 8", vec![Intact]),
+        ("scsi0 tank:a 8", "scsi0 tank:a 8 excluded", vec![Restored(Certain)]),
+        ("scsi0 nas:a 8", "scsi0 nas:a 8 excluded", vec![Intact]),
+        ("scsi0 tank:a 8, scsi1 tank:b 9", "scsi0 tank:b 9, scsi1 tank:a 8", vec![Restored(Certain); 2]),
+        ("scsi0 tank:a 8", "scsi0 nas:b 8, scsi1 tank:a 8", vec![Lost, Restored(Certain)]),
+    ];
+    for (in_backup, now, expected) in cases {
+        assert_eq!(fates_in_restore(&guest_with(in_backup, now)), expected, "{in_backup}, then {now}");
+    }
+}
+
+#[test]
+fn a_new_volume_with_the_name_of_a_deleted_one_is_not_in_the_backup() {
+    let mut guest = guest_with("scsi0 tank:a 8", "scsi0 tank:a 8");
+    guest.history.volume_origins.insert("tank:a".to_owned(), VolumeOrigin::Created(Time::MAX));
+    assert_eq!(fates_in_restore(&guest), [Lost]);
+    guest.history.volume_origins.insert("tank:a".to_owned(), VolumeOrigin::Created(Time::MIN));
+    assert_eq!(fates_in_restore(&guest), [Restored(Certain)]);
+}
+
+#[test]
+fn a_guess_makes_no_volume_outdated() {
+    let mut guest = guest_with("scsi0 tank:a 8", "scsi0 tank:a 8");
+    guest.descriptions.clear();
+    let fates = fates_in_restore(&guest);
+    assert_eq!(fates, [Restored(Guessed)]);
+    assert!(!fates[0].is_outdated());
+}
