@@ -1555,6 +1555,8 @@ components:
           type: object
           properties:
             disks: {type: array, items: {type: object, properties: {key: {type: string}, bytes: {type: integer}}}}
+            restorable_disks: {type: array, items: {type: string}, description: The keys of the lost disks that a backup still holds}
+            changed_disks: {type: array, items: {type: string}, description: The keys of the restored disks that may have been replaced after the backup}
             settings_reverted: {type: boolean}
         red_since: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
     ScheduleKeys:

@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pitlane_model::observed::{ClassifiedSettings, GuestKind, StorageStatus};
+use pitlane_model::observed::{ClassifiedSettings, DriveSetting, GuestKind, StorageStatus};
 
 use super::wire::RawGuestConfig;
 
@@ -129,54 +129,6 @@ fn is_mac_address(text: &str) -> bool {
 
 fn is_local_storage(storage: &str, storages: &BTreeMap<String, StorageStatus>) -> bool {
     !storages.get(storage).is_some_and(|storage| storage.shared)
-}
-
-/// A parsed drive setting, such as `local-lvm:vm-103-disk-0,size=32G`.
-pub(super) struct DriveSetting<'a> {
-    pub(super) volume: &'a str,
-    options: Vec<(&'a str, &'a str)>,
-}
-
-impl<'a> DriveSetting<'a> {
-    pub(super) fn parse(value: &'a str) -> DriveSetting<'a> {
-        let mut parts = value.split(',');
-        let first = parts.next().unwrap_or_default();
-        let volume = first.strip_prefix("file=").or(first.strip_prefix("volume=")).unwrap_or(first);
-        DriveSetting { volume, options: parts.filter_map(|part| part.split_once('=')).collect() }
-    }
-
-    pub(super) fn bool_option(&self, name: &str) -> Option<bool> {
-        let (_, value) = self.options.iter().find(|(option, _)| *option == name)?;
-        Some(["1", "on", "yes", "true"].iter().any(|yes| value.eq_ignore_ascii_case(yes)))
-    }
-
-    fn has_option_value(&self, name: &str, value: &str) -> bool {
-        self.options.iter().any(|(n, v)| *n == name && *v == value)
-    }
-
-    pub(super) fn is_cdrom(&self) -> bool {
-        self.volume == "cdrom" || self.has_option_value("media", "cdrom")
-    }
-
-    pub(super) fn storage_name(&self) -> Option<&'a str> {
-        self.volume.split_once(':').filter(|_| !self.volume.starts_with('/')).map(|(storage, _)| storage)
-    }
-
-    /// Converts an option such as `size=32G` to bytes; 0 if the configuration has no size.
-    pub(super) fn size_bytes(&self) -> u64 {
-        let Some((_, text)) = self.options.iter().find(|(name, _)| *name == "size") else { return 0 };
-        let digits = text.trim_end_matches(|c: char| c.is_ascii_alphabetic());
-        let power = match text.as_bytes()[digits.len()..].first().map(u8::to_ascii_uppercase) {
-            None => 0,
-            Some(b'K') => 1,
-            Some(b'M') => 2,
-            Some(b'G') => 3,
-            Some(b'T') => 4,
-            Some(_) => return 0,
-        };
-        let size = digits.parse::<f64>().unwrap_or(0.0) * 1024f64.powi(power);
-        size.max(0.0) as u64
-    }
 }
 
 #[cfg(test)]

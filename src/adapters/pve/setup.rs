@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use pitlane_model::customers::parse_customer_id_from_notes;
 use pitlane_model::ids::GuestId;
-use pitlane_model::observed::{BackupJob, GuestDisk, GuestKind, GuestSetup, JobGuests};
+use pitlane_model::observed::{BackupJob, DriveSetting, GuestKind, GuestSetup, JobGuests};
 
-use super::bindings::{self, DRIVE_KEY_PREFIXES, DriveSetting};
+use super::bindings::{self, DRIVE_KEY_PREFIXES};
 use super::views::is_flag_set;
 use super::wire::{BackupJobRow, PerlBool, PerlString, RawGuestConfig};
 
@@ -41,29 +41,10 @@ pub(crate) fn parse_guest_setup(kind: GuestKind, config: &RawGuestConfig) -> Gue
         } else if drive.is_cdrom() {
             setup.discs.extend((volume != "none").then_some((key, volume)));
         } else if drive.storage_name().is_some() {
-            // A container's additional mount points are excluded from backups unless they set `backup=1`.
-            let backed_up = drive.bool_option("backup").unwrap_or(!key.starts_with("mp"));
-            setup
-                .drive_options
-                .extend(drive_options_without_volume_properties(value).map(|options| (key.clone(), options)));
-            setup.disks.push(GuestDisk {
-                key,
-                volume,
-                bytes: drive.size_bytes(),
-                backed_up,
-                replicated: drive.bool_option("replicate").unwrap_or(true),
-            });
+            setup.add_disk(&key, &drive);
         }
     }
     setup
-}
-
-/// Returns a drive's options, except those that describe the volume itself, which Proxmox sets when the volume is
-/// attached.
-fn drive_options_without_volume_properties(drive_setting: &str) -> Option<String> {
-    let of_volume = |part: &str| ["size=", "format=", "ms-cert="].iter().any(|name| part.starts_with(name));
-    let options: Vec<_> = drive_setting.split(',').skip(1).filter(|part| !of_volume(part)).collect();
-    (!options.is_empty()).then(|| options.join(","))
 }
 
 /// Converts a backup job. Its guests are selected as vzdump does: those of its pool if it names one, otherwise those in

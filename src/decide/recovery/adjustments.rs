@@ -3,7 +3,9 @@
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{GuestDisk, GuestKind, storage_name_of_volume};
-use pitlane_model::recovery::{DiskEntry, GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod, RestoreStep};
+use pitlane_model::recovery::{
+    DiskEntry, GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod, RestoreStep, VolumeFate,
+};
 
 use super::backups::LostResources;
 use super::facts::RecoveryFacts;
@@ -67,13 +69,12 @@ impl GuestAdjuster<'_> {
         all
     }
 
-    /// The restored configuration comes from the backup, which pitlane cannot read, so the steps read it themselves.
+    /// The restored configuration comes from the backup, which pitlane may not have read, so the steps read it themselves.
     fn steps_after_restore(&self, outage: &Outage) -> Vec<RestoreStep> {
         let recovery_info = self.recovery_info;
-        let whole = recovery_info.setup.disks.iter().filter(|disk| {
-            !recovery_info.is_disk_in_backup(disk, self.restore.restore_plan.data)
-                && self.is_volume_reachable(&disk.volume)
-        });
+        let fates =
+            recovery_info.volume_fates(&self.restore.restore_plan, |disk| self.is_volume_reachable(&disk.volume));
+        let whole = fates.into_iter().filter(|(_, fate)| *fate == VolumeFate::Intact).map(|(disk, _)| disk);
         let mut all = Vec::from_iter(step_to_attach_disks(recovery_info, whole));
         if recovery_info.kind == GuestKind::Qemu {
             // A backup may name images that are on another node or were deleted since.
@@ -101,10 +102,20 @@ impl GuestAdjuster<'_> {
         node_can_use_storage(self.node, storage_name_of_volume(volume), &self.loss, self.facts)
     }
 
-    /// Whether the new node can reach the same volume as the old one.
     fn is_volume_reachable(&self, volume: &str) -> bool {
-        self.facts.cluster.is_storage_shared(storage_name_of_volume(volume)) && self.new_node_has_storage_of(volume)
+        can_node_reach_volume(self.node, volume, &self.loss, self.facts)
     }
+}
+
+/// Whether the node can reach the same volume as the failed one.
+pub(crate) fn can_node_reach_volume(
+    node: &NodeName,
+    volume: &str,
+    loss: &LostResources,
+    facts: &RecoveryFacts,
+) -> bool {
+    let storage = storage_name_of_volume(volume);
+    facts.cluster.is_storage_shared(storage) && node_can_use_storage(node, storage, loss, facts)
 }
 
 /// Whether the node can use the storage after the loss. A storage that a guest serves counts although it is inactive,

@@ -187,6 +187,7 @@ fn updated_guest_info(
     recovery_info.history.setup_read_at = is_read_alone.then_some(view.now).or(recovery_info.history.setup_read_at);
     if let Some(old) = old.filter(|_| is_same_guest).cloned() {
         guest_identity::record_added_disks(&mut recovery_info, &old, &catalog.cluster);
+        super::volume_origins::record_volume_origins(&mut recovery_info, &old, &catalog.cluster);
         // A guest that stopped because its storage is gone still counts as one that should run.
         let runs = recovery_info.runs
             || (old.runs

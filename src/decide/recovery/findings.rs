@@ -3,7 +3,8 @@
 
 use pitlane_model::api::recovery::DataLoss;
 use pitlane_model::recovery::{
-    DataState, FindingKind, LastBackup, RecoveryFinding, ReplicaState, RestoreMethod, RestorePlan, RestoreTestResult,
+    BackupMatch, DataState, FindingKind, LastBackup, RecoveryFinding, ReplicaState, RestoreMethod, RestorePlan,
+    RestoreTestResult,
 };
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::Period;
@@ -292,27 +293,33 @@ impl CardInputs<'_> {
     }
 
     fn excluded_disk_finding(&self) -> Option<RecoveryFinding> {
-        let disk = self.planner.recovery_info.setup.disks.iter().find(|disk| !disk.backed_up)?;
-        build_finding(
-            FindingKind::DiskNotBackedUp,
-            format!("its backups lack {}", disk.key),
-            "set \"Backup\" on that disk, if its data matters",
-        )
+        let recovery_info = self.planner.recovery_info;
+        let disk = recovery_info.setup.disks.iter().find(|disk| !disk.backed_up)?;
+        let text = match recovery_info.newest_backup_with(disk) {
+            Some(_) => format!("a backup has {}, but its next backups will lack it", disk.key),
+            None => format!("its backups lack {}", disk.key),
+        };
+        build_finding(FindingKind::DiskNotBackedUp, text, "set \"Backup\" on that disk, if its data matters")
     }
 
     fn disk_newer_than_backup_finding(&self) -> Option<RecoveryFinding> {
         let recovery_info = self.planner.recovery_info;
-        let data = DataState::AsOf(self.choice.best?.backup.at);
-        let disk = recovery_info
-            .setup
-            .disks
-            .iter()
-            .find(|disk| disk.backed_up && !recovery_info.is_disk_in_backup(disk, data))?;
-        build_finding(
-            FindingKind::DiskNotBackedUp,
-            format!("its backup is older than its disk {}", disk.key),
-            "back it up now",
-        )
+        let copy = self.choice.best?;
+        let backup = recovery_info.content_of_listed_backup(copy);
+        let mut clauses = Vec::new();
+        for disk in recovery_info.setup.disks.iter().filter(|disk| disk.backed_up) {
+            match recovery_info.find_disk_in_backup(disk, &backup, DataState::AsOf(copy.backup.at)) {
+                None => clauses.push(format!("its backup is older than its disk {}", disk.key)),
+                Some((_, BackupMatch::Changed)) => {
+                    clauses.push(format!("its {} was moved, enlarged or replaced after its backup", disk.key));
+                }
+                Some(_) => {}
+            }
+        }
+        if clauses.is_empty() {
+            return None;
+        }
+        build_finding(FindingKind::DiskNotBackedUp, clauses.join("; "), "back it up now")
     }
 
     fn ha_local_disk_finding(&self) -> Option<RecoveryFinding> {

@@ -3,9 +3,11 @@
 use std::time::Duration;
 
 use pitlane_model::ids::GuestId;
-use pitlane_model::observed::{ClusterSnapshot, GuestKind, GuestSetup};
+use pitlane_model::observed::{ClusterSnapshot, GuestDisk, GuestKind};
 use pitlane_model::recovery::{ClusterSetup, GuestHistory, GuestRecoveryInfo, KnownGuest, RecoveryCatalog};
 use pitlane_model::time::{Time, age_at};
+
+use super::volume_origins::find_source_of_move;
 
 /// How long a destroyed guest is kept on record. If it is restored later than that, it counts as a guest that pitlane
 /// has never seen.
@@ -81,21 +83,24 @@ pub(crate) fn record_added_disks(
     previous_info: &GuestRecoveryInfo,
     cluster: &ClusterSetup,
 ) {
-    let takes = |setup: &GuestSetup, key: &String| setup.disks.iter().any(|disk| disk.backed_up && &disk.key == key);
-    // A disk that was only reattached under another key is already in the older backups.
-    let had = |volume: &String| previous_info.setup.disks.iter().any(|disk| disk.backed_up && &disk.volume == volume);
-    let GuestRecoveryInfo { setup, history, .. } = recovery_info;
-    history.added_disks.retain(|key, _| takes(setup, key));
-    // While a restore runs, and after it has failed, the guest's configuration is empty. The disks that follow come from a
-    // backup.
-    let was_being_restored =
-        previous_info.setup.disks.is_empty() && previous_info.setup.identity.uuid_or_macs().is_empty();
-    let Some(read_at) = last_config_read_time(previous_info, cluster).filter(|_| !was_being_restored) else { return };
-    let added = setup
-        .disks
-        .iter()
-        .filter(|disk| disk.backed_up && !takes(&previous_info.setup, &disk.key) && !had(&disk.volume));
-    history.added_disks.extend(added.map(|disk| (disk.key.clone(), read_at)));
+    let read_at = last_config_read_time(previous_info, cluster).filter(|_| !is_being_restored(previous_info));
+    let lacked_at = |disk: &GuestDisk| {
+        // A disk that was only moved, or reattached under another key, is in the same backups as before.
+        let same = previous_info.setup.disks.iter().find(|earlier| earlier.volume == disk.volume);
+        match same.or_else(|| find_source_of_move(disk, recovery_info, previous_info)) {
+            Some(earlier) if earlier.backed_up => previous_info.history.added_disks.get(&earlier.key).copied(),
+            _ => read_at,
+        }
+    };
+    let included = recovery_info.setup.disks.iter().filter(|disk| disk.backed_up);
+    let added = included.filter_map(|disk| Some((disk.key.clone(), lacked_at(disk)?))).collect();
+    recovery_info.history.added_disks = added;
+}
+
+/// While a restore runs, and after it has failed, the guest's configuration is empty. The disks that follow come from a
+/// backup.
+pub(super) fn is_being_restored(recovery_info: &GuestRecoveryInfo) -> bool {
+    recovery_info.setup.disks.is_empty() && recovery_info.setup.identity.uuid_or_macs().is_empty()
 }
 
 pub(crate) fn last_config_read_time(recovery_info: &GuestRecoveryInfo, cluster: &ClusterSetup) -> Option<Time> {
@@ -126,8 +131,6 @@ pub(crate) fn record_missing_guests(
 
 #[cfg(test)]
 mod tests {
-    use pitlane_model::observed::GuestDisk;
-
     use super::*;
     use crate::fixture::{running_vm_on, secs_after_noon};
 

@@ -15,6 +15,7 @@ mod capacity;
 mod card_cache;
 mod cards;
 mod catalog;
+mod changed_disks;
 mod commands;
 mod data_loss;
 mod execution;
@@ -52,6 +53,7 @@ mod start_at_boot;
 mod steps;
 pub(super) mod vendor;
 pub(super) mod verdict;
+mod volume_origins;
 
 use std::cmp::Reverse;
 

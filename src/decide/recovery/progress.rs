@@ -60,6 +60,9 @@ pub(crate) fn update_outage(
         }));
         update_restore_estimates(outage, n, facts);
     }
+    for restore in &mut outage.lines {
+        super::changed_disks::record_further_lost_disks(restore, facts);
+    }
 }
 
 pub(crate) fn update_outage_cause(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) {

@@ -333,14 +333,11 @@ impl RecoveryRequestHandler<'_> {
                         row.node
                     ));
                 }
-                let copy = restore.restore_plan.backup_or_replica_id().ok_or_else(|| {
-                    format!(
-                        "the recovery of {guest} uses no replica or backup; if its disks are lost: pitlane \
-                             recovery begin {} --storage NAME",
-                        outage.node
-                    )
+                let attempt = restore.restore_plan.attempt_id().ok_or_else(|| {
+                    format!("guest {guest} has no plan that could have failed; see pitlane recovery {}", outage.node)
                 })?;
-                restore.failed.push(copy.clone());
+                restore.failed.push(attempt.to_owned());
+                super::changed_disks::adopt_moved_file(restore, self.facts);
                 restore.folder = row.filter(|_| !is_cleared_away).map_or(&restore.folder, |row| &row.node).clone();
                 restore.progress = RestoreProgress::Waiting;
                 restore.reset_restore_plan();

@@ -2,6 +2,7 @@
 
 mod first_choice;
 mod lost_disks;
+mod restore_losses;
 mod restore_target;
 
 use std::time::Duration;
@@ -60,6 +61,7 @@ impl RestorePlanner<'_> {
         match unknown.or_else(|| why_storages_hidden(&self.facts.cluster.privileges)) {
             Some(_) if is_started_by_ha => of_ha(DataState::Unknown),
             Some(why) => RestorePlan::unrecoverable(why),
+            None if self.failed.iter().any(|id| id == RestorePlan::OWN_DISKS_ID) => self.plan_restore(),
             None if lost.is_empty() && is_started_by_ha => with_obstacles(
                 of_ha(DataState::Whole),
                 ha_restarts::find_ha_start_obstacles(recovery_info, None, self.capacity),

@@ -83,8 +83,10 @@ pub(super) fn apply_earlier_recovery(saved: &mut GuestRecoveryInfo, node: &NodeN
         saved.setup.disks.retain(|disk| !plan.without.contains(&disk.key));
     }
     let RestoreMethod::Restore { to, .. } = &plan.way else { return };
+    let Some(backup) = restore.backup_content() else { return };
     for disk in &mut saved.setup.disks {
-        if restore.recovery_info.is_disk_in_backup(disk, plan.data) || plan.without.contains(&disk.key) {
+        let is_restored = restore.recovery_info.find_disk_in_backup(disk, &backup, plan.data).is_some();
+        if is_restored || plan.without.contains(&disk.key) {
             // The storage is certain. The name is the likely one, which a job checks before it replaces the guest.
             let name = disk.volume.rsplit(':').next().unwrap_or_default();
             disk.volume = format!("{to}:{name}");

@@ -196,8 +196,13 @@ impl LetterWording<'_> {
         let mut sentences = vec![self.language.template_for_key(state).to_owned()];
         sentences.extend(losses.disks.iter().map(|disk| {
             let size = crate::text::words::format_size(disk.bytes);
-            self.language.render_text("letter.data.disk_lost", &[("disk", &sanitize_name(&disk.key)), ("size", &size)])
+            let is_restorable = losses.restorable_disks.contains(&disk.key);
+            let text = if is_restorable { "letter.data.disk_in_backup" } else { "letter.data.disk_lost" };
+            self.language.render_text(text, &[("disk", &sanitize_name(&disk.key)), ("size", &size)])
         }));
+        for key in &losses.changed_disks {
+            sentences.push(self.language.render_text("letter.data.disk_changed", &[("disk", &sanitize_name(key))]));
+        }
         sentences.push(data);
         sentences.extend(losses.settings_reverted.then(|| self.language.render_text("letter.data.settings", &[])));
         sentences.join(" ")

@@ -7,6 +7,7 @@ pub mod capabilities;
 pub mod ceph;
 pub mod description;
 pub mod directory;
+pub mod drive_setting;
 pub mod guest_settings;
 pub mod ha;
 pub mod identity;
@@ -34,6 +35,7 @@ pub use ceph::{
     is_host_level_or_above,
 };
 pub use directory::{FileSystemUsage, StorageDirectory};
+pub use drive_setting::DriveSetting;
 pub use guest_settings::{ClassifiedSettings, SettingNeed, SettingNeedKind};
 pub use ha::{
     AffinityKind, DatacenterOptions, HaNode, HaNodeState, HaResource, HaRules, HaScheduler, HaService, HaView, LrmMode,

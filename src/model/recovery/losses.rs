@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{DataState, GuestRecoveryInfo, GuestRestore, RestoreResult};
+use super::{BackupCopy, BackupMatch, DataState, GuestRecoveryInfo, GuestRestore, RestoreResult, VolumeFate};
 use crate::observed::GuestDisk;
 use crate::text::words::{format_list, format_size};
 
@@ -13,6 +13,12 @@ use crate::text::words::{format_list, format_size};
 pub struct RecoveryLosses {
     /// The disks that are not recovered.
     pub disks: Vec<LostDisk>,
+    /// The keys of those among `disks` that a backup still holds.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub restorable_disks: Vec<String>,
+    /// The keys of the restored disks that may have been replaced after the backup.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub changed_disks: Vec<String>,
     /// The guest's settings are reverted to those in the backup.
     pub settings_reverted: bool,
 }
@@ -38,20 +44,39 @@ impl GuestRestore {
         {
             return RecoveryLosses::default();
         }
-        let lost = self.recovery_info.setup.disks.iter().filter(|disk| self.restore_plan.without.contains(&disk.key));
-        RecoveryLosses {
-            disks: lost.map(|disk| LostDisk { key: disk.key.clone(), bytes: disk.bytes }).collect(),
-            settings_reverted: self.is_from_backup(),
+        let mut losses = RecoveryLosses { settings_reverted: self.is_from_backup(), ..RecoveryLosses::default() };
+        // The plan has given up the disks that are out of reach and in no copy.
+        for (disk, fate) in self.recovery_info.volume_fates(&self.restore_plan, |_| true) {
+            if fate == VolumeFate::Lost {
+                losses.disks.push(LostDisk { key: disk.key.clone(), bytes: disk.bytes });
+                losses.restorable_disks.extend(self.find_backup_of_lost_disk(disk).map(|_| disk.key.clone()));
+            } else if fate == VolumeFate::Restored(BackupMatch::Changed) {
+                losses.changed_disks.push(disk.key.clone());
+            }
         }
+        losses
+    }
+
+    /// The backup from which a person could restore a disk that the plan gives up.
+    pub fn find_backup_of_lost_disk(&self, disk: &GuestDisk) -> Option<&BackupCopy> {
+        if !self.restore_plan.without.contains(&disk.key) {
+            return None;
+        }
+        self.recovery_info.newest_backup_with(disk).filter(|copy| !self.failed.contains(&copy.backup.volume))
     }
 }
 
 impl GuestRecoveryInfo {
-    /// Whether `disk` is in the backup that `data` describes. The disk must be included in backups now, and must
-    /// already have been when that backup was made.
-    pub fn is_disk_in_backup(&self, disk: &GuestDisk, data: DataState) -> bool {
-        let lacked_at = self.history.added_disks.get(&disk.key);
-        disk.backed_up && !matches!(data, DataState::AsOf(at) if lacked_at.is_some_and(|lacked| at <= *lacked))
+    /// The newest of the guest's own backups that was read and holds the disk.
+    pub fn newest_backup_with(&self, disk: &GuestDisk) -> Option<&BackupCopy> {
+        let holds_disk = |copy: &&BackupCopy| {
+            let content = self.content_of_listed_backup(copy);
+            !content.is_guess
+                && copy.backup.verified != Some(false)
+                && content.setup.identity.is_same_guest(&self.setup.identity) != Some(false)
+                && self.find_disk_in_backup(disk, &content, DataState::AsOf(copy.backup.at)).is_some()
+        };
+        self.backups.iter().filter(holds_disk).max_by_key(|copy| copy.backup.at)
     }
 }
 
@@ -66,6 +91,9 @@ impl fmt::Display for RecoveryLosses {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if !self.disks.is_empty() {
             write!(f, "; came back without {}", format_list(&self.disks))?;
+        }
+        if !self.changed_disks.is_empty() {
+            write!(f, "; {} changed after the backup", format_list(&self.changed_disks))?;
         }
         if self.settings_reverted {
             f.write_str("; settings as in the backup")?;

@@ -72,6 +72,9 @@ pub enum DataState {
 }
 
 impl RestorePlan {
+    /// Stands for a start from the guest's own disks among the attempts that have failed.
+    pub const OWN_DISKS_ID: &'static str = "own-disks";
+
     pub fn new(method: RestoreMethod, duration: Option<Period>, data: DataState) -> Self {
         Self {
             way: method,
@@ -91,9 +94,16 @@ impl RestorePlan {
         Self::new(RestoreMethod::None { why: reason }, None, DataState::Unknown)
     }
 
-    /// Identifies the backup or replica that the plan uses, so that an operator can mark it as failed. A
-    /// `RestoreMethod::Move` that leaves disks behind can be marked as failed too. Its ID is the key of the first such
-    /// disk.
+    /// What is recorded when an operator marks the plan as failed; `None` if there is no plan.
+    pub fn attempt_id(&self) -> Option<&str> {
+        match self.way {
+            RestoreMethod::Ha | RestoreMethod::Move => Some(Self::OWN_DISKS_ID),
+            _ => self.backup_or_replica_id().map(String::as_str),
+        }
+    }
+
+    /// Identifies the backup or replica that the plan uses. A `RestoreMethod::Move` that leaves disks behind loses data
+    /// too. Its ID is the key of the first such disk.
     pub fn backup_or_replica_id(&self) -> Option<&String> {
         match &self.way {
             RestoreMethod::Replica { job, .. } => Some(job),

@@ -16,6 +16,7 @@ use pitlane_model::wait::Wait;
 use super::{notices, offer, put_back, scripts};
 use crate::gate::{ClearedActions, Intent, ScriptPurpose, check_intent, is_refusal_final};
 use crate::node_jobs::{JobHistory, JobLimits, JobProgress, UnlistedJob};
+use crate::recovery::changed_disks::replan_from_real_file;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::power_off_evidence::may_run_recovery_commands;
 use crate::recovery::second_outage::failed_target;
@@ -42,6 +43,7 @@ pub(super) fn track_guest(
         Some(status) => apply_status(restore, status, now),
         None => fail_if_started_guest_stopped(restore, now),
     };
+    event = replan_from_real_file(restore, status.as_ref(), facts).or(event);
     if let Some(ExecutionEvent::CalledOff { why, .. }) = &mut event
         && let Some(cause) = why_cancelled
     {

@@ -273,11 +273,11 @@ fn describe_run(run: &JobRun, hold: Option<Wait>, facts: &RecoveryFacts) -> Gues
 
 /// Whether the guest would be planned with another backup or replica if its present one were marked as failed.
 pub(super) fn has_next_copy(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> bool {
-    let Some(present) = restore.restore_plan.backup_or_replica_id() else { return false };
+    let Some(present) = restore.restore_plan.attempt_id() else { return false };
     let mut without = restore.clone();
-    without.failed.push(present.clone());
+    without.failed.push(present.to_owned());
     let loss = facts.loss_in_outage(outage);
     let capacity = RecoveryCapacity::new(facts);
     let next = find_restore_plan(&without, &loss, outage.since, outage.is_node_offline(), &capacity, facts);
-    next.backup_or_replica_id().is_some_and(|next| !without.failed.contains(next))
+    next.attempt_id().is_some_and(|next| without.failed.iter().all(|failed| failed != next))
 }

@@ -10,7 +10,7 @@ use pitlane_model::api::recovery::RecoveryInstruction;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{Guest, GuestDisk, storage_name_of_volume};
 use pitlane_model::plan::Plan;
-use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod};
+use pitlane_model::recovery::{BackupMatch, GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod, VolumeFate};
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::{format_list, format_size};
 use pitlane_model::wait::{DrainWait, Wait};
@@ -33,13 +33,18 @@ pub(crate) fn old_volume_advice(
         return Vec::new();
     };
     let guest = RecoveredGuest { restore, old: &restore.recovery_info, current, facts };
-    let is_old = |disk: &&GuestDisk| restore.is_from_backup() || restore.restore_plan.without.contains(&disk.key);
-    let old_disks = restore.recovery_info.setup.disks.iter().filter(|_| has_left_data_behind(restore)).filter(is_old);
-    let (only_copies, outdated): (Vec<&GuestDisk>, Vec<_>) = old_disks.partition(|disk| guest.is_only_copy(disk));
-    let mut all: Vec<_> =
-        only_copies.into_iter().filter_map(|disk| guest.advice_to_keep_disk(disk, &listed_guest.node)).collect();
+    let has_failed_again = has_failed_again(current.guest, &listed_guest.node, facts.view);
+    let mut all = Vec::new();
+    let mut outdated = Vec::new();
+    for (disk, fate) in guest.fates_of_old_disks() {
+        match fate {
+            VolumeFate::Restored(_) if fate.is_outdated() || has_failed_again => outdated.push(disk),
+            VolumeFate::Restored(found) => all.extend(guest.advice_to_compare_disk(disk, found)),
+            _ => all.extend(guest.advice_to_keep_disk(disk, &listed_guest.node)),
+        }
+    }
     all.extend(guest.unused_volume_advice());
-    if !outdated.is_empty() && has_failed_again(current.guest, &listed_guest.node, facts.view) {
+    if !outdated.is_empty() && has_failed_again {
         let volumes = outdated
             .iter()
             .map(|disk| format!("{}{}", disk.volume, guest.on_node_suffix_if_volume_local(&disk.volume)));
@@ -104,12 +109,40 @@ struct RecoveredGuest<'a> {
 }
 
 impl RecoveredGuest<'_> {
-    /// Whether the old disk holds data that the recovered guest lacks. That includes a disk that was added after the
-    /// backup was made.
-    fn is_only_copy(&self, disk: &GuestDisk) -> bool {
-        !self.restore.is_from_backup()
-            || !disk.backed_up
-            || self.current.setup.disks.iter().all(|new| new.key != disk.key)
+    /// The disks that the guest may not use any more. After a restore that includes the intact ones, which have to be
+    /// attached.
+    fn fates_of_old_disks(&self) -> Vec<(&GuestDisk, VolumeFate)> {
+        if !has_left_data_behind(self.restore) {
+            return Vec::new();
+        }
+        let plan = &self.restore.restore_plan;
+        let mut fates = self.old.volume_fates(plan, |disk| self.is_on_shared_storage(&disk.volume));
+        fates.retain(|(disk, _)| self.restore.is_from_backup() || plan.without.contains(&disk.key));
+        // A guess may be wrong, and a person may have restored another backup than the planned one.
+        for (disk, fate) in &mut fates {
+            if matches!(fate, VolumeFate::Restored(_)) && !self.has_restored_copy_of(disk) {
+                *fate = VolumeFate::Lost;
+            }
+        }
+        fates
+    }
+
+    fn has_restored_copy_of(&self, disk: &GuestDisk) -> bool {
+        let Some(backup) = self.restore.backup_content() else { return false };
+        let found = self.old.find_disk_in_backup(disk, &backup, self.restore.restore_plan.data);
+        found.is_some_and(|(held, _)| self.current.setup.disks.iter().any(|new| new.key == held.key))
+    }
+
+    fn advice_to_compare_disk(&self, disk: &GuestDisk, found: BackupMatch) -> Option<RecoveryInstruction> {
+        let volume = self.describe_replaced_disk(disk)?;
+        let doubt = if found == BackupMatch::Changed {
+            "the disk was moved, enlarged or replaced after the backup"
+        } else {
+            "pitlane could not read which disks the backup holds"
+        };
+        let guest = self.old.id_and_name();
+        let text = format!("KEEP {volume} until you have checked the data on {} of {guest}: {doubt}.", disk.key);
+        Some(RecoveryInstruction::new(text, []))
     }
 
     fn is_on_shared_storage(&self, volume: &str) -> bool {
@@ -117,7 +150,7 @@ impl RecoveredGuest<'_> {
     }
 
     fn is_volume_name_used(&self, volume: &str) -> bool {
-        self.current.setup.disks.iter().any(|disk| disk.volume == volume)
+        self.current.setup.has_disk_with(volume)
     }
 
     /// Whether the guest can reach its old volume from its current node. If it cannot, the same volume name in its
@@ -144,7 +177,8 @@ impl RecoveredGuest<'_> {
             return None;
         }
         let is_replicated = disk.replicated && !self.is_on_shared_storage(volume) && !old.replicas.is_empty();
-        let copy = if disk.backed_up || is_replicated { "only current copy" } else { "only copy" };
+        let has_older_copy = disk.backed_up || old.newest_backup_with(disk).is_some();
+        let copy = if has_older_copy || is_replicated { "only current copy" } else { "only copy" };
         let mut text = format!(
             "KEEP {volume} ({}){}: it is the {copy} of {key} of {}.",
             format_size(disk.bytes),
@@ -197,7 +231,7 @@ impl RecoveredGuest<'_> {
             left.map(|volume| format!("{volume}{}", self.on_node_suffix_if_volume_local(volume))).collect();
         let rescan = format!("{} rescan --vmid {}", self.old.kind.cli_command(), self.old.guest);
         let text = format!(
-            "Unused volumes of {}, which are in no backup: {}. When the guest is back on its original node, {rescan} \
+            "KEEP the unused volumes of {}: {}. When the guest is back on its original node, {rescan} \
              lists them in its configuration again.",
             self.old.id_and_name(),
             left.join("; ")
@@ -210,7 +244,7 @@ impl RecoveredGuest<'_> {
     fn deletable_leftovers_advice(&self, disks: &[&GuestDisk]) -> Option<RecoveryInstruction> {
         let old = self.old;
         let now = self.current;
-        let mut all: Vec<_> = disks.iter().filter_map(|disk| self.describe_outdated_disk(disk)).collect();
+        let mut all: Vec<_> = disks.iter().filter_map(|disk| self.describe_replaced_disk(disk)).collect();
         let drive =
             cloudinit_volume_left_at_home(self.restore, |storage| self.facts.cluster.is_storage_shared(storage));
         all.extend(drive.filter(|_| now.node != old.node).map(|volume| format!("{volume} on {}", old.node)));
@@ -219,7 +253,7 @@ impl RecoveredGuest<'_> {
             .then(|| RecoveryInstruction::new(format!("Left over of {}: {}.", old.id_and_name(), all.join("; ")), []))
     }
 
-    fn describe_outdated_disk(&self, disk: &GuestDisk) -> Option<String> {
+    fn describe_replaced_disk(&self, disk: &GuestDisk) -> Option<String> {
         let old = self.old;
         let now = self.current;
         let in_use = self.is_volume_name_used(&disk.volume);

@@ -164,7 +164,9 @@ fn advice_for_recovery_in_progress(
             "It is on {node} and does not run. If the restore ended well: {finish}. If not: pitlane recovery failed {id} --reason WHY"
         )
     } else {
-        format!("It is on {node} and does not run: {finish}.")
+        format!(
+            "It is on {node} and does not run: {finish}. If a disk is missing: pitlane recovery failed {id} --reason WHY"
+        )
     };
     RecoveryInstruction::new(text, remaining_commands.unwrap_or_default())
 }

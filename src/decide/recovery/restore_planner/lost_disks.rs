@@ -10,20 +10,20 @@ use pitlane_model::time::{age_at, format_timestamp};
 use super::{RestorePlanner, start_time};
 use crate::placement::ArrivalMethod;
 
-/// The key of a container's root disk, which Proxmox refuses to remove.
-const ROOT_DISK: &str = "rootfs";
-
 impl RestorePlanner<'_> {
     /// Plans the recovery of a guest without a usable replica.
     pub(super) fn plan_move_or_restore(&self, lost_disks: &[&GuestDisk]) -> RestorePlan {
         let without = disk_keys(lost_disks);
         let reduced = self.recovery_info.without_disks(&without);
         let is_worth_moving = reduced.setup.disks.iter().any(|disk| !disk.is_firmware_state())
-            && !lost_disks.iter().any(|disk| disk.key == ROOT_DISK || is_worth_a_restore(disk))
+            && !lost_disks.iter().any(|disk| disk.is_container_root() || self.is_worth_a_restore(disk))
             && !without.iter().any(|key| self.failed.contains(key));
         let moved = is_worth_moving.then(|| RestorePlanner { recovery_info: &reduced, ..*self }.plan_config_move());
         let Some(mut moved) = moved.filter(|way| way.target.is_some()) else { return self.plan_restore() };
-        moved.notes.extend(lost_disks.iter().map(|disk| describe_disk_loss(disk, "is in no backup")));
+        for disk in lost_disks {
+            let reason = if disk.backed_up { "is newer than the backup" } else { "is excluded from backups" };
+            moved.notes.push(describe_disk_loss(disk, reason));
+        }
         if lost_disks.iter().any(|disk| disk.is_firmware_state()) && self.plan_restore().target.is_some() {
             moved.notes.push(format!(
                 "if it does not boot, stop it; pitlane recovery failed {} --reason WHY then plans a restore of the whole guest",
@@ -39,7 +39,7 @@ impl RestorePlanner<'_> {
         let (copied, left_out): (Vec<&GuestDisk>, Vec<_>) = lost_disks
             .iter()
             .partition(|disk| disk.replicated && !self.facts.cluster.is_storage_shared(disk.storage_name()));
-        if copied.is_empty() || left_out.iter().any(|disk| disk.key == ROOT_DISK) {
+        if copied.is_empty() || left_out.iter().any(|disk| disk.is_container_root()) {
             return None;
         }
         let usable = |node: &NodeName| {
@@ -81,7 +81,7 @@ impl RestorePlanner<'_> {
             DataState::AsOf(backup) => backup > synced && behind > limits.replication_max_lag.0,
             _ => behind > limits.backup_max_age.0,
         };
-        let restorable: Vec<_> = lost_disks.iter().filter(|disk| is_worth_a_restore(disk)).collect();
+        let restorable: Vec<_> = lost_disks.iter().filter(|disk| self.is_worth_a_restore(disk)).collect();
         let why = match restorable.iter().find(|disk| replica.without.contains(&disk.key)) {
             _ if restore.target.is_none() || restorable.is_empty() => return replica,
             Some(disk) => format!("{} was never replicated", disk.key),
@@ -91,10 +91,26 @@ impl RestorePlanner<'_> {
         restore.notes.insert(0, format!("not the replica on {}: {why}", format_list(&replica.target)));
         restore
     }
+
+    /// An earlier disk under the same key counts, because the guest may boot from it. A disk that is excluded from
+    /// backups does not: whether its old data is worth rolling back the others is for a person to decide.
+    fn is_worth_a_restore(&self, disk: &GuestDisk) -> bool {
+        if !disk.backed_up || disk.is_firmware_state() {
+            return false;
+        }
+        let Some(copy) = self.choose_backup().best else { return true };
+        let backup = self.recovery_info.content_of_listed_backup(copy);
+        let is_key_held = backup.held_disks().any(|held| held.key == disk.key);
+        let data = DataState::AsOf(copy.backup.at);
+        backup.is_guess || is_key_held || self.recovery_info.find_disk_in_backup(disk, &backup, data).is_some()
+    }
 }
 
 /// Returns the finding for a guest that would be recovered with new EFI variables or a new TPM.
 pub(crate) fn firmware_state_finding(recovery_info: &GuestRecoveryInfo, plan: &RestorePlan) -> Option<RecoveryFinding> {
+    if matches!(plan.way, RestoreMethod::Restore { .. }) {
+        return None;
+    }
     let lost_disks = |disk: &&GuestDisk| disk.is_firmware_state() && plan.without.contains(&disk.key);
     let lost_disks: Vec<_> = recovery_info.setup.disks.iter().filter(lost_disks).map(|disk| &disk.key).collect();
     (!lost_disks.is_empty()).then(|| RecoveryFinding {
@@ -102,10 +118,6 @@ pub(crate) fn firmware_state_finding(recovery_info: &GuestRecoveryInfo, plan: &R
         text: format!("its disks would survive its node, but {} would not", format_list(&lost_disks)),
         remedy: format!("move {} to shared storage (qm disk move)", it_or_them(&lost_disks)),
     })
-}
-
-fn is_worth_a_restore(disk: &GuestDisk) -> bool {
-    disk.backed_up && !disk.is_firmware_state()
 }
 
 fn disk_keys(disks: &[&GuestDisk]) -> Vec<String> {

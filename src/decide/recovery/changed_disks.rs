@@ -1,0 +1,104 @@
+//! Corrects a recovery when the guest's file or its backup turns out to have other disks than the plan assumed. A disk
+//! may have been added or moved between the last reading and the failure.
+
+use pitlane_model::observed::{DriveSetting, GuestDisk, GuestSetup};
+use pitlane_model::recovery::{
+    ExecutionEvent, GuestRestore, RestoreJobStatus, RestoreProgress, RestoreRefusal, VolumeFate,
+};
+
+use super::execution::requests::give_up_copy;
+use super::facts::RecoveryFacts;
+use super::guest_identity::record_added_disks;
+
+/// The entry of `GuestRestore::failed` for an attempt whose plan had the wrong disks. It rules out no method.
+const OUTDATED_PLAN_ID: &str = "outdated-plan";
+
+/// Discards the plan of a guest whose job has failed, if its real file is known and has other disks. `status` is that
+/// of a job that was reported in this turn. The new plan needs a new approval.
+pub(super) fn replan_from_real_file(
+    restore: &mut GuestRestore,
+    status: Option<&RestoreJobStatus>,
+    facts: &RecoveryFacts,
+) -> Option<ExecutionEvent> {
+    let is_down = restore.progress.is_open() && restore.progress.running_since().is_none();
+    if restore.execution.failure.is_none() || restore.execution.has_unfinished_changes() || !is_down {
+        return None;
+    }
+    if let Some(status) = status.filter(|status| status.refusal == Some(RestoreRefusal::DisksDiffer)) {
+        let setup = setup_with_found_disks(&restore.recovery_info.setup, status)?;
+        adopt_setup(restore, setup, facts);
+    } else {
+        let target = restore.restore_plan.target.clone().filter(|_| restore.execution.has_arrived)?;
+        let setup = find_changed_setup_of_moved_guest(restore, facts)?;
+        adopt_setup(restore, setup, facts);
+        restore.failed.push(OUTDATED_PLAN_ID.to_owned());
+        restore.folder = target;
+    }
+    restore.progress = RestoreProgress::Waiting;
+    restore.reset_restore_plan();
+    give_up_copy(&mut restore.execution, false);
+    restore.execution.is_offer_announced = false;
+    Some(ExecutionEvent::CalledOff {
+        guest: restore.recovery_info.guest,
+        name: restore.recovery_info.name.clone(),
+        why: "its disks were changed shortly before the failure, so it gets a new plan".to_owned(),
+    })
+}
+
+/// Lets the next plan start from the file that the given-up plan has moved, if that has other disks.
+pub(super) fn adopt_moved_file(restore: &mut GuestRestore, facts: &RecoveryFacts) {
+    if let Some(setup) = find_changed_setup_of_moved_guest(restore, facts) {
+        adopt_setup(restore, setup, facts);
+    }
+}
+
+/// Adds the local disks that a backup turns out to lack, if it was read only after its restore had begun.
+pub(super) fn record_further_lost_disks(restore: &mut GuestRestore, facts: &RecoveryFacts) {
+    if !restore.is_from_backup() || restore.recovered_at().is_none() {
+        return;
+    }
+    let is_shared = |disk: &GuestDisk| facts.cluster.is_storage_shared(disk.storage_name());
+    let fates = restore.recovery_info.volume_fates(&restore.restore_plan, is_shared);
+    for (disk, fate) in fates {
+        if fate == VolumeFate::Lost && !restore.restore_plan.without.contains(&disk.key) {
+            restore.restore_plan.without.push(disk.key.clone());
+        }
+    }
+}
+
+fn adopt_setup(restore: &mut GuestRestore, setup: GuestSetup, facts: &RecoveryFacts) {
+    let previous = restore.recovery_info.clone();
+    restore.recovery_info.setup = setup;
+    record_added_disks(&mut restore.recovery_info, &previous, facts.cluster);
+}
+
+/// `None` if the script has found no volume that the plan lacks, so that a new plan would fail in the same way.
+fn setup_with_found_disks(planned: &GuestSetup, status: &RestoreJobStatus) -> Option<GuestSetup> {
+    let mut setup = planned.clone();
+    setup.disks.clear();
+    setup.drive_options.clear();
+    for entry in &status.found_disks {
+        let line = format!("{},{}", entry.volume, entry.options.as_deref().unwrap_or_default());
+        setup.add_disk(&entry.key, &DriveSetting::parse(&line));
+    }
+    let has_new_volume = setup.disks.iter().any(|disk| !planned.has_disk_with(&disk.volume));
+    has_new_volume.then_some(setup)
+}
+
+/// The planned setup with the disks of the moved file; `None` unless that has a local disk that the plan lacks.
+fn find_changed_setup_of_moved_guest(restore: &GuestRestore, facts: &RecoveryFacts) -> Option<GuestSetup> {
+    let planned = &restore.recovery_info;
+    let moved = facts.guests.get(&planned.guest)?;
+    if restore.is_from_backup() || moved.node == planned.node {
+        return None;
+    }
+    // The recovery itself has detached or replaced these.
+    let is_left_out = |disk: &GuestDisk| restore.restore_plan.without.contains(&disk.key);
+    let mut setup = planned.setup.clone();
+    setup.disks = moved.setup.disks.iter().filter(|disk| !is_left_out(disk)).cloned().collect();
+    setup.disks.extend(planned.setup.disks.iter().filter(|disk| is_left_out(disk)).cloned());
+    setup.drive_options.extend(moved.setup.drive_options.clone());
+    let mut local = setup.disks.iter().filter(|disk| !facts.cluster.is_storage_shared(disk.storage_name()));
+    let has_new_volume = local.any(|disk| !planned.setup.has_disk_with(&disk.volume));
+    has_new_volume.then_some(setup)
+}
