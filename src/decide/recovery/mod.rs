@@ -21,6 +21,7 @@ mod data_loss;
 mod execution;
 mod facts;
 mod failback;
+mod failed_attempts;
 mod findings;
 mod forecast;
 mod guard_settings;
@@ -33,6 +34,7 @@ mod node_answers;
 mod node_loss;
 mod node_loss_texts;
 pub(super) mod notices;
+mod outage_record;
 mod outages;
 mod owners;
 mod ownership;
@@ -103,8 +105,6 @@ pub fn plan_outage_reads(state: &StoredState, read_plan: &mut ReadPlan) {
         }
     }
     execution::plan_script_reads(state, read_plan);
-    let migrations = state.outages.iter().filter_map(|outage| outage.failback.current.as_ref());
-    read_plan.restore_jobs.extend(migrations.map(|migration| migration.job.node.clone()));
 }
 
 /// Returns the changed recovery info and the notices about new red cards, which are committed together.

@@ -14,6 +14,7 @@ use pitlane_model::text::words::{format_guest_ids, format_list};
 use pitlane_model::time::{Period, Time, age_at};
 
 use super::facts::RecoveryFacts;
+use super::failed_attempts::id_to_avoid_after_failure;
 use super::outages::{OutageTracker, record_outage_event};
 use super::power::{PowerRequest, accept_power_request};
 use super::{execution, failback, lost_quorum, power_off_evidence, progress};
@@ -54,7 +55,7 @@ pub(crate) fn apply_recovery_request<'a>(
             let (at, context, begun) = request.begin_recovery(node, storages, contexts, next_case_id, view)?;
             context.record_event(begun);
             request.outages[at].backups_requested_at = Some(view.now);
-            Ok(request.outages[at].case)
+            Ok(Some(context.case.id))
         }
         RecoveryRequest::Approve { node, plan } => {
             let at = request.index_of_open_outage(node)?;
@@ -73,12 +74,12 @@ pub(crate) fn apply_recovery_request<'a>(
         }
         RecoveryRequest::Failback { node, guests } => {
             let outage = find_newest_open_outage(request.outages, node)?;
-            failback::automatic::order_failback(outage, guests, operator, facts, request.out).map(|()| outage.case)
+            failback::orders::order_failback(outage, guests, operator, facts, request.out).map(|()| outage.case)
         }
         RecoveryRequest::Stop { node } => {
             let outage = find_newest_open_outage(request.outages, node)?;
             if outage.failback.is_running() {
-                return failback::automatic::stop_failback(outage, operator, facts, request.out).map(|()| outage.case);
+                return failback::orders::stop_failback(outage, operator, facts, request.out).map(|()| outage.case);
             }
             let at = request.index_of_open_outage(node)?;
             execution::requests::withdraw_approval_of_queued_guests(
@@ -196,14 +197,15 @@ impl RecoveryRequestHandler<'_> {
         let at = self.declare_outage_returning_index(node, lost_storages)?;
         let outage = &mut self.outages[at];
         let context = open_or_strand_case(outage, self.by, contexts, next_case_id, view)?;
-        outage.case = Some(context.case.id);
+        super::outage_record::link_case(outage, context.case.id);
         outage.response = OutageResponse::Begun { by: self.by.clone() };
         outage.unpaged_since = None;
         let begun = JournalEvent::Recovery(RecoveryEvent::RecoveryBegun {
             node: node.clone(),
             by: self.by.clone(),
             cause: outage.describe_cause(),
-            guests: outage.lines.iter().filter(|restore| restore.recovery_info.runs).count(),
+            guests: outage.guests_that_ran().count(),
+            since: Some(outage.since),
         });
         Ok((at, context, begun))
     }
@@ -333,10 +335,10 @@ impl RecoveryRequestHandler<'_> {
                         row.node
                     ));
                 }
-                let attempt = restore.restore_plan.attempt_id().ok_or_else(|| {
+                let avoided = id_to_avoid_after_failure(restore, self.facts).ok_or_else(|| {
                     format!("guest {guest} has no plan that could have failed; see pitlane recovery {}", outage.node)
                 })?;
-                restore.failed.push(attempt.to_owned());
+                restore.failed.push(avoided);
                 super::changed_disks::adopt_moved_file(restore, self.facts);
                 restore.folder = row.filter(|_| !is_cleared_away).map_or(&restore.folder, |row| &row.node).clone();
                 restore.progress = RestoreProgress::Waiting;

@@ -1,9 +1,10 @@
 //! Collects a story's facts from the simulated cluster, from the store, and from what the harness saw on the way.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::api::recovery::RecoveryPlan;
 use pitlane_model::case::Case;
-use pitlane_model::ids::{CaseId, RequestId};
+use pitlane_model::ids::{CaseId, GuestId, RequestId};
 use pitlane_model::journal::{CaseEvent, JournalEvent, PlanEvent, UpdateEvent};
 use pitlane_model::notice::{Notice, NoticeUrgency};
 use pitlane_model::request::RequestReply;
@@ -13,10 +14,12 @@ use pitlane_model::verdict::Verdict;
 use pitlane_model::wait::Wait;
 use pitlane_sim::SimCluster;
 use pitlane_sim::world::SimActor;
+use pitlane_sim::world::guest_disks::{SimDisk, SimDiskData};
 use serde_json::{Value, json};
 
 use super::facts::{FactKind, StoryFact, flatten_fields};
 use crate::harness::StoryRunner;
+use crate::listed_volumes::{volumes_listed_as_kept, volumes_listed_as_outdated};
 
 /// The facts so far. The harness records those that cannot be read at the end of the story.
 #[derive(Clone)]
@@ -77,6 +80,16 @@ impl StoryObservations {
         self.record(at, FactKind::Shown, &json!({"answer": answer, "node": node}));
     }
 
+    /// A volume that is in both lists counts as outdated, because an operator may delete it.
+    pub(crate) fn record_listed_volumes(&mut self, at: Time, plan: &RecoveryPlan) {
+        self.facts.retain(|fact| fact.kind != FactKind::Volume);
+        let outdated = volumes_listed_as_outdated(plan);
+        for volume in outdated.iter().chain(&volumes_listed_as_kept(plan)) {
+            let listed = if outdated.contains(volume) { "outdated" } else { "kept" };
+            self.record(at, FactKind::Volume, &json!({"volume": volume, "listed": listed}));
+        }
+    }
+
     fn record(&mut self, at: Time, kind: FactKind, fields: &Value) {
         self.record_with_text(at, kind, fields, String::new());
     }
@@ -110,6 +123,25 @@ impl StoryObservations {
         }
     }
 
+    fn record_final_disks(&mut self, world: &SimCluster, id: GuestId) {
+        let earlier = world.earlier_contents_of(id).flat_map(|content| &content.setup.disks);
+        let mut absent: BTreeSet<String> = earlier.map(|disk| disk.key.clone()).collect();
+        for SimDisk { config, data } in world.disks_of_guest(id) {
+            absent.remove(&config.key);
+            let data = match data {
+                _ if world.guests[&id].volumes.missing.contains(&config.volume) => "missing",
+                SimDiskData::Intact(_) => "intact",
+                SimDiskData::Restored(_) => "restored",
+                SimDiskData::Empty => "empty",
+            };
+            let fields = json!({"guest": id, "key": config.key, "data": data, "storage": config.storage_name()});
+            self.record(world.now, FactKind::Disk, &fields);
+        }
+        for key in absent {
+            self.record(world.now, FactKind::Disk, &json!({"guest": id, "key": key, "data": "absent"}));
+        }
+    }
+
     fn record_final_cluster(&mut self, world: &SimCluster) {
         for node in world.nodes.keys() {
             self.record(world.now, FactKind::Node, &json!({"node": node}));
@@ -119,6 +151,9 @@ impl StoryObservations {
             let changed = world.origin.contains_key(id) && !world.is_in_initial_state(*id);
             let fields = json!({"guest": id, "node": guest.node, "state": state, "changed": changed});
             self.record(world.now, FactKind::Guest, &fields);
+            let devices = guest.devices.len() + guest.hardware.mapped.len();
+            self.record(world.now, FactKind::Guest, &json!({"id": id, "gib": guest.memory >> 30, "devices": devices}));
+            self.record_final_disks(world, *id);
         }
         for id in world.origin.keys().filter(|id| !world.guests.contains_key(id)) {
             self.record(world.now, FactKind::Guest, &json!({"guest": id, "changed": true}));

@@ -29,6 +29,9 @@ pub(super) enum FactKind {
     Round,
     Request,
     Held,
+    Disk,
+    /// An old volume, as the last `recovery home` event listed it.
+    Volume,
     Channel,
 }
 

@@ -9,7 +9,7 @@ use pitlane_model::api::recovery::{
 };
 use pitlane_model::ids::NodeName;
 use pitlane_model::recovery::{
-    DataState, GuestRestore, JobFailure, JobPurpose, JobRun, Outage, RestoreResult, RestoreStep,
+    DataState, GuestRestore, JobFailure, JobPurpose, JobRun, Outage, RestoreMethod, RestoreResult, RestoreStep,
 };
 use pitlane_model::text::words::{capitalize_first, format_count, format_list};
 use pitlane_model::time::{Period, age_at};
@@ -20,6 +20,7 @@ use super::{jobs, put_back, queue, requests, scripts, tracking};
 use crate::recovery::backup_reading::is_waiting_for_backups;
 use crate::recovery::capacity::RecoveryCapacity;
 use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::failed_attempts::find_full_target_id;
 use crate::recovery::forecast::forecast_recovery;
 use crate::recovery::plan::find_restore_plan;
 use crate::recovery::plan_warnings::find_plan_warnings;
@@ -222,9 +223,10 @@ fn describe_execution(
     facts: &RecoveryFacts,
 ) -> Option<GuestExecutionView> {
     let execution = &restore.execution;
-    if let Some(JobFailure { node, at, step, cause, lines }) = execution.failure.clone() {
+    if let Some(JobFailure { node, at, step, cause, lines, .. }) = execution.failure.clone() {
         let has_next_copy = has_next_copy(restore, outage, facts);
-        return Some(GuestExecutionView::Failed { node, at, step, cause, lines, has_next_copy });
+        let lacks_room = find_full_target_id(restore, facts).is_some();
+        return Some(GuestExecutionView::Failed { node, at, step, cause, lines, has_next_copy, lacks_room });
     } else if let Some(run) = &execution.run {
         // The job of a failed target stays stored for a while after another recovery has brought the guest back.
         if restore.recovered_at().is_some() && scripts::reported_status(run, facts.view).is_none() {
@@ -274,6 +276,11 @@ fn describe_run(run: &JobRun, hold: Option<Wait>, facts: &RecoveryFacts) -> Gues
 /// Whether the guest would be planned with another backup or replica if its present one were marked as failed.
 pub(super) fn has_next_copy(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> bool {
     let Some(present) = restore.restore_plan.attempt_id() else { return false };
+    let has_outside_cause = restore.execution.failure.as_ref().is_some_and(|failure| failure.outside_cause.is_some());
+    let are_own_disks_sound = restore.restore_plan.way == RestoreMethod::Move && has_outside_cause;
+    if are_own_disks_sound || find_full_target_id(restore, facts).is_some() {
+        return false;
+    }
     let mut without = restore.clone();
     without.failed.push(present.to_owned());
     let loss = facts.loss_in_outage(outage);

@@ -10,7 +10,9 @@ use pitlane_model::api::recovery::RecoveryInstruction;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{Guest, GuestDisk, storage_name_of_volume};
 use pitlane_model::plan::Plan;
-use pitlane_model::recovery::{BackupMatch, GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod, VolumeFate};
+use pitlane_model::recovery::{
+    BackupMatch, DataState, GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod, VolumeFate,
+};
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::{format_list, format_size};
 use pitlane_model::wait::{DrainWait, Wait};
@@ -122,6 +124,8 @@ impl RecoveredGuest<'_> {
         for (disk, fate) in &mut fates {
             if matches!(fate, VolumeFate::Restored(_)) && !self.has_restored_copy_of(disk) {
                 *fate = VolumeFate::Lost;
+            } else if fate.is_outdated() && self.restore.data_state_after_recovery() == DataState::Unknown {
+                *fate = VolumeFate::Restored(BackupMatch::Guessed);
             }
         }
         fates
@@ -138,7 +142,7 @@ impl RecoveredGuest<'_> {
         let doubt = if found == BackupMatch::Changed {
             "the disk was moved, enlarged or replaced after the backup"
         } else {
-            "pitlane could not read which disks the backup holds"
+            "pitlane does not know which disks the restored backup held"
         };
         let guest = self.old.id_and_name();
         let text = format!("KEEP {volume} until you have checked the data on {} of {guest}: {doubt}.", disk.key);

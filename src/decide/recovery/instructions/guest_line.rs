@@ -1,7 +1,9 @@
 //! One guest's line of the plan: its state, its method, what it loses, and the notes.
 
 use pitlane_model::api::recovery::{GuestRestoreState, GuestRestoreView};
+use pitlane_model::observed::GuestDisk;
 use pitlane_model::recovery::{DataState, GuestRestore, RestoreResult};
+use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Period, age_at, format_timestamp};
 
@@ -66,11 +68,15 @@ impl InstructionBuilder<'_> {
         let stays = state.is_open() && !planned;
         let follows_plan =
             restore.has_restore_method() && (planned || restore.progress.result() == Some(RestoreResult::Elsewhere));
+        if follows_plan && self.outage.affects_guest(recovery_info) {
+            notes.extend(recovery_info.setup.disks.iter().filter_map(|disk| offer_restore_of_lost_disk(restore, disk)));
+        }
         GuestRestoreView {
             guest: recovery_info.guest,
             name: recovery_info.name.clone(),
             owner: recovery_info.owner.clone(),
             state,
+            was_off: !recovery_info.runs && !is_started_anyway,
             way: if stays { format!("stays on {}", recovery_info.node) } else { restore.describe_method_used() },
             takes: way.takes.filter(|_| !stays),
             back_at: self.forecast.get(&recovery_info.guest).copied().filter(|_| !stays),
@@ -92,4 +98,25 @@ impl InstructionBuilder<'_> {
             execution: None,
         }
     }
+}
+
+/// Firmware state is left out, because its loss has a note of its own.
+fn offer_restore_of_lost_disk(restore: &GuestRestore, disk: &GuestDisk) -> Option<String> {
+    if disk.is_firmware_state() {
+        return None;
+    }
+    let backup = &restore.find_backup_of_lost_disk(disk)?.backup;
+    let guest = restore.recovery_info.guest;
+    let preparation = if restore.may_be_replanned() {
+        String::new()
+    } else {
+        format!("stop it, pitlane recovery failed {guest} --reason WHY, then ")
+    };
+    Some(format!(
+        "the backup of {} has {}: {preparation}pitlane recovery choose {guest} {} restores it, and rolls the other disks \
+         back too",
+        format_timestamp(backup.at),
+        disk.key,
+        quote_for_shell(&backup.volume)
+    ))
 }

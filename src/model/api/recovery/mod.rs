@@ -94,6 +94,9 @@ pub struct RecoveryPlan {
     /// The guests that are on other nodes and have not moved back.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub away: Vec<GuestId>,
+    /// Those of them that pitlane does not move back.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub staying: Vec<GuestLeftByFailback>,
     /// The guests that are down and whose owner is unknown, so that nobody is told.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unowned: Vec<GuestId>,
@@ -103,6 +106,14 @@ pub struct RecoveryPlan {
     /// Set during an outage if the node's BMC has a power account.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub power: Option<PowerControl>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct GuestLeftByFailback {
+    pub guest: GuestId,
+    pub name: String,
+    pub node: NodeName,
+    pub why: String,
 }
 
 /// One source of evidence, and whether it proves that the guests are not running on their node.
@@ -119,6 +130,9 @@ pub struct GuestRestoreView {
     pub name: String,
     pub owner: Option<CustomerId>,
     pub state: GuestRestoreState,
+    /// The guest did not run at the failure and is not started, so it counts neither as down nor as back.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub was_off: bool,
     pub way: String,
     pub takes: Option<Period>,
     /// The expected or observed time of recovery.
@@ -185,6 +199,16 @@ pub struct RestoreTestPlan {
     pub from: String,
     pub to: String,
     pub steps: Vec<RecoveryInstruction>,
+}
+
+impl RecoveryPlan {
+    pub fn guests_that_ran(&self) -> impl Iterator<Item = &GuestRestoreView> {
+        self.lines.iter().filter(|line| !line.was_off)
+    }
+
+    pub fn count_guests_back(&self) -> usize {
+        self.guests_that_ran().filter(|line| line.state == GuestRestoreState::Done).count()
+    }
 }
 
 impl RecoveryView {

@@ -49,6 +49,12 @@ impl SimCluster {
             RestoreStep::ShowChanges { .. } => {}
             RestoreStep::Start => self.start_recovered_guest(job)?,
             RestoreStep::Migrate { to, how, storages } => return self.migrate_back(job, to, *how, storages),
+            RestoreStep::FreeOldCloudinit { storage } => {
+                let node = job.request.node.clone();
+                let may_be_used = self.guests.get(&id).is_none_or(|guest| guest.node == node || guest.lock.is_some());
+                self.refuse_if(may_be_used, RestoreRefusal::NotOurs, || format!("guest {id} may use the drive"))?;
+                programs::free_cloudinit(self, id, &node, storage);
+            }
             RestoreStep::EjectCd { .. } => {
                 self.require_marked_guest(job, VALID_FOR_FAILBACK)?;
                 self.adjust_config(job, step)?;
@@ -105,8 +111,8 @@ impl SimCluster {
             return Ok(StepProgress::Running);
         }
         self.end_transfer(job, id)?;
-        if !programs::restore_guest(self, id, &node, storage) {
-            return fail_command(format!("the cloud-init drive of {id} already exists on {storage}"));
+        if !job.backup.as_ref().is_some_and(|backup| self.restore_guest(id, backup.at, &node, storage)) {
+            return fail_command(format!("the cloud-init drive of {id} already exists on {storage}, or it is full"));
         }
         self.set_lock(id, None);
         self.withhold_start_at_boot(job);
@@ -211,6 +217,7 @@ impl SimCluster {
         if !self.try_start_guest(SimActor::Human, id) {
             return fail_command(self.start_error_message_on_current_node(id).unwrap_or_default());
         }
+        self.record_memory_demand(id);
         Ok(())
     }
 
@@ -241,13 +248,12 @@ impl SimCluster {
         // The disks of the parked file are still on the original node.
         let parked = self.restore_script.parked_files.iter().filter(|file| file.guest == id && &file.config.node == to);
         let mut taken: BTreeSet<String> = parked.flat_map(|file| file.config.local_disks.keys().cloned()).collect();
-        if let Some(guest) = self.guests.get_mut(&id) {
-            for (volume, bytes) in std::mem::take(&mut guest.local_disks) {
-                let volume = free_volume_name(map_storage(volume, storages), &taken);
-                taken.insert(volume.clone());
-                guest.local_disks.insert(volume, bytes);
-            }
+        let mut disks = self.disks_of_guest(id);
+        for disk in disks.iter_mut().filter(|disk| !self.is_shared_storage(disk.config.storage_name())) {
+            disk.config.volume = free_volume_name(map_storage(disk.config.volume.clone(), storages), &taken);
+            taken.insert(disk.config.volume.clone());
         }
+        self.set_guest_disks(id, disks);
         self.restore_script.marks.entry(id).and_modify(|mark| mark.has_returned = true);
         job.migration = None;
         job.log_change(format!("migrated to {to}"));
