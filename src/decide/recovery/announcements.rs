@@ -11,7 +11,7 @@ use pitlane_model::harm::GuestHarm;
 use pitlane_model::ids::{CaseId, CustomerId};
 use pitlane_model::journal::{CustomerEvent, JournalEntry, JournalEvent};
 use pitlane_model::record::Record as _;
-use pitlane_model::recovery::{GuestRestore, Outage, RestoreMethod, RestoreProgress};
+use pitlane_model::recovery::{DataState, GuestRestore, Outage, RestoreMethod, RestoreProgress};
 use pitlane_model::rules::AutomationMode;
 use pitlane_model::rules::customers::NoAnswerRule;
 use pitlane_model::state::TurnDecision;
@@ -289,10 +289,14 @@ fn is_end_imminent(restores: &[&GuestRestore], estimate: Option<Time>, promised:
         || (now < promised && estimate.is_some_and(|at| at <= promised.min(time_after(now, NEARLY_RECOVERED))))
 }
 
-/// Whether a guest will lose a disk that the last letter did not mention.
+/// Whether a guest will lose a disk that the last letter did not mention, or data that it called complete.
 fn has_unannounced_disk_loss(restores: &[&GuestRestore], last_letter: Option<&&CustomerLetter>) -> bool {
     restores.iter().any(|restore| {
         let told = last_letter.and_then(|letter| letter.guests.get(&restore.recovery_info.guest));
+        let was_called_whole = told.is_some_and(|told| told.data == Some(DataState::Whole));
+        if was_called_whole && matches!(restore.data_state_after_recovery(), DataState::AsOf(_)) {
+            return true;
+        }
         restore.recovery_losses().disks.iter().any(|disk| told.is_none_or(|told| !told.losses.disks.contains(disk)))
     })
 }

@@ -74,6 +74,9 @@ pub(crate) fn update_outage(
         }));
         update_restore_estimates(outage, n, facts);
     }
+    for restore in &mut outage.lines {
+        super::changed_disks::record_further_lost_disks(restore, facts);
+    }
 }
 
 fn record_observation_time(outage: &mut Outage, now: Time) {

@@ -336,13 +336,10 @@ impl RecoveryRequestHandler<'_> {
                     ));
                 }
                 let avoided = id_to_avoid_after_failure(restore, self.facts).ok_or_else(|| {
-                    format!(
-                        "the recovery of {guest} uses no replica or backup; if its disks are lost: pitlane \
-                             recovery begin {} --storage NAME",
-                        outage.node
-                    )
+                    format!("guest {guest} has no plan that could have failed; see pitlane recovery {}", outage.node)
                 })?;
                 restore.failed.push(avoided);
+                super::changed_disks::adopt_moved_file(restore, self.facts);
                 restore.folder = row.filter(|_| !is_cleared_away).map_or(&restore.folder, |row| &row.node).clone();
                 restore.progress = RestoreProgress::Waiting;
                 restore.reset_restore_plan();
