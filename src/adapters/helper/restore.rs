@@ -4,7 +4,8 @@
 use async_trait::async_trait;
 use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{NodeRestoreJobs, RestoreJob};
+use pitlane_model::observed::GuestKind;
+use pitlane_model::recovery::{BackupDescription, NodeRestoreJobs, RestoreJob};
 use pitlane_model::seen::PortError;
 use pitlane_ports::RestorePort;
 use serde::Deserialize;
@@ -12,12 +13,17 @@ use serde::Deserialize;
 use super::{HelperConfig, HelperError, validate_name_as_argument};
 
 const LOOK_VERB: &str = "restore-look";
+const DESCRIBE_VERB: &str = "restore-describe";
 const BEGIN_VERB: &str = "restore-begin";
 const CANCEL_VERB: &str = "restore-cancel";
+
+/// Parses the guest configuration in a backup. The format is Proxmox's, so its adapter provides this.
+type DescriptionParser = fn(GuestKind, &str) -> Result<BackupDescription, PortError>;
 
 /// A client for `pitlane-restore` on the nodes of one cluster.
 pub struct SshRestoreScript {
     config: HelperConfig,
+    parse_description: DescriptionParser,
 }
 
 /// The part of the answer to `restore-look` that says which optional fields a job may have.
@@ -29,8 +35,8 @@ struct KnownJobFields {
 
 impl SshRestoreScript {
     /// `config.key` is the key whose forced command is `pitlane-restore`.
-    pub fn new(config: HelperConfig) -> Self {
-        Self { config }
+    pub fn new(config: HelperConfig, parse_description: DescriptionParser) -> Self {
+        Self { config, parse_description }
     }
 
     /// Returns every request that pitlane can send to the script.
@@ -41,10 +47,21 @@ impl SshRestoreScript {
         };
         let requests = [
             (LOOK_VERB.to_owned(), CallEffect::Read),
+            (DESCRIBE_VERB.to_owned(), CallEffect::Read),
             (BEGIN_VERB.to_owned(), CallEffect::Change),
             (format!("{CANCEL_VERB} ID"), CallEffect::Change),
         ];
         requests.map(describe).into()
+    }
+
+    /// Whether the node's script knows all of this version's requests. Guard settings and `restore-describe` came
+    /// together.
+    ///
+    /// # Errors
+    /// The script does not answer, or does so under another node's name.
+    pub async fn is_script_current(&self, node: &NodeName) -> Result<bool, PortError> {
+        self.read_restore_jobs(node).await?;
+        self.accepts_guard_settings(node).await
     }
 
     /// A script refuses a job with a field that it does not know, and that uses up the job's ID.
@@ -84,6 +101,16 @@ impl RestorePort for SshRestoreScript {
             return Err(garbled(format!("it calls itself {}; are the addresses mixed up?", answer.node)).into());
         }
         Ok(answer)
+    }
+
+    async fn describe_backup(
+        &self,
+        node: &NodeName,
+        kind: GuestKind,
+        volume: &str,
+    ) -> Result<BackupDescription, PortError> {
+        let printed = self.send_request(node, &[DESCRIBE_VERB], volume).await?;
+        (self.parse_description)(kind, &printed)
     }
 
     async fn begin_restore_job(&self, job: &RestoreJob) -> Result<(), PortError> {

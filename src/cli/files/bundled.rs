@@ -100,8 +100,9 @@ macro_rules! restore_modules {
     };
 }
 
-const RESTORE_MODULES: [(&str, &str); 21] = restore_modules!(
+const RESTORE_MODULES: [(&str, &str); 22] = restore_modules!(
     "Adjustments",
+    "BackupDescription",
     "Backups",
     "Capacity",
     "Cluster",

@@ -6,13 +6,24 @@ use serde::{Deserialize, Serialize};
 
 use super::{BackupCopy, DataState, GuestRecoveryInfo, GuestRestore, RestoreMethod, RestorePlan};
 use crate::observed::{GuestDisk, GuestKind, GuestSetup};
+use crate::time::Time;
 
 /// The guest as it was when a backup was made.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct BackupDescription {
+    pub name: String,
     pub memory: u64,
     /// A disk's `volume` is the one that was backed up, and `backed_up` says whether this backup holds its data.
     pub setup: GuestSetup,
+}
+
+/// Why a backup, or every backup on a storage, could not be read.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct DescriptionFailure {
+    pub reason: String,
+    /// How many attempts in a row have failed.
+    pub attempts: u32,
+    pub failed_at: Time,
 }
 
 /// The content of one backup, as far as it is known.
@@ -44,7 +55,7 @@ impl GuestRecoveryInfo {
     /// The content of the backup with this volume ID, which is `None` if backups cannot be listed. `data` is the
     /// backup's time: a guess does not count on disks that were added later.
     pub fn backup_content(&self, volume: Option<&str>, data: DataState) -> BackupContent<'_> {
-        if let Some(BackupDescription { memory, setup }) = volume.and_then(|volume| self.descriptions.get(volume)) {
+        if let Some(BackupDescription { memory, setup, .. }) = volume.and_then(|volume| self.descriptions.get(volume)) {
             return BackupContent { kind: self.kind, memory: *memory, setup: Cow::Borrowed(setup), is_guess: false };
         }
         let mut setup = Cow::Borrowed(&self.setup);

@@ -30,18 +30,19 @@ mod test_events;
 mod test_ledger;
 mod test_result;
 mod vendor;
+mod volume_fate;
 
-pub use backup_description::{BackupContent, BackupDescription};
+pub use backup_description::{BackupContent, BackupDescription, DescriptionFailure};
 pub use card::{FoundBackup, LastBackup, RecoverabilityCard, ReplicaState, ReplicaSummary, RestoreTime};
 pub use execution::{
     AutomaticRecoveryStage, GuestExecution, JobFailure, JobPurpose, JobRun, OutageExecution, ParkedConfig,
     RecoveryApproval,
 };
 pub use execution_event::ExecutionEvent;
-pub use failback::{Failback, FailbackEvent, FailbackMigration, FailbackOrder};
+pub use failback::{Failback, FailbackEvent, FailbackMigration, FailbackOrder, FailbackRequests};
 pub use finding::{CardColour, CardCounts, FindingKind, ReadinessCounts, RecoveryFinding};
 pub use guard_settings::{GuardSettings, MovableDisks};
-pub use history::{GuestHistory, KnownGuest};
+pub use history::{GuestHistory, KnownGuest, VolumeOrigin};
 pub use losses::{LostDisk, RecoveryLosses};
 pub use outage::{GuestOutcome, GuestRestore, Outage, RefutedEvidence, RestoreResult};
 pub use outage_states::{NodeAvailability, OutageResponse};
@@ -65,3 +66,4 @@ pub use test_events::{RestoreTestChange, RestoreTestEvent};
 pub use test_ledger::{CopyMaker, CopyRemoval, Postponement, RestoreTestLedger, SpentTest, TestCopy, TestCopyPhase};
 pub use test_result::{AutomaticTestDetails, PastRestoreTest, RestoreTest, RestoreTestResult};
 pub use vendor::{VendorCase, VendorEntry};
+pub use volume_fate::{BackupMatch, VolumeFate};

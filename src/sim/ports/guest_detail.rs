@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::customers::parse_customer_id_from_notes;
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{GuestDetail, GuestKind, GuestLiveState};
+use pitlane_model::observed::{ClusterSnapshot, GuestDetail, GuestKind, GuestLiveState};
 use pitlane_model::seen::PortError;
 
 use crate::world::SimCluster;
@@ -24,6 +24,7 @@ pub(super) fn read_guest_detail(
     // details report the lock anyway.
     let not_allowed = world.migration_preconditions(called_member, node, id).map(|p| p.not_allowed).unwrap_or_default();
     let is_qemu = guest.kind == GuestKind::Qemu;
+    let setup = world.guest_setup(id, guest);
     let mut detail = GuestDetail {
         live: Some(GuestLiveState {
             power: guest.power_state(),
@@ -43,17 +44,17 @@ pub(super) fn read_guest_detail(
         },
         replicas: if guest.local_disks.is_empty() { Vec::new() } else { world.replication_jobs(id) },
         unreplicated: guest.unreplicated.clone(),
-        backup_bytes: world.guest_setup(id, guest).backup_bytes(),
-        identity: world.guest_identity(id, guest),
+        backup_bytes: setup.backup_bytes(),
+        identity: setup.identity.clone(),
         hookscript: guest.hookscript.as_ref().map(|(script, _)| script.clone()),
         bridges: [guest.bridge.clone().unwrap_or_else(|| DEFAULT_BRIDGE.to_owned())]
             .into_iter()
             .filter(|_| guest.has_network())
             .collect(),
         storages: world.guest_storages(guest).into_iter().collect(),
-        addresses: world.guest_setup(id, guest).ip_addresses().map(str::to_owned).collect(),
-        macs: world.guest_identity(id, guest).macs,
-        requirements: world.guest_requirements(guest),
+        addresses: setup.ip_addresses().map(str::to_owned).collect(),
+        macs: setup.identity.macs,
+        requirements: setup.requirements,
         tags: guest.tags.iter().cloned().collect(),
         customer: guest.notes.as_deref().and_then(parse_customer_id_from_notes),
         refused: not_allowed
@@ -81,4 +82,22 @@ fn devices_preventing_migration(world: &SimCluster, id: GuestId, guest: &crate::
     let others: BTreeSet<String> =
         mapped.map(|(key, _)| key.clone()).chain(world.local_resource_names(id, guest)).collect();
     guest.devices.iter().cloned().chain(others).collect()
+}
+
+/// Succeeds only if every online member can be asked and none of them lists the guest.
+pub(super) fn confirm_guest_absent(
+    world: &SimCluster,
+    snapshot: &ClusterSnapshot,
+    called_member: &NodeName,
+    id: GuestId,
+) -> Result<(), PortError> {
+    for name in snapshot.nodes.keys().filter(|name| snapshot.is_online(name)) {
+        world.proxy_to_node(called_member, name)?;
+        if world.guests.get(&id).is_some_and(|guest| &guest.node == name)
+            && world.has_privilege(&format!("/vms/{id}"), "VM.Audit")
+        {
+            return Err(PortError::Refused(format!("{name} knows guest {id}, and the cluster's list does not")));
+        }
+    }
+    Ok(())
 }

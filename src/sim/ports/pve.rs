@@ -16,10 +16,11 @@ use pitlane_model::observed::{
 use pitlane_model::on_off::OnOff;
 use pitlane_model::patches::ListedPackages;
 use pitlane_model::plan::MoveMethod;
+use pitlane_model::recovery::BackupDescription;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_ports::{MaintenanceCallError, MigrationRequest, PvePort};
 
-use super::guest_detail::read_guest_detail;
+use super::guest_detail::{confirm_guest_absent, read_guest_detail};
 use super::{SimulatedPorts, pick_reachable_member};
 use crate::world::{PortCall, SimActor, SimCluster, SimMigrateCall, SimNodeState, SimTask, SimTaskState};
 
@@ -180,6 +181,18 @@ impl PvePort for SimulatedPorts {
         self.run_query(PortCall::PveSurvey, |world| {
             pick_reachable_member(world, |name| avoid.contains(name))?;
             world.refuse_without_sys_audit_privilege("/").map(|()| world.ha_rules())
+        })
+    }
+
+    async fn read_backup_description(
+        &self,
+        node: &NodeName,
+        _kind: GuestKind,
+        volume: &str,
+    ) -> Result<BackupDescription, PortError> {
+        self.run_query(PortCall::BackupDescription, |world| {
+            world.proxy_to_node(pick_reachable_member(world, |_| false)?, node)?;
+            world.read_backup_description(node, volume)
         })
     }
 
@@ -374,24 +387,6 @@ impl SimulatedPorts {
         }
         found
     }
-}
-
-/// Succeeds only if every online member can be asked and none of them lists the guest.
-fn confirm_guest_absent(
-    world: &SimCluster,
-    snapshot: &ClusterSnapshot,
-    called_member: &NodeName,
-    id: GuestId,
-) -> Result<(), PortError> {
-    for name in snapshot.nodes.keys().filter(|name| snapshot.is_online(name)) {
-        world.proxy_to_node(called_member, name)?;
-        if world.guests.get(&id).is_some_and(|guest| &guest.node == name)
-            && world.has_privilege(&format!("/vms/{id}"), "VM.Audit")
-        {
-            return Err(PortError::Refused(format!("{name} knows guest {id}, and the cluster's list does not")));
-        }
-    }
-    Ok(())
 }
 
 /// Reads a snapshot from another member, whether or not it has quorum. The nodes in `avoid` are never asked.

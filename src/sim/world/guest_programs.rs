@@ -127,7 +127,7 @@ pub(super) fn old_cloudinit_drive<'g>(guest: &'g SimGuest, node: &NodeName, stor
     guest.volumes.old_cloudinit.iter().find(is_in_the_way).map(|(_, volume)| volume)
 }
 
-fn free_cloudinit(world: &mut SimCluster, id: GuestId, host: &NodeName, storage: &str) {
+pub(super) fn free_cloudinit(world: &mut SimCluster, id: GuestId, host: &NodeName, storage: &str) {
     for guest in [world.guests.get_mut(&id), world.parked.get_mut(&id)].into_iter().flatten() {
         let is_freed = |node: &NodeName, volume: &str| {
             storage_name_of_volume(volume) == storage && (storage == SHARED_STORAGE || node == host)
