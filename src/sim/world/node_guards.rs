@@ -64,6 +64,7 @@ pub(super) fn run_guard_command(line: &str, id: GuestId, host: &NodeName, world:
     let words: Vec<&str> = line.split(' ').collect();
     let backup = || world.backup_content(id, *world.backups.found_by_shell.get(&id)?);
     Some(match words[..] {
+        ["#", ..] => true,
         ["test", "-z", "\"$ha_resource\"", ..] => {
             world.ha.resources.get(&id).is_none_or(|resource| resource.requested == "ignored")
         }

@@ -69,6 +69,7 @@ impl StepPrinter<'_> {
     pub(crate) fn assert_not_managed_by_ha(&self) -> Vec<String> {
         let id = self.id;
         vec![
+            "# HA must not manage the guest.".to_owned(),
             format!(
                 r"ha_resource=$(grep -sPzo '(?m)^(vm|ct): *{id}\b.*(\n\h.*)*' /etc/pve/ha/resources.cfg | tr -d '\0')"
             ),
@@ -82,6 +83,7 @@ impl StepPrinter<'_> {
         let size = if self.recovery_info.kind == GuestKind::Lxc { CONTAINER_DISK_SIZE } else { VM_DISK_SIZE };
         let reserve = settings.keep_free_space_mib;
         let mut commands = vec![
+            "# The disks must fit on the storage.".to_owned(),
             format!(r#"config=$(pvesm extractconfig "$backup" | {CURRENT_SECTION})"#),
             format!(r#"sizes=$(echo "$config" | grep -oP '{size}' || echo 0)"#),
             r"disks_mib=$(LC_ALL=C numfmt --from=iec --to-unit=Mi $sizes | awk '{sum += $1} END {print sum}')"
@@ -99,6 +101,7 @@ impl StepPrinter<'_> {
         let Some(margin) = settings.memory_margin_mib else { return Vec::new() };
         let node = quote_for_shell(self.node.as_str());
         vec![
+            "# The memory must fit on this node.".to_owned(),
             format!(r"{variable}=$({print_config} | grep -oP '{MEMORY_MIB}' || echo 512)"),
             format!(
                 r"free_memory_mib=$(pvesh get /nodes/{node}/status --output-format json | perl -MJSON::PP -0ne '$m = decode_json($_)->{{memory}} and print int(($m->{{total}} - $m->{{used}}) / 2**20)')"
@@ -118,6 +121,7 @@ impl StepPrinter<'_> {
     fn update_host_settings(&self, file: &str, outage: &str, parked_on: Option<&NodeName>) -> Vec<String> {
         let parked = self.oldest_parked_path(outage, parked_on);
         vec![
+            "# Keep only those devices and paths of the node that the parked file has too.".to_owned(),
             format!(r"host_setting='{HOST_SETTING}'"),
             format!(r#"host_keys=$(grep -P "$host_setting" {file} | sed 's/[:= ].*/[:= ]/; s/^/^/')"#),
             format!(r#"test -z "$host_keys" || parked=$({CURRENT_SECTION} {parked})"#),
@@ -132,6 +136,7 @@ impl StepPrinter<'_> {
     fn assert_copy_id_unused(&self, storage: &str) -> Vec<String> {
         let id = self.id;
         vec![
+            "# Nothing may refer to the ID of the copy.".to_owned(),
             format!(
                 r#"test -z "$(grep -lsw {id} /etc/pve/{{ha/resources,replication,jobs,user}}.cfg; find /etc/pve/ -name '{id}.*')""#
             ),
@@ -147,6 +152,7 @@ fn assert_disks_movable(file: &str, settings: &GuardSettings) -> Vec<String> {
     let patterns: Vec<_> = volumes.chain(storages).collect();
     let planned = if patterns.is_empty() { "''".to_owned() } else { patterns.join(" | ") };
     vec![
+        "# Each disk must be in the plan, or on shared storage.".to_owned(),
         format!(r"disks=$({CURRENT_SECTION} {file} | grep -oP '{DISK_VOLUME}' || true)"),
         format!(
             r#"for disk in $disks; do case $disk in {planned} ) ;; *) echo "The plan does not know $disk"; false ;; esac; done"#

@@ -16,6 +16,7 @@ impl StepPrinter<'_> {
         let file = self.config_file_on(self.node);
         let keys = if self.recovery_info.kind == GuestKind::Lxc { HARMLESS_CONTAINER_KEY } else { HARMLESS_VM_KEY };
         vec![
+            "# The copy keeps only harmless settings and its own disks.".to_owned(),
             format!(r"{program} set {id} --onboot 0 --protection 0"),
             // Proxmox itself has to remove the cards, so that SDN releases their new addresses.
             format!(

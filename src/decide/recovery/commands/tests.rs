@@ -5,7 +5,7 @@ use std::fs;
 use pitlane_model::recovery::{GuestRecoveryInfo, RestoreJob};
 
 use super::{StepPrinter, wrap_commands_in_shell_block};
-use crate::FIXTURE::running_vm_on;
+use crate::fixture::running_vm_on;
 
 #[test]
 fn the_labs_blocks_are_what_is_printed_for_its_jobs() {
