@@ -110,3 +110,9 @@ def test_guard_against_blaming_the_backup(cluster):
     check_refused_early(cluster, "test-vm", "backup-storage-away", files={"faults/storage-down-backups": ""})
     for output, refusal in (("Error: connection reset", "backup-storage-away"), ("write failed: No space left on device", "no-space")):
         run_both_ways(cluster, "test-vm", refusal, files={"faults/restore-fails": "", "faults/restore-output": output})
+
+
+def test_guard_settings_are_announced_and_validated(cluster):
+    cluster.check("announced", json.loads(cluster.ask("restore-features").stdout) == {"guards": True})
+    for guards in ([], {"keep_free_space_mib": -1}, {"keep_free_space_mib": 0, "unknown": 1}):
+        cluster.refuses("not-allowed", "`guards`", [{"step": "start"}], guards=guards)

@@ -13,6 +13,7 @@ use serde::Deserialize;
 use super::{HelperConfig, HelperError, validate_name_as_argument};
 
 const LOOK_VERB: &str = "restore-look";
+const FEATURES_VERB: &str = "restore-features";
 const DESCRIBE_VERB: &str = "restore-describe";
 const BEGIN_VERB: &str = "restore-begin";
 const CANCEL_VERB: &str = "restore-cancel";
@@ -26,7 +27,7 @@ pub struct SshRestoreScript {
     parse_description: DescriptionParser,
 }
 
-/// The part of the answer to `restore-look` that says which optional fields a job may have.
+/// The answer to `restore-features`: which optional fields a job may have.
 #[derive(Deserialize)]
 struct KnownJobFields {
     #[serde(default)]
@@ -47,6 +48,7 @@ impl SshRestoreScript {
         };
         let requests = [
             (LOOK_VERB.to_owned(), CallEffect::Read),
+            (FEATURES_VERB.to_owned(), CallEffect::Read),
             (DESCRIBE_VERB.to_owned(), CallEffect::Read),
             (BEGIN_VERB.to_owned(), CallEffect::Change),
             (format!("{CANCEL_VERB} ID"), CallEffect::Change),
@@ -66,7 +68,11 @@ impl SshRestoreScript {
 
     /// A script refuses a job with a field that it does not know, and that uses up the job's ID.
     async fn accepts_guard_settings(&self, node: &NodeName) -> Result<bool, PortError> {
-        let printed = self.send_request(node, &[LOOK_VERB], "").await?;
+        let printed = match self.send_request(node, &[FEATURES_VERB], "").await {
+            // An older script does not know the request.
+            Err(PortError::NotConfigured(_)) => return Ok(false),
+            answer => answer?,
+        };
         let known: KnownJobFields = serde_json::from_str(&printed)
             .map_err(|why| HelperError::BadResponse { member: node.clone(), why: why.to_string() })?;
         Ok(known.guards)

@@ -47,6 +47,7 @@ impl RestoreStep {
             | Self::AssertStopped { .. }
             | Self::UnparkConfig { .. }
             | Self::ClearCloudinit { .. }
+            | Self::FreeOldCloudinit { .. }
             | Self::Unlock
             | Self::DetachDisks { .. }
             | Self::AttachDisks { .. }

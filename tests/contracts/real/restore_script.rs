@@ -175,12 +175,12 @@ fn the_scripts_rules_are_those_of_the_printed_commands() {
 
 #[tokio::test]
 async fn only_a_script_that_knows_guard_settings_gets_them() {
-    for (report, is_sent) in [(r#"{"restore":1}"#, false), (r#"{"restore":1,"guards":true}"#, true)] {
+    for (answer, is_sent) in [("exit 2", false), (r#"echo '{"guards":true}'"#, true)] {
         let dir = tempfile::tempdir().expect("a directory");
         let received = dir.path().join("job");
-        let ssh = format!("case \"$*\" in *restore-look) echo '{report}';; *) cat >{};; esac", received.display());
+        let ssh = format!("case \"$*\" in *restore-features) {answer};; *) cat >{};; esac", received.display());
         adapter_with_ssh(dir.path(), &ssh).begin_restore_job(&guarded_recovery_job()).await.expect("received");
-        assert_eq!(fs::read_to_string(received).expect("a job").contains("guards"), is_sent, "{report}");
+        assert_eq!(fs::read_to_string(received).expect("a job").contains("guards"), is_sent, "{answer}");
     }
 }
 

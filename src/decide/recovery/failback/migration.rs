@@ -299,6 +299,7 @@ impl<'a> ReturningGuest<'a> {
         let here = commands::config_path(recovery_info, node);
         let runs = self.listed.power == PowerState::Running;
         let mut block = vec![format!("test -e {here}")];
+        block.extend(StepPrinter::for_guest(recovery_info, node).assert_not_managed_by_ha());
         block.extend(
             runs.then(|| format!("{} shutdown {} || true", recovery_info.kind.cli_command(), recovery_info.guest)),
         );
