@@ -1192,7 +1192,8 @@ components:
       required: [ask]
       properties:
         ask: {enum: [drain, schedule, proceed, approve, abort, done, note, conversation, retire, accept, heal, retry, pause, resume, round, recovery, vendor]}
-        recovery: {enum: [begin, "off", power-off, power-on, approve, retry, failback, stop, done, failed, skip, close, tried, test]}
+        recovery: {enum: [begin, "off", power-off, power-on, approve, retry, failback, stop, done, failed, choose, skip, close, tried, test]}
+        backup: {type: string, description: "The volume ID of the chosen backup, or auto"}
         storages: {type: array, items: {type: string}}
         serial: {type: string}
         even_if_online: {type: boolean, description: Allows power-off for a node that is online and has lost a storage}
@@ -1430,6 +1431,17 @@ components:
         data_loss: {$ref: "#/components/schemas/Span"}
         promised: {$ref: "#/components/schemas/Span"}
         execution: {$ref: "#/components/schemas/GuestExecution"}
+        backups: {type: array, items: {$ref: "#/components/schemas/BackupOption"}}
+    BackupOption:
+      description: A backup that can be chosen for a guest's recovery
+      type: object
+      properties:
+        volume: {type: string}
+        at: {$ref: "#/components/schemas/Time"}
+        data_loss: {$ref: "#/components/schemas/Span"}
+        verified: {type: boolean}
+        planned: {type: boolean}
+        warning: {type: [string, "null"]}
     TrialPlan:
       type: object
       properties:

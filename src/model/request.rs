@@ -178,6 +178,7 @@ impl RequestKind {
                 RecoveryRequest::Close { node } => format!("recovery close {node}"),
                 RecoveryRequest::Done { guest } => format!("recovery done {guest}"),
                 RecoveryRequest::Failed { guest, .. } => format!("recovery failed {guest}"),
+                RecoveryRequest::Choose { guest, backup } => format!("recovery choose {guest} {backup}"),
                 RecoveryRequest::Skip { guest, .. } => format!("recovery skip {guest}"),
                 RecoveryRequest::Test { guest } => format!("recovery test {guest}"),
                 RecoveryRequest::Tried { guest, .. } => format!("recovery tried {guest}"),

@@ -10,6 +10,7 @@
 //! - `at 1m recovery post-texts`: the posts as customers read them; `day`: what the status page records of this day.
 //! - `at 1m recovery begin pve2 [STORAGE]`; also `off pve2 SERIAL`, `done 101`, `failed 101`, `skip 101`, `close pve2`
 //!   and `tried 101 10m`.
+//! - `at 1m recovery choose 101 VOLUME`; also `auto`.
 //! - `at 1m recovery copy 101`: copies the guest's commands. `paste 101` runs the copied commands, or else the current
 //!   ones.
 //! - `at 1m recovery needs pve2`: who has to act on the node, the headline of its outage, and what operators must do.
@@ -166,6 +167,10 @@ impl StoryRunner {
             ["failed", guest] => {
                 RequestKind::Recovery(RecoveryRequest::Failed { guest: parse_guest_id(guest)?, reason })
             }
+            ["choose", guest, backup] => RequestKind::Recovery(RecoveryRequest::Choose {
+                guest: parse_guest_id(guest)?,
+                backup: (*backup).into(),
+            }),
             ["skip", guest] => RequestKind::Recovery(RecoveryRequest::Skip { guest: parse_guest_id(guest)?, reason }),
             ["close", node] => RequestKind::Recovery(RecoveryRequest::Close { node: (*node).into() }),
             ["tried", guest, took] => RequestKind::Recovery(RecoveryRequest::Tried {

@@ -1,6 +1,7 @@
 //! `pitlane recovery`: shows the recovery cards before an outage, and the restore plan during one.
 
 mod approve;
+mod backup_options;
 mod begin_preview;
 mod cards;
 mod exports;
@@ -124,6 +125,15 @@ enum RecoveryCommand {
         #[arg(long, value_name = "TEXT")]
         reason: String,
     },
+    /// Choose the backup from which a guest is restored, or list the choices.
+    ///
+    /// The changed plan needs a new approval.
+    Choose {
+        /// The guest's ID, such as 101.
+        guest: u32,
+        /// The backup's volume ID, or auto to let pitlane choose again. Default: list the backups.
+        backup: Option<String>,
+    },
     /// Continue the recovery without this guest.
     Skip {
         /// The guest's ID, such as 101.
@@ -240,6 +250,12 @@ pub(crate) async fn run_recovery_command(
         RecoveryCommand::Stop { node } => RecoveryRequest::Stop { node: super::parse_node_name(&node)? },
         RecoveryCommand::Done { guest } => RecoveryRequest::Done { guest: GuestId(guest) },
         RecoveryCommand::Failed { guest, reason } => RecoveryRequest::Failed { guest: GuestId(guest), reason },
+        RecoveryCommand::Choose { guest, backup: None } => {
+            return backup_options::show_backup_options(source, GuestId(guest), printer).await;
+        }
+        RecoveryCommand::Choose { guest, backup: Some(backup) } => {
+            RecoveryRequest::Choose { guest: GuestId(guest), backup }
+        }
         RecoveryCommand::Skip { guest, reason } => RecoveryRequest::Skip { guest: GuestId(guest), reason },
         RecoveryCommand::Close { node } => RecoveryRequest::Close { node: super::parse_node_name(&node)? },
         RecoveryCommand::Tried { guest, from, to, took, .. } => {
@@ -311,6 +327,7 @@ pub(crate) async fn describe_recovery_after(
         | RecoveryRequest::Test { guest }
         | RecoveryRequest::Retry { guest }
         | RecoveryRequest::Failed { guest, .. }
+        | RecoveryRequest::Choose { guest, .. }
         | RecoveryRequest::Skip { guest, .. }
         | RecoveryRequest::Tried { guest, .. } => *guest,
     };
@@ -327,8 +344,13 @@ pub(crate) async fn describe_recovery_after(
         if let Some(line) = plan.lines.iter().find(|line| line.guest == guest) {
             let state = line.state.name();
             let way = join_into_one_line(&line.way);
+            let effect = if matches!(request, RecoveryRequest::Choose { .. }) {
+                format!(" Lost: {}.\nA changed plan needs a new approval, or its new commands.", line.lost)
+            } else {
+                String::new()
+            };
             return Ok(format!(
-                "[{state}] {guest} ({}): {way}.\n{}.\n{}",
+                "[{state}] {guest} ({}): {way}.{effect}\n{}.\n{}",
                 line.name,
                 plan.headline,
                 format_plan_command(node)

@@ -108,6 +108,7 @@ pub(crate) fn waiting_for_backups_view(
         data_loss: None,
         promised: facts.rules.promised_recovery_time(&restore.recovery_info),
         execution: None,
+        backups: Vec::new(),
     })
 }
 

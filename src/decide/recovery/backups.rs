@@ -1,5 +1,5 @@
-//! Chooses a guest's backup: the newest that belongs to it, is complete, survives the failure, is not corrupt, and can
-//! be decrypted.
+//! Chooses a guest's backup: the newest that belongs to it, is complete, survives the failure, can be decrypted,
+//! and has failed neither verification nor a restore test.
 //!
 //! Nothing is guessed: what the token may not list is reported as not observable, with the missing privilege.
 
@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{StorageDefinition, TokenPrivileges, storage_name_of_volume};
-use pitlane_model::recovery::{BackupCopy, FoundBackup, LastBackup};
+use pitlane_model::recovery::{BackupCopy, BackupRejectionCause, FoundBackup, LastBackup};
 use pitlane_model::rules::RecoveryLimits;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::{Period, Time, age_at};
@@ -43,6 +43,8 @@ pub(crate) struct BackupChoice<'c> {
     pub doubt: Option<String>,
     /// The backups that are newer than the best one, newest first, with why each was skipped.
     pub passed_over: Vec<(&'c BackupCopy, BackupFlaw)>,
+    /// The backups that an operator may choose, newest first, with what speaks against each.
+    pub selectable: Vec<(&'c BackupCopy, Option<BackupFlaw>)>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -53,23 +55,35 @@ pub(crate) enum BackupFlaw {
     Broken,
     #[error("its storage lacks the key that it was encrypted with")]
     ForeignKey,
-    #[error("it is not verified")]
-    Unverified,
+    #[error("its restore test failed")]
+    TestFailed,
     #[error("it is unfinished")]
     Unfinished,
     #[error("its date is in the future")]
     FutureDated,
     #[error("it is another guest's: {0}")]
     Foreign(String),
+    #[error("it is another guest's, unless this guest's UUID or MAC address was changed: {0}")]
+    OtherIdentity(String),
     #[error("it may be another guest's: {0}")]
     Doubtful(String),
 }
 
+impl BackupFlaw {
+    /// Whether pitlane uses such a backup if there is none without a flaw. A test can fail for reasons of its own.
+    fn is_last_resort(&self) -> bool {
+        matches!(self, Self::Doubtful(_) | Self::FutureDated | Self::TestFailed)
+    }
+
+    fn may_be_overruled(&self) -> bool {
+        self.is_last_resort() || matches!(self, Self::OtherIdentity(_))
+    }
+}
+
 impl BackupChoice<'_> {
-    /// The time of the newest backup that could be restored. The best one may be older, because it is verified.
+    /// The time of the newest backup that could be restored.
     pub(super) fn newest_usable_at(&self) -> Option<Time> {
-        let unverified = self.passed_over.iter().find(|(_, flaw)| *flaw == BackupFlaw::Unverified);
-        unverified.map(|(copy, _)| *copy).or(self.best).map(|copy| copy.backup.at)
+        self.best.map(|copy| copy.backup.at)
     }
 
     /// Notes on skipped and doubtful backups, for the guest's entry in a recovery plan.
@@ -77,36 +91,33 @@ impl BackupChoice<'_> {
         let passed_over = self.passed_over.iter().map(|(copy, flaw)| format!("not {}: {flaw}", copy.backup.volume));
         let doubt = self.best.zip(self.doubt.as_ref());
         let doubt = doubt.map(|(copy, why)| format!("its backup {} may be another guest's: {why}", copy.backup.volume));
-        passed_over.chain(doubt).collect()
+        passed_over.chain(doubt).chain(self.describe_verified_alternative()).collect()
+    }
+
+    fn describe_verified_alternative(&self) -> Option<String> {
+        let best = &self.best.filter(|copy| copy.backup.verified.is_none())?.backup.volume;
+        let verified = self.usable.iter().find(|copy| copy.backup.verified == Some(true))?;
+        Some(format!("its backup {best} is not verified; the newest verified one is {}", verified.backup.volume))
     }
 }
 
 impl BackupStores<'_> {
-    /// Chooses the backup to restore. A verified one that is recent enough and has all disks is preferred to a newer
-    /// unverified one. `veto_reason` gives the caller's own reasons to reject a backup.
+    /// Chooses the backup to restore. `veto_reason` gives the caller's own reasons to reject a backup.
     pub(crate) fn choose_backup<'c>(
         &self,
         owner: &BackupOwner,
         copies: &'c [BackupCopy],
         loss: &LostResources,
-        now: Time,
         veto_reason: impl Fn(&BackupCopy) -> Option<String>,
     ) -> BackupChoice<'c> {
         let mut all: Vec<_> =
             copies.iter().map(|copy| (copy, self.find_flaw(owner, copy, loss, veto_reason(copy)))).collect();
-        all.sort_by_key(|(copy, flaw)| (Reverse(copy.backup.at), flaw.is_some()));
+        all.sort_by_key(|(copy, flaw)| (Reverse(copy.backup.at), flaw.is_some(), copy.backup.verified.is_none()));
         let usable = all.iter().filter(|(_, flaw)| flaw.is_none()).map(|(copy, _)| *copy).collect();
-        let proven = |copy: &BackupCopy| {
-            let has_all_disks = owner.guest.history.added_disks.values().all(|lacked_at| copy.backup.at > *lacked_at);
-            has_all_disks
-                && copy.backup.verified == Some(true)
-                && to_found_backup(copy, now).age <= self.limits.backup_max_age
-        };
-        let verified = all.iter().position(|(copy, flaw)| flaw.is_none() && proven(copy));
-        let at = verified.or_else(|| all.iter().position(|(_, flaw)| flaw.is_none()));
-        let at = at.or_else(|| {
-            all.iter().position(|(_, flaw)| matches!(flaw, Some(BackupFlaw::Doubtful(_) | BackupFlaw::FutureDated)))
-        });
+        let selectable =
+            all.iter().filter(|(_, flaw)| flaw.as_ref().is_none_or(BackupFlaw::may_be_overruled)).cloned().collect();
+        let at = all.iter().position(|(_, flaw)| flaw.is_none());
+        let at = at.or_else(|| all.iter().position(|(_, flaw)| flaw.as_ref().is_some_and(BackupFlaw::is_last_resort)));
         let best = at.map(|at| all[at].0);
         let doubt = at.and_then(|at| match all[at].1.take() {
             Some(BackupFlaw::Doubtful(why)) => Some(why),
@@ -118,7 +129,8 @@ impl BackupStores<'_> {
             best,
             usable,
             doubt,
-            passed_over: all.into_iter().map(|(copy, flaw)| (copy, flaw.unwrap_or(BackupFlaw::Unverified))).collect(),
+            passed_over: all.into_iter().filter_map(|(copy, flaw)| Some((copy, flaw?))).collect(),
+            selectable,
         }
     }
 
@@ -185,8 +197,22 @@ impl BackupStores<'_> {
         let store = self.stores.get(&copy.store);
         let backup = &copy.backup;
         let key = store.and_then(|store| store.key.as_deref());
-        let doubt = match owner.classify_backup(backup, store) {
+        let mut rejections =
+            self.view.state.test_ledger.rejected_backups.of_guest(backup.guest, owner.guest.created_at);
+        let rejected_for =
+            rejections.find(|rejection| rejection.volume == backup.volume).map(|rejection| rejection.cause);
+        let ownership =
+            if rejected_for == Some(BackupRejectionCause::OtherIdentity) && !owner.is_backup_described(backup) {
+                BackupOwnership::Foreign("a restore test found another UUID or MAC address in it".to_owned())
+            } else {
+                owner.classify_backup(backup, store)
+            };
+        let doubt = match ownership {
+            BackupOwnership::Foreign(why) if owner.may_have_changed_identity(backup, store) => {
+                Some(BackupFlaw::OtherIdentity(why))
+            }
             BackupOwnership::Foreign(why) => return Some(BackupFlaw::Foreign(why)),
+            _ if rejected_for == Some(BackupRejectionCause::TestFailed) => Some(BackupFlaw::TestFailed),
             BackupOwnership::Doubtful(why) => Some(BackupFlaw::Doubtful(why)),
             BackupOwnership::Own if age_at(backup.at, self.view.now) > CLOCK_LEAD_MAX.0 => {
                 Some(BackupFlaw::FutureDated)

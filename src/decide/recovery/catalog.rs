@@ -149,7 +149,7 @@ pub(crate) fn updated_catalog(
         setup.listed_at.retain(|name, _| setup.stores.contains_key(name));
         let listed = setup.stores.iter().filter_map(|(name, store)| Some((name.clone(), store.backups.observed_at()?)));
         setup.listed_at.extend(listed);
-        assign_backups_to_guests(&mut new);
+        assign_backups_to_guests(&mut new, view.state);
     } else if new.cluster.read_at.is_some_and(|at| age_at(view.now, at) > LISTS_MAX_AGE) {
         // The storages themselves cannot be read, so no list was even asked for.
         for store in new
@@ -267,12 +267,15 @@ fn qualify_local_storages_with_node(
 
 /// Moves the backup lists from the storages to the guests. If a storage did not answer, the guests keep the backups
 /// that it listed last time.
-fn assign_backups_to_guests(RecoveryCatalog { cluster, guests }: &mut RecoveryCatalog) {
+fn assign_backups_to_guests(RecoveryCatalog { cluster, guests }: &mut RecoveryCatalog, state: &StoredState) {
     let silent =
         |name: &String| cluster.stores.get(name).is_some_and(|store| matches!(store.backups, Seen::Unknown { .. }));
     guests.values_mut().for_each(|recovery_info| recovery_info.backups.retain(|copy| silent(&copy.store)));
     let owners: BTreeMap<_, _> =
         guests.iter().map(|(id, recovery_info)| (*id, BackupOwner::from_recovery_info(recovery_info))).collect();
+    let restores = state.outages.iter().flat_map(|outage| &outage.lines);
+    let chosen: BTreeSet<_> =
+        restores.flat_map(|restore| &restore.chosen_backup).map(|choice| &choice.volume).collect();
     for (name, store) in &mut cluster.stores {
         // If unknown, the guests keep the backups that were listed before.
         let Seen::Known { value: listed, .. } = &mut store.backups else { continue };
@@ -289,10 +292,13 @@ fn assign_backups_to_guests(RecoveryCatalog { cluster, guests }: &mut RecoveryCa
             // The limit on kept backups applies to each category separately, so that unusable backups cannot push out
             // usable ones.
             let ownership = discriminant(&owner.classify_backup(&backup, Some(store)));
-            let category = (backup.guest, ownership, backup.is_unfinished(), backup.verified, backup.key.clone());
+            let mut rejections = state.test_ledger.rejected_backups.of_guest(backup.guest, recovery_info.created_at);
+            let is_rejected = rejections.any(|rejection| rejection.volume == backup.volume);
+            let category =
+                (backup.guest, ownership, is_rejected, backup.is_unfinished(), backup.verified, backup.key.clone());
             let count = counts.entry(category).or_default();
             *count += 1;
-            if *count <= BACKUPS_KEPT {
+            if *count <= BACKUPS_KEPT || chosen.contains(&backup.volume) {
                 recovery_info.backups.push(BackupCopy { store: name.clone(), backup });
             }
         }

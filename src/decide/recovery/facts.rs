@@ -7,8 +7,9 @@ use pitlane_model::observed::{GuestDisk, NodeStatus};
 use pitlane_model::recovery::{ClusterSetup, GuestRecoveryInfo, Outage, RecoveryCatalog};
 use pitlane_model::rules::recovery::RecoveryRules;
 
-use super::backups::{BackupStores, LostResources};
+use super::backups::{BackupChoice, BackupStores, LostResources};
 use super::node_loss::{NodeLosses, add_storages_lost_with_their_server};
+use super::ownership::BackupOwner;
 use super::rates::RestoreTestIndex;
 use crate::cluster_needs::storage_servers::StorageServer;
 use crate::gate::lost_storage::find_node_with_declared_loss;
@@ -49,6 +50,33 @@ impl<'a> RecoveryFacts<'a> {
             limits: &self.view.rules.limits.recovery,
             view: self.view,
         }
+    }
+
+    /// `failed` are the backups whose restore has failed in this outage.
+    pub(crate) fn choose_guest_backup<'g>(
+        &self,
+        guest: &'g GuestRecoveryInfo,
+        loss: &LostResources,
+        failed: &[String],
+    ) -> BackupChoice<'g> {
+        self.backup_stores().choose_backup(&BackupOwner::from_recovery_info(guest), &guest.backups, loss, |copy| {
+            if failed.contains(&copy.backup.volume) {
+                return Some("its restore failed".to_owned());
+            }
+            self.why_backup_server_is_lost(&copy.store, guest.guest, loss)
+        })
+    }
+
+    pub(crate) fn why_backup_server_is_lost(
+        &self,
+        store: &str,
+        guest: GuestId,
+        loss: &LostResources,
+    ) -> Option<String> {
+        let server = self.servers.get(store)?;
+        let lost = super::node_loss::is_server_data_lost(server, loss, self);
+        (lost || server.guest == guest)
+            .then(|| format!("its server is guest {}, whose disks are lost, too", server.id_and_name()))
     }
 
     pub(crate) fn loss_of_node(&self, node: &NodeName, storages: BTreeSet<String>) -> LostResources {

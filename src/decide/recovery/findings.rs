@@ -48,6 +48,7 @@ impl CardInputs<'_> {
             self.doubtful_backup_finding(),
             self.unreadable_backup_finding(),
             self.restore_test_finding(),
+            self.earlier_failed_test_finding(),
             self.overdue_test_finding(),
             job,
             self.replication_finding(),
@@ -140,7 +141,9 @@ impl CardInputs<'_> {
                 "it is new and has no backup yet".to_owned(),
                 "back it up now, or wait for its backup job",
             ),
-            LastBackup::Missing => build_finding(kind, "it has no backup".to_owned(), elsewhere),
+            LastBackup::Missing => {
+                self.foreign_backups_finding().or_else(|| build_finding(kind, "it has no backup".to_owned(), elsewhere))
+            }
             LastBackup::AtRisk { found, why } => {
                 build_finding(kind, format!("its only backup is on {}, and {why}", found.store), elsewhere)
             }
@@ -174,6 +177,34 @@ impl CardInputs<'_> {
         }
     }
 
+    /// Explains why the backups that Proxmox shows for the guest do not count.
+    fn foreign_backups_finding(&self) -> Option<RecoveryFinding> {
+        self.choice.passed_over.iter().find_map(|(_, flaw)| {
+            let (whose, remedy) = match flaw {
+                BackupFlaw::Foreign(_) => ("another guest's", "back it up now"),
+                BackupFlaw::OtherIdentity(_) => (
+                    "another guest's, unless its UUID or MAC address was changed",
+                    "back it up now; in an outage, pitlane recovery choose GUEST offers the earlier backups",
+                ),
+                _ => return None,
+            };
+            build_finding(FindingKind::NoGoodBackup, format!("it has no backup: those with its ID are {whose}"), remedy)
+        })
+    }
+
+    /// A successful test of an older backup does not repair a newer one.
+    fn earlier_failed_test_finding(&self) -> Option<RecoveryFinding> {
+        let (copy, _) = self.choice.passed_over.iter().find(|(_, flaw)| *flaw == BackupFlaw::TestFailed)?;
+        if self.planner.facts.tests.newest_of(self.planner.recovery_info)?.result() == RestoreTestResult::Failed {
+            return None;
+        }
+        build_finding(
+            FindingKind::TrialFailed,
+            format!("a recent backup on {} has failed its restore test, so an older one is used", copy.store),
+            "back it up again, or fix the cause and repeat the test: pitlane recovery test GUEST",
+        )
+    }
+
     fn doubtful_backup_finding(&self) -> Option<RecoveryFinding> {
         let newer = self.choice.passed_over.iter().find_map(|(copy, flaw)| match flaw {
             BackupFlaw::Doubtful(why) => {
@@ -181,7 +212,7 @@ impl CardInputs<'_> {
             }
             // The newer backup is another guest's, although this guest has an older good one. So somebody else is still
             // writing backups under this guest's ID.
-            BackupFlaw::Foreign(why) if self.choice.best.is_some() => {
+            BackupFlaw::Foreign(why) | BackupFlaw::OtherIdentity(why) if self.choice.best.is_some() => {
                 Some(format!("a newer backup on {} is another guest's: {why}", copy.store))
             }
             _ => None,

@@ -15,6 +15,7 @@ mod capacity;
 mod card_cache;
 mod cards;
 mod catalog;
+mod chosen_backup;
 mod commands;
 mod data_loss;
 mod execution;

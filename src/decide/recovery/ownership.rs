@@ -1,11 +1,11 @@
 //! Decides whether a backup belongs to a guest. A storage files backups by ID alone, but Proxmox reuses IDs and two
 //! clusters may write to one datastore. No single indicator is enough: a clone has its template's `ctime`, a container
-//! has none, and notes are optional.
+//! has none, and notes are optional. The best evidence is the configuration in the backup, once it has been read.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::observed::{GuestBackup, GuestKind, StorageDefinition};
-use pitlane_model::recovery::{GuestRecoveryInfo, KnownGuest};
+use pitlane_model::recovery::{BackupDescription, GuestRecoveryInfo, KnownGuest};
 use pitlane_model::text::words::format_size;
 use pitlane_model::time::format_timestamp;
 
@@ -21,7 +21,7 @@ pub(crate) enum BackupOwnership {
     Own,
     /// One indicator suggests another guest. Such a backup is used only if there is no better one.
     Doubtful(String),
-    /// The backup belongs to another guest and is never used.
+    /// The backup belongs to another guest, and pitlane never chooses it.
     Foreign(String),
 }
 
@@ -30,39 +30,100 @@ pub(crate) struct BackupOwner {
     pub guest: KnownGuest,
     /// The total size of the disks included in backups; `None` if unknown.
     pub bytes: Option<u64>,
+    /// For each backup that has been read, by volume ID.
+    identities: BTreeMap<String, IdentityMatch>,
+}
+
+/// How the guest in a backup's description compares with today's.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum IdentityMatch {
+    Same,
+    /// There is nothing to compare, or only a MAC address agrees, which the next customer may have got too.
+    Inconclusive,
+    /// The UUID or the MAC addresses differ, but the name or a VM's MAC address agrees.
+    Changed,
+    Different,
+}
+
+impl IdentityMatch {
+    fn new(guest: &KnownGuest, description: &BackupDescription) -> Self {
+        let saved = &description.setup.identity;
+        let identifiers = guest.backup_identifiers();
+        let has_identifier = saved.uuid.iter().chain(&saved.macs).any(|value| identifiers.contains(value));
+        let has_name = description.name == guest.name || guest.history.former_names.contains(&description.name);
+        if has_identifier && (has_name || guest.identity.uuid.is_some()) {
+            Self::Same
+        } else if has_identifier || identifiers.is_empty() {
+            Self::Inconclusive
+        } else if has_name || !saved.macs.is_disjoint(&guest.identity.macs) {
+            Self::Changed
+        } else {
+            Self::Different
+        }
+    }
 }
 
 impl BackupOwner {
     /// With `has_devices` the backup size counts as unknown: a device may be a physical disk of the node, which backups
     /// include and whose size is not known.
     pub(crate) fn new(guest: KnownGuest, bytes: u64, has_devices: bool) -> Self {
-        Self { guest, bytes: Some(bytes).filter(|bytes| *bytes > 0 && !has_devices) }
+        Self { guest, bytes: Some(bytes).filter(|bytes| *bytes > 0 && !has_devices), identities: BTreeMap::new() }
+    }
+
+    pub(crate) fn with_descriptions(mut self, descriptions: &BTreeMap<String, BackupDescription>) -> Self {
+        for (volume, description) in descriptions {
+            self.identities.insert(volume.clone(), IdentityMatch::new(&self.guest, description));
+        }
+        self
     }
 
     pub(crate) fn from_recovery_info(recovery_info: &GuestRecoveryInfo) -> Self {
         Self::new(recovery_info.into(), recovery_info.setup.backup_bytes(), !recovery_info.setup.devices.is_empty())
+            .with_descriptions(&recovery_info.descriptions)
+    }
+
+    pub(crate) fn is_backup_described(&self, backup: &GuestBackup) -> bool {
+        self.identities.contains_key(&backup.volume)
+    }
+
+    /// Whether a backup that counts as another guest's may be this guest's from before its UUID or MAC address changed.
+    /// Only a person can tell that from a successor with the same name.
+    pub(crate) fn may_have_changed_identity(&self, backup: &GuestBackup, store: Option<&StorageDefinition>) -> bool {
+        if self.why_backup_cannot_be_own(backup).is_some() {
+            return false;
+        }
+        match self.identities.get(&backup.volume) {
+            Some(identity) => matches!(identity, IdentityMatch::Same | IdentityMatch::Changed),
+            None => {
+                let named = self.subject_of_notes(backup, store);
+                let has_name_of_predecessor = self.guest.history.predecessor.as_ref() == Some(&self.guest.name);
+                named == NotesSubject::ThisGuest || (has_name_of_predecessor && named != NotesSubject::AnotherGuest)
+            }
+        }
     }
 
     pub(crate) fn classify_backup(&self, backup: &GuestBackup, store: Option<&StorageDefinition>) -> BackupOwnership {
         let guest = &self.guest;
-        if backup.guest_kind().is_some_and(|kind| kind != guest.kind) {
-            return BackupOwnership::Foreign("it is a backup of another guest type".to_owned());
+        if let Some(why) = self.why_backup_cannot_be_own(backup) {
+            return BackupOwnership::Foreign(why);
         }
-        if let Some(ctime) = guest.identity.ctime.filter(|ctime| backup.at < *ctime) {
-            return BackupOwnership::Foreign(format!("it is older than the guest, made {}", format_timestamp(ctime)));
+        let identity = self.identities.get(&backup.volume).copied();
+        if matches!(identity, Some(IdentityMatch::Changed | IdentityMatch::Different)) {
+            let identifier = if guest.identity.uuid.is_some() { "UUID" } else { "MAC address" };
+            return BackupOwnership::Foreign(format!("the configuration in it has another {identifier}"));
         }
         let notes = backup.notes.as_deref().unwrap_or_default();
-        let none = BTreeSet::new();
-        let named =
-            guest_named_in_notes(notes, &self.known_names(), store.map_or(&none, |store| &store.notes_templates));
+        let named = self.subject_of_notes(backup, store);
         let mut doubts = Vec::new();
         match self.classify_by_first_sighting(backup, named) {
             BackupOwnership::Own => {}
             BackupOwnership::Doubtful(why) => doubts.push(why),
             foreign @ BackupOwnership::Foreign(_) => return foreign,
         }
-        doubts.extend((named == NotesSubject::AnotherGuest).then(|| format!("its notes say \"{notes}\"")));
-        doubts.extend(self.describe_excess_size(backup));
+        if identity != Some(IdentityMatch::Same) {
+            doubts.extend((named == NotesSubject::AnotherGuest).then(|| format!("its notes say \"{notes}\"")));
+            doubts.extend(self.describe_excess_size(backup));
+        }
         if guest.history.macs_changed_at.is_some_and(|at| backup.at < at) {
             doubts.push("the container had another MAC address then".to_owned());
         }
@@ -71,6 +132,20 @@ impl BackupOwner {
             1 => BackupOwnership::Doubtful(doubts.concat()),
             _ => BackupOwnership::Foreign(doubts.join(", and ")),
         }
+    }
+
+    fn why_backup_cannot_be_own(&self, backup: &GuestBackup) -> Option<String> {
+        if backup.guest_kind().is_some_and(|kind| kind != self.guest.kind) {
+            return Some("it is a backup of another guest type".to_owned());
+        }
+        let ctime = self.guest.identity.ctime.filter(|ctime| backup.at < *ctime)?;
+        Some(format!("it is older than the guest, made {}", format_timestamp(ctime)))
+    }
+
+    fn subject_of_notes(&self, backup: &GuestBackup, store: Option<&StorageDefinition>) -> NotesSubject {
+        let notes = backup.notes.as_deref().unwrap_or_default();
+        let none = BTreeSet::new();
+        guest_named_in_notes(notes, &self.known_names(), store.map_or(&none, |store| &store.notes_templates))
     }
 
     fn known_names(&self) -> Vec<&str> {
@@ -106,5 +181,39 @@ impl BackupOwner {
         };
         (backup.bytes > largest.saturating_add(OVERHEAD_BYTES))
             .then(|| format!("it holds {} for {} of disks", format_size(backup.bytes), format_size(bytes)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::ids::GuestId;
+    use pitlane_model::observed::GuestIdentity;
+
+    use super::*;
+    use crate::fixture::running_vm_on;
+
+    fn identity(uuid: Option<&str>, mac: &str) -> GuestIdentity {
+        GuestIdentity { ctime: None, uuid: uuid.map(str::to_owned), macs: [mac.to_owned()].into() }
+    }
+
+    #[test]
+    fn a_changed_identifier_is_told_from_another_guest() {
+        let mut guest = KnownGuest::from(&GuestRecoveryInfo::from_listed_guest(GuestId(101), &running_vm_on("pve1")));
+        guest.name = "shop".to_owned();
+        for (own_uuid, name, uuid, mac, expected) in [
+            (Some("1"), "crm", Some("1"), "bb", IdentityMatch::Same),
+            (Some("1"), "shop", Some("2"), "bb", IdentityMatch::Changed),
+            (Some("1"), "crm", Some("2"), "aa", IdentityMatch::Changed),
+            (Some("1"), "crm", Some("2"), "bb", IdentityMatch::Different),
+            (None, "shop", None, "aa", IdentityMatch::Same),
+            (None, "crm", None, "aa", IdentityMatch::Inconclusive),
+            (None, "shop", None, "bb", IdentityMatch::Changed),
+            (None, "crm", None, "bb", IdentityMatch::Different),
+        ] {
+            guest.identity = identity(own_uuid, "aa");
+            let mut description = BackupDescription { name: name.to_owned(), ..BackupDescription::default() };
+            description.setup.identity = identity(uuid, mac);
+            assert_eq!(IdentityMatch::new(&guest, &description), expected, "{name} {uuid:?} {mac}");
+        }
     }
 }

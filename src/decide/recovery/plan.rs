@@ -9,6 +9,7 @@ use pitlane_model::time::Time;
 
 use super::backups::LostResources;
 use super::capacity::RecoveryCapacity;
+use super::chosen_backup::plan_chosen_restore;
 use super::execution::approved_plan_if_still_good;
 use super::facts::RecoveryFacts;
 use super::node_loss::backdate_data_to_storage_server_replica;
@@ -75,12 +76,16 @@ pub(super) fn find_restore_plan(
         capacity,
         facts,
     };
-    let way = backdate_data_to_storage_server_replica(
-        planner.best_plan(restore.recovery_info.ha && is_node_offline),
-        &restore.recovery_info,
-        loss,
-        facts,
-    );
+    let best = planner.best_plan(restore.recovery_info.ha && is_node_offline);
+    // The outage may have changed since the choice, so that the guest needs no backup.
+    if let Some(choice) = &restore.chosen_backup
+        && best.way != RestoreMethod::Ha
+        && !facts.lost_disks(&restore.recovery_info, loss).is_empty()
+        && let Some(chosen) = plan_chosen_restore(choice, &planner)
+    {
+        return chosen;
+    }
+    let way = backdate_data_to_storage_server_replica(best, &restore.recovery_info, loss, facts);
     if restore.failed.is_empty() || !matches!(way.way, RestoreMethod::None { .. }) {
         return way;
     }

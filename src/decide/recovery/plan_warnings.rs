@@ -1,5 +1,5 @@
-//! What a person must know before approving a plan: faults of its targets, and replicas that it cannot use. Both change
-//! while the plan stays, so they are not stored in it.
+//! What a person must know before approving a plan: faults of its targets, replicas that it cannot use, and chosen
+//! backups. They change while the plan stays, so they are not stored in it.
 
 use std::collections::BTreeSet;
 
@@ -24,6 +24,7 @@ pub(super) fn find_plan_warnings(guests: &[&GuestRestore], facts: &RecoveryFacts
     for restore in guests {
         let jobs = restore.recovery_info.replicas.iter();
         warnings.extend(jobs.filter_map(|job| describe_unusable_replica(job, restore, facts)));
+        warnings.extend(super::chosen_backup::describe_backup_choice(restore));
     }
     let faults = faults_of_targets(guests, facts.view);
     let nodes: BTreeSet<&NodeName> = faults.iter().map(|fault| &fault.node).collect();

@@ -94,6 +94,9 @@ pub(crate) fn apply_recovery_request<'a>(
             request.record_guest_result(*guest, Some(RestoreResult::Skipped), reason)
         }
         RecoveryRequest::Failed { guest, reason } => request.record_guest_result(*guest, None, reason),
+        RecoveryRequest::Choose { guest, backup } => {
+            super::chosen_backup::record_backup_choice(request.outages, *guest, backup, operator, facts, request.out)
+        }
         RecoveryRequest::PowerOff { node, even_if_online, stop_guests } => {
             let may_stop = even_if_online.then(|| stop_guests.iter().copied().collect());
             let order = PowerRequest { node, to: OnOff::Off, by: operator, may_stop };
@@ -120,6 +123,21 @@ fn find_newest_open_outage<'o>(outages: &'o mut [Outage], node: &NodeName) -> Re
     let closed = describe_closed_recovery(outages, |outage| &outage.node == node);
     let outage = outages.iter_mut().rev().find(|outage| &outage.node == node && !outage.response.is_closed());
     outage.ok_or_else(|| closed.unwrap_or_else(|| format!("{node} has no outage; pitlane recovery lists them")))
+}
+
+/// The index of the guest's line, and the newest open outage that has one.
+pub(super) fn find_guest_in_open_outage(
+    outages: &mut [Outage],
+    guest: GuestId,
+) -> Result<(usize, &mut Outage), String> {
+    let closed = describe_closed_recovery(outages, |outage| outage.find_restore(guest).is_some());
+    let mut open = outages.iter_mut().rev().filter(|outage| !outage.response.is_closed());
+    let found = open.find_map(|outage| {
+        Some((outage.lines.iter().position(|restore| restore.recovery_info.guest == guest)?, outage))
+    });
+    found.ok_or_else(|| {
+        closed.unwrap_or_else(|| format!("guest {guest} is in no plan; pitlane recovery lists the outages"))
+    })
 }
 
 /// Says how to reopen the newest matching recovery that was closed with guests down; `None` if there is none.
@@ -302,14 +320,7 @@ impl RecoveryRequestHandler<'_> {
     /// reopens a finished recovery, because a guest may boot with broken disks.
     fn record_guest_result(&mut self, guest: GuestId, result: Option<RestoreResult>, reason: &str) -> RecoveryReply {
         let view = self.facts.view;
-        let closed = describe_closed_recovery(self.outages, |outage| outage.find_restore(guest).is_some());
-        let mut open = self.outages.iter_mut().rev().filter(|outage| !outage.response.is_closed());
-        let found = open.find_map(|outage| {
-            Some((outage.lines.iter().position(|restore| restore.recovery_info.guest == guest)?, outage))
-        });
-        let (at, outage) = found.ok_or_else(|| {
-            closed.unwrap_or_else(|| format!("guest {guest} is in no plan; pitlane recovery lists the outages"))
-        })?;
+        let (at, outage) = find_guest_in_open_outage(self.outages, guest)?;
         execution::requests::ensure_no_job_runs(&outage.lines[at], outage, result, view)?;
         // What a restore of pitlane has left is neither unlocked by hand nor taken for the guest's file.
         let is_cleared_away = execution::can_put_back(&outage.lines[at], outage, view);

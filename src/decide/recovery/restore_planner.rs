@@ -9,7 +9,9 @@ use std::time::Duration;
 pub(crate) use lost_disks::firmware_state_finding;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::storage_name_of_volume;
-use pitlane_model::recovery::{DataState, GuestRecoveryInfo, RestoreMethod, RestorePlan, RestoreTime, StartDoubt};
+use pitlane_model::recovery::{
+    DataState, GuestRecoveryInfo, RestoreMethod, RestorePlan, RestoreTestResult, RestoreTime, StartDoubt,
+};
 use pitlane_model::rules::recovery::RecoveryRules;
 use pitlane_model::text::words::{format_list, format_size};
 use pitlane_model::time::{Period, Time};
@@ -17,7 +19,6 @@ use pitlane_model::time::{Period, Time};
 use super::backups::{BackupChoice, LostResources, why_storages_hidden};
 use super::capacity::RecoveryCapacity;
 use super::facts::RecoveryFacts;
-use super::ownership::BackupOwner;
 use super::rates::estimate_guest_restore_time;
 use super::{backup_jobs, commands, ha_restarts};
 use crate::placement::{ArrivalMethod, GuestNeeds, UnmetRequirement};
@@ -115,23 +116,7 @@ impl RestorePlanner<'_> {
     }
 
     pub(crate) fn choose_backup(&self) -> BackupChoice<'_> {
-        self.facts.backup_stores().choose_backup(
-            &BackupOwner::from_recovery_info(self.recovery_info),
-            &self.recovery_info.backups,
-            self.loss,
-            self.at,
-            |copy| self.reason_to_reject_backup(&copy.store, &copy.backup.volume),
-        )
-    }
-
-    fn reason_to_reject_backup(&self, store: &str, volume: &String) -> Option<String> {
-        if self.failed.contains(volume) {
-            return Some("its restore failed".to_owned());
-        }
-        let server = self.facts.servers.get(store)?;
-        let lost = super::node_loss::is_server_data_lost(server, self.loss, self.facts);
-        (lost || server.guest == self.recovery_info.guest)
-            .then(|| format!("its server is guest {}, whose disks are lost, too", server.id_and_name()))
+        self.facts.choose_guest_backup(self.recovery_info, self.loss, self.failed)
     }
 
     pub(crate) fn plan_restore(&self) -> RestorePlan {
@@ -143,8 +128,18 @@ impl RestorePlanner<'_> {
             (None, Some(store)) => self.plan_restore_from(store, None, DataState::Unknown),
             (None, None) => RestorePlan::unrecoverable("no backup or replica is known that survives".to_owned()),
         };
-        plan.notes.splice(..0, choice.plan_notes());
+        plan.notes.splice(..0, choice.plan_notes().into_iter().chain(self.describe_failed_test(&choice)));
         plan
+    }
+
+    /// Names a failed test that the plan could not avoid: every backup has failed, or it is not known which one did.
+    fn describe_failed_test(&self, choice: &BackupChoice) -> Option<String> {
+        let test = self.facts.tests.newest_of(self.recovery_info)?;
+        let tested = test.automatic.as_ref().and_then(|details| details.backup.as_ref());
+        let is_avoided =
+            tested.is_some() && choice.usable.first().is_some_and(|best| Some(&best.backup.volume) != tested);
+        (test.result() == RestoreTestResult::Failed && !is_avoided)
+            .then(|| format!("its last restore test, from {}, failed", tested.unwrap_or(&test.from)))
     }
 
     /// Guesses the storage of the guest's backups if they cannot be listed: its backup job's storage, or else any
@@ -163,13 +158,14 @@ impl RestorePlanner<'_> {
                 && stores.why_backups_unlisted(name, self.recovery_info.guest).is_some()
                 && stores
                     .why_storage_is_lost_with_guest(name, self.loss)
-                    .or_else(|| self.reason_to_reject_backup(name, name))
+                    .or_else(|| self.facts.why_backup_server_is_lost(name, self.recovery_info.guest, self.loss))
                     .is_none()
+                && !self.failed.contains(*name)
         });
         possible.map(|(name, _)| name).max_by_key(|name| job_of(name))
     }
 
-    fn plan_restore_from(&self, store: &str, volume: Option<&String>, data: DataState) -> RestorePlan {
+    pub(super) fn plan_restore_from(&self, store: &str, volume: Option<&String>, data: DataState) -> RestorePlan {
         let from = storage_name_of_volume(store);
         let Some((node, to)) = self.find_target_node_and_storage(store) else {
             return RestorePlan::unrecoverable(format!(

@@ -56,8 +56,7 @@ pub(crate) fn guest_cards_for_verdict(node: &NodeName, view: &DecisionView) -> R
                     slow.as_ref().and_then(|slow| slow.backups_of_guest(*id, view)).unwrap_or((stores, Vec::new()));
                 copies.extend(listed_backups(*id, stores));
                 let stores = BackupStores { stores, privileges, limits, view };
-                let choice =
-                    stores.choose_backup(&backup_owner(*id, guest, detail, view), &copies, &loss, view.now, |_| None);
+                let choice = stores.choose_backup(&backup_owner(*id, guest, detail, view), &copies, &loss, |_| None);
                 stores.summarize_last_backup(*id, guest.pool.as_deref(), &choice, &loss, view.now)
             }
             Err(why) => {
@@ -117,10 +116,15 @@ fn backup_owner(id: GuestId, listed_guest: &Guest, detail: &GuestDetail, view: &
         history: GuestHistory::default(),
         gone_at: None,
     };
-    if let Some(catalog) = view.seen.recovery_catalog.last_known("the guest's present identity counts") {
+    let catalog = view.seen.recovery_catalog.last_known("the guest's present identity counts");
+    if let Some(catalog) = catalog {
         guest_identity::fill_history_and_match_stored_guest(id, &mut guest, catalog, view.now);
     }
-    BackupOwner::new(guest, detail.backup_bytes, !detail.devices.is_empty())
+    let owner = BackupOwner::new(guest, detail.backup_bytes, !detail.devices.is_empty());
+    match catalog.and_then(|catalog| catalog.guests.get(&id)) {
+        Some(stored) => owner.with_descriptions(&stored.descriptions),
+        None => owner,
+    }
 }
 
 /// The storages that were too slow for the node survey, but whose backups are listed in the recovery catalog.

@@ -83,6 +83,13 @@ pub enum RecoveryEvent {
         mark: String,
         reason: String,
     },
+    BackupChosen {
+        guest: GuestId,
+        name: String,
+        by: Person,
+        /// `None` if the choice is left to pitlane again.
+        backup: Option<String>,
+    },
     OutageCauseGone {
         node: NodeName,
     },
@@ -141,6 +148,12 @@ impl fmt::Display for RecoveryEvent {
             }
             Self::RestoreMarked { guest, name, by, mark, reason } => {
                 write!(f, "{by} marks {guest} ({name}) as {mark}{}.", format_reason_as_suffix(reason))
+            }
+            Self::BackupChosen { guest, name, by, backup: Some(backup) } => {
+                write!(f, "{by} chooses the backup {backup} for {guest} ({name}).")
+            }
+            Self::BackupChosen { guest, name, by, backup: None } => {
+                write!(f, "{by} withdraws the choice of a backup for {guest} ({name}).")
             }
             Self::OutageCauseGone { node } => write!(f, "{node} works again, so its plan stops."),
             Self::OutageOver { node, guests } => write!(

@@ -55,6 +55,13 @@ impl GuestHistory {
     }
 }
 
+impl KnownGuest {
+    /// The UUID or the MAC addresses of which each backup of this guest has at least one.
+    pub fn backup_identifiers(&self) -> Vec<String> {
+        self.identity.uuid_or_macs().into_iter().chain(&self.history.former_macs).cloned().collect()
+    }
+}
+
 impl From<&GuestRecoveryInfo> for KnownGuest {
     fn from(recovery_info: &GuestRecoveryInfo) -> Self {
         Self {

@@ -1,6 +1,7 @@
 //! Recovery: how each guest is restored when its node or storage has failed. pitlane plans and tracks the recovery.
 //! Operators run its steps as printed commands, or approve that the script `pitlane-restore` runs them.
 
+mod backup_choice;
 mod backup_description;
 mod card;
 mod execution;
@@ -26,6 +27,9 @@ mod test_ledger;
 mod test_result;
 mod vendor;
 
+pub use backup_choice::{
+    AUTOMATIC_BACKUP_CHOICE, BackupRejection, BackupRejectionCause, BackupRejections, OperatorBackupChoice,
+};
 pub use backup_description::{BackupContent, BackupDescription};
 pub use card::{FoundBackup, LastBackup, RecoverabilityCard, ReplicaState, ReplicaSummary, RestoreTime};
 pub use execution::{

@@ -7,8 +7,8 @@ use serde::{Deserialize, Serialize};
 
 use super::stored_outage::StoredOutage;
 use super::{
-    DataState, Failback, GuestExecution, GuestRecoveryInfo, NodeAvailability, OutageExecution, OutageResponse,
-    PowerOrder, RecoveryLosses, RestoreMethod, RestorePlan, RestoreProgress,
+    DataState, Failback, GuestExecution, GuestRecoveryInfo, NodeAvailability, OperatorBackupChoice, OutageExecution,
+    OutageResponse, PowerOrder, RecoveryLosses, RestoreMethod, RestorePlan, RestoreProgress,
 };
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::record::Record;
@@ -78,6 +78,7 @@ pub struct GuestRestore {
     pub folder: NodeName,
     /// The backups and replicas that operators tried without success.
     pub failed: Vec<String>,
+    pub chosen_backup: Option<OperatorBackupChoice>,
     /// The guest's expected downtime, as estimated when operators were first allowed to run its restore commands.
     pub forecast: Option<Period>,
     pub progress: RestoreProgress,
@@ -229,6 +230,7 @@ impl GuestRestore {
             recovery_info,
             restore_plan: RestorePlan::unrecoverable("it is not planned yet".to_owned()),
             failed: Vec::new(),
+            chosen_backup: None,
             forecast: None,
             progress: RestoreProgress::Waiting,
             execution: GuestExecution::default(),
@@ -238,6 +240,11 @@ impl GuestRestore {
     /// Whether the plan restores the guest from a backup.
     pub fn is_from_backup(&self) -> bool {
         matches!(self.restore_plan.way, RestoreMethod::Restore { .. })
+    }
+
+    /// The operator's choice, if the plan restores that backup.
+    pub fn followed_backup_choice(&self) -> Option<&OperatorBackupChoice> {
+        self.chosen_backup.as_ref().filter(|choice| self.restore_plan.backup_or_replica_id() == Some(&choice.volume))
     }
 
     pub fn has_restore_method(&self) -> bool {

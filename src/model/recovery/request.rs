@@ -61,6 +61,11 @@ pub enum RecoveryRequest {
         guest: GuestId,
         reason: String,
     },
+    /// Plans the guest's restore from the backup with this volume ID. `auto` leaves the choice to pitlane again.
+    Choose {
+        guest: GuestId,
+        backup: String,
+    },
     Skip {
         guest: GuestId,
         reason: String,
@@ -97,6 +102,7 @@ impl RecoveryRequest {
             | Self::Close { node } => {
                 vec![node.as_str()]
             }
+            Self::Choose { backup, .. } => vec![backup],
             Self::Tried { from, to, .. } => vec![from, to],
         }
     }

@@ -84,6 +84,15 @@ pub struct RestoreJobStatus {
     pub lines: Vec<String>,
 }
 
+impl RestoreJobStatus {
+    /// The backup that `FindBackup` refused as another guest's. Released scripts have no field for it, so this sentence
+    /// is a fixed part of their answer.
+    pub fn backup_of_other_guest(&self) -> Option<&str> {
+        let (volume, _) = self.reason.as_deref()?.split_once(" is the backup of another guest")?;
+        (self.refusal == Some(RestoreRefusal::BackupUnusable)).then_some(volume)
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum RestoreJobState {

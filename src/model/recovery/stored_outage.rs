@@ -6,8 +6,8 @@ use std::collections::BTreeSet;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    Failback, GuestExecution, GuestRecoveryInfo, GuestRestore, NodeAvailability, Outage, OutageExecution,
-    OutageResponse, PowerOrder, RefutedEvidence, RestorePlan, RestoreProgress, RestoreResult,
+    Failback, GuestExecution, GuestRecoveryInfo, GuestRestore, NodeAvailability, OperatorBackupChoice, Outage,
+    OutageExecution, OutageResponse, PowerOrder, RefutedEvidence, RestorePlan, RestoreProgress, RestoreResult,
 };
 use crate::ids::{CaseId, NodeName, Person};
 use crate::status_page::maintenance::EtaStatus;
@@ -53,6 +53,8 @@ struct StoredGuestRestore {
     was_ha: bool,
     folder: NodeName,
     failed: Vec<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    chosen_backup: Option<OperatorBackupChoice>,
     forecast: Option<Period>,
     started_at: Option<Time>,
     running_since: Option<Time>,
@@ -145,6 +147,7 @@ impl From<StoredGuestRestore> for GuestRestore {
             was_ha: stored.was_ha,
             folder: stored.folder,
             failed: stored.failed,
+            chosen_backup: stored.chosen_backup,
             forecast: stored.forecast,
             execution: stored.execution,
             progress,
@@ -161,6 +164,7 @@ impl From<GuestRestore> for StoredGuestRestore {
             was_ha: restore.was_ha,
             folder: restore.folder,
             failed: restore.failed,
+            chosen_backup: restore.chosen_backup,
             forecast: restore.forecast,
             execution: restore.execution,
             started_at: progress.started_at(),

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
-use super::{NodeRestoreJobs, RestoreJob, RestoreStep};
+use super::{BackupRejections, NodeRestoreJobs, RestoreJob, RestoreStep};
 use crate::ids::{GuestId, NodeName, Person};
 use crate::record::Record;
 use crate::time::{Period, Time};
@@ -30,6 +30,8 @@ pub struct RestoreTestLedger {
     pub postponed_nodes: BTreeMap<NodeName, Postponement>,
     /// When the last search found no guest to test. A search loads the recovery catalog, so not every turn repeats it.
     pub searched_at: Option<Time>,
+    #[serde(skip_serializing_if = "BackupRejections::is_empty")]
+    pub rejected_backups: BackupRejections,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

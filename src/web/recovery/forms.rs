@@ -14,6 +14,7 @@ use pitlane_model::request::RequestKind;
 use pitlane_model::typed_time::read_duration;
 use serde::Deserialize;
 
+use super::backup_choice::render_backup_choice_forms;
 use super::power::{may_switch_power, render_power_form};
 use crate::WebState;
 use crate::api::parse_node_name;
@@ -64,6 +65,7 @@ pub(crate) async fn submit_outage_form(
         "stop" => RecoveryRequest::Stop { node },
         "done" => RecoveryRequest::Done { guest },
         "failed" => RecoveryRequest::Failed { guest, reason: text },
+        "choose" => RecoveryRequest::Choose { guest, backup: text },
         "skip" => RecoveryRequest::Skip { guest, reason: text },
         "close" => RecoveryRequest::Close { node },
         other => return Err(HttpRefusal::Missing(format!("form {other:?}"))),
@@ -221,6 +223,7 @@ pub(crate) fn render_rare_recovery_forms(recovery_path: &str, plan: &RecoveryPla
     };
     let close = html! { p { "The plan and its failback steps are no longer shown." } button.btn { "Close it now" } };
     html! {
+        (render_backup_choice_forms(recovery_path, plan))
         @for (to, action) in &switches { @if may_switch_power(plan, *to) && !is_instructed(action) {
             details.fold { summary { "Switch the power " (power_state_name(*to)) } (render_power_form(recovery_path, plan, *to, "btn danger")) }
         } }

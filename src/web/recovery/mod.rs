@@ -1,6 +1,7 @@
 //! Recovery cards, restore plans and vendor deadlines in the API and in the console.
 
 pub(crate) mod api;
+mod backup_choice;
 mod causes;
 mod forms;
 mod guest_csv;

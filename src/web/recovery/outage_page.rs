@@ -191,6 +191,7 @@ impl<'a> OutagePage<'a> {
                 (at, has_next_copy).hash(&mut hasher);
             }
         }
+        super::backup_choice::hash_backup_warnings(plan, &mut hasher);
         format!("outage {:x}", hasher.finish())
     }
 }

@@ -109,6 +109,7 @@ fn hash_restore_plan_commands(plan: &RecoveryPlan) -> String {
     }
     // A guest's mark and form stand outside its live region.
     plan.lines.iter().for_each(|line| line.state.name().hash(&mut hasher));
+    super::backup_choice::hash_backup_warnings(plan, &mut hasher);
     format!("recovery {:x}", hasher.finish())
 }
 

@@ -2,8 +2,8 @@
 
 use axum::http::StatusCode;
 use pitlane_model::api::recovery::{
-    GuestExecutionView, GuestRestoreState, GuestRestoreView, NodeOffEvidence, PowerControl, PowerOffer, RecoveryAction,
-    RecoveryApprovalView, RecoveryInstruction, RecoveryOffer, RecoveryPlan, RecoveryView,
+    BackupOption, GuestExecutionView, GuestRestoreState, GuestRestoreView, NodeOffEvidence, PowerControl, PowerOffer,
+    RecoveryAction, RecoveryApprovalView, RecoveryInstruction, RecoveryOffer, RecoveryPlan, RecoveryView,
 };
 use pitlane_model::ids::{GuestId, PlanHash};
 use pitlane_model::on_off::OnOff;
@@ -36,6 +36,7 @@ fn restored_guest(id: u32, name: &str, execution: GuestExecutionView) -> GuestRe
         data_loss: Some(Period::mins(312)),
         promised: Some(Period::mins(30)),
         execution: Some(execution),
+        backups: Vec::new(),
     }
 }
 
@@ -150,6 +151,24 @@ async fn without_quorum_the_page_offers_nothing_but_the_reason() {
 }
 
 #[tokio::test]
+async fn only_an_operator_can_choose_a_backup() {
+    let mut plan = offered_plan();
+    plan.lines[0].backups.push(BackupOption {
+        volume: "pbs:backup/vm/301/1".into(),
+        at: time_after_noon(0),
+        data_loss: Period::hours(30),
+        verified: true,
+        planned: false,
+        warning: None,
+    });
+    for query in ["", "?as=commands"] {
+        let page = show(plan.clone(), Role::Operate, query).await;
+        assert_says(&page, &["/recovery/pve3/choose", r#"value="pbs:backup/vm/301/1""#]);
+        assert_lacks(&show(plan.clone(), Role::Approve, query).await, &["/recovery/pve3/choose"]);
+    }
+}
+
+#[tokio::test]
 async fn the_approval_names_the_lost_data_and_carries_the_hash() {
     let page = show(offered_plan(), Role::Approve, "").await;
     assert_says(&page, &["pve3 is off. May pitlane bring 2 guests back?", "db and scans lose 5 h 12 min of data."]);
@@ -213,6 +232,11 @@ async fn each_form_stores_its_request_for_the_roles_that_may_send_it() {
             "/recovery/pve3/approve",
             &*format!("plan={HASH}"),
             RecoveryRequest::Approve { node: node(), plan: PlanHash(HASH.into()) },
+        ),
+        (
+            "/recovery/pve3/choose",
+            "guest=301&text=auto",
+            RecoveryRequest::Choose { guest: GuestId(301), backup: "auto".into() },
         ),
         ("/recovery/pve3/retry", "guest=301", RecoveryRequest::Retry { guest: GuestId(301) }),
         ("/recovery/pve3/failback", "", RecoveryRequest::Failback { node: node(), guests: Vec::new() }),

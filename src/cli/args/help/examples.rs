@@ -60,6 +60,8 @@ pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("Begin no further guest", "pitlane recovery stop pve3"),
     ("Mark a guest as recovered", "pitlane recovery done 304"),
     ("Switch to the guest's next backup", r#"pitlane recovery failed 304 --reason "does not boot""#),
+    ("List the backups that a guest can be restored from", "pitlane recovery choose 304"),
+    ("Plan with one of them", "pitlane recovery choose 304 pbs:backup/vm/304/2026-08-13T01:00:00Z"),
     ("Leave a guest out", r#"pitlane recovery skip 307 --reason "will be rebuilt""#),
     ("End the recovery", "pitlane recovery close pve3"),
     ("Test a guest's backup, and wait for the result", "pitlane recovery test 304 --wait"),

@@ -197,6 +197,7 @@ impl TestTurn<'_> {
         let took = Period::secs(age_at(now.min(copy.ends_by), copy.started_at).as_secs());
         self.ledger.recent.retain(|spent| budget::counts_at(spent, now));
         self.ledger.recent.push(SpentTest { started_at: copy.started_at, took: has_copied.then_some(took) });
+        self.update_rejected_backups(copy.job.guest, status, &outcome);
         match outcome {
             TestOutcome::Result(trial) => {
                 self.decision.records.extend(trial.to_writes_with_history());

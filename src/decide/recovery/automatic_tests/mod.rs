@@ -9,6 +9,7 @@ mod hiding;
 mod notices;
 mod outcome;
 mod placement;
+mod rejections;
 mod removal;
 mod schedule;
 #[cfg(test)]
@@ -132,6 +133,9 @@ pub(crate) fn advance_restore_tests(
     turn.ledger.enabled_since = tests.and(stored.enabled_since.or(Some(view.now)));
     turn.follow_copies();
     if let (Some(tests), Some(catalog)) = (tests, view.seen.recovery_catalog.last_known("no test begins")) {
+        turn.ledger.rejected_backups.retain_guests(|guest| {
+            catalog.guests.contains_key(guest) || catalog.cluster.destroyed_guests.contains_key(guest)
+        });
         let requested = accepted_test_request(view.state, turn.decision);
         if let Some((guest, by)) = requested {
             let planned = plan_requested_test(guest, Some(by), &turn.ledger, &RecoveryFacts::new(catalog, view));

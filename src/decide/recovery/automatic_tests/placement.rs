@@ -11,6 +11,7 @@ use super::choice::TestPlanner;
 use crate::capacity::test_copy_memory_demand;
 use crate::placement::GuestNeeds;
 use crate::reading::ConversionResult;
+use crate::recovery::backups::BackupFlaw;
 use crate::recovery::rates::estimate_guest_restore_time;
 use crate::recovery::restore_planner::RestorePlanner;
 
@@ -43,7 +44,10 @@ pub(super) fn place_test(
     let loss = facts.loss_of_node(&guest.node, Default::default());
     let now = facts.view.now;
     let recovery = RestorePlanner { recovery_info: guest, loss: &loss, at: now, failed: &[], capacity, facts };
-    let (store, volume) = match recovery.choose_backup().best {
+    let choice = recovery.choose_backup();
+    // An operator repeats a failed test after fixing its cause, and only a test of the same backup can clear that backup.
+    let repeated = choice.passed_over.iter().find(|(_, flaw)| is_requested && *flaw == BackupFlaw::TestFailed);
+    let (store, volume) = match repeated.map(|(copy, _)| *copy).or(choice.best) {
         Some(copy) => (copy.store.clone(), Some(copy.backup.volume.clone())),
         None => (recovery.guess_backup_storage().ok_or("it has no usable backup")?.clone(), None),
     };

@@ -5,7 +5,7 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{HaRules, NodeCapabilities};
-use pitlane_model::recovery::RestoreTest;
+use pitlane_model::recovery::{BackupRejections, RestoreTest};
 use pitlane_model::rules::Rules;
 use pitlane_model::time::Time;
 
@@ -27,6 +27,7 @@ pub(super) struct SharedInputs {
     /// HA's rules, if the last turn read them. Otherwise those of the catalog apply.
     observed_ha_rules: Option<HaRules>,
     restore_tests: Vec<RestoreTest>,
+    rejected_backups: BackupRejections,
     tests_enabled_since: Option<Time>,
     downtimes: Vec<NodeDowntime>,
     /// A hash of each node's `NodeTraits` and of what the cluster would lose if that node failed.
@@ -63,6 +64,7 @@ impl SharedInputs {
             rules: view.rules.clone(),
             observed_ha_rules: view.ha_rules().if_known("it only tells whether the cache is outdated").cloned(),
             restore_tests: view.state.trials.clone(),
+            rejected_backups: view.state.test_ledger.rejected_backups.clone(),
             tests_enabled_since: view.state.test_ledger.enabled_since,
             downtimes: node_downtimes(view),
             nodes_hash: hasher.finish(),

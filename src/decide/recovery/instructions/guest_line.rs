@@ -8,7 +8,7 @@ use pitlane_model::time::{Period, age_at, format_timestamp};
 use super::InstructionBuilder;
 use crate::recovery::plan_warnings::find_plan_warnings;
 use crate::recovery::requests::has_stopped_with_fault;
-use crate::recovery::{backup_reading, forecast, second_outage, start_at_boot};
+use crate::recovery::{backup_reading, chosen_backup, forecast, second_outage, start_at_boot};
 
 impl InstructionBuilder<'_> {
     pub(super) fn guest_instructions(&self, restore: &GuestRestore) -> GuestRestoreView {
@@ -63,6 +63,8 @@ impl InstructionBuilder<'_> {
             notes.extend(backup_reading::notes_on_backup_list_freshness(restore, self.outage, self.facts));
         }
         notes.extend(start_at_boot::describe_withheld_start_at_boot(restore, self.facts));
+        let backups = chosen_backup::list_backup_options(restore, self.outage, self.facts);
+        notes.extend(chosen_backup::suggest_backup_choice(restore, &backups));
         let stays = state.is_open() && !planned;
         let follows_plan =
             restore.has_restore_method() && (planned || restore.progress.result() == Some(RestoreResult::Elsewhere));
@@ -90,6 +92,7 @@ impl InstructionBuilder<'_> {
             },
             promised: self.facts.rules.promised_recovery_time(recovery_info),
             execution: None,
+            backups,
         }
     }
 }

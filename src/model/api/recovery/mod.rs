@@ -1,5 +1,6 @@
 //! Recovery cards and plans as the command line, the API and the pages show them.
 
+mod backup_option;
 mod execution;
 mod monthly_report;
 mod readiness;
@@ -8,6 +9,7 @@ mod text;
 
 use std::collections::BTreeMap;
 
+pub use backup_option::BackupOption;
 pub use execution::{GuestExecutionView, PowerControl, PowerOffer, RecoveryApprovalView, RecoveryOffer};
 pub use monthly_report::{
     MonthlyRecoveryReport, MonthlyReportInputs, ReportMonth, ReportedGuest, ReportedOutage, ReportedTest,
@@ -138,6 +140,9 @@ pub struct GuestRestoreView {
     /// `None` without the key for `pitlane-restore`, and for a guest that is back, stays, or is left to HA.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub execution: Option<GuestExecutionView>,
+    /// The backups that `recovery choose` accepts at present, newest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub backups: Vec<BackupOption>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]

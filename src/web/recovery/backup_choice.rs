@@ -1,0 +1,43 @@
+//! The forms with which an operator chooses the backup that a guest is restored from.
+
+use std::hash::{DefaultHasher, Hash};
+
+use maud::{Markup, html};
+use pitlane_model::api::recovery::{GuestRestoreView, RecoveryPlan};
+use pitlane_model::observed::storage_name_of_volume;
+use pitlane_model::recovery::AUTOMATIC_BACKUP_CHOICE;
+
+use crate::console::formatting::format_date_and_time;
+use crate::console::forms::render_form_with_idempotency_key;
+
+pub(super) fn render_backup_choice_forms(recovery_path: &str, plan: &RecoveryPlan) -> Markup {
+    let lines: Vec<_> = plan.lines.iter().filter(|line| !line.backups.is_empty()).collect();
+    html! { @if !lines.is_empty() { details.fold { summary { "Choose a backup" }
+        p { "All disks in the backup go back to its time. A changed plan needs a new approval, or its new commands." }
+        @for line in &lines { (render_form_with_idempotency_key(&format!("{recovery_path}/choose"), render_fields(line))) }
+    } } }
+}
+
+fn render_fields(line: &GuestRestoreView) -> Markup {
+    html! {
+        input type="hidden" name="guest" value=(line.guest);
+        label { "Backup of " (line.name) " (" (line.guest) ")"
+            select name="text" {
+                option value=(AUTOMATIC_BACKUP_CHOICE) { "Let pitlane decide" }
+                @for backup in &line.backups {
+                    option value=(backup.volume) selected[backup.planned] {
+                        (format_date_and_time(backup.at)) " on " (storage_name_of_volume(&backup.volume)) ": " (backup.describe())
+                    }
+                }
+            }
+        }
+        button.btn.whole { "Plan " (line.name) " again" }
+    }
+}
+
+/// Live updates skip forms, so the page has to reload when a backup gets a warning.
+pub(super) fn hash_backup_warnings(plan: &RecoveryPlan, hasher: &mut DefaultHasher) {
+    for backup in plan.lines.iter().flat_map(|line| &line.backups).filter(|backup| backup.warning.is_some()) {
+        (&backup.volume, &backup.warning).hash(hasher);
+    }
+}
