@@ -153,6 +153,7 @@ fn guest_list_hash(cluster: &ClusterSnapshot, state: &StoredState) -> u64 {
             .hash(&mut hasher);
     }
     state.trials.iter().map(|trial| trial.at).max().hash(&mut hasher);
+    state.test_ledger.rejected_backups.hash(&mut hasher);
     hasher.finish()
 }
 
@@ -218,8 +219,7 @@ pub(super) async fn add_recovery_catalog(
         return;
     }
     let read = async {
-        let public = rules.public
-            && state.outages.iter().any(|outage| !outage.posted.is_empty() && !outage.only_failback_remains());
+        let public = rules.public && state.outages.iter().any(|outage| !outage.posted.is_empty());
         let posts: Vec<StatusPost> =
             if public { ports.records.read_published_status_posts().await? } else { Vec::new() };
         let has_last_reading = previous

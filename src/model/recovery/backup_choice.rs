@@ -13,7 +13,7 @@ pub const AUTOMATIC_BACKUP_CHOICE: &str = "auto";
 const REJECTIONS_PER_GUEST_MAX: usize = 16;
 
 /// The backup from which an operator wants a guest restored.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct OperatorBackupChoice {
     pub volume: String,
     pub by: Person,
@@ -23,18 +23,18 @@ pub struct OperatorBackupChoice {
 
 /// The backups that restore tests have found unusable, oldest finding first. The stored tests cannot tell, because a
 /// guest's next test replaces its last.
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct BackupRejections(BTreeMap<GuestId, Vec<BackupRejection>>);
 
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct BackupRejection {
     pub volume: String,
     pub cause: BackupRejectionCause,
     pub at: Time,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum BackupRejectionCause {
     TestFailed,

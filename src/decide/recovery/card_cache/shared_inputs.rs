@@ -1,9 +1,10 @@
 //! The inputs that affect the recovery cards of every node. They exclude each node's own guests and the free memory and
 //! storage.
 
+use std::collections::BTreeSet;
 use std::hash::{DefaultHasher, Hash, Hasher};
 
-use pitlane_model::ids::NodeName;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{HaRules, NodeCapabilities};
 use pitlane_model::recovery::{BackupRejections, RestoreTest};
 use pitlane_model::rules::Rules;
@@ -29,6 +30,7 @@ pub(super) struct SharedInputs {
     restore_tests: Vec<RestoreTest>,
     rejected_backups: BackupRejections,
     tests_enabled_since: Option<Time>,
+    untested_guests: BTreeSet<GuestId>,
     downtimes: Vec<NodeDowntime>,
     /// A hash of each node's `NodeTraits` and of what the cluster would lose if that node failed.
     nodes_hash: u64,
@@ -66,6 +68,7 @@ impl SharedInputs {
             restore_tests: view.state.trials.clone(),
             rejected_backups: view.state.test_ledger.rejected_backups.clone(),
             tests_enabled_since: view.state.test_ledger.enabled_since,
+            untested_guests: view.state.test_ledger.untested_guests.clone(),
             downtimes: node_downtimes(view),
             nodes_hash: hasher.finish(),
         }

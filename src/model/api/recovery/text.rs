@@ -43,7 +43,9 @@ impl GuestRestoreView {
     pub fn describe_times(&self) -> String {
         let open = self.state.is_open();
         let takes = self.takes.filter(|_| open).map(|takes| format!("Takes {takes}. "));
-        let back = self.back_at.map(|at| format!("Back {} {}. ", if open { "by" } else { "at" }, format_timestamp(at)));
+        let verb = if self.was_off { "Moved" } else { "Back" };
+        let back =
+            self.back_at.map(|at| format!("{verb} {} {}. ", if open { "by" } else { "at" }, format_timestamp(at)));
         format!("{}{}Lost: {}.", takes.unwrap_or_default(), back.unwrap_or_default(), self.lost)
     }
 }
@@ -62,9 +64,16 @@ impl fmt::Display for GuestRestoreView {
         )?;
         self.notes.iter().try_for_each(|note| writeln!(f, "   {}.", capitalize_first(&join_into_one_line(note))))?;
         self.execution.iter().try_for_each(|execution| writeln!(f, "   {execution}"))?;
-        if let Some(GuestExecutionView::Failed { lines, has_next_copy, .. }) = &self.execution {
+        if let Some(GuestExecutionView::Failed { lines, has_next_copy, lacks_room, .. }) = &self.execution {
             lines.iter().try_for_each(|line| writeln!(f, "   | {line}"))?;
             writeln!(f, "   To try again: pitlane recovery retry {}", self.guest)?;
+            if *lacks_room {
+                writeln!(
+                    f,
+                    "   To restore the same backup elsewhere: pitlane recovery failed {} --reason WHY",
+                    self.guest
+                )?;
+            }
             if *has_next_copy {
                 writeln!(
                     f,
