@@ -4,25 +4,39 @@
 use async_trait::async_trait;
 use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{NodeRestoreJobs, RestoreJob};
+use pitlane_model::observed::GuestKind;
+use pitlane_model::recovery::{BackupDescription, NodeRestoreJobs, RestoreJob};
 use pitlane_model::seen::PortError;
 use pitlane_ports::RestorePort;
+use serde::Deserialize;
 
 use super::{HelperConfig, HelperError, validate_name_as_argument};
 
 const LOOK_VERB: &str = "restore-look";
+const DESCRIBE_VERB: &str = "restore-describe";
 const BEGIN_VERB: &str = "restore-begin";
 const CANCEL_VERB: &str = "restore-cancel";
+
+/// Parses the guest configuration in a backup. The format is Proxmox's, so its adapter provides this.
+type DescriptionParser = fn(GuestKind, &str) -> Result<BackupDescription, PortError>;
 
 /// A client for `pitlane-restore` on the nodes of one cluster.
 pub struct SshRestoreScript {
     config: HelperConfig,
+    parse_description: DescriptionParser,
+}
+
+/// The part of the answer to `restore-look` that says which optional fields a job may have.
+#[derive(Deserialize)]
+struct KnownJobFields {
+    #[serde(default)]
+    guards: bool,
 }
 
 impl SshRestoreScript {
     /// `config.key` is the key whose forced command is `pitlane-restore`.
-    pub fn new(config: HelperConfig) -> Self {
-        Self { config }
+    pub fn new(config: HelperConfig, parse_description: DescriptionParser) -> Self {
+        Self { config, parse_description }
     }
 
     /// Returns every request that pitlane can send to the script.
@@ -33,10 +47,29 @@ impl SshRestoreScript {
         };
         let requests = [
             (LOOK_VERB.to_owned(), CallEffect::Read),
+            (DESCRIBE_VERB.to_owned(), CallEffect::Read),
             (BEGIN_VERB.to_owned(), CallEffect::Change),
             (format!("{CANCEL_VERB} ID"), CallEffect::Change),
         ];
         requests.map(describe).into()
+    }
+
+    /// Whether the node's script knows all of this version's requests. Guard settings and `restore-describe` came
+    /// together.
+    ///
+    /// # Errors
+    /// The script does not answer, or does so under another node's name.
+    pub async fn is_script_current(&self, node: &NodeName) -> Result<bool, PortError> {
+        self.read_restore_jobs(node).await?;
+        self.accepts_guard_settings(node).await
+    }
+
+    /// A script refuses a job with a field that it does not know, and that uses up the job's ID.
+    async fn accepts_guard_settings(&self, node: &NodeName) -> Result<bool, PortError> {
+        let printed = self.send_request(node, &[LOOK_VERB], "").await?;
+        let known: KnownJobFields = serde_json::from_str(&printed)
+            .map_err(|why| HelperError::BadResponse { member: node.clone(), why: why.to_string() })?;
+        Ok(known.guards)
     }
 
     /// Sends one request to the node, and returns the script's output.
@@ -70,9 +103,23 @@ impl RestorePort for SshRestoreScript {
         Ok(answer)
     }
 
+    async fn describe_backup(
+        &self,
+        node: &NodeName,
+        kind: GuestKind,
+        volume: &str,
+    ) -> Result<BackupDescription, PortError> {
+        let printed = self.send_request(node, &[DESCRIBE_VERB], volume).await?;
+        (self.parse_description)(kind, &printed)
+    }
+
     async fn begin_restore_job(&self, job: &RestoreJob) -> Result<(), PortError> {
         validate_name_as_argument(&job.id)?;
-        let input = serde_json::to_string(job).map_err(|why| PortError::Refused(format!("job {}: {why}", job.id)))?;
+        let mut job = job.clone();
+        if job.guards.is_some() && !self.accepts_guard_settings(&job.node).await? {
+            job.guards = None;
+        }
+        let input = serde_json::to_string(&job).map_err(|why| PortError::Refused(format!("job {}: {why}", job.id)))?;
         self.send_request(&job.node, &[BEGIN_VERB], &input).await.map(drop)
     }
 

@@ -100,9 +100,11 @@ macro_rules! restore_modules {
     };
 }
 
-const RESTORE_MODULES: [(&str, &str); 19] = restore_modules!(
+const RESTORE_MODULES: [(&str, &str); 22] = restore_modules!(
     "Adjustments",
+    "BackupDescription",
     "Backups",
+    "Capacity",
     "Cluster",
     "Commands",
     "CopyRecords",
@@ -115,6 +117,7 @@ const RESTORE_MODULES: [(&str, &str); 19] = restore_modules!(
     "Preconditions",
     "Recovery",
     "RestoreTest",
+    "Rules",
     "RunningJob",
     "Storages",
     "System",

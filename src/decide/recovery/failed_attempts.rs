@@ -10,9 +10,9 @@ use crate::capacity::last_listed_guest;
 /// No ID of a storage, a volume or a replication job begins like this.
 const FULL_TARGET_PREFIX: &str = "@full/";
 
-/// `None` if the plan uses neither a backup nor a replica.
+/// `None` if the guest has no plan.
 pub(super) fn id_to_avoid_after_failure(restore: &GuestRestore, facts: &RecoveryFacts) -> Option<String> {
-    find_full_target_id(restore, facts).or_else(|| restore.restore_plan.backup_or_replica_id().cloned())
+    find_full_target_id(restore, facts).or_else(|| restore.restore_plan.attempt_id().map(str::to_owned))
 }
 
 /// The storage or node that had no room for the guest's restore.

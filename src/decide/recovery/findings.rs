@@ -3,7 +3,8 @@
 
 use pitlane_model::api::recovery::DataLoss;
 use pitlane_model::recovery::{
-    DataState, FindingKind, LastBackup, RecoveryFinding, ReplicaState, RestoreMethod, RestorePlan, RestoreTestResult,
+    BackupMatch, DataState, FindingKind, LastBackup, RecoveryFinding, ReplicaState, RestoreMethod, RestorePlan,
+    RestoreTestResult,
 };
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::Period;
@@ -12,6 +13,7 @@ use super::automatic_tests::{is_first_test_missed, is_test_overdue, test_rules_i
 use super::backup_jobs;
 use super::backup_schedule::{GuestBackupSchedule, OverdueBackup};
 use super::backups::{BackupChoice, BackupFlaw, why_storages_hidden};
+use super::descriptions::guessed_content_finding;
 use super::restore_planner::RestorePlanner;
 use crate::replication::{awaited_run, replica_state};
 
@@ -56,6 +58,7 @@ impl CardInputs<'_> {
             self.excluded_disk_finding(),
             self.disk_newer_than_backup_finding(),
         ];
+        all.extend(self.choice.best.map(|copy| guessed_content_finding(recovery_info, copy, facts)));
         all.extend(super::node_loss_texts::node_loss_findings(recovery_info, facts));
         // If storages are hidden from the API token, it is unknown which disks are local.
         if why_storages_hidden(&facts.cluster.privileges).is_none() {
@@ -335,27 +338,33 @@ impl CardInputs<'_> {
     }
 
     fn excluded_disk_finding(&self) -> Option<RecoveryFinding> {
-        let disk = self.planner.recovery_info.setup.disks.iter().find(|disk| !disk.backed_up)?;
-        build_finding(
-            FindingKind::DiskNotBackedUp,
-            format!("its backups lack {}", disk.key),
-            "set \"Backup\" on that disk, if its data matters",
-        )
+        let recovery_info = self.planner.recovery_info;
+        let disk = recovery_info.setup.disks.iter().find(|disk| !disk.backed_up)?;
+        let text = match recovery_info.newest_backup_with(disk) {
+            Some(_) => format!("a backup has {}, but its next backups will lack it", disk.key),
+            None => format!("its backups lack {}", disk.key),
+        };
+        build_finding(FindingKind::DiskNotBackedUp, text, "set \"Backup\" on that disk, if its data matters")
     }
 
     fn disk_newer_than_backup_finding(&self) -> Option<RecoveryFinding> {
         let recovery_info = self.planner.recovery_info;
-        let data = DataState::AsOf(self.choice.best?.backup.at);
-        let disk = recovery_info
-            .setup
-            .disks
-            .iter()
-            .find(|disk| disk.backed_up && !recovery_info.is_disk_in_backup(disk, data))?;
-        build_finding(
-            FindingKind::DiskNotBackedUp,
-            format!("its backup is older than its disk {}", disk.key),
-            "back it up now",
-        )
+        let copy = self.choice.best?;
+        let backup = recovery_info.content_of_listed_backup(copy);
+        let mut clauses = Vec::new();
+        for disk in recovery_info.setup.disks.iter().filter(|disk| disk.backed_up) {
+            match recovery_info.find_disk_in_backup(disk, &backup, DataState::AsOf(copy.backup.at)) {
+                None => clauses.push(format!("its backup is older than its disk {}", disk.key)),
+                Some((_, BackupMatch::Changed)) => {
+                    clauses.push(format!("its {} was moved, enlarged or replaced after its backup", disk.key));
+                }
+                Some(_) => {}
+            }
+        }
+        if clauses.is_empty() {
+            return None;
+        }
+        build_finding(FindingKind::DiskNotBackedUp, clauses.join("; "), "back it up now")
     }
 
     fn ha_local_disk_finding(&self) -> Option<RecoveryFinding> {

@@ -74,12 +74,12 @@ pub(crate) fn apply_recovery_request<'a>(
         }
         RecoveryRequest::Failback { node, guests } => {
             let outage = find_newest_open_outage(request.outages, node)?;
-            failback::automatic::order_failback(outage, guests, operator, facts, request.out).map(|()| outage.case)
+            failback::orders::order_failback(outage, guests, operator, facts, request.out).map(|()| outage.case)
         }
         RecoveryRequest::Stop { node } => {
             let outage = find_newest_open_outage(request.outages, node)?;
             if outage.failback.is_running() {
-                return failback::automatic::stop_failback(outage, operator, facts, request.out).map(|()| outage.case);
+                return failback::orders::stop_failback(outage, operator, facts, request.out).map(|()| outage.case);
             }
             let at = request.index_of_open_outage(node)?;
             execution::requests::withdraw_approval_of_queued_guests(
@@ -347,13 +347,10 @@ impl RecoveryRequestHandler<'_> {
                     ));
                 }
                 let avoided = id_to_avoid_after_failure(restore, self.facts).ok_or_else(|| {
-                    format!(
-                        "the recovery of {guest} uses no replica or backup; if its disks are lost: pitlane \
-                             recovery begin {} --storage NAME",
-                        outage.node
-                    )
+                    format!("guest {guest} has no plan that could have failed; see pitlane recovery {}", outage.node)
                 })?;
                 restore.failed.push(avoided);
+                super::changed_disks::adopt_moved_file(restore, self.facts);
                 restore.folder = row.filter(|_| !is_cleared_away).map_or(&restore.folder, |row| &row.node).clone();
                 restore.progress = RestoreProgress::Waiting;
                 restore.reset_restore_plan();

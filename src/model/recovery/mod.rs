@@ -4,6 +4,7 @@
 mod backup_choice;
 mod backup_description;
 mod card;
+pub mod config_patterns;
 mod execution;
 mod execution_event;
 mod failback;
@@ -23,27 +24,29 @@ mod restore_job;
 mod restore_plan;
 mod restore_progress;
 mod restore_step;
+mod step_guard;
 mod stored_outage;
 mod takeover;
 mod test_events;
 mod test_ledger;
 mod test_result;
 mod vendor;
+mod volume_fate;
 
 pub use backup_choice::{
     AUTOMATIC_BACKUP_CHOICE, BackupRejection, BackupRejectionCause, BackupRejections, OperatorBackupChoice,
 };
-pub use backup_description::{BackupContent, BackupDescription};
+pub use backup_description::{BackupContent, BackupDescription, DescriptionFailure};
 pub use card::{FoundBackup, LastBackup, RecoverabilityCard, ReplicaState, ReplicaSummary, RestoreTime};
 pub use execution::{
     AutomaticRecoveryStage, GuestExecution, JobFailure, JobPurpose, JobRun, OutageExecution, ParkedConfig,
     RecoveryApproval,
 };
 pub use execution_event::ExecutionEvent;
-pub use failback::{Failback, FailbackEvent, FailbackMigration, FailbackOrder};
+pub use failback::{Failback, FailbackEvent, FailbackMigration, FailbackOrder, FailbackRequests};
 pub use finding::{CardColour, CardCounts, FindingKind, ReadinessCounts, RecoveryFinding};
 pub use guard_settings::{GuardSettings, MovableDisks};
-pub use history::{GuestHistory, KnownGuest};
+pub use history::{GuestHistory, KnownGuest, VolumeOrigin};
 pub use losses::{LostDisk, RecoveryLosses};
 pub use outage::{GuestOutcome, GuestRestore, Outage, RefutedEvidence, RestoreResult};
 pub use outage_states::{NodeAvailability, OutageResponse};
@@ -61,8 +64,10 @@ pub use restore_job::{
 pub use restore_plan::{DataState, RestoreMethod, RestorePlan, StartDoubt};
 pub use restore_progress::RestoreProgress;
 pub use restore_step::{BackupSearch, DiskEntry, MigrationMode, RestoreStep};
+pub use step_guard::StepGuard;
 pub use takeover::{GuestTakeover, SignsOfLife};
 pub use test_events::{RestoreTestChange, RestoreTestEvent};
 pub use test_ledger::{CopyMaker, CopyRemoval, Postponement, RestoreTestLedger, SpentTest, TestCopy, TestCopyPhase};
 pub use test_result::{AutomaticTestDetails, PastRestoreTest, RestoreTest, RestoreTestResult};
 pub use vendor::{VendorCase, VendorEntry};
+pub use volume_fate::{BackupMatch, VolumeFate};

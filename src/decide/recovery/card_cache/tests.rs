@@ -7,7 +7,9 @@ use pitlane_model::observed::{
     AffinityKind, BackupJob, ClusterSnapshot, CorosyncVotes, GuestBackup, GuestDisk, HaRules, HaScheduler, JobGuests,
     NodeCapacity, NodeStatus, ReplicationJob, ResourceAffinity, ResourceMapping, StorageDefinition, StorageStatus,
 };
-use pitlane_model::recovery::{BackupCopy, FindingKind, GuestRecoveryInfo, RecoveryCatalog, RestoreTest};
+use pitlane_model::recovery::{
+    BackupCopy, BackupDescription, FindingKind, GuestRecoveryInfo, RecoveryCatalog, RestoreTest,
+};
 use pitlane_model::rules::Rules;
 use pitlane_model::rules::recovery::DeclaredRate;
 use pitlane_model::seen::Seen;
@@ -47,6 +49,10 @@ pub(super) fn backed_up_guest(id: u32, node: &NodeName, storage: &str) -> GuestR
     guest.setup.disks.push(disk_on(storage, "scsi0", 10));
     let at = secs_after_noon(NOW - 3600);
     let volume = format!("pbs:backup/vm/{id}/last");
+    guest.descriptions.insert(
+        volume.clone(),
+        BackupDescription { name: guest.name.clone(), memory: guest.memory, setup: guest.setup.clone() },
+    );
     let backup = GuestBackup { guest: guest.guest, at, bytes: GIB, verified: None, volume, key: None, notes: None };
     guest.backups.push(BackupCopy { store: "pbs".to_owned(), backup });
     guest
@@ -181,6 +187,10 @@ fn the_listed_size_counts_for_a_backup_that_has_not_been_read() {
 fn random_guest(id: u32, node_count: u32, rng: &mut StdRng) -> GuestRecoveryInfo {
     let storage = |rng: &mut StdRng| DISK_STORAGES[rng.random_range(0..DISK_STORAGES.len())].0;
     let mut guest = backed_up_guest(id, &node_name(rng.random_range(1..=node_count)), storage(rng));
+    // A guess follows the random settings below, while a description differs from them.
+    if !id.is_multiple_of(4) {
+        guest.descriptions.clear();
+    }
     guest.memory = rng.random_range(1..=16) * GIB;
     guest.ha = rng.random_bool(0.3);
     guest.runs = rng.random_bool(0.9);

@@ -9,7 +9,7 @@ use pitlane_model::api::recovery::{
 };
 use pitlane_model::ids::NodeName;
 use pitlane_model::recovery::{
-    DataState, GuestRestore, JobFailure, JobPurpose, JobRun, Outage, RestoreResult, RestoreStep,
+    DataState, GuestRestore, JobFailure, JobPurpose, JobRun, Outage, RestoreMethod, RestoreResult, RestoreStep,
 };
 use pitlane_model::text::words::{capitalize_first, format_count, format_list};
 use pitlane_model::time::{Period, age_at};
@@ -275,14 +275,16 @@ fn describe_run(run: &JobRun, hold: Option<Wait>, facts: &RecoveryFacts) -> Gues
 
 /// Whether the guest would be planned with another backup or replica if its present one were marked as failed.
 pub(super) fn has_next_copy(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> bool {
-    let Some(present) = restore.restore_plan.backup_or_replica_id() else { return false };
-    if find_full_target_id(restore, facts).is_some() {
+    let Some(present) = restore.restore_plan.attempt_id() else { return false };
+    let has_outside_cause = restore.execution.failure.as_ref().is_some_and(|failure| failure.outside_cause.is_some());
+    let are_own_disks_sound = restore.restore_plan.way == RestoreMethod::Move && has_outside_cause;
+    if are_own_disks_sound || find_full_target_id(restore, facts).is_some() {
         return false;
     }
     let mut without = restore.clone();
-    without.failed.push(present.clone());
+    without.failed.push(present.to_owned());
     let loss = facts.loss_in_outage(outage);
     let capacity = RecoveryCapacity::new(facts);
     let next = find_restore_plan(&without, &loss, outage.since, outage.is_node_offline(), &capacity, facts);
-    next.backup_or_replica_id().is_some_and(|next| !without.failed.contains(next))
+    next.attempt_id().is_some_and(|next| without.failed.iter().all(|failed| failed != next))
 }
