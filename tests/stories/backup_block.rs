@@ -13,6 +13,7 @@ const SETTING: &str =
     "nodes 3\nbegins 2026-01-05T08:00:00Z\nrecovery\nvm 101 on pve2 disk 8\nmade 101 12h\nct 102 on pve2 disk 8\n";
 const NODE_DEATH_EVENTS: &str = "at 1m dies pve2\nat 3m recovery off pve2 X\nuntil 4m";
 const CANNOT_LIST_BACKUPS: &str = "lacks VM.Backup\n";
+const VERIFICATIONS: &str = r#"[{"volid":"pbs:backup/vm/101/2026-01-05T03:00:00Z","verification":{"state":"failed"}}]"#;
 const OWN_CONFIG: &str = "name: shop\nsmbios1: uuid=00000065-0000-4000-8000-000000000000";
 const OTHER_GUEST_CONFIG: &str = "name: payroll\nsmbios1: uuid=9f553843-0ff2-4693-96c8-770d97ac9457";
 
@@ -37,6 +38,7 @@ async fn run_backup_search(setting: &str, guest: u32, backups: &[(&str, u64, &st
     }
     let shell = format!(
         "pvesm() {{ if [ $1 = list ]; then echo 'Volid Format Type Size VMID\n{rows}'; else case $2 in {configurations} esac; fi; }}\n\
+         pvesh() {{ echo '{VERIFICATIONS}'; }}\n\
          set -e; trap 'echo \"STOPPED at: $BASH_COMMAND\"' ERR\n{}\necho \"takes $backup\"",
         search.join("\n")
     );
@@ -51,6 +53,7 @@ async fn without_a_list_the_block_shows_and_takes_the_guests_own_newest_finished
         ("vm/101/2026-01-04T21:00:00Z", 8 << 30, OWN_CONFIG),
         ("vm/101/2026-01-05T01:00:00Z", 8 << 30, OWN_CONFIG),
         ("vm/101/2026-01-05T02:00:00Z", 8 << 30, OTHER_GUEST_CONFIG),
+        ("vm/101/2026-01-05T03:00:00Z", 8 << 30, OWN_CONFIG),
         ("vm/101/2026-01-05T07:00:00Z", 1, OWN_CONFIG),
     ];
     let own = "pbs:backup/vm/101/2026-01-05T01:00:00Z";

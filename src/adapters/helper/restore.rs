@@ -5,7 +5,7 @@ use async_trait::async_trait;
 use pitlane_model::api::call_catalog::{CallEffect, ExternalCall, ExternalSystem};
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::GuestKind;
-use pitlane_model::recovery::{BackupDescription, NodeRestoreJobs, RestoreJob};
+use pitlane_model::recovery::{BackupDescription, NodeRestoreJobs, RestoreJob, RestoreStep};
 use pitlane_model::seen::PortError;
 use pitlane_ports::RestorePort;
 use serde::Deserialize;
@@ -118,6 +118,11 @@ impl RestorePort for SshRestoreScript {
         let mut job = job.clone();
         if job.guards.is_some() && !self.accepts_guard_settings(&job.node).await? {
             job.guards = None;
+            for step in &mut job.steps {
+                if let RestoreStep::FindBackup(search) = step {
+                    search.avoided.clear();
+                }
+            }
         }
         let input = serde_json::to_string(&job).map_err(|why| PortError::Refused(format!("job {}: {why}", job.id)))?;
         self.send_request(&job.node, &[BEGIN_VERB], &input).await.map(drop)

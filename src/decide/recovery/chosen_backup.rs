@@ -11,7 +11,7 @@ use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::time::{Period, age_at};
 
-use super::backups::{BackupChoice, BackupFlaw};
+use super::backups::{BackupChoice, BackupFlaw, LostResources};
 use super::facts::RecoveryFacts;
 use super::outages::record_outage_event;
 use super::restore_planner::RestorePlanner;
@@ -71,11 +71,17 @@ fn why_no_backup_may_be_chosen(restore: &GuestRestore, outage: &Outage, facts: &
         Some("its recovery has begun or ended; to give that attempt up: pitlane recovery failed GUEST --reason WHY")
     } else if restore.restore_plan.way == RestoreMethod::Ha {
         Some("HA starts it")
-    } else if facts.lost_disks(&restore.recovery_info, &facts.loss_in_outage(outage)).is_empty() {
-        Some("none of its disks is known to be lost; if one is: pitlane recovery begin NODE --storage NAME")
+    } else if !has_unusable_disks(restore, &facts.loss_in_outage(outage), facts) {
+        Some("none of its disks is known to be lost; if one is: pitlane recovery failed GUEST --reason WHY")
     } else {
         None
     }
+}
+
+/// Whether a disk is lost, or an operator has given up the start from the guest's own disks.
+pub(super) fn has_unusable_disks(restore: &GuestRestore, loss: &LostResources, facts: &RecoveryFacts) -> bool {
+    !facts.lost_disks(&restore.recovery_info, loss).is_empty()
+        || restore.failed.iter().any(|id| id == RestorePlan::OWN_DISKS_ID)
 }
 
 fn rank_backups<'r>(restore: &'r GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> BackupChoice<'r> {
@@ -114,7 +120,12 @@ pub(super) fn plan_chosen_restore(choice: &OperatorBackupChoice, planner: &Resto
     if matches!(flaw, Some(BackupFlaw::OtherIdentity(_))) && !choice.accepts_other_identity {
         return None;
     }
-    let mut plan = planner.plan_restore_from(&copy.store, Some(&choice.volume), DataState::AsOf(copy.backup.at));
+    let data = DataState::AsOf(copy.backup.at);
+    let mut plan = planner.plan_restore_from(&copy.store, Some(&choice.volume), data);
+    if plan.target.is_none() {
+        // An operator may have made room on a target that was full in an earlier attempt.
+        plan = RestorePlanner { failed: &[], ..*planner }.plan_restore_from(&copy.store, Some(&choice.volume), data);
+    }
     plan.notes.extend(flaw.as_ref().map(|flaw| format!("the chosen backup is used although {flaw}")));
     Some(plan)
 }

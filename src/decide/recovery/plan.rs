@@ -9,7 +9,7 @@ use pitlane_model::time::Time;
 
 use super::backups::LostResources;
 use super::capacity::RecoveryCapacity;
-use super::chosen_backup::plan_chosen_restore;
+use super::chosen_backup::{has_unusable_disks, plan_chosen_restore};
 use super::execution::approved_plan_if_still_good;
 use super::facts::RecoveryFacts;
 use super::failed_attempts::is_full_target_id;
@@ -81,7 +81,7 @@ pub(super) fn find_restore_plan(
     // The outage may have changed since the choice, so that the guest needs no backup.
     if let Some(choice) = &restore.chosen_backup
         && best.way != RestoreMethod::Ha
-        && !facts.lost_disks(&restore.recovery_info, loss).is_empty()
+        && has_unusable_disks(restore, loss, facts)
         && let Some(chosen) = plan_chosen_restore(choice, &planner)
     {
         return chosen;

@@ -6,7 +6,9 @@
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{Guest, GuestKind};
-use pitlane_model::recovery::{BackupSearch, GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod, RestoreStep};
+use pitlane_model::recovery::{
+    BackupSearch, GuestRecoveryInfo, GuestRestore, KnownGuest, Outage, RestoreMethod, RestoreStep,
+};
 use pitlane_model::time::Time;
 
 use super::adjustments;
@@ -93,7 +95,7 @@ pub(crate) fn restore_test_steps(
     agent_seconds: u64,
 ) -> Vec<RestoreStep> {
     let mut all = vec![
-        find_backup(recovery_info, backup_storage, volume),
+        RestoreStep::FindBackup(backup_search(recovery_info, backup_storage, volume)),
         RestoreStep::RestoreCopy { storage: scratch_storage.to_owned() },
         RestoreStep::IsolateCopy,
     ];
@@ -147,7 +149,9 @@ fn assert_lost_disks_unchanged(restore: &GuestRestore, outage: &Outage, facts: &
 
 fn check_backup_or_replica(restore: &GuestRestore, facts: &RecoveryFacts) -> Option<RestoreStep> {
     match &restore.restore_plan.way {
-        RestoreMethod::Restore { from, volume, .. } => Some(find_backup(&restore.recovery_info, from, volume.as_ref())),
+        RestoreMethod::Restore { from, volume, .. } => {
+            Some(find_backup_to_recover(restore, from, volume.as_ref(), facts))
+        }
         RestoreMethod::Replica { job } => {
             let datasets = replicated_datasets(restore, facts);
             (!datasets.is_empty()).then(|| RestoreStep::AssertReplicaConsistent { job: job.clone(), datasets })
@@ -170,14 +174,32 @@ fn replicated_datasets(restore: &GuestRestore, facts: &RecoveryFacts) -> Vec<Str
         .collect()
 }
 
-fn find_backup(recovery_info: &GuestRecoveryInfo, storage: &str, volume: Option<&String>) -> RestoreStep {
-    let identifiers = recovery_info.setup.identity.uuid_or_macs().into_iter().chain(&recovery_info.history.former_macs);
-    RestoreStep::FindBackup(BackupSearch {
+fn find_backup_to_recover(
+    restore: &GuestRestore,
+    storage: &str,
+    volume: Option<&String>,
+    facts: &RecoveryFacts,
+) -> RestoreStep {
+    let info = &restore.recovery_info;
+    let mut search = backup_search(info, storage, volume);
+    if restore.followed_backup_choice().is_some_and(|choice| choice.accepts_other_identity) {
+        search.identifiers.clear();
+    }
+    if volume.is_none() {
+        let rejections = facts.view.state.test_ledger.rejected_backups.of_guest(info.guest, info.created_at);
+        search.avoided = rejections.map(|rejection| rejection.volume.clone()).collect();
+    }
+    RestoreStep::FindBackup(search)
+}
+
+fn backup_search(recovery_info: &GuestRecoveryInfo, storage: &str, volume: Option<&String>) -> BackupSearch {
+    BackupSearch {
         storage: storage.to_owned(),
         volume: volume.cloned(),
-        identifiers: identifiers.cloned().collect(),
+        identifiers: KnownGuest::from(recovery_info).backup_identifiers(),
         not_before: earliest_backup_time(recovery_info),
-    })
+        avoided: Vec::new(),
+    }
 }
 
 /// The earliest time at which a backup can belong to this guest. This is the time at which pitlane saw the guest

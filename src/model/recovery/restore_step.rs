@@ -127,12 +127,16 @@ pub enum RestoreStep {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct BackupSearch {
     pub storage: String,
-    /// `None` takes the newest finished backup that meets the other conditions.
+    /// `None` takes the newest finished backup that has not failed verification and meets the other conditions.
     pub volume: Option<String>,
     /// The backup's configuration must contain one of these UUIDs or MAC addresses, in any case. Empty: no check.
     pub identifiers: Vec<String>,
     /// Applies only if `volume` is `None`.
     pub not_before: Option<Time>,
+    /// The backups that have failed a restore test, and are taken only if no other fits. Applies only if `volume` is
+    /// `None`. The adapter leaves this out for a script that does not know it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub avoided: Vec<String>,
 }
 
 /// A line of a guest's configuration: `key: volume,options`.

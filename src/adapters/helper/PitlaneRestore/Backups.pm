@@ -27,9 +27,14 @@ sub find_backup($job, $search) {
         my $earliest = timegm_modern(reverse(@time), $day, $month - 1, $year);
         @candidates = grep { ($_->{ctime} // 0) >= $earliest } @candidates;
     }
+    @candidates = grep { ($_->{verification}{state} // '') ne 'failed' } @candidates if !defined $search->{volume};
+    my %is_avoided = map { $_ => 1 } @{ $search->{avoided} // [] };
+    my @newest_first = sort { ($b->{ctime} // 0) <=> ($a->{ctime} // 0) } @candidates;
+    my @preferred = grep { !$is_avoided{ $_->{volid} } } @newest_first;
+    my @avoided = grep { $is_avoided{ $_->{volid} } } @newest_first;
     my $problem = "storage $storage does not list " . ($search->{volume} // 'a finished backup') . " for guest $job->{guest}";
     my ($unreadable, $why_unreadable);
-    for my $backup (sort { ($b->{ctime} // 0) <=> ($a->{ctime} // 0) } @candidates) {
+    for my $backup (@preferred, @avoided) {
         $job->assert_not_stopped;
         my $text = eval { query_command(qw(pvesm extractconfig), $backup->{volid}) };
         if (defined $text && has_identifier($text, $search->{identifiers})) {
@@ -37,6 +42,7 @@ sub find_backup($job, $search) {
             log_line("Backup: $backup->{volid}");
             return $job->update_status(backup => $backup->{volid}, backup_bytes => $backup->{size});
         }
+        # pitlane recognises the words "is the backup of another guest".
         $problem = defined $text ? "$backup->{volid} is the backup of another guest that had the ID $job->{guest}"
             : "the configuration in $backup->{volid} cannot be read: " . describe_error($@);
         log_line($problem);

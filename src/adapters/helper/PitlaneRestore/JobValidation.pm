@@ -36,7 +36,7 @@ my $guard_settings = object_with(
 my %SHARED_STEPS = (
     'find-backup' => {
         storage => $storage, volume => null_or($volume), not_before => null_or(text_matching($TIME)),
-        identifiers => list_of(text_matching(qr/[0-9A-Fa-f][0-9A-Fa-f:-]{11,63}/)),
+        identifiers => list_of(text_matching(qr/[0-9A-Fa-f][0-9A-Fa-f:-]{11,63}/)), avoided => null_or(list_of($volume)),
     },
     'eject-images' => { kept => list_of($volume) },
 );

@@ -26,7 +26,13 @@ const COPY: GuestId = GuestId(990_000);
 const JOB: &str = "test-990000-1";
 
 fn sent_copy(maker: CopyMaker) -> TestCopy {
-    let search = BackupSearch { storage: "pbs".into(), volume: None, identifiers: Vec::new(), not_before: None };
+    let search = BackupSearch {
+        storage: "pbs".into(),
+        volume: None,
+        identifiers: Vec::new(),
+        not_before: None,
+        avoided: Vec::new(),
+    };
     let steps = vec![
         RestoreStep::FindBackup(search),
         RestoreStep::RestoreCopy { storage: "scratch".into() },

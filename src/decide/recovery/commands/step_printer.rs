@@ -47,7 +47,7 @@ impl<'a> StepPrinter<'a> {
                     quote_for_shell(volume)
                 )]
             }
-            RestoreStep::FindBackup(search) => commands_to_find_backup(recovery_info, search),
+            RestoreStep::FindBackup(search) => commands_to_find_backup(recovery_info, search, self.node),
             RestoreStep::AssertReplicaConsistent { job, datasets } => compare_replica_snapshots(job, datasets),
             RestoreStep::Stop { node } => vec![format!("pvesh create {}/stop || true", status(node))],
             RestoreStep::AssertStopped { node } => {

@@ -117,15 +117,15 @@ fn find_used_backups<'g>(
     let choose = |loss: &LostResources, failed: &[String]| -> Vec<String> {
         let planner = RestorePlanner { recovery_info: guest, loss, at: facts.view.now, failed, capacity, facts };
         let choice = planner.choose_backup();
-        let doubtful = choice
-            .passed_over
-            .iter()
-            .filter(|(_, flaw)| matches!(flaw, BackupFlaw::Doubtful(_) | BackupFlaw::Foreign(_)));
+        let doubtful = choice.passed_over.iter().filter(|(_, flaw)| {
+            matches!(flaw, BackupFlaw::Doubtful(_) | BackupFlaw::Foreign(_) | BackupFlaw::OtherIdentity(_))
+        });
         doubtful.map(|(copy, _)| *copy).chain(choice.best).map(|copy| copy.backup.volume.clone()).collect()
     };
     let mut volumes = BTreeSet::<String>::new();
     if let Some((outage, restore)) = restore {
         volumes.extend(planned_volume(restore).cloned());
+        volumes.extend(restore.chosen_backup.as_ref().map(|choice| choice.volume.clone()));
         volumes.extend(choose(&facts.loss_in_outage(outage), &restore.failed));
     }
     if !guest.template {

@@ -31,7 +31,13 @@ fn job_on_pve1(id: &str, guest: GuestId, steps: Vec<RestoreStep>) -> RestoreJob 
 
 fn find_newest_backup() -> RestoreStep {
     let storage = "pbs".to_owned();
-    RestoreStep::FindBackup(BackupSearch { storage, volume: None, identifiers: Vec::new(), not_before: None })
+    RestoreStep::FindBackup(BackupSearch {
+        storage,
+        volume: None,
+        identifiers: Vec::new(),
+        not_before: None,
+        avoided: Vec::new(),
+    })
 }
 
 fn restore_test_job() -> RestoreJob {

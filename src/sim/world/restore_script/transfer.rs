@@ -59,16 +59,23 @@ impl SimCluster {
         }
         let is_wanted = |backup: &GuestBackup| match &search.volume {
             Some(volume) => &backup.volume == volume,
-            None => backup.bytes != UNFINISHED_BYTES && search.not_before.is_none_or(|earliest| backup.at >= earliest),
+            None => {
+                backup.bytes != UNFINISHED_BYTES
+                    && backup.verified != Some(false)
+                    && search.not_before.is_none_or(|earliest| backup.at >= earliest)
+            }
         };
-        let listed = self.all_backups_on(storage, &job.request.node).into_iter();
+        let mut listed = self.all_backups_on(storage, &job.request.node);
+        listed.retain(|backup| backup.guest == id && is_wanted(backup));
+        let reason = match listed.first() {
+            Some(other) => format!("{} is the backup of another guest that had the ID {id}", other.volume),
+            None => format!("{storage} has no such backup of guest {id}"),
+        };
         let found = listed
-            .filter(|backup| backup.guest == id && is_wanted(backup) && self.has_identifier(backup, search))
-            .max_by_key(|backup| backup.at)
-            .ok_or_else(|| StepFailure {
-                refusal: Some(RestoreRefusal::BackupUnusable),
-                reason: format!("{storage} has no such backup of guest {id}"),
-            })?;
+            .into_iter()
+            .filter(|backup| self.has_identifier(backup, search))
+            .max_by_key(|backup| (!search.avoided.contains(&backup.volume), backup.at))
+            .ok_or(StepFailure { refusal: Some(RestoreRefusal::BackupUnusable), reason })?;
         let defect = if found.key.is_some() {
             Some((0, "missing key".to_owned()))
         } else if found.verified == Some(false) || found.bytes == UNFINISHED_BYTES {
