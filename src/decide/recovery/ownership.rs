@@ -31,7 +31,15 @@ pub(crate) struct BackupOwner {
     /// The total size of the disks included in backups; `None` if unknown.
     pub bytes: Option<u64>,
     /// For each backup that has been read, by volume ID.
-    identities: BTreeMap<String, IdentityMatch>,
+    described: BTreeMap<String, DescribedGuest>,
+}
+
+/// The guest in a backup that has been read.
+struct DescribedGuest {
+    identity: IdentityMatch,
+    name: String,
+    /// As in [`BackupOwner::bytes`].
+    bytes: Option<u64>,
 }
 
 /// How the guest in a backup's description compares with today's.
@@ -64,15 +72,18 @@ impl IdentityMatch {
 }
 
 impl BackupOwner {
-    /// With `has_devices` the backup size counts as unknown: a device may be a physical disk of the node, which backups
-    /// include and whose size is not known.
     pub(crate) fn new(guest: KnownGuest, bytes: u64, has_devices: bool) -> Self {
-        Self { guest, bytes: Some(bytes).filter(|bytes| *bytes > 0 && !has_devices), identities: BTreeMap::new() }
+        Self { guest, bytes: comparable_size(bytes, has_devices), described: BTreeMap::new() }
     }
 
     pub(crate) fn with_descriptions(mut self, descriptions: &BTreeMap<String, BackupDescription>) -> Self {
         for (volume, description) in descriptions {
-            self.identities.insert(volume.clone(), IdentityMatch::new(&self.guest, description));
+            let guest = DescribedGuest {
+                identity: IdentityMatch::new(&self.guest, description),
+                name: description.name.clone(),
+                bytes: comparable_size(description.setup.backup_bytes(), !description.setup.devices.is_empty()),
+            };
+            self.described.insert(volume.clone(), guest);
         }
         self
     }
@@ -83,7 +94,7 @@ impl BackupOwner {
     }
 
     pub(crate) fn is_backup_described(&self, backup: &GuestBackup) -> bool {
-        self.identities.contains_key(&backup.volume)
+        self.described.contains_key(&backup.volume)
     }
 
     /// Whether a backup that counts as another guest's may be this guest's from before its UUID or MAC address changed.
@@ -92,8 +103,8 @@ impl BackupOwner {
         if self.why_backup_cannot_be_own(backup).is_some() {
             return false;
         }
-        match self.identities.get(&backup.volume) {
-            Some(identity) => matches!(identity, IdentityMatch::Same | IdentityMatch::Changed),
+        match self.described.get(&backup.volume) {
+            Some(described) => matches!(described.identity, IdentityMatch::Same | IdentityMatch::Changed),
             None => {
                 let named = self.subject_of_notes(backup, store);
                 let has_name_of_predecessor = self.guest.history.predecessor.as_ref() == Some(&self.guest.name);
@@ -107,7 +118,7 @@ impl BackupOwner {
         if let Some(why) = self.why_backup_cannot_be_own(backup) {
             return BackupOwnership::Foreign(why);
         }
-        let identity = self.identities.get(&backup.volume).copied();
+        let identity = self.described.get(&backup.volume).map(|described| described.identity);
         if matches!(identity, Some(IdentityMatch::Changed | IdentityMatch::Different)) {
             let identifier = if guest.identity.uuid.is_some() { "UUID" } else { "MAC address" };
             return BackupOwnership::Foreign(format!("the configuration in it has another {identifier}"));
@@ -120,10 +131,8 @@ impl BackupOwner {
             BackupOwnership::Doubtful(why) => doubts.push(why),
             foreign @ BackupOwnership::Foreign(_) => return foreign,
         }
-        if identity != Some(IdentityMatch::Same) {
-            doubts.extend((named == NotesSubject::AnotherGuest).then(|| format!("its notes say \"{notes}\"")));
-            doubts.extend(self.describe_excess_size(backup));
-        }
+        doubts.extend((named == NotesSubject::AnotherGuest).then(|| format!("its notes say \"{notes}\"")));
+        doubts.extend(self.describe_excess_size(backup));
         if guest.history.macs_changed_at.is_some_and(|at| backup.at < at) {
             doubts.push("the container had another MAC address then".to_owned());
         }
@@ -145,7 +154,16 @@ impl BackupOwner {
     fn subject_of_notes(&self, backup: &GuestBackup, store: Option<&StorageDefinition>) -> NotesSubject {
         let notes = backup.notes.as_deref().unwrap_or_default();
         let none = BTreeSet::new();
-        guest_named_in_notes(notes, &self.known_names(), store.map_or(&none, |store| &store.notes_templates))
+        let mut names = self.known_names();
+        names.extend(
+            self.find_earlier_state(backup).map(|earlier| earlier.name.as_str()).filter(|name| !name.is_empty()),
+        );
+        guest_named_in_notes(notes, &names, store.map_or(&none, |store| &store.notes_templates))
+    }
+
+    /// This guest as the backup describes it. The backup's notes and size are compared with that state.
+    fn find_earlier_state(&self, backup: &GuestBackup) -> Option<&DescribedGuest> {
+        self.described.get(&backup.volume).filter(|described| described.identity == IdentityMatch::Same)
     }
 
     fn known_names(&self) -> Vec<&str> {
@@ -174,7 +192,7 @@ impl BackupOwner {
     /// Describes a backup that is too large for this guest. A smaller one proves nothing, because archives are
     /// compressed and disks grow. A somewhat larger one may include a disk that was removed since.
     fn describe_excess_size(&self, backup: &GuestBackup) -> Option<String> {
-        let bytes = self.bytes?;
+        let bytes = self.find_earlier_state(backup).map_or(self.bytes, |earlier| earlier.bytes)?;
         let largest = match self.guest.kind {
             GuestKind::Qemu => bytes.saturating_add(bytes / 3 * 2),
             GuestKind::Lxc => bytes.saturating_mul(MAX_COMPRESSION_RATIO),
@@ -182,6 +200,12 @@ impl BackupOwner {
         (backup.bytes > largest.saturating_add(OVERHEAD_BYTES))
             .then(|| format!("it holds {} for {} of disks", format_size(backup.bytes), format_size(bytes)))
     }
+}
+
+/// With `has_devices` the backup size counts as unknown: a device may be a physical disk of the node, which backups
+/// include and whose size is not known.
+fn comparable_size(bytes: u64, has_devices: bool) -> Option<u64> {
+    (bytes > 0 && !has_devices).then_some(bytes)
 }
 
 #[cfg(test)]

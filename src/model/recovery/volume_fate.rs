@@ -84,12 +84,21 @@ impl GuestRecoveryInfo {
             None => {}
         }
         if let Some(held) = backup.held_disks().find(|held| held.volume == disk.volume) {
-            let found = if disk.has_size_of(held) { BackupMatch::Certain } else { BackupMatch::Changed };
+            let is_certain = disk.has_size_of(held) && !self.may_be_of_predecessor(backup, data);
+            let found = if is_certain { BackupMatch::Certain } else { BackupMatch::Changed };
             return disk.may_have_grown_from(held).then_some((held, found));
         }
         let held = under_key?;
         let is_another_disk = self.setup.has_disk_with(&held.volume) || backup.setup.has_disk_with(&disk.volume);
         (!is_another_disk && disk.may_be_moved_from(held)).then_some((held, BackupMatch::Changed))
+    }
+
+    /// An operator may choose such a backup. An earlier guest with the same ID had the same volume names.
+    fn may_be_of_predecessor(&self, backup: &BackupContent<'_>, data: DataState) -> bool {
+        let is_older_than_guest =
+            matches!(data, DataState::AsOf(backup_at) if Some(backup_at) < self.history.absent_at);
+        self.setup.identity.is_same_guest(&backup.setup.identity) == Some(false)
+            || (is_older_than_guest && self.history.predecessor.is_some())
     }
 
     fn fate_in_restore(

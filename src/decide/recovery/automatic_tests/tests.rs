@@ -144,6 +144,15 @@ fn a_backup_that_is_listed_and_cannot_be_read_fails_its_test() {
 }
 
 #[test]
+fn the_released_script_tells_another_guests_backup_from_a_pruned_one() {
+    let mut status = job_status(RestoreJobState::Failed, 0, Some(RestoreRefusal::BackupUnusable));
+    status.reason = Some("pbs:backup/vm/101/1 is the backup of another guest that had the ID 101".into());
+    assert_eq!(status.backup_of_other_guest(), Some("pbs:backup/vm/101/1"));
+    status.reason = Some("storage pbs does not list pbs:backup/vm/101/1 for guest 101".into());
+    assert_eq!(status.backup_of_other_guest(), None);
+}
+
+#[test]
 fn the_copy_is_hidden_whichever_reading_is_newer_and_a_stranger_is_not() {
     use CopyMaker::{Script, Stranger, Unconfirmed};
     use RestoreJobState::{Failed, Running, Succeeded};
