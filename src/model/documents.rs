@@ -8,7 +8,7 @@ use crate::api::conversation::{ConversationView, StoredPhoto};
 use crate::api::customers::{CustomerData, CustomerLedger, CustomerLedgerRow, LetterPreview, RecordedAnswer};
 use crate::api::hardware::HardwareReport;
 use crate::api::patches::PatchReport;
-use crate::api::recovery::{MonthlyRecoveryReport, RecoveryView, RestoreTestPlan};
+use crate::api::recovery::{BackupOption, MonthlyRecoveryReport, RecoveryView, RestoreTestPlan};
 use crate::api::rounds::{RoundView, ScheduleView};
 use crate::api::status_page::StatusPageView;
 use crate::api::views::{
@@ -129,4 +129,13 @@ impl_to_json!(CaseListEntry, ClusterSummary, JournalLine, NodeSummary, OwedView,
 impl_to_json!(ScheduleView);
 
 // Types that are only printed as JSON and never read back.
-impl_to_json!(CustomerLedgerRow, ExternalCall, JournalEvent, Policy, RestoreTestPlan, TurnDecision, Verdict);
+impl_to_json!(
+    BackupOption,
+    CustomerLedgerRow,
+    ExternalCall,
+    JournalEvent,
+    Policy,
+    RestoreTestPlan,
+    TurnDecision,
+    Verdict
+);

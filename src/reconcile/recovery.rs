@@ -184,6 +184,7 @@ fn guest_list_hash(cluster: &ClusterSnapshot, state: &StoredState) -> u64 {
             .hash(&mut hasher);
     }
     state.trials.iter().map(|trial| trial.at).max().hash(&mut hasher);
+    state.test_ledger.rejected_backups.hash(&mut hasher);
     hasher.finish()
 }
 

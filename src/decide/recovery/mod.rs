@@ -16,6 +16,7 @@ mod card_cache;
 mod cards;
 mod catalog;
 mod changed_disks;
+mod chosen_backup;
 mod commands;
 mod data_loss;
 mod descriptions;

@@ -1,11 +1,11 @@
 //! Decides whether a backup belongs to a guest. A storage files backups by ID alone, but Proxmox reuses IDs and two
 //! clusters may write to one datastore. No single indicator is enough: a clone has its template's `ctime`, a container
-//! has none, and notes are optional.
+//! has none, and notes are optional. The best evidence is the configuration in the backup, once it has been read.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::observed::{GuestBackup, GuestKind, StorageDefinition};
-use pitlane_model::recovery::{GuestRecoveryInfo, KnownGuest};
+use pitlane_model::recovery::{BackupDescription, GuestRecoveryInfo, KnownGuest};
 use pitlane_model::text::words::format_size;
 use pitlane_model::time::format_timestamp;
 
@@ -21,7 +21,7 @@ pub(crate) enum BackupOwnership {
     Own,
     /// One indicator suggests another guest. Such a backup is used only if there is no better one.
     Doubtful(String),
-    /// The backup belongs to another guest and is never used.
+    /// The backup belongs to another guest, and pitlane never chooses it.
     Foreign(String),
 }
 
@@ -30,31 +30,101 @@ pub(crate) struct BackupOwner {
     pub guest: KnownGuest,
     /// The total size of the disks included in backups; `None` if unknown.
     pub bytes: Option<u64>,
+    /// For each backup that has been read, by volume ID.
+    described: BTreeMap<String, DescribedGuest>,
+}
+
+/// The guest in a backup that has been read.
+struct DescribedGuest {
+    identity: IdentityMatch,
+    name: String,
+    /// As in [`BackupOwner::bytes`].
+    bytes: Option<u64>,
+}
+
+/// How the guest in a backup's description compares with today's.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum IdentityMatch {
+    Same,
+    /// There is nothing to compare, or only a MAC address agrees, which the next customer may have got too.
+    Inconclusive,
+    /// The UUID or the MAC addresses differ, but the name or a VM's MAC address agrees.
+    Changed,
+    Different,
+}
+
+impl IdentityMatch {
+    fn new(guest: &KnownGuest, description: &BackupDescription) -> Self {
+        let saved = &description.setup.identity;
+        let identifiers = guest.backup_identifiers();
+        let has_identifier = saved.uuid.iter().chain(&saved.macs).any(|value| identifiers.contains(value));
+        let has_name = description.name == guest.name || guest.history.former_names.contains(&description.name);
+        if has_identifier && (has_name || guest.identity.uuid.is_some()) {
+            Self::Same
+        } else if has_identifier || identifiers.is_empty() {
+            Self::Inconclusive
+        } else if has_name || !saved.macs.is_disjoint(&guest.identity.macs) {
+            Self::Changed
+        } else {
+            Self::Different
+        }
+    }
 }
 
 impl BackupOwner {
-    /// With `has_devices` the backup size counts as unknown: a device may be a physical disk of the node, which backups
-    /// include and whose size is not known.
     pub(crate) fn new(guest: KnownGuest, bytes: u64, has_devices: bool) -> Self {
-        Self { guest, bytes: Some(bytes).filter(|bytes| *bytes > 0 && !has_devices) }
+        Self { guest, bytes: comparable_size(bytes, has_devices), described: BTreeMap::new() }
+    }
+
+    pub(crate) fn with_descriptions(mut self, descriptions: &BTreeMap<String, BackupDescription>) -> Self {
+        for (volume, description) in descriptions {
+            let guest = DescribedGuest {
+                identity: IdentityMatch::new(&self.guest, description),
+                name: description.name.clone(),
+                bytes: comparable_size(description.setup.backup_bytes(), !description.setup.devices.is_empty()),
+            };
+            self.described.insert(volume.clone(), guest);
+        }
+        self
     }
 
     pub(crate) fn from_recovery_info(recovery_info: &GuestRecoveryInfo) -> Self {
         Self::new(recovery_info.into(), recovery_info.setup.backup_bytes(), !recovery_info.setup.devices.is_empty())
+            .with_descriptions(&recovery_info.descriptions)
+    }
+
+    pub(crate) fn is_backup_described(&self, backup: &GuestBackup) -> bool {
+        self.described.contains_key(&backup.volume)
+    }
+
+    /// Whether a backup that counts as another guest's may be this guest's from before its UUID or MAC address changed.
+    /// Only a person can tell that from a successor with the same name.
+    pub(crate) fn may_have_changed_identity(&self, backup: &GuestBackup, store: Option<&StorageDefinition>) -> bool {
+        if self.why_backup_cannot_be_own(backup).is_some() {
+            return false;
+        }
+        match self.described.get(&backup.volume) {
+            Some(described) => matches!(described.identity, IdentityMatch::Same | IdentityMatch::Changed),
+            None => {
+                let named = self.subject_of_notes(backup, store);
+                let has_name_of_predecessor = self.guest.history.predecessor.as_ref() == Some(&self.guest.name);
+                named == NotesSubject::ThisGuest || (has_name_of_predecessor && named != NotesSubject::AnotherGuest)
+            }
+        }
     }
 
     pub(crate) fn classify_backup(&self, backup: &GuestBackup, store: Option<&StorageDefinition>) -> BackupOwnership {
         let guest = &self.guest;
-        if backup.guest_kind().is_some_and(|kind| kind != guest.kind) {
-            return BackupOwnership::Foreign("it is a backup of another guest type".to_owned());
+        if let Some(why) = self.why_backup_cannot_be_own(backup) {
+            return BackupOwnership::Foreign(why);
         }
-        if let Some(ctime) = guest.identity.ctime.filter(|ctime| backup.at < *ctime) {
-            return BackupOwnership::Foreign(format!("it is older than the guest, made {}", format_timestamp(ctime)));
+        let identity = self.described.get(&backup.volume).map(|described| described.identity);
+        if matches!(identity, Some(IdentityMatch::Changed | IdentityMatch::Different)) {
+            let identifier = if guest.identity.uuid.is_some() { "UUID" } else { "MAC address" };
+            return BackupOwnership::Foreign(format!("the configuration in it has another {identifier}"));
         }
         let notes = backup.notes.as_deref().unwrap_or_default();
-        let none = BTreeSet::new();
-        let named =
-            guest_named_in_notes(notes, &self.known_names(), store.map_or(&none, |store| &store.notes_templates));
+        let named = self.subject_of_notes(backup, store);
         let mut doubts = Vec::new();
         match self.classify_by_first_sighting(backup, named) {
             BackupOwnership::Own => {}
@@ -71,6 +141,29 @@ impl BackupOwner {
             1 => BackupOwnership::Doubtful(doubts.concat()),
             _ => BackupOwnership::Foreign(doubts.join(", and ")),
         }
+    }
+
+    fn why_backup_cannot_be_own(&self, backup: &GuestBackup) -> Option<String> {
+        if backup.guest_kind().is_some_and(|kind| kind != self.guest.kind) {
+            return Some("it is a backup of another guest type".to_owned());
+        }
+        let ctime = self.guest.identity.ctime.filter(|ctime| backup.at < *ctime)?;
+        Some(format!("it is older than the guest, made {}", format_timestamp(ctime)))
+    }
+
+    fn subject_of_notes(&self, backup: &GuestBackup, store: Option<&StorageDefinition>) -> NotesSubject {
+        let notes = backup.notes.as_deref().unwrap_or_default();
+        let none = BTreeSet::new();
+        let mut names = self.known_names();
+        names.extend(
+            self.find_earlier_state(backup).map(|earlier| earlier.name.as_str()).filter(|name| !name.is_empty()),
+        );
+        guest_named_in_notes(notes, &names, store.map_or(&none, |store| &store.notes_templates))
+    }
+
+    /// This guest as the backup describes it. The backup's notes and size are compared with that state.
+    fn find_earlier_state(&self, backup: &GuestBackup) -> Option<&DescribedGuest> {
+        self.described.get(&backup.volume).filter(|described| described.identity == IdentityMatch::Same)
     }
 
     fn known_names(&self) -> Vec<&str> {
@@ -99,12 +192,52 @@ impl BackupOwner {
     /// Describes a backup that is too large for this guest. A smaller one proves nothing, because archives are
     /// compressed and disks grow. A somewhat larger one may include a disk that was removed since.
     fn describe_excess_size(&self, backup: &GuestBackup) -> Option<String> {
-        let bytes = self.bytes?;
+        let bytes = self.find_earlier_state(backup).map_or(self.bytes, |earlier| earlier.bytes)?;
         let largest = match self.guest.kind {
             GuestKind::Qemu => bytes.saturating_add(bytes / 3 * 2),
             GuestKind::Lxc => bytes.saturating_mul(MAX_COMPRESSION_RATIO),
         };
         (backup.bytes > largest.saturating_add(OVERHEAD_BYTES))
             .then(|| format!("it holds {} for {} of disks", format_size(backup.bytes), format_size(bytes)))
+    }
+}
+
+/// With `has_devices` the backup size counts as unknown: a device may be a physical disk of the node, which backups
+/// include and whose size is not known.
+fn comparable_size(bytes: u64, has_devices: bool) -> Option<u64> {
+    (bytes > 0 && !has_devices).then_some(bytes)
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::ids::GuestId;
+    use pitlane_model::observed::GuestIdentity;
+
+    use super::*;
+    use crate::fixture::running_vm_on;
+
+    fn identity(uuid: Option<&str>, mac: &str) -> GuestIdentity {
+        GuestIdentity { ctime: None, uuid: uuid.map(str::to_owned), macs: [mac.to_owned()].into() }
+    }
+
+    #[test]
+    fn a_changed_identifier_is_told_from_another_guest() {
+        let mut guest = KnownGuest::from(&GuestRecoveryInfo::from_listed_guest(GuestId(101), &running_vm_on("pve1")));
+        guest.name = "shop".to_owned();
+        for (own_uuid, name, uuid, mac, expected) in [
+            (Some("1"), "crm", Some("1"), "bb", IdentityMatch::Same),
+            (Some("1"), "shop", Some("2"), "bb", IdentityMatch::Changed),
+            (Some("1"), "crm", Some("2"), "aa", IdentityMatch::Changed),
+            (Some("1"), "crm", Some("2"), "bb", IdentityMatch::Different),
+            (None, "shop", None, "aa", IdentityMatch::Same),
+            (None, "crm", None, "aa", IdentityMatch::Inconclusive),
+            (None, "shop", None, "bb", IdentityMatch::Changed),
+            (None, "crm", None, "bb", IdentityMatch::Different),
+        ] {
+            guest.identity = identity(own_uuid, "aa");
+            let mut description = BackupDescription { name: name.to_owned(), ..BackupDescription::default() };
+            description.setup.identity = identity(uuid, mac);
+            assert_eq!(IdentityMatch::new(&guest, &description), expected, "{name} {uuid:?} {mac}");
+        }
     }
 }

@@ -9,6 +9,7 @@ use pitlane_model::time::Time;
 
 use super::backups::LostResources;
 use super::capacity::RecoveryCapacity;
+use super::chosen_backup::{has_unusable_disks, plan_chosen_restore};
 use super::execution::approved_plan_if_still_good;
 use super::facts::RecoveryFacts;
 use super::failed_attempts::is_full_target_id;
@@ -76,12 +77,16 @@ pub(super) fn find_restore_plan(
         capacity,
         facts,
     };
-    let way = backdate_data_to_storage_server_replica(
-        planner.best_plan(restore.recovery_info.ha && is_node_offline),
-        &restore.recovery_info,
-        loss,
-        facts,
-    );
+    let best = planner.best_plan(restore.recovery_info.ha && is_node_offline);
+    // The outage may have changed since the choice, so that the guest needs no backup.
+    if let Some(choice) = &restore.chosen_backup
+        && best.way != RestoreMethod::Ha
+        && has_unusable_disks(restore, loss, facts)
+        && let Some(chosen) = plan_chosen_restore(choice, &planner)
+    {
+        return chosen;
+    }
+    let way = backdate_data_to_storage_server_replica(best, &restore.recovery_info, loss, facts);
     if let Some(again) = plan_with_full_targets(&way, &planner) {
         return again;
     }

@@ -26,7 +26,13 @@ const COPY: GuestId = GuestId(990_000);
 const JOB: &str = "test-990000-1";
 
 fn sent_copy(maker: CopyMaker) -> TestCopy {
-    let search = BackupSearch { storage: "pbs".into(), volume: None, identifiers: Vec::new(), not_before: None };
+    let search = BackupSearch {
+        storage: "pbs".into(),
+        volume: None,
+        identifiers: Vec::new(),
+        not_before: None,
+        avoided: Vec::new(),
+    };
     let steps = vec![
         RestoreStep::FindBackup(search),
         RestoreStep::RestoreCopy { storage: "scratch".into() },
@@ -135,6 +141,15 @@ fn a_backup_that_is_listed_and_cannot_be_read_fails_its_test() {
     let status = RestoreJobStatus { backup: Some("pbs:backup/vm/101/1".into()), ..refused };
     let outcome = judge_job(&sent_copy(CopyMaker::Unconfirmed), &status, secs_after_noon(NOW));
     assert!(matches!(&outcome, TestOutcome::Result(test) if test.result() == RestoreTestResult::Failed), "{outcome:?}");
+}
+
+#[test]
+fn the_released_script_tells_another_guests_backup_from_a_pruned_one() {
+    let mut status = job_status(RestoreJobState::Failed, 0, Some(RestoreRefusal::BackupUnusable));
+    status.reason = Some("pbs:backup/vm/101/1 is the backup of another guest that had the ID 101".into());
+    assert_eq!(status.backup_of_other_guest(), Some("pbs:backup/vm/101/1"));
+    status.reason = Some("storage pbs does not list pbs:backup/vm/101/1 for guest 101".into());
+    assert_eq!(status.backup_of_other_guest(), None);
 }
 
 #[test]
