@@ -4,13 +4,12 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{GuestDisk, GuestKind, GuestSetup};
+use pitlane_model::observed::{DriveSetting, GuestDisk, GuestKind, GuestSetup};
 use pitlane_model::recovery::BackupDescription;
 use pitlane_model::seen::PortError;
 use pitlane_model::text::sanitize::sanitize_name;
 use serde_json::json;
 
-use super::bindings::DriveSetting;
 use super::calls;
 use super::client::{MemberRoute, PveClient};
 use super::requirements::named_or_bare_property_value;
