@@ -154,6 +154,7 @@ mod tests {
 
     fn guest_that_is_down(id: u32) -> GuestRestore {
         GuestRestore::new(GuestRecoveryInfo {
+            memory_used: None,
             guest: GuestId(id),
             name: String::new(),
             kind: GuestKind::Lxc,
