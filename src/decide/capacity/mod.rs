@@ -14,7 +14,7 @@ pub use huge_pages::guests_to_read_for_huge_pages;
 pub(crate) use needs::{
     ResourceNeed, arrival_memory_demand, disk_bytes_by_storage, memory_use_to_save, recovery_memory_demand,
     resources_needed_at_home, resources_needed_by_restore_plan, resources_needed_on_target,
-    resources_still_needed_by_recovery, test_copy_memory_demand,
+    resources_still_needed_by_recovery, space_with_reserve, test_copy_memory_demand,
 };
 pub(crate) use node_room::NodeRoom;
 use pitlane_model::ids::{GuestId, NodeName};

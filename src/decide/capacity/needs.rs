@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{Guest, GuestDetail, GuestKind, GuestRequirements, PowerState, storage_name_of_volume};
 use pitlane_model::plan::MoveMethod;
-use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, RecoveryNeeds, RestoreMethod, RestorePlan};
+use pitlane_model::recovery::{
+    GuestRecoveryInfo, GuestRestore, RECOVERY_SPACE_RESERVE, RecoveryNeeds, RestoreMethod, RestorePlan,
+};
 use pitlane_model::rules::PackingRules;
 
 use super::last_listed_guest;
@@ -115,6 +117,11 @@ pub(crate) fn resources_needed_by_restore_plan(
         need.disks.insert(to.clone(), planned.space);
     }
     need
+}
+
+/// The free space that a storage must have before a recovery restores disks of this size to it.
+pub(crate) fn space_with_reserve(disk_bytes: u64) -> u64 {
+    disk_bytes.saturating_add(RECOVERY_SPACE_RESERVE)
 }
 
 /// The part of a recovery's need that the figures of its target do not include yet.

@@ -11,7 +11,7 @@ use pitlane_model::wait::{ReadingSource, Wait};
 use super::{ActionDetail, ActionKind, Intent, RuleScope, ScriptPurpose, refuse_target};
 use crate::capacity::{
     CapacityLedger, GuestArrival, MemorySource, NodeRoom, RoomUser, resources_needed_at_home,
-    resources_needed_on_target, targets_of_moving_guests,
+    resources_needed_on_target, space_with_reserve, targets_of_moving_guests,
 };
 use crate::migratability::MigrationObstacle;
 use crate::placement::memory::MemoryDemand;
@@ -131,8 +131,13 @@ fn ensure_room_for_recovery(intent: &Intent, view: &DecisionView) -> Result<(), 
 
 fn ensure_room_for_job(intent: &Intent, user: RoomUser, view: &DecisionView) -> Result<(), Wait> {
     let arrival = find_arrival(intent, view)?.filter(|arrival| !arrival.is_memory_unknown);
-    let GuestArrival { guest, to, need, unknown_disks, .. } =
+    let GuestArrival { guest, to, mut need, unknown_disks, .. } =
         arrival.ok_or_else(|| unread_source_wait(ReadingSource::Guest))?;
+    if user == RoomUser::RecoveryJob {
+        for bytes in need.disks.values_mut() {
+            *bytes = space_with_reserve(*bytes);
+        }
+    }
     let shortage = find_shortage(guest, &to, user, view, |room| room.find_shortage(&need))?;
     refuse_target(guest, &to, shortage.map(|why| MigrationObstacle::new(why, "")))?;
     unknown_disks.map_or(Ok(()), Err)

@@ -15,7 +15,7 @@ use super::facts::RecoveryFacts;
 use super::ha_restarts::HaRestarts;
 use crate::capacity::{
     CapacityLedger, RoomUser, last_listed_guest, recovery_memory_demand, resources_needed_by_restore_plan,
-    resources_still_needed_by_recovery,
+    resources_still_needed_by_recovery, space_with_reserve,
 };
 use crate::gate::lost_storage::storages_used_after_recovery;
 use crate::gate::target_fault::find_faulty_targets;
@@ -123,7 +123,8 @@ impl<'a> RecoveryCapacity<'a> {
         let need = resources_still_needed_by_recovery(restore, target, self.facts.view);
         // Reservations are left out: a restore that runs may have allocated its disks already, and would count twice.
         let reported_free = |storage: &String| self.facts.nodes.get(target)?.storages.get(storage)?.free;
-        let lacks_space = need.disks.iter().any(|(storage, bytes)| reported_free(storage).unwrap_or(0) < *bytes);
+        let lacks_space =
+            need.disks.iter().any(|(storage, bytes)| reported_free(storage).unwrap_or(0) < space_with_reserve(*bytes));
         (is_queued && lacks_space)
             || self.ledger.room_of(target).is_none_or(|room| room.missing_memory_bytes(&need).is_some())
     }

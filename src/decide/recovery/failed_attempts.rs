@@ -5,7 +5,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::recovery::{GuestRestore, OutsideCause, RestoreMethod};
 
 use super::facts::RecoveryFacts;
-use crate::capacity::last_listed_guest;
+use crate::capacity::{last_listed_guest, space_with_reserve};
 
 /// No ID of a storage, a volume or a replication job begins like this.
 const FULL_TARGET_PREFIX: &str = "@full/";
@@ -32,7 +32,7 @@ pub(super) fn find_full_target_id(restore: &GuestRestore, facts: &RecoveryFacts)
 fn is_storage_seen_too_full(restore: &GuestRestore, node: &NodeName, storage: &str, facts: &RecoveryFacts) -> bool {
     let has_arrived = last_listed_guest(restore.recovery_info.guest, facts.view).is_some_and(|row| &row.node == node);
     let free = facts.nodes.get(node).and_then(|row| row.storages.get(storage)?.free);
-    !has_arrived && free.is_some_and(|free| free < restore.planned_needs().space)
+    !has_arrived && free.is_some_and(|free| free < space_with_reserve(restore.planned_needs().space))
 }
 
 pub(super) fn full_storage_id(node: &NodeName, storage: &str, facts: &RecoveryFacts) -> String {

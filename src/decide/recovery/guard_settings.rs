@@ -1,7 +1,7 @@
 //! Tells the guards on a node what the plan counts on. They are never stricter than the planner, which would otherwise
 //! offer the same refused plan again.
 
-use pitlane_model::recovery::{GuardSettings, GuestRestore, MovableDisks, RestoreMethod};
+use pitlane_model::recovery::{GuardSettings, GuestRestore, MovableDisks, RECOVERY_SPACE_RESERVE, RestoreMethod};
 
 use super::adjustments::node_can_use_storage;
 use super::backups::LostResources;
@@ -18,7 +18,7 @@ pub(crate) fn guard_settings_for_recovery(
     // A node does not count its free huge pages as available memory.
     let needs_memory = is_started && !guest.setup.requirements.needs_huge_pages();
     GuardSettings {
-        keep_free_space_mib: 0,
+        keep_free_space_mib: RECOVERY_SPACE_RESERVE >> 20,
         memory_margin_mib: needs_memory.then(|| recovery_memory_margin_mib(restore, facts)),
         movable_disks: find_movable_disks(restore, loss, facts),
     }

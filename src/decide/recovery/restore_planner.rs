@@ -22,6 +22,7 @@ use super::capacity::RecoveryCapacity;
 use super::facts::RecoveryFacts;
 use super::rates::estimate_guest_restore_time;
 use super::{backup_jobs, commands, ha_restarts};
+use crate::capacity::space_with_reserve;
 use crate::placement::{ArrivalMethod, GuestNeeds, UnmetRequirement};
 
 /// The time that HA needs to restart a guest of a dead node. It includes the two minutes that HA waits for that node's
@@ -178,7 +179,7 @@ impl RestorePlanner<'_> {
         let Some((node, to)) = self.find_target_node_and_storage(store, &backup) else {
             return RestorePlan::unrecoverable(format!(
                 "no other node that reaches {from} has {} free on one storage",
-                format_size(backup.space)
+                format_size(space_with_reserve(backup.space))
             ));
         };
         let mut plan = RestorePlan::new(

@@ -4,6 +4,10 @@ use std::collections::BTreeSet;
 
 use serde::{Deserialize, Serialize};
 
+/// The bytes that a recovery's restore leaves free for the other guests of its storage. It is less than a restore test
+/// leaves, because a guest that does not fit stays down.
+pub const RECOVERY_SPACE_RESERVE: u64 = 4 << 30;
+
 /// The sizes of the guest are not given: the node reads them from the backup, or from the guest's configuration.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GuardSettings {

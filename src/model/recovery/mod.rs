@@ -45,7 +45,7 @@ pub use execution::{
 pub use execution_event::ExecutionEvent;
 pub use failback::{Failback, FailbackEvent, FailbackMigration, FailbackOrder, FailbackRequests};
 pub use finding::{CardColour, CardCounts, FindingKind, ReadinessCounts, RecoveryFinding};
-pub use guard_settings::{GuardSettings, MovableDisks};
+pub use guard_settings::{GuardSettings, MovableDisks, RECOVERY_SPACE_RESERVE};
 pub use history::{GuestHistory, KnownGuest, VolumeOrigin};
 pub use losses::{LostDisk, RecoveryLosses};
 pub use outage::{GuestOutcome, GuestRestore, Outage, RefutedEvidence, RestoreResult};

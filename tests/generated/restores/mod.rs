@@ -3,6 +3,7 @@
 pub(crate) mod changes;
 mod data_loss;
 
+use pitlane_model::recovery::RECOVERY_SPACE_RESERVE;
 use pitlane_model::rules::recovery::RestoreTestRules;
 use pitlane_sim::SimCluster;
 
@@ -17,7 +18,7 @@ pub(crate) enum RestoreProperty {
     LostDiskIsNotOutdated,
     OutdatedVolumeHasCopy,
     TestKeepsReserve,
-    RecoveryFitsStorage,
+    RecoveryKeepsReserve,
     RestoreFitsMemory,
 }
 
@@ -30,7 +31,7 @@ impl RestoreProperty {
         Self::LostDiskIsNotOutdated,
         Self::OutdatedVolumeHasCopy,
         Self::TestKeepsReserve,
-        Self::RecoveryFitsStorage,
+        Self::RecoveryKeepsReserve,
         Self::RestoreFitsMemory,
     ];
 }
@@ -48,7 +49,7 @@ pub(crate) fn judge_space_and_memory(world: &SimCluster) -> Vec<RestoreCheck> {
         let (property, reserve) = if demand.is_test {
             (RestoreProperty::TestKeepsReserve, RestoreTestRules::default().keep_free_space)
         } else {
-            (RestoreProperty::RecoveryFitsStorage, 0)
+            (RestoreProperty::RecoveryKeepsReserve, RECOVERY_SPACE_RESERVE)
         };
         RestoreCheck { property, holds: demand.bytes + reserve <= demand.free_bytes, subject: format!("{demand:?}") }
     });

@@ -43,7 +43,7 @@ const RESTORE_PROPERTIES: [RestoreProperty; 5] = [
     RestoreProperty::PlanNamesLostDisk,
     RestoreProperty::DataIsAsNewAsSaid,
     RestoreProperty::TestKeepsReserve,
-    RestoreProperty::RecoveryFitsStorage,
+    RestoreProperty::RecoveryKeepsReserve,
     RestoreProperty::RestoreFitsMemory,
 ];
 const SECS_PER_YEAR: f64 = 365.25 * 86_400.0;

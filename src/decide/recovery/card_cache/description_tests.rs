@@ -75,3 +75,13 @@ fn a_broken_backup_delays_only_itself_and_a_missing_script_delays_all() {
         assert_eq!((plan.reads.len(), plan.next_due_in), (due, Some(Duration::from_secs(delay_secs))));
     }
 }
+
+#[test]
+fn a_restore_must_leave_the_reserve_free() {
+    for (free_gib, is_red) in [(13, true), (14, false)] {
+        let mut cluster = TestCluster::new(3, 64, free_gib);
+        cluster.add_guest(backed_up_guest(1, &node_name(1), "tank"));
+        let card = cluster.update_cache_and_assert_correct("a disk of 10 GiB").remove(0);
+        assert_eq!(card.colour == CardColour::Red, is_red, "{card:?}");
+    }
+}

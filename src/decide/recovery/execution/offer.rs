@@ -9,7 +9,7 @@ use pitlane_model::state::TurnDecision;
 
 use super::{jobs, notices, put_back, scripts};
 use crate::approval::ApprovalRule;
-use crate::capacity::last_listed_guest;
+use crate::capacity::{last_listed_guest, space_with_reserve};
 use crate::gate::{Intent, ScriptPurpose, find_known_target_refusal};
 use crate::reading::{LastReading, Reading};
 use crate::recovery::backup_reading::is_waiting_for_backups;
@@ -199,7 +199,7 @@ pub(crate) fn approved_plan_if_still_good(
     let has_room = match (&approved.way, &approved.target) {
         (RestoreMethod::Restore { to, .. }, Some(target)) => {
             let needed = restore.recovery_info.needs_of_plan(approved).space;
-            capacity.free_storage_bytes(target, to).is_some_and(|free| free >= needed)
+            capacity.free_storage_bytes(target, to).is_some_and(|free| free >= space_with_reserve(needed))
         }
         _ => true,
     };

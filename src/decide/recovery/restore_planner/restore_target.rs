@@ -5,6 +5,7 @@ use pitlane_model::observed::{GuestKind, storage_name_of_volume};
 use pitlane_model::recovery::RecoveryNeeds;
 
 use super::RestorePlanner;
+use crate::capacity::space_with_reserve;
 use crate::recovery::adjustments::node_can_use_storage;
 use crate::recovery::failed_attempts::{full_node_id, full_storage_id};
 
@@ -54,7 +55,8 @@ impl RestorePlanner<'_> {
             stores.get(*name).is_some_and(|one| one.content.contains(content)) && !self.loss.storages.contains(*name)
         };
         let roomy = self.facts.nodes.get(node)?.storages.keys().filter(takes_disks).filter_map(|name| {
-            let free = self.capacity.free_storage_bytes(node, name).filter(|free| *free >= bytes)?;
+            let free =
+                self.capacity.free_storage_bytes(node, name).filter(|free| *free >= space_with_reserve(bytes))?;
             let was_full = self.failed.iter().any(|id| *id == full_storage_id(node, name, self.facts));
             (!was_full).then(|| (self.has_disk_on(name), free, name))
         });
