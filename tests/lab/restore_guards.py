@@ -106,6 +106,22 @@ def test_guard_against_copies_that_reach_production(cluster):
         check_refused_early(cluster, "test-vm", "would-overwrite", files={path: text})
 
 
+def test_guard_against_removing_a_guest_in_use(cluster):
+    removal = (BLOCKS / "test-vm-removal.txt").read_text()
+    path = cluster.config_path("pve2", 9000101)
+    cluster.paste((BLOCKS / "test-vm.txt").read_text())
+    copy = cluster.read(path)
+    for config, resources in ((copy.replace("pitlane-restore-test", "shop"), ""), (copy + "net0: virtio,bridge=vmbr0\n", ""),
+                              (copy + "scsi1: shared:vm-9000101-disk-1\n", ""), (copy, "vm: 9000101\n")):
+        cluster.write(path, config)
+        cluster.write("pve/ha/resources.cfg", resources)
+        said = cluster.paste(removal)
+        cluster.check("the guest stays", "STOPPED at" in said.stdout and cluster.read(path) == config, (said, config))
+    cluster.write("pve/ha/resources.cfg")
+    said = cluster.paste(removal)
+    cluster.check("the copy is removed", not said.returncode and cluster.read(path) is None, said)
+
+
 def test_guard_against_blaming_the_backup(cluster):
     check_refused_early(cluster, "test-vm", "backup-storage-away", files={"faults/storage-down-backups": ""})
     for output, refusal in (("Error: connection reset", "backup-storage-away"), ("write failed: No space left on device", "no-space")):

@@ -62,9 +62,9 @@ fn plan_restore_test(
     let guest = recovery_info.guest;
     let copy = (COPY_ID_OFFSET + guest.0 % COPY_ID_OFFSET..).map(GuestId).find(|id| !facts.guests.contains_key(id))?;
     let printer = StepPrinter::for_copy(recovery_info, &node, copy);
-    let (removal, block): (Vec<_>, Vec<_>) = steps::restore_test_steps(recovery_info, &from, volume.as_ref(), &to, 0)
-        .into_iter()
-        .partition(|step| *step == RestoreStep::RemoveCopy);
+    let mut block = steps::restore_test_steps(recovery_info, &from, volume.as_ref(), &to, 0);
+    block.retain(|step| *step != RestoreStep::RemoveCopy);
+    let removal = commands::wrap_commands_in_shell_block(&node, printer.print_copy_removal(&to));
     let tried = format!(
         "pitlane recovery tried {guest} --from {} --to {} --took TIME",
         quote_for_shell(&from),
@@ -85,7 +85,7 @@ fn plan_restore_test(
             [tried],
         )
         .with_action(RecoveryAction::RecordRestoreTest),
-        RecoveryInstruction::new(format!("Remove the copy, on {node}:"), printer.print_steps(&removal)),
+        RecoveryInstruction::new(format!("Remove the copy, on {node}:"), removal),
     ];
     Some(RestoreTestPlan { guest, name: recovery_info.name.clone(), from, to, steps })
 }

@@ -1,14 +1,33 @@
-//! Prints the commands that cut a test copy off from production.
+//! Prints the commands that cut a test copy off from production, and those that remove it.
 
 use pitlane_model::observed::GuestKind;
+use pitlane_model::recovery::RestoreStep;
 use pitlane_model::recovery::config_patterns::{
-    HARMLESS_CONTAINER_KEY, HARMLESS_VALUE, HARMLESS_VM_KEY, UNREMOVABLE_KEY,
+    DISK_VOLUME, HARMLESS_CONTAINER_KEY, HARMLESS_VALUE, HARMLESS_VM_KEY, UNREMOVABLE_KEY,
 };
+use pitlane_model::text::sanitize::quote_for_shell;
 
 use super::StepPrinter;
 use super::guard_printer::CURRENT_SECTION;
 
+const COPY_TAG: &str = "pitlane-restore-test";
+
 impl StepPrinter<'_> {
+    /// The test may have stopped because another guest has the ID, or somebody may have put the copy to use since.
+    pub(crate) fn print_copy_removal(&self, storage: &str) -> Vec<String> {
+        let file = self.config_file_on(self.node);
+        let own_volume = quote_for_shell(&format!("^{storage}:.*-{}-", self.id));
+        let mut commands = vec![
+            "# The guest must be a test copy, without a network card and without other disks.".to_owned(),
+            format!("grep -qx 'tags: {COPY_TAG}' {file}"),
+            format!(r#"test -z "$(grep -P '^(net|unused)\d+:' {file})""#),
+            format!(r#"test -z "$(grep -oP '{DISK_VOLUME}' {file} | grep -v {own_volume})""#),
+        ];
+        commands.extend(self.assert_not_managed_by_ha());
+        commands.extend(self.print_step(&RestoreStep::RemoveCopy));
+        commands
+    }
+
     /// Keeps only harmless settings, and the copy's own disks on `$storage`, which its restore has set. The file is
     /// edited directly, because Proxmox frees an unused volume when its key is deleted.
     pub(super) fn isolate_copy(&self) -> Vec<String> {
@@ -17,7 +36,7 @@ impl StepPrinter<'_> {
         let keys = if self.recovery_info.kind == GuestKind::Lxc { HARMLESS_CONTAINER_KEY } else { HARMLESS_VM_KEY };
         vec![
             "# The copy keeps only harmless settings and its own disks.".to_owned(),
-            format!(r"{program} set {id} --onboot 0 --protection 0"),
+            format!(r"{program} set {id} --onboot 0 --protection 0 --tags {COPY_TAG}"),
             // Proxmox itself has to remove the cards, so that SDN releases their new addresses.
             format!(
                 r#"for key in $(grep -oP '^net\d+' <({CURRENT_SECTION} {file})); do {program} set {id} --delete "$key"; done"#

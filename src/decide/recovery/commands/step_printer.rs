@@ -92,7 +92,7 @@ impl<'a> StepPrinter<'a> {
             RestoreStep::IsolateCopy => self.isolate_copy(),
             // A person looks at the copy's console instead.
             RestoreStep::AskAgent { .. } => Vec::new(),
-            RestoreStep::RemoveCopy => vec![format!("{program} stop {id}; {program} destroy {id}")],
+            RestoreStep::RemoveCopy => vec![format!("{program} stop {id} || true"), format!("{program} destroy {id}")],
             RestoreStep::Migrate { to, how, storages } => vec![self.migration_command(to, *how, storages)],
         }
     }

@@ -17,11 +17,17 @@ fn the_labs_blocks_are_what_is_printed_for_its_jobs() {
         guest.kind = job.kind;
         let printer = StepPrinter::for_copy(&guest, &job.node, job.copy.unwrap_or(job.guest));
         let commands = printer.print_guarded_steps(&job.steps, job.guards.as_ref().expect("guard settings"));
-        let block = format!("{}\n", wrap_commands_in_shell_block(&job.node, commands).join("\n"));
-        let path = format!("{stem}.txt");
-        if std::env::var_os("PITLANE_BLESS").is_some() {
-            fs::write(&path, &block).expect("ours");
+        assert_block_is_stored(&format!("{stem}.txt"), &job, commands);
+        if name == "test-vm" {
+            assert_block_is_stored(&format!("{stem}-removal.txt"), &job, printer.print_copy_removal("scratch"));
         }
-        assert_eq!(fs::read_to_string(&path).expect("a file"), block, "PITLANE_BLESS=1 rewrites {path}");
     }
+}
+
+fn assert_block_is_stored(path: &str, job: &RestoreJob, commands: Vec<String>) {
+    let block = format!("{}\n", wrap_commands_in_shell_block(&job.node, commands).join("\n"));
+    if std::env::var_os("PITLANE_BLESS").is_some() {
+        fs::write(path, &block).expect("ours");
+    }
+    assert_eq!(fs::read_to_string(path).expect("a file"), block, "PITLANE_BLESS=1 rewrites {path}");
 }
