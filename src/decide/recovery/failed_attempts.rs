@@ -5,6 +5,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::recovery::{GuestRestore, OutsideCause, RestoreMethod};
 
 use super::facts::RecoveryFacts;
+use super::guard_settings::recovery_memory_margin_mib;
 use crate::capacity::{last_listed_guest, space_with_reserve};
 
 /// No ID of a storage, a volume or a replication job begins like this.
@@ -24,7 +25,8 @@ pub(super) fn find_full_target_id(restore: &GuestRestore, facts: &RecoveryFacts)
         Some(OutsideCause::NoMemory) => Some(full_node_id(node)),
         Some(OutsideCause::StorageAway) => None,
         None if restore.execution.failure.is_some() => None,
-        None => is_storage_seen_too_full(restore, node, to, facts).then(|| full_storage_id(node, to, facts)),
+        None if is_storage_seen_too_full(restore, node, to, facts) => Some(full_storage_id(node, to, facts)),
+        None => is_node_seen_too_full(restore, node, facts).then(|| full_node_id(node)),
     }
 }
 
@@ -33,6 +35,15 @@ fn is_storage_seen_too_full(restore: &GuestRestore, node: &NodeName, storage: &s
     let has_arrived = last_listed_guest(restore.recovery_info.guest, facts.view).is_some_and(|row| &row.node == node);
     let free = facts.nodes.get(node).and_then(|row| row.storages.get(storage)?.free);
     !has_arrived && free.is_some_and(|free| free < space_with_reserve(restore.planned_needs().space))
+}
+
+/// Whether the memory guard of the pasted commands refuses with the node's present figures.
+fn is_node_seen_too_full(restore: &GuestRestore, node: &NodeName, facts: &RecoveryFacts) -> bool {
+    let Some(margin_mib) = recovery_memory_margin_mib(restore, facts) else { return false };
+    let Some(capacity) = facts.nodes.get(node).and_then(|row| row.capacity) else { return false };
+    let free_mib = capacity.memory.saturating_sub(capacity.memory_used) >> 20;
+    let needed_mib = (restore.planned_needs().memory >> 20).saturating_add_signed(margin_mib);
+    free_mib < needed_mib
 }
 
 pub(super) fn full_storage_id(node: &NodeName, storage: &str, facts: &RecoveryFacts) -> String {

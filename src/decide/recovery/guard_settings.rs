@@ -13,13 +13,9 @@ pub(crate) fn guard_settings_for_recovery(
     loss: &LostResources,
     facts: &RecoveryFacts,
 ) -> GuardSettings {
-    let guest = &restore.recovery_info;
-    let is_started = guest.runs && restore.restore_plan.obstacle.is_none();
-    // A node does not count its free huge pages as available memory.
-    let needs_memory = is_started && !guest.setup.requirements.needs_huge_pages();
     GuardSettings {
         keep_free_space_mib: RECOVERY_SPACE_RESERVE >> 20,
-        memory_margin_mib: needs_memory.then(|| recovery_memory_margin_mib(restore, facts)),
+        memory_margin_mib: recovery_memory_margin_mib(restore, facts),
         movable_disks: find_movable_disks(restore, loss, facts),
     }
 }
@@ -36,12 +32,18 @@ pub(crate) fn guard_settings_for_test(facts: &RecoveryFacts) -> GuardSettings {
 }
 
 /// The guest's present use is left out, because the printed commands would otherwise change with every poll.
-fn recovery_memory_margin_mib(restore: &GuestRestore, facts: &RecoveryFacts) -> i64 {
+pub(super) fn recovery_memory_margin_mib(restore: &GuestRestore, facts: &RecoveryFacts) -> Option<i64> {
     let guest = &restore.recovery_info;
+    let is_started = guest.runs && restore.restore_plan.obstacle.is_none();
+    // A node does not count its free huge pages as available memory.
+    let needs_memory = is_started && !guest.setup.requirements.needs_huge_pages();
+    if !needs_memory {
+        return None;
+    }
     let memory = restore.backup_content().map_or(guest.memory, |content| content.memory);
     let packing = &facts.view.rules.packing;
     let least_use = MemoryDemand::for_arrival(guest.kind, memory, 0, packing).by_use;
-    -to_mib(memory.saturating_sub(least_use)) - to_mib(packing.reclaimable_memory)
+    Some(-to_mib(memory.saturating_sub(least_use)) - to_mib(packing.reclaimable_memory))
 }
 
 fn find_movable_disks(restore: &GuestRestore, loss: &LostResources, facts: &RecoveryFacts) -> Option<MovableDisks> {

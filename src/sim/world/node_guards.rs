@@ -61,7 +61,8 @@ pub(super) fn run_guard_command(line: &str, id: GuestId, host: &NodeName, world:
         "host_setting",
         "host_keys",
     ];
-    let words: Vec<&str> = line.split(' ').collect();
+    let test = line.split_once(" || { echo ").map_or(line, |(test, _message)| test);
+    let words: Vec<&str> = test.split(' ').collect();
     let backup = || world.backup_content(id, *world.backups.found_by_shell.get(&id)?);
     Some(match words[..] {
         ["#", ..] => true,

@@ -14,6 +14,9 @@ use super::StepPrinter;
 
 /// Prints a configuration without its snapshots and pending changes.
 pub(super) const CURRENT_SECTION: &str = r"sed '/^\[/,$d'";
+/// The plan may have another target by now, and `recovery failed` would then give up a good backup.
+const OR_REPORT_NO_ROOM: &str =
+    "|| { echo 'No room; the data is not at fault. Make room, or see the current plan.'; false; }";
 
 impl StepPrinter<'_> {
     /// Each guard is printed once, before the first step that has it.
@@ -89,7 +92,7 @@ impl StepPrinter<'_> {
             r"disks_mib=$(LC_ALL=C numfmt --from=iec --to-unit=Mi $sizes | awk '{sum += $1} END {print sum}')"
                 .to_owned(),
             format!(
-                r#"space_mib=$(pvesm status --storage {storage} | awk '$4 + 0 {{print int($6 / 1024) - {reserve}}}'); test "${{space_mib:-$disks_mib}}" -ge "$disks_mib""#
+                r#"space_mib=$(pvesm status --storage {storage} | awk '$4 + 0 {{print int($6 / 1024) - {reserve}}}'); test "${{space_mib:-$disks_mib}}" -ge "$disks_mib" {OR_REPORT_NO_ROOM}"#
             ),
         ];
         commands.extend(self.assert_memory_fits("echo \"$config\"", "backup_mib", settings));
@@ -106,7 +109,9 @@ impl StepPrinter<'_> {
             format!(
                 r"free_memory_mib=$(pvesh get /nodes/{node}/status --output-format json | perl -MJSON::PP -0ne '$m = decode_json($_)->{{memory}} and print int(($m->{{total}} - $m->{{used}}) / 2**20)')"
             ),
-            format!(r#"test -z "$free_memory_mib" || test "$free_memory_mib" -ge $(( {variable} + {margin} ))"#),
+            format!(
+                r#"test -z "$free_memory_mib" || test "$free_memory_mib" -ge $(( {variable} + {margin} )) {OR_REPORT_NO_ROOM}"#
+            ),
         ]
     }
 
