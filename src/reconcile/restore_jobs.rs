@@ -40,6 +40,9 @@ pub(crate) async fn make_restore_calls(ports: &Ports, calls: &[Cleared<RestoreCa
                 RestoreCallAction::Migrate { guest, to, .. } => {
                     warn!("guest {guest} could not be sent to {to}: {error}")
                 }
+                RestoreCallAction::CancelMigration { on, .. } => {
+                    warn!("a migration could not be cancelled on {on}: {error}")
+                }
                 RestoreCallAction::StartContainer { guest, .. } => warn!("guest {guest} could not be started: {error}"),
             }
         }
@@ -63,6 +66,7 @@ async fn make_call(ports: &Ports, action: &RestoreCallAction) -> Result<(), Port
             ports.pve.migrate(&request).await?;
             Ok(())
         }
+        RestoreCallAction::CancelMigration { upid, on, home } => ports.pve.cancel_task(on, upid, home).await,
         RestoreCallAction::StartContainer { guest, on, home } => {
             ports.pve.start_guest(*guest, GuestKind::Lxc, on, home).await?;
             Ok(())

@@ -29,7 +29,7 @@ pub(super) use holds::work_order::{
 };
 pub(super) use holds::work_order_warning::warn_on_work_order;
 pub(super) use moves::arrivals::{observe_arrivals, track_migrations};
-pub(super) use moves::guest::{guest_locked_wait, migration_tasks};
+pub(super) use moves::guest::{CANCEL_SETTLE_TIME, guest_locked_wait, migration_tasks, migration_time_limit_by_size};
 pub(super) use return_home::cpu_compatibility::ensure_ha_failback_is_compatible;
 pub(super) use return_home::first_vm::send_first_vm_home;
 pub(super) use return_home::ha_failback::find_ha_guest_on_offline_node;

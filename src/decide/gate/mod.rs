@@ -32,6 +32,7 @@ pub(crate) use intent::{ActionKind, Intent, ScriptPurpose};
 use pitlane_model::case::Case;
 use pitlane_model::helper_job::WorkCall;
 use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::PveTask;
 use pitlane_model::plan::MoveMethod;
 use pitlane_model::recovery::{Outage, PowerCall, PowerOrder, RestoreCall, RestoreCallAction, RestoreJob};
 use pitlane_model::state::TurnDecision;
@@ -185,6 +186,17 @@ impl ClearedActions {
             how,
         };
         self.add_restore_call(action, &Intent::of_restore_job(job, ScriptPurpose::Failback(outage)), view)
+    }
+
+    pub(crate) fn cancel_failback_migration(
+        &mut self,
+        task: &PveTask,
+        home: &NodeName,
+        view: &DecisionView,
+    ) -> Result<(), Wait> {
+        let action =
+            RestoreCallAction::CancelMigration { upid: task.upid.clone(), on: task.node.clone(), home: home.clone() };
+        self.add_restore_call(action, &Intent::new(ActionKind::Release), view)
     }
 
     pub(crate) fn start_container_after_failback(

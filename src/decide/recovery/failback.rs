@@ -9,6 +9,7 @@ mod migration;
 pub(super) mod offer;
 mod old_volumes;
 pub(super) mod orders;
+mod overdue;
 mod script_migration;
 pub(super) mod stopped_guests;
 

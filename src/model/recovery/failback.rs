@@ -60,6 +60,9 @@ pub struct FailbackMigration {
     /// Since when the guest has been stopped while its original node is offline.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub stranded_since: Option<Time>,
+    /// When pitlane last asked Proxmox to cancel the overdue migration.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cancelled_at: Option<Time>,
 }
 
 /// What Proxmox's API was asked for one guest. Each request is stored before it is sent.

@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use serde::{Deserialize, Serialize};
 
 use super::{DiskEntry, GuardSettings, RestoreStep};
-use crate::ids::{GuestId, NodeName};
+use crate::ids::{GuestId, NodeName, Upid};
 use crate::observed::GuestKind;
 use crate::plan::MoveMethod;
 use crate::time::Time;
@@ -57,6 +57,12 @@ pub enum RestoreCallAction {
         from: NodeName,
         to: NodeName,
         how: MoveMethod,
+    },
+    /// Has the API cancel an overdue migration to `home`.
+    CancelMigration {
+        upid: Upid,
+        on: NodeName,
+        home: NodeName,
     },
     /// Has the API start a container whose migration to `home` has failed.
     StartContainer {

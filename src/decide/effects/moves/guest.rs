@@ -22,7 +22,7 @@ use crate::view::DecisionView;
 /// migration.
 pub(crate) const MOVE_SETTLE_TIME: Duration = Duration::from_secs(15);
 /// The time before a cancellation is repeated. Cancelling is best effort, and later turns observe the result.
-const CANCEL_SETTLE_TIME: Duration = Duration::from_secs(60);
+pub(crate) const CANCEL_SETTLE_TIME: Duration = Duration::from_secs(60);
 /// The time allowed to every migration, however small the guest. A backup may hold its lock, or a storage may hang for
 /// a while.
 const MOVE_TIMEOUT_MIN: Duration = Duration::from_secs(600);
@@ -109,9 +109,7 @@ pub(crate) fn cancel_migration_if_overdue(context: &mut CaseContext, id: GuestId
     }
 }
 
-/// How long this guest's migration may take. The policy's limit applies if there is one. Otherwise the limit is several
-/// times the duration expected for the guest's size. It is never less than twice that duration, so that a large guest
-/// can finish.
+/// How long this guest's migration may take. The policy's limit applies if there is one.
 fn migration_time_limit(context: &CaseContext, id: GuestId, guest: &Guest) -> Result<Duration, Wait> {
     // If unknown, the guest's size decides.
     if let Ok(policy) = context.view.case_policy(&context.case)
@@ -119,16 +117,21 @@ fn migration_time_limit(context: &CaseContext, id: GuestId, guest: &Guest) -> Re
     {
         return Ok(within.0);
     }
-    let packing = &context.view.rules.packing;
-    let rates = context.view.migration_rates();
+    migration_time_limit_by_size(id, guest, context.view)
+}
+
+/// Several times the expected duration, and never less than twice that, so that a large guest can finish.
+pub(crate) fn migration_time_limit_by_size(id: GuestId, guest: &Guest, view: &DecisionView) -> Result<Duration, Wait> {
+    let packing = &view.rules.packing;
+    let rates = view.migration_rates();
     let share = rates.network_bytes_per_sec(&guest.node, packing.configured_network_bytes_per_sec(&guest.node))
         / u64::from(packing.slots_out.max(1));
     let rate = rates.stream.value.min(share).max(1);
-    let detail = context.view.guest_detail(id)?;
+    let detail = view.guest_detail(id)?;
     let disks = detail.bytes_to_copy();
     let needs = Duration::from_secs(guest.memory_used / rate + disks / rate.min(rates.disk.value).max(1));
     let generous = MOVE_TIMEOUT_MIN + needs.saturating_mul(4);
-    let longest = context.view.rules.limits.migration_max.0.max(needs.saturating_mul(2));
+    let longest = view.rules.limits.migration_max.0.max(needs.saturating_mul(2));
     Ok(if find_volume_of_unknown_size(detail).is_some() { longest } else { generous.min(longest) })
 }
 

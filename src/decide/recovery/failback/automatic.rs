@@ -3,7 +3,7 @@
 
 use pitlane_model::ids::GuestId;
 use pitlane_model::observation::ReadPlan;
-use pitlane_model::observed::{ClusterSnapshot, GuestKind, PowerState};
+use pitlane_model::observed::{ClusterSnapshot, PowerState};
 use pitlane_model::recovery::{FailbackMigration, FailbackRequests, Outage, RecoveryRequest};
 use pitlane_model::request::RequestKind;
 use pitlane_model::state::{StoredState, TurnDecision};
@@ -12,9 +12,10 @@ use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
 use super::events::{record_arrival, record_failure};
 use super::offer::{find_movable_guest, why_no_guest_may_move};
 use super::orders::call_off_failback;
-use super::{api_migration, cloudinit_cleanup, script_migration, stopped_guests};
+use super::{api_migration, cloudinit_cleanup, overdue, script_migration, stopped_guests};
 use crate::approval::ApprovalRule;
 use crate::gate::{self, ClearedActions, Intent, ScriptPurpose};
+use crate::reading::Reading;
 use crate::recovery::facts::RecoveryFacts;
 
 pub(super) enum MigrationEnd {
@@ -42,9 +43,7 @@ pub(crate) fn plan_failback_reads(outage: &Outage, state: &StoredState, read_pla
     let Some(migration) = &outage.failback.current else { return };
     let source = &migration.job.node;
     // Only a detailed read of its node shows a guest's tasks, and whether a container serves a storage.
-    if migration.via_api.is_some() || migration.job.kind == GuestKind::Lxc {
-        read_plan.nodes.insert(source.clone());
-    }
+    read_plan.nodes.insert(source.clone());
     if migration.via_api.is_none() {
         read_plan.restore_jobs.insert(source.clone());
     }
@@ -104,7 +103,17 @@ fn advance_migration(
     } else {
         script_migration::track_migration(migration, outage, cluster, facts)
     };
-    end.or_else(|| stopped_guests::give_up_if_stranded(migration, &outage.node, cluster, view.now))
+    match end {
+        Some(MigrationEnd::Failed(cause)) if migration.cancelled_at.is_some() => {
+            Some(MigrationEnd::Failed(format!("its migration took too long and was cancelled ({cause})")))
+        }
+        Some(end) => Some(end),
+        None => {
+            overdue::cancel_if_overdue(migration, &outage.node, actions, view)
+                .or_assume((), "the migration goes on, and the next turn asks again");
+            stopped_guests::give_up_if_stranded(migration, &outage.node, cluster, view.now)
+        }
+    }
 }
 
 fn finish_migration(
@@ -180,6 +189,7 @@ fn plan_migration(
         job,
         silent_since: None,
         stranded_since: None,
+        cancelled_at: None,
         was_job_listed: false,
         is_called_off: false,
     })
