@@ -16,6 +16,7 @@ use super::context::{CheckContext, CheckResult};
 use crate::ha::{DEAD_AFTER_SECS, is_failback_disabled, nodes_allowed_by_node_affinity};
 use crate::maintenance_route::{check_api_can_switch, other_nodes_in_maintenance};
 use crate::reading::{LastReading, Reading};
+use crate::view::DecisionView;
 
 pub(super) fn check_ha(context: &CheckContext) -> VerdictCheck {
     if context.view.ha_status().is_known_and("the check runs, and reports it", |ha| !ha.is_in_use()) {
@@ -90,25 +91,46 @@ fn evaluate_ha(context: &CheckContext) -> Result<CheckResult, Wait> {
 
 /// HA also chooses a node on which its daemons do not run. A guest there has no watchdog and is never restarted.
 fn check_ha_services(context: &CheckContext, result: &mut CheckResult) -> Result<(), Wait> {
-    let ha = context.view.ha_status()?;
-    let rules = context.view.ha_rules()?;
-    let is_up = |node: &NodeName| {
-        context.view.cluster().is_known_and("other checks report it", |cluster| cluster.is_online(node))
-    };
-    if is_up(context.node) && is_worker_unseen(context)? {
+    let stopped = list_stopped_ha_services(context.node, context.view)?;
+    if is_node_up(context.node, context.view) && is_worker_unseen(context)? {
         // The check is unknown until the survey has been read again.
         context.view.node_capabilities(context.node, context.node)?;
     }
+    for reason in stopped.blockers {
+        result.add_blocker(reason);
+    }
+    for reason in stopped.warnings {
+        result.add_warning(reason);
+    }
+    Ok(())
+}
+
+/// Repeats the verdict's check of HA's daemons, for the guests that are on the node or on their way there by now.
+pub(crate) fn ensure_ha_services_run(leaving: &NodeName, view: &DecisionView) -> Result<(), Wait> {
+    let stopped = list_stopped_ha_services(leaving, view)?;
+    stopped.blockers.into_iter().next().map_or(Ok(()), |reason| Err(reason.into()))
+}
+
+#[derive(Default)]
+struct StoppedHaServices {
+    blockers: Vec<HaWait>,
+    warnings: Vec<HaWait>,
+}
+
+fn list_stopped_ha_services(leaving: &NodeName, view: &DecisionView) -> Result<StoppedHaServices, Wait> {
+    let ha = view.ha_status()?;
+    let rules = view.ha_rules()?;
     let members = ha.nodes.iter().filter(|(node, member)| match member.state {
         HaNodeState::Online => true,
         HaNodeState::Maintenance => false,
         // HA notices a few seconds after the cluster that a node is back.
-        HaNodeState::Unknown | HaNodeState::Fence | HaNodeState::Gone => is_up(node),
+        HaNodeState::Unknown | HaNodeState::Fence | HaNodeState::Gone => is_node_up(node, view),
     });
     let online = members.map(|(node, _)| node);
-    let staying: BTreeSet<&NodeName> = online.clone().filter(|node| *node != context.node).collect();
+    let staying: BTreeSet<&NodeName> = online.clone().filter(|node| *node != leaving).collect();
+    let mut stopped = StoppedHaServices::default();
     for node in online {
-        let machine = context.view.node_capabilities(node, context.node);
+        let machine = view.node_capabilities(node, leaving);
         let Some(machine) = machine.if_known("the gate moves no running guest without the survey") else { continue };
         let services: Vec<String> = machine.stopped_ha_services().map(str::to_owned).collect();
         if services.is_empty() {
@@ -118,20 +140,27 @@ fn check_ha_services(context: &CheckContext, result: &mut CheckResult) -> Result
             let allowed = nodes_allowed_by_node_affinity(*guest, &staying, rules);
             allowed.is_known_and("HA has no node for the guest", |nodes| nodes.contains(node))
         };
-        let is_needed = if node == context.node {
+        let is_needed = if node == leaving {
             // The node's own worker enters maintenance mode and migrates the guests.
             services.iter().any(|service| service == HA_WORKER_SERVICE)
         } else {
-            ha.services.iter().any(|(guest, service)| &service.node == context.node && may_go_there(guest))
+            ha.services.iter().any(|(guest, service)| {
+                let is_here_or_arriving = &service.node == leaving || service.target.as_ref() == Some(leaving);
+                is_here_or_arriving && may_go_there(guest)
+            })
         };
         let reason = HaWait::HaServicesStopped { node: node.clone(), services };
         if is_needed {
-            result.add_blocker(reason);
-        } else if node == context.node || ha.services.keys().any(may_go_there) {
-            result.add_warning(reason);
+            stopped.blockers.push(reason);
+        } else if node == leaving || ha.services.keys().any(may_go_there) {
+            stopped.warnings.push(reason);
         }
     }
-    Ok(())
+    Ok(stopped)
+}
+
+fn is_node_up(node: &NodeName, view: &DecisionView) -> bool {
+    view.cluster().is_known_and("other checks report it", |cluster| cluster.is_online(node))
 }
 
 /// Whether the node's worker has never reported, and the survey was read while the node was offline.

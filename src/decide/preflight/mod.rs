@@ -11,7 +11,7 @@ mod channel;
 mod context;
 mod foreign_moves;
 mod guests;
-mod ha;
+pub(crate) mod ha;
 mod in_place;
 pub(crate) mod locks;
 mod mds;

@@ -31,6 +31,7 @@ use crate::gate::approval::ensure_move_is_in_plan;
 use crate::gate::target_fault::find_faulty_targets;
 use crate::migratability::{Migratability, MigrationTargets, guest_migratability};
 use crate::plan::{PriorPlan, TargetScope, replan_drain};
+use crate::preflight::ha::ensure_ha_services_run;
 use crate::turn::CaseContext;
 use drain_progress::{DrainProgress, MoveRefusal};
 use replan::replan_lost_targets;
@@ -114,7 +115,13 @@ pub(crate) fn migrate_canary_and_make_room(context: &mut CaseContext) -> Result<
 pub(crate) fn check_ha_guests_still_fit(context: &mut CaseContext) -> Result<(), Wait> {
     let Phase::Draining { clearance, .. } = &context.case.phase else { return Ok(()) };
     let node = &context.case.node;
-    if context.view.ha_status()?.is_maintenance_requested(node) || clearance.plan().ha.is_empty() {
+    if context.view.ha_status()?.is_maintenance_requested(node) {
+        return Ok(());
+    }
+    if clearance.plan().maintenance {
+        ensure_ha_services_run(node, context.view)?;
+    }
+    if clearance.plan().ha.is_empty() {
         return Ok(());
     }
     if let Some(debt) = &context.case.owed.maintenance {
