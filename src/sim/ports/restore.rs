@@ -24,6 +24,9 @@ impl RestorePort for SimulatedPorts {
     ) -> Result<BackupDescription, PortError> {
         self.run_query(PortCall::BackupDescription, |world| {
             world.require_restore_script_on(node)?;
+            if world.restore_script.is_outdated {
+                return Err(PortError::NotConfigured(format!("pitlane-restore on {node} does not know the request")));
+            }
             world.read_backup_description(node, volume)
         })
     }

@@ -57,11 +57,12 @@ impl SimCluster {
         if self.backups.stores.get(storage).is_none_or(|store| store.hangs) {
             return refuse(RestoreRefusal::BackupStorageAway, format!("could not activate storage '{storage}'"));
         }
+        let is_outdated = self.restore_script.is_outdated;
         let is_wanted = |backup: &GuestBackup| match &search.volume {
             Some(volume) => &backup.volume == volume,
             None => {
                 backup.bytes != UNFINISHED_BYTES
-                    && backup.verified != Some(false)
+                    && (is_outdated || backup.verified != Some(false))
                     && search.not_before.is_none_or(|earliest| backup.at >= earliest)
             }
         };
@@ -74,7 +75,7 @@ impl SimCluster {
         let found = listed
             .into_iter()
             .filter(|backup| self.has_identifier(backup, search))
-            .max_by_key(|backup| (!search.avoided.contains(&backup.volume), backup.at))
+            .max_by_key(|backup| (is_outdated || !search.avoided.contains(&backup.volume), backup.at))
             .ok_or(StepFailure { refusal: Some(RestoreRefusal::BackupUnusable), reason })?;
         let defect = if found.key.is_some() {
             Some((0, "missing key".to_owned()))
