@@ -148,6 +148,27 @@ fn broken_parts_are_repaired_and_a_rolling_update_starts() {
 }
 
 #[tokio::test]
+async fn a_recovery_lists_the_backups_to_choose_and_the_guests_that_a_failback_leaves() {
+    let dir = tempfile::tempdir().expect("a directory");
+    let demo = ServedDemo::start_after_scripted_part(dir.path(), "1");
+    let killed = demo.read_json("demo kill-node");
+    assert_eq!(demo.try_command("recovery choose 301").0, 3, "HA restarts it from its shared disks");
+    let view = demo.read_json("recovery pve3");
+    let lines = view["plan"]["lines"].as_array().expect("a list");
+    let line = lines.iter().find(|line| line["backups"][0].is_object()).expect("a guest with a choice");
+    let listing = demo.run_command(&format!("recovery choose {}", line["guest"]));
+    assert!(listing.contains(line["backups"][0]["volume"].as_str().expect("a volume")), "{listing}");
+
+    let revived = demo.follow_suggestions(&demo.follow_suggestions(&killed));
+    let suggestions = revived["next"].as_array().expect("a list").iter().filter_map(Value::as_str);
+    for command in suggestions.take_while(|command| !command.contains("fail-back")) {
+        demo.try_command(command.trim_start_matches("pitlane "));
+    }
+    let answer = demo.run_command("recovery failback pve3 --guest 304");
+    assert!(answer.contains("back to pve3, one at a time.\npitlane leaves 30"), "{answer}");
+}
+
+#[tokio::test]
 async fn a_dead_node_is_recovered_and_customers_answer_after_a_restart() {
     let dir = tempfile::tempdir().expect("a directory");
     let demo = ServedDemo::start_after_scripted_part(dir.path(), "1");

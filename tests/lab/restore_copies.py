@@ -105,6 +105,14 @@ def test_choice_of_backup(cluster):
     cluster.succeeds([find_backup(identifiers=[UUID], not_before="2026-08-10T00:00:00Z")])
 
 
+def test_choice_among_failed_backups(cluster):
+    rejected = cluster.add_backup(VM, day=11)
+    broken = cluster.add_backup(VM, day=12, verification={"state": "failed"})
+    for search, expected in (({}, rejected), ({"avoided": [rejected]}, cluster.backup), ({"avoided": [rejected, cluster.backup]}, rejected),
+                             ({"volume": broken}, broken)):
+        cluster.check(search, cluster.succeeds([find_backup(**search)])["backup"] == expected)
+
+
 def test_id_in_use(cluster):
     for words, path, text in (
         ("a guest on pve3", "pve/nodes/pve3/lxc/%d.conf", ""), ("parked", "pve/nodes/pve3/lxc/%d.conf.parked-1-0", ""),

@@ -11,7 +11,7 @@ use pitlane_stories::harness::StoryRunner;
 /// VM 101 was created on 4 January at 20:00 UTC.
 const SETTING: &str =
     "nodes 3\nbegins 2026-01-05T08:00:00Z\nrecovery\nvm 101 on pve2 disk 8\nmade 101 12h\nct 102 on pve2 disk 8\n";
-const NODE_DEATH_EVENTS: &str = "at 1m dies pve2\nat 3m recovery off pve2 X\nuntil 4m";
+const NODE_DEATH_EVENTS: &str = "at 6m dies pve2\nat 8m recovery off pve2 X\nuntil 9m";
 const CANNOT_LIST_BACKUPS: &str = "lacks VM.Backup\n";
 const VERIFICATIONS: &str = r#"[{"volid":"pbs:backup/vm/101/2026-01-05T03:00:00Z","verification":{"state":"failed"}}]"#;
 const OWN_CONFIG: &str = "name: shop\nsmbios1: uuid=00000065-0000-4000-8000-000000000000";
@@ -88,5 +88,18 @@ async fn a_block_stops_at_a_listed_backup_with_another_guests_configuration() {
         assert_eq!(run_backup_search("", guest, &[(name, 700, &own)]).await, format!("takes pbs:backup/{name}\n"));
         let out = run_backup_search("", guest, &[(name, 700, &other)]).await;
         assert!(out.starts_with("STOPPED at: backup_is_of_this_guest=") && !out.contains("takes"), "{out}");
+    }
+}
+
+#[tokio::test]
+async fn without_a_list_a_backup_that_failed_its_restore_test_is_the_last_choice() {
+    let setting = format!(
+        "{CANNOT_LIST_BACKUPS}restore-script\nrecovery rate pbs 2000\nrestore-tests skip 102\nrestore 101 fails-at 10\n"
+    );
+    let rejected = ("vm/101/2026-01-05T01:00:00Z", 8 << 30, OWN_CONFIG);
+    let older = ("vm/101/2026-01-04T21:00:00Z", 8 << 30, OWN_CONFIG);
+    for backups in [&[older, rejected][..], &[rejected]] {
+        let out = run_backup_search(&setting, 101, backups).await;
+        assert!(out.ends_with(&format!("takes pbs:backup/{}\n", backups[0].0)), "{out}");
     }
 }

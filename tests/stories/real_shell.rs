@@ -124,7 +124,7 @@ async fn a_restore_test_copy_starts_isolated_from_the_real_guest() {
         &command_blocks("until 1m").await,
         "paste trial; cat $FILES/nodes/pve3/qemu-server/9000142.conf; files",
     );
-    assert!(out.contains("started 9000142\nname: copy\nfile "), "{out}");
+    assert!(out.contains("started 9000142\nname: copy\ntags: pitlane-restore-test\nfile "), "{out}");
     assert!(out.contains("file pve2/qemu-server/142.conf\n"), "{out}");
     let raw =
         run_in_bash(&command_blocks("until 1m").await, "BACKED_UP='lxc.mount.entry: /srv a none bind'; paste trial");
@@ -137,7 +137,7 @@ async fn a_restore_test_copy_starts_without_images_and_snippets() {
     let script = format!("{backup}; paste trial; cat $FILES/nodes/pve3/qemu-server/9000142.conf");
     let out = run_in_bash(&command_blocks("until 1m").await, &script);
     let drives = "ide2: none,media=cdrom\nide3: local-lvm:vm-9000142-cloudinit,media=cdrom\n";
-    assert!(out.contains("started 9000142\n") && out.ends_with(drives), "{out}");
+    assert!(out.contains("started 9000142\n") && out.contains(drives), "{out}");
     assert!(!out.contains("protection") && !out.contains("cicustom"), "{out}");
 }
 

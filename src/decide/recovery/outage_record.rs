@@ -82,3 +82,35 @@ pub(super) fn journal_guests_moved_back(
         }
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::recovery::OutageResponse;
+    use pitlane_model::state::{ClosedCase, StoredState};
+
+    use super::*;
+    use crate::fixture::{observed_cluster, secs_after_noon, test_rules};
+
+    #[test]
+    fn a_begun_outage_without_a_case_gets_the_first_that_its_node_has_closed_since() {
+        let closed = |(id, node, secs): (u64, &str, u64)| ClosedCase {
+            case: CaseId(id),
+            node: node.into(),
+            faults: Default::default(),
+            closed_at: secs_after_noon(secs),
+            drained_at: None,
+            out_since: None,
+            called_off: false,
+        };
+        let past = [(1, "pve2", 5), (2, "pve1", 20), (4, "pve2", 40), (3, "pve2", 30)].map(closed).into();
+        let state = StoredState { past, ..StoredState::default() };
+        let seen = observed_cluster();
+        let rules = test_rules();
+        let begun = OutageResponse::Begun { by: "alice".into() };
+        for (response, expected) in [(begun, Some(CaseId(3))), (OutageResponse::Reported, None)] {
+            let mut outage = Outage { response, ..Outage::new("pve2".into(), secs_after_noon(10)) };
+            link_closed_case(&mut outage, &DecisionView::new(&state, &seen, &rules));
+            assert_eq!(outage.case, expected);
+        }
+    }
+}

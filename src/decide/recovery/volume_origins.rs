@@ -42,3 +42,43 @@ pub(super) fn find_source_of_move<'p>(
     };
     is_copy.then_some(earlier)
 }
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::ids::GuestId;
+
+    use super::*;
+    use crate::fixture::{running_vm_on, secs_after_noon};
+
+    /// Reads a guest once a second, with these nodes, volumes and sizes in GiB. Returns the origins that remain.
+    fn origins_after(readings: &[(&str, &str, u64)]) -> Vec<VolumeOrigin> {
+        let mut guest = GuestRecoveryInfo::from_listed_guest(GuestId(101), &running_vm_on("pve1"));
+        for (second, &(node, volume, gib)) in (0..).zip(readings) {
+            let previous = guest.clone();
+            let disk = GuestDisk {
+                key: "scsi0".into(),
+                volume: volume.into(),
+                bytes: gib << 30,
+                backed_up: true,
+                replicated: true,
+            };
+            guest.node = node.into();
+            guest.setup.disks = vec![disk];
+            guest.history.setup_read_at = Some(secs_after_noon(second));
+            record_volume_origins(&mut guest, &previous, &ClusterSetup::default());
+        }
+        guest.history.volume_origins.into_values().collect()
+    }
+
+    #[test]
+    fn only_a_copy_of_an_old_volume_counts_as_moved() {
+        let first = ("pve1", "tank:a", 8);
+        let moved = VolumeOrigin::Moved(secs_after_noon(0));
+        let created = VolumeOrigin::Created(secs_after_noon(0));
+        assert!(origins_after(&[first, ("pve1", "tank:a", 9)]).is_empty(), "resized");
+        assert_eq!(origins_after(&[first, ("pve1", "ceph:a", 8)]), [moved], "another storage");
+        assert_eq!(origins_after(&[first, ("pve2", "tank:b", 8)]), [moved], "renamed by a migration");
+        assert_eq!(origins_after(&[first, ("pve1", "ceph:a", 80)]), [created], "another size");
+        assert_eq!(origins_after(&[first, ("pve1", "tank:b", 8), ("pve1", "ceph:b", 8)]), [created], "new, then moved");
+    }
+}

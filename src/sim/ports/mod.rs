@@ -8,6 +8,7 @@ mod other_ports;
 mod pve;
 mod restore;
 
+use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -25,6 +26,7 @@ use super::world::{InjectedFailure, PortCall};
 #[derive(Clone, Debug)]
 pub struct SimulatedPorts {
     world: Arc<Mutex<SimCluster>>,
+    query_count: Arc<AtomicUsize>,
 }
 
 impl SimulatedPorts {
@@ -37,7 +39,12 @@ impl SimulatedPorts {
     }
 
     pub fn new(world: SimCluster) -> Self {
-        Self { world: Arc::new(Mutex::new(world)) }
+        Self { world: Arc::new(Mutex::new(world)), query_count: Arc::default() }
+    }
+
+    /// The number of reads through these ports since the last call.
+    pub fn take_query_count(&self) -> usize {
+        self.query_count.swap(0, Ordering::Relaxed)
     }
 
     /// Locks the simulated cluster, for scripted events and audits. Never hold the guard across an `.await`.
@@ -63,6 +70,7 @@ impl SimulatedPorts {
         call: PortCall,
         query: impl FnOnce(&SimCluster) -> Result<T, PortError>,
     ) -> Result<T, PortError> {
+        self.query_count.fetch_add(1, Ordering::Relaxed);
         let mut world = self.lock_cluster();
         match world.take_injected_failure(call) {
             Some(failure) => Err(failure.to_port_error()),
@@ -90,7 +98,7 @@ impl SimulatedPorts {
 
 impl From<Arc<Mutex<SimCluster>>> for SimulatedPorts {
     fn from(world: Arc<Mutex<SimCluster>>) -> Self {
-        Self { world }
+        Self { world, query_count: Arc::default() }
     }
 }
 

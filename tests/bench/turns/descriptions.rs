@@ -20,6 +20,7 @@ pub async fn measure_descriptions(nodes: u32, guests: u32) {
     let ports = SimulatedPorts::new(builder.build());
     let store = SqlStore::in_memory(Arc::new(ports.clone()));
     let reconciler = Reconciler::new(minimal_ports(&ports, &store), bench_rules(), Arc::new(Notify::new()));
+    let reads_before = count_reads_of_quiet_turn(&reconciler, &ports).await;
     let mut described = 0;
     let mut minutes = 0;
     while described < guests as usize {
@@ -36,4 +37,15 @@ pub async fn measure_descriptions(nodes: u32, guests: u32) {
         assert!((1..=DESCRIPTIONS_PER_RENEWAL_MAX).contains(&read), "{read} backups were read in minute {minutes}");
     }
     println!("the backups of {guests} guests were read in {minutes} simulated minutes");
+    let reads_after = count_reads_of_quiet_turn(&reconciler, &ports).await;
+    println!("a quiet turn makes {reads_before} reads without descriptions, and {reads_after} with them");
+    assert!((1..=reads_before).contains(&reads_after), "descriptions add no read to a quiet turn");
+}
+
+/// The second of two turns is counted, because the first may have periodic readings to make.
+async fn count_reads_of_quiet_turn(reconciler: &Reconciler, ports: &SimulatedPorts) -> usize {
+    reconciler.run_turn().await.expect("a turn");
+    ports.take_query_count();
+    reconciler.run_turn().await.expect("a turn");
+    ports.take_query_count()
 }

@@ -264,3 +264,9 @@ async fn a_nodes_page_says_when_its_backups_were_read() {
     let served = ServedTurn::start(quiet(), SERIAL).await;
     assert_says(part_of(&served.page("read", "/nodes/pve2").await, "Read at", "</p>"), &["4 min ago"], &[]);
 }
+
+#[tokio::test]
+async fn the_status_tab_is_not_green_while_a_skipped_guest_is_down() {
+    let page = ServedTurn::start(guest_skipped(), SERIAL).await.page("operate", "/news").await;
+    assert_says(&page, &["Skipped and still down: 101 (web)."], &["class=\"call ok\""]);
+}

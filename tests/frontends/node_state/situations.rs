@@ -132,6 +132,14 @@ pub fn guests_recovered() -> TurnSnapshot {
     turn
 }
 
+pub fn guest_skipped() -> TurnSnapshot {
+    let mut turn = guests_recovered();
+    state_of(&mut turn).outages[0].lines[0].progress.end_with(RestoreResult::Skipped, noon());
+    // The cluster of these turns lists no guests, so the skipped one would count as deleted.
+    turn.observed.pve.first = Seen::NotAsked;
+    turn
+}
+
 pub fn stranded_without_recovery() -> TurnSnapshot {
     let mut turn = recovery_begun();
     state_of(&mut turn).outages.clear();

@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use pitlane_model::ids::GuestId;
+use pitlane_model::observed::GuestSetup;
 use pitlane_model::recovery::{BackupDescription, CardColour, FindingKind, GuestRestore, Outage};
 use pitlane_model::seen::PortError;
 
@@ -84,4 +85,26 @@ fn a_restore_must_leave_the_reserve_free() {
         let card = cluster.update_cache_and_assert_correct("a disk of 10 GiB").remove(0);
         assert_eq!(card.colour == CardColour::Red, is_red, "{card:?}");
     }
+}
+
+fn find_colour_with_backup(change: impl FnOnce(&mut GuestSetup)) -> CardColour {
+    let mut cluster = TestCluster::new(3, 64, 1000);
+    let mut guest = backed_up_guest(1, &node_name(1), "tank");
+    change(&mut guest.descriptions.values_mut().next().expect("a description").setup);
+    cluster.add_guest(guest);
+    cluster.update_cache_and_assert_correct("a changed backup")[0].colour
+}
+
+#[test]
+fn the_processors_of_the_backup_must_fit_a_node() {
+    assert_eq!(find_colour_with_backup(|setup| setup.requirements.vcpus = Some(32)), CardColour::Green);
+    assert_ne!(find_colour_with_backup(|setup| setup.requirements.vcpus = Some(33)), CardColour::Green);
+}
+
+#[test]
+fn a_bridge_that_only_the_backup_has_is_a_doubt() {
+    let colour = find_colour_with_backup(|setup| {
+        setup.network.insert("net0".to_owned(), "bridge=vmbr9".to_owned());
+    });
+    assert_eq!(colour, CardColour::Yellow);
 }
