@@ -14,7 +14,7 @@ COMPUTED = re.compile(r"""^\.took$ | \.(
 )$""", re.VERBOSE)
 
 # The entries of two lists are paired by the first of these keys that tells them apart, or else by position.
-IDENTIFYING_KEYS = ("id", "seq", "guest", "node", "name", "first")
+IDENTIFYING_KEYS = ("id", "seq", "guest", "node", "name")
 
 
 @dataclass

@@ -52,7 +52,7 @@ pub struct CaseReport {
     /// A description of the ending; empty while the case is open.
     pub ending: String,
     pub promises: Vec<PromisedDuration>,
-    /// The checks and other waits that blocked the case, longest first.
+    /// The checks and other waits that blocked the case, longest first. Those for a recovery follow in order of time.
     pub waits: Vec<WaitSummary>,
     /// What pitlane held, and when it was released.
     pub held: Vec<HeldItem>,
@@ -268,6 +268,7 @@ fn collect_promised_durations(entries: &[JournalEntry], end: Time, is_case_close
 /// Sums up the waits. Each lasts from its journal entry to the next entry that ends a wait.
 fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSummary> {
     let mut all: Vec<WaitSummary> = Vec::new();
+    let mut for_recovery: Vec<WaitSummary> = Vec::new();
     for (n, entry) in entries.iter().enumerate() {
         let JournalEvent::Case(CaseEvent::Waits { wait }) = &entry.what else { continue };
         let over =
@@ -284,15 +285,16 @@ fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSummary> {
         };
         let judged = matches!(wait, Wait::Check(CheckWait::Verdict { .. } | CheckWait::NotInPlaceNow { .. }));
         let took = age_at(over, entry.at);
+        let summaries = if is_wait_for_recovery(wait) { &mut for_recovery } else { &mut all };
         for reason in reasons {
             let what = reason.to_string();
             let would_have = judged.then(|| reason.prevented_harm()).flatten();
-            match all.iter_mut().find(|known| known.what == what) {
+            match summaries.iter_mut().find(|known| known.what == what) {
                 Some(known) => {
                     known.took = Period(known.took.0 + Duration::from_secs(took.as_secs()));
                     known.times += 1;
                 }
-                None => all.push(WaitSummary {
+                None => summaries.push(WaitSummary {
                     what,
                     first: entry.at,
                     took: Period::secs(took.as_secs()),
@@ -303,14 +305,19 @@ fn summarize_waits(entries: &[JournalEntry], end: Time) -> Vec<WaitSummary> {
         }
     }
     all.sort_by_key(|waited| (std::cmp::Reverse(waited.took), waited.first));
+    all.append(&mut for_recovery);
     all.truncate(LINES_MAX);
     all
+}
+
+fn is_wait_for_recovery(wait: &Wait) -> bool {
+    matches!(wait, Wait::Drain(DrainWait::StrandedGuests { .. } | DrainWait::StorageLost { .. }))
 }
 
 /// Whether this event ends the case's current wait. Some events, such as notes, can occur while a wait continues.
 fn is_end_of_wait(event: &JournalEvent, wait: &Wait) -> bool {
     // The whole recovery is journaled while the case waits for it.
-    if matches!(wait, Wait::Drain(DrainWait::StrandedGuests { .. } | DrainWait::StorageLost { .. })) {
+    if is_wait_for_recovery(wait) {
         return matches!(event, JournalEvent::Case(CaseEvent::Waits { .. } | CaseEvent::Closed { .. }))
             || phase_started_by(event).is_some_and(|phase| phase != PhaseName::Stranded);
     }

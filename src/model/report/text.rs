@@ -128,7 +128,9 @@ impl CaseReport {
         if self.waits.is_empty() {
             return writeln!(f, "Nothing.\n");
         }
-        for waited in &self.waits {
+        let mut longest_first: Vec<_> = self.waits.iter().collect();
+        longest_first.sort_by_key(|waited| (std::cmp::Reverse(waited.took), waited.first));
+        for waited in longest_first {
             let times = if waited.times > 1 { format!(", {} times", waited.times) } else { String::new() };
             writeln!(
                 f,
