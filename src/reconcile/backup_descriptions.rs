@@ -1,6 +1,7 @@
 //! Reads the descriptions of backups, one at a time, as a part of the recovery catalog's renewal. A new backup is thus
 //! stored together with its description, and its guest's status does not turn yellow in between.
 
+use std::pin::pin;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -26,14 +27,23 @@ pub(super) struct DescribedCatalog {
     pub(super) next_due_in: Option<Duration>,
 }
 
-/// Adds the descriptions that are due. `is_outage_waiting` postpones those of guests that are not down.
+impl DescribedCatalog {
+    fn unfinished(catalog: RecoveryCatalog) -> Self {
+        Self { catalog, next_due_in: Some(Duration::ZERO) }
+    }
+}
+
+/// Adds the descriptions that are due. `is_for_outage_only` postpones those of guests that are not down. When
+/// `interruption` completes, the running read is dropped, and does not count as a failure.
 pub(super) async fn add_backup_descriptions(
     mut catalog: RecoveryCatalog,
     ports: &Ports,
     snapshot: &Arc<TurnSnapshot>,
     rules: &Arc<Rules>,
-    is_outage_waiting: impl Fn() -> bool,
+    is_for_outage_only: bool,
+    interruption: impl Future<Output = ()>,
 ) -> Result<DescribedCatalog, PortError> {
+    let mut interruption = pin!(interruption);
     let now = snapshot.observed.at;
     let deadline = Instant::now() + READING_TIME_MAX;
     let mut reads_left = DESCRIPTIONS_PER_RENEWAL_MAX;
@@ -48,12 +58,16 @@ pub(super) async fn add_backup_descriptions(
         catalog = pruned;
         let reads_left_before = reads_left;
         for read in &plan.reads {
-            if reads_left == 0 || Instant::now() >= deadline || (!read.is_for_outage && is_outage_waiting()) {
-                return Ok(DescribedCatalog { catalog, next_due_in: Some(Duration::ZERO) });
+            if reads_left == 0 || Instant::now() >= deadline || (!read.is_for_outage && is_for_outage_only) {
+                return Ok(DescribedCatalog::unfinished(catalog));
             }
             // An earlier read may just have found that the whole storage fails.
             if read.time_until_due(&catalog.cluster.description_failures, now).is_zero() {
-                let answer = read_description(ports, read).await;
+                let answer = tokio::select! {
+                    biased;
+                    () = &mut interruption => return Ok(DescribedCatalog::unfinished(catalog)),
+                    answer = read_description(ports, read) => answer,
+                };
                 recovery::record_description(&mut catalog, read, answer, now);
                 reads_left -= 1;
             }

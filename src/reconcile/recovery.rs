@@ -25,6 +25,10 @@ use super::{Ports, Reconciler, observe};
 /// would cause one in every turn, because the guest list keeps changing.
 const RENEWAL_INTERVAL_MIN: Duration = Duration::from_secs(50);
 
+/// How long an outage's plan waits for new backups to be read. A quick answer spares the operator a plan that changes
+/// a moment later.
+const DESCRIPTIONS_BEFORE_PLAN_MAX: Duration = Duration::from_secs(1);
+
 /// A guest that is destroyed and created again between two turns can look unchanged in the guest list. So an uptime
 /// below this value counts as a change, which renews the catalog. Turns are never this far apart.
 const JUST_STARTED_SECS: u64 = 120;
@@ -103,8 +107,12 @@ impl Reconciler {
                 })
             };
             let (Some(merged), mut cards) = merging.await? else { return Ok(()) };
-            let described =
-                add_backup_descriptions(merged, ports, &snapshot, &rules, || is_urgent || is_overtaken()).await?;
+            let interruption = self.wait_until_outage_needs_lists(request);
+            let described = add_backup_descriptions(merged, ports, &snapshot, &rules, is_urgent, interruption).await?;
+            if request.is_some() && described.next_due_in == Some(Duration::ZERO) {
+                // This makes the next renewal urgent, if the plan still rests on a guess.
+                last.guessed_backups.clear();
+            }
             last.descriptions_due_in = described.next_due_in;
             let state = self.store_cache.load_state(ports).await?;
             let (decision, cards) = run_on_blocking_thread(move || {
@@ -123,6 +131,22 @@ impl Reconciler {
             }
             Ok(())
         })
+    }
+
+    /// Completes when the renewal has to end for an outage's plan. `served_request` is the request for the lists of
+    /// backups that this renewal answers.
+    async fn wait_until_outage_needs_lists(&self, served_request: Option<Time>) {
+        if served_request.is_some() {
+            tokio::time::sleep(DESCRIPTIONS_BEFORE_PLAN_MAX).await;
+            return;
+        }
+        let mut turns = self.subscribe_snapshots();
+        loop {
+            let is_requested = recovery::backup_lists_requested_at(&turns.borrow_and_update().state).is_some();
+            if is_requested || turns.changed().await.is_err() {
+                return;
+            }
+        }
     }
 
     /// Answers a recovery query, from the last turn's observation if that is still fresh.
