@@ -7,8 +7,10 @@ use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{StorageDefinition, TokenPrivileges, storage_name_of_volume};
-use pitlane_model::recovery::{BackupCopy, BackupRejectionCause, FoundBackup, LastBackup};
+use pitlane_model::observed::{GuestDisk, StorageDefinition, TokenPrivileges, storage_name_of_volume};
+use pitlane_model::recovery::{
+    BackupCopy, BackupRejectionCause, DataState, FoundBackup, GuestRecoveryInfo, LastBackup,
+};
 use pitlane_model::rules::RecoveryLimits;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::{Period, Time, age_at};
@@ -80,7 +82,15 @@ impl BackupFlaw {
     }
 }
 
-impl BackupChoice<'_> {
+impl<'c> BackupChoice<'c> {
+    /// The newest usable backup that has been read and holds the disk.
+    pub(super) fn newest_backup_with(&self, disk: &GuestDisk, guest: &GuestRecoveryInfo) -> Option<&'c BackupCopy> {
+        self.usable.iter().copied().find(|copy| {
+            let content = guest.content_of_listed_backup(copy);
+            !content.is_guess && guest.find_disk_in_backup(disk, &content, DataState::AsOf(copy.backup.at)).is_some()
+        })
+    }
+
     /// The time of the newest backup that could be restored.
     pub(super) fn newest_usable_at(&self) -> Option<Time> {
         self.best.map(|copy| copy.backup.at)

@@ -204,7 +204,6 @@ fn updated_guest_info(
         recovery_info =
             GuestRecoveryInfo { runs, stopped_at, owner, replicas, backups, paged, red_since, ..recovery_info };
         recovery_info.descriptions = descriptions;
-        super::descriptions::copy_nodes_lacking_mappings(&mut recovery_info);
     }
     if let Some(jobs) = readings.replicas.get(&listed.node) {
         recovery_info.replicas = jobs.iter().filter(|job| job.guest == id).cloned().collect();

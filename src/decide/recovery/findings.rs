@@ -340,7 +340,7 @@ impl CardInputs<'_> {
     fn excluded_disk_finding(&self) -> Option<RecoveryFinding> {
         let recovery_info = self.planner.recovery_info;
         let disk = recovery_info.setup.disks.iter().find(|disk| !disk.backed_up)?;
-        let text = match recovery_info.newest_backup_with(disk) {
+        let text = match self.choice.newest_backup_with(disk, recovery_info) {
             Some(_) => format!("a backup has {}, but its next backups will lack it", disk.key),
             None => format!("its backups lack {}", disk.key),
         };

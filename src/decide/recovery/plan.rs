@@ -77,23 +77,37 @@ pub(super) fn find_restore_plan(
         capacity,
         facts,
     };
+    let mut plan = choose_restore_plan(restore, is_node_offline, &planner);
+    let guest = &restore.recovery_info;
+    for disk in &guest.setup.disks {
+        if plan.without.contains(&disk.key)
+            && let Some(copy) = planner.choose_backup().newest_backup_with(disk, guest)
+        {
+            plan.backups_of_lost_disks.insert(disk.key.clone(), copy.backup.volume.clone());
+        }
+    }
+    plan
+}
+
+fn choose_restore_plan(restore: &GuestRestore, is_node_offline: bool, planner: &RestorePlanner) -> RestorePlan {
+    let RestorePlanner { loss, facts, .. } = *planner;
     let best = planner.best_plan(restore.recovery_info.ha && is_node_offline);
     // The outage may have changed since the choice, so that the guest needs no backup.
     if let Some(choice) = &restore.chosen_backup
         && best.way != RestoreMethod::Ha
         && has_unusable_disks(restore, loss, facts)
-        && let Some(chosen) = plan_chosen_restore(choice, &planner)
+        && let Some(chosen) = plan_chosen_restore(choice, planner)
     {
         return chosen;
     }
     let way = backdate_data_to_storage_server_replica(best, &restore.recovery_info, loss, facts);
-    if let Some(again) = plan_with_full_targets(&way, &planner) {
+    if let Some(again) = plan_with_full_targets(&way, planner) {
         return again;
     }
     if restore.failed.is_empty() || !matches!(way.way, RestoreMethod::None { .. }) {
         return way;
     }
-    let mut again = RestorePlanner { failed: &[], ..planner }.best_plan(false);
+    let mut again = RestorePlanner { failed: &[], ..*planner }.best_plan(false);
     again.notes.insert(0, "every copy has failed, so this is the best one again".to_owned());
     again
 }

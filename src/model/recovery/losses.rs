@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{BackupCopy, BackupMatch, DataState, GuestRecoveryInfo, GuestRestore, RestoreResult, VolumeFate};
+use super::{BackupCopy, BackupMatch, GuestRestore, RestoreResult, VolumeFate};
 use crate::observed::GuestDisk;
 use crate::text::words::{format_list, format_size};
 
@@ -59,24 +59,8 @@ impl GuestRestore {
 
     /// The backup from which a person could restore a disk that the plan gives up.
     pub fn find_backup_of_lost_disk(&self, disk: &GuestDisk) -> Option<&BackupCopy> {
-        if !self.restore_plan.without.contains(&disk.key) {
-            return None;
-        }
-        self.recovery_info.newest_backup_with(disk).filter(|copy| !self.failed.contains(&copy.backup.volume))
-    }
-}
-
-impl GuestRecoveryInfo {
-    /// The newest of the guest's own backups that was read and holds the disk.
-    pub fn newest_backup_with(&self, disk: &GuestDisk) -> Option<&BackupCopy> {
-        let holds_disk = |copy: &&BackupCopy| {
-            let content = self.content_of_listed_backup(copy);
-            !content.is_guess
-                && copy.backup.verified != Some(false)
-                && content.setup.identity.is_same_guest(&self.setup.identity) != Some(false)
-                && self.find_disk_in_backup(disk, &content, DataState::AsOf(copy.backup.at)).is_some()
-        };
-        self.backups.iter().filter(holds_disk).max_by_key(|copy| copy.backup.at)
+        let volume = self.restore_plan.backups_of_lost_disks.get(&disk.key)?;
+        self.recovery_info.backups.iter().find(|copy| copy.backup.volume == *volume)
     }
 }
 

@@ -54,8 +54,8 @@ impl RestoreJobStatus {
         let output: Vec<String> = self.reason.iter().chain(&self.lines).map(|line| line.to_lowercase()).collect();
         let reports = |errors: &[&str]| output.iter().any(|line| errors.iter().any(|error| line.contains(*error)));
         let is_search = matches!(failed_step, RestoreStep::FindBackup(_));
-        let is_restore = matches!(failed_step, RestoreStep::Restore { .. } | RestoreStep::RestoreCopy { .. });
-        let is_start = matches!(failed_step, RestoreStep::Start | RestoreStep::StartCopy);
+        let is_restore = failed_step.restore_storage().is_some();
+        let is_start = failed_step.is_start();
         if (is_restore || is_start) && reports(NO_SPACE_ERRORS) {
             Some(OutsideCause::NoSpace)
         } else if (is_restore || is_start) && reports(NO_MEMORY_ERRORS) {

@@ -1,5 +1,6 @@
 //! How one guest is recovered: the method, the target node, the duration and the age of its data.
 
+use std::collections::BTreeMap;
 use std::fmt;
 
 use serde::{Deserialize, Serialize};
@@ -23,6 +24,9 @@ pub struct RestorePlan {
     /// readers expect it in a plan that recovers from a replica.
     #[serde(default)]
     pub without: Vec<String>,
+    /// For each key in `without` whose disk a usable backup still holds, the volume ID of that backup.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub backups_of_lost_disks: BTreeMap<String, String>,
     /// Why the guest cannot start on its target. An operator has to fix that, so the commands do not start the guest.
     pub obstacle: Option<String>,
     /// Remarks on backups and replicas that were skipped, and on disks that are not recovered.
@@ -83,6 +87,7 @@ impl RestorePlan {
             basis: None,
             data,
             without: Vec::new(),
+            backups_of_lost_disks: BTreeMap::new(),
             obstacle: None,
             notes: Vec::new(),
             remedy: None,

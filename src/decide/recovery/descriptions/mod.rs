@@ -27,19 +27,9 @@ pub fn record_description(
             failures.remove(&read.volume);
             if let Some(guest) = catalog.guests.get_mut(&read.guest) {
                 guest.descriptions.insert(read.volume.clone(), description);
-                copy_nodes_lacking_mappings(guest);
             }
         }
         Err(errors) => retries::record_failure(failures, read, &errors, now),
-    }
-}
-
-/// A backup does not say which nodes have a mapped device. The guest's own reading does.
-pub(super) fn copy_nodes_lacking_mappings(guest: &mut GuestRecoveryInfo) {
-    let current = &guest.setup.requirements.mappings;
-    for (key, mapping) in guest.descriptions.values_mut().flat_map(|one| &mut one.setup.requirements.mappings) {
-        let same = current.get(key).filter(|same| same.name == mapping.name);
-        mapping.missing_on = same.and_then(|same| same.missing_on.clone());
     }
 }
 

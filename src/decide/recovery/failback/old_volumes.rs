@@ -181,7 +181,7 @@ impl RecoveredGuest<'_> {
             return None;
         }
         let is_replicated = disk.replicated && !self.is_on_shared_storage(volume) && !old.replicas.is_empty();
-        let has_older_copy = disk.backed_up || old.newest_backup_with(disk).is_some();
+        let has_older_copy = disk.backed_up || self.restore.find_backup_of_lost_disk(disk).is_some();
         let copy = if has_older_copy || is_replicated { "only current copy" } else { "only copy" };
         let mut text = format!(
             "KEEP {volume} ({}){}: it is the {copy} of {key} of {}.",
