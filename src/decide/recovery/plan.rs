@@ -61,6 +61,15 @@ pub(crate) fn add_missing_restore_plans(
     }
 }
 
+/// The plan that the guest would get if it were planned again now, beside the outage's other guests.
+pub(super) fn preview_next_plan(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> RestorePlan {
+    let mut capacity = RecoveryCapacity::new(facts);
+    for other in outage.lines.iter().filter(|other| other.recovery_info.guest != restore.recovery_info.guest) {
+        capacity.reserve_capacity_for_open_restore(other);
+    }
+    find_restore_plan(restore, &facts.loss_in_outage(outage), outage.since, outage.is_node_offline(), &capacity, facts)
+}
+
 pub(super) fn find_restore_plan(
     restore: &GuestRestore,
     loss: &LostResources,

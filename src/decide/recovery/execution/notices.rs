@@ -12,6 +12,7 @@ use crate::notices::case_texts::notice_text;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::failed_attempts::find_full_target_id;
 use crate::recovery::notices::add_recovery_notice;
+use crate::recovery::plan::preview_next_plan;
 
 pub(super) fn record_execution_event(
     outage: &Outage,
@@ -24,10 +25,19 @@ pub(super) fn record_execution_event(
     decision.notes.push(JournalEntry { at: facts.view.now, case: outage.case, what });
 }
 
+/// A guest whose plan was just discarded is judged by its next one, whose approval is asked for by a page of its own.
+fn will_need_person(restore: &GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> bool {
+    let mut planned = restore.clone();
+    if !restore.has_restore_method() {
+        planned.restore_plan = preview_next_plan(restore, outage, facts);
+    }
+    matches!(who_recovers(&planned, outage, facts), RecoveredBy::Person(_))
+}
+
 fn add_execution_notice(outage: &Outage, event: &ExecutionEvent, facts: &RecoveryFacts, decision: &mut TurnDecision) {
     let node = &outage.node;
     let plan = format!("pitlane recovery {node}");
-    let needs_person = |restore: &GuestRestore| matches!(who_recovers(restore, outage, facts), RecoveredBy::Person(_));
+    let needs_person = |restore: &GuestRestore| will_need_person(restore, outage, facts);
     let (urgency, subject, does, todo) = match event {
         ExecutionEvent::FirstApproval { hash, .. } | ExecutionEvent::ApprovalNeeded { hash, .. } => (
             Page,

@@ -18,11 +18,10 @@ use pitlane_model::wait::{ApprovalWait, Wait};
 use super::offer::{self, RecoveredBy};
 use super::{jobs, put_back, queue, requests, scripts, tracking};
 use crate::recovery::backup_reading::is_waiting_for_backups;
-use crate::recovery::capacity::RecoveryCapacity;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::failed_attempts::find_full_target_id;
 use crate::recovery::forecast::forecast_recovery;
-use crate::recovery::plan::find_restore_plan;
+use crate::recovery::plan::preview_next_plan;
 use crate::recovery::plan_warnings::find_plan_warnings;
 use crate::recovery::power_off_evidence::may_run_recovery_commands;
 use crate::recovery::second_outage::failed_target;
@@ -283,8 +282,13 @@ pub(super) fn has_next_copy(restore: &GuestRestore, outage: &Outage, facts: &Rec
     }
     let mut without = restore.clone();
     without.failed.push(present.to_owned());
-    let loss = facts.loss_in_outage(outage);
-    let capacity = RecoveryCapacity::new(facts);
-    let next = find_restore_plan(&without, &loss, outage.since, outage.is_node_offline(), &capacity, facts);
+    let next = preview_next_plan(&without, outage, facts);
+    // An older backup is no way around a storage that does not answer.
+    if has_outside_cause
+        && let RestoreMethod::Restore { from, .. } = &restore.restore_plan.way
+        && matches!(&next.way, RestoreMethod::Restore { from: next_from, .. } if next_from == from)
+    {
+        return false;
+    }
     next.attempt_id().is_some_and(|next| without.failed.iter().all(|failed| failed != next))
 }
