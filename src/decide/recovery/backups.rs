@@ -91,6 +91,12 @@ impl<'c> BackupChoice<'c> {
         })
     }
 
+    /// A backup that is skipped for its failed test. An operator repeats that test after fixing its cause, and only a
+    /// test of the same backup can clear it.
+    pub(super) fn backup_to_test_again(&self) -> Option<&'c BackupCopy> {
+        self.passed_over.iter().find(|(_, flaw)| *flaw == BackupFlaw::TestFailed).map(|(copy, _)| *copy)
+    }
+
     /// The time of the newest backup that could be restored.
     pub(super) fn newest_usable_at(&self) -> Option<Time> {
         self.best.map(|copy| copy.backup.at)

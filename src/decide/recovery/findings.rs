@@ -198,14 +198,17 @@ impl CardInputs<'_> {
 
     /// A successful test of an older backup does not repair a newer one.
     fn earlier_failed_test_finding(&self) -> Option<RecoveryFinding> {
-        let (copy, _) = self.choice.passed_over.iter().find(|(_, flaw)| *flaw == BackupFlaw::TestFailed)?;
+        let copy = self.choice.backup_to_test_again()?;
         if self.planner.facts.tests.newest_of(self.planner.recovery_info)?.result() == RestoreTestResult::Failed {
             return None;
         }
         build_finding(
             FindingKind::TrialFailed,
             format!("a recent backup on {} has failed its restore test, so an older one is used", copy.store),
-            "back it up again, or fix the cause and repeat the test: pitlane recovery test GUEST",
+            &format!(
+                "back it up again, or fix the cause and repeat the test: pitlane recovery {} GUEST",
+                self.test_command()
+            ),
         )
     }
 

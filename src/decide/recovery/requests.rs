@@ -435,11 +435,12 @@ impl RecoveryRequestHandler<'_> {
         if duration.is_some_and(|duration| duration < Period::secs(1) || duration > Period::hours(30 * 24)) {
             return Err("write how long the restore took, between 1s and 30d, such as 12m30s".to_owned());
         }
+        let tested = super::restore_test::find_manually_tested_backup(recovery_info, &source_storage, at, self.facts);
         let trial = RestoreTest {
             guest,
             from: source_storage,
             to: target_storage,
-            bytes: recovery_info.setup.backup_bytes(),
+            bytes: recovery_info.needs_of_backup(tested).copied_bytes,
             took: duration,
             at,
             by: self.by.clone(),

@@ -3,11 +3,13 @@
 
 use pitlane_model::api::recovery::{RecoveryAction, RecoveryInstruction, RestoreTestPlan};
 use pitlane_model::ids::GuestId;
-use pitlane_model::recovery::{GuestRecoveryInfo, RecoveryCatalog, RestoreMethod, RestoreStep};
+use pitlane_model::observed::storage_name_of_volume;
+use pitlane_model::recovery::{BackupCopy, DataState, GuestRecoveryInfo, RecoveryCatalog, RestoreMethod, RestoreStep};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::quote_for_shell;
-use pitlane_model::time::age_at;
+use pitlane_model::time::{Time, age_at};
 
+use super::backups::BackupFlaw;
 use super::capacity::RecoveryCapacity;
 use super::commands::{self, StepPrinter};
 use super::facts::RecoveryFacts;
@@ -54,8 +56,13 @@ fn plan_restore_test(
     facts: &RecoveryFacts,
 ) -> Option<RestoreTestPlan> {
     let loss = facts.loss_of_node(&recovery_info.node, Default::default());
-    let way =
-        RestorePlanner { recovery_info, loss: &loss, at: facts.view.now, failed: &[], capacity, facts }.plan_restore();
+    let planner = RestorePlanner { recovery_info, loss: &loss, at: facts.view.now, failed: &[], capacity, facts };
+    let way = match planner.choose_backup().backup_to_test_again() {
+        Some(BackupCopy { store, backup }) => {
+            planner.plan_restore_from(store, Some(&backup.volume), DataState::AsOf(backup.at))
+        }
+        None => planner.plan_restore(),
+    };
     let (RestoreMethod::Restore { from, volume, to }, Some(node), None) = (way.way, way.target, way.obstacle) else {
         return None;
     };
@@ -88,6 +95,22 @@ fn plan_restore_test(
         RecoveryInstruction::new(format!("Remove the copy, on {node}:"), printer.print_steps(&removal)),
     ];
     Some(RestoreTestPlan { guest, name: recovery_info.name.clone(), from, to, steps })
+}
+
+/// An operator reports only the storage. The tested backup is taken to be the one that the printed commands named then.
+pub(super) fn find_manually_tested_backup<'g>(
+    guest: &'g GuestRecoveryInfo,
+    storage: &str,
+    reported_at: Time,
+    facts: &RecoveryFacts,
+) -> Option<&'g str> {
+    let loss = facts.loss_of_node(&guest.node, Default::default());
+    let (copy, _) = facts.choose_guest_backup(guest, &loss, &[]).selectable.into_iter().find(|(copy, flaw)| {
+        matches!(flaw, None | Some(BackupFlaw::TestFailed))
+            && storage_name_of_volume(&copy.store) == storage
+            && copy.backup.at <= reported_at
+    })?;
+    Some(copy.backup.volume.as_str())
 }
 
 pub(crate) fn remind_of_restore_test(catalog: &mut RecoveryCatalog, view: &DecisionView, decision: &mut TurnDecision) {

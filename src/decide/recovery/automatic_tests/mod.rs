@@ -125,17 +125,16 @@ pub(crate) fn advance_restore_tests(
 ) -> Option<Period> {
     let stored = &view.state.test_ledger;
     let tests = test_rules_if_enabled(view.rules);
-    if tests.is_none() && stored.enabled_since.is_none() && stored.copies.is_empty() {
+    let mut ledger = stored.clone();
+    rejections::apply_reported_and_stored_tests(&mut ledger.rejected_backups, view, decision);
+    if tests.is_none() && stored.enabled_since.is_none() && stored.copies.is_empty() && ledger == *stored {
         return None;
     }
     let activity = ClusterActivity::after_decision(view, decision);
-    let mut turn = TestTurn { ledger: stored.clone(), activity: &activity, view, actions, decision };
+    let mut turn = TestTurn { ledger, activity: &activity, view, actions, decision };
     turn.ledger.enabled_since = tests.and(stored.enabled_since.or(Some(view.now)));
     turn.follow_copies();
     if let (Some(tests), Some(catalog)) = (tests, view.seen.recovery_catalog.last_known("no test begins")) {
-        turn.ledger.rejected_backups.retain_guests(|guest| {
-            catalog.guests.contains_key(guest) || catalog.cluster.destroyed_guests.contains_key(guest)
-        });
         let requested = accepted_test_request(view.state, turn.decision);
         if let Some((guest, by)) = requested {
             let planned = plan_requested_test(guest, Some(by), &turn.ledger, &RecoveryFacts::new(catalog, view));

@@ -11,7 +11,6 @@ use super::choice::TestPlanner;
 use crate::capacity::test_copy_memory_demand;
 use crate::placement::GuestNeeds;
 use crate::reading::ConversionResult;
-use crate::recovery::backups::BackupFlaw;
 use crate::recovery::rates::estimate_guest_restore_time;
 use crate::recovery::restore_planner::RestorePlanner;
 
@@ -45,9 +44,8 @@ pub(super) fn place_test(
     let now = facts.view.now;
     let recovery = RestorePlanner { recovery_info: guest, loss: &loss, at: now, failed: &[], capacity, facts };
     let choice = recovery.choose_backup();
-    // An operator repeats a failed test after fixing its cause, and only a test of the same backup can clear that backup.
-    let repeated = choice.passed_over.iter().find(|(_, flaw)| is_requested && *flaw == BackupFlaw::TestFailed);
-    let (store, volume) = match repeated.map(|(copy, _)| *copy).or(choice.best) {
+    let repeated = choice.backup_to_test_again().filter(|_| is_requested);
+    let (store, volume) = match repeated.or(choice.best) {
         Some(copy) => (copy.store.clone(), Some(copy.backup.volume.clone())),
         None => (recovery.guess_backup_storage().ok_or("it has no usable backup")?.clone(), None),
     };
