@@ -16,7 +16,7 @@ pub(crate) fn guard_settings_for_recovery(
     let guest = &restore.recovery_info;
     let is_started = guest.runs && restore.restore_plan.obstacle.is_none();
     // A node does not count its free huge pages as available memory.
-    let needs_memory = is_started && !guest.setup.requirements.needs_huge_pages();
+    let needs_memory = is_started && !restore.planned_needs().setup.requirements.needs_huge_pages();
     GuardSettings {
         keep_free_space_mib: 0,
         memory_margin_mib: needs_memory.then(|| recovery_memory_margin_mib(restore, facts)),

@@ -35,7 +35,8 @@ impl<'a> RecoveryCapacity<'a> {
         needs: &GuestNeeds,
         node: &NodeName,
     ) -> Option<UnmetRequirement> {
-        // A guest that has been given a device since its backup may not work without it.
+        // A guest that has been given a device since its backup may not work without it. A device that only the backup
+        // has is an obstacle too, because an older script would start the guest with it.
         placement::find_tie_to_node(&self.guest_needs(guest, ArrivalMethod::StartByHand))
             .or_else(|| placement::find_tie_to_node(needs).map(attribute_to_backup))
             .or_else(|| self.unmet_requirement(needs, node))

@@ -28,6 +28,12 @@ impl RestorePlanner<'_> {
             }
         }
         plan.notes.extend(self.describe_detached_volumes(&backup));
+        if setup.devices.is_empty() && !backup.setup.devices.is_empty() {
+            plan.notes.push(format!(
+                "only its backup has {}; its block removes that, and you can then start it",
+                format_list(&backup.setup.devices)
+            ));
+        }
         if setup.has_snapshots {
             plan.notes.push("it comes back without its snapshots".to_owned());
         }
