@@ -1286,6 +1286,7 @@ components:
         way: {enum: [ha, move, replica, restore, none]}
         job: {type: string}
         without: {type: array, items: {type: string}, description: The keys of the disks whose data does not come back.}
+        backups_of_lost_disks: {type: object, additionalProperties: {type: string}, description: The backup that still holds each such disk.}
         from: {type: string}
         volume: {type: [string, "null"]}
         to: {type: string}

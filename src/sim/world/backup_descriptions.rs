@@ -29,6 +29,9 @@ impl SimCluster {
         setup.customer = None;
         setup.unused.clear();
         setup.has_snapshots = false;
+        for mapping in setup.requirements.mappings.values_mut() {
+            mapping.missing_on = None;
+        }
         Ok(BackupDescription { name: guest.name, memory: guest.memory, setup })
     }
 }
