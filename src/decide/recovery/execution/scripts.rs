@@ -19,6 +19,8 @@ use crate::reading::Reading;
 use crate::recovery::facts::RecoveryFacts;
 use crate::view::DecisionView;
 
+pub(crate) const OBSERVE_ONLY: &str =
+    "pitlane changes nothing in mode observe; set another mode, or paste the plan's commands";
 pub(crate) const JOB_NOT_ACCEPTED: &str = "it lists its jobs, but accepts no new one; pitlane's log has the cause";
 
 /// Why pitlane only prints commands, if it does.
@@ -26,7 +28,7 @@ pub(crate) fn why_script_is_not_used(view: &DecisionView) -> Option<&'static str
     if !view.rules.recovery.has_restore_key {
         Some("pitlane has no key for pitlane-restore; set hand.restore_key, or paste the plan's commands")
     } else if ensure_orders_act(view.rules).is_err() {
-        Some("pitlane changes nothing in mode observe; set another mode, or paste the plan's commands")
+        Some(OBSERVE_ONLY)
     } else {
         None
     }

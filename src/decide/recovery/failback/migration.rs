@@ -8,7 +8,7 @@ use pitlane_model::observed::{
     AffinityKind, ClusterSnapshot, Guest, GuestKind, HaRules, PowerState, storage_name_of_volume,
 };
 use pitlane_model::recovery::{
-    DataState, GuestRecoveryInfo, GuestRestore, KnownGuest, MigrationMode, Outage, RestoreJob, RestoreStep,
+    DataState, GuestRecoveryInfo, GuestRestore, MigrationMode, Outage, RestoreJob, RestoreStep,
 };
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::format_list;
@@ -162,9 +162,9 @@ impl<'a> ReturningGuest<'a> {
     }
 
     fn is_another_guest(&self) -> bool {
-        let before = KnownGuest::from(&self.restore.recovery_info);
-        self.listed.kind != self.restore.recovery_info.kind
-            || before.identity.is_same_guest(&KnownGuest::from(self.current).identity) == Some(false)
+        let before = &self.restore.recovery_info;
+        self.listed.kind != before.kind
+            || before.setup.identity.is_same_guest(&self.current.setup.identity) == Some(false)
     }
 
     /// The guests that HA would move along have not passed the gate.

@@ -10,10 +10,9 @@ use pitlane_model::text::words::format_guest_ids;
 use super::guests_not_moved_back;
 use super::migration::ReturningGuest;
 use crate::gate::mode::ensure_orders_act;
+use crate::recovery::execution::scripts::OBSERVE_ONLY;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::second_outage::has_failed_again;
-
-const OBSERVE_ONLY: &str = "pitlane changes nothing in mode observe; set another mode, or paste the plan's commands";
 
 /// What pitlane does or offers to do, and the guests that therefore need no printed commands.
 pub(super) fn automatic_failback_advice(
