@@ -36,7 +36,7 @@ pub(super) fn recovery_memory_margin_mib(restore: &GuestRestore, facts: &Recover
     let guest = &restore.recovery_info;
     let is_started = guest.runs && restore.restore_plan.obstacle.is_none();
     // A node does not count its free huge pages as available memory.
-    let needs_memory = is_started && !guest.setup.requirements.needs_huge_pages();
+    let needs_memory = is_started && !restore.planned_needs().setup.requirements.needs_huge_pages();
     if !needs_memory {
         return None;
     }
