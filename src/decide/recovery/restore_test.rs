@@ -47,11 +47,14 @@ pub(crate) fn next_restore_test(guest: Option<GuestId>, facts: &RecoveryFacts) -
         )
     });
     let rooms = RecoveryCapacity::new(facts);
-    catalog.into_iter().find_map(|recovery_info| plan_restore_test(recovery_info, &rooms, facts))
+    catalog.into_iter().find_map(|recovery_info| plan_restore_test(recovery_info, guest.is_some(), &rooms, facts))
 }
 
+/// A guest that is tied to its node is tested only if that `is_requested`, because its copy may not boot without the
+/// devices and mounts.
 fn plan_restore_test(
     recovery_info: &GuestRecoveryInfo,
+    is_requested: bool,
     capacity: &RecoveryCapacity,
     facts: &RecoveryFacts,
 ) -> Option<RestoreTestPlan> {
@@ -63,9 +66,17 @@ fn plan_restore_test(
         }
         None => planner.plan_restore(),
     };
-    let (RestoreMethod::Restore { from, volume, to }, Some(node), None) = (way.way, way.target, way.obstacle) else {
+    let (RestoreMethod::Restore { from, volume, to }, Some(node)) = (way.way, way.target) else {
         return None;
     };
+    if way.obstacle.is_some() {
+        let backup = recovery_info.needs_of_backup(volume.as_deref());
+        let does_copy_fit = capacity.unmet_requirement_of_test_copy(recovery_info, &backup, &node).is_none()
+            && capacity.memory_obstacle(recovery_info, &backup, &node).is_none();
+        if !is_requested || !does_copy_fit {
+            return None;
+        }
+    }
     let guest = recovery_info.guest;
     let copy = (COPY_ID_OFFSET + guest.0 % COPY_ID_OFFSET..).map(GuestId).find(|id| !facts.guests.contains_key(id))?;
     let printer = StepPrinter::for_copy(recovery_info, &node, copy);

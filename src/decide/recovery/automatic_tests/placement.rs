@@ -3,13 +3,12 @@
 use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{GuestKind, GuestRequirements, SettingNeed, storage_name_of_volume};
+use pitlane_model::observed::{GuestKind, storage_name_of_volume};
 use pitlane_model::recovery::{GuestRecoveryInfo, RecoveryNeeds};
 use pitlane_model::text::words::format_size;
 
 use super::choice::TestPlanner;
 use crate::capacity::test_copy_memory_demand;
-use crate::placement::GuestNeeds;
 use crate::reading::ConversionResult;
 use crate::recovery::rates::estimate_guest_restore_time;
 use crate::recovery::restore_planner::RestorePlanner;
@@ -105,29 +104,11 @@ fn start_obstacle(
     planner: &TestPlanner,
 ) -> Option<String> {
     let capacity = &planner.capacity;
-    // The copy loses its network, devices, scripts and images, so it needs none of them.
-    let requirements = GuestRequirements {
-        mappings: Default::default(),
-        files: Default::default(),
-        ..backup.setup.requirements.clone()
-    };
-    let offers = &planner.facts.view.rules.packing.every_node_offers;
-    let is_kept_in_copy = |need: &&SettingNeed| need.is_numa_binding() && !need.is_declared_in(offers);
-    let isolated = GuestNeeds {
-        requirements: &requirements,
-        storages: Default::default(),
-        bridges: Default::default(),
-        devices: Vec::new(),
-        local_volumes: Vec::new(),
-        local_cd: None,
-        settings: requirements.settings.iter().filter(is_kept_in_copy).collect(),
-        local_snippets: Vec::new(),
-        ..capacity.guest_needs_after_restore(guest, backup)
-    };
+    let requirements = &backup.setup.requirements;
     let saved = &guest.setup.requirements;
     let has_same_processor = requirements.cpu == saved.cpu && requirements.vcpus == saved.vcpus;
     let is_known_to_start = *node == guest.node && has_same_processor;
-    if !is_known_to_start && let Some(unmet) = capacity.unmet_requirement(&isolated, node) {
+    if !is_known_to_start && let Some(unmet) = capacity.unmet_requirement_of_test_copy(guest, backup, node) {
         return Some(unmet.reason);
     }
     let needed = test_copy_memory_demand(guest.kind, backup.memory, &planner.facts.view.rules.packing).by_size;

@@ -1,6 +1,7 @@
 //! Whether a guest can start on a node with the configuration that its backup holds.
 
 use pitlane_model::ids::NodeName;
+use pitlane_model::observed::{GuestRequirements, SettingNeed};
 use pitlane_model::recovery::{GuestRecoveryInfo, GuestRestore, RecoveryNeeds};
 
 use super::RecoveryCapacity;
@@ -44,6 +45,35 @@ impl<'a> RecoveryCapacity<'a> {
                 let shortage = self.memory_obstacle(guest, backup, node)?;
                 Some(if backup.memory > guest.memory { attribute_to_backup(shortage) } else { shortage })
             })
+    }
+
+    /// Free memory is not considered.
+    pub(crate) fn unmet_requirement_of_test_copy(
+        &self,
+        guest: &GuestRecoveryInfo,
+        backup: &RecoveryNeeds<'_>,
+        node: &NodeName,
+    ) -> Option<UnmetRequirement> {
+        // The copy loses its network, devices, scripts and images, so it needs none of them.
+        let requirements = GuestRequirements {
+            mappings: Default::default(),
+            files: Default::default(),
+            ..backup.setup.requirements.clone()
+        };
+        let offers = &self.facts.view.rules.packing.every_node_offers;
+        let is_kept_in_copy = |need: &&SettingNeed| need.is_numa_binding() && !need.is_declared_in(offers);
+        let isolated = GuestNeeds {
+            requirements: &requirements,
+            storages: Default::default(),
+            bridges: Default::default(),
+            devices: Vec::new(),
+            local_volumes: Vec::new(),
+            local_cd: None,
+            settings: requirements.settings.iter().filter(is_kept_in_copy).collect(),
+            local_snippets: Vec::new(),
+            ..self.guest_needs_after_restore(guest, backup)
+        };
+        self.unmet_requirement(&isolated, node)
     }
 
     pub(crate) fn is_target_unfit_for_backup(&self, restore: &GuestRestore) -> bool {

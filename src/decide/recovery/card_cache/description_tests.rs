@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use pitlane_model::api::recovery::RecoveryQuery;
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::GuestSetup;
 use pitlane_model::recovery::{BackupDescription, CardColour, FindingKind, GuestRestore, Outage};
@@ -9,7 +10,7 @@ use pitlane_model::seen::PortError;
 
 use super::tests::{TestCluster, backed_up_guest, node_name};
 use crate::fixture::{NOW, secs_after_noon};
-use crate::recovery::{DescriptionReadPlan, plan_description_reads, record_description};
+use crate::recovery::{DescriptionReadPlan, build_recovery_view, plan_description_reads, record_description};
 
 fn cluster_with_unread_backups(guests: u32) -> TestCluster {
     let mut cluster = TestCluster::new(3, 64, 1000);
@@ -107,4 +108,18 @@ fn a_bridge_that_only_the_backup_has_is_a_doubt() {
         setup.network.insert("net0".to_owned(), "bridge=vmbr9".to_owned());
     });
     assert_eq!(colour, CardColour::Yellow);
+}
+
+#[test]
+fn a_guest_with_a_device_gets_a_manual_test_on_request_if_its_backup_fits() {
+    for (is_requested, memory_gib, is_planned) in [(true, 2_u64, true), (false, 2, false), (true, 200, false)] {
+        let mut cluster = cluster_with_unread_backups(1);
+        let guest = cluster.catalog.guests.get_mut(&GuestId(1)).expect("added");
+        guest.setup.devices.insert("hostpci0".to_owned());
+        guest.memory = memory_gib << 30;
+        read_next_backup(&mut cluster);
+        let query = RecoveryQuery { node: None, trial: is_requested.then_some(GuestId(1)) };
+        let view = build_recovery_view(&query, &cluster.catalog, &cluster.state, &cluster.seen, &cluster.rules);
+        assert_eq!(view.trial.is_some(), is_planned, "requested: {is_requested}, {memory_gib} GiB");
+    }
 }
