@@ -34,6 +34,7 @@ impl RestorePlanner<'_> {
                 format_list(&backup.setup.devices)
             ));
         }
+        plan.notes.extend(self.describe_changed_memory(&backup));
         if setup.has_snapshots {
             plan.notes.push("it comes back without its snapshots".to_owned());
         }
@@ -98,6 +99,20 @@ impl RestorePlanner<'_> {
                 None => format!("it comes back without {key}, which {reason}"),
             }),
         }
+    }
+
+    fn describe_changed_memory(&self, backup: &BackupContent<'_>) -> Option<String> {
+        let guest = self.recovery_info;
+        let memory_mib = guest.memory >> 20;
+        (backup.memory >> 20 != memory_mib).then(|| {
+            format!(
+                "its backup has {} of memory instead of {}; to change that after the restore: {} set {} --memory {memory_mib}",
+                format_size(backup.memory),
+                format_size(guest.memory),
+                guest.kind.cli_command(),
+                guest.guest
+            )
+        })
     }
 
     fn describe_detached_volumes(&self, backup: &BackupContent<'_>) -> Vec<String> {
