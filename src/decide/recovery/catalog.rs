@@ -131,6 +131,9 @@ pub(crate) fn updated_catalog(
             updated_guest_info(*id, row, old_catalog, &mut readings, view).map(|recovery_info| (*id, recovery_info)),
         );
     }
+    for outage in view.state.outages.iter().filter(|outage| outage.is_node_offline()) {
+        super::changed_disks::save_found_disks(&mut new, outage);
+    }
     guest_identity::record_missing_guests(old_catalog, &mut new, cluster, view.now);
     // If unknown, the stored lists count until they expire.
     if let Some((node, NodeSurvey { stores: Seen::Known { value: stores, .. }, machines, .. })) = readings.survey {

@@ -3,12 +3,13 @@
 
 use pitlane_model::observed::{DriveSetting, GuestDisk, GuestSetup};
 use pitlane_model::recovery::{
-    ExecutionEvent, GuestRestore, RestoreJobStatus, RestoreProgress, RestoreRefusal, VolumeFate,
+    ExecutionEvent, GuestRestore, Outage, RecoveryCatalog, RestoreJobStatus, RestoreProgress, RestoreRefusal,
+    VolumeFate,
 };
 
 use super::execution::requests::give_up_copy;
 use super::facts::RecoveryFacts;
-use super::guest_identity::record_added_disks;
+use super::guest_identity::{last_config_read_time, record_added_disks};
 
 /// The entry of `GuestRestore::failed` for an attempt whose plan had the wrong disks. It rules out no method.
 const OUTDATED_PLAN_ID: &str = "outdated-plan";
@@ -62,6 +63,22 @@ pub(super) fn record_further_lost_disks(restore: &mut GuestRestore, facts: &Reco
     for (disk, fate) in fates {
         if fate == VolumeFate::Lost && !restore.restore_plan.without.contains(&disk.key) {
             restore.restore_plan.without.push(disk.key.clone());
+        }
+    }
+}
+
+/// Gives the catalog the disks that a job has found, so that the card agrees with the plan. The API cannot read a guest
+/// of a dead node.
+pub(super) fn save_found_disks(catalog: &mut RecoveryCatalog, outage: &Outage) {
+    for restore in outage.lines.iter().filter(|restore| restore.progress.is_open()) {
+        let found = &restore.recovery_info;
+        let Some(saved) = catalog.guests.get_mut(&found.guest) else { continue };
+        let is_same_reading = saved.node == outage.node
+            && saved.history.setup_read_at == found.history.setup_read_at
+            && last_config_read_time(saved, &catalog.cluster) <= Some(outage.since);
+        if is_same_reading && saved.setup.disks != found.setup.disks {
+            saved.setup.clone_from(&found.setup);
+            saved.history.added_disks.clone_from(&found.history.added_disks);
         }
     }
 }
