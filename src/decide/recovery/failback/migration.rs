@@ -328,7 +328,7 @@ impl<'a> ReturningGuest<'a> {
             (false, true) => {
                 " Their replication jobs do not fit the restored disks, and are removed first; the old copies stay. Create the jobs again afterwards."
             }
-            (false, false) => " That runs their replication, even a disabled job.",
+            (false, false) => " That runs their replication, even a disabled job, which overwrites their old disks.",
         };
         let mut warning = warning.to_owned();
         if self.restarts_to_migrate() {
