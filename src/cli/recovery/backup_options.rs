@@ -10,7 +10,7 @@ use crate::exit::{CliError, CliExit, CliResult};
 
 pub(super) async fn show_backup_options(source: &RecoverySource<'_>, guest: GuestId, printer: Printer) -> CliResult {
     let overview = source.read_view(&RecoveryQuery::default(), printer).await?;
-    for node in overview.outages.keys() {
+    for node in super::nodes_to_search_for_guest(&overview, guest) {
         let view = source.read_view(&RecoveryQuery { node: Some(node.clone()), trial: None }, printer).await?;
         let Some(plan) = view.plan else { continue };
         if let Some(line) = plan.lines.iter().find(|line| line.guest == guest && !line.backups.is_empty()) {
@@ -21,7 +21,7 @@ pub(super) async fn show_backup_options(source: &RecoverySource<'_>, guest: Gues
     }
     let why = format!(
         "no backup can be chosen for guest {guest} at present: it must have lost a disk in an outage, wait for its \
-         recovery, and have a listed backup; see `pitlane recovery`"
+         recovery, and have a listed backup. If `pitlane recovery NODE` says that the backups are being read, try again"
     );
     Err(CliError::new(CliExit::Refused, why))
 }

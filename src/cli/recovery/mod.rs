@@ -340,8 +340,8 @@ pub(crate) async fn describe_recovery_after(
         let test = view.trials.iter().find(|test| test.guest == guest).map(|test| format!("Noted: {test}.\n"));
         return Ok(test.unwrap_or_default() + "The recovery status of all guests: pitlane recovery\n");
     }
-    for node in view.outages.keys() {
-        let Some(plan) = fetch_plan(node).await? else { continue };
+    for node in nodes_to_search_for_guest(&view, guest) {
+        let Some(plan) = fetch_plan(node).await?.filter(|plan| plan.since.is_some()) else { continue };
         if let Some(line) = plan.lines.iter().find(|line| line.guest == guest) {
             let state = line.state.name();
             let way = join_into_one_line(&line.way);
@@ -359,6 +359,12 @@ pub(crate) async fn describe_recovery_after(
         }
     }
     Ok(format!("No recovery waits for guest {guest}.\nThe recovery status of all guests: pitlane recovery\n"))
+}
+
+/// The nodes whose outage may include the guest. An outage has a plan before it is reported, and is listed only then.
+fn nodes_to_search_for_guest(view: &RecoveryView, guest: GuestId) -> BTreeSet<&NodeName> {
+    let own_node = view.cards.iter().find(|card| card.guest == guest).map(|card| &card.node);
+    view.outages.keys().chain(own_node).collect()
 }
 
 fn format_plan_command(node: &NodeName) -> String {
