@@ -355,13 +355,13 @@ impl CardInputs<'_> {
         let copy = self.choice.best?;
         let backup = recovery_info.content_of_listed_backup(copy);
         let mut clauses = Vec::new();
-        for disk in recovery_info.setup.disks.iter().filter(|disk| disk.backed_up) {
+        for disk in &recovery_info.setup.disks {
             match recovery_info.find_disk_in_backup(disk, &backup, DataState::AsOf(copy.backup.at)) {
-                None => clauses.push(format!("its backup is older than its disk {}", disk.key)),
+                None if disk.backed_up => clauses.push(format!("its backup is older than its disk {}", disk.key)),
                 Some((_, BackupMatch::Changed)) => {
                     clauses.push(format!("its {} was moved, enlarged or replaced after its backup", disk.key));
                 }
-                Some(_) => {}
+                None | Some(_) => {}
             }
         }
         if clauses.is_empty() {
