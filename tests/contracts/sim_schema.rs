@@ -121,6 +121,7 @@ fn root_token() -> SimApiToken {
         "VM.Audit",
         "VM.Migrate",
         "VM.PowerMgmt",
+        "Datastore.Allocate",
         "Datastore.Audit",
         "SDN.Audit",
     ];
@@ -234,6 +235,8 @@ fn valid_value(param: &Value) -> &str {
 #[tokio::test]
 async fn answers_have_the_types_of_the_schema() {
     let lab = start_lab().await;
+    let backups = lab.world.lock().expect("alive").all_backups_on("shared", &"pve2".into());
+    let backup = [("volume", backups.first().expect("guest 100 has a backup").volume.as_str())];
     let mut mistakes = Vec::new();
     let mut answered = 0;
     for method in schema_methods() {
@@ -245,6 +248,7 @@ async fn answers_have_the_types_of_the_schema() {
         let safety = [("service", "osd"), ("id", "0"), ("action", "stop")];
         let params: &[(&str, &str)] = match path.rsplit('/').next() {
             Some("cmd-safety") => &safety,
+            Some("extractconfig") => &backup,
             Some("smart") => &[("disk", "/dev/sda")],
             _ => &[],
         };
