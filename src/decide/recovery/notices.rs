@@ -187,6 +187,9 @@ pub(crate) fn add_outage_notice(
     };
     let title = match (event, super::ensure_node_is_silent(node, view)) {
         (JournalEvent::Recovery(RecoveryEvent::OffProofLost { .. }), Err(answer)) => answer.to_string(),
+        (JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }), _) if outage.over_at.is_some() => {
+            format!("{node} works again")
+        }
         _ => event.to_string().trim_end_matches('.').to_owned(),
     };
     add_recovery_notice(
