@@ -5,6 +5,7 @@ mod backup_choice;
 mod backup_description;
 mod card;
 pub mod config_patterns;
+pub mod copy_guards;
 mod execution;
 mod execution_event;
 mod failback;

@@ -3,26 +3,20 @@
 use pitlane_model::observed::GuestKind;
 use pitlane_model::recovery::RestoreStep;
 use pitlane_model::recovery::config_patterns::{
-    DISK_VOLUME, HARMLESS_CONTAINER_KEY, HARMLESS_VALUE, HARMLESS_VM_KEY, UNREMOVABLE_KEY,
+    HARMLESS_CONTAINER_KEY, HARMLESS_VALUE, HARMLESS_VM_KEY, UNREMOVABLE_KEY,
 };
-use pitlane_model::text::sanitize::quote_for_shell;
+use pitlane_model::recovery::copy_guards::{COPY_TAG, copy_removal_guards};
 
 use super::StepPrinter;
 use super::guard_printer::CURRENT_SECTION;
-
-const COPY_TAG: &str = "pitlane-restore-test";
 
 impl StepPrinter<'_> {
     /// The test may have stopped because another guest has the ID, or somebody may have put the copy to use since.
     pub(crate) fn print_copy_removal(&self, storage: &str) -> Vec<String> {
         let file = self.config_file_on(self.node);
-        let own_volume = quote_for_shell(&format!("^{storage}:.*-{}-", self.id));
-        let mut commands = vec![
-            "# The guest must be a test copy, without a network card and without other disks.".to_owned(),
-            format!("grep -qx 'tags: {COPY_TAG}' {file}"),
-            format!(r#"test -z "$(grep -P '^(net|unused)\d+:' {file})""#),
-            format!(r#"test -z "$(grep -oP '{DISK_VOLUME}' {file} | grep -v {own_volume})""#),
-        ];
+        let mut commands =
+            vec!["# The guest must be a test copy, without a network card and without other disks.".to_owned()];
+        commands.extend(copy_removal_guards(&file, self.id, storage));
         commands.extend(self.assert_not_managed_by_ha());
         commands.extend(self.print_step(&RestoreStep::RemoveCopy));
         commands

@@ -6,6 +6,7 @@ use crate::case::Case;
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::observed::GuestKind;
 use crate::owed::{Owed, undo_commands};
+use crate::recovery::copy_guards::copy_removal_guards;
 use crate::recovery::{CopyMaker, GuestRestore, Outage, TestCopy};
 use crate::text::sanitize::{quote_for_shell, sanitize_name};
 
@@ -81,7 +82,6 @@ impl OwedView {
         let job = &copy.job;
         let kind = if job.kind == GuestKind::Lxc { "lxc" } else { "qemu" };
         let node = quote_for_shell(job.node.as_str());
-        let tool = job.kind.cli_command();
         let guest = format!("/nodes/{node}/{kind}/{id}");
         let of_guest = format!("guest {} ({})", job.guest, sanitize_name(&copy.name));
         // The commands destroy a guest, and this list may be older than the guest that has the ID. So they are comments.
@@ -97,8 +97,8 @@ impl OwedView {
             shell.extend([
                 format!("# If it stays, check that it is the copy: pvesh get {guest}/config"),
                 format!(
-                    "# Then remove it, as root on {node}: {tool} unlock {id}; {tool} stop {id}; {tool} destroy {id}"
-                ),
+                    "# Then remove it, as root on {node}: {}", guarded_copy_removal(copy)),
+"# That does nothing unless the guest is a fully restored copy without network cards, other disks and HA.".to_owned(),
             ]);
         }
         Self {
@@ -110,4 +110,14 @@ impl OwedView {
             parked_guest: None,
         }
     }
+}
+
+/// One line, so that the guards cannot be left out when it is copied.
+fn guarded_copy_removal(copy: &TestCopy) -> String {
+    let TestCopy { id, job, .. } = copy;
+    let tool = job.kind.cli_command();
+    let folder = if job.kind == GuestKind::Lxc { "lxc" } else { "qemu-server" };
+    let guards = copy_removal_guards(&format!("/etc/pve/{folder}/{id}.conf"), *id, &copy.to).join(" && ");
+    let not_in_ha = format!("! grep -qswE '^(vm|ct): *{id}' /etc/pve/ha/resources.cfg");
+    format!("{guards} && {not_in_ha} && ({tool} unlock {id}; {tool} stop {id}; {tool} destroy {id})")
 }
