@@ -45,6 +45,26 @@ async fn the_plan_of_a_node_that_died_while_pitlane_was_down() {
     run_browser_step("after", &site).await;
 }
 
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+async fn a_backup_is_chosen_before_the_outage_is_reported() {
+    let mut site = TestSite::new(test_cluster(), 1.0).await;
+    site.write_config(&format!("mode: act\nceph: {{setup: none}}\n{QUICK_CONFIG}"));
+    site.write_file("policies/manual.yaml", MANUAL_POLICY);
+    site.start_service().await;
+    wait_for_output(&site, "recovery", "guest 103: it has no backup").await;
+    let backups = site.world.lock().expect("unhurt").all_backups_on("pbs", &"pve1".into());
+    let own = backups.iter().filter(|backup| backup.guest == GuestId(102));
+    let volume = &own.max_by_key(|backup| backup.at).expect("a nightly backup").volume;
+
+    site.world.lock().expect("unhurt").node_dies(&"pve2".into());
+    wait_for_output(&site, "recovery choose 102", volume).await;
+    let answer = site.run_cli("alice", &["recovery", "choose", "102", volume]).await;
+    assert!(answer.out.contains("Go on with: pitlane recovery pve2"), "{}{}", answer.out, answer.err);
+    let overview = site.run_cli("alice", &["--json", "recovery"]).await;
+    let overview: serde_json::Value = serde_json::from_str(&overview.out).expect("JSON");
+    assert_eq!(overview["outages"], serde_json::json!({}), "the choice was possible only after the report");
+}
+
 fn test_cluster() -> SimCluster {
     let mut builder = SimCluster::builder(3).starting_at(Time::now());
     for (id, name, gib) in [(101, "shop", None), (102, "<b>db</b>", Some(60)), (103, "files", Some(80))] {
