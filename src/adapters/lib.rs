@@ -3,6 +3,7 @@
 pub mod alertmanager;
 pub mod backup_server;
 pub mod bmc;
+pub mod capture;
 pub mod ceph;
 mod child;
 pub mod customers;

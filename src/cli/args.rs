@@ -137,6 +137,12 @@ pub enum CliCommand {
         /// The node's name, as Proxmox shows it.
         #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]
         node: Option<String>,
+        /// Save what the node's BMC and disks answer, anonymized, for a bug report. Needs no service.
+        #[arg(long, value_name = "FILE", requires = "node")]
+        capture: Option<PathBuf>,
+        /// Show the hardware in a file that --capture saved. Needs no configuration, service or network.
+        #[arg(long, value_name = "FILE", conflicts_with_all = ["node", "capture"])]
+        from: Option<PathBuf>,
     },
     /// Show pending packages, reboots that are due, and firmware that differs.
     ///

@@ -10,6 +10,7 @@ use pitlane_config::{BmcNode, ClusterConfig, StoreLocation};
 use pitlane_decide::cluster_needs::ClusterDesign;
 use pitlane_model::api::call_catalog::ExternalCall;
 use pitlane_model::api::coverage::SensorCoverage;
+use pitlane_model::api::hardware::HardwareReport;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::rights::{CephRights, TokenRights};
 use pitlane_model::api::views::VerdictWithPlan;
@@ -24,7 +25,9 @@ use pitlane_model::seen::PortError;
 use pitlane_ports::ArchivePort;
 use serde::Serialize;
 
-use super::{CliError, DiscoverArgs, DiscoveredCluster, DiscoveryError, StatusPageCopy, StoreCommand};
+use super::{
+    CapturedHardware, CliError, DiscoverArgs, DiscoveredCluster, DiscoveryError, StatusPageCopy, StoreCommand,
+};
 
 /// The operations that the command line runs in its own process, without the service.
 #[async_trait]
@@ -85,6 +88,12 @@ pub trait LocalBackend: Send + Sync {
         config: Option<&ClusterConfig>,
         query: &RecoveryQuery,
     ) -> Result<RecoveryView, CliError>;
+
+    /// Reads a node's BMC and disks once, and anonymizes their answers.
+    async fn capture_hardware(&self, config: &ClusterConfig, node: &NodeName) -> Result<CapturedHardware, CliError>;
+
+    /// Runs the monitor on the answers in a capture.
+    async fn read_hardware_capture(&self, file: &Path) -> Result<HardwareReport, CliError>;
 
     /// Opens the static copy of a status page in `dir`.
     fn open_status_page_copy(&self, dir: &Path) -> Box<dyn StatusPageCopy>;

@@ -107,7 +107,7 @@ async fn compute_verdicts_without_service(
 
 /// Formats configuration mistakes. If pitlane is not set up, says so first, since `init` fixes that and editing does
 /// not.
-fn describe_config_mistakes(global: &GlobalArgs, mistakes: &pitlane_config::Mistakes) -> String {
+pub(crate) fn describe_config_mistakes(global: &GlobalArgs, mistakes: &pitlane_config::Mistakes) -> String {
     let cure = missing_setup_hint(global).map(|text| format!("{text}\n")).unwrap_or_default();
     format!("{cure}{mistakes}")
 }

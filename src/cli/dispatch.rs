@@ -45,7 +45,13 @@ pub(crate) async fn dispatch_command(
         },
         CliCommand::Nodes => nodes::list_nodes(&client()?, printer).await,
         CliCommand::Patches { node } => super::patches::show_patches(&client()?, node.as_deref(), printer).await,
-        CliCommand::Hardware { node } => super::hardware::show_hardware(&client()?, node.as_deref(), printer).await,
+        CliCommand::Hardware { from: Some(file), .. } => {
+            super::hardware_capture::show_capture(file, backend, printer).await
+        }
+        CliCommand::Hardware { node: Some(node), capture: Some(file), .. } => {
+            super::hardware_capture::save_capture(global, node, file, backend, printer).await
+        }
+        CliCommand::Hardware { node, .. } => super::hardware::show_hardware(&client()?, node.as_deref(), printer).await,
         CliCommand::Proceed(args) => schedule::request_proceed(&client()?, args, printer).await,
         CliCommand::Recovery(args) => recovery::run_recovery_command(global, args, backend, printer).await,
         CliCommand::Conversation(command) => {

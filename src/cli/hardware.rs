@@ -19,13 +19,17 @@ pub(crate) async fn show_hardware(client: &ServiceClient, node: Option<&str>, pr
         None => "/api/v1/hardware".to_owned(),
     };
     let report: HardwareReport = client.get_json(&path).await?;
+    print_hardware_report(&report, node.is_some(), printer)
+}
+
+pub(crate) fn print_hardware_report(report: &HardwareReport, shows_parts: bool, printer: Printer) -> CliResult {
     if report.nodes.is_empty() && report.led_by.is_none() {
         return Err(CliError::new(CliExit::Unseen, "pitlane cannot read the cluster; `pitlane status` says why"));
     }
-    printer.print_result(&report, || match (report.describe_other_leader(), node.and(report.nodes.first())) {
+    printer.print_result(report, || match (report.describe_other_leader(), report.nodes.first()) {
         (Some(text), _) => fit_to_terminal(&format!("{text}\n")),
-        (None, Some(view)) => format_node_hardware(view, report.now) + &format_gaps(&report),
-        (None, None) => format_node_table(&report) + &format_gaps(&report),
+        (None, Some(view)) if shows_parts => format_node_hardware(view, report.now) + &format_gaps(report),
+        (None, _) => format_node_table(report) + &format_gaps(report),
     });
     let is_known = report.led_by.is_none() && report.nodes.iter().all(NodeHardwareView::is_completely_read);
     Ok(if is_known { CliExit::Done } else { CliExit::Unseen })

@@ -58,7 +58,7 @@ pub use backup_lists::{BackupListLimit, BackupLister};
 use futures::future::BoxFuture;
 use heartbeat::Heartbeat;
 use migration_watch::MigrationWatch;
-pub use monitor::{MonitorFindings, read_monitor_once};
+pub use monitor::{MonitorFindings, MonitorPorts, read_monitor_once};
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::ids::NodeName;

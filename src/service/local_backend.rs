@@ -7,11 +7,12 @@ use std::sync::Arc;
 use async_trait::async_trait;
 use pitlane_adapters::store;
 use pitlane_cli::{
-    CliError, CommandOutput, ConnectionTestResults, Diagnosis, DiscoverArgs, DiscoveredCluster, DiscoveryError,
-    LocalBackend, StatusPageCopy, StoreCommand,
+    CapturedHardware, CliError, CommandOutput, ConnectionTestResults, Diagnosis, DiscoverArgs, DiscoveredCluster,
+    DiscoveryError, LocalBackend, StatusPageCopy, StoreCommand,
 };
 use pitlane_config::{BmcNode, ClusterConfig, StoreLocation};
 use pitlane_model::api::call_catalog::ExternalCall;
+use pitlane_model::api::hardware::HardwareReport;
 use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::certificate_pin::PinState;
@@ -19,7 +20,9 @@ use pitlane_model::ids::{CaseId, NodeName};
 use pitlane_model::seen::PortError;
 use pitlane_ports::ArchivePort;
 
-use super::{SystemClock, checks, discover, recovery, standalone, status_page, store_command, store_handles};
+use super::{
+    SystemClock, checks, discover, hardware_capture, recovery, standalone, status_page, store_command, store_handles,
+};
 
 pub(crate) struct InProcessBackend;
 
@@ -112,6 +115,14 @@ impl LocalBackend for InProcessBackend {
         query: &RecoveryQuery,
     ) -> Result<RecoveryView, CliError> {
         recovery::offline_recovery_view(state, config, query).await
+    }
+
+    async fn capture_hardware(&self, config: &ClusterConfig, node: &NodeName) -> Result<CapturedHardware, CliError> {
+        hardware_capture::capture_hardware(config, node).await
+    }
+
+    async fn read_hardware_capture(&self, file: &Path) -> Result<HardwareReport, CliError> {
+        hardware_capture::read_hardware_capture(file).await
     }
 
     fn open_status_page_copy(&self, dir: &Path) -> Box<dyn StatusPageCopy> {

@@ -11,6 +11,7 @@ mod customers;
 mod discover;
 mod doctor;
 mod fleet;
+mod hardware_capture;
 mod identity_providers;
 mod leadership;
 mod lease_loop;

@@ -120,7 +120,7 @@ pub(super) async fn read_hardware_alerts(config: &ClusterConfig) -> Result<Vec<A
     let nobody = Default::default();
     let view = ports.pve.observe_cluster(&nobody, &Default::default(), &nobody).await;
     let unseen = || CliError::new(CliExit::Unseen, "the cluster cannot be read; pitlane doctor says why");
-    let found = read_monitor_once(&ports, rules, view.first.last_value().ok_or_else(unseen)?).await;
+    let found = read_monitor_once(ports.for_monitor(), rules, view.first.last_value().ok_or_else(unseen)?).await;
     for (node, why) in &found.unread_nodes {
         let warning = format!("Warning: {node} may have a fault, because its hardware cannot be read: {why}.");
         // Ignore write errors: the reader may have closed the pipe.

@@ -5,6 +5,7 @@
 //! time.
 
 mod background;
+mod capture;
 mod error;
 mod exclusive;
 mod ipmi;
@@ -89,6 +90,17 @@ struct BmcReadings {
     power_serial: Mutex<String>,
 }
 
+impl BmcReadings {
+    fn new(clock: &Arc<dyn Clock>) -> Self {
+        Self {
+            view: BackgroundReader::new(STATUS_INTERVAL, clock.clone()),
+            parts: BackgroundReader::new(INVENTORY_INTERVAL, clock.clone()),
+            power: BackgroundReader::new(STATUS_INTERVAL, clock.clone()),
+            power_serial: Mutex::default(),
+        }
+    }
+}
+
 /// The BMCs of all configured machines.
 pub struct BmcAdapter {
     machines: BTreeMap<NodeName, MachineBmc>,
@@ -129,12 +141,7 @@ impl BmcAdapter {
                     BmcClient::Ipmi(Box::new(ipmi::IpmiClient::new(&node, config, &private_dir)?))
                 }
             };
-            let readings = BmcReadings {
-                view: BackgroundReader::new(STATUS_INTERVAL, clock.clone()),
-                parts: BackgroundReader::new(INVENTORY_INTERVAL, clock.clone()),
-                power: BackgroundReader::new(STATUS_INTERVAL, clock.clone()),
-                power_serial: Mutex::default(),
-            };
+            let readings = BmcReadings::new(&clock);
             let machine =
                 MachineBmc { config, controller: Arc::new(controller), readings: Arc::new(readings), power_account };
             Ok::<_, BmcError>((node, machine))

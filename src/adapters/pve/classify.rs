@@ -42,7 +42,7 @@ pub fn error_from_response(call: &str, response: &Response<Bytes>) -> PveError {
 }
 
 /// Returns the first line of Proxmox's error message.
-fn error_text(response: &Response<Bytes>, message: Option<String>) -> String {
+pub(super) fn error_text(response: &Response<Bytes>, message: Option<String>) -> String {
     let reason = || {
         let phrase = response.extensions().get::<ReasonPhrase>();
         phrase.map(|p| String::from_utf8_lossy(p.as_bytes()).into_owned())

@@ -13,6 +13,7 @@ mod backup_rows;
 pub(crate) mod bindings;
 pub mod call_list;
 pub mod calls;
+mod capture;
 pub mod classify;
 pub mod client;
 mod clocks;

@@ -104,10 +104,7 @@ impl ProxmoxAdapter {
     /// # Errors
     /// [`PveError::Setup`] when a member's trusted certificates cannot be loaded.
     pub fn with_https(settings: ProxmoxOptions, clock: Arc<dyn Clock>) -> Result<ProxmoxAdapter, PveError> {
-        let with_trust = settings.members.iter().map(|member| (member_endpoint(member), &member.trust));
-        let with_trust: Vec<(PveEndpoint, &TlsTrust)> = with_trust.collect();
-        let https =
-            Arc::new(HttpsTransport::new(with_trust.iter().map(|(e, trust)| (e, *trust)), settings.connection)?);
+        let https = Arc::new(build_https_transport(&settings)?);
         let configured: Vec<PveEndpoint> = settings.members.iter().map(member_endpoint).collect();
         let others = MemberDiscovery::new(https.clone(), settings.discovery_trust.clone(), &configured);
         let pins = https.pins.clone();
@@ -153,6 +150,12 @@ impl ProxmoxAdapter {
             others.update_members(&self.client, status);
         }
     }
+}
+
+pub(super) fn build_https_transport(settings: &ProxmoxOptions) -> Result<HttpsTransport, PveError> {
+    let with_trust = settings.members.iter().map(|member| (member_endpoint(member), &member.trust));
+    let with_trust: Vec<(PveEndpoint, &TlsTrust)> = with_trust.collect();
+    HttpsTransport::new(with_trust.iter().map(|(e, trust)| (e, *trust)), settings.connection)
 }
 
 fn member_endpoint(member: &ProxmoxMember) -> PveEndpoint {

@@ -20,7 +20,9 @@ use pitlane_model::monitor::status::SharedNodeHardware;
 use pitlane_model::observation::Observed;
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::seen::PortError;
+use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
+pub use reads::MonitorPorts;
 use tokio::sync::Notify;
 
 use crate::{Ports, Reconciler, TurnInputs, lease};
@@ -148,7 +150,7 @@ impl Reconciler {
     }
 
     async fn run_monitor_read(&self, inputs: Arc<TurnInputs>, read: MonitorRead) {
-        let answer = reads::read_with_deadline(&inputs.ports, &read.target).await;
+        let answer = reads::read_with_deadline(inputs.ports.for_monitor(), &read.target).await;
         // A turn may have handed the node over while the read was running.
         self.follow_last_turn(&self.current_inputs());
         self.monitor.lock_state().cluster.finish_read(read, answer, monitor_time(&inputs.ports));
@@ -171,15 +173,21 @@ impl Reconciler {
 
 /// The result of reading every source of the monitor once.
 pub struct MonitorFindings {
+    pub read_at: Time,
+    pub hardware: BTreeMap<NodeName, SharedNodeHardware>,
     pub alerts: Vec<AlertEpisode>,
     /// The nodes with a source that could not be read, each with its first error.
     pub unread_nodes: BTreeMap<NodeName, PortError>,
 }
 
 /// Reads every source of the monitor once. No alert is stored, because without the service nothing would end it.
-pub async fn read_monitor_once(ports: &Ports, rules: &MonitorRules, members: &ClusterSnapshot) -> MonitorFindings {
+pub async fn read_monitor_once(
+    ports: MonitorPorts<'_>,
+    rules: &MonitorRules,
+    members: &ClusterSnapshot,
+) -> MonitorFindings {
     // The monitor's time stands still, so that no source is due a second time.
-    let time = monitor_time(ports);
+    let time = MonitorTime { now: ports.clock.now(), elapsed: ports.clock.monotonic_elapsed() };
     let mut monitor = ClusterMonitor::default();
     monitor.follow_cluster(rules, members, &Default::default(), time);
     let mut running = FuturesUnordered::new();
@@ -193,14 +201,15 @@ pub async fn read_monitor_once(ports: &Ports, rules: &MonitorRules, members: &Cl
     let records = members.nodes.keys().filter_map(|node| monitor.record_of(node));
     let alerts = records.flat_map(|record| record.alerts.values()).flat_map(|alert| &alert.firing).cloned().collect();
     let mut unread_nodes = BTreeMap::new();
-    for (node, hardware) in monitor.hardware_of_members(rules, members.nodes.keys()) {
+    let hardware = monitor.hardware_of_members(rules, members.nodes.keys());
+    for (node, hardware) in &hardware {
         let mut failures = hardware.sources.values().filter_map(|source| source.failure.as_ref());
         // A source that the node does not have, such as ZFS, hides no fault.
         if let Some(why) = failures.find(|why| !matches!(why, PortError::NotFound(_))) {
-            unread_nodes.insert(node, why.clone());
+            unread_nodes.insert(node.clone(), why.clone());
         }
     }
-    MonitorFindings { alerts, unread_nodes }
+    MonitorFindings { read_at: time.now, hardware, alerts, unread_nodes }
 }
 
 impl HardwareMonitor {

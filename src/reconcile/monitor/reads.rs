@@ -4,6 +4,7 @@ use std::time::Duration;
 
 use pitlane_decide::monitor::{NodeRead, ReadAnswer, ReadTarget};
 use pitlane_model::seen::PortError;
+use pitlane_ports::{BmcMonitorPort, Clock, DiskMonitorPort};
 
 use crate::Ports;
 
@@ -15,7 +16,21 @@ const BMC_DEADLINE: Duration = Duration::from_secs(480);
 /// Some BMCs take five seconds for each memory module.
 const BMC_DETAILS_DEADLINE: Duration = Duration::from_secs(900);
 
-pub(super) async fn read_with_deadline(ports: &Ports, target: &ReadTarget) -> Result<ReadAnswer, PortError> {
+/// The ports that the monitor's reads need.
+#[derive(Clone, Copy)]
+pub struct MonitorPorts<'a> {
+    pub disks: Option<&'a dyn DiskMonitorPort>,
+    pub bmcs: Option<&'a dyn BmcMonitorPort>,
+    pub clock: &'a dyn Clock,
+}
+
+impl Ports {
+    pub fn for_monitor(&self) -> MonitorPorts<'_> {
+        MonitorPorts { disks: self.disk_monitor.as_deref(), bmcs: self.bmc_monitor.as_deref(), clock: &*self.clock }
+    }
+}
+
+pub(super) async fn read_with_deadline(ports: MonitorPorts<'_>, target: &ReadTarget) -> Result<ReadAnswer, PortError> {
     let (system, deadline) = match target {
         ReadTarget::Node(_, NodeRead::BmcDetails) => ("the BMC", BMC_DETAILS_DEADLINE),
         ReadTarget::Node(_, read) if read.source().is_from_bmc() => ("the BMC", BMC_DEADLINE),
@@ -25,10 +40,10 @@ pub(super) async fn read_with_deadline(ports: &Ports, target: &ReadTarget) -> Re
     tokio::time::timeout(deadline, call_port(ports, target)).await.unwrap_or_else(too_slow)
 }
 
-async fn call_port(ports: &Ports, target: &ReadTarget) -> Result<ReadAnswer, PortError> {
+async fn call_port(ports: MonitorPorts<'_>, target: &ReadTarget) -> Result<ReadAnswer, PortError> {
     let switched_off = || PortError::NotConfigured("this source of the monitor is switched off".to_owned());
-    let disks = || ports.disk_monitor.as_deref().ok_or_else(switched_off);
-    let bmcs = || ports.bmc_monitor.as_deref().ok_or_else(switched_off);
+    let disks = || ports.disks.ok_or_else(switched_off);
+    let bmcs = || ports.bmcs.ok_or_else(switched_off);
     let ReadTarget::Node(node, read) = target else {
         return disks()?.read_ceph_device_warnings().await.map(ReadAnswer::PartsByNode);
     };

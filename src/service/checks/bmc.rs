@@ -67,11 +67,8 @@ pub(crate) fn build_temporary_adapter(
     clock: Arc<dyn Clock>,
 ) -> Result<(BmcAdapter, TemporaryDir), PortError> {
     let configs = wiring::bmc_configs(settings).map_err(|error| PortError::NotConfigured(error.text))?;
-    // The adapter's usual directory in the state directory belongs to the running service.
-    let private = std::env::temp_dir().join(format!("pitlane-{}", random_hex::<8>()));
-    let created = std::fs::DirBuilder::new().mode(0o700).create(&private);
-    created.map_err(|why| PortError::NotConfigured(format!("{}: {why}", private.display())))?;
-    let directory = TemporaryDir(private.clone());
+    let directory = TemporaryDir::create()?;
+    let private = directory.path().to_owned();
     Ok((BmcAdapter::with_power_logins(configs, wiring::bmc_power_logins(settings), private, clock)?, directory))
 }
 
@@ -90,6 +87,20 @@ async fn test_one_login(bmcs: &BmcAdapter, node: &NodeName, reads_sensors: bool)
 
 /// Removes the directory, which holds passwords, also if the test is cancelled.
 pub(crate) struct TemporaryDir(std::path::PathBuf);
+
+impl TemporaryDir {
+    pub(crate) fn create() -> Result<Self, PortError> {
+        // The adapter's usual directory in the state directory belongs to the running service.
+        let private = std::env::temp_dir().join(format!("pitlane-{}", random_hex::<8>()));
+        let created = std::fs::DirBuilder::new().mode(0o700).create(&private);
+        created.map_err(|why| PortError::NotConfigured(format!("{}: {why}", private.display())))?;
+        Ok(Self(private))
+    }
+
+    pub(crate) fn path(&self) -> &std::path::Path {
+        &self.0
+    }
+}
 
 impl Drop for TemporaryDir {
     fn drop(&mut self) {

@@ -15,7 +15,7 @@ mod update_script;
 
 use std::sync::Arc;
 
-pub(crate) use bmc::{build_temporary_adapter, test_bmc_logins};
+pub(crate) use bmc::{TemporaryDir, build_temporary_adapter, test_bmc_logins};
 pub(crate) use inspection::probe_pin_states_by_server;
 use pitlane_adapters::pve::ProxmoxAdapter;
 use pitlane_cli::{ConnectionTestResults, Diagnosis, SystemChecks, TicketCheckResult};

@@ -32,7 +32,7 @@ pub(super) fn stop_fan_briefly(lab: &LabEnvironment, fan: &str) {
     set_fan_running(lab, fan, true);
 }
 
-fn describe_bmc(site: &TestSite, lab: &LabEnvironment) -> String {
+pub(super) fn describe_bmc(site: &TestSite, lab: &LabEnvironment) -> String {
     site.write_file("bmc-password", &lab.get_fact("password"));
     let address = lab.get_fact("ipmi");
     let user = lab.get_fact("user");

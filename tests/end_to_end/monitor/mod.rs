@@ -1,6 +1,7 @@
 //! Tests the built-in hardware monitor with the real program and real BMC software. Only Proxmox is simulated, behind its
 //! HTTP API. There is no Prometheus and no Alertmanager.
 
+mod capture;
 mod fan_story;
 mod ipmi;
 mod ipmi_adapter;

@@ -10,7 +10,7 @@ use super::fan_story::{run_intermittent_fan_story, run_short_fan_story};
 use crate::contracts::redfish_server::{PASSWORD, RedfishServer, ServedVendor};
 use crate::end_to_end::site::{EVENT_TIMEOUT, TestSite};
 
-fn describe_bmc(site: &TestSite, server: &RedfishServer) -> String {
+pub(super) fn describe_bmc(site: &TestSite, server: &RedfishServer) -> String {
     site.write_file("bmc-password", PASSWORD);
     server.format_config("bmc-password")
 }

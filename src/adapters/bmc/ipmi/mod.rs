@@ -3,6 +3,7 @@
 //! The credentials go into a file that only pitlane can read, never on a command line. A locator LED is lit only if the
 //! BMC reports its state. A lit LED is a debt, and pitlane must be able to see whether it is still on.
 
+mod capture;
 mod firmware;
 mod monitor;
 mod parse;
@@ -44,7 +45,7 @@ const LOCATE_TIMEOUT: Duration = Duration::from_secs(35);
 const OUTPUT_MAX: usize = 1 << 20;
 
 /// How a BMC is reached over IPMI.
-#[derive(Clone, Debug, PartialEq, Eq)]
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct IpmiConfig {
     /// An address such as `10.0.0.21`, optionally with a port.
     pub address: String,
@@ -64,6 +65,7 @@ pub(super) struct IpmiClient {
     cache_dir: PathBuf,
     bmc_lock: Arc<BmcLock>,
     monitor_cache: Mutex<monitor::MonitorCache>,
+    capture: capture::CaptureMode,
 }
 
 /// Counts the clients that this process has created, to give each its own account file.
@@ -169,7 +171,14 @@ impl IpmiClient {
         std::fs::DirBuilder::new().recursive(true).mode(0o700).create(&cache_dir).map_err(failed(&cache_dir))?;
         write_account_file(&account_file, &format_account_file(&config)?).map_err(failed(&account_file))?;
         let bmc_lock = exclusive::lock_for_address(&config.address);
-        Ok(Self { config, account_file, cache_dir, bmc_lock, monitor_cache: Mutex::default() })
+        Ok(Self {
+            config,
+            account_file,
+            cache_dir,
+            bmc_lock,
+            monitor_cache: Mutex::default(),
+            capture: capture::CaptureMode::Off,
+        })
     }
 
     /// # Errors
@@ -239,7 +248,7 @@ impl IpmiClient {
         stdout_if_successful(command.0, self.run_command(IpmiInvocation::new(command, timeout)).await?)
     }
 
-    async fn run_command(&self, invocation: IpmiInvocation<'_>) -> Result<ChildOutput, BmcError> {
+    async fn run_program(&self, invocation: IpmiInvocation<'_>) -> Result<ChildOutput, BmcError> {
         let IpmiInvocation { command, extra_args, input, timeout, output_max, is_urgent, privilege } = invocation;
         let (program, asked) = command;
         let path = self.config.programs.as_ref().map_or_else(|| program.into(), |dir| dir.join(program));

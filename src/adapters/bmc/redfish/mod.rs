@@ -4,6 +4,7 @@
 //! both the old and the new schemas. A missing resource is no error, because no BMC has them all. If a resource is
 //! unreadable, the parts of that kind are marked as unknown.
 
+mod capture;
 mod details;
 mod event_log;
 mod firmware;

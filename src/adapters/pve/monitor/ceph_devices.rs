@@ -13,6 +13,9 @@ use pitlane_model::text::sanitize::sanitize_name;
 use crate::pve::wire::CephHealthResponse;
 
 const WARNINGS_MAX: usize = 1024;
+pub(in crate::pve) const DEVICE_CHECKS: [&str; 2] = ["DEVICE_HEALTH", "DEVICE_HEALTH_IN_USE"];
+pub(in crate::pve) const MODULE_CHECKS: [&str; 2] = ["MGR_MODULE_DEPENDENCY", "MGR_MODULE_ERROR"];
+pub(in crate::pve) const MODULE_FAILURE: &str = "Module 'devicehealth' ";
 
 /// One line of a check's details.
 #[derive(Debug, Default)]
@@ -30,7 +33,7 @@ pub(super) struct DeviceWarning {
 pub(super) fn parse_device_warnings(response: &CephHealthResponse) -> Result<Vec<DeviceWarning>, PortError> {
     let checks = &response.health.checks;
     let mut warnings = Vec::new();
-    for code in ["DEVICE_HEALTH", "DEVICE_HEALTH_IN_USE"] {
+    for code in DEVICE_CHECKS {
         let Some(check) = checks.get(code) else { continue };
         if check.detail.is_empty() || check.detail.len() > WARNINGS_MAX {
             let count = check.detail.len();
@@ -42,9 +45,9 @@ pub(super) fn parse_device_warnings(response: &CephHealthResponse) -> Result<Vec
             warnings.push(warning.ok_or_else(|| PortError::BadResponse(unknown()))?);
         }
     }
-    let module_checks = ["MGR_MODULE_DEPENDENCY", "MGR_MODULE_ERROR"].into_iter().filter_map(|code| checks.get(code));
+    let module_checks = MODULE_CHECKS.into_iter().filter_map(|code| checks.get(code));
     let mut module_failures = module_checks.flat_map(|check| &check.detail);
-    if warnings.is_empty() && module_failures.any(|line| line.message.starts_with("Module 'devicehealth' ")) {
+    if warnings.is_empty() && module_failures.any(|line| line.message.starts_with(MODULE_FAILURE)) {
         let why = "Ceph's manager module devicehealth has failed, so Ceph checks no device; see ceph health detail";
         return Err(PortError::Refused(why.to_owned()));
     }

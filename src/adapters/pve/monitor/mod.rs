@@ -2,7 +2,7 @@
 //!
 //! [`disk_calls`] sends the calls apart from those of a turn. The other modules convert the responses.
 
-mod ceph_devices;
+pub(super) mod ceph_devices;
 pub(super) mod disk_calls;
 pub(super) mod disk_list;
 pub(super) mod smart;

@@ -1,0 +1,51 @@
+//! Builds the adapters that write and read a capture. Neither has a power account.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use pitlane_model::ids::NodeName;
+use pitlane_ports::Clock;
+
+use super::ipmi::IpmiClient;
+use super::{BmcAdapter, BmcClient, BmcConfig, BmcError, BmcReadings, IpmiConfig, MachineBmc, RedfishClient};
+use crate::capture::{AnswerRecorder, CapturedBmc, CapturedProtocol};
+
+impl BmcAdapter {
+    /// Creates an adapter that records the answers of one BMC.
+    ///
+    /// # Errors
+    /// See [`Self::new`].
+    pub fn with_recorder(
+        node: &NodeName,
+        config: BmcConfig,
+        private_dir: &Path,
+        recorder: AnswerRecorder,
+        clock: Arc<dyn Clock>,
+    ) -> Result<Self, BmcError> {
+        let client = match config.clone() {
+            BmcConfig::Redfish(config) => BmcClient::Redfish(Box::new(RedfishClient::with_recorder(config, recorder)?)),
+            BmcConfig::Ipmi(config) => {
+                BmcClient::Ipmi(Box::new(IpmiClient::new(node, config, private_dir)?.with_recorder(recorder)))
+            }
+        };
+        Ok(Self::for_one_client(node, config, client, clock))
+    }
+
+    /// Creates an adapter that uses no network.
+    pub fn from_capture(node: &NodeName, bmc: CapturedBmc, clock: Arc<dyn Clock>) -> Self {
+        let client = match bmc.protocol {
+            CapturedProtocol::Redfish => {
+                BmcClient::Redfish(Box::new(RedfishClient::from_capture(bmc.answers, bmc.system)))
+            }
+            CapturedProtocol::Ipmi => BmcClient::Ipmi(Box::new(IpmiClient::from_capture(bmc.answers))),
+        };
+        // Only a reload looks at the configuration.
+        Self::for_one_client(node, BmcConfig::Ipmi(IpmiConfig::default()), client, clock)
+    }
+
+    fn for_one_client(node: &NodeName, config: BmcConfig, client: BmcClient, clock: Arc<dyn Clock>) -> Self {
+        let readings = Arc::new(BmcReadings::new(&clock));
+        let machine = MachineBmc { config, controller: Arc::new(client), readings, power_account: None };
+        Self { machines: [(node.clone(), machine)].into(), clock }
+    }
+}

@@ -1,0 +1,62 @@
+//! Tells from the name of a field what may be kept of its value. A text in an unknown field is not kept.
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum FieldKind {
+    /// Removed, with everything below it.
+    Secret,
+    /// Identifies a part or a person. Its value is replaced wherever it occurs.
+    Identifier,
+    /// Replaced label by label, so that a short name stays the start of the full one.
+    Host,
+    /// A label, a state or a link. It is searched for addresses and identifiers.
+    Description,
+    /// A version or a counter, which may look like an address or an identifier and is none.
+    Figure,
+    /// Free text, of which only known words are kept.
+    Prose,
+    Unknown,
+}
+
+const SECRET_WORDS: &str = "password passphrase secret token community licens certificate credential postal contact \
+                            placement latitude longitude";
+
+/// How the names of each kind end. The first match counts.
+const NAME_ENDINGS: [(FieldKind, &str); 6] = [
+    (FieldKind::Secret, "key keys"),
+    (FieldKind::Host, "hostname fqdn domainname dnsname servername systemname"),
+    (
+        FieldKind::Identifier,
+        "serial serialnumber serialno uuid guid wwn wwid eui durablename logicalunitid sku servicetag assettag ppid \
+         servicecode nodeid address user username userid loginname",
+    ),
+    (FieldKind::Prose, "message messageargs description"),
+    (FieldKind::Figure, "version versionstring revision raw value worst threshold size partnumber model reading"),
+    (
+        FieldKind::Description,
+        "odataid memberid messageid eventid link uri href state status health rollup severity type units context \
+         manufacturer manufacturername vendor product productname location locationformat locator label socket slot bay baynumber \
+         protocol fanname devicename sensorname sensornumber durablenameformat redundancy mode policy led \
+         allowablevalues entrycode categories created updated modified timestamp inventorydevice",
+    ),
+];
+
+/// Names that are too general to be trusted as the ending of another.
+const DESCRIPTION_NAMES: &str = "id name info infoformat target devpath used osdid osdidlist fail flags text scan errors \
+                                 msg read write cksum wearout normalized rpm classdescription redfishactioninfo";
+
+pub(super) fn classify_field(name: &str) -> FieldKind {
+    let name = letters_and_digits(name);
+    if SECRET_WORDS.split(' ').any(|word| name.contains(word)) {
+        return FieldKind::Secret;
+    }
+    if DESCRIPTION_NAMES.split(' ').any(|known| name == known) {
+        return FieldKind::Description;
+    }
+    let found = NAME_ENDINGS.iter().find(|(_, endings)| endings.split(' ').any(|ending| name.ends_with(ending)));
+    found.map_or(FieldKind::Unknown, |(kind, _)| *kind)
+}
+
+/// Reduces a text to its ASCII letters and digits, in lower case.
+pub(super) fn letters_and_digits(text: &str) -> String {
+    text.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_lowercase()).collect()
+}

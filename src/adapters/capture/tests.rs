@@ -1,0 +1,76 @@
+//! Tests what a capture hides, and what it keeps.
+
+use serde_json::{Value, json};
+
+use super::{HardwareCapture, PrivateValues};
+
+fn anonymize_answers(bmc_answer: Value, proxmox_body: Value) -> Value {
+    let capture = json!({
+        "pitlane_capture": 1, "pitlane_version": "", "node": "walnut", "thresholds": {},
+        "proxmox": {"/": {"http": {"status": 200, "body": proxmox_body}}},
+        "bmc": {"protocol": "redfish", "answers": {"/": bmc_answer}},
+    });
+    let mut capture: HardwareCapture = serde_json::from_value(capture).expect("a capture");
+    capture.anonymize(&PrivateValues { names: vec!["watcher".into()], secrets: vec!["opensesame".into()] });
+    serde_json::to_value(capture).expect("JSON")
+}
+
+fn anonymize_resource(body: Value) -> Value {
+    let capture = anonymize_answers(json!({"http": {"status": 200, "body": body}}), Value::Null);
+    capture["bmc"]["answers"]["/"]["http"]["body"].clone()
+}
+
+fn assert_hidden(saved: &Value, planted: &str) {
+    let saved = saved.to_string().to_lowercase();
+    for value in planted.split(' ') {
+        assert!(!saved.contains(value), "{value} is in {saved}");
+    }
+}
+
+#[test]
+fn nothing_that_is_planted_in_a_resource_is_saved() {
+    let saved = anonymize_resource(json!({
+        "@odata.id": "https://oob.hazelnut.example/redfish/v1/Systems/QX7731KP",
+        "SerialNumber": "QX7731KP",
+        "Name": "walnut of watcher, opensesame",
+        "Oem": {"Owner": "Chestnut Ltd", "License": {"Id": "pistachio"}, "QX7731KP": {"Serial": 884_213_977}},
+        "Message": "Fan 3 failed; peanut at 192.0.2.77, 2001:db8::77 and 02:11:22:33:44:55 removed ZZ9914TT",
+    }));
+    assert_hidden(&saved, "hazelnut qx7731kp walnut watcher opensesame chestnut pistachio 884213977 peanut");
+    assert_hidden(&saved, "192.0.2.77 2001:db8::77 22:33:44:55 zz9914tt");
+    assert!(saved["Message"].as_str().expect("a text").starts_with("Fan 3 failed; "));
+}
+
+#[test]
+fn fru_records_and_disks_that_only_zfs_or_ceph_name_are_hidden() {
+    let stdout = "  FRU Board Serial Number: QX7731KP\n  FRU Board Custom Info: chestnut\nSystem Name : hazelnut\n";
+    let disks = json!([
+        {"msg": "was /dev/disk/by-id/ata-MODEL_WD-ZZ9914TT-part3"},
+        {"name": "/dev/disk/by-id/wwn-0x5002538e40a1b2c3"},
+        {"message": "MAKER_MODEL_YY5521RR (peanut:sdb); daemons osd.3,mon.cashew; life expectancy"},
+    ]);
+    let saved = anonymize_answers(json!({"program": {"exit_code": 0, "stdout": stdout, "stderr": ""}}), disks);
+    assert_hidden(&saved, "qx7731kp chestnut hazelnut zz9914tt 538e40a1b2c3 yy5521rr peanut cashew");
+}
+
+#[test]
+fn an_identifier_stays_the_same_in_every_spelling() {
+    let saved = anonymize_resource(json!({
+        "SerialNumber": "ZZ9914TT", "serial": "WD-ZZ9914TT", "@odata.id": "/Drives/zz9914tt",
+        "DurableName": "5002538E40A1B2C3", "wwn": "0x5002538e40a1b2c3",
+    }));
+    let text = |name: &str| saved[name].as_str().expect("a text").to_lowercase();
+    assert!(text("serial").ends_with(&text("SerialNumber")));
+    assert_eq!(text("@odata.id"), format!("/drives/{}", text("SerialNumber")));
+    assert_eq!(text("wwn"), format!("0x{}", text("DurableName")));
+    assert!(text("wwn").starts_with("0x5"));
+}
+
+#[test]
+fn placeholders_versions_and_counters_are_kept() {
+    let resource = json!({
+        "SerialNumber": ["To be filled by O.E.M.", "0123456789", "N/A", "unknown", "00000000", ""],
+        "FirmwareVersion": "6.10.30.20", "raw": "281474976710655", "HostName": "storage", "Name": "Storage 1",
+    });
+    assert_eq!(anonymize_resource(resource.clone()), resource);
+}
