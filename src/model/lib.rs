@@ -33,6 +33,7 @@ pub mod observation;
 pub mod observed;
 pub mod on_off;
 pub mod owed;
+pub mod part_identity;
 pub mod patches;
 pub mod people;
 pub mod plan;

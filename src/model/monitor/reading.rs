@@ -6,6 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::ids::OsdId;
+use crate::part_identity::PartIdentity;
 
 /// One kind of read that the monitor repeats for each node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -74,6 +75,8 @@ pub struct PartReading {
     pub model: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub serial: Option<String>,
+    #[serde(default, skip_serializing_if = "PartIdentity::is_empty")]
+    pub identity: PartIdentity,
     /// A disk's path in the running system, such as `/dev/sdb`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub device: Option<String>,
@@ -153,6 +156,7 @@ impl PartReading {
             text: text.into(),
             model: None,
             serial: None,
+            identity: PartIdentity::default(),
             device: None,
             osds: BTreeSet::new(),
             counters: BTreeMap::new(),

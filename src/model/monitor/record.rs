@@ -10,6 +10,7 @@ use super::rules::BmcEndpoint;
 use crate::alert::AlertEpisode;
 use crate::ids::{NodeName, OsdId};
 use crate::json::pairs;
+use crate::part_identity::PartIdentity;
 use crate::record::Record;
 use crate::time::Time;
 
@@ -53,6 +54,8 @@ pub struct TrackedPart {
     pub model: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub serial: Option<String>,
+    #[serde(skip_serializing_if = "PartIdentity::is_empty")]
+    pub identity: PartIdentity,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub device: Option<String>,
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]

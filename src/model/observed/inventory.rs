@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 use crate::ids::OsdId;
 use crate::json::pairs;
 use crate::on_off::OnOff;
+use crate::part_identity::PartIdentity;
 use crate::seen::Seen;
 use crate::time::Time;
 
@@ -76,6 +77,8 @@ pub struct HardwarePart {
     pub model: String,
     /// The part's serial number. `None` if the source reports none, as for many fans and most simulators.
     pub serial: Option<String>,
+    #[serde(default, skip_serializing_if = "PartIdentity::is_empty")]
+    pub identity: PartIdentity,
     /// Whether the source reports the part as healthy; `None` if it reports no health.
     pub good: Option<bool>,
     /// The status as shown to people: `OK`, `5400 rpm`, `PASSED`.
