@@ -4,6 +4,7 @@
 //! the records that changed, and only then delivers the alerts in their outboxes.
 
 mod alerts;
+mod built_in_controllers;
 mod condition;
 mod event_log;
 mod log_times;

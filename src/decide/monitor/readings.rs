@@ -55,6 +55,9 @@ impl NodeMonitor {
 
     fn apply_readings(&mut self, source: MonitorSource, start: ReadStart, readings: PartReadings, time: MonitorTime) {
         let mut readings = self.bound_readings(readings);
+        if source == MonitorSource::BmcDetails {
+            self.forget_built_in_controllers(&readings);
+        }
         if source == MonitorSource::BmcSummary {
             self.request_details_if_summary_changed(&readings, time.elapsed);
         }

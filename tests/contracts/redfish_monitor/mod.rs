@@ -5,6 +5,7 @@ mod limits;
 mod log_entries;
 mod readings;
 mod sessions;
+mod vendor_meanings;
 
 use std::sync::Arc;
 

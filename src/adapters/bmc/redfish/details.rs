@@ -6,6 +6,7 @@ use pitlane_model::observed::PartKind;
 use serde_json::Value;
 
 use super::RedfishClient;
+use super::controller_health::{keep_own_health, merge_built_in_controllers};
 use super::http::RequestBatch;
 use super::parts::{self, InventoryBuilder, text_property};
 use super::readings::{self, ReadingsBuilder, worse_health};
@@ -106,11 +107,12 @@ async fn read_storage(
         if found.is_empty() {
             found = controllers.read_members(batch, &storage["Controllers"], parts).await;
         }
-        for controller in found {
+        let first_drive = parts.resources.len();
+        parts::read_drives(batch, &storage, parts).await;
+        for controller in merge_built_in_controllers(found, &mut parts.resources[first_drive..]) {
             let name = text_property(&controller, "Name").or_else(|| text_property(&storage, "Id"));
             controllers.add_controller(name.unwrap_or("Controller").to_owned(), controller);
         }
-        parts::read_drives(batch, &storage, parts).await;
     }
 }
 
@@ -131,13 +133,15 @@ async fn read_smart_storage(
         }
     };
     for collection in ["ArrayControllers", "HostBusAdapters"] {
-        for controller in controllers.read_members(batch, &smart_storage["Links"][collection], parts).await {
+        for mut controller in controllers.read_members(batch, &smart_storage["Links"][collection], parts).await {
+            let first_drive = parts.resources.len();
             let drives = &controller["Links"]["PhysicalDrives"];
             for mut drive in parts.read_collection_or_mark_unknown(batch, &[PartKind::Disk], drives).await {
                 let location = text_property(&drive, "Location").or_else(|| text_property(&drive, "Id"));
                 drive["Name"] = format!("Drive {}", location.unwrap_or_default()).into();
                 parts.add_resource(PartKind::Disk, &drive, &["Name"]);
             }
+            keep_own_health(&mut controller, &parts.resources[first_drive..]);
             let model = text_property(&controller, "Model").unwrap_or("Controller");
             let location = text_property(&controller, "Location").map(|location| format!(" in {location}"));
             controllers.add_controller(format!("{model}{}", location.unwrap_or_default()), controller);

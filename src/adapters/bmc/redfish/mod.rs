@@ -4,6 +4,8 @@
 //! both the old and the new schemas. A missing resource is no error, because no BMC has them all. If a resource is
 //! unreadable, the parts of that kind are marked as unknown.
 
+mod conditions;
+mod controller_health;
 mod details;
 mod event_log;
 mod firmware;
@@ -14,6 +16,7 @@ mod power;
 mod readings;
 mod session;
 mod summary;
+mod temperatures;
 mod vendor;
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -7,6 +7,7 @@ use pitlane_model::observed::PartKind;
 use pitlane_model::text::sanitize::{join_into_one_line, sanitize_name};
 use serde_json::Value;
 
+use super::conditions::with_reasons;
 use super::event_log::KnownPart;
 use super::parts::{self, InventoryBuilder, text_property};
 use super::vendor::hpe_properties;
@@ -44,7 +45,7 @@ impl ReadingsBuilder {
     pub(super) fn add_resource(&mut self, class: PartClass, name: &str, resource: &Value) {
         let name = self.unused_name(class, name);
         self.known_parts.push(KnownPart::from_resource(class, &name, resource));
-        self.readings.parts.push(reading_from_resource(class, name, resource));
+        self.readings.parts.push(with_reasons(reading_from_resource(class, name, resource), resource));
     }
 
     fn add_redundancy(&mut self, kind: PartKind, group: &Value) {
@@ -131,7 +132,22 @@ pub(super) fn parse_health(word: &Value) -> PartHealth {
     }
 }
 
-fn status_health(resource: &Value) -> PartHealth {
+/// Takes over the status of another resource for the same part, if that shows a worse fault.
+pub(super) fn adopt_worse_status(resource: &mut Value, other: &Value) {
+    let health = status_health(resource);
+    let worse = worse_health(health, status_health(other));
+    if is_fault(worse) && worse != health && !is_part_absent(resource) {
+        set_property(resource, "Status", other["Status"].clone());
+    }
+}
+
+pub(super) fn set_property(resource: &mut Value, name: &str, value: Value) {
+    if let Some(properties) = resource.as_object_mut() {
+        properties.insert(name.to_owned(), value);
+    }
+}
+
+pub(super) fn status_health(resource: &Value) -> PartHealth {
     parse_health(&resource["Status"]["Health"])
 }
 

@@ -13,9 +13,11 @@ use serde_json::Value;
 use tokio::time::Instant;
 
 use super::RedfishClient;
+use super::conditions::with_reasons;
 use super::http::RequestBatch;
 use super::parts::{self, InventoryBuilder};
 use super::readings::{self, ReadingsBuilder, parse_health, worse_health};
+use super::temperatures::complete_temperatures;
 use super::vendor::{BmcVendor, hpe_properties};
 use crate::bmc::error::BmcError;
 
@@ -60,7 +62,7 @@ impl RedfishClient {
             builder.excuse_standstill(&[PartClass::Fan, PartClass::PowerSupply], |_| true);
             builder.excuse_standstill(&[PartClass::Temperature], |health| health == PartHealth::Absent);
         }
-        builder.readings.parts.push(overall_health(&system));
+        builder.readings.parts.push(with_reasons(overall_health(&system), &system));
         let unread: BTreeSet<PartClass> = builder.readings.unread.keys().copied().collect();
         let before = layout.unread_classes.lock_ignoring_poison().replace(unread.clone());
         if before.is_some_and(|before| !unread.is_subset(&before)) {
@@ -136,7 +138,7 @@ async fn read_chassis_parts(batch: &RequestBatch<'_>, layout: &MachineLayout) ->
         let first = parts.resources.len();
         parts::read_cooling(batch, chassis, &mut parts).await;
         parts::read_power_supplies(batch, chassis, &mut parts).await;
-        add_health_of_temperatures(batch, chassis, first, &mut parts).await;
+        complete_temperatures(batch, chassis, first, &mut parts).await;
     }
     // A BMC that is starting lists nothing for a while. That must not look as if every part had been pulled.
     for (kind, name) in
@@ -147,46 +149,6 @@ async fn read_chassis_parts(batch: &RequestBatch<'_>, layout: &MachineLayout) ->
         }
     }
     parts
-}
-
-/// `ThermalSubsystem` lists temperatures without their health. This takes it from `Thermal` if the BMC still has that,
-/// or else from each sensor. `first` is the index of the chassis's first resource.
-async fn add_health_of_temperatures(
-    batch: &RequestBatch<'_>,
-    chassis: &Value,
-    first: usize,
-    parts: &mut InventoryBuilder,
-) {
-    const KIND: &[PartKind] = &[PartKind::Sensor];
-    let lacks_health = |index: &usize| {
-        let (key, resource) = &parts.resources[*index];
-        let is_excerpt = resource["DeviceName"].is_string() || resource["DataSourceUri"].is_string();
-        key.kind == PartKind::Sensor && is_excerpt && !resource["Status"].is_object()
-    };
-    let excerpts: Vec<usize> = (first..parts.resources.len()).filter(lacks_health).collect();
-    if excerpts.is_empty() {
-        return;
-    }
-    let sensors = match parts.follow_link_or_mark_unknown(batch, KIND, &chassis["Thermal"]).await {
-        Some(thermal) => parts.items_or_mark_unknown(PartKind::Sensor, &thermal["Temperatures"]),
-        None if batch.can_expand() => batch.collection_members(&chassis["Sensors"]).await.unwrap_or_default(),
-        None => Vec::new(),
-    };
-    for index in excerpts {
-        let (key, excerpt) = &parts.resources[index];
-        let link = serde_json::json!({"@odata.id": excerpt["DataSourceUri"]});
-        let is_same = |sensor: &&Value| {
-            sensor["Name"] == key.slot.as_str() || sensor.get("@odata.id") == Some(&link["@odata.id"])
-        };
-        let listed = sensors.iter().find(is_same).cloned();
-        let sensor = match listed {
-            Some(sensor) => Some(sensor),
-            None => parts.follow_link_or_mark_unknown(batch, KIND, &link).await,
-        };
-        if let Some(sensor) = sensor {
-            parts.resources[index].1 = sensor;
-        }
-    }
 }
 
 /// Combines the system's health with its rollups. The text names the subsystems that are not well.

@@ -8,6 +8,21 @@ use pitlane_model::time::Period;
 use super::*;
 
 #[test]
+fn a_stored_controller_is_not_missed_if_it_is_a_drives_own() {
+    for (serial, alerts) in [("S1", vec![]), ("C1", vec!["storage-controller NVMe critical"])] {
+        let mut server = TestServer::unread();
+        let controller = PartReading { serial: Some(serial.into()), ..good_part(PartClass::StorageController, "NVMe") };
+        let raid = good_part(PartClass::StorageController, "RAID");
+        server.readings_mut(MonitorSource::BmcDetails).parts.extend([controller, raid]);
+        server.run_for(HOUR);
+        server.unlist_part("NVMe");
+        server.restart_after(10);
+        server.run_for(2 * HOUR);
+        assert_eq!(server.alerts(), alerts);
+    }
+}
+
+#[test]
 fn counters_raise_an_alert_by_their_value_or_their_growth() {
     for (counter, first, later, is_alert) in [
         (PendingSectors, 0, 0, false),

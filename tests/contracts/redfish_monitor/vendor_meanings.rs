@@ -1,0 +1,81 @@
+//! Answers that mean something else than they seem to: controllers, lists of temperatures, and conditions.
+
+use pitlane::model::monitor::reading::PartClass::{self, Disk, StorageController, Temperature};
+use pitlane::model::monitor::reading::PartHealth::{Critical, Warning};
+use serde_json::json;
+
+use super::{MonitoredBmc, find_part, list_faults, names_of_class};
+use crate::contracts::redfish_server::ServedVendor::{Dell, Hpe, OpenBmc};
+
+async fn read_faulty_classes(bmc: &MonitoredBmc) -> Vec<PartClass> {
+    let parts = bmc.read_details().await.parts;
+    parts.iter().filter(|part| matches!(part.health, Warning | Critical)).map(|part| part.class).collect()
+}
+
+#[tokio::test]
+async fn the_fault_of_a_drives_own_controller_is_the_drives() {
+    for (serial, class) in [("DISK-1", Disk), ("CTL-1", StorageController)] {
+        let bmc = MonitoredBmc::start(Dell).await;
+        bmc.server.lock_state().resource_mut("Systems", "/Storage/1")["StorageControllers"] =
+            json!([{"Name": "NVMe", "SerialNumber": serial, "Status": {"Health": "Critical"}}]);
+        assert_eq!(read_faulty_classes(&bmc).await, [class]);
+    }
+}
+
+#[tokio::test]
+async fn an_array_controller_is_rated_by_its_board_and_its_cache() {
+    for (board, cache, drive, classes) in [
+        (Some("OK"), "OK", "Critical", vec![Disk]),
+        (Some("Warning"), "OK", "Critical", vec![Disk, StorageController]),
+        (Some("OK"), "Warning", "OK", vec![StorageController]),
+        (None, "OK", "Critical", vec![Disk]),
+        (None, "OK", "OK", vec![StorageController]),
+    ] {
+        let bmc = MonitoredBmc::start(Hpe).await;
+        {
+            let mut state = bmc.server.lock_state();
+            let controller = state.resource_mut("Systems", "/SmartStorage/ArrayControllers/0");
+            controller["Status"]["Health"] = json!("Warning");
+            controller["ControllerBoard"] = json!({"Status": {"Health": board}});
+            controller["CacheModuleStatus"] = json!({"Health": cache});
+            let disk = state.resource_mut("Systems", "/SmartStorage/ArrayControllers/0/DiskDrives/2");
+            disk["Status"]["Health"] = json!(drive);
+        }
+        assert_eq!(read_faulty_classes(&bmc).await, classes, "{board:?}, {cache}, {drive}");
+    }
+}
+
+#[tokio::test]
+async fn the_temperatures_of_both_lists_are_read_once_under_their_own_names() {
+    let bmc = MonitoredBmc::start(OpenBmc).await;
+    {
+        let mut state = bmc.server.lock_state();
+        let metrics = state.resource_mut("Chassis", "/ThermalSubsystem/ThermalMetrics");
+        metrics["TemperatureReadingsCelsius"][0]["DeviceName"] = json!("Internal");
+        let path = OpenBmc.resource_path("Chassis", "/Thermal");
+        state.resource_mut("Chassis", "")["Thermal"] = json!({"@odata.id": path});
+        let inlet = json!({"Name": "inlet", "Status": {"Health": "Warning"}});
+        let card = json!({"Name": "GPU2", "Status": {"Health": "Critical"}});
+        state.tree.insert(path, json!({"Temperatures": [inlet, card]}));
+    }
+    let summary = bmc.read_summary().await;
+    assert_eq!(names_of_class(&summary, Temperature), ["inlet", "GPU2"]);
+    assert_eq!(list_faults(&summary), [("inlet", Warning), ("GPU2", Critical)]);
+    assert_eq!(find_part(&summary, "inlet").identity.numbered_name.as_deref(), Some("Internal"));
+}
+
+#[tokio::test]
+async fn a_bad_reading_has_the_reasons_that_the_bmc_gives() {
+    let bmc = MonitoredBmc::start(Dell).await;
+    let status = json!({"Health": "Critical", "Conditions": [
+        {"Severity": "OK", "Message": "An update is staged."},
+        {"Severity": "Warning", "MessageId": "Board.1.0.Mismatch"},
+        {"Severity": "Critical", "Message": "A regulator has failed."},
+    ]});
+    for resource in ["", "/Memory/2"] {
+        bmc.server.lock_state().resource_mut("Systems", resource)["Status"] = status.clone();
+    }
+    let text = "Critical; A regulator has failed; Board.1.0.Mismatch";
+    assert_eq!(find_part(&bmc.read_summary().await, "System").text, text);
+    assert_eq!(find_part(&bmc.read_details().await, "DIMM A2").text, text);
+}
