@@ -124,6 +124,9 @@ fn format_plan_effects(plan: &Plan) -> String {
     for osd in &plan.in_place {
         out.push_str(&format!("- OSD {osd} is replaced while the node runs; no guest moves\n"));
     }
+    for disk in &plan.disks {
+        out.push_str(&format!("- to be replaced: {disk}\n"));
+    }
     out
 }
 

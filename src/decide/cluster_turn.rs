@@ -12,6 +12,7 @@ use crate::DecidedTurn;
 use crate::approval::cases::withdraw_approval_from_trial;
 use crate::display_state::fill_display_state;
 use crate::gate::ClearedActions;
+use crate::part_places::record_part_places;
 use crate::recovery::{self, OutageTracker};
 use crate::rounds::{self, RoundSet};
 use crate::stalled_waits::set_or_escalate_wait;
@@ -85,6 +86,9 @@ impl<'a> ClusterTurn<'a> {
             if let Some(context) = self.cases.iter_mut().find(|context| context.case.faults.contains(fault)) {
                 context.case.parts.aliases.insert(alias.clone(), fault.clone());
             }
+        }
+        for context in &mut self.cases {
+            record_part_places(&mut context.case, view.seen);
         }
     }
 

@@ -24,8 +24,10 @@ const INVENTORY_AGE_MAX: Duration = Duration::from_secs(150);
 pub(crate) struct OsdDisk {
     /// The OSDs on the disk; there is at least one.
     pub osds: BTreeSet<OsdId>,
-    /// For the technician: name, bay, model, serial, as far as they are known.
+    /// For the technician: name, model, serial, as far as they are known.
     pub text: String,
+    /// The serial number in `text`.
+    pub serial: Option<String>,
     /// The running system does not list the disk; the monitor remembers it.
     pub has_vanished: bool,
 }
@@ -75,7 +77,7 @@ fn find_disk_by_name(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wai
     let known = [part.model.clone(), format!("serial {serial}")];
     let known = known.into_iter().filter(|word| !word.is_empty());
     let text = format!("{path} ({})", known.collect::<Vec<_>>().join(", "));
-    Ok(OsdDisk { osds: part.osds.clone(), text, has_vanished: false })
+    Ok(OsdDisk { osds: part.osds.clone(), text, serial: part.serial.clone(), has_vanished: false })
 }
 
 /// Finds a disk that has dropped off its bus, among those that the monitor remembers.
@@ -101,7 +103,7 @@ fn find_unlisted_disk(
         disk.device.as_ref().map(|path| format!("last seen as {path}")),
     ];
     let text = format!("the missing disk ({})", known.into_iter().flatten().collect::<Vec<_>>().join(", "));
-    Ok(OsdDisk { osds: disk.osds.clone(), text, has_vanished: true })
+    Ok(OsdDisk { osds: disk.osds.clone(), text, serial: disk.serial.clone(), has_vanished: true })
 }
 
 /// Checks that the disk has OSDs, and with Ceph that each belongs to this node's host.
@@ -140,5 +142,5 @@ fn find_disk_by_osd(key: &FaultKey, osd: OsdId, view: &DecisionView) -> Result<O
     if &osd_row.host != host {
         return Err(DiskWait::DiskElsewhere { osd, host: osd_row.host.clone() }.into());
     }
-    Ok(OsdDisk { osds: [osd].into(), text: format!("the disk of OSD {osd}"), has_vanished: false })
+    Ok(OsdDisk { osds: [osd].into(), text: format!("the disk of OSD {osd}"), serial: None, has_vanished: false })
 }

@@ -6,6 +6,7 @@ use pitlane_model::case::Phase;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::wait::{Wait, WorkWait};
 
+use crate::part_places::find_part_place;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
 use crate::{phases, time_box};
@@ -13,6 +14,10 @@ use crate::{phases, time_box};
 pub(crate) fn fill_display_state(contexts: &[CaseContext], view: &DecisionView, decision: &mut TurnDecision) {
     decision.display.faults = view.derived.faults.clone();
     decision.display.faults.extend(view.derived.firing_faults_of_closed_cases().cloned());
+    for fault in &mut decision.display.faults {
+        let recorded = contexts.iter().find_map(|context| context.case.parts.places.get(&fault.key));
+        fault.place = recorded.cloned().unwrap_or_else(|| find_part_place(&fault.key, None, view.seen));
+    }
     decision.display.repaired = view.derived.repaired.clone();
     decision.display.unplaced = view.derived.unplaced.first.clone();
     decision.display.unplaced_more = view.derived.unplaced.more.clone();

@@ -153,7 +153,7 @@ impl EpisodesByFault {
     fn into_sorted_faults(self) -> Vec<Fault> {
         let faults = self.0.into_iter().map(|(key, (policy, mut episodes))| {
             episodes.sort_by_key(|episode| episode.starts_at);
-            Fault { key, policy, episodes }
+            Fault { key, policy, episodes, place: Default::default() }
         });
         faults.collect()
     }

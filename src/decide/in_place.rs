@@ -14,6 +14,7 @@ use pitlane_model::case::{Case, Handover, InPlaceRepair, Phase};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::OsdId;
 use pitlane_model::journal::{DiskEvent, JournalEvent};
+use pitlane_model::part_place::PartPlace;
 use pitlane_model::rules::{FaultResponse, Policy};
 use pitlane_model::wait::{CephWait, DiskWait, Wait};
 
@@ -103,8 +104,8 @@ pub(crate) fn find_disks_to_service(case: &Case, view: &DecisionView) -> Result<
             // The disk was identified while it was still listed.
             Ok(disk) if disk.has_vanished && disk.osds.is_subset(&known.osds) => {}
             Ok(disk) => {
+                add_disk_description(&mut found.disks, &disk, &case.parts.place_of(&key));
                 found.osds.extend(disk.osds);
-                found.disks.insert(disk.text);
             }
             // The disk has probably been pulled already; its identity is recorded from before.
             Err(Wait::Disk(DiskWait::DiskUnknown { .. }))
@@ -115,6 +116,19 @@ pub(crate) fn find_disks_to_service(case: &Case, view: &DecisionView) -> Result<
         }
     }
     Ok(found)
+}
+
+/// Adds the disk with its place, instead of what was recorded while less of that was known.
+fn add_disk_description(descriptions: &mut BTreeSet<String>, disk: &disks::OsdDisk, place: &PartPlace) {
+    let is_another_disk = disk.serial.is_some() && disk.serial != place.serial;
+    if is_another_disk {
+        descriptions.insert(disk.text.clone());
+        return;
+    }
+    let without_bay = PartPlace { bay: None, serial: place.serial.clone() };
+    descriptions.remove(&disk.text);
+    descriptions.remove(&without_bay.describe_part(&disk.text));
+    descriptions.insert(place.describe_part(&disk.text));
 }
 
 /// The case's confirmed faults whose policy asks for service in place. If none is confirmed and no OSD is known yet,

@@ -36,6 +36,7 @@ mod on_request;
 mod own_guest;
 mod part_health;
 mod part_names;
+mod part_places;
 pub mod patches;
 mod pending_moves;
 mod phases;

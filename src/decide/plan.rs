@@ -56,6 +56,7 @@ pub(crate) fn empty_plan(node: &NodeName) -> Plan {
         stops: BTreeMap::new(),
         stays: BTreeMap::new(),
         in_place: BTreeSet::new(),
+        disks: BTreeSet::new(),
         canary: None,
         warnings: Vec::new(),
         design_limits: Vec::new(),

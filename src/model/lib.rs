@@ -34,6 +34,7 @@ pub mod observed;
 pub mod on_off;
 pub mod owed;
 pub mod part_identity;
+pub mod part_place;
 pub mod patches;
 pub mod people;
 pub mod plan;

@@ -77,7 +77,9 @@ pub(crate) fn apply_hardware_event(world: &mut SimCluster, node: &str, words: &[
 
 fn put_disk_into_bay(world: &mut SimCluster, node: &NodeName, bay: &str, disk: &str) -> Option<()> {
     let disk = world.find_disk(node, disk)?.clone();
-    let listed = pitlane_model::observed::HardwarePart { path: None, osds: [].into(), text: "OK".to_owned(), ..disk };
+    let mut listed =
+        pitlane_model::observed::HardwarePart { path: None, osds: [].into(), text: "OK".to_owned(), ..disk };
+    listed.identity.bay = Some(bay.to_lowercase());
     let bmc = world.machines.get_mut(node)?.bmc.as_mut()?;
     let key = PartKey::new(PartKind::Disk, bay);
     bmc.degraded.remove(&key);

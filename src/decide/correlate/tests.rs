@@ -18,7 +18,12 @@ fn storms_at_minute(node_start_end_minutes: &[(u32, u64, Option<u64>)], minute: 
     for (node, began, ended) in node_start_end_minutes.iter().filter(|spell| spell.1 <= minute) {
         let name = format!("pve{node}");
         let key = FaultKey { node: name.as_str().into(), class: "psu".into(), component: "PS1".into() };
-        let fault = faults.entry(name).or_insert(Fault { key, policy: "psu".into(), episodes: Vec::new() });
+        let fault = faults.entry(name).or_insert(Fault {
+            key,
+            policy: "psu".into(),
+            episodes: Vec::new(),
+            place: Default::default(),
+        });
         fault.episodes.push(AlertEpisode {
             fingerprint: "psu".into(),
             labels: Labels::new(),

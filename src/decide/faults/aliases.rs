@@ -53,9 +53,14 @@ pub(super) fn join_aliases(faults: Vec<Fault>, aliases: &FaultAliases) -> Vec<Fa
     }
     let (others, mains): (Vec<_>, Vec<_>) = faults.into_iter().partition(|fault| aliases.contains_key(&fault.key));
     let mut joined: BTreeMap<FaultKey, Fault> = mains.into_iter().map(|fault| (fault.key.clone(), fault)).collect();
-    for Fault { key, policy, episodes } in others {
+    for Fault { key, policy, episodes, .. } in others {
         let key = aliases.get(&key).cloned().unwrap_or(key);
-        let main = joined.entry(key.clone()).or_insert_with(|| Fault { key, policy, episodes: Vec::new() });
+        let main = joined.entry(key.clone()).or_insert_with(|| Fault {
+            key,
+            policy,
+            episodes: Vec::new(),
+            place: Default::default(),
+        });
         main.episodes.extend(episodes);
         main.episodes.sort_by_key(|episode| episode.starts_at);
     }

@@ -81,7 +81,7 @@ pub(crate) fn describe_round(round: &Round, expected_end: Option<Time>) -> Vec<S
 fn describe_reason(case: &Case) -> String {
     match &case.origin {
         CaseOrigin::Alarm { fault } if case.faults.is_empty() => format!("an alert for {fault}"),
-        CaseOrigin::Alarm { .. } => format!("an alert for {}", format_list(&case.faults)),
+        CaseOrigin::Alarm { .. } => format!("an alert for {}", case.describe_faults()),
         CaseOrigin::Person { by, reason, .. } if reason.trim().is_empty() => format!("asked by {by}"),
         CaseOrigin::Person { by, reason, .. } => format!("{reason}, asked by {by}"),
     }

@@ -16,6 +16,7 @@ use super::case_texts::notice_text;
 use super::{NoticeDraft, NoticeOutcome, add_journal_entry, add_notice};
 use crate::correlate::{AlarmStorm, latest_period_start};
 use crate::faults::fault_confirmation;
+use crate::part_places::find_part_place;
 use crate::reading::Reading;
 use crate::view::DecisionView;
 
@@ -44,11 +45,12 @@ pub(crate) fn add_fault_notices(view: &DecisionView, decision: &mut TurnDecision
             continue;
         }
         let FaultKey { node, class, component } = &fault.key;
+        let part = find_part_place(&fault.key, None, view.seen).describe_part(component);
         let since = latest_period_start(fault, policy, view.now);
         let text = notice_text(
             if action == FaultResponse::Page { Page } else { Tell },
             "",
-            format!("{node}: {class} {component}").trim_end().to_owned(),
+            format!("{node}: {class} {part}").trim_end().to_owned(),
             "moves nothing: the policy pages the on-call person for this.",
             format!("look at {node}; it fires since {since}"),
         );

@@ -72,7 +72,7 @@ fn a_stopped_return_records_every_guests_location() {
         received_at: secs_after_noon(NOW - 10),
         ends_at: None,
     };
-    let faults = vec![Fault { key, policy: "psu".into(), episodes: vec![fires] }];
+    let faults = vec![Fault { key, policy: "psu".into(), episodes: vec![fires], place: Default::default() }];
     view.derived = DerivedFaults { faults, ..DerivedFaults::default() }.into();
     let stays = GuestLocation::Stays { node: Some("pve4".into()), why: "no room".into() };
     let coming = |secs| GuestLocation::Returning { from: "pve3".into(), since: secs_after_noon(NOW - secs) };

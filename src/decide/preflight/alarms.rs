@@ -109,8 +109,12 @@ fn ask_sources_of_fault(fault: &Fault, view: &DecisionView) -> SourceAnswer {
     let origins = [AlertOrigin::Monitor, AlertOrigin::Webhook, AlertOrigin::Alertmanager];
     first_confirmation(origins.into_iter().map(|origin| {
         let episodes = fault.episodes.iter().filter(|episode| AlertOrigin::of_labels(&episode.labels) == origin);
-        let fault =
-            Fault { key: fault.key.clone(), policy: fault.policy.clone(), episodes: episodes.cloned().collect() };
+        let fault = Fault {
+            key: fault.key.clone(),
+            policy: fault.policy.clone(),
+            episodes: episodes.cloned().collect(),
+            place: Default::default(),
+        };
         match origin {
             _ if fault.episodes.is_empty() => Ok(None),
             AlertOrigin::Alertmanager if view.rules.alarms != AlarmsSetup::Delivered => {

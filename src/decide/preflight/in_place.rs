@@ -71,6 +71,7 @@ fn in_place_plan(case: &Case, disks: &InPlaceRepair, verdict: &Verdict, view: &D
     Ok(Plan {
         noout: view.crush_host(&case.node)?.cloned(),
         in_place: disks.osds.clone(),
+        disks: disks.disks.clone(),
         warnings: verdict.warnings().cloned().chain(unknown_domain::unknown_domain_warning(case, view)).collect(),
         design_limits: verdict.design_limits().cloned().collect(),
         ..empty_plan(&case.node)

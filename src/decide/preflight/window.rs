@@ -186,6 +186,6 @@ fn split_by_policy<'a>(fault: &Fault, view: &DecisionView<'a>) -> impl Iterator<
     let key = fault.key.clone();
     taken.into_iter().map(move |(at, episodes)| {
         let policy = &policies[at];
-        (policy, Fault { key: key.clone(), policy: policy.name.clone(), episodes })
+        (policy, Fault { key: key.clone(), policy: policy.name.clone(), episodes, place: Default::default() })
     })
 }

@@ -57,7 +57,7 @@ fn an_abort_covers_the_faults_that_opened_the_case_but_not_later_ones() {
             received_at: received,
             ends_at: None,
         };
-        Fault { key: key(part), policy: "psu".into(), episodes: vec![episode] }
+        Fault { key: key(part), policy: "psu".into(), episodes: vec![episode], place: Default::default() }
     };
     let faults = vec![
         fault("PS1", secs_after_noon(NOW - 101)),

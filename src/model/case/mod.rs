@@ -17,7 +17,7 @@ use parts::CaseHardware;
 use rounds::{NodeWork, WorkStage};
 use schedule::WorkSchedule;
 use serde::{Deserialize, Serialize};
-pub use work_order_text::fill_work_order_text;
+pub use work_order_text::{fill_work_order_text, fill_work_order_title};
 
 use super::fault::FaultKey;
 use super::ids::{CaseId, GuestId, NodeName, OsdId, Person, PlanHash, PolicyName};

@@ -11,6 +11,8 @@ use crate::fault::FaultKey;
 use crate::ids::{OsdId, Person};
 use crate::json::pairs;
 use crate::observed::{HardwarePart, PartInventory, PartKey, PartKind, PartSource};
+use crate::part_place::PartPlace;
+use crate::text::words::format_list;
 use crate::time::Time;
 
 /// What a case stores about its machine's hardware.
@@ -50,6 +52,9 @@ pub struct CaseHardware {
     /// Other names under which a second source reported a fault of the case, each with that fault.
     #[serde(default, with = "pairs", skip_serializing_if = "BTreeMap::is_empty")]
     pub aliases: BTreeMap<FaultKey, FaultKey>,
+    /// Where each fault's part is. It is stored because no source lists a part that has been replaced.
+    #[serde(default, with = "pairs", skip_serializing_if = "BTreeMap::is_empty")]
+    pub places: BTreeMap<FaultKey, PartPlace>,
     /// Faults whose repair a person has accepted for the case that no sensor reads the part.
     #[serde(default, with = "pairs", skip_serializing_if = "BTreeMap::is_empty")]
     pub accepted_without_sensor: BTreeMap<FaultKey, AcceptedDifference>,
@@ -71,6 +76,11 @@ pub struct AcceptedDifference {
 }
 
 impl Case {
+    /// Lists the faults, each with its part's bay and serial number.
+    pub fn describe_faults(&self) -> String {
+        format_list(self.faults.iter().map(|fault| self.parts.place_of(fault).describe_fault(fault)))
+    }
+
     /// Each alias with the fault that it stands for. A fault that has left the case takes its aliases with it.
     pub fn fault_aliases(&self) -> impl Iterator<Item = (&FaultKey, &FaultKey)> {
         self.parts.aliases.iter().filter(|(_, fault)| self.faults.contains(*fault))
@@ -87,6 +97,15 @@ impl Case {
 }
 
 impl CaseHardware {
+    pub fn place_of(&self, fault: &FaultKey) -> PartPlace {
+        self.places.get(fault).cloned().unwrap_or_default()
+    }
+
+    /// The fault's part with its bay and serial number; `None` if the fault names no part.
+    pub fn describe_faulty_part(&self, fault: &FaultKey) -> Option<String> {
+        (!fault.component.is_empty()).then(|| self.place_of(fault).describe_part(&fault.component))
+    }
+
     /// The machine's serial number according to its BMC. This may be the mainboard's serial number, which is not always
     /// printed on the machine's label.
     pub fn machine_serial(&self) -> Option<&str> {

@@ -5,11 +5,26 @@ use crate::fault::recurring::RecurringFault;
 
 /// Fills the placeholders in a work order text of a policy. `class` is used for a part without a name.
 pub fn fill_work_order_text(template: &str, case: &Case, class: &str, recurring: &[RecurringFault]) -> String {
-    let parts: Vec<&str> = case.faults.iter().map(|fault| fault.component.as_str()).filter(|c| !c.is_empty()).collect();
+    let parts: Vec<String> = case.faults.iter().filter_map(|fault| case.parts.describe_faulty_part(fault)).collect();
     let component = if parts.is_empty() { class.to_owned() } else { parts.join(", ") };
     let times = recurring.iter().map(|one| one.times).max().unwrap_or(1).to_string();
     let template = template.replace("{{ node }}", case.node.as_str()).replace("{{ component }}", &component);
     template.replace("{{ returns }}", &times)
+}
+
+/// Fills a title. One without a placeholder for the parts gets those whose place is known, because a list of tickets
+/// shows only titles.
+pub fn fill_work_order_title(template: &str, case: &Case, class: &str, recurring: &[RecurringFault]) -> String {
+    let mut title = fill_work_order_text(template, case, class, recurring);
+    if template.is_empty() || template.contains("{{ component }}") {
+        return title;
+    }
+    for fault in &case.faults {
+        if let Some(place) = case.parts.places.get(fault) {
+            title = format!("{title}, {} {}", fault.class, place.describe_part(&fault.component));
+        }
+    }
+    title
 }
 
 #[cfg(test)]
@@ -19,6 +34,7 @@ mod tests {
     use super::*;
     use crate::ids::CaseId;
     use crate::owed::Owed;
+    use crate::part_place::PartPlace;
     use crate::time::Period;
 
     #[test]
@@ -44,5 +60,11 @@ mod tests {
             needs_replacement: true,
         };
         assert_eq!(fill_work_order_text(text, &case("FAN3"), "fan", &[again]), "pve2: clean FAN3 (3)");
+
+        let mut placed = case("FAN3");
+        let place = PartPlace { bay: Some("bay 1".into()), serial: None };
+        placed.parts.places = placed.faults.iter().map(|fault| (fault.clone(), place.clone())).collect();
+        assert_eq!(fill_work_order_title(text, &placed, "fan", &[]), "pve2: clean FAN3 (bay 1) (1)");
+        assert_eq!(fill_work_order_title("maintenance", &placed, "fan", &[]), "maintenance, fan FAN3 (bay 1)");
     }
 }

@@ -14,6 +14,7 @@ use serde::{Deserialize, Serialize};
 use super::alert::AlertEpisode;
 use super::ids::{Fingerprint, NodeName, PolicyName};
 use super::monitor::labels::is_about_silent_bmc;
+use super::part_place::PartPlace;
 use super::text::sanitize::sanitize_name;
 use super::time::Time;
 
@@ -43,6 +44,9 @@ pub struct Fault {
     pub policy: PolicyName,
     /// The firings of the alerts that report this fault, oldest first.
     pub episodes: Vec<AlertEpisode>,
+    /// Filled in only for the front ends.
+    #[serde(default, skip_serializing_if = "PartPlace::is_empty")]
+    pub place: PartPlace,
 }
 
 impl Fault {
@@ -56,7 +60,7 @@ impl Fault {
         if firing.all(|episode| is_about_silent_bmc(&episode.labels)) {
             format!("The BMC of {} does not answer", self.key.node)
         } else {
-            format!("Fails: {}", self.key)
+            format!("Fails: {}", self.place.describe_fault(&self.key))
         }
     }
 
@@ -219,7 +223,11 @@ mod tests {
         for (alert, line) in [("BmcUnreachable", "The BMC of pve2 does not answer"), ("Other", "Fails: bmc of pve2")] {
             let episode = AlertEpisode { labels: Labels::from([("alertname", alert)]), ..test_episode("1", 0, None) };
             let key = FaultKey { node: "pve2".into(), class: "bmc".to_owned(), component: String::new() };
-            assert_eq!(Fault { key, policy: "bmc".into(), episodes: vec![episode] }.describe_failure(), line);
+            assert_eq!(
+                Fault { key, policy: "bmc".into(), episodes: vec![episode], place: Default::default() }
+                    .describe_failure(),
+                line
+            );
         }
     }
 
@@ -235,7 +243,7 @@ mod tests {
 
     fn fan_fault(episodes: Vec<AlertEpisode>) -> Fault {
         let key = FaultKey { node: "pve2".into(), class: "fan".into(), component: "FAN3".into() };
-        Fault { key, policy: "fan".into(), episodes }
+        Fault { key, policy: "fan".into(), episodes, place: Default::default() }
     }
 
     #[test]

@@ -42,6 +42,9 @@ pub struct Plan {
     /// The OSDs to repair while the node stays in service. If there are any, no guest moves and only noout is set.
     #[serde(default)]
     pub in_place: BTreeSet<OsdId>,
+    /// The disks of those OSDs, with bay and serial number. This is not part of the approval.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub disks: BTreeSet<String>,
     /// The guest that migrates first, before any other starts.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub canary: Option<GuestId>,

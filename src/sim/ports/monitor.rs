@@ -173,7 +173,7 @@ fn read_bmc_parts(world: &SimCluster, node: &NodeName) -> Result<Vec<PartReading
             Some(false) => (PartHealth::Critical, part.text.as_str()),
         };
         let reading = PartReading::new(to_part_class(key.kind)?, &key.slot, health, text);
-        Some(PartReading { serial: part.serial.clone(), ..reading })
+        Some(PartReading { serial: part.serial.clone(), identity: part.identity.clone(), ..reading })
     });
     let empty = bmc.empty_slots.iter().filter(|key| !bmc.parts.parts.contains_key(key));
     let empty = empty

@@ -30,7 +30,7 @@ pub(crate) fn render_fault_evidence(case: &Case, journal: &[JournalLine], parts:
             h2 { @if journal.iter().any(|line| told(&line)) { "Evidence" } @else { "When it failed" } }
             ul.gantt.day {
                 @for history in &parts {
-                    @let name = if history.part.component.is_empty() { &history.part.class } else { &history.part.component };
+                    @let name = &case.parts.describe_faulty_part(&history.part).unwrap_or_else(|| history.part.class.clone());
                     li { b title=(name) { (name) } svg role="img" aria-label={ (name) " failed " (format_count(history.failed.len(), "time")) } {
                         rect.base y="10" width="100%" height="4" rx="2" {}
                         @for failure in history.failed.iter().rev().take(MARKS_MAX) {

@@ -54,7 +54,7 @@ pub(super) fn render_hardware_banner(base_path: &str, report: &HardwareReport, c
     html! { section.call.you {
         (StatusMark::ActionNeeded.render_icon())
         div {
-            h2 { (words::to_sentence(&group.describe_part(worst), 80)) " of " (view.node) " " (describe_part_state(group, worst)) }
+            h2 { (words::to_sentence(&group.describe_part(worst), TEXT_MAX)) " of " (view.node) " " (describe_part_state(group, worst)) }
             p {
                 @if let Some(since) = worst.alert_since { "Its alert has fired since " (formatting::render_time_and_age(report.now, since)) ". " }
                 @if !others.is_empty() { "Also faulty: " (words::truncate_line(&format_list(others), TEXT_MAX)) ". " }
@@ -127,7 +127,7 @@ fn render_group_parts(group: &PartGroup, now: Time) -> Markup {
         @if !listed.is_empty() { ul.list.why { @for part in listed {
             @let (mark, _) = part_mark_and_label(part);
             li class=(mark.css_class()) { (mark.render_icon()) div {
-                b { (words::truncate_line(&part.name, 80)) " " (describe_part_state(group, part)) }
+                b { (words::truncate_line(&part.name_with_place(), TEXT_MAX)) " " (describe_part_state(group, part)) }
                 @for finding in &part.findings { p { (describe_finding(part, finding, now)) } }
                 @if let Some(model) = &part.model { p { "Model " (words::truncate_line(model, 80)) } }
             } }
@@ -162,8 +162,8 @@ fn render_disk_table(group: &PartGroup, now: Time) -> Markup {
         tbody { @for disk in &group.parts {
             @let (mark, label) = part_mark_and_label(disk);
             tr {
-                th scope="row" { (words::truncate_line(disk.display_name(), 80)) " "
-                    @for detail in disk.model.iter().chain(&disk.serial) { small { (words::truncate_line(detail, 80)) " " } } }
+                th scope="row" { (words::truncate_line(&disk.name_with_place(), TEXT_MAX)) " "
+                    @if let Some(model) = &disk.model { small { (words::truncate_line(model, 80)) } } }
                 td { @if !disk.osds.is_empty() { "Ceph " (format_list(disk.osds.iter().map(|osd| format!("osd.{osd}")))) } }
                 td.end { (mark.render_inline(&capitalize_first(label))) }
                 @match disk.counters.get(&PartCounter::LifeLeftPercent) {

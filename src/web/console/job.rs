@@ -254,9 +254,13 @@ impl JobSheet<'_> {
     fn render_work_reason_card(&self) -> Markup {
         let case = &self.seen.case;
         let text = words::to_sentence(&words::describe_case_reason(case), 400);
+        let has_own_reason = matches!(&case.origin, CaseOrigin::Person { reason, .. } if !reason.trim().is_empty());
         html! {
             section.card {
-                @if matches!(case.origin, CaseOrigin::Person { .. }) { h2 { "What it is about" } p { (text) } }
+                @if matches!(case.origin, CaseOrigin::Person { .. }) {
+                    h2 { "What it is about" } p { (text) }
+                    @if has_own_reason && !case.faults.is_empty() { p { "Faulty: " (case.describe_faults()) } }
+                }
                 @else { h2 { "What is wrong" } ul.list.why { li.you { (StatusMark::Warning.render_icon()) div { b { (text) } } } } }
             }
         }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::api::views::{CaseView, JournalLine};
-use pitlane_model::case::{Case, Handover, Phase, fill_work_order_text};
+use pitlane_model::case::{Case, Handover, Phase, fill_work_order_text, fill_work_order_title};
 use pitlane_model::conversation::{ConversationEntry, ProblemKind, WorkDecision};
 use pitlane_model::fault::recurring::RecurringFault;
 use pitlane_model::job_note::JobNote;
@@ -34,7 +34,7 @@ const REWORDED_STEP_PARTS: [(&str, &str); 5] = [
 /// The title of the work order; `None` if the policy sets none or was removed.
 pub(crate) fn work_order_title(web_state: &WebState, case_view: &CaseView) -> Option<String> {
     let policy = web_state.rules.find_policy(&case_view.case.policy)?;
-    let title = fill_work_order_text(
+    let title = fill_work_order_title(
         &policy.work_order.title,
         &case_view.case,
         &policy.class,

@@ -58,6 +58,7 @@ pub(crate) fn render_plan(plan: &Plan, cluster: Option<&ClusterSnapshot>) -> Mar
         div.head { h2 { "Where the guests go" } small { "bar: memory of the target, before and after" } }
         @if !plan.in_place.is_empty() {
             p { "The node stays in service, and no guest moves. Taken out while it runs: OSD " (format_list(&plan.in_place)) "." }
+            @if !plan.disks.is_empty() { p { "To be replaced: " (format_list(&plan.disks)) "." } }
         }
         @if !effect.guests.is_empty() {
             dl.nums { @for fate in GuestFate::ALL { @let n = effect.count_guests(fate); @if n > 0 { div { dt { (fate_label_for_count(fate, n)) } dd.big { (n) } } } } }

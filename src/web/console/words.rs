@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 use pitlane_model::api::views::{JournalLine, OwedView};
-use pitlane_model::case::{Case, CaseOrigin, Worker};
+use pitlane_model::case::{Case, CaseHardware, CaseOrigin, Worker};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::{CaseEvent, JournalEvent, PersonEvent, RepairEvent};
@@ -31,18 +31,18 @@ pub(crate) fn describe_case_reason(case: &Case) -> String {
         _ if let Worker::Helper(work) = case.worker() => format!("rolling update {}", work.round),
         CaseOrigin::Person { reason, .. } if !reason.trim().is_empty() => truncate_line(reason, REASON_MAX),
         _ if case.faults.is_empty() => "maintenance".to_owned(),
-        _ => describe_faulty_parts(case.faults.iter()),
+        _ => describe_faulty_parts(case.faults.iter(), &case.parts),
     }
 }
 
 /// Names each class of fault once, with all its parts.
-fn describe_faulty_parts<'a>(faults: impl Iterator<Item = &'a FaultKey>) -> String {
-    let mut parts_by_class: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
+fn describe_faulty_parts<'a>(faults: impl Iterator<Item = &'a FaultKey>, hardware: &CaseHardware) -> String {
+    let mut parts_by_class: BTreeMap<&str, Vec<String>> = BTreeMap::new();
     for fault in faults {
-        let part = Some(fault.component.as_str()).filter(|part| !part.is_empty());
+        let part = hardware.describe_faulty_part(fault);
         parts_by_class.entry(fault.class.as_str()).or_default().extend(part);
     }
-    let describe = |(class, parts): (&str, Vec<&str>)| match parts.len() {
+    let describe = |(class, parts): (&str, Vec<String>)| match parts.len() {
         0 => class.to_owned(),
         2.. if COUNTABLE_CLASSES.contains(&class) => format!("{class}s {}", format_list(parts)),
         _ => format!("{class} {}", format_list(parts)),
@@ -208,7 +208,10 @@ mod tests {
         let fault =
             |class: &str, part: &str| FaultKey { node: "pve2".into(), class: class.into(), component: part.into() };
         let faults = [fault("fan", "FAN3"), fault("fan", "FAN4"), fault("psu", "PS1"), fault("temperature", "")];
-        assert_eq!(describe_faulty_parts(faults.iter()), "fans FAN3 and FAN4; psu PS1; temperature");
+        assert_eq!(
+            describe_faulty_parts(faults.iter(), &CaseHardware::default()),
+            "fans FAN3 and FAN4; psu PS1; temperature"
+        );
     }
 
     #[tokio::test]

@@ -126,6 +126,7 @@ fn manual_policy() -> Policy {
             time_box: hour,
             locate: false,
             second_person: false,
+            disks: Default::default(),
             canary: false,
             on_overrun: Default::default(),
             move_within: None,

@@ -4,7 +4,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use pitlane_model::case::{Case, CaseOrigin, Handover, Phase, SheetLink, Worker, fill_work_order_text};
+use pitlane_model::case::{
+    Case, CaseOrigin, Handover, Phase, SheetLink, Worker, fill_work_order_text, fill_work_order_title,
+};
 use pitlane_model::fault::recurring::ordinal_word;
 use pitlane_model::ids::OsdId;
 use pitlane_model::journal::RepairEvent;
@@ -92,7 +94,8 @@ fn note_new_faults_on_work_order(context: &mut CaseContext) -> Result<(), Wait> 
         return note_new_faults_on_work_order(context);
     }
     context.ensure_not_observe_only()?;
-    context.plan_step_if_due(&key, StepAction::Comment { text: format!("Also: {fault}.") }, NEVER_AGAIN);
+    let text = format!("Also: {}.", context.case.parts.place_of(&fault).describe_fault(&fault));
+    context.plan_step_if_due(&key, StepAction::Comment { text }, NEVER_AGAIN);
     Err(context.step_failure(&key).unwrap_or(RepairWait::WorkOrderPending.into()))
 }
 
@@ -183,10 +186,11 @@ fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wait> {
     let case = &context.case;
     let returns = recurring_faults(case, context.view);
     let fill = |text: &str| fill_work_order_text(text, case, &policy.class, &returns);
+    let title = fill_work_order_title(&policy.work_order.title, case, &policy.class, &returns);
     let enough: Vec<_> = returns.iter().filter(|returned| returned.needs_replacement).collect();
     let replace: Vec<String> = enough.iter().map(|returned| returned.replacement_instruction()).collect();
     let why = match &case.origin {
-        CaseOrigin::Alarm { .. } => format_list(&case.faults),
+        CaseOrigin::Alarm { .. } => case.describe_faults(),
         CaseOrigin::Person { reason, .. }
             if let Worker::Helper(work) = case.worker()
                 && let Some(why) = &work.result.failure =>
@@ -196,7 +200,7 @@ fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wait> {
         CaseOrigin::Person { by, reason, .. } if case.faults.is_empty() => format!("asked for by {by}: {reason}"),
         // A person has the node drained for a disk that cannot be replaced in place. The technician must learn which.
         CaseOrigin::Person { by, reason, .. } => {
-            format!("asked for by {by}: {reason}\nFaulty: {}", format_list(&case.faults))
+            format!("asked for by {by}: {reason}\nFaulty: {}", case.describe_faults())
         }
     };
     // The text never calls it "safe" to switch the machine off. That answer is valid only at the moment when the
@@ -231,12 +235,11 @@ fn compose_work_order(context: &CaseContext) -> Result<WorkOrder, Wait> {
             {
                 sanitize_title(reason)
             }
-            None => sanitize_title(&fill(&policy.work_order.title)),
+            None => sanitize_title(&title),
             // If a part keeps failing, put the advice to replace it into the title, because a list of tickets shows
             // only titles.
             Some(most) => sanitize_title(&format!(
-                "{} (replace, {} time in {})",
-                fill(&policy.work_order.title),
+                "{title} (replace, {} time in {})",
                 ordinal_word(most.times),
                 format_in_days(most.within)
             )),

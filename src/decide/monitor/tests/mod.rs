@@ -259,7 +259,12 @@ impl TestServer {
     /// How many firings a policy with a window of one hour counts.
     fn firings_in_last_hour(&self) -> usize {
         let key = FaultKey { node: NODE.into(), class: "fan".into(), component: "FAN1".into() };
-        let fault = Fault { key, policy: "fan".into(), episodes: self.episodes.values().cloned().collect() };
+        let fault = Fault {
+            key,
+            policy: "fan".into(),
+            episodes: self.episodes.values().cloned().collect(),
+            place: Default::default(),
+        };
         fault.count_failures_since(secs_after_noon(self.secs.saturating_sub(HOUR)))
     }
 

@@ -11,6 +11,7 @@ use crate::ids::OsdId;
 use crate::monitor::labels::AlertOrigin;
 use crate::monitor::reading::{MonitorSource, PartClass, PartCounter, PartHealth, PartReading};
 use crate::monitor::status::{NodeHardware, SourceStatus};
+use crate::part_place::PartPlace;
 use crate::text::sanitize::{join_into_one_line, sanitize_name};
 use crate::time::Time;
 
@@ -49,6 +50,8 @@ pub struct WatchedPart {
     pub alert_since: Option<Time>,
     pub model: Option<String>,
     pub serial: Option<String>,
+    #[serde(default)]
+    pub bay: Option<String>,
     pub device: Option<String>,
     pub osds: BTreeSet<OsdId>,
     pub counters: BTreeMap<PartCounter, u64>,
@@ -99,7 +102,7 @@ impl PartGroup {
         self.parts.iter().filter(|part| part.health == health).count()
     }
 
-    /// The part's name with its kind, such as `fan FAN3`.
+    /// The part's name with its kind and place, such as `disk sdb (bay 2, serial S1)`.
     pub fn describe_part(&self, part: &WatchedPart) -> String {
         let kind = match self.class {
             Some(PartClass::Fan) => "fan ",
@@ -111,7 +114,7 @@ impl PartGroup {
             Some(PartClass::ZfsPool) => "ZFS pool ",
             Some(PartClass::System) | None => "",
         };
-        format!("{kind}{}", part.display_name())
+        format!("{kind}{}", part.name_with_place())
     }
 }
 
@@ -137,6 +140,7 @@ impl WatchedPart {
             alert_since: None,
             model: None,
             serial: None,
+            bay: None,
             device: None,
             osds: BTreeSet::new(),
             counters: BTreeMap::new(),
@@ -161,6 +165,10 @@ impl WatchedPart {
     /// A disk's device name, such as `sdb`; the name of any other part.
     pub fn display_name(&self) -> &str {
         self.device.as_deref().map_or(self.name.as_str(), |device| device.trim_start_matches("/dev/"))
+    }
+
+    pub fn name_with_place(&self) -> String {
+        PartPlace { bay: self.bay.clone(), serial: self.serial.clone() }.describe_part(self.display_name())
     }
 
     fn has_name(&self, name: &str) -> bool {
@@ -260,6 +268,7 @@ fn add_reading<'a>(parts: &'a mut Vec<WatchedPart>, reading: &PartReading) -> &'
     let known = parts.iter().position(|part| part.name == name || is_same_disk(part));
     let part = find_or_add_part(parts, known, name);
     part.serial = part.serial.take().or(serial);
+    part.bay = part.bay.take().or_else(|| one_line(&reading.identity.bay));
     part.model = part.model.take().or_else(|| one_line(&reading.model));
     // The device of a pool's reading is its faulty disk.
     part.device = part.device.take().or_else(|| one_line(&reading.device).filter(|_| reading.class == PartClass::Disk));

@@ -67,7 +67,7 @@ impl TestNode {
             ends_at: None,
         };
         let key = FaultKey { node: "pve1".into(), class: class.to_owned(), component: component.to_owned() };
-        self.faults.push(Fault { key, policy: "any".into(), episodes: vec![episode] });
+        self.faults.push(Fault { key, policy: "any".into(), episodes: vec![episode], place: Default::default() });
     }
 
     fn build_report(&self) -> HardwareReport {

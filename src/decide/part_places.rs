@@ -1,0 +1,80 @@
+//! Finds the bay and the serial number of a fault's part. A wrong bay is worse than none, so if two parts fit, neither
+//! is taken.
+
+use std::collections::BTreeSet;
+
+use pitlane_model::case::Case;
+use pitlane_model::fault::FaultKey;
+use pitlane_model::ids::NodeName;
+use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartReading};
+use pitlane_model::observation::Observed;
+use pitlane_model::observed::{PartKind, PartSource};
+use pitlane_model::part_place::PartPlace;
+use pitlane_model::text::sanitize::sanitize_name;
+
+use crate::part_names::{
+    baseline_inventory, find_disk_serial, is_same_part_name, last_monitor_readings, monitor_classes_of,
+};
+
+/// Stores the places of the case's faults. Once the work order is written, another serial number is the spare part's.
+pub(crate) fn record_part_places(case: &mut Case, seen: &Observed) {
+    case.parts.places.retain(|fault, _| case.faults.contains(fault));
+    for fault in case.faults.clone() {
+        let found = find_part_place(&fault, Some(&*case), seen);
+        let mut place = case.parts.place_of(&fault);
+        let is_corrected = found.serial.is_some() && case.owed.work_order.is_none();
+        if found.serial == place.serial {
+            place.bay = place.bay.or(found.bay);
+        } else if place.is_empty() || is_corrected {
+            place = found;
+        }
+        if !place.is_empty() {
+            case.parts.places.insert(fault, place);
+        }
+    }
+}
+
+/// The monitor keeps a reading of a part that has left, so that is found too. A pool has the place of its faulty disk.
+pub(crate) fn find_part_place(fault: &FaultKey, case: Option<&Case>, seen: &Observed) -> PartPlace {
+    let named = find_named_reading(fault, seen);
+    let named_serial = named.and_then(|part| part.serial.as_deref());
+    let serial = find_disk_serial(fault, case, seen).or(named_serial);
+    let own_bay = named.filter(|_| named_serial == serial).and_then(|part| part.identity.bay.as_deref());
+    let may_be_disk = named.is_none_or(|part| matches!(part.class, PartClass::Disk | PartClass::ZfsPool));
+    let bay = match (own_bay, serial) {
+        (None, Some(serial)) if may_be_disk => find_bay_of_disk(serial, &fault.node, case, seen),
+        _ => own_bay,
+    };
+    PartPlace { bay: bay.map(sanitize_name), serial: serial.map(sanitize_name) }
+}
+
+fn find_named_reading<'a>(fault: &FaultKey, seen: &'a Observed) -> Option<&'a PartReading> {
+    let classes = monitor_classes_of(&fault.class)?;
+    let sources = [MonitorSource::BmcSummary, MonitorSource::BmcDetails, MonitorSource::ZfsPools];
+    let readings = sources.into_iter().flat_map(|source| last_monitor_readings(seen, &fault.node, source));
+    let named =
+        readings.filter(|part| classes.contains(&part.class) && is_same_part_name(&part.name, &fault.component));
+    only_item(named).filter(|part| !part.identity.is_ambiguous)
+}
+
+/// Only a BMC knows bays, and only the serial number connects its disks with those of Proxmox.
+fn find_bay_of_disk<'a>(serial: &str, node: &NodeName, case: Option<&'a Case>, seen: &'a Observed) -> Option<&'a str> {
+    let is_wanted = |other: Option<&str>| other.is_some_and(|other| other.eq_ignore_ascii_case(serial));
+    let is_the_disk = |part: &&PartReading| part.class == PartClass::Disk && is_wanted(part.serial.as_deref());
+    if last_monitor_readings(seen, node, MonitorSource::DiskList).iter().filter(is_the_disk).count() > 1 {
+        return None;
+    }
+    let monitored = last_monitor_readings(seen, node, MonitorSource::BmcDetails).iter().filter(is_the_disk);
+    let mut bays: BTreeSet<&str> = monitored.filter_map(|disk| disk.identity.bay.as_deref()).collect();
+    if let Some(baseline) = case.and_then(|case| baseline_inventory(case, PartSource::Bmc)) {
+        let recorded =
+            baseline.parts.iter().filter(|(key, disk)| key.kind == PartKind::Disk && is_wanted(disk.serial.as_deref()));
+        bays.extend(recorded.filter_map(|(_, disk)| disk.identity.bay.as_deref()));
+    }
+    only_item(bays.into_iter())
+}
+
+fn only_item<T>(mut items: impl Iterator<Item = T>) -> Option<T> {
+    let first = items.next()?;
+    items.next().is_none().then_some(first)
+}

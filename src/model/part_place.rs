@@ -1,0 +1,74 @@
+//! How a person finds a part. Every text that sends somebody to one names it through [`PartPlace::describe_part`].
+
+use serde::{Deserialize, Serialize};
+
+use crate::fault::FaultKey;
+
+/// A part's bay and the serial number on its label, as far as any source knows them.
+#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(default)]
+pub struct PartPlace {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub bay: Option<String>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub serial: Option<String>,
+}
+
+impl PartPlace {
+    pub fn is_empty(&self) -> bool {
+        self.bay.is_none() && self.serial.is_none()
+    }
+
+    /// The name, followed by what it does not tell already: `sdb (bay 2, serial S1)`.
+    pub fn describe_part(&self, name: &str) -> String {
+        let name = if self.bay.is_some() { strip_list_number(name) } else { name };
+        let bay = self.bay.clone().filter(|bay| !has_words(name, bay));
+        let serial = self.serial.as_ref().filter(|serial| !has_words(name, serial));
+        let details: Vec<String> = bay.into_iter().chain(serial.map(|serial| format!("serial {serial}"))).collect();
+        if details.is_empty() {
+            return name.to_owned();
+        }
+        match name.strip_suffix(')') {
+            Some(unclosed) => format!("{unclosed}, {})", details.join(", ")),
+            None => format!("{name} ({})", details.join(", ")),
+        }
+    }
+
+    /// `disk sdb (bay 2, serial S1) of pve2`
+    pub fn describe_fault(&self, fault: &FaultKey) -> String {
+        FaultKey { component: self.describe_part(&fault.component), ..fault.clone() }.to_string()
+    }
+}
+
+/// The 3 of `SSD #3` counts equal names, and would be taken for the bay.
+fn strip_list_number(name: &str) -> &str {
+    match name.rsplit_once(" #") {
+        Some((label, number)) if number.bytes().all(|byte| byte.is_ascii_digit()) => label,
+        _ => name,
+    }
+}
+
+fn has_words(text: &str, words: &str) -> bool {
+    let spaced = |text: &str| format!(" {} ", text.to_lowercase().replace(|c: char| !c.is_alphanumeric(), " "));
+    spaced(text).contains(&spaced(words))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn bay_and_serial_number_are_shown_once_and_a_list_number_is_not() {
+        let place = PartPlace { bay: Some("bay 1".into()), serial: Some("S7".into()) };
+        for (name, text) in [
+            ("SSD #3", "SSD (bay 1, serial S7)"),
+            ("SSD in Bay 1", "SSD in Bay 1 (serial S7)"),
+            ("S7", "S7 (bay 1)"),
+            ("S700", "S700 (bay 1, serial S7)"),
+            ("/dev/sdb (serial S7)", "/dev/sdb (serial S7, bay 1)"),
+        ] {
+            assert_eq!(place.describe_part(name), text);
+        }
+        assert_eq!(PartPlace::default().describe_part("Fan #2"), "Fan #2", "nothing else tells it from the first");
+    }
+}
