@@ -598,6 +598,7 @@ components:
       properties:
         key: {$ref: "#/components/schemas/Part"}
         policy: {type: string}
+        place: {type: object, description: Where the part is, properties: {bay: {type: string}, serial: {type: string}}}
         episodes:
           type: array
           items: {type: object, required: [fingerprint, starts_at], additionalProperties: true, properties: {fingerprint: {type: string}, starts_at: {$ref: "#/components/schemas/Time"}}}
@@ -742,6 +743,7 @@ components:
         alert_since: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
         model: {type: [string, "null"]}
         serial: {type: [string, "null"]}
+        bay: {type: [string, "null"]}
         device: {type: [string, "null"]}
         osds: {type: array, items: {type: integer}}
         counters: {type: object, additionalProperties: {type: integer}, description: "pending-sectors, reallocated-sectors, media-errors, life-left-percent"}
@@ -813,6 +815,7 @@ components:
         stops: {type: object, description: Guest → why it is shut down, additionalProperties: {type: string}}
         stays: {type: object, description: Guest → why it stays, additionalProperties: {type: string}}
         in_place: {type: array, items: {type: integer}}
+        disks: {type: array, description: "The disks to replace, with bay and serial number", items: {type: string}}
         canary: {type: integer}
         warnings: {type: array, description: Planned downtime and warnings, items: {$ref: "#/components/schemas/Wait"}}
         timing_changes: {type: integer, description: "Part of the hash; it changes with the date or the emergency of the work"}
