@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::OsdId;
-use pitlane_model::monitor::reading::MonitorSource;
+use pitlane_model::monitor::reading::{MonitorSource, PartReading};
 use pitlane_model::observed::{HardwarePart, PartInventory, PartKind};
 use pitlane_model::seen::Seen;
 use pitlane_model::wait::{AccessWait, CephWait, DiskWait, ReadingSource, Wait};
@@ -67,9 +67,26 @@ fn find_disk_by_name(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wai
         let mut disks = parts.parts.iter().filter(|(slot, _)| slot.kind == PartKind::Disk);
         disks.find(|(slot, _)| is_same_part_name(&slot.slot, serial)).map(|(slot, part)| (slot.slot.as_str(), part))
     };
-    let Some((serial, part)) = find_disk_slot_and_part(parts, &key.component).or_else(by_serial) else {
-        return find_unlisted_disk(key, known_serial(), parts, view);
+    let twin = find_disk_with_shared_serial(key, view)?;
+    let found = match twin {
+        Some(twin) => parts
+            .parts
+            .iter()
+            .find(|(_, part)| part.identity.wwn == twin.identity.wwn)
+            .map(|(slot, part)| (slot.slot.as_str(), part)),
+        None => find_disk_slot_and_part(parts, &key.component).or_else(by_serial),
     };
+    let Some((serial, part)) = found else {
+        let serial = known_serial();
+        let is_meant = |disk: &PartReading| match twin {
+            Some(twin) => disk.name == twin.name,
+            None => serial.is_some() && disk.serial.as_deref() == serial && !disk.identity.has_shared_serial,
+        };
+        return find_unlisted_disk(key, is_meant, parts, view);
+    };
+    if part.identity.is_ambiguous {
+        return Err(disks_alike_wait(key));
+    }
     check_osds_on_node(key, &part.osds, view)?;
     let path = part.path.as_deref().unwrap_or(&key.component);
     let known = [part.model.clone(), format!("serial {serial}")];
@@ -78,10 +95,31 @@ fn find_disk_by_name(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wai
     Ok(OsdDisk { osds: part.osds.clone(), text, has_vanished: false })
 }
 
+/// The monitor's disk that the fault names, if only its WWN identifies it.
+///
+/// # Errors
+/// It has no WWN, or the fault names only the shared serial number.
+fn find_disk_with_shared_serial<'a>(key: &FaultKey, view: &DecisionView<'a>) -> Result<Option<&'a PartReading>, Wait> {
+    let disks = last_monitor_readings(view.seen, &key.node, MonitorSource::DiskList);
+    let is_shared = |serial: &str| disks.iter().filter(|disk| disk.serial.as_deref() == Some(serial)).count() > 1;
+    let mut twins =
+        disks.iter().filter(|disk| disk.identity.has_shared_serial || disk.serial.as_deref().is_some_and(is_shared));
+    match twins.clone().find(|disk| disk.name == key.component) {
+        Some(disk) if disk.identity.wwn.is_some() && !disk.identity.is_ambiguous => Ok(Some(disk)),
+        Some(_) => Err(disks_alike_wait(key)),
+        None if twins.any(|disk| disk.serial.as_ref() == Some(&key.component)) => Err(disks_alike_wait(key)),
+        None => Ok(None),
+    }
+}
+
+fn disks_alike_wait(key: &FaultKey) -> Wait {
+    DiskWait::DisksAlike { node: key.node.clone(), disk: key.component.clone() }.into()
+}
+
 /// Finds a disk that has dropped off its bus, among those that the monitor remembers.
 fn find_unlisted_disk(
     key: &FaultKey,
-    serial: Option<&str>,
+    is_meant: impl Fn(&PartReading) -> bool,
     listed: &PartInventory,
     view: &DecisionView,
 ) -> Result<OsdDisk, Wait> {
@@ -90,7 +128,7 @@ fn find_unlisted_disk(
         return Err(DiskWait::NoOsdOn { node: key.node.clone(), disk: key.component.clone() }.into());
     }
     let disk = remembered(MonitorSource::DiskList)
-        .find(|disk| has_vanished(disk) && serial.is_some_and(|serial| disk.serial.as_deref() == Some(serial)))
+        .find(|disk| has_vanished(disk) && is_meant(disk))
         // An OSD id is used again, so it may belong to a healthy disk by now.
         .filter(|disk| listed.parts.values().all(|part| part.osds.is_disjoint(&disk.osds)))
         .ok_or_else(|| DiskWait::DiskUnknown { node: key.node.clone(), disk: key.component.clone() })?;
@@ -98,6 +136,7 @@ fn find_unlisted_disk(
     let known = [
         disk.model.clone(),
         disk.serial.as_ref().map(|serial| format!("serial {serial}")),
+        disk.identity.has_shared_serial.then(|| format!("WWN {}", disk.identity.wwn.as_deref().unwrap_or("unknown"))),
         disk.device.as_ref().map(|path| format!("last seen as {path}")),
     ];
     let text = format!("the missing disk ({})", known.into_iter().flatten().collect::<Vec<_>>().join(", "));

@@ -177,6 +177,9 @@ pub(super) fn compare_parts_with_baseline(case: &Case, view: &DecisionView) -> R
                 (PartDifference::Replaced(_), _) => {}
                 _ if case.parts.accepted.contains_key(&key) => {}
                 (PartDifference::Gone, Some(why)) => unseen = Some(unreadable_kind_wait(*source, key.kind, why)),
+                (PartDifference::Gone, None) if base.inventory.parts[&key].identity.is_ambiguous => {
+                    gone.push(format!("{key} or a part that cannot be told from it is gone, says {source}"));
+                }
                 (other, _) => {
                     gone.push(other.describe_for_part(&key, *source) + seen.as_deref().unwrap_or_default());
                 }

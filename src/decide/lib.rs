@@ -35,6 +35,7 @@ mod notices;
 mod on_request;
 mod own_guest;
 mod part_health;
+mod part_matching;
 mod part_names;
 pub mod patches;
 mod pending_moves;

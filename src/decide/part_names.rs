@@ -123,19 +123,24 @@ struct DiskNames<'a> {
 
 impl<'a> DiskNames<'a> {
     fn from_reading(disk: &'a PartReading) -> Option<Self> {
+        if disk.identity.has_shared_serial {
+            return None;
+        }
         Some(Self { serial: disk.serial.as_deref()?, slot: &disk.name, path: disk.device.as_deref(), osds: &disk.osds })
     }
 
     fn from_inventory(inventory: Option<&'a PartInventory>) -> Vec<Self> {
         let parts = inventory.into_iter().flat_map(|inventory| &inventory.parts);
-        let disks = parts.filter(|(key, _)| key.kind == PartKind::Disk).filter_map(|(key, disk)| {
-            Some(Self {
-                serial: disk.serial.as_deref()?,
-                slot: &key.slot,
-                path: disk.path.as_deref(),
-                osds: &disk.osds,
-            })
-        });
+        let disks = parts
+            .filter(|(key, disk)| key.kind == PartKind::Disk && !disk.identity.has_shared_serial)
+            .filter_map(|(key, disk)| {
+                Some(Self {
+                    serial: disk.serial.as_deref()?,
+                    slot: &key.slot,
+                    path: disk.path.as_deref(),
+                    osds: &disk.osds,
+                })
+            });
         disks.collect()
     }
 

@@ -94,10 +94,10 @@ async fn each_physical_disk_is_one_part() {
     let expected = [
         ("N1", "/dev/nvme0n1"),
         ("SAS1", "/dev/sda"),
-        ("CTRL", "/dev/sdc"),
-        ("CTRL#2", "/dev/sdd"),
-        ("1234", "/dev/sde"),
-        ("1234#2", "/dev/sdf"),
+        ("CTRL (WWN 600508b1001c0001)", "/dev/sdc"),
+        ("CTRL (WWN 600508b1001c0002)", "/dev/sdd"),
+        ("1234 (sde)", "/dev/sde"),
+        ("1234 (sdf)", "/dev/sdf"),
     ];
     assert_eq!(names_and_paths(&disks), expected);
     assert_eq!(disks[0].osds, [OsdId(1), OsdId(2), OsdId(3)].into());

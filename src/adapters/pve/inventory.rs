@@ -13,7 +13,7 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::Time;
 use tokio::time::Instant;
 
-use super::monitor::disk_list::{check_disk_count, known_text, name_disks, osds_on_disk};
+use super::monitor::disk_list::{check_disk_count, identify_disk, known_text, name_disks, osds_on_disk};
 use super::monitor::smart::SmartReport;
 use super::{calls, client::MemberRoute, proxmox::ProxmoxAdapter, views::is_flag_set, wire};
 
@@ -74,7 +74,7 @@ fn inventory_from_rows(
 ) -> PartInventory {
     let mut parts = BTreeMap::new();
     for (name, row) in name_disks(disks) {
-        let part = disk_part(row, smart_reports.get(&name).and_then(Option::as_ref));
+        let part = disk_part(row, disks, smart_reports.get(&name).and_then(Option::as_ref));
         parts.insert(PartKey::new(PartKind::Disk, name), part);
     }
     for row in network.iter().filter(|row| row.kind.as_deref() == Some("eth")) {
@@ -101,13 +101,14 @@ fn inventory_from_rows(
     PartInventory { parts, ..PartInventory::default() }
 }
 
-fn disk_part(row: &wire::DiskRow, smart: Option<&SmartReport>) -> HardwarePart {
+fn disk_part(row: &wire::DiskRow, rows: &[wire::DiskRow], smart: Option<&SmartReport>) -> HardwarePart {
     let assessed = smart.filter(|smart| smart.health != PartHealth::Unknown);
     let life_left = smart.and_then(|smart| smart.counters.get(&PartCounter::LifeLeftPercent));
     let wear = life_left.map(|left| format!(", {left} % of its life left")).unwrap_or_default();
     HardwarePart {
         model: known_text(row.model.as_ref()).unwrap_or_default(),
         serial: known_text(row.serial.as_ref()),
+        identity: identify_disk(row, rows),
         good: assessed.map(|smart| smart.health == PartHealth::Good),
         text: assessed.map_or("health not told", |smart| &smart.assessment).to_owned() + &wear,
         size: row.size.and_then(|size| size.0).filter(|size| *size > 0.0).map(|size| size as u64),

@@ -14,6 +14,7 @@ use pitlane_model::text::hex;
 use pitlane_model::time::{Time, age_at, time_after};
 use sha2::{Digest as _, Sha256};
 
+use super::identity::name_of_unidentified_part;
 use super::node::NodeMonitor;
 use crate::reading::ConversionResult;
 
@@ -74,8 +75,9 @@ impl NodeMonitor {
     }
 
     pub(super) fn alert_id_of_part(&self, id: &PartId) -> PartId {
-        let alias = self.record.parts.get(id).and_then(|part| part.alias.as_ref());
-        PartId { class: id.class, name: alias.unwrap_or(&id.name).clone() }
+        let part = self.record.parts.get(id);
+        let alias = part.and_then(|part| name_of_unidentified_part(id, part).or_else(|| part.alias.clone()));
+        PartId { class: id.class, name: alias.unwrap_or_else(|| id.name.clone()) }
     }
 }
 

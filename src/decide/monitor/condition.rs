@@ -12,6 +12,7 @@ use pitlane_model::state::StoredState;
 use pitlane_model::time::{Time, age_at};
 
 use super::MonitorTime;
+use super::identity::name_of_unidentified_part;
 use super::node::NodeMonitor;
 
 /// The BMC shows that a server was switched off up to this long before a turn sees the node offline.
@@ -74,6 +75,7 @@ impl NodeMonitor {
         }
         self.condition = condition;
         self.is_online = is_online;
+        self.has_open_case = case.is_some();
         self.waiting_phase = waiting_phase;
         self.accepted_parts =
             case.iter().flat_map(|case| case.parts.accepted.keys()).map(|key| key.slot.clone()).collect();
@@ -142,5 +144,11 @@ impl NodeMonitor {
 }
 
 fn has_name(id: &PartId, part: &TrackedPart, name: &str) -> bool {
-    part.alias.iter().chain([&id.name]).any(|own_name| own_name.eq_ignore_ascii_case(name))
+    let unidentified = name_of_unidentified_part(id, part);
+    part.alias
+        .iter()
+        .chain(&part.listed_as)
+        .chain(&unidentified)
+        .chain([&id.name])
+        .any(|own_name| own_name.eq_ignore_ascii_case(name))
 }

@@ -75,7 +75,7 @@ impl NodeMonitor {
         // The parts whose current fault in the log was already counted from readings.
         let mut counted = BTreeSet::new();
         for (index, (event, &at)) in events.iter().zip(times).enumerate() {
-            let id = PartId { class: event.class, name: sanitize_name(&event.part) };
+            let id = self.remembered_id(PartId { class: event.class, name: sanitize_name(&event.part) });
             if event.health == PartHealth::Good {
                 // The end of one memory error says nothing about the module.
                 if !counted.remove(&id) && id.class != PartClass::Memory {
@@ -192,7 +192,7 @@ impl NodeMonitor {
             let logged = part.logged.as_ref().filter(|_| !self.is_ignored(id))?;
             let health = if part.findings.contains_key(&LOG) { logged.health } else { PartHealth::Good };
             let reading = PartReading::new(id.class, id.name.clone(), health, logged.text.clone());
-            Some(PartReading { serial: part.serial.clone(), ..reading })
+            Some(PartReading { serial: part.serial.clone(), identity: part.identity.clone(), ..reading })
         };
         let parts = self.record.parts.iter().filter_map(reading).collect();
         self.publish_readings(LOG, PartReadings { parts, ..PartReadings::default() }, Some(read_at));

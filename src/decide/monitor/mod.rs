@@ -6,6 +6,7 @@
 mod alerts;
 mod condition;
 mod event_log;
+mod identity;
 mod log_times;
 mod node;
 mod presence;

@@ -29,6 +29,7 @@ pub(super) struct NodeMonitor {
     pub rules: Arc<MonitorRules>,
     pub condition: NodeCondition,
     pub is_online: bool,
+    pub has_open_case: bool,
     /// The phase of the node's case and its start, while that phase waits for readings.
     pub waiting_phase: Option<(PhaseName, Time)>,
     /// The parts and the lists of parts whose differences an operator has accepted in the node's case.
@@ -62,6 +63,7 @@ impl NodeMonitor {
             rules: Arc::default(),
             condition: NodeCondition::InService,
             is_online: true,
+            has_open_case: false,
             waiting_phase: None,
             accepted_parts: Vec::new(),
             given_up_lists: Vec::new(),

@@ -8,6 +8,7 @@ use pitlane_model::monitor::record::{FindingSeverity, PartId, TrackedPart};
 use pitlane_model::time::format_timestamp;
 
 use super::condition::is_excused;
+use super::identity::name_of_unidentified_part;
 use super::node::NodeMonitor;
 use super::readings::{part_id, raise_finding};
 use super::{MonitorTime, ReadStart};
@@ -110,7 +111,8 @@ impl NodeMonitor {
         let is_proxmox_disk = |part: &TrackedPart| part.listed_by == Some(MonitorSource::DiskList);
         let proxmox_name = |disk: &TrackedPart| {
             let is_same_disk = |id: &PartId, listed: &TrackedPart| {
-                disk.serial.as_ref().is_some_and(|serial| serial.eq_ignore_ascii_case(&id.name))
+                let is_serial_unique = !disk.identity.has_shared_serial && !listed.identity.has_shared_serial;
+                (is_serial_unique && disk.serial.as_ref().is_some_and(|serial| serial.eq_ignore_ascii_case(&id.name)))
                     || !disk.osds.is_disjoint(&listed.osds)
             };
             let mut listed = self.record.parts.iter().filter(|(_, part)| is_proxmox_disk(part));
@@ -223,6 +225,10 @@ fn update_identity(part: &mut TrackedPart, reading: &PartReading) {
         part.counters.clear();
         part.alias = None;
     }
+    // A failed part may stop reporting its bay.
+    let bay = reading.identity.bay.clone().or(part.identity.bay.take());
+    part.identity.clone_from(&reading.identity);
+    part.identity.bay = bay;
     part.model.clone_from(&reading.model);
     part.device.clone_from(&reading.device);
     part.osds.clone_from(&reading.osds);
@@ -233,7 +239,11 @@ fn reading_of_unshown_part(id: &PartId, part: &TrackedPart) -> PartReading {
         Some(since) => (PartHealth::Critical, format!("missing since {}", format_timestamp(since))),
         None => (PartHealth::Unknown, "not found in the last read".to_owned()),
     };
+    if let Some(name) = name_of_unidentified_part(id, part) {
+        return PartReading { identity: part.identity.clone(), ..PartReading::new(id.class, name, health, text) };
+    }
     PartReading {
+        identity: part.identity.clone(),
         model: part.model.clone(),
         serial: part.serial.clone(),
         device: part.device.clone(),

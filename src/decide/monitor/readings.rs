@@ -55,6 +55,7 @@ impl NodeMonitor {
 
     fn apply_readings(&mut self, source: MonitorSource, start: ReadStart, readings: PartReadings, time: MonitorTime) {
         let mut readings = self.bound_readings(readings);
+        self.recognize_parts(source, &mut readings);
         if source == MonitorSource::BmcSummary {
             self.request_details_if_summary_changed(&readings, time.elapsed);
         }

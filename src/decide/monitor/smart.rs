@@ -34,6 +34,7 @@ impl NodeMonitor {
                 reading: with_unknown_health(disk, "not read yet"),
             });
             known.reading.device.clone_from(&disk.device);
+            known.reading.identity.clone_from(&disk.identity);
             known.reading.osds.clone_from(&disk.osds);
         }
         self.publish_smart_readings();

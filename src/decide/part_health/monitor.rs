@@ -218,7 +218,12 @@ impl<'a> PartSearch<'a> {
             return Some(Err(wait));
         }
         let is_new = |disk: &&PartReading| {
-            !has_vanished(disk) && !before.parts.contains_key(&PartKey::new(PartKind::Disk, disk.name.as_str()))
+            let is_recorded_twin = disk.identity.has_shared_serial
+                && disk.identity.wwn.is_some()
+                && before.parts.values().any(|old| old.identity.wwn == disk.identity.wwn);
+            !has_vanished(disk)
+                && !is_recorded_twin
+                && !before.parts.contains_key(&PartKey::new(PartKind::Disk, disk.name.as_str()))
         };
         let new_disks: Vec<_> = list.readings.parts.iter().filter(is_new).collect();
         if !new_disks.is_empty() {

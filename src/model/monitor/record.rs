@@ -60,6 +60,9 @@ pub struct TrackedPart {
     pub device: Option<String>,
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub osds: BTreeSet<OsdId>,
+    /// The name that its source uses, while the part keeps an earlier one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub listed_as: Option<String>,
     /// Proxmox's name for a disk that this source names differently. The alert uses it, so that both report one fault.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub alias: Option<String>,

@@ -151,7 +151,8 @@ impl PartInventory {
         let mut disks = self.parts.iter().filter(|(key, _)| key.kind == PartKind::Disk);
         disks.find(|(key, part)| {
             let path = part.path.as_deref().map(|path| path.strip_prefix("/dev/").unwrap_or(path));
-            path == Some(short) || part.serial.as_deref() == Some(name) || key.slot == name
+            let has_serial = part.serial.as_deref() == Some(name) && !part.identity.has_shared_serial;
+            path == Some(short) || has_serial || key.slot == name
         })
     }
 }

@@ -15,6 +15,7 @@ use crate::text::words::{format_osd_ids, format_osds_with_is_or_are};
 #[serde(rename_all = "kebab-case")]
 pub enum DiskWait {
     DiskUnknown { node: NodeName, disk: String },
+    DisksAlike { node: NodeName, disk: String },
     NoOsdOn { node: NodeName, disk: String },
     DiskElsewhere { osd: OsdId, host: HostName },
     DisksNeeded { osds: Vec<OsdId>, bad_pgs: u64 },
@@ -27,6 +28,9 @@ impl fmt::Display for DiskWait {
         match self {
             Self::DiskUnknown { node, disk } => {
                 write!(f, "no disk of {node} is known as {disk}, so its OSDs are unknown; a person has to decide")
+            }
+            Self::DisksAlike { node, disk } => {
+                write!(f, "several disks of {node} could be {disk}, so none is released; a person has to decide")
             }
             Self::NoOsdOn { node, disk } => write!(
                 f,
@@ -50,7 +54,7 @@ impl Reason for DiskWait {
     fn remedy(&self, case: CaseArgument) -> String {
         match self {
             Self::DisksNeeded { .. } => WAIT_FOR_MORE_COPIES.to_owned(),
-            Self::DiskUnknown { node, .. } | Self::NoOsdOn { node, .. } => format!(
+            Self::DiskUnknown { node, .. } | Self::DisksAlike { node, .. } | Self::NoOsdOn { node, .. } => format!(
                 "replace it manually and pitlane abort {case} --reason WHY, or pitlane drain {node} to empty the \
                  node first"
             ),
@@ -63,6 +67,7 @@ impl Reason for DiskWait {
     fn resolved_by(&self) -> ResolvedBy {
         match self {
             Self::DiskUnknown { .. }
+            | Self::DisksAlike { .. }
             | Self::NoOsdOn { .. }
             | Self::DiskElsewhere { .. }
             | Self::DisksNeeded { .. }
@@ -74,7 +79,9 @@ impl Reason for DiskWait {
     fn key_suffix(&self) -> Option<String> {
         match self {
             Self::OsdMissing { osds } | Self::DisksNeeded { osds, .. } => Some(format!("{osds:?}")),
-            Self::DiskUnknown { disk, .. } | Self::NoOsdOn { disk, .. } => Some(disk.clone()),
+            Self::DiskUnknown { disk, .. } | Self::DisksAlike { disk, .. } | Self::NoOsdOn { disk, .. } => {
+                Some(disk.clone())
+            }
             Self::DiskElsewhere { .. } | Self::ServedInPlace { .. } => None,
         }
     }

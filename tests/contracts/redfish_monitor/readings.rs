@@ -171,7 +171,7 @@ async fn hpes_own_storage_tree_is_read_and_a_disk_that_is_in_both_is_one() {
     let bmc = MonitoredBmc::start(Hpe).await;
     bmc.server.lock_state().resource_mut("Systems", "/SmartStorage/ArrayControllers/0/DiskDrives/2")["Status"]["Health"] =
         json!("Critical");
-    assert_eq!(list_faults(&bmc.read_details().await), [("960GB SATA SSD #2", Critical)]);
+    assert_eq!(list_faults(&bmc.read_details().await), [("960GB SATA SSD in box 1 bay 2", Critical)]);
 
     // iLO 4 has no standard tree, and another name for its own properties.
     {

@@ -38,9 +38,7 @@ impl RedfishClient {
         }
         parts::read_memory(&batch, &system, &mut parts).await;
         let mut builder = ReadingsBuilder::from_inventory(parts);
-        for (name, controller) in &controllers.named {
-            builder.add_resource(PartClass::StorageController, name, controller);
-        }
+        builder.add_controllers(&controllers.named);
         if let Some(why) = &controllers.unread {
             builder.mark_unread(PartClass::StorageController, why);
         }
@@ -160,7 +158,10 @@ fn merge_parts_listed_twice(builder: &mut ReadingsBuilder) {
     for part in std::mem::take(&mut builder.readings.parts) {
         let can_repeat = part.class != PartClass::Memory && part.serial.is_some();
         let is_same = |first: &&mut PartReading| can_repeat && first.class == part.class && first.serial == part.serial;
-        let Some(first) = merged.iter_mut().find(is_same) else {
+        let is_in_same_place = |first: &&mut PartReading| {
+            !part.identity.has_shared_serial || (part.identity.bay.is_some() && first.identity.bay == part.identity.bay)
+        };
+        let Some(first) = merged.iter_mut().filter(is_in_same_place).find(is_same) else {
             merged.push(part);
             continue;
         };
@@ -172,6 +173,7 @@ fn merge_parts_listed_twice(builder: &mut ReadingsBuilder) {
             first.health = part.health;
             first.text = part.text;
         }
+        first.identity.bay = first.identity.bay.take().or(part.identity.bay);
         for (counter, value) in part.counters {
             first.counters.entry(counter).or_insert(value);
         }

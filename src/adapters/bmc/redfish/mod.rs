@@ -8,6 +8,7 @@ mod details;
 mod event_log;
 mod firmware;
 mod http;
+mod identity;
 mod locator_led;
 mod parts;
 mod power;

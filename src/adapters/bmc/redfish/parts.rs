@@ -5,9 +5,11 @@ use std::collections::BTreeMap;
 
 use pitlane_model::observed::{HardwarePart, PartInventory, PartKey, PartKind};
 use pitlane_model::on_off::OnOff;
+use pitlane_model::part_identity::PartIdentity;
 use serde_json::Value;
 
 use super::http::{MEMBERS_MAX, RequestBatch};
+use super::identity::{copy_bays_of_supplies, identify_parts, needs_bay_from_older_schema};
 use super::locator_led::LocatorLed;
 use crate::bmc::error::BmcError;
 
@@ -25,6 +27,7 @@ pub(super) struct InventoryBuilder {
     pub redundancy: Vec<(PartKind, Value)>,
 }
 
+#[derive(Clone)]
 pub(super) struct DriveBay {
     pub path: String,
     /// The state of the bay's locator LED, if it has a readable one.
@@ -121,7 +124,31 @@ impl InventoryBuilder {
         self.ok_or_mark_unknown(kinds, answer).flatten()
     }
 
-    pub(crate) fn into_inventory_and_bays(self) -> (PartInventory, BTreeMap<PartKey, DriveBay>) {
+    /// The name and identity of each of `resources`, by its index. They depend on the whole list.
+    pub(super) fn identify_resources(&self) -> BTreeMap<usize, (String, PartIdentity)> {
+        let mut identified = BTreeMap::new();
+        for kind in PartKind::ALL {
+            let of_kind = self.resources.iter().enumerate().filter(|(_, (key, _))| key.kind == kind);
+            let (indexes, listed): (Vec<_>, Vec<_>) =
+                of_kind.map(|(index, (key, resource))| (index, (key.slot.as_str(), resource))).unzip();
+            identified.extend(indexes.into_iter().zip(identify_parts(&listed)));
+        }
+        identified
+    }
+
+    pub(crate) fn into_inventory_and_bays(mut self) -> (PartInventory, BTreeMap<PartKey, DriveBay>) {
+        for (index, (name, identity)) in self.identify_resources() {
+            let (numbered, resource) = self.resources[index].clone();
+            if !is_part_absent(&resource)
+                && let Some(part) = self.inventory.parts.remove(&numbered)
+            {
+                let key = self.add_part(numbered.kind, &name, HardwarePart { identity, ..part });
+                // The numbered name stays, because a stored case may owe it to switch off an LED under that name.
+                if let Some(bay) = self.bays.get(&numbered).cloned() {
+                    self.bays.insert(key, bay);
+                }
+            }
+        }
         (self.inventory, self.bays)
     }
 }
@@ -228,6 +255,11 @@ pub(super) async fn read_power_supplies(batch: &RequestBatch<'_>, chassis: &Valu
         if !supplies.is_empty() {
             parts.add_redundancy(PartKind::PowerSupply, &power["PowerSupplyRedundancy"]);
         }
+    }
+    if supplies.iter().any(needs_bay_from_older_schema)
+        && let Ok(Some(power)) = batch.follow_link(&chassis["Power"]).await
+    {
+        copy_bays_of_supplies(&mut supplies, &power);
     }
     if supplies.is_empty()
         && let Some(power) = parts.follow_link_or_mark_unknown(batch, KIND, &chassis["Power"]).await

@@ -4,10 +4,12 @@ use std::collections::BTreeSet;
 
 use pitlane_model::monitor::reading::{PartClass, PartCounter, PartHealth, PartReading, PartReadings};
 use pitlane_model::observed::PartKind;
+use pitlane_model::part_identity::PartIdentity;
 use pitlane_model::text::sanitize::{join_into_one_line, sanitize_name};
 use serde_json::Value;
 
 use super::event_log::KnownPart;
+use super::identity::identify_parts;
 use super::parts::{self, InventoryBuilder, text_property};
 use super::vendor::hpe_properties;
 
@@ -21,12 +23,13 @@ pub(super) struct ReadingsBuilder {
 impl ReadingsBuilder {
     pub(super) fn from_inventory(mut parts: InventoryBuilder) -> Self {
         let mut builder = Self::default();
-        let (empty_slots, present): (Vec<_>, Vec<_>) =
-            std::mem::take(&mut parts.resources).into_iter().partition(|(_, resource)| parts::is_part_absent(resource));
-        for (key, resource) in present.iter().chain(&empty_slots) {
+        let names = parts.identify_resources().into_values();
+        let mut listed: Vec<_> = std::mem::take(&mut parts.resources).into_iter().zip(names).collect();
+        listed.sort_by_key(|((_, resource), _)| parts::is_part_absent(resource));
+        for ((key, resource), (name, identity)) in listed {
             // An empty slot may have the same name as a part, which must keep it.
-            if let Some(class) = class_of_kind(key.kind).filter(|class| !builder.has_part(*class, &key.slot)) {
-                builder.add_resource(class, &key.slot, resource);
+            if let Some(class) = class_of_kind(key.kind).filter(|class| !builder.has_part(*class, &name)) {
+                builder.add_resource(class, &name, identity, &resource);
             }
         }
         for (kind, group) in std::mem::take(&mut parts.redundancy) {
@@ -41,10 +44,17 @@ impl ReadingsBuilder {
     }
 
     /// Adds a part. If its name is taken, a number is appended.
-    pub(super) fn add_resource(&mut self, class: PartClass, name: &str, resource: &Value) {
+    pub(super) fn add_resource(&mut self, class: PartClass, name: &str, identity: PartIdentity, resource: &Value) {
         let name = self.unused_name(class, name);
         self.known_parts.push(KnownPart::from_resource(class, &name, resource));
-        self.readings.parts.push(reading_from_resource(class, name, resource));
+        self.readings.parts.push(PartReading { identity, ..reading_from_resource(class, name, resource) });
+    }
+
+    pub(super) fn add_controllers(&mut self, controllers: &[(String, Value)]) {
+        let listed: Vec<_> = controllers.iter().map(|(label, resource)| (label.as_str(), resource)).collect();
+        for ((name, identity), (_, resource)) in identify_parts(&listed).into_iter().zip(controllers) {
+            self.add_resource(PartClass::StorageController, &name, identity, resource);
+        }
     }
 
     fn add_redundancy(&mut self, kind: PartKind, group: &Value) {

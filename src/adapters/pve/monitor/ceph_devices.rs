@@ -110,8 +110,12 @@ fn find_listed_disk(
         (Some(id), Some(serial)) => id.strip_suffix(serial.as_str()).is_some_and(|model| model.ends_with('_')),
         (Some(_), None) => warning.path.is_some() && disk.device == warning.path,
     });
+    // The disk that Ceph means may be gone, and have left another one with its serial number.
+    let matching = matching
+        .filter(|(_, disk)| disk.osds.is_empty() || warning.osds.is_empty() || !disk.osds.is_disjoint(&warning.osds));
     // The path decides only between disks with the same serial number, because Ceph's may be from before a reboot.
-    let (node, disk) = matching.min_by_key(|(_, disk)| disk.device != warning.path)?;
+    let (node, disk) =
+        matching.min_by_key(|(_, disk)| (disk.osds.is_disjoint(&warning.osds), disk.device != warning.path))?;
     Some((node.clone(), disk.clone()))
 }
 

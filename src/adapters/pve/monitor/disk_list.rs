@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{NodeName, OsdId};
 use pitlane_model::monitor::reading::{PartClass, PartHealth, PartReading};
+use pitlane_model::part_identity::PartIdentity;
 use pitlane_model::seen::PortError;
 use pitlane_model::text::sanitize::sanitize_name;
 
@@ -55,6 +56,7 @@ pub(super) fn disk_readings_from_rows(rows: &[DiskRow]) -> Vec<PartReading> {
         let reading = PartReading {
             model: known_text(row.model.as_ref()),
             serial: known_text(row.serial.as_ref()),
+            identity: identify_disk(row, rows),
             device: Some(sanitize_name(&row.devpath)),
             osds: osds_on_disk(row),
             ..PartReading::new(PartClass::Disk, name, PartHealth::Unknown, "present")
@@ -65,16 +67,45 @@ pub(super) fn disk_readings_from_rows(rows: &[DiskRow]) -> Vec<PartReading> {
 }
 
 /// Names each row by its serial number, because `/dev/sda` may be another disk after a reboot. A disk without one is
-/// named `sda`, and repeated names are numbered: `S1`, `S1#2`.
+/// named `sda`. Disks that share one get their WWN or device added, and further paths to one disk are numbered.
 pub(in crate::pve) fn name_disks(rows: &[DiskRow]) -> impl Iterator<Item = (String, &DiskRow)> {
     let mut uses = BTreeMap::<String, usize>::new();
     rows.iter().map(move |row| {
         let device_name = || sanitize_name(row.devpath.rsplit('/').next().unwrap_or_default());
-        let name = known_text(row.serial.as_ref()).unwrap_or_else(device_name);
+        let mut name = known_text(row.serial.as_ref()).unwrap_or_else(device_name);
+        let identity = identify_disk(row, rows);
+        if identity.has_shared_serial {
+            name = format!("{name} ({})", identity.wwn.map_or_else(device_name, |wwn| format!("WWN {wwn}")));
+        }
         let count = uses.entry(name.clone()).or_default();
         *count += 1;
-        (if *count == 1 { name } else { format!("{name}#{count}") }, row)
+        (number_name(name, *count), row)
     })
+}
+
+fn number_name(name: String, number: usize) -> String {
+    if number == 1 { name } else { format!("{name}#{number}") }
+}
+
+/// What tells the disk of `row` from those of the other `rows`.
+pub(in crate::pve) fn identify_disk(row: &DiskRow, rows: &[DiskRow]) -> PartIdentity {
+    let wwn =
+        known_text(row.wwn.as_ref()).map(|wwn| wwn.trim_start_matches("0x").trim_start_matches("eui.").to_lowercase());
+    let mut identity = PartIdentity { wwn, ..PartIdentity::default() };
+    let Some(serial) = known_text(row.serial.as_ref()) else { return identity };
+    let with_serial = || rows.iter().filter(|other| other.serial == row.serial);
+    let twins = || with_serial().filter(|other| other.devpath != row.devpath && !is_same_disk(row, other));
+    if twins().next().is_none() {
+        return identity;
+    }
+    if twins().any(|twin| twin.wwn == row.wwn) {
+        identity.wwn = None;
+    }
+    let number = 1 + with_serial().take_while(|other| other.devpath != row.devpath).count();
+    identity.numbered_name = Some(number_name(serial, number));
+    identity.has_shared_serial = true;
+    identity.is_ambiguous = identity.wwn.is_none();
+    identity
 }
 
 pub(in crate::pve) fn known_text(text: Option<&PerlString>) -> Option<String> {
@@ -112,8 +143,16 @@ fn is_same_disk(row: &DiskRow, other: &DiskRow) -> bool {
     is_known_and_equal(row.serial.as_ref(), other.serial.as_ref())
         && match (nvme_controller(row), nvme_controller(other)) {
             (Some(controller), Some(other_controller)) if controller == other_controller => true,
+            // Paths to one disk cannot lead to different OSDs.
+            _ if has_other_osds(row, other) => false,
             _ => is_known_and_equal(row.wwn.as_ref(), other.wwn.as_ref()) && row.size == other.size,
         }
+}
+
+fn has_other_osds(row: &DiskRow, other: &DiskRow) -> bool {
+    let own = osds_on_disk(row);
+    let others = osds_on_disk(other);
+    !own.is_empty() && !others.is_empty() && own.is_disjoint(&others)
 }
 
 fn is_nvme(row: &DiskRow) -> bool {

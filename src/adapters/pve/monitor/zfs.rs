@@ -107,6 +107,9 @@ fn collect_faulty_devices<'a>(device: &'a ZfsDeviceRow, found: &mut Vec<FaultyDe
 fn find_serial_in_path(path: &str, disks: &[PartReading]) -> Option<String> {
     let link = path.strip_prefix(DISK_LINKS)?;
     let link = link.rsplit_once("-part").map_or(link, |(disk, _)| disk);
+    if let Some(wwn) = link.strip_prefix("wwn-0x").or_else(|| link.strip_prefix("nvme-eui.")) {
+        return disks.iter().find(|disk| disk.identity.wwn.as_deref() == Some(wwn))?.serial.clone();
+    }
     // udev appends the namespace to the links of NVMe drives.
     let is_in_link =
         |serial: &&String| [format!("_{serial}"), format!("_{serial}_1")].iter().any(|end| link.ends_with(end));

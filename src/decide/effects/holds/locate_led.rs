@@ -126,7 +126,9 @@ fn locate_leds_to_light(context: &CaseContext, view: &BmcView) -> BTreeSet<Locat
         let disk = listed.and_then(|(_, part)| part.serial.as_deref());
         let disk = disk.or_else(|| find_disk_serial(fault, Some(&context.case), context.view.seen));
         let bay = outside.zip(disk).and_then(|(parts, serial)| {
-            let same = |part: &pitlane_model::observed::HardwarePart| part.serial.as_deref() == Some(serial);
+            let same = |part: &pitlane_model::observed::HardwarePart| {
+                part.serial.as_deref() == Some(serial) && !part.identity.has_shared_serial
+            };
             parts.parts.iter().find(|(key, part)| key.kind == PartKind::Disk && same(part))
         });
         let bay = bay.map(|(key, _)| LocateTarget::Part(key.clone()));

@@ -257,7 +257,8 @@ fn add_reading<'a>(parts: &'a mut Vec<WatchedPart>, reading: &PartReading) -> &'
     let name = join_into_one_line(&reading.name);
     let is_same_disk =
         |part: &WatchedPart| reading.class == PartClass::Disk && serial.is_some() && part.serial == serial;
-    let known = parts.iter().position(|part| part.name == name || is_same_disk(part));
+    let known =
+        parts.iter().position(|part| part.name == name || (is_same_disk(part) && !reading.identity.has_shared_serial));
     let part = find_or_add_part(parts, known, name);
     part.serial = part.serial.take().or(serial);
     part.model = part.model.take().or_else(|| one_line(&reading.model));

@@ -6,9 +6,11 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::monitor::reading::PartClass;
+use pitlane_model::part_identity::label_without_number;
 use serde_json::Value;
 
 use super::entry::EntryMeaning;
+use crate::bmc::redfish::identity::find_bay;
 use crate::bmc::redfish::parts::text_property;
 use crate::bmc::redfish::readings::{ReadingsBuilder, redundancy_name};
 
@@ -24,6 +26,7 @@ pub(in crate::bmc::redfish) struct KnownPart {
     pub class: PartClass,
     pub name: String,
     path: Option<String>,
+    bay: Option<String>,
     sensor_number: Option<u64>,
     /// The ways in which a message may name the part, each as [`normalize_words`] returns it.
     spellings: Vec<String>,
@@ -31,7 +34,11 @@ pub(in crate::bmc::redfish) struct KnownPart {
 
 impl KnownPart {
     pub(in crate::bmc::redfish) fn from_resource(class: PartClass, name: &str, resource: &Value) -> Self {
-        let mut spellings = vec![name.to_owned()];
+        let mut spellings = Vec::new();
+        // The number that tells equal labels apart is not the one that the log uses.
+        if resource["Name"] == name || label_without_number(name) == name {
+            spellings.push(name.to_owned());
+        }
         // Supermicro's `P1-DIMMA1` is `DIMMA1(CPU1)` in its log.
         if let Some((processor, slot)) = name.strip_prefix('P').and_then(|rest| rest.split_once('-')) {
             spellings.push(format!("{slot} CPU {processor}"));
@@ -41,9 +48,9 @@ impl KnownPart {
         if class == PartClass::Disk {
             spellings.extend(spellings_of_drive_bay(resource, location));
         }
-        // HPE's newer schema gives all power supplies one name, and has the bay in the id.
+        // HPE gives all power supplies one name, and its log names them by their bays.
         if class == PartClass::PowerSupply && resource["Name"] == "HpeServerPowerSupply" {
-            spellings.extend(text_property(resource, "Id").map(|bay| format!("Power Supply {bay}")));
+            spellings.extend(find_bay(resource).map(|bay| format!("Power Supply {bay}")));
         }
         if class == PartClass::Temperature {
             spellings.extend(resource["SensorNumber"].as_u64().map(|number| format!("Temperature Sensor {number}")));
@@ -59,6 +66,7 @@ impl KnownPart {
             class,
             name: name.to_owned(),
             path: resource["@odata.id"].as_str().map(str::to_owned),
+            bay: find_bay(resource),
             sensor_number: resource["SensorNumber"].as_u64(),
             spellings: spellings.into_iter().filter(is_specific).collect(),
         }
@@ -88,6 +96,18 @@ impl KnownParts {
         const KEPT_MAX: usize = 2048;
         let listed: BTreeSet<_> = read.known_parts.iter().map(|part| (part.class, part.name.as_str())).collect();
         self.parts.retain(|old| !listed.contains(&(old.class, old.name.as_str())));
+        // An entry is about the part that has the bay or the path at present.
+        for old in &mut self.parts {
+            let of_class = || read.known_parts.iter().filter(|new| new.class == old.class);
+            let is_bay_taken = old.bay.is_some() && of_class().any(|new| new.bay == old.bay);
+            let is_path_taken = of_class().any(|new| new.path == old.path);
+            if is_bay_taken {
+                old.spellings.clear();
+            }
+            if is_path_taken {
+                old.path = None;
+            }
+        }
         self.parts.splice(..0, read.known_parts.iter().cloned());
         self.parts.truncate(KEPT_MAX);
         self.read_classes.extend(classes);

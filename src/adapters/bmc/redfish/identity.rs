@@ -1,0 +1,186 @@
+//! Names the parts to which a BMC gives one label, by the best evidence that is unique among them: the bay, the serial
+//! number, or the resource's ID.
+
+use pitlane_model::part_identity::{PartIdentity, label_without_number};
+use pitlane_model::text::sanitize::sanitize_name;
+use serde_json::{Value, json};
+
+use super::parts::{is_part_absent, text_property};
+use super::vendor::hpe_properties;
+
+struct ListedPart<'a> {
+    label: &'a str,
+    is_present: bool,
+    bay: Option<String>,
+    serial: Option<String>,
+    id: Option<String>,
+    /// The ID with that of the chassis or system, which each count from the start.
+    scoped_id: Option<String>,
+}
+
+/// Returns the name and identity of each of these parts of one kind, in their order. Equal labels may be numbered.
+pub(super) fn identify_parts(resources: &[(&str, &Value)]) -> Vec<(String, PartIdentity)> {
+    let mut parts = Vec::new();
+    for &(name, resource) in resources {
+        let label = label_without_number(name);
+        // `Fan #2` is the vendor's own label unless there is a `Fan`.
+        let is_numbered = label != name && resources.iter().any(|(other, _)| *other == label);
+        parts.push(ListedPart::from_resource(if is_numbered { label } else { name }, resource));
+    }
+    (0..parts.len()).map(|index| identify_part(&parts, index)).collect()
+}
+
+fn identify_part(parts: &[ListedPart], index: usize) -> (String, PartIdentity) {
+    let part = &parts[index];
+    let label = part.label;
+    let others = || parts[..index].iter().chain(&parts[index + 1..]);
+    let twins = || others().filter(|other| other.label == label);
+    let mut identity = PartIdentity {
+        bay: part.bay.clone(),
+        has_shared_serial: others().any(|other| part.has_serial_of(other)),
+        ..PartIdentity::default()
+    };
+    if twins().next().is_none() {
+        return (label.to_owned(), identity);
+    }
+    let number = 1 + parts[..index].iter().filter(|other| other.label == label && other.is_present).count();
+    let numbered_name = if number == 1 { label.to_owned() } else { format!("{label} #{number}") };
+    identity.numbered_name = Some(sanitize_name(&numbered_name));
+    let unique = |evidence: fn(&ListedPart) -> Option<String>| {
+        evidence(part).filter(|own| twins().all(|twin| evidence(twin).as_ref() != Some(own)))
+    };
+    if let Some(bay) = unique(|part| part.bay.clone()) {
+        return (format!("{label} in {bay}"), identity);
+    }
+    identity.bay = None;
+    if let Some(serial) = unique(|part| part.serial.clone()) {
+        return (format!("{label} ({serial})"), identity);
+    }
+    // Some BMCs assign the IDs again when a part leaves.
+    identity.is_ambiguous = true;
+    let id = unique(|part| part.id.clone()).or_else(|| unique(|part| part.scoped_id.clone()));
+    (id.map_or(numbered_name, |id| format!("{label} (Redfish ID {id})")), identity)
+}
+
+impl<'a> ListedPart<'a> {
+    fn from_resource(label: &'a str, resource: &Value) -> Self {
+        let id = text_property(resource, "Id").or_else(|| text_property(resource, "MemberId"));
+        let scope = resource["@odata.id"].as_str().and_then(|path| path.split('/').nth(4));
+        Self {
+            label,
+            is_present: !is_part_absent(resource),
+            bay: find_bay(resource),
+            serial: text_property(resource, "SerialNumber").map(sanitize_name),
+            id: id.map(sanitize_name),
+            scoped_id: scope.zip(id).map(|(scope, id)| sanitize_name(&format!("{scope}/{id}"))),
+        }
+    }
+
+    /// HPE lists one drive under two labels, so a part with another label must also be in another bay.
+    fn has_serial_of(&self, other: &Self) -> bool {
+        if self.serial.is_none() || self.serial != other.serial {
+            return false;
+        }
+        let bays = self.bay.as_deref().zip(other.bay.as_deref());
+        self.label == other.label || bays.is_some_and(|(own, other)| own.rsplit(' ').next() != other.rsplit(' ').next())
+    }
+}
+
+/// The part's place as it is printed on the server.
+pub(super) fn find_bay(resource: &Value) -> Option<String> {
+    if let Some(bay) = hpe_properties(resource)["BayNumber"].as_u64() {
+        return Some(format!("bay {bay}"));
+    }
+    let location = &resource.get("PhysicalLocation").unwrap_or(&resource["Location"])["PartLocation"];
+    let ordinal = location["LocationOrdinalValue"].as_u64();
+    if let Some(label) = text_property(location, "ServiceLabel") {
+        return bay_from_service_label(label);
+    }
+    // HPE's `PORT:BOX:BAY`.
+    let address = text_property(resource, "Location").or_else(|| text_property(&resource["Location"][0], "Info"));
+    if let [_, drive_box, bay] = address.unwrap_or_default().split(':').collect::<Vec<_>>()[..] {
+        return format_box_and_bay(drive_box, bay);
+    }
+    // Dell's and Supermicro's `Disk.Bay.3`.
+    let id = text_property(resource, "Id").and_then(|id| id.strip_prefix("Disk.Bay."));
+    let number = ordinal.or_else(|| id?.split(':').next()?.parse().ok())?;
+    match text_property(location, "LocationType") {
+        Some("Slot") => Some(format!("slot {number}")),
+        Some("Bay") | None => Some(format!("bay {number}")),
+        Some(_) => None,
+    }
+}
+
+fn bay_from_service_label(label: &str) -> Option<String> {
+    // HPE's `Slot=12:Port=2I:Box=1:Bay=2`. The slot is that of the controller.
+    let field = |name: &str| label.split(':').find_map(|field| field.strip_prefix(name));
+    if let Some(bay) = field("Bay=") {
+        return format_box_and_bay(field("Box=").unwrap_or_default(), bay);
+    }
+    let number = label.strip_prefix("Drive ").or_else(|| label.strip_prefix("Bay "));
+    number.and_then(|bay| format_box_and_bay("", bay)).or_else(|| Some(sanitize_name(label)))
+}
+
+fn format_box_and_bay(drive_box: &str, bay: &str) -> Option<String> {
+    let bay: u32 = bay.parse().ok()?;
+    Some(drive_box.parse::<u32>().map_or_else(|_| format!("bay {bay}"), |number| format!("box {number} bay {bay}")))
+}
+
+/// iLO 6 reports the bay of a power supply only in the older `Power` resource. Its `Id` is not the bay.
+pub(super) fn needs_bay_from_older_schema(supply: &Value) -> bool {
+    supply["Name"] == "HpeServerPowerSupply" && find_bay(supply).is_none()
+}
+
+pub(super) fn copy_bays_of_supplies(supplies: &mut [Value], power: &Value) {
+    let older = power["PowerSupplies"].as_array().map(Vec::as_slice).unwrap_or_default();
+    let serial = |supply: &Value| text_property(supply, "SerialNumber").map(str::to_owned);
+    let is_same_list = older.len() == supplies.len();
+    for supply in supplies.iter_mut().filter(|supply| needs_bay_from_older_schema(supply)) {
+        let own_serial = serial(supply);
+        let same: Vec<&Value> = older.iter().filter(|old| own_serial.is_some() && serial(old) == own_serial).collect();
+        let counterpart = match same[..] {
+            [only] => Some(only),
+            _ => older.iter().find(|old| is_same_list && old["MemberId"] == supply["Id"]),
+        };
+        if let Some(bay) = counterpart.and_then(|old| hpe_properties(old)["BayNumber"].as_u64()) {
+            supply["Location"] = json!({"PartLocation": {"LocationOrdinalValue": bay}});
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn equal_labels_are_completed_by_unique_evidence_in_any_order() {
+        let at = |label: &str| json!({"PartLocation": {"ServiceLabel": label}});
+        let mut parts = [
+            (json!({"PhysicalLocation": at("Slot=12:Port=2I:Box=1:Bay=2")}), "SSD in box 1 bay 2", false),
+            (json!({"PhysicalLocation": at("Drive 0"), "SerialNumber": "0"}), "SSD in bay 0", false),
+            (json!({"PhysicalLocation": at("Box=Unknown:Bay=Unknown"), "SerialNumber": "A"}), "SSD (A)", false),
+            (json!({"Id": "7", "SerialNumber": "0"}), "SSD (Redfish ID 7)", true),
+        ];
+        for _ in 0..parts.len() {
+            parts.rotate_left(1);
+            let listed: Vec<_> = parts.iter().map(|part| ("SSD", &part.0)).collect();
+            for ((name, identity), expected) in identify_parts(&listed).iter().zip(&parts) {
+                assert_eq!((name.as_str(), identity.is_ambiguous), (expected.1, expected.2));
+            }
+        }
+    }
+
+    #[test]
+    fn the_id_of_a_supply_is_not_its_bay() {
+        let mut supplies = [
+            json!({"Name": "HpeServerPowerSupply", "Id": "0"}),
+            json!({"Name": "HpeServerPowerSupply", "Id": "1", "SerialNumber": "B"}),
+        ];
+        let power = json!({"PowerSupplies": [
+            {"MemberId": "0", "Oem": {"Hpe": {"BayNumber": 1}}},
+            {"MemberId": "1", "SerialNumber": "B", "Oem": {"Hpe": {"BayNumber": 2}}},
+        ]});
+        copy_bays_of_supplies(&mut supplies, &power);
+        assert_eq!(supplies.iter().filter_map(find_bay).collect::<Vec<_>>(), ["bay 1", "bay 2"]);
+    }
+}

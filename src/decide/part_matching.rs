@@ -1,0 +1,98 @@
+//! Finds recorded parts again in a later list. Names are not enough: that of a part changes when another one with its
+//! label comes or goes, or when it fails and stops reporting its model or serial number.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pitlane_model::ids::OsdId;
+use pitlane_model::part_identity::{PartIdentity, label_without_number};
+
+pub(crate) struct PartEvidence<'a> {
+    pub name: &'a str,
+    pub serial: Option<&'a str>,
+    pub identity: &'a PartIdentity,
+    pub osds: &'a BTreeSet<OsdId>,
+}
+
+impl PartEvidence<'_> {
+    pub(crate) fn label(&self) -> &str {
+        label_without_number(self.numbered_name())
+    }
+
+    fn numbered_name(&self) -> &str {
+        self.identity.numbered_name.as_deref().unwrap_or(self.name)
+    }
+
+    fn has_other_bay_or_wwn(&self, other: &PartEvidence) -> bool {
+        let differs = |own: &Option<String>, other: &Option<String>| own.is_some() && other.is_some() && own != other;
+        differs(&self.identity.bay, &other.identity.bay) || differs(&self.identity.wwn, &other.identity.wwn)
+    }
+}
+
+/// The pairs between two lists of one kind of part.
+pub(crate) struct PartPairs<'a> {
+    recorded: &'a [PartEvidence<'a>],
+    current: &'a [PartEvidence<'a>],
+    /// Indexes into the two lists.
+    pub recorded_by_current: BTreeMap<usize, usize>,
+    unpaired_recorded: BTreeSet<usize>,
+}
+
+impl<'a> PartPairs<'a> {
+    /// Tries the strongest evidence first.
+    pub(crate) fn from_evidence(recorded: &'a [PartEvidence<'a>], current: &'a [PartEvidence<'a>]) -> Self {
+        let unpaired_recorded = (0..recorded.len()).collect();
+        let mut pairs = Self { recorded, current, recorded_by_current: BTreeMap::new(), unpaired_recorded };
+        let is_shared_label = |name: &str| recorded.iter().any(|other| other.name != name && other.label() == name);
+        pairs.pair_unique(|was, is| was.name == is.name && !is.identity.is_ambiguous && !is_shared_label(is.name));
+        pairs.pair_unique(|was, is| was.identity.bay.is_some() && was.identity.bay == is.identity.bay);
+        let has_same_serial = |was: &PartEvidence, is: &PartEvidence| {
+            was.serial.is_some() && was.serial == is.serial && !was.has_other_bay_or_wwn(is)
+        };
+        pairs.pair_unique(has_same_serial);
+        pairs.pair_unique(|was, is| has_same_serial(was, is) && !was.osds.is_disjoint(is.osds));
+        let is_alike = |was: &PartEvidence, is: &PartEvidence| {
+            was.label() == is.label() && was.serial == is.serial && !was.has_other_bay_or_wwn(is)
+        };
+        pairs.pair_unique(|was, is| was.name == is.name && is_alike(was, is));
+        // A record of 0.2.0 has only the numbered name.
+        pairs.pair_unique(|was, is| was.identity.is_empty() && was.name == is.numbered_name() && is_alike(was, is));
+        // Parts that nothing tells apart can only be counted.
+        pairs.pair_in_order(|was, is| was.identity.is_ambiguous && is_alike(was, is));
+        // The one part that is left has lost its serial number.
+        pairs.pair_unique(|was, is| was.label() == is.label() && is.serial.is_none() && !was.has_other_bay_or_wwn(is));
+        pairs
+    }
+
+    /// Pairs the remaining parts that fit each other and no other.
+    fn pair_unique(&mut self, fits: impl Fn(&PartEvidence, &PartEvidence) -> bool) {
+        let candidates = self.list_candidates(fits);
+        for &(was, is) in &candidates {
+            if candidates.iter().filter(|other| other.0 == was || other.1 == is).nth(1).is_none() {
+                self.add_pair(was, is);
+            }
+        }
+    }
+
+    /// Pairs each remaining part with the first that fits.
+    pub(crate) fn pair_in_order(&mut self, fits: impl Fn(&PartEvidence, &PartEvidence) -> bool) {
+        for (was, is) in self.list_candidates(fits) {
+            self.add_pair(was, is);
+        }
+    }
+
+    fn add_pair(&mut self, was: usize, is: usize) {
+        if self.is_current_unpaired(is) && self.unpaired_recorded.remove(&was) {
+            self.recorded_by_current.insert(is, was);
+        }
+    }
+
+    fn is_current_unpaired(&self, index: usize) -> bool {
+        !self.recorded_by_current.contains_key(&index)
+    }
+
+    fn list_candidates(&self, fits: impl Fn(&PartEvidence, &PartEvidence) -> bool) -> Vec<(usize, usize)> {
+        let unpaired = (0..self.current.len()).filter(|is| self.is_current_unpaired(*is));
+        let all = unpaired.flat_map(|is| self.unpaired_recorded.iter().map(move |was| (*was, is)));
+        all.filter(|(was, is)| fits(&self.recorded[*was], &self.current[*is])).collect()
+    }
+}
