@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use crate::fault::FaultKey;
+use crate::part_identity::label_without_number;
 
 /// A part's bay and the serial number on its label, as far as any source knows them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,7 +22,8 @@ impl PartPlace {
 
     /// The name, followed by what it does not tell already: `sdb (bay 2, serial S1)`.
     pub fn describe_part(&self, name: &str) -> String {
-        let name = if self.bay.is_some() { strip_list_number(name) } else { name };
+        // The 3 of `SSD #3` counts equal labels, and would be taken for the bay.
+        let name = if self.bay.is_some() { label_without_number(name) } else { name };
         let bay = self.bay.clone().filter(|bay| !has_words(name, bay));
         let serial = self.serial.as_ref().filter(|serial| !has_words(name, serial));
         let details: Vec<String> = bay.into_iter().chain(serial.map(|serial| format!("serial {serial}"))).collect();
@@ -37,14 +39,6 @@ impl PartPlace {
     /// `disk sdb (bay 2, serial S1) of pve2`
     pub fn describe_fault(&self, fault: &FaultKey) -> String {
         FaultKey { component: self.describe_part(&fault.component), ..fault.clone() }.to_string()
-    }
-}
-
-/// The 3 of `SSD #3` counts equal names, and would be taken for the bay.
-fn strip_list_number(name: &str) -> &str {
-    match name.rsplit_once(" #") {
-        Some((label, number)) if number.bytes().all(|byte| byte.is_ascii_digit()) => label,
-        _ => name,
     }
 }
 

@@ -7,6 +7,7 @@ mod alerts;
 mod built_in_controllers;
 mod condition;
 mod event_log;
+mod identity;
 mod log_times;
 mod node;
 mod presence;

@@ -58,6 +58,7 @@ impl NodeMonitor {
         if source == MonitorSource::BmcDetails {
             self.forget_built_in_controllers(&readings);
         }
+        self.recognize_parts(source, &mut readings);
         if source == MonitorSource::BmcSummary {
             self.request_details_if_summary_changed(&readings, time.elapsed);
         }

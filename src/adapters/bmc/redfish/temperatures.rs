@@ -2,6 +2,7 @@
 //! often its name. The older `Thermal` has both, and may have more sensors.
 
 use pitlane_model::observed::{PartKey, PartKind};
+use pitlane_model::text::sanitize::sanitize_name;
 use serde_json::{Value, json};
 
 use super::http::RequestBatch;
@@ -73,7 +74,8 @@ fn replace_excerpt(parts: &mut InventoryBuilder, index: usize, sensor: Value) {
     if let Some(name) = text_property(&sensor, "Name") {
         let key = PartKey::new(PartKind::Sensor, name);
         if parts.resources.iter().all(|(taken, _)| *taken != key) {
-            parts.resources[index].0 = key;
+            let excerpt_key = std::mem::replace(&mut parts.resources[index].0, key.clone());
+            parts.excerpt_names.insert(key, sanitize_name(&excerpt_key.slot));
         }
     }
     parts.resources[index].1 = sensor;

@@ -11,6 +11,19 @@ use super::*;
 type ServerChange = fn(&mut TestServer);
 
 #[test]
+fn a_temperature_that_takes_its_sensors_name_keeps_its_alert() {
+    let mut server = TestServer::watched();
+    server.part_mut("CPU1").health = Warning;
+    server.run_for(120);
+    let sensor = server.part_mut("CPU1");
+    sensor.identity.numbered_name = Some("CPU1".into());
+    sensor.name = "Processor Temp".into();
+    server.restart_after(10);
+    server.run_for(600);
+    assert_eq!(server.alerts(), ["temperature CPU1 warning"]);
+}
+
+#[test]
 fn a_lasting_fault_is_an_alert_within_90_seconds_and_ends_with_a_good_reading() {
     for (part, health, alert) in [
         ("FAN1", Critical, "fan FAN1 critical"),
