@@ -56,6 +56,11 @@ impl<'a> PartPairs<'a> {
         pairs.pair_unique(|was, is| was.name == is.name && is_alike(was, is));
         // A record of 0.2.0 has only the numbered name.
         pairs.pair_unique(|was, is| was.identity.is_empty() && was.name == is.numbered_name() && is_alike(was, is));
+        // A temperature whose alert keeps the numbered name has neither bay nor serial number.
+        pairs.pair_unique(|was, is| {
+            let has_same_identity = was.identity == is.identity && !is.identity.is_ambiguous;
+            has_same_identity && was.name == is.numbered_name() && is_alike(was, is)
+        });
         // Parts that nothing tells apart can only be counted.
         pairs.pair_in_order(|was, is| was.identity.is_ambiguous && is_alike(was, is));
         // The one part that is left has lost its serial number.

@@ -18,6 +18,9 @@ fn a_temperature_that_takes_its_sensors_name_keeps_its_alert() {
     let sensor = server.part_mut("CPU1");
     sensor.identity.numbered_name = Some("CPU1".into());
     sensor.name = "Processor Temp".into();
+    let mut twin = good_part(PartClass::Temperature, "Board Temp");
+    twin.identity.numbered_name = Some("CPU1 #2".into());
+    server.readings_mut(MonitorSource::BmcSummary).parts.push(twin);
     server.restart_after(10);
     server.run_for(600);
     assert_eq!(server.alerts(), ["temperature CPU1 warning"]);
