@@ -126,7 +126,6 @@ fn manual_policy() -> Policy {
             time_box: hour,
             locate: false,
             second_person: false,
-            disks: Default::default(),
             canary: false,
             on_overrun: Default::default(),
             move_within: None,
@@ -196,6 +195,7 @@ impl WebFixture {
             warnings: Vec::new(),
             design_limits: Vec::new(),
             in_place: Default::default(),
+            disks: Default::default(),
             canary: None,
             forecast: Some(DrainForecast { secs: 840, stream: 1 << 30, basis: ForecastBasis::Default }),
         };
