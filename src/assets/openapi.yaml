@@ -726,7 +726,7 @@ components:
                   type: object
                   required: [kind, what, why, remedy]
                   properties:
-                    kind: {enum: [monitor-off, no-bmc, no-answer, incomplete, not-offered, no-smart, behind-controller, no-event-log, ignored, never-watched]}
+                    kind: {enum: [monitor-off, no-bmc, no-answer, incomplete, not-offered, no-smart, no-wear, behind-controller, no-event-log, ignored, never-watched]}
                     what: {type: string}
                     why: {type: string}
                     remedy: {type: string}

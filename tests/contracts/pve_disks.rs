@@ -176,6 +176,18 @@ async fn a_wear_indicator_that_may_count_upwards_is_not_taken_for_the_life_left(
 }
 
 #[tokio::test]
+async fn a_reading_has_the_size_and_kind_of_the_disk_and_the_wear_by_its_model() {
+    let rows = json!([{"devpath": "/dev/sdb", "serial": "S1", "model": "SK_hynix_SC311", "type": "ssd", "size": 0}]);
+    let listed = list_rows(rows).await.expect("a list").remove(0);
+    let wear = json!({"id": "233", "name": "Media_Wearout_Indicator", "value": 4, "raw": "97"});
+    let adapter = adapter_with_replies([(SMART, Data(json!({"health": "PASSED", "attributes": [wear]})))]);
+    let reading = adapter.read_smart(&"pve2".into(), &listed).await.expect("a reading");
+    assert_eq!(reading.counters[&LifeLeftPercent], 97);
+    assert_eq!((reading.disk.size_bytes, reading.disk.is_solid_state), (Some(0), true));
+    assert!(read_smart(recorded_disk_data("smart-ata-disabled")).await.expect("a reading").disk.is_smart_off);
+}
+
+#[tokio::test]
 async fn a_pool_names_its_faulty_member() {
     let cases = [
         ("online", Good, "ONLINE", None),

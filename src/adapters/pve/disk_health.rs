@@ -17,13 +17,13 @@ use tokio::time::{Instant, timeout_at};
 
 use super::monitor::disk_calls::{DiskCallError, DiskCallQueue, DiskCallSender};
 use super::monitor::smart::SmartReport;
-use super::{calls, client::MemberRoute, error::PveError};
+use super::{calls, client::MemberRoute, error::PveError, wire::DiskRow};
 
 /// How long the result of a scan waits to be picked up. After that, the disks are asked again.
 const RESULT_KEPT_FOR: Duration = Duration::from_secs(30);
 
-/// The device path of each disk, by its name in the parts list.
-pub(super) type DiskPaths = BTreeMap<String, String>;
+/// The row of each disk, by its name in the parts list.
+pub(super) type NamedDiskRows = BTreeMap<String, DiskRow>;
 
 #[derive(Clone)]
 pub(super) struct DiskHealthScan {
@@ -67,7 +67,7 @@ impl DiskHealthScanner {
     pub(super) async fn scan_disks(
         &self,
         node: &NodeName,
-        disks: &DiskPaths,
+        disks: &NamedDiskRows,
         route: &MemberRoute,
         now: Time,
         wait_until: Instant,
@@ -113,15 +113,15 @@ fn not_yet_error(node: &NodeName) -> PortError {
 async fn read_all_disks(
     disk_calls: Arc<DiskCallSender>,
     node: NodeName,
-    disks: DiskPaths,
+    disks: NamedDiskRows,
     route: MemberRoute,
     started_at: Time,
 ) -> Result<DiskHealthScan, PortError> {
     let mut reports = BTreeMap::new();
-    for (name, path) in disks {
-        let call = calls::disk_smart(node.as_str(), &path);
+    for (name, row) in disks {
+        let call = calls::disk_smart(node.as_str(), &row.devpath);
         let report = match disk_calls.send_disk_call(DiskCallQueue::Smart, &call, &route).await {
-            Ok(response) => Some(SmartReport::from_response(&response)),
+            Ok(response) => Some(SmartReport::from_response(&response, row.model.as_deref())),
             // The disk hangs, or has just vanished. Proxmox's own list says `UNKNOWN` of such a disk too.
             Err(DiskCallError::Unanswered(_) | DiskCallError::Failed(PveError::Refused { .. })) => None,
             Err(error) => return Err(error.into()),

@@ -51,8 +51,8 @@ async fn fetch_part_lists(
             pve.client.send_call(&status, &route)
         )?;
         check_disk_count(node, &disks.value)?;
-        let paths = name_disks(&disks.value).map(|(name, row)| (name, row.devpath.0.clone())).collect();
-        let scan = pve.disk_health.scan_disks(node, &paths, &route, now, scan_until).await?;
+        let rows = name_disks(&disks.value).map(|(name, row)| (name, row.clone())).collect();
+        let scan = pve.disk_health.scan_disks(node, &rows, &route, now, scan_until).await?;
         let inventory = inventory_from_rows(&disks.value, &scan.reports, &network.value, &status.value);
         Ok::<_, PortError>((inventory, scan.started_at))
     };
@@ -132,7 +132,7 @@ mod tests {
         let status = r#"{"memory":{"total":"270553174016"},"cpuinfo":{"cpus":64,"model":"EPYC"}}"#;
         inventory_from_rows(
             &serde_json::from_str::<Vec<wire::DiskRow>>(disks).expect("rows of disks"),
-            &[("S1".to_owned(), Some(SmartReport::from_response(&passed)))].into(),
+            &[("S1".to_owned(), Some(SmartReport::from_response(&passed, None)))].into(),
             &serde_json::from_str::<Vec<wire::NetworkRow>>(network).expect("rows of interfaces"),
             &read(status).expect("a status"),
         )

@@ -5,6 +5,7 @@
 
 mod alerts;
 mod condition;
+mod dead_disk;
 mod event_log;
 mod log_times;
 mod node;

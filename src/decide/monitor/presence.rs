@@ -8,6 +8,7 @@ use pitlane_model::monitor::record::{FindingSeverity, PartId, TrackedPart};
 use pitlane_model::time::format_timestamp;
 
 use super::condition::is_excused;
+use super::dead_disk::remember_disk_size;
 use super::node::NodeMonitor;
 use super::readings::{part_id, raise_finding};
 use super::{MonitorTime, ReadStart};
@@ -40,6 +41,7 @@ impl NodeMonitor {
             }
             if part.listed_by.is_none_or(|lister| lister == source) {
                 update_identity(part, reading);
+                remember_disk_size(part, reading);
                 if part.missing_since.take().is_some() && source == MonitorSource::DiskList {
                     part.findings.remove(&source);
                 }
@@ -49,7 +51,13 @@ impl NodeMonitor {
             let mut predecessors = self.find_replaceable_parts(source, readings);
             // Ceph may have reported a disk before the first list. Those that are listed with it do not replace it.
             predecessors.retain(|(id, _)| !arrivals.contains(id));
-            arrivals.iter().for_each(|arrival| self.replace_part_by_arrival(source, arrival, &predecessors));
+            for arrival in readings.parts.iter().filter(|reading| arrivals.contains(&part_id(reading))) {
+                if source == MonitorSource::DiskList {
+                    self.admit_new_disk(arrival, &predecessors);
+                } else {
+                    self.replace_part_by_arrival(source, &part_id(arrival), &predecessors);
+                }
+            }
         }
         self.link_disks_to_proxmox_names();
     }
@@ -76,7 +84,7 @@ impl NodeMonitor {
 
     /// A disk is replaced by one with another serial number, and a firmware update renames sensors. Both look like one
     /// part that goes and one that comes.
-    fn replace_part_by_arrival(
+    pub(super) fn replace_part_by_arrival(
         &mut self,
         source: MonitorSource,
         arrival: &PartId,
@@ -187,7 +195,7 @@ impl NodeMonitor {
             self.request_read_at(source, time.elapsed + SECOND_READ_AFTER.min(self.rules.poll_every.0));
         } else if part.listed_by != Some(source) {
             part.findings.remove(&source);
-        } else if may_be_missing || part.has_successor || is_named_by_path(id, part) {
+        } else if may_be_missing || part.has_successor || part.disk.is_remnant || is_named_by_path(id, part) {
             self.record.parts.remove(id);
         } else {
             part.missing_since = Some(time.now);

@@ -6,6 +6,7 @@ use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, Part
 use pitlane_model::seen::PortError;
 use pitlane_model::time::Time;
 
+use super::dead_disk::FailedReads;
 use super::node::NodeMonitor;
 use super::readings::{finding_severity, part_id, sanitize_reading};
 use super::schedule::{CLOSE_WATCH_FACTOR, ReadTimer, seed_from_name};
@@ -15,14 +16,15 @@ pub(super) struct SmartDisk {
     pub timer: ReadTimer,
     schedule_seed: u64,
     /// When the last read began, whether it succeeded or not. A disk that hangs must not make the others look old.
-    asked_at: Option<Time>,
-    failure: Option<PortError>,
+    pub asked_at: Option<Time>,
+    pub failure: Option<PortError>,
+    pub failed_reads: Option<FailedReads>,
     /// The last answer, or the disk as listed, with unknown health.
     reading: PartReading,
 }
 
 impl NodeMonitor {
-    /// Makes the disks to read those that Proxmox lists. A new disk is due at once.
+    /// Makes the disks to read those that Proxmox lists. One that is new or has another size is due at once.
     pub(super) fn follow_disk_list(&mut self, listed: &[&PartReading], is_complete: bool) {
         self.disks.retain(|name, _| !is_complete || listed.iter().any(|disk| disk.name == *name));
         for disk in listed {
@@ -31,8 +33,13 @@ impl NodeMonitor {
                 schedule_seed: seed_from_name(&disk.name),
                 asked_at: None,
                 failure: None,
+                failed_reads: None,
                 reading: with_unknown_health(disk, "not read yet"),
             });
+            if known.reading.disk.size_bytes != disk.disk.size_bytes {
+                known.reading.disk = disk.disk;
+                known.timer.request_at(Duration::ZERO);
+            }
             known.reading.device.clone_from(&disk.device);
             known.reading.osds.clone_from(&disk.osds);
         }
@@ -83,10 +90,14 @@ impl NodeMonitor {
             Ok(reading) => reading,
             Err(why) => with_unknown_health(asked, &why.to_string()),
         };
-        let PartReading { health, text, counters, .. } = answer;
-        let mut reading = sanitize_reading(PartReading { health, text, counters, ..asked.clone() });
+        let PartReading { health, text, counters, disk, .. } = answer;
+        let mut reading = sanitize_reading(PartReading { health, text, counters, disk, ..asked.clone() });
         if self.record.parts.contains_key(&part_id(&reading)) {
+            self.judge_dead_disk(&mut reading, start, time);
             self.judge_reading(MonitorSource::Smart, &mut reading, start, time);
+            if reading.health == PartHealth::Good {
+                self.replace_predecessor(&part_id(&reading), time.elapsed);
+            }
         }
         if let Some(disk) = self.disks.get_mut(&asked.name) {
             disk.reading = reading;

@@ -3,6 +3,7 @@
 //! Adapters deliver [`PartReading`]s and [`LogPage`]s. The monitor turns them into ordinary alerts, so that policies,
 //! confirmation, storm protection and health checks treat them like those of Alertmanager.
 
+pub mod disk;
 pub mod event_log;
 pub mod labels;
 pub mod reading;

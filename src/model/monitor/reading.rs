@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::disk::DiskProperties;
 use crate::ids::OsdId;
 use crate::part_identity::PartIdentity;
 
@@ -82,6 +83,8 @@ pub struct PartReading {
     pub device: Option<String>,
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub osds: BTreeSet<OsdId>,
+    #[serde(default, skip_serializing_if = "DiskProperties::is_empty")]
+    pub disk: DiskProperties,
     /// Figures that the monitor compares with its thresholds and with earlier readings. `health` does not reflect them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub counters: BTreeMap<PartCounter, u64>,
@@ -159,6 +162,7 @@ impl PartReading {
             identity: PartIdentity::default(),
             device: None,
             osds: BTreeSet::new(),
+            disk: DiskProperties::default(),
             counters: BTreeMap::new(),
             is_rebuilding: false,
             is_slot_occupied: false,

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use super::disk::TrackedDisk;
 use super::event_log::LogPosition;
 use super::reading::{MonitorSource, PartClass, PartCounter, PartHealth};
 use super::rules::BmcEndpoint;
@@ -60,6 +61,8 @@ pub struct TrackedPart {
     pub device: Option<String>,
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub osds: BTreeSet<OsdId>,
+    #[serde(skip_serializing_if = "TrackedDisk::is_empty")]
+    pub disk: TrackedDisk,
     /// Proxmox's name for a disk that this source names differently. The alert uses it, so that both report one fault.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub alias: Option<String>,

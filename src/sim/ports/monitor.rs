@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use async_trait::async_trait;
 use pitlane_model::ids::NodeName;
+use pitlane_model::monitor::disk::DiskProperties;
 use pitlane_model::monitor::event_log::{LogEvent, LogPage, LogPosition};
 use pitlane_model::monitor::reading::{PartClass, PartCounter, PartHealth, PartReading, PartReadings};
 use pitlane_model::observed::{HardwarePart, PartKind};
@@ -125,6 +126,7 @@ fn to_disk_reading(disk: &HardwarePart, health: PartHealth, text: &str) -> PartR
         serial: disk.serial.clone(),
         device: disk.path.clone(),
         osds: disk.osds.clone(),
+        disk: DiskProperties { size_bytes: disk.size, is_solid_state: true, is_smart_off: false },
         ..PartReading::new(PartClass::Disk, disk.serial.clone().unwrap_or_default(), health, text)
     }
 }

@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::{NodeName, OsdId};
+use pitlane_model::monitor::disk::DiskProperties;
 use pitlane_model::monitor::reading::{PartClass, PartHealth, PartReading};
 use pitlane_model::seen::PortError;
 use pitlane_model::text::sanitize::sanitize_name;
@@ -57,6 +58,11 @@ pub(super) fn disk_readings_from_rows(rows: &[DiskRow]) -> Vec<PartReading> {
             serial: known_text(row.serial.as_ref()),
             device: Some(sanitize_name(&row.devpath)),
             osds: osds_on_disk(row),
+            disk: DiskProperties {
+                size_bytes: row.size.and_then(|size| size.0).map(|size| size as u64),
+                is_solid_state: is_nvme(row) || row.kind.as_deref() == Some("ssd"),
+                is_smart_off: false,
+            },
             ..PartReading::new(PartClass::Disk, name, PartHealth::Unknown, "present")
         };
         disks.push((row, reading));

@@ -6,6 +6,7 @@ mod ceph_devices;
 pub(super) mod disk_calls;
 pub(super) mod disk_list;
 pub(super) mod smart;
+mod smart_attributes;
 mod zfs;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,6 +16,7 @@ use async_trait::async_trait;
 use futures::future::join_all;
 use pitlane_model::ids::NodeName;
 use pitlane_model::locks::MutexExt;
+use pitlane_model::monitor::disk::DiskProperties;
 use pitlane_model::monitor::reading::{PartClass, PartReading, PartReadings};
 use pitlane_model::seen::PortError;
 use pitlane_ports::DiskMonitorPort;
@@ -44,8 +46,14 @@ impl DiskMonitorPort for ProxmoxAdapter {
         let no_path = || PortError::NotFound(format!("disk {} of {node} has no device path", disk.name));
         let call = calls::disk_smart(node.as_str(), disk.device.as_deref().ok_or_else(no_path)?);
         let response = self.disk_calls.send_disk_call(DiskCallQueue::Smart, &call, &MemberRoute::default()).await?;
-        let report = smart::SmartReport::from_response(&response);
-        Ok(PartReading { health: report.health, text: report.describe(), counters: report.counters, ..disk.clone() })
+        let report = smart::SmartReport::from_response(&response, disk.model.as_deref());
+        Ok(PartReading {
+            disk: DiskProperties { is_smart_off: report.is_smart_off(), ..disk.disk },
+            health: report.health,
+            text: report.describe(),
+            counters: report.counters,
+            ..disk.clone()
+        })
     }
 
     async fn read_zfs_pools(&self, node: &NodeName) -> Result<PartReadings, PortError> {

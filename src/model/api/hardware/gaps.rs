@@ -6,7 +6,7 @@ use super::ignore_entries::has_effect_on_node;
 use super::parts::class_title;
 use super::sources::{SourceState, WatchedSource};
 use crate::ids::NodeName;
-use crate::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading};
+use crate::monitor::reading::{MonitorSource, PartClass, PartCounter, PartHealth, PartReading};
 use crate::monitor::rules::{IgnoredParts, MonitorRules};
 use crate::monitor::status::NodeHardware;
 use crate::text::sanitize::join_into_one_line;
@@ -35,6 +35,7 @@ pub enum WatchGapKind {
     Incomplete,
     NotOffered,
     NoSmart,
+    NoWear,
     BehindController,
     NoEventLog,
     Ignored,
@@ -58,6 +59,7 @@ pub(super) fn find_watch_gaps(
     gaps.extend(find_incomplete_readings(hardware, sources));
     gaps.extend(find_what_the_bmc_lacks(hardware, sources));
     gaps.extend(find_disks_without_smart(hardware, sources));
+    gaps.extend(find_disks_of_unknown_wear(hardware));
     let ignored = rules.ignore.iter().filter(|entry| has_effect_on_node(entry, node, hardware));
     gaps.extend(ignored.filter(|_| rules.is_enabled()).map(describe_ignored_parts));
     gaps.push(WatchGap::new(
@@ -209,6 +211,23 @@ fn find_disks_without_smart(hardware: &NodeHardware, sources: &[WatchedSource]) 
             format!("the health of {}", format_list(names)),
             "there is no SMART data, because it has not been read yet, or the disk is a RAID volume or hangs",
             "try smartctl -H on the node; the disks of a RAID volume are watched through the BMC",
+        )
+    })
+}
+
+fn find_disks_of_unknown_wear(hardware: &NodeHardware) -> Option<WatchGap> {
+    let disks = hardware.sources.get(&MonitorSource::Smart)?.readings.parts.iter();
+    let names: Vec<String> = disks
+        .filter(|part| part.disk.is_solid_state && matches!(part.health, PartHealth::Good | PartHealth::Warning))
+        .filter(|part| !part.counters.contains_key(&PartCounter::LifeLeftPercent))
+        .map(|part| join_into_one_line(part.device.as_deref().unwrap_or(&part.name)))
+        .collect();
+    (!names.is_empty()).then(|| {
+        WatchGap::new(
+            WatchGapKind::NoWear,
+            format!("the wear of {}", format_list(names)),
+            "the SMART data has no figure that is known to tell the wear of this model",
+            "look for Percentage Used in smartctl -x on the node, or use the vendor's tool",
         )
     })
 }

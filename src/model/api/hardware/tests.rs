@@ -143,7 +143,7 @@ fn each_cause_of_a_gap_is_reported_as_its_kind() {
         Some(PortError::NotFound("none".into()))
     }
     type Change = fn(&mut TestNode);
-    let cases: [(Change, &[WatchGapKind]); 12] = [
+    let cases: [(Change, &[WatchGapKind]); 13] = [
         (|_| {}, &[]),
         (|node| node.source_mut(ZfsPools).failure = not_found(), &[]),
         (|node| node.monitor = MonitorRules::default(), &[MonitorOff, NoBmc]),
@@ -155,6 +155,7 @@ fn each_cause_of_a_gap_is_reported_as_its_kind() {
         (|node| node.source_mut(BmcDetails).readings.unread = [(Memory, "licence".into())].into(), &[Incomplete]),
         (|node| node.source_mut(BmcEventLog).failure = not_found(), &[NoEventLog]),
         (|node| node.source_mut(Smart).readings.parts[0].health = Unknown, &[NoSmart]),
+        (|node| node.source_mut(Smart).readings.parts[0].disk.is_solid_state = true, &[NoWear]),
         (|node| node.monitor.ignore = vec![IgnoredParts { class: Some(Fan), ..Default::default() }], &[Ignored]),
     ];
     for (index, (change, expected)) in cases.into_iter().enumerate() {

@@ -1,0 +1,130 @@
+//! Finds the disks that have died and are still listed: they stop answering, lose their capacity, or come back under
+//! another serial number.
+
+use std::time::Duration;
+
+use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading};
+use pitlane_model::monitor::record::{PartId, TrackedPart};
+use pitlane_model::seen::PortError;
+use pitlane_model::time::{Time, age_at};
+
+use super::condition::is_excused;
+use super::node::NodeMonitor;
+use super::readings::part_id;
+use super::{MonitorTime, ReadStart};
+
+/// A busy disk or a bus reset can fail one read or two.
+const FAILED_READS_FOR_FAULT: u32 = 3;
+/// A call that timed out is not sent again for five minutes, so this covers three real attempts.
+const FAILED_CALLS_FOR: Duration = Duration::from_secs(900);
+/// An SSD whose firmware cannot start shows a few megabytes, or none.
+const WORKING_SIZE_MIN: u64 = 1 << 30;
+/// A spare of half the size is a plausible replacement; one of a quarter is not.
+const SIZE_RATIO_MAX: u64 = 3;
+
+/// The consecutive reads in which a disk looked dead.
+#[derive(Clone, Copy)]
+pub(super) struct FailedReads {
+    since: Time,
+    count: u32,
+}
+
+impl NodeMonitor {
+    /// Makes the SMART reading critical if the disk once worked, and has looked dead for several reads.
+    pub(super) fn judge_dead_disk(&mut self, reading: &mut PartReading, start: ReadStart, time: MonitorTime) {
+        let is_expected = is_excused(start.condition.max(self.condition), PartClass::Disk);
+        let last_answer =
+            self.disks.values().filter(|disk| disk.failure.is_none()).filter_map(|disk| disk.asked_at).max();
+        let failing_calls = self.disks.values().filter(|disk| disk.failure.is_some()).count();
+        let Some(part) = self.record.parts.get_mut(&part_id(reading)) else { return };
+        let Some(disk) = self.disks.get_mut(&reading.name) else { return };
+        let has_lost_capacity = is_without_capacity(reading) && part.disk.size_bytes.is_some();
+        let has_data = reading.health != PartHealth::Unknown;
+        // Without a serial number, the name may be that of another disk after a reboot.
+        if has_data && !is_without_capacity(reading) && reading.serial.is_some() {
+            part.disk.has_had_smart = true;
+            part.disk.is_remnant = false;
+        }
+        let may_be_caused_by_disk = matches!(disk.failure, None | Some(PortError::TooSlow(_) | PortError::Refused(_)));
+        let is_silent = !has_data && !reading.disk.is_smart_off && may_be_caused_by_disk;
+        let looks_dead = part.disk.has_had_smart && (is_silent || has_lost_capacity);
+        if is_expected || !looks_dead {
+            disk.failed_reads = None;
+            return;
+        }
+        // A disk without capacity may still pass its own assessment, which must not end its alert.
+        if reading.health == PartHealth::Good {
+            reading.health = PartHealth::Unknown;
+        }
+        let failed = disk.failed_reads.get_or_insert(FailedReads { since: start.at, count: 0 });
+        failed.count = failed.count.saturating_add(1);
+        // A node that is busy or broken fails the calls for its healthy disks too.
+        let fails_alone = failing_calls == 1
+            && age_at(start.at, failed.since) >= FAILED_CALLS_FOR
+            && last_answer.is_some_and(|at| at > failed.since);
+        if failed.count < FAILED_READS_FOR_FAULT {
+            disk.timer.request_at(time.elapsed + self.rules.poll_every.0);
+        } else if has_lost_capacity {
+            reading.health = PartHealth::Critical;
+            reading.text = "it is still listed, but has lost its capacity".to_owned();
+        } else if disk.failure.is_none() || fails_alone {
+            reading.health = PartHealth::Critical;
+            reading.text = "it had SMART data, and has stopped answering".to_owned();
+        }
+    }
+
+    /// Lets a new disk replace one of about its size. If that one had SMART data, the new one must read good first.
+    pub(super) fn admit_new_disk(&mut self, reading: &PartReading, replaceable: &[(PartId, Option<PartHealth>)]) {
+        let mut predecessors = Vec::new();
+        let mut needs_good_reading = false;
+        let mut is_remnant = is_without_capacity(reading);
+        for (id, health) in replaceable {
+            let Some(old) = self.record.parts.get(id).filter(|old| !old.disk.is_remnant) else { continue };
+            is_remnant |= old.disk.has_had_smart && health.is_none() && old.device == reading.device;
+            if !is_far_smaller(reading, old) {
+                needs_good_reading |= old.disk.has_had_smart || !old.counters.is_empty();
+                predecessors.push((id.clone(), *health));
+            }
+        }
+        let arrival = part_id(reading);
+        let Some(new) = self.record.parts.get_mut(&arrival) else { return };
+        new.disk.is_remnant = is_remnant;
+        if needs_good_reading {
+            new.disk.predecessors = predecessors.into_iter().map(|(id, _)| id.name).collect();
+        } else {
+            self.replace_part_by_arrival(MonitorSource::DiskList, &arrival, &predecessors);
+        }
+    }
+
+    /// Completes the replacement that waited for this disk to read good.
+    pub(super) fn replace_predecessor(&mut self, good_disk: &PartId, elapsed: Duration) {
+        let Some(part) = self.record.parts.get_mut(good_disk) else { return };
+        let names = std::mem::take(&mut part.disk.predecessors);
+        if names.is_empty() {
+            return;
+        }
+        let with_listed_health = |name: String| {
+            let health = self.disks.contains_key(&name).then_some(PartHealth::Unknown);
+            (PartId { class: PartClass::Disk, name }, health)
+        };
+        let predecessors: Vec<_> = names.into_iter().map(with_listed_health).collect();
+        self.replace_part_by_arrival(MonitorSource::DiskList, good_disk, &predecessors);
+        // The published list still shows the old disk as missing.
+        self.request_read_at(MonitorSource::DiskList, elapsed);
+    }
+}
+
+pub(super) fn remember_disk_size(part: &mut TrackedPart, reading: &PartReading) {
+    if reading.disk.size_bytes.is_some() && !is_without_capacity(reading) {
+        part.disk.size_bytes = reading.disk.size_bytes;
+    }
+}
+
+fn is_without_capacity(reading: &PartReading) -> bool {
+    reading.disk.size_bytes.is_some_and(|size| size < WORKING_SIZE_MIN)
+}
+
+fn is_far_smaller(new: &PartReading, old: &TrackedPart) -> bool {
+    let sizes = new.disk.size_bytes.zip(old.disk.size_bytes);
+    is_without_capacity(new) || sizes.is_some_and(|(new, old)| new < old / SIZE_RATIO_MAX)
+}
