@@ -6,6 +6,7 @@
 mod alerts;
 mod built_in_controllers;
 mod condition;
+mod dead_disk;
 mod event_log;
 mod identity;
 mod log_times;
