@@ -5,16 +5,20 @@
 //! unreadable, the parts of that kind are marked as unknown.
 
 mod capture;
+mod conditions;
+mod controller_health;
 mod details;
 mod event_log;
 mod firmware;
 mod http;
+mod identity;
 mod locator_led;
 mod parts;
 mod power;
 mod readings;
 mod session;
 mod summary;
+mod temperatures;
 mod vendor;
 
 use std::collections::{BTreeMap, BTreeSet};
