@@ -46,6 +46,7 @@ pub mod roles;
 pub mod rounds;
 pub mod rules;
 pub mod seen;
+pub mod serial_number;
 pub mod settings;
 pub mod state;
 pub mod status_page;

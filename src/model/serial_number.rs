@@ -1,0 +1,60 @@
+//! Tells real serial numbers from what firmware reports for a field that was never set.
+
+/// In the form of [`normalize_serial`].
+const PLACEHOLDER_WORDS: [&str; 12] =
+    ["NA", "NONE", "NULL", "NIL", "EMPTY", "INVALID", "OEM", "TBD", "SN", "NODIMM", "NOTSET", "STRING"];
+/// These also count with something around them, as in `Chassis Serial Number` or `SerNum0`.
+const PLACEHOLDER_PHRASES: [&str; 12] = [
+    "TOBEFILLED",
+    "DEFAULT",
+    "SPECIFIED",
+    "AVAILABLE",
+    "APPLICABLE",
+    "NOTPRESENT",
+    "NOTPROVIDED",
+    "UNKNOWN",
+    "UNDEFINED",
+    "SERIALNUM",
+    "SERNUM",
+    "PLACEHOLDER",
+];
+/// A shorter run of counting digits may well begin a real number.
+const COUNTING_STARTS: [&str; 4] = ["01234567", "12345678", "98765432", "09876543"];
+
+/// Whether the text identifies nothing: it is empty, a phrase such as `Default string`, one repeated character, or
+/// counting digits.
+pub fn is_placeholder_serial(serial: &str) -> bool {
+    let plain = normalize_serial(serial);
+    let digits = plain.strip_prefix("0X").unwrap_or(&plain);
+    let is_zero_or_empty = digits.chars().all(|c| c == '0');
+    let is_repetition = digits.len() >= 4 && digits.chars().all(|c| digits.starts_with(c));
+    let is_counting =
+        digits.len() >= 6 && COUNTING_STARTS.iter().any(|start| digits.starts_with(start) || start.starts_with(digits));
+    is_zero_or_empty
+        || is_repetition
+        || is_counting
+        || PLACEHOLDER_WORDS.contains(&plain.as_str())
+        || PLACEHOLDER_PHRASES.iter().any(|phrase| plain.contains(phrase))
+}
+
+/// Keeps only letters and digits, in upper case, since labels and firmware punctuate one number differently.
+pub fn normalize_serial(serial: &str) -> String {
+    serial.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_uppercase()).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn placeholders_are_told_from_real_numbers() {
+        let phrases = ["", " ...", "N/A", "To Be Filled By O.E.M.", "Default string", "Chassis Serial Number"];
+        let numbers = ["0", "0x00000000", "FFFF-FFFF", "123456", "1234567890", "01234567890123456789AB"];
+        for serial in phrases.into_iter().chain(numbers) {
+            assert!(is_placeholder_serial(serial), "{serial}");
+        }
+        for serial in ["5N81-4D2W", "S1", "1234X7Q", "NA40017", "00000A31"] {
+            assert!(!is_placeholder_serial(serial), "{serial}");
+        }
+    }
+}
