@@ -1,5 +1,7 @@
 //! Tells from the name of a field what may be kept of its value. A text in an unknown field is not kept.
 
+use pitlane_model::serial_number::normalize_serial;
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FieldKind {
     /// Removed, with everything below it.
@@ -58,5 +60,5 @@ pub(super) fn classify_field(name: &str) -> FieldKind {
 
 /// Reduces a text to its ASCII letters and digits, in lower case.
 pub(super) fn letters_and_digits(text: &str) -> String {
-    text.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_lowercase()).collect()
+    normalize_serial(text).to_ascii_lowercase()
 }

@@ -42,8 +42,7 @@ impl Pseudonyms {
         for identifier in identifiers {
             let identifier = identifier.trim().trim_start_matches("0x").trim_start_matches("eui.");
             let original = letters_and_digits(identifier);
-            let is_placeholder = original.len() > SAFE_DIGITS_MAX && is_placeholder_serial(identifier);
-            if is_placeholder || is_anonymous(&original) {
+            if is_placeholder_serial(identifier) || is_anonymous(&original) {
                 continue;
             }
             let may_have_punctuation = original.len() != identifier.len() || original.len() >= GROUPED_LENGTH;
@@ -143,8 +142,7 @@ pub(super) fn is_safe_word(word: &str) -> bool {
 /// Whether replacing it would hide nothing, and would damage the labels and links that have the same word.
 fn is_anonymous(identifier: &str) -> bool {
     let is_small_number = identifier.len() <= SAFE_DIGITS_MAX && identifier.chars().all(|c| c.is_ascii_digit());
-    let is_one_character_repeated = identifier.chars().all(|c| identifier.starts_with(c));
-    is_small_number || is_one_character_repeated || SAFE_WORDS.contains(identifier)
+    is_small_number || identifier.len() == 1 || SAFE_WORDS.contains(identifier)
 }
 
 fn in_case_of(old: char, new: char) -> char {
