@@ -181,3 +181,40 @@ fn find_disk_by_osd(key: &FaultKey, osd: OsdId, view: &DecisionView) -> Result<O
     }
     Ok(OsdDisk { osds: [osd].into(), text: format!("the disk of OSD {osd}"), has_vanished: false })
 }
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::monitor::reading::PartHealth;
+    use pitlane_model::observed::{NodeInventories, PartKey};
+    use pitlane_model::state::StoredState;
+
+    use super::*;
+    use crate::fixture;
+
+    #[test]
+    fn a_shared_serial_number_never_leads_to_the_disk_that_is_left() {
+        let at = fixture::secs_after_noon(fixture::NOW);
+        let mut survivor =
+            HardwarePart { serial: Some("SAME".into()), osds: [OsdId(1)].into(), ..HardwarePart::default() };
+        survivor.identity.wwn = Some("b".to_owned());
+        let parts = [(PartKey::new(PartKind::Disk, "SAME"), survivor)].into();
+        let proxmox = Seen::known(PartInventory { parts, ..PartInventory::default() }, at);
+        let mut seen = fixture::observed_cluster();
+        seen.inventory.insert("pve2".into(), NodeInventories { asked_at: at, proxmox, bmc: Seen::NotAsked });
+        let gone = PartReading {
+            health: PartHealth::Critical,
+            osds: BTreeSet::new(),
+            ..fixture::disk_with_shared_serial("a", 0)
+        };
+        let disks = vec![gone, fixture::disk_with_shared_serial("b", 1)];
+        fixture::set_monitor_readings(&mut seen, MonitorSource::DiskList, 0, disks);
+        let state = StoredState::default();
+        let rules = fixture::test_rules();
+        let view = DecisionView::new(&state, &seen, &rules);
+        let find = |name: &str| {
+            find_faulty_disk(&FaultKey { node: "pve2".into(), class: "disk".into(), component: name.into() }, &view)
+        };
+        assert!(matches!(find("SAME (WWN a)"), Err(Wait::Disk(DiskWait::NoOsdOn { .. }))));
+        assert!(matches!(find("SAME"), Err(Wait::Disk(DiskWait::DisksAlike { .. }))));
+    }
+}

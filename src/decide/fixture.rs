@@ -271,6 +271,17 @@ pub(crate) fn set_monitor_readings(seen: &mut Observed, source: MonitorSource, a
     seen.hardware.entry("pve2".into()).or_default().sources_mut().insert(source, status);
 }
 
+/// One of the disks to which an enclosure gives the serial number `SAME`.
+pub(crate) fn disk_with_shared_serial(wwn: &str, osd: u32) -> PartReading {
+    let mut disk = disk_reading("SAME", &format!("/dev/sd{wwn}"), PartHealth::Good);
+    disk.name = format!("SAME (WWN {wwn})");
+    disk.osds.insert(pitlane_model::ids::OsdId(osd));
+    disk.identity.wwn = Some(wwn.to_owned());
+    disk.identity.numbered_name = Some("SAME".to_owned());
+    disk.identity.has_shared_serial = true;
+    disk
+}
+
 pub(crate) fn disk_reading(serial: &str, device: &str, health: PartHealth) -> PartReading {
     let reading = PartReading::new(PartClass::Disk, serial, health, format!("{health:?}"));
     PartReading { serial: Some(serial.to_owned()), device: Some(device.to_owned()), ..reading }

@@ -48,12 +48,16 @@ impl<'a> PartPairs<'a> {
         let has_same_serial = |was: &PartEvidence, is: &PartEvidence| {
             was.serial.is_some() && was.serial == is.serial && !was.has_other_bay_or_wwn(is)
         };
-        pairs.pair_unique(has_same_serial);
+        let is_ambiguous =
+            |was: &PartEvidence, is: &PartEvidence| was.identity.is_ambiguous && is.identity.is_ambiguous;
+        pairs.pair_unique(|was, is| has_same_serial(was, is) && !is_ambiguous(was, is));
         pairs.pair_unique(|was, is| has_same_serial(was, is) && !was.osds.is_disjoint(is.osds));
         let is_alike = |was: &PartEvidence, is: &PartEvidence| {
             was.label() == is.label() && was.serial == is.serial && !was.has_other_bay_or_wwn(is)
         };
         pairs.pair_unique(|was, is| was.name == is.name && is_alike(was, is));
+        // An ID means the part that has it at present.
+        pairs.pair_unique(|was, is| was.name == is.name && is_ambiguous(was, is));
         // A record of 0.2.0 has only the numbered name.
         pairs.pair_unique(|was, is| was.identity.is_empty() && was.name == is.numbered_name() && is_alike(was, is));
         // Parts that nothing tells apart can only be counted.

@@ -3,6 +3,8 @@
 
 use serde::{Deserialize, Serialize};
 
+use crate::text::sanitize::sanitize_name;
+
 /// What a source reports of a part's identity and place, beside its name and serial number.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
@@ -36,5 +38,69 @@ pub fn label_without_number(name: &str) -> &str {
     match name.rsplit_once('#') {
         Some((label, number)) if number.parse::<u32>().is_ok() => label.trim_end(),
         _ => name,
+    }
+}
+
+/// A part as a BMC lists it.
+pub struct LabelledPart<'a> {
+    pub label: &'a str,
+    pub is_present: bool,
+    pub bay: Option<String>,
+    pub serial: Option<String>,
+    pub id: Option<String>,
+    /// The ID with that of the chassis or system, which each count from the start.
+    pub scoped_id: Option<String>,
+}
+
+/// Returns the name and identity of each of these parts of one kind. A shared label is completed by the best evidence
+/// that is unique: the bay, the serial number, or the resource's ID.
+pub fn name_parts(parts: &[LabelledPart]) -> Vec<(String, PartIdentity)> {
+    (0..parts.len()).map(|index| name_part(parts, index)).collect()
+}
+
+fn name_part(parts: &[LabelledPart], index: usize) -> (String, PartIdentity) {
+    let part = &parts[index];
+    let label = part.label;
+    let others = || parts[..index].iter().chain(&parts[index + 1..]);
+    let twins = || others().filter(|other| other.label == label);
+    let mut identity = PartIdentity {
+        bay: part.bay.clone(),
+        has_shared_serial: others().any(|other| part.has_serial_of(other)),
+        ..PartIdentity::default()
+    };
+    if twins().next().is_none() {
+        return (label.to_owned(), identity);
+    }
+    let number = 1 + parts[..index].iter().filter(|other| other.label == label && other.is_present).count();
+    let numbered_name = if number == 1 { label.to_owned() } else { format!("{label} #{number}") };
+    identity.numbered_name = Some(sanitize_name(&numbered_name));
+    let unique = |evidence: fn(&LabelledPart) -> Option<String>| {
+        evidence(part).filter(|own| twins().all(|twin| evidence(twin).as_ref() != Some(own)))
+    };
+    if let Some(bay) = unique(|part| part.bay.clone()) {
+        return (format!("{label} in {bay}"), identity);
+    }
+    identity.bay = None;
+    if let Some(serial) = unique(|part| part.serial.clone()) {
+        return (format!("{label} ({serial})"), identity);
+    }
+    // Some BMCs assign the IDs again when a part leaves.
+    identity.is_ambiguous = true;
+    let id = unique(|part| part.id.clone()).or_else(|| unique(|part| part.scoped_id.clone()));
+    (id.map_or(numbered_name, |id| format!("{label} (Redfish ID {id})")), identity)
+}
+
+impl LabelledPart<'_> {
+    /// Whether `other` is another part with this serial number. HPE lists one drive twice, under two labels.
+    fn has_serial_of(&self, other: &Self) -> bool {
+        if self.serial.is_none() || self.serial != other.serial {
+            return false;
+        }
+        match (&self.bay, &other.bay) {
+            (Some(own), Some(bay)) if self.label == other.label => own != bay,
+            // Only one of the two lists may have the box.
+            (Some(own), Some(bay)) => own.rsplit(' ').next() != bay.rsplit(' ').next(),
+            _ => self.label == other.label,
+        }
     }
 }

@@ -223,6 +223,14 @@ fn baseline_slots_and_comparison_after_renaming(
 }
 
 #[test]
+fn the_part_that_is_gone_is_named_although_another_has_taken_its_name() {
+    let psu = |name, serial| (PartKind::PowerSupply, name, good_part(Some(serial), None));
+    let before = inventory_of(&[psu("PSU", "A"), psu("PSU #2", "B")]);
+    let (_, compared) = baseline_slots_and_comparison_after_renaming(before, inventory_of(&[psu("PSU", "B")]));
+    assert_eq!(compared, Err("power supply PSU (A) is gone, says the BMC".to_owned()));
+}
+
+#[test]
 fn a_renamed_part_is_the_same_part() {
     let psu = |name, serial| (PartKind::PowerSupply, name, good_part(serial, None));
     let old = || inventory_of(&[psu("HpePSU", Some("A")), psu("HpePSU #2", Some("B"))]);

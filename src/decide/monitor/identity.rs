@@ -14,7 +14,8 @@ use crate::part_matching::{PartEvidence, PartPairs};
 impl NodeMonitor {
     pub(super) fn recognize_parts(&mut self, source: MonitorSource, readings: &mut PartReadings) {
         if source == MonitorSource::CephDevices {
-            for reading in &mut readings.parts {
+            // A disk without a device is not in the list, whose names mean other disks.
+            for reading in readings.parts.iter_mut().filter(|disk| disk.device.is_some()) {
                 reading.name = self.remembered_id(part_id(reading)).name;
             }
             return;

@@ -1,22 +1,11 @@
-//! Names the parts to which a BMC gives one label, by the best evidence that is unique among them: the bay, the serial
-//! number, or the resource's ID.
+//! Reads what tells a part from others with its label: its bay, its serial number and its resource's ID.
 
-use pitlane_model::part_identity::{PartIdentity, label_without_number};
+use pitlane_model::part_identity::{LabelledPart, PartIdentity, label_without_number, name_parts};
 use pitlane_model::text::sanitize::sanitize_name;
 use serde_json::{Value, json};
 
 use super::parts::{is_part_absent, text_property};
 use super::vendor::hpe_properties;
-
-struct ListedPart<'a> {
-    label: &'a str,
-    is_present: bool,
-    bay: Option<String>,
-    serial: Option<String>,
-    id: Option<String>,
-    /// The ID with that of the chassis or system, which each count from the start.
-    scoped_id: Option<String>,
-}
 
 /// Returns the name and identity of each of these parts of one kind, in their order. Equal labels may be numbered.
 pub(super) fn identify_parts(resources: &[(&str, &Value)]) -> Vec<(String, PartIdentity)> {
@@ -25,64 +14,21 @@ pub(super) fn identify_parts(resources: &[(&str, &Value)]) -> Vec<(String, PartI
         let label = label_without_number(name);
         // `Fan #2` is the vendor's own label unless there is a `Fan`.
         let is_numbered = label != name && resources.iter().any(|(other, _)| *other == label);
-        parts.push(ListedPart::from_resource(if is_numbered { label } else { name }, resource));
+        parts.push(describe_part(if is_numbered { label } else { name }, resource));
     }
-    (0..parts.len()).map(|index| identify_part(&parts, index)).collect()
+    name_parts(&parts)
 }
 
-fn identify_part(parts: &[ListedPart], index: usize) -> (String, PartIdentity) {
-    let part = &parts[index];
-    let label = part.label;
-    let others = || parts[..index].iter().chain(&parts[index + 1..]);
-    let twins = || others().filter(|other| other.label == label);
-    let mut identity = PartIdentity {
-        bay: part.bay.clone(),
-        has_shared_serial: others().any(|other| part.has_serial_of(other)),
-        ..PartIdentity::default()
-    };
-    if twins().next().is_none() {
-        return (label.to_owned(), identity);
-    }
-    let number = 1 + parts[..index].iter().filter(|other| other.label == label && other.is_present).count();
-    let numbered_name = if number == 1 { label.to_owned() } else { format!("{label} #{number}") };
-    identity.numbered_name = Some(sanitize_name(&numbered_name));
-    let unique = |evidence: fn(&ListedPart) -> Option<String>| {
-        evidence(part).filter(|own| twins().all(|twin| evidence(twin).as_ref() != Some(own)))
-    };
-    if let Some(bay) = unique(|part| part.bay.clone()) {
-        return (format!("{label} in {bay}"), identity);
-    }
-    identity.bay = None;
-    if let Some(serial) = unique(|part| part.serial.clone()) {
-        return (format!("{label} ({serial})"), identity);
-    }
-    // Some BMCs assign the IDs again when a part leaves.
-    identity.is_ambiguous = true;
-    let id = unique(|part| part.id.clone()).or_else(|| unique(|part| part.scoped_id.clone()));
-    (id.map_or(numbered_name, |id| format!("{label} (Redfish ID {id})")), identity)
-}
-
-impl<'a> ListedPart<'a> {
-    fn from_resource(label: &'a str, resource: &Value) -> Self {
-        let id = text_property(resource, "Id").or_else(|| text_property(resource, "MemberId"));
-        let scope = resource["@odata.id"].as_str().and_then(|path| path.split('/').nth(4));
-        Self {
-            label,
-            is_present: !is_part_absent(resource),
-            bay: find_bay(resource),
-            serial: text_property(resource, "SerialNumber").map(sanitize_name),
-            id: id.map(sanitize_name),
-            scoped_id: scope.zip(id).map(|(scope, id)| sanitize_name(&format!("{scope}/{id}"))),
-        }
-    }
-
-    /// HPE lists one drive under two labels, so a part with another label must also be in another bay.
-    fn has_serial_of(&self, other: &Self) -> bool {
-        if self.serial.is_none() || self.serial != other.serial {
-            return false;
-        }
-        let bays = self.bay.as_deref().zip(other.bay.as_deref());
-        self.label == other.label || bays.is_some_and(|(own, other)| own.rsplit(' ').next() != other.rsplit(' ').next())
+fn describe_part<'a>(label: &'a str, resource: &Value) -> LabelledPart<'a> {
+    let id = text_property(resource, "Id").or_else(|| text_property(resource, "MemberId"));
+    let scope = resource["@odata.id"].as_str().and_then(|path| path.split('/').nth(4));
+    LabelledPart {
+        label,
+        is_present: !is_part_absent(resource),
+        bay: find_bay(resource),
+        serial: text_property(resource, "SerialNumber").map(sanitize_name),
+        id: id.map(sanitize_name),
+        scoped_id: scope.zip(id).map(|(scope, id)| sanitize_name(&format!("{scope}/{id}"))),
     }
 }
 

@@ -2,6 +2,7 @@
 
 mod disks;
 mod event_log;
+mod identity;
 mod readings;
 mod schedule;
 
