@@ -37,6 +37,7 @@ mod own_guest;
 mod part_health;
 mod part_matching;
 mod part_names;
+mod part_places;
 pub mod patches;
 mod pending_moves;
 mod phases;

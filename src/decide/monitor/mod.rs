@@ -4,7 +4,9 @@
 //! the records that changed, and only then delivers the alerts in their outboxes.
 
 mod alerts;
+mod built_in_controllers;
 mod condition;
+mod dead_disk;
 mod event_log;
 mod identity;
 mod log_times;

@@ -23,6 +23,8 @@ pub(super) struct InventoryBuilder {
     bays: BTreeMap<PartKey, DriveBay>,
     /// The resource of each part and each empty slot. The monitor makes its readings from them.
     pub resources: Vec<(PartKey, Value)>,
+    /// For a temperature that has taken its sensor's name, that of its excerpt. Alerts and `monitor.ignore` may have it.
+    pub excerpt_names: BTreeMap<PartKey, String>,
     /// The redundancy groups of the fans and of the power supplies.
     pub redundancy: Vec<(PartKind, Value)>,
 }

@@ -8,6 +8,7 @@ use pitlane_model::part_identity::PartIdentity;
 use pitlane_model::text::sanitize::{join_into_one_line, sanitize_name};
 use serde_json::Value;
 
+use super::conditions::with_reasons;
 use super::event_log::KnownPart;
 use super::identity::identify_parts;
 use super::parts::{self, InventoryBuilder, text_property};
@@ -26,7 +27,8 @@ impl ReadingsBuilder {
         let names = parts.identify_resources().into_values();
         let mut listed: Vec<_> = std::mem::take(&mut parts.resources).into_iter().zip(names).collect();
         listed.sort_by_key(|((_, resource), _)| parts::is_part_absent(resource));
-        for ((key, resource), (name, identity)) in listed {
+        for ((key, resource), (name, mut identity)) in listed {
+            identity.numbered_name = parts.excerpt_names.remove(&key).or(identity.numbered_name);
             // An empty slot may have the same name as a part, which must keep it.
             if let Some(class) = class_of_kind(key.kind).filter(|class| !builder.has_part(*class, &name)) {
                 builder.add_resource(class, &name, identity, &resource);
@@ -47,7 +49,8 @@ impl ReadingsBuilder {
     pub(super) fn add_resource(&mut self, class: PartClass, name: &str, identity: PartIdentity, resource: &Value) {
         let name = self.unused_name(class, name);
         self.known_parts.push(KnownPart::from_resource(class, &name, resource));
-        self.readings.parts.push(PartReading { identity, ..reading_from_resource(class, name, resource) });
+        let reading = with_reasons(reading_from_resource(class, name, resource), resource);
+        self.readings.parts.push(PartReading { identity, ..reading });
     }
 
     pub(super) fn add_controllers(&mut self, controllers: &[(String, Value)]) {
@@ -141,7 +144,22 @@ pub(super) fn parse_health(word: &Value) -> PartHealth {
     }
 }
 
-fn status_health(resource: &Value) -> PartHealth {
+/// Takes over the status of another resource for the same part, if that shows a worse fault.
+pub(super) fn adopt_worse_status(resource: &mut Value, other: &Value) {
+    let health = status_health(resource);
+    let worse = worse_health(health, status_health(other));
+    if is_fault(worse) && worse != health && !is_part_absent(resource) {
+        set_property(resource, "Status", other["Status"].clone());
+    }
+}
+
+pub(super) fn set_property(resource: &mut Value, name: &str, value: Value) {
+    if let Some(properties) = resource.as_object_mut() {
+        properties.insert(name.to_owned(), value);
+    }
+}
+
+pub(super) fn status_health(resource: &Value) -> PartHealth {
     parse_health(&resource["Status"]["Health"])
 }
 
