@@ -66,7 +66,9 @@ impl<'a> PartPairs<'a> {
             has_same_identity && was.name == is.numbered_name() && is_alike(was, is)
         });
         // Parts that nothing tells apart can only be counted.
-        pairs.pair_in_order(|was, is| was.identity.is_ambiguous && is_alike(was, is));
+        pairs.pair_in_order(|was, is| {
+            (was.identity.is_ambiguous && is_alike(was, is)) || (is_ambiguous(was, is) && was.label() == is.label())
+        });
         // The one part that is left has lost its serial number.
         pairs.pair_unique(|was, is| was.label() == is.label() && is.serial.is_none() && !was.has_other_bay_or_wwn(is));
         pairs

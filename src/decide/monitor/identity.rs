@@ -65,7 +65,8 @@ impl NodeMonitor {
             || !part.findings.is_empty()
             || self.record.alerts.contains_key(id)
             || self.is_ignored(id);
-        let is_intact = reading.health != PartHealth::Absent && (reading.serial.is_some() || part.serial.is_none());
+        let has_lost_serial = reading.serial.is_none() && part.serial.is_some() && !part.identity.is_ambiguous;
+        let is_intact = reading.health != PartHealth::Absent && !has_lost_serial;
         // While a part is missing, the bare label could mean that one as well.
         let is_distinct = is_complete || (reading.identity.numbered_name.is_some() && !part.identity.is_ambiguous);
         !is_name_in_use && is_intact && is_distinct && !self.record.parts.contains_key(&part_id(reading))

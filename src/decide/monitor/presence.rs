@@ -227,7 +227,7 @@ fn is_named_by_path(id: &PartId, part: &TrackedPart) -> bool {
 }
 
 fn update_identity(part: &mut TrackedPart, reading: &PartReading) {
-    if reading.serial.is_some() && part.serial != reading.serial {
+    if (reading.serial.is_some() || reading.identity.is_ambiguous) && part.serial != reading.serial {
         // Another part is in the slot.
         part.serial.clone_from(&reading.serial);
         part.counters.clear();
