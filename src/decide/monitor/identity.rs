@@ -39,10 +39,10 @@ impl NodeMonitor {
     fn recognize_parts_of_class(&mut self, source: MonitorSource, class: PartClass, readings: Vec<&mut PartReading>) {
         let is_from_source = |part: &TrackedPart| part.listed_by == Some(source) || part.findings.contains_key(&source);
         let remembered = self.record.parts.iter().filter(|(id, part)| id.class == class && is_from_source(part));
-        let recorded: Vec<_> = remembered.map(|(id, part)| evidence_of_record(id, part)).collect();
+        let recorded: Vec<_> = remembered.clone().map(|(id, part)| evidence_of_record(id, part)).collect();
         let current: Vec<_> = readings.iter().map(|reading| evidence_of_reading(reading)).collect();
         let pairs = PartPairs::from_evidence(&recorded, &current).recorded_by_current;
-        let ids: Vec<_> = recorded.iter().map(|part| PartId { class, name: part.name.to_owned() }).collect();
+        let ids: Vec<_> = remembered.map(|(id, _)| id.clone()).collect();
         for id in &ids {
             self.record.parts.entry(id.clone()).or_default().listed_as = None;
         }
@@ -115,7 +115,10 @@ pub(super) fn name_of_unidentified_part(id: &PartId, part: &TrackedPart) -> Opti
 }
 
 fn evidence_of_record<'a>(id: &'a PartId, part: &'a TrackedPart) -> PartEvidence<'a> {
-    PartEvidence { name: &id.name, serial: part.serial.as_deref(), identity: &part.identity, osds: &part.osds }
+    // A numbered name says nothing, but the listed one has the resource's ID.
+    let has_only_id = part.identity.is_ambiguous && part.identity.numbered_name.as_ref() == Some(&id.name);
+    let name = if has_only_id { part.listed_as.as_ref().unwrap_or(&id.name) } else { &id.name };
+    PartEvidence { name, serial: part.serial.as_deref(), identity: &part.identity, osds: &part.osds }
 }
 
 fn evidence_of_reading(part: &PartReading) -> PartEvidence<'_> {

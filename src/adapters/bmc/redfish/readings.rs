@@ -148,7 +148,7 @@ pub(super) fn parse_health(word: &Value) -> PartHealth {
 pub(super) fn adopt_worse_status(resource: &mut Value, other: &Value) {
     let health = status_health(resource);
     let worse = worse_health(health, status_health(other));
-    if is_fault(worse) && worse != health && !is_part_absent(resource) {
+    if is_fault(worse) && worse != health && !parts::is_part_absent(resource) {
         set_property(resource, "Status", other["Status"].clone());
     }
 }
