@@ -3,6 +3,7 @@
 mod dead_disks;
 mod disks;
 mod event_log;
+mod identity;
 mod readings;
 mod schedule;
 
