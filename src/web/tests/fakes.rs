@@ -195,6 +195,7 @@ impl WebFixture {
             warnings: Vec::new(),
             design_limits: Vec::new(),
             in_place: Default::default(),
+            disks: Default::default(),
             canary: None,
             forecast: Some(DrainForecast { secs: 840, stream: 1 << 30, basis: ForecastBasis::Default }),
         };
