@@ -183,14 +183,15 @@ fn unproved_check_remedy(check: ProofCheck, case: CaseArgument) -> String {
             "check that no alert of the node fires, and that Alertmanager answers if one is configured".to_owned()
         }
         ProofCheck::SensorsOk => format!(
-            "check the part and its sensor; pitlane accept {case} bmc (or sensor) --reason … continues without it"
+            "check the part and its sensor; to continue without the BMC: pitlane accept {case} bmc --reason …; \
+             without the sensor: pitlane accept {case} sensor --reason …"
         ),
         ProofCheck::OsdsUp => format!(
             "ceph osd tree; bring them up, or make new ones; if fewer are meant: pitlane accept {case} osds --reason …"
         ),
         ProofCheck::Inventory => format!(
-            "put the part back, or fix the source that lists it; if it is intended: pitlane accept {case} PART (or \
-             bmc) --reason …"
+            "put the part back, or fix the source that lists it; if it is intended: pitlane accept {case} PART \
+             --reason …; to continue without the BMC: pitlane accept {case} bmc --reason …"
         ),
         ProofCheck::NodeServices | ProofCheck::TimeSync | ProofCheck::PgsClean => NOTHING_TO_DO.to_owned(),
     }

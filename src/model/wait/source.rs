@@ -59,7 +59,8 @@ impl ReadingSource {
             Self::Sensor => "check the sensor's source and the policy's sensor query".to_owned(),
             Self::Bmc => {
                 format!(
-                    "check the BMC and its account; pitlane accept {case} bmc (or led) --reason … continues without it"
+                    "check the BMC and its account; to continue without it: pitlane accept {case} bmc --reason …; \
+                     without its LED: pitlane accept {case} led --reason …"
                 )
             }
             Self::WorkOrder => format!("check the ticket system; a technician can say pitlane done {case} meanwhile"),
