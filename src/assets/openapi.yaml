@@ -1286,6 +1286,7 @@ components:
         way: {enum: [ha, move, replica, restore, none]}
         job: {type: string}
         without: {type: array, items: {type: string}, description: The keys of the disks whose data does not come back.}
+        unattached_disks: {type: array, items: {type: string}, description: The keys of the missing disks whose volume is intact}
         backups_of_lost_disks: {type: object, additionalProperties: {type: string}, description: The backup that still holds each such disk.}
         from: {type: string}
         volume: {type: [string, "null"]}
@@ -1576,6 +1577,7 @@ components:
           type: object
           properties:
             disks: {type: array, items: {type: object, properties: {key: {type: string}, bytes: {type: integer}}}}
+            unattached_disks: {type: array, items: {type: string}, description: The keys of the missing disks whose volume is intact}
             restorable_disks: {type: array, items: {type: string}, description: The keys of the lost disks that a backup still holds}
             changed_disks: {type: array, items: {type: string}, description: The keys of the restored disks that may have been replaced after the backup}
             settings_reverted: {type: boolean}

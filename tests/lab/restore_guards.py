@@ -66,6 +66,23 @@ def test_guard_against_unplanned_disks(cluster):
     check_started(cluster, "move-vm", current=VM + "scsi1: shared:vm-101-disk-1\nide2: local:iso/a.iso,media=cdrom\n\n[old]\nscsi2: local:a\n")
 
 
+def test_guard_against_restoring_without_a_new_disk(cluster):
+    job = json.loads((BLOCKS / "restore-vm.json").read_text())
+    job["guards"]["movable_disks"] = {"volumes": ["local:vm-101-disk-0"], "storages": []}
+    cluster.reset("qemu", None, offline=["pve1"])
+    cluster.write(cluster.config_path("pve1"), VM + "scsi1: shared:vm-101-disk-1\n")
+    said = cluster.result(cluster.begin(job))
+    cluster.check("the disks are reported", said["refusal"] == "disks-differ" and len(said["found_disks"]) == 2, said)
+    cluster.check("the file stays", cluster.read(cluster.config_path("pve1")) is not None, said)
+
+
+def test_guard_against_dropping_a_shared_bind_mount(cluster):
+    added = "mp0: /mnt/nas,mp=/data/new,shared=1\n"
+    others = "mp1: /srv/a,mp=/a,shared=1\nmp2: /srv/b,mp=/data,shared=1\nmp3: /srv/c,mp=/c\n"
+    check_started(cluster, "restore-container", backup=CONTAINER + "mp1: local:subvol-101-disk-1,mp=/data\n",
+                  current=CONTAINER + added + others, has=(added,), lacks=("/srv",))
+
+
 def test_guard_against_full_storage(cluster):
     """Each storage has 100 GiB free, and a test keeps 20."""
     check_refused_early(cluster, "test-vm", "no-space", backup=VM + "scsi1: local:vm-101-disk-1,size=80G\n")

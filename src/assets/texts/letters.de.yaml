@@ -82,6 +82,7 @@ letter.data.whole: Die Festplatten sind nicht betroffen.
 letter.data.as_of: "Daten, die nach {time} geschrieben wurden, können fehlen."
 letter.data.disk_lost: "Die Festplatte {disk} ({size}) fehlt, mit allen Daten darauf."
 letter.data.others_whole: Die übrigen Festplatten sind nicht betroffen.
+letter.data.disk_unattached: "Die Festplatte {disk} ({size}) ist unversehrt, aber noch nicht angeschlossen."
 letter.data.disk_in_backup: "Die Festplatte {disk} ({size}) fehlt, aber eine Sicherung enthält einen früheren Stand davon."
 letter.data.disk_changed: "Die Festplatte {disk} wurde nach der Sicherung geändert. Falls sie durch eine neue ersetzt wurde, fehlen alle Daten der neuen."
 letter.data.settings: "Die Einstellungen sind die der Sicherung; spätere Änderungen daran fehlen."

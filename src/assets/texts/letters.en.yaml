@@ -82,6 +82,7 @@ letter.data.whole: Its disks are not affected.
 letter.data.as_of: "Data written after {time} may be missing."
 letter.data.disk_lost: "Its disk {disk} ({size}) is missing, with all data on it."
 letter.data.others_whole: Its other disks are not affected.
+letter.data.disk_unattached: "Its disk {disk} ({size}) is intact, but not attached yet."
 letter.data.disk_in_backup: "Its disk {disk} ({size}) is missing, but a backup has an earlier state of it."
 letter.data.disk_changed: "Its disk {disk} was changed after the backup. If it was replaced by a new disk, all data on the new one is missing."
 letter.data.settings: "Its settings are those of the backup; later changes to them are undone."

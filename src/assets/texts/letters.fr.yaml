@@ -82,6 +82,7 @@ letter.data.whole: Ses disques ne sont pas touchés.
 letter.data.as_of: "Les données écrites après {time} peuvent manquer."
 letter.data.disk_lost: "Son disque {disk} ({size}) manque, avec toutes ses données."
 letter.data.others_whole: Ses autres disques ne sont pas touchés.
+letter.data.disk_unattached: "Son disque {disk} ({size}) est intact, mais pas encore attaché."
 letter.data.disk_in_backup: "Son disque {disk} ({size}) manque, mais une sauvegarde en contient un état antérieur."
 letter.data.disk_changed: "Son disque {disk} a été modifié après la sauvegarde. En cas de remplacement, toutes les données du nouveau disque manquent."
 letter.data.settings: "Ses paramètres sont ceux de la sauvegarde ; les modifications ultérieures sont annulées."

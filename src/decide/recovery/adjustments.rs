@@ -2,7 +2,7 @@
 //! node and can migrate from there. Each step can be repeated, and none frees a volume that holds data.
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{GuestDisk, GuestKind, storage_name_of_volume};
+use pitlane_model::observed::{GuestDisk, GuestKind, GuestSetup, storage_name_of_volume};
 use pitlane_model::recovery::{
     DiskEntry, GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod, RestoreStep, VolumeFate,
 };
@@ -74,8 +74,12 @@ impl GuestAdjuster<'_> {
         let recovery_info = self.recovery_info;
         let fates =
             recovery_info.volume_fates(&self.restore.restore_plan, |disk| self.is_volume_reachable(&disk.volume));
-        let whole = fates.into_iter().filter(|(_, fate)| *fate == VolumeFate::Intact).map(|(disk, _)| disk);
-        let mut all = Vec::from_iter(step_to_attach_disks(recovery_info, whole));
+        let whole: Vec<_> =
+            fates.into_iter().filter(|(_, fate)| *fate == VolumeFate::Intact).map(|(disk, _)| disk).collect();
+        let backup = self.restore.backup_content();
+        let mut all =
+            Vec::from_iter(backup.and_then(|backup| step_to_free_mount_paths(recovery_info, &whole, &backup.setup)));
+        all.extend(step_to_attach_disks(recovery_info, whole));
         if recovery_info.kind == GuestKind::Qemu {
             // A backup may name images that are on another node or were deleted since.
             let kept = recovery_info.setup.discs.values().filter(|image| self.is_volume_reachable(image));
@@ -128,6 +132,17 @@ pub(crate) fn node_can_use_storage(
 ) -> bool {
     let row = facts.nodes.get(node).and_then(|node| node.storages.get(storage));
     row.is_some_and(|row| !row.inactive || facts.servers.contains_key(storage)) && !loss.storages.contains(storage)
+}
+
+/// The step that detaches the restored mount points that could hide one of `disks`. Their volumes stay, unused.
+pub(crate) fn step_to_free_mount_paths(
+    recovery_info: &GuestRecoveryInfo,
+    disks: &[&GuestDisk],
+    restored: &GuestSetup,
+) -> Option<RestoreStep> {
+    let keys = recovery_info.find_mounts_in_the_way(disks, restored);
+    let protected = recovery_info.setup.protected || restored.protected;
+    (!keys.is_empty()).then_some(RestoreStep::DetachDisks { keys, protected })
 }
 
 /// The step that attaches these disks under their old keys, with their old options; `None` if there is none to attach.

@@ -3,8 +3,8 @@
 
 use pitlane_model::observed::{DriveSetting, GuestDisk, GuestSetup};
 use pitlane_model::recovery::{
-    ExecutionEvent, GuestRestore, Outage, RecoveryCatalog, RestoreJobStatus, RestoreProgress, RestoreRefusal,
-    VolumeFate,
+    ExecutionEvent, GuestRecoveryInfo, GuestRestore, Outage, RecoveryCatalog, RestoreJobStatus, RestoreProgress,
+    RestoreRefusal, VolumeFate,
 };
 
 use super::execution::requests::give_up_copy;
@@ -25,9 +25,11 @@ pub(super) fn replan_from_real_file(
     if restore.execution.failure.is_none() || restore.execution.has_unfinished_changes() || !is_down {
         return None;
     }
-    if let Some(status) = status.filter(|status| status.refusal == Some(RestoreRefusal::DisksDiffer)) {
+    if let Some(status) = status.filter(|status| !status.found_disks.is_empty()) {
         let setup = setup_with_found_disks(&restore.recovery_info.setup, status)?;
         adopt_setup(restore, setup, facts);
+    } else if let Some(status) = status.filter(|status| status.refusal == Some(RestoreRefusal::ReplicaUnusable)) {
+        find_disk_without_replica(&mut restore.recovery_info, status.reason.as_deref()?)?.replicated = false;
     } else {
         let target = restore.restore_plan.target.clone().filter(|_| restore.execution.has_arrived)?;
         let setup = find_changed_setup_of_moved_guest(restore, facts)?;
@@ -89,7 +91,17 @@ fn adopt_setup(restore: &mut GuestRestore, setup: GuestSetup, facts: &RecoveryFa
     record_added_disks(&mut restore.recovery_info, &previous, facts.cluster);
 }
 
-/// `None` if the script has found no volume that the plan lacks, so that a new plan would fail in the same way.
+/// The disk that the script's refusal names, if it may have been added after the last replication.
+fn find_disk_without_replica<'g>(guest: &'g mut GuestRecoveryInfo, refusal: &str) -> Option<&'g mut GuestDisk> {
+    let (subject, _) = refusal.split_once(" cannot be read").or_else(|| refusal.split_once(" has no snapshot"))?;
+    let (_, name) = subject.rsplit_once('/')?;
+    let disk = guest.setup.disks.iter_mut().find(|disk| disk.replicated && disk.volume.ends_with(name))?;
+    // The history has only the disks that backups include.
+    let may_be_new = !disk.backed_up || guest.history.added_disks.contains_key(&disk.key);
+    may_be_new.then_some(disk)
+}
+
+/// `None` if the script has found the disks of the plan, so that a new plan would fail in the same way.
 fn setup_with_found_disks(planned: &GuestSetup, status: &RestoreJobStatus) -> Option<GuestSetup> {
     let mut setup = planned.clone();
     setup.disks.clear();
@@ -98,8 +110,10 @@ fn setup_with_found_disks(planned: &GuestSetup, status: &RestoreJobStatus) -> Op
         let line = format!("{},{}", entry.volume, entry.options.as_deref().unwrap_or_default());
         setup.add_disk(&entry.key, &DriveSetting::parse(&line));
     }
-    let has_new_volume = setup.disks.iter().any(|disk| !planned.has_disk_with(&disk.volume));
-    has_new_volume.then_some(setup)
+    let is_planned =
+        |disk: &GuestDisk| planned.disks.iter().any(|old| old.key == disk.key && old.volume == disk.volume);
+    let is_changed = setup.disks.len() != planned.disks.len() || !setup.disks.iter().all(is_planned);
+    is_changed.then_some(setup)
 }
 
 /// The planned setup with the disks of the moved file; `None` unless that has a local disk that the plan lacks.
@@ -118,4 +132,28 @@ fn find_changed_setup_of_moved_guest(restore: &GuestRestore, facts: &RecoveryFac
     let mut local = setup.disks.iter().filter(|disk| !facts.cluster.is_storage_shared(disk.storage_name()));
     let has_new_volume = local.any(|disk| !planned.setup.has_disk_with(&disk.volume));
     has_new_volume.then_some(setup)
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::ids::GuestId;
+
+    use super::*;
+    use crate::fixture::{running_vm_on, secs_after_noon};
+
+    #[test]
+    fn only_a_new_disk_is_left_out_of_a_replica_that_lacks_it() {
+        let mut guest = GuestRecoveryInfo::from_listed_guest(GuestId(101), &running_vm_on("pve1"));
+        guest.setup.add_disk("scsi0", &DriveSetting::parse("tank:vm-101-disk-0"));
+        guest.setup.add_disk("scsi1", &DriveSetting::parse("tank:vm-101-disk-1"));
+        guest.history.added_disks.insert("scsi1".to_owned(), secs_after_noon(0));
+        let cases = [
+            ("the replica tank/vm-101-disk-1 cannot be read: dataset does not exist", Some("scsi1")),
+            ("tank/vm-101-disk-1 has no snapshot of replication job 101-0", Some("scsi1")),
+            ("the replica tank/vm-101-disk-0 cannot be read: dataset does not exist", None),
+        ];
+        for (refusal, expected) in cases {
+            assert_eq!(find_disk_without_replica(&mut guest, refusal).map(|disk| disk.key.as_str()), expected);
+        }
+    }
 }

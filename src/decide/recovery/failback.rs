@@ -2,6 +2,7 @@
 //! disks, and which volumes are left over. `automatic` carries out the migrations that destroy nothing.
 
 mod api_migration;
+mod attach_block;
 pub(super) mod automatic;
 mod cloudinit_cleanup;
 mod events;

@@ -6,6 +6,7 @@ use pitlane_model::recovery::{GuardSettings, GuestRestore, MovableDisks, RECOVER
 use super::adjustments::node_can_use_storage;
 use super::backups::LostResources;
 use super::facts::RecoveryFacts;
+use super::second_outage::find_unstarted_restore;
 use crate::placement::memory::MemoryDemand;
 
 pub(crate) fn guard_settings_for_recovery(
@@ -47,6 +48,15 @@ pub(super) fn recovery_memory_margin_mib(restore: &GuestRestore, facts: &Recover
 }
 
 fn find_movable_disks(restore: &GuestRestore, loss: &LostResources, facts: &RecoveryFacts) -> Option<MovableDisks> {
+    let guest = &restore.recovery_info;
+    let volumes = guest.setup.disks.iter().map(|disk| disk.volume.clone()).collect();
+    if matches!(restore.restore_plan.way, RestoreMethod::Restore { .. }) {
+        // The file of an earlier attempt has volumes that no plan knows.
+        let is_original_file = restore.folder == guest.node
+            && restore.failed.is_empty()
+            && find_unstarted_restore(guest.guest, &loss.node, facts.view).is_none();
+        return is_original_file.then_some(MovableDisks { volumes, ..MovableDisks::default() });
+    }
     if !matches!(restore.restore_plan.way, RestoreMethod::Move | RestoreMethod::Replica { .. }) {
         return None;
     }
@@ -55,10 +65,7 @@ fn find_movable_disks(restore: &GuestRestore, loss: &LostResources, facts: &Reco
         let holds_disks = store.content.contains("images") || store.content.contains("rootdir");
         holds_disks && facts.cluster.is_storage_shared(name) && node_can_use_storage(target, name, loss, facts)
     });
-    Some(MovableDisks {
-        volumes: restore.recovery_info.setup.disks.iter().map(|disk| disk.volume.clone()).collect(),
-        storages: storages.map(|(name, _)| name.clone()).collect(),
-    })
+    Some(MovableDisks { volumes, storages: storages.map(|(name, _)| name.clone()).collect() })
 }
 
 fn to_mib(bytes: u64) -> i64 {

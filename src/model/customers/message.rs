@@ -200,7 +200,13 @@ impl LetterWording<'_> {
         sentences.extend(losses.disks.iter().map(|disk| {
             let size = crate::text::words::format_size(disk.bytes);
             let is_restorable = losses.restorable_disks.contains(&disk.key);
-            let text = if is_restorable { "letter.data.disk_in_backup" } else { "letter.data.disk_lost" };
+            let text = if losses.unattached_disks.contains(&disk.key) {
+                "letter.data.disk_unattached"
+            } else if is_restorable {
+                "letter.data.disk_in_backup"
+            } else {
+                "letter.data.disk_lost"
+            };
             self.language.render_text(text, &[("disk", &sanitize_name(&disk.key)), ("size", &size)])
         }));
         for key in &losses.changed_disks {

@@ -93,6 +93,33 @@ impl GuestSetup {
         self.disks.iter().any(|disk| disk.volume == volume)
     }
 
+    pub fn has_mount_at(&self, path: &str) -> bool {
+        self.disks.iter().any(|disk| self.mount_path(&disk.key) == Some(path))
+    }
+
+    /// The path of a container's mount point, without slashes at its ends.
+    pub fn mount_path(&self, key: &str) -> Option<&str> {
+        let path = self.drive_options.get(key)?.split(',').find_map(|option| option.strip_prefix("mp="))?;
+        Some(path.trim_matches('/'))
+    }
+
+    /// The first key on the same bus as `key` that nothing uses; `None` if the bus is full.
+    pub fn find_free_key_like(&self, key: &str) -> Option<String> {
+        let bus = key.trim_end_matches(|c: char| c.is_ascii_digit());
+        let slots = match bus {
+            "ide" => 4,
+            "sata" => 6,
+            "virtio" => 16,
+            "scsi" => 31,
+            "mp" => 256,
+            _ => return None,
+        };
+        let drives = self.disks.iter().map(|disk| &disk.key).chain(self.discs.keys());
+        let others = self.devices.iter().chain(self.cloudinit.iter().map(|(key, _)| key));
+        let used: BTreeSet<&str> = drives.chain(others).filter_map(|entry| entry.split(' ').next()).collect();
+        (0..slots).map(|slot| format!("{bus}{slot}")).find(|key| !used.contains(key.as_str()))
+    }
+
     pub fn disk_storages(&self) -> BTreeSet<String> {
         self.disks.iter().map(|disk| disk.storage_name().to_owned()).collect()
     }

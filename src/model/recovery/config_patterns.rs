@@ -2,12 +2,13 @@
 //! the script has them in `Rules.pm`. Both put them in single quotes. `\K` marks where the wanted value begins.
 
 /// The patterns with their names in the script.
-pub const ALL_BY_NAME: [(&str, &str); 9] = [
+pub const ALL_BY_NAME: [(&str, &str); 10] = [
     ("vm_disk_size", VM_DISK_SIZE),
     ("container_disk_size", CONTAINER_DISK_SIZE),
     ("memory_mib", MEMORY_MIB),
     ("disk_volume", DISK_VOLUME),
     ("host_setting", HOST_SETTING),
+    ("shared_bind_mount", SHARED_BIND_MOUNT),
     ("harmless_vm_key", HARMLESS_VM_KEY),
     ("harmless_container_key", HARMLESS_CONTAINER_KEY),
     ("harmless_value", HARMLESS_VALUE),
@@ -35,6 +36,9 @@ pub const HOST_SETTING: &str = concat!(
     r"|^lxc\.(?!idmap|arch|uts|environment|init|signal|prlimit)",
     r"|^(ide|sata|scsi|virtio|mp|serial)\d+: (.*,)?(file=|volume=)?/",
 );
+
+/// A directory that is the same on all nodes.
+pub const SHARED_BIND_MOUNT: &str = r"^mp\d+: (?=.*\bshared=1)(.*,)?(volume=)?/";
 
 /// A test copy keeps only what is known to stay inside the guest, so a setting that a later Proxmox adds is removed.
 pub const HARMLESS_VM_KEY: &str = concat!(

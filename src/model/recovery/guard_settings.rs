@@ -16,15 +16,16 @@ pub struct GuardSettings {
     /// The memory that the node must have available beyond the guest's configured memory. It is negative if the plan
     /// counts on reclaimable memory, or on a guest that uses less than it may. `None`: memory is not checked.
     pub memory_margin_mib: Option<i64>,
-    /// `None`: the disks are not checked before the guest's file is moved.
+    /// `None`: the disks are not checked before the guest's file is moved or parked.
     pub movable_disks: Option<MovableDisks>,
 }
 
-/// The disks with which a guest's file may be moved to another node.
+/// The disks with which a guest's file may be moved to another node, or parked for a restore.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct MovableDisks {
     /// The volumes that the plan was made for.
     pub volumes: BTreeSet<String>,
     /// The shared storages that the new node can use. A disk that was added or moved there does not affect the plan.
+    /// Empty for a restore, which would leave such a disk out.
     pub storages: BTreeSet<String>,
 }

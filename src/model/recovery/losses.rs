@@ -16,6 +16,9 @@ pub struct RecoveryLosses {
     /// The keys of those among `disks` that a backup still holds.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub restorable_disks: Vec<String>,
+    /// The keys of those among `disks` whose volume is intact.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub unattached_disks: Vec<String>,
     /// The keys of the restored disks that may have been replaced after the backup.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub changed_disks: Vec<String>,
@@ -44,7 +47,11 @@ impl GuestRestore {
         {
             return RecoveryLosses::default();
         }
-        let mut losses = RecoveryLosses { settings_reverted: self.is_from_backup(), ..RecoveryLosses::default() };
+        let mut losses = RecoveryLosses {
+            settings_reverted: self.is_from_backup(),
+            unattached_disks: self.restore_plan.unattached_disks.clone(),
+            ..RecoveryLosses::default()
+        };
         // The plan has given up the disks that are out of reach and in no copy.
         for (disk, fate) in self.recovery_info.volume_fates(&self.restore_plan, |_| true) {
             if fate == VolumeFate::Lost {

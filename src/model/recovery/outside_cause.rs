@@ -1,9 +1,40 @@
-//! The causes of a failed job that say nothing about the backup.
+//! Why a job failed. Only the errors listed as defects count against a backup. The known outside causes tell what to try
+//! next.
 
 use serde::{Deserialize, Serialize};
 
 use super::{RestoreJob, RestoreJobState, RestoreJobStatus, RestoreRefusal, RestoreStep};
 
+/// Parts of the errors of the backup client, vma, tar and the decompressors about a backup's data, in lower case.
+const BACKUP_DEFECTS: &[&str] = &[
+    "bad decrypt",
+    "blob too small",
+    "checksum",
+    "chunk is missing",
+    "corrupt",
+    "crc error",
+    "decoding error",
+    "missing chunk",
+    "missing cluster",
+    "missing key",
+    "no configuration file",
+    "not in gzip format",
+    "premature end",
+    "short vma extent",
+    "unable to load blob",
+    "unable to load chunk",
+    "unable to read a chunk",
+    "unexpected end of file",
+    "unexpected eof in archive",
+    "unsupported format",
+    "wrong digest",
+    "wrong key",
+    "wrong magic",
+    "wrong signature",
+    "/.chunks/",
+];
+/// Parts of the errors of a restored guest that was launched and did not come up, in lower case.
+const START_DEFECTS: &[&str] = &["qemu exited with code", "startup for container"];
 /// Parts of the errors of the kernel, ZFS and LVM, in lower case.
 const NO_SPACE_ERRORS: &[&str] =
     &["no space left on device", "out of space", "insufficient free space", "free space in thin pool"];
@@ -13,6 +44,7 @@ const STORAGE_AWAY_ERRORS: &[&str] = &[
     "can't connect to",
     "client error (connect)",
     "closed because of a broken pipe",
+    "connection failed",
     "connection refused",
     "connection reset",
     "connection timed out",
@@ -49,18 +81,33 @@ impl RestoreJobStatus {
         }
     }
 
+    /// Whether the job failed for a cause that is known to lie in the backup.
+    pub fn shows_defect_of_backup(&self, job: &RestoreJob) -> bool {
+        let is_defect = match job.steps.get(self.steps_done) {
+            Some(RestoreStep::FindBackup(_) | RestoreStep::RestoreCopy { .. }) => self.reports_any(BACKUP_DEFECTS),
+            Some(RestoreStep::StartCopy) => self.reports_any(START_DEFECTS),
+            // The copy has stopped by itself.
+            Some(RestoreStep::AskAgent { .. }) => true,
+            _ => false,
+        };
+        is_defect && self.find_outside_cause(job).is_none()
+    }
+
+    fn reports_any(&self, errors: &[&str]) -> bool {
+        let mut output = self.reason.iter().chain(&self.lines).map(|line| line.to_lowercase());
+        output.any(|line| errors.iter().any(|error| line.contains(*error)))
+    }
+
     /// A script without guards only passes Proxmox's error on. Its last line is often just an exit code.
     fn parse_outside_cause(&self, failed_step: &RestoreStep) -> Option<OutsideCause> {
-        let output: Vec<String> = self.reason.iter().chain(&self.lines).map(|line| line.to_lowercase()).collect();
-        let reports = |errors: &[&str]| output.iter().any(|line| errors.iter().any(|error| line.contains(*error)));
         let is_search = matches!(failed_step, RestoreStep::FindBackup(_));
         let is_restore = failed_step.restore_storage().is_some();
         let is_start = failed_step.is_start();
-        if (is_restore || is_start) && reports(NO_SPACE_ERRORS) {
+        if (is_restore || is_start) && self.reports_any(NO_SPACE_ERRORS) {
             Some(OutsideCause::NoSpace)
-        } else if (is_restore || is_start) && reports(NO_MEMORY_ERRORS) {
+        } else if (is_restore || is_start) && self.reports_any(NO_MEMORY_ERRORS) {
             Some(OutsideCause::NoMemory)
-        } else if (is_search || is_restore) && reports(STORAGE_AWAY_ERRORS) {
+        } else if (is_search || is_restore) && self.reports_any(STORAGE_AWAY_ERRORS) {
             Some(OutsideCause::StorageAway)
         } else {
             None

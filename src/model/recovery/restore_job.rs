@@ -106,7 +106,7 @@ pub struct RestoreJobStatus {
     pub reason: Option<String>,
     /// The last lines of the job's log.
     pub lines: Vec<String>,
-    /// After [`RestoreRefusal::DisksDiffer`]: all disks that the guest's file has on storages.
+    /// After a refusal because of a changed disk: all disks that the guest's file has on storages.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub found_disks: Vec<DiskEntry>,
 }

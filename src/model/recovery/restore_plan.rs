@@ -27,6 +27,9 @@ pub struct RestorePlan {
     /// For each key in `without` whose disk a usable backup still holds, the volume ID of that backup.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub backups_of_lost_disks: BTreeMap<String, String>,
+    /// The keys in `without` whose volume survives, but cannot be attached in its old place.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unattached_disks: Vec<String>,
     /// Why the guest cannot start on its target. An operator has to fix that, so the commands do not start the guest.
     pub obstacle: Option<String>,
     /// Remarks on backups and replicas that were skipped, and on disks that are not recovered.
@@ -88,6 +91,7 @@ impl RestorePlan {
             data,
             without: Vec::new(),
             backups_of_lost_disks: BTreeMap::new(),
+            unattached_disks: Vec::new(),
             obstacle: None,
             notes: Vec::new(),
             remedy: None,

@@ -20,6 +20,7 @@ pub enum StepGuard {
     /// Disables all replication jobs of the guest, which would reverse direction and overwrite the old disks.
     ReplicationDisabled,
     /// Gives each restored setting that uses the node the value in the parked file, or removes it if that has none.
+    /// Adds the parked file's shared bind mounts whose key and path are free.
     HostSettingsCurrent,
     /// Whatever refers to the copy's ID would apply to the copy, or be deleted with it.
     CopyIdUnused,
@@ -34,7 +35,7 @@ impl RestoreStep {
         };
         match self {
             Self::Stop { .. } | Self::DisableReplication { .. } => &[NotManagedByHa],
-            Self::ParkConfig { .. } => &[NotManagedByHa, BackupFits, ReplicationDisabled],
+            Self::ParkConfig { .. } => &[NotManagedByHa, DisksMovable, BackupFits, ReplicationDisabled],
             Self::MoveConfig { .. } => &[NotManagedByHa, DisksMovable, MemoryFits, ReplicationDisabled],
             Self::Restore { .. } => &[NotManagedByHa, BackupFits],
             Self::ShowChanges { .. } => &[HostSettingsCurrent],

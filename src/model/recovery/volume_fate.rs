@@ -10,7 +10,7 @@ mod tests;
 use std::time::Duration;
 
 use super::{BackupContent, DataState, GuestRecoveryInfo, RestoreMethod, RestorePlan, VolumeOrigin};
-use crate::observed::{GuestDisk, GuestKind};
+use crate::observed::{GuestDisk, GuestKind, GuestSetup};
 use crate::time::age_at;
 
 /// The longest usual time between two readings of a guest's configuration: an hour, and one poll of the backups.
@@ -124,9 +124,27 @@ impl GuestRecoveryInfo {
     /// A volume is attached under its own key, where it must not displace the restored data of another disk.
     fn can_attach_after_restore(&self, disk: &GuestDisk, backup: &BackupContent<'_>, data: DataState) -> bool {
         let lacks_mount_path = self.kind == GuestKind::Lxc && !self.setup.drive_options.contains_key(&disk.key);
+        !disk.is_container_root() && !lacks_mount_path && !self.would_displace_restored_disk(disk, backup, data)
+    }
+
+    /// Whether the backup has another of the guest's disks under the key of `disk`, or at its mount path.
+    pub fn would_displace_restored_disk(&self, disk: &GuestDisk, backup: &BackupContent<'_>, data: DataState) -> bool {
         let others = self.setup.disks.iter().filter(|other| other.key != disk.key);
         let mut restored = others.filter_map(|other| self.find_disk_in_backup(other, backup, data));
-        !disk.is_container_root() && !lacks_mount_path && restored.all(|(held, _)| held.key != disk.key)
+        restored.any(|(held, _)| held.key == disk.key || self.has_same_mount_path(disk, held, &backup.setup))
+    }
+
+    /// The keys of the mount points of `restored` that would share their path with one of the `attached` disks.
+    pub fn find_mounts_in_the_way(&self, attached: &[&GuestDisk], restored: &GuestSetup) -> Vec<String> {
+        let remaining = restored.disks.iter().filter(|mount| attached.iter().all(|disk| disk.key != mount.key));
+        remaining
+            .filter(|mount| attached.iter().any(|disk| self.has_same_mount_path(disk, mount, restored)))
+            .map(|mount| mount.key.clone())
+            .collect()
+    }
+
+    fn has_same_mount_path(&self, disk: &GuestDisk, mount: &GuestDisk, restored: &GuestSetup) -> bool {
+        self.setup.mount_path(&disk.key).is_some_and(|path| restored.mount_path(&mount.key) == Some(path))
     }
 
     /// Whether the backup may be from between the last reading without the disk and the first one with it.

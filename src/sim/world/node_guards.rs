@@ -49,7 +49,7 @@ impl SimCluster {
 
 /// Runs a line of a printed guard and returns whether it succeeds, or `None` if it is another command.
 pub(super) fn run_guard_command(line: &str, id: GuestId, host: &NodeName, world: &mut SimCluster) -> Option<bool> {
-    const VARIABLES: [&str; 10] = [
+    const VARIABLES: [&str; 12] = [
         "ha_resource",
         "config",
         "sizes",
@@ -60,12 +60,16 @@ pub(super) fn run_guard_command(line: &str, id: GuestId, host: &NodeName, world:
         "free_memory_mib",
         "host_setting",
         "host_keys",
+        "taken",
+        "mounts",
     ];
     let test = line.split_once(" || { echo ").map_or(line, |(test, _message)| test);
     let words: Vec<&str> = test.split(' ').collect();
     let backup = || world.backup_content(id, *world.backups.found_by_shell.get(&id)?);
     Some(match words[..] {
         ["#", ..] => true,
+        // Simulated containers have no shared bind mounts.
+        ["test", "-z", "\"$mounts\"", ..] => true,
         ["test", "-z", "\"$ha_resource\"", ..] => {
             world.ha.resources.get(&id).is_none_or(|resource| resource.requested == "ignored")
         }
@@ -79,7 +83,7 @@ pub(super) fn run_guard_command(line: &str, id: GuestId, host: &NodeName, world:
         }
         ["test", .., "guest_mib", "+", margin, "))"] => world.has_memory_to_start(host, id, margin.parse().ok()?),
         ["for", "disk", "in", "$disks;", "do", "case", "$disk", "in", ref patterns @ ..] => {
-            world.find_unmovable_disk(id, &parse_movable_disks(patterns)).is_none()
+            !patterns.contains(&"false") || world.find_unmovable_disk(id, &parse_movable_disks(patterns)).is_none()
         }
         ["for", "job", .., "pvesr", "disable", _, "done"] => {
             world.backups.jobs.iter_mut().filter(|job| job.guest == id).for_each(|job| job.disabled = true);

@@ -80,8 +80,13 @@ sub eject_images($job, $step) {
     return @keys && empty_cd_drives($job->{copy} // $job->{guest}, @keys);
 }
 
-# A backup may name a device or a directory that the guest has given up since. On this node, that is somebody else's.
 sub update_host_settings($job, $step) {
+    replace_restored_host_settings($job);
+    return add_shared_bind_mounts($job);
+}
+
+# A backup may name a device or a directory that the guest has given up since. On this node, that is somebody else's.
+sub replace_restored_host_settings($job) {
     my ($mark, $config) = require_marked_guest($job, 'recovery');
     my @restored = list_host_settings($config) or return;
     my %is_restored_key = map { key_of($_) => 1 } @restored;
@@ -94,6 +99,19 @@ sub update_host_settings($job, $step) {
     });
 }
 
+# Without a mount that is newer than the backup, the container would write to its root disk instead.
+sub add_shared_bind_mounts($job) {
+    return if $job->{kind} ne 'lxc';
+    my ($mark, $config) = require_marked_guest($job, 'recovery');
+    return if !$mark->{parked};
+    my %is_taken = map { $_ => 1 } map { (key_of($_), mount_path_of($_)) } grep { /^mp\d+:/ } @{ $config->{lines} };
+    my @shared = grep { /$PATTERNS{shared_bind_mount}/ } @{ read_parked_config($job, $mark)->{lines} };
+    my @missing = grep { !$is_taken{ key_of($_) } && !$is_taken{ mount_path_of($_) } } @shared or return;
+    require_adjustable_guest($job);
+    return edit_config(@$job{qw(kind guest)}, sub ($locked) { return config_text_with_lines($locked, @{ $locked->{lines} }, @missing) });
+}
+
+sub mount_path_of($line) { return $line =~ /\bmp=([^,]+)/ ? $1 : '' }
 sub list_host_settings($config) { return grep { /$PATTERNS{host_setting}/ } @{ $config->{lines} } }
 sub key_of($line) { return $line =~ s/[:=\s].*//r }
 sub config_text_with_lines($config, @lines) { return join('', map { "$_\n" } @lines) . ($config->{sections} =~ s/\A(?=.)/\n/r) }

@@ -16,8 +16,9 @@ sub assert_node_offline($job, $step) {
 
 sub assert_disk_unchanged($job, $step) {
     my $drive = read_config($step->{node}, @$job{qw(kind guest)})->{settings}{ $step->{key} } // '';
-    return drive_volume($drive) eq $step->{volume}
-        || refuse_job('guest-changed', "$step->{key} of guest $job->{guest} is not $step->{volume}, as the plan assumes");
+    return if drive_volume($drive) eq $step->{volume};
+    $job->update_status(found_disks => [read_disks($job, $step->{node})]);
+    return refuse_job('guest-changed', "$step->{key} of guest $job->{guest} is not $step->{volume}, as the plan assumes");
 }
 
 sub assert_not_managed_by_ha($job, $step) {
@@ -28,12 +29,16 @@ sub assert_not_managed_by_ha($job, $step) {
 # The refusal reports the disks, because the API cannot read the configuration of a guest on a dead node.
 sub assert_disks_movable($job, $step) {
     my $movable = $job->{guards}{movable_disks} // return;
-    my $settings = read_config($step->{from}, @$job{qw(kind guest)})->{settings};
-    my @disks = map { { key => $_, volume => drive_volume($settings->{$_}), options => join ',', drive_options($settings->{$_}) } }
-        grep { "$_: $settings->{$_}" =~ $PATTERNS{disk_volume} } sort keys %$settings;
+    my @disks = read_disks($job, $step->{from} // $step->{node});
     my $unplanned = (first { !is_movable_volume($movable, $_->{volume}) } @disks) // return;
     $job->update_status(found_disks => \@disks);
     return refuse_job('disks-differ', "$unplanned->{key} of guest $job->{guest} is $unplanned->{volume}, which the plan does not know");
+}
+
+sub read_disks($job, $node) {
+    my $settings = read_config($node, @$job{qw(kind guest)})->{settings};
+    return map { +{ key => $_, volume => drive_volume($settings->{$_}), options => join ',', drive_options($settings->{$_}) } }
+        grep { "$_: $settings->{$_}" =~ $PATTERNS{disk_volume} } sort keys %$settings;
 }
 
 sub is_movable_volume($movable, $volume) {
@@ -46,6 +51,7 @@ sub assert_guest_stopped($job, $step) {
 }
 
 # Replication sends the disks one after another, so a failure in between leaves them with data from different times.
+# pitlane recognises the words "cannot be read" and "has no snapshot".
 sub assert_replica_consistent($job, $step) {
     my @newest;
     for my $dataset (@{ $step->{datasets} }) {

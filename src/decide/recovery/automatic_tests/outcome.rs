@@ -1,5 +1,5 @@
-//! What the end of a test's job says about the backup. It counts against the backup only if Proxmox tried and failed to
-//! read it, to restore it or to start the copy, although there was room and the backup's storage answered.
+//! What the end of a test's job says about the backup. It counts against the backup only for a cause that is known to
+//! lie in it.
 
 use pitlane_model::recovery::{
     AutomaticTestDetails, OutsideCause, RestoreJobState, RestoreJobStatus, RestoreRefusal, RestoreStep, RestoreTest,
@@ -63,14 +63,15 @@ pub(super) fn judge_job(copy: &TestCopy, status: &RestoreJobStatus, now: Time) -
         (_, Some(RestoreRefusal::WouldOverwrite | RestoreRefusal::Busy | RestoreRefusal::NotOurs), _) => {
             no_result(NoResultCause::IdTaken, reason)
         }
-        (_, Some(RestoreRefusal::BackupUnusable), _) if status.backup.is_some() => result(RestoreTestResult::Failed),
-        (_, Some(RestoreRefusal::BackupUnusable), _) => no_result(NoResultCause::BackupGone, reason),
+        (_, Some(RestoreRefusal::BackupUnusable), _) if status.backup.is_none() => {
+            no_result(NoResultCause::BackupGone, reason)
+        }
         (_, Some(RestoreRefusal::NoQuorum | RestoreRefusal::NotAllowed), _) => no_result(NoResultCause::Node, reason),
-        (
-            RestoreJobState::Failed,
-            None,
-            Some(RestoreStep::RestoreCopy { .. } | RestoreStep::StartCopy | RestoreStep::AskAgent { .. }),
-        ) => result(RestoreTestResult::Failed),
+        (RestoreJobState::Failed, None | Some(RestoreRefusal::BackupUnusable), _)
+            if status.shows_defect_of_backup(&copy.job) =>
+        {
+            result(RestoreTestResult::Failed)
+        }
         _ => no_result(NoResultCause::Guest, reason),
     }
 }

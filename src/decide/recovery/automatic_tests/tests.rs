@@ -84,14 +84,14 @@ fn state_with(copy: TestCopy) -> StoredState {
 }
 
 #[test]
-fn only_a_failed_restore_or_start_counts_against_the_backup() {
+fn a_failure_of_unknown_cause_does_not_count_against_the_backup() {
     use RestoreJobState::{Cancelled, Failed, Lost, Succeeded};
     let cases = [
         (Succeeded, 6, None, Ok(RestoreTestResult::Answered)),
         (Failed, 5, None, Ok(RestoreTestResult::Answered)),
         (Lost, 5, None, Ok(RestoreTestResult::Answered)),
-        (Failed, 1, None, Ok(RestoreTestResult::Failed)),
-        (Failed, 3, None, Ok(RestoreTestResult::Failed)),
+        (Failed, 1, None, Err(NoResultCause::Guest)),
+        (Failed, 3, None, Err(NoResultCause::Guest)),
         (Failed, 2, None, Ok(RestoreTestResult::BootNotSeen)),
         (Failed, 3, Some(RestoreRefusal::NotIsolated), Ok(RestoreTestResult::BootNotSeen)),
         (Failed, 0, None, Err(NoResultCause::Guest)),
@@ -113,7 +113,7 @@ fn only_a_failed_restore_or_start_counts_against_the_backup() {
 }
 
 #[test]
-fn no_room_and_a_backup_server_that_is_away_are_no_result_with_any_script() {
+fn only_a_known_defect_fails_a_test_with_any_script() {
     let cases = [
         (1, Some(RestoreRefusal::NoSpace), "", false),
         (3, Some(RestoreRefusal::NoMemory), "", false),
@@ -124,7 +124,11 @@ fn no_room_and_a_backup_server_that_is_away_are_no_result_with_any_script() {
         (1, None, "restore failed: connection reset", false),
         (0, Some(RestoreRefusal::BackupUnusable), "Error: client error (Connect)", false),
         (1, None, "restore failed: blob too small (0 bytes)", true),
-        (3, None, "unable to connect to VM 9 qmp socket - Connection refused", true),
+        (3, None, "unable to connect to VM 9 qmp socket - Connection refused", false),
+        (3, None, "start failed: QEMU exited with code 1", true),
+        (1, None, "restore failed: broken pipe", false),
+        (1, None, "restore failed: timed out", false),
+        (1, None, "can't lock file '/var/lock/pve-manager/pve-storage-scratch' - got timeout", false),
     ];
     for (steps_done, refusal, line, has_result) in cases {
         let failed = job_status(RestoreJobState::Failed, steps_done, refusal);
@@ -138,7 +142,8 @@ fn no_room_and_a_backup_server_that_is_away_are_no_result_with_any_script() {
 #[test]
 fn a_backup_that_is_listed_and_cannot_be_read_fails_its_test() {
     let refused = job_status(RestoreJobState::Failed, 0, Some(RestoreRefusal::BackupUnusable));
-    let status = RestoreJobStatus { backup: Some("pbs:backup/vm/101/1".into()), ..refused };
+    let reason = Some("wrong signature in manifest".to_owned());
+    let status = RestoreJobStatus { backup: Some("pbs:backup/vm/101/1".into()), reason, ..refused };
     let outcome = judge_job(&sent_copy(CopyMaker::Unconfirmed), &status, secs_after_noon(NOW));
     assert!(matches!(&outcome, TestOutcome::Result(test) if test.result() == RestoreTestResult::Failed), "{outcome:?}");
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::GuestKind;
 use pitlane_model::recovery::config_patterns::{
-    CONTAINER_DISK_SIZE, DISK_VOLUME, HOST_SETTING, MEMORY_MIB, VM_DISK_SIZE,
+    CONTAINER_DISK_SIZE, DISK_VOLUME, HOST_SETTING, MEMORY_MIB, SHARED_BIND_MOUNT, VM_DISK_SIZE,
 };
 use pitlane_model::recovery::{GuardSettings, RestoreStep, StepGuard};
 use pitlane_model::text::sanitize::quote_for_shell;
@@ -46,10 +46,13 @@ impl StepPrinter<'_> {
         settings: &GuardSettings,
     ) -> Vec<String> {
         let storage = steps.iter().find_map(RestoreStep::restore_storage).map(quote_for_shell);
-        let file = self.config_file_on(if let RestoreStep::MoveConfig { from, .. } = step { from } else { self.node });
+        let file = self.config_file_on(match step {
+            RestoreStep::MoveConfig { from: node, .. } | RestoreStep::ParkConfig { node, .. } => node,
+            _ => self.node,
+        });
         match guard {
             StepGuard::NotManagedByHa => self.assert_not_managed_by_ha(),
-            StepGuard::DisksMovable => assert_disks_movable(&file, settings),
+            StepGuard::DisksMovable => check_for_unplanned_disks(&file, step, settings),
             StepGuard::BackupFits => {
                 storage.map_or_else(Vec::new, |storage| self.assert_backup_fits(&storage, settings))
             }
@@ -60,7 +63,9 @@ impl StepPrinter<'_> {
             StepGuard::ReplicationDisabled => self.disable_all_replication(),
             StepGuard::HostSettingsCurrent => match step {
                 RestoreStep::ShowChanges { outage, parked_on } => {
-                    self.update_host_settings(&file, outage, parked_on.as_ref())
+                    let mut commands = self.update_host_settings(&file, outage, parked_on.as_ref());
+                    commands.extend(self.add_shared_bind_mounts(&file, outage, parked_on.as_ref()));
+                    commands
                 }
                 _ => Vec::new(),
             },
@@ -137,6 +142,21 @@ impl StepPrinter<'_> {
         ]
     }
 
+    fn add_shared_bind_mounts(&self, file: &str, outage: &str, parked_on: Option<&NodeName>) -> Vec<String> {
+        if self.recovery_info.kind != GuestKind::Lxc {
+            return Vec::new();
+        }
+        let parked = self.oldest_parked_path(outage, parked_on);
+        vec![
+            "# Add the shared bind mounts that are newer than the backup.".to_owned(),
+            format!(r"taken=$(grep -oP '^(rootfs|mp\d+):|\bmp=[^,]+' {file} | sed 's/^mp=.*/&,/')"),
+            format!(
+                r#"mounts=$({CURRENT_SECTION} {parked} | grep -P '{SHARED_BIND_MOUNT}' | grep -vF "$taken" || true)"#
+            ),
+            format!(r#"test -z "$mounts" || echo "$mounts" >>{file}"#),
+        ]
+    }
+
     /// A volume with the ID on another storage is dropped from the copy by its isolation.
     fn assert_copy_id_unused(&self, storage: &str) -> Vec<String> {
         let id = self.id;
@@ -150,17 +170,21 @@ impl StepPrinter<'_> {
     }
 }
 
-fn assert_disks_movable(file: &str, settings: &GuardSettings) -> Vec<String> {
+/// A restore only warns: pitlane does not see a block's output, so it has no better plan to offer.
+fn check_for_unplanned_disks(file: &str, step: &RestoreStep, settings: &GuardSettings) -> Vec<String> {
     let Some(movable) = &settings.movable_disks else { return Vec::new() };
     let volumes = movable.volumes.iter().map(|volume| quote_for_shell(volume));
     let storages = movable.storages.iter().map(|storage| format!("{}:*", quote_for_shell(storage)));
     let patterns: Vec<_> = volumes.chain(storages).collect();
     let planned = if patterns.is_empty() { "''".to_owned() } else { patterns.join(" | ") };
+    let (comment, reaction) = if matches!(step, RestoreStep::ParkConfig { .. }) {
+        ("# Name the disks that are newer than the plan.", r#"echo "KEEP $disk: the restored guest may lack its data""#)
+    } else {
+        ("# Each disk must be in the plan, or on shared storage.", r#"echo "The plan does not know $disk"; false"#)
+    };
     vec![
-        "# Each disk must be in the plan, or on shared storage.".to_owned(),
+        comment.to_owned(),
         format!(r"disks=$({CURRENT_SECTION} {file} | grep -oP '{DISK_VOLUME}' || true)"),
-        format!(
-            r#"for disk in $disks; do case $disk in {planned} ) ;; *) echo "The plan does not know $disk"; false ;; esac; done"#
-        ),
+        format!("for disk in $disks; do case $disk in {planned} ) ;; *) {reaction} ;; esac; done"),
     ]
 }

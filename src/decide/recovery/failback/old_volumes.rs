@@ -13,16 +13,15 @@ use pitlane_model::plan::Plan;
 use pitlane_model::recovery::{
     BackupMatch, DataState, GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod, VolumeFate,
 };
-use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::{format_list, format_size};
 use pitlane_model::wait::{DrainWait, Wait};
 
+use super::attach_block::print_block_to_attach;
 use super::{has_left_data_behind, has_left_home_node};
 use crate::reading::Reading;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::guest_identity::last_config_read_time;
 use crate::recovery::second_outage::has_failed_again;
-use crate::recovery::{adjustments, commands};
 use crate::view::DecisionView;
 
 pub(crate) fn old_volume_advice(
@@ -39,6 +38,12 @@ pub(crate) fn old_volume_advice(
     let mut all = Vec::new();
     let mut outdated = Vec::new();
     for (disk, fate) in guest.fates_of_old_disks() {
+        if matches!(fate, VolumeFate::Restored(_))
+            && let Some(advice) = guest.advice_to_keep_for_other_guest(&disk.volume)
+        {
+            all.push(advice);
+            continue;
+        }
         match fate {
             VolumeFate::Restored(_) if fate.is_outdated() || has_failed_again => outdated.push(disk),
             VolumeFate::Restored(found) => all.extend(guest.advice_to_compare_disk(disk, found)),
@@ -102,6 +107,11 @@ pub(crate) fn old_cloudinit_warnings(plan: &Plan, view: &DecisionView) -> Vec<Wa
     restores.filter_map(|(outage, restore)| warning(outage, restore)).collect()
 }
 
+/// On another node, the name of a local volume refers to a different volume.
+fn is_other_user_of(volume: &str, is_shared: bool, owner: &GuestRecoveryInfo, other: &GuestRecoveryInfo) -> bool {
+    other.guest != owner.guest && (is_shared || other.node == owner.node) && other.setup.has_disk_with(volume)
+}
+
 struct RecoveredGuest<'a> {
     restore: &'a GuestRestore,
     /// The guest's configuration before the fault.
@@ -135,6 +145,18 @@ impl RecoveredGuest<'_> {
         let Some(backup) = self.restore.backup_content() else { return false };
         let found = self.old.find_disk_in_backup(disk, &backup, self.restore.restore_plan.data);
         found.is_some_and(|(held, _)| self.current.setup.disks.iter().any(|new| new.key == held.key))
+    }
+
+    fn advice_to_keep_for_other_guest(&self, volume: &str) -> Option<RecoveryInstruction> {
+        let is_shared = self.is_on_shared_storage(volume);
+        let user = self.facts.guests.values().find(|other| is_other_user_of(volume, is_shared, self.old, other))?;
+        let text = format!(
+            "KEEP {volume}{}: {} uses it. Removing it from the unused disks of {} would delete it.",
+            self.on_node_suffix_if_volume_local(volume),
+            user.id_and_name(),
+            self.old.id_and_name()
+        );
+        Some(RecoveryInstruction::new(text, []))
     }
 
     fn advice_to_compare_disk(&self, disk: &GuestDisk, found: BackupMatch) -> Option<RecoveryInstruction> {
@@ -196,29 +218,16 @@ impl RecoveredGuest<'_> {
         if self.is_on_shared_storage(volume) && &self.current.node != present_node {
             return Some(RecoveryInstruction::new(text, []));
         }
-        let Some(attach) = adjustments::step_to_attach_disks(old, [disk]) else {
-            return Some(RecoveryInstruction::new(text, []));
-        };
         let (node, when) = if self.is_on_shared_storage(volume) {
             (&self.current.node, "that storage works")
         } else {
             (&old.node, "the guest is back on its original node")
         };
+        let Some(block) = print_block_to_attach(disk, self.restore, &self.current.setup, node) else {
+            return Some(RecoveryInstruction::new(text, []));
+        };
         text.push_str(&format!(" When {when}, shut down {} and attach the disk, as root on {node}:", old.guest));
-        let attached = format!(
-            "{} config {} | grep -v ^unused | grep -F {}",
-            old.kind.cli_command(),
-            old.guest,
-            quote_for_shell(volume)
-        );
-        let checks = [format!("test -e {}", commands::config_path(old, node)), format!("test -z \"$({attached})\"")];
-        Some(RecoveryInstruction::new(
-            text,
-            commands::wrap_commands_in_shell_block(
-                node,
-                checks.into_iter().chain(commands::StepPrinter::for_guest(old, node).print_step(&attach)),
-            ),
-        ))
+        Some(RecoveryInstruction::new(text, block))
     }
 
     /// Lists the guest's unused volumes that the recovery left behind. A restore leaves all of them behind, moving the
@@ -253,8 +262,15 @@ impl RecoveredGuest<'_> {
             cloudinit_volume_left_at_home(self.restore, |storage| self.facts.cluster.is_storage_shared(storage));
         all.extend(drive.filter(|_| now.node != old.node).map(|volume| format!("{volume} on {}", old.node)));
         all.extend(self.restore.is_from_backup().then(|| format!("the files {}.conf.parked-*", old.guest)));
-        (!all.is_empty())
-            .then(|| RecoveryInstruction::new(format!("Left over of {}: {}.", old.id_and_name(), all.join("; ")), []))
+        let mut text = format!("Left over of {}: {}.", old.id_and_name(), all.join("; "));
+        if disks.iter().any(|disk| self.is_on_shared_storage(&disk.volume) && !self.is_volume_name_used(&disk.volume)) {
+            text.push_str(&format!(
+                " A volume that is attached again stays in this list for up to an hour, so check {} config {} first.",
+                old.kind.cli_command(),
+                old.guest
+            ));
+        }
+        (!all.is_empty()).then(|| RecoveryInstruction::new(text, []))
     }
 
     fn describe_replaced_disk(&self, disk: &GuestDisk) -> Option<String> {
@@ -272,5 +288,29 @@ impl RecoveredGuest<'_> {
         let nodes = [&old.node].into_iter().chain(jobs.filter_map(|job| job.target.as_ref()));
         let nodes: Vec<_> = nodes.filter(|node| !(in_use && live(node))).collect();
         (!nodes.is_empty()).then(|| format!("{volume} on {}", format_list(nodes)))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::ids::GuestId;
+    use pitlane_model::observed::DriveSetting;
+
+    use super::*;
+    use crate::fixture::running_vm_on;
+
+    #[test]
+    fn another_guest_uses_a_volume_only_if_it_can_reach_it() {
+        let volume = "tank:vm-101-disk-1";
+        let guest = |id, node| {
+            let mut guest = GuestRecoveryInfo::from_listed_guest(GuestId(id), &running_vm_on(node));
+            guest.setup.add_disk("scsi1", &DriveSetting::parse(volume));
+            guest
+        };
+        let owner = guest(101, "pve1");
+        assert!(is_other_user_of(volume, true, &owner, &guest(102, "pve2")));
+        assert!(is_other_user_of(volume, false, &owner, &guest(102, "pve1")));
+        assert!(!is_other_user_of(volume, false, &owner, &guest(102, "pve2")));
+        assert!(!is_other_user_of(volume, true, &owner, &owner));
     }
 }

@@ -18,6 +18,7 @@ impl RestorePlanner<'_> {
         for (disk, fate) in self.recovery_info.volume_fates(plan, is_reachable) {
             if fate == VolumeFate::Lost {
                 plan.without.push(disk.key.clone());
+                plan.unattached_disks.extend(is_reachable(disk).then(|| disk.key.clone()));
             }
             plan.notes.extend(self.describe_fate(disk, fate, &backup, plan.data));
             if fate != VolumeFate::Intact && !destroyed.contains(&disk) {

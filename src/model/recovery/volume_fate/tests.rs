@@ -80,3 +80,22 @@ fn a_guess_makes_no_volume_outdated() {
     assert_eq!(fates, [Restored(Guessed)]);
     assert!(!fates[0].is_outdated());
 }
+
+#[test]
+fn an_empty_mount_point_at_the_path_of_an_intact_one_is_in_the_way() {
+    let mut restored = setup_with("mp1 tank:a 8 excluded, mp2 tank:b 8 excluded");
+    restored.drive_options = [("mp1".into(), "mp=/data/".into()), ("mp2".into(), "mp=/data/logs".into())].into();
+    let mut guest = guest_with("mp1 tank:a 8 excluded", "mp0 nas:a 8 excluded");
+    guest.setup.drive_options.insert("mp0".into(), "acl=1,mp=/data".into());
+    assert_eq!(guest.find_mounts_in_the_way(&[&guest.setup.disks[0]], &restored), ["mp1"]);
+    assert!(guest.find_mounts_in_the_way(&[&guest.setup.disks[0]], &guest.setup).is_empty());
+}
+
+#[test]
+fn a_disk_whose_key_holds_other_restored_data_needs_a_free_key() {
+    let guest = guest_with("scsi0 tank:a 8", "scsi0 nas:b 8, scsi1 tank:a 8");
+    let backup = guest.backup_content(Some(BACKUP), DataState::Unknown);
+    assert!(guest.would_displace_restored_disk(&guest.setup.disks[0], &backup, DataState::Unknown));
+    assert_eq!(backup.setup.find_free_key_like("scsi0").as_deref(), Some("scsi1"));
+    assert_eq!(backup.setup.find_free_key_like("rootfs"), None);
+}

@@ -26,14 +26,18 @@ impl SimCluster {
         let id = job.request.guest;
         let Some(movable) = &settings.movable_disks else { return Ok(()) };
         let Some(unplanned) = self.find_unmovable_disk(id, movable) else { return Ok(()) };
-        for disk in self.disks_of_guest(id) {
-            let options = disk_config_value(&disk.config).split_once(',').map(|(_, options)| options.to_owned());
-            job.status.found_disks.push(DiskEntry { key: disk.config.key, volume: disk.config.volume, options });
-        }
+        self.report_found_disks(job);
         super::refuse(
             RestoreRefusal::DisksDiffer,
             format!("{} of guest {id} is {}, which the plan does not know", unplanned.key, unplanned.volume),
         )
+    }
+
+    pub(super) fn report_found_disks(&self, job: &mut RunningJob) {
+        for disk in self.disks_of_guest(job.request.guest) {
+            let options = disk_config_value(&disk.config).split_once(',').map(|(_, options)| options.to_owned());
+            job.status.found_disks.push(DiskEntry { key: disk.config.key, volume: disk.config.volume, options });
+        }
     }
 
     fn require_room_for_backup(&self, job: &RunningJob, settings: &GuardSettings) -> StepResult<()> {

@@ -23,6 +23,9 @@ impl SimCluster {
             RestoreStep::AssertDiskUnchanged { node, key, volume } => {
                 let disks = self.guest_setup(id, self.config_in_directory(id, node)?).disks;
                 let is_changed = !disks.iter().any(|disk| &disk.key == key && &disk.volume == volume);
+                if is_changed && !self.restore_script.is_outdated {
+                    self.report_found_disks(job);
+                }
                 self.refuse_if(is_changed, RestoreRefusal::GuestChanged, || format!("{key} is not {volume}"))?;
             }
             RestoreStep::AssertReplicaConsistent { job: name, .. } => self.require_replica(job, name)?,
