@@ -18,7 +18,7 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
 use pitlane_model::time::{Time, age_at, is_within_last};
 
-use super::ownership::BackupOwner;
+use super::ownership::{BackupOwner, BackupOwnership};
 use super::{backup_reading, guest_identity};
 use crate::capacity::memory_use_to_save;
 use crate::reading::{LastReading, Reading};
@@ -279,7 +279,10 @@ fn qualify_local_storages_with_node(
 fn assign_backups_to_guests(RecoveryCatalog { cluster, guests }: &mut RecoveryCatalog, state: &StoredState) {
     let silent =
         |name: &String| cluster.stores.get(name).is_some_and(|store| matches!(store.backups, Seen::Unknown { .. }));
-    guests.values_mut().for_each(|recovery_info| recovery_info.backups.retain(|copy| silent(&copy.store)));
+    for recovery_info in guests.values_mut() {
+        recovery_info.backups.retain(|copy| silent(&copy.store));
+        recovery_info.history.has_unsaved_backups = false;
+    }
     let owners: BTreeMap<_, _> =
         guests.iter().map(|(id, recovery_info)| (*id, BackupOwner::from_recovery_info(recovery_info))).collect();
     let restores = state.outages.iter().flat_map(|outage| &outage.lines);
@@ -311,6 +314,8 @@ fn assign_backups_to_guests(RecoveryCatalog { cluster, guests }: &mut RecoveryCa
             let is_described = recovery_info.descriptions.contains_key(&backup.volume);
             if *count <= BACKUPS_KEPT || is_described || chosen.contains(&backup.volume) {
                 recovery_info.backups.push(BackupCopy { store: name.clone(), backup });
+            } else if ownership == discriminant(&BackupOwnership::Own) {
+                recovery_info.history.has_unsaved_backups = true;
             }
         }
     }

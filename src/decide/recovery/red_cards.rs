@@ -13,6 +13,7 @@ use pitlane_model::time::{Time, age_at};
 use super::card_cache::{CardCache, CardSummary};
 use super::facts::RecoveryFacts;
 use super::notices;
+use super::ownership::{BackupOwner, BackupOwnership};
 use crate::view::DecisionView;
 
 /// How long a finding must stay fixed before it can alert again. It is longer than a week, so that a backup or replica
@@ -56,8 +57,10 @@ pub(crate) fn alert_on_red_cards(
         };
         // During an outage the guest's replication is disabled on purpose until its failback.
         let disturbed = disturbed || view.state.is_in_outage(recovery_info.guest);
+        let awaits_list = !card.red_findings.is_empty() && may_next_list_have_own_backup(recovery_info);
         card.red_findings.retain(|finding| {
-            let may_pass = (disturbed && finding.kind.depends_on_other_nodes())
+            let may_pass = awaits_list
+                || (disturbed && finding.kind.depends_on_other_nodes())
                 || (has_test_copy && finding.kind.depends_on_free_room());
             !may_pass || recovery_info.paged.contains_key(&finding.kind)
         });
@@ -93,9 +96,54 @@ fn is_cluster_disturbed(view: &DecisionView) -> bool {
         || view.state.outages.iter().any(|outage| !outage.response.is_closed() && outage.is_cause_present())
 }
 
+/// Whether all saved backups have turned out to be another guest's, while older ones have not been looked at.
+fn may_next_list_have_own_backup(guest: &GuestRecoveryInfo) -> bool {
+    let owner = BackupOwner::from_recovery_info(guest);
+    let mut ownerships = guest.backups.iter().map(|copy| owner.classify_backup(&copy.backup, None));
+    guest.history.has_unsaved_backups
+        && !guest.descriptions.is_empty()
+        && ownerships.all(|ownership| matches!(ownership, BackupOwnership::Foreign(_)))
+}
+
 /// Keeps only the findings that were not alerted yet, and records them as alerted.
 fn retain_new_findings(card: &mut CardSummary, recovery_info: &mut GuestRecoveryInfo, now: Time) {
     recovery_info.red_since = recovery_info.red_since.or(Some(now)).filter(|_| !card.red_findings.is_empty());
     recovery_info.paged.retain(|_, fixed_at| age_at(now, *fixed_at.get_or_insert(now)) < REALERT_AFTER);
     card.red_findings.retain(|finding| recovery_info.paged.insert(finding.kind, None).is_none());
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::ids::GuestId;
+    use pitlane_model::observed::GuestBackup;
+    use pitlane_model::recovery::{BackupCopy, BackupDescription};
+
+    use super::*;
+    use crate::fixture::{running_vm_on, secs_after_noon};
+
+    #[test]
+    fn another_guests_backups_alert_only_when_no_older_one_is_left_to_read() {
+        let id = GuestId(101);
+        let volume = "pbs:backup/vm/101/1".to_owned();
+        let mut guest = GuestRecoveryInfo::from_listed_guest(id, &running_vm_on("pve1"));
+        guest.setup.identity.uuid = Some("own".to_owned());
+        let mut description = BackupDescription::default();
+        description.setup.identity.uuid = Some("other".to_owned());
+        guest.descriptions.insert(volume.clone(), description);
+        let backup = GuestBackup {
+            guest: id,
+            at: secs_after_noon(0),
+            bytes: 1024,
+            verified: None,
+            volume,
+            key: None,
+            notes: None,
+        };
+        guest.backups.push(BackupCopy { store: "pbs".to_owned(), backup });
+        assert!(!may_next_list_have_own_backup(&guest));
+        guest.history.has_unsaved_backups = true;
+        assert!(may_next_list_have_own_backup(&guest));
+        guest.setup.identity.uuid = Some("other".to_owned());
+        assert!(!may_next_list_have_own_backup(&guest));
+    }
 }

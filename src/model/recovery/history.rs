@@ -38,6 +38,9 @@ pub struct GuestHistory {
     /// this time.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub setup_read_at: Option<Time>,
+    /// The last list had more backups that seem to be this guest's than were saved.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_unsaved_backups: bool,
 }
 
 /// How a guest got a volume, with the last reading before that.
