@@ -96,9 +96,8 @@ impl OwedView {
         if copy.maker != CopyMaker::Stranger {
             shell.extend([
                 format!("# If it stays, check that it is the copy: pvesh get {guest}/config"),
-                format!(
-                    "# Then remove it, as root on {node}: {}", guarded_copy_removal(copy)),
-"# That does nothing unless the guest is a fully restored copy without network cards, other disks and HA.".to_owned(),
+                format!("# Then remove it, as root on {node}: {}", guarded_copy_removal(copy)),
+                "# That removes only a complete copy that is still isolated and not in HA.".to_owned(),
             ]);
         }
         Self {
