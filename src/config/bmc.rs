@@ -92,6 +92,7 @@ impl BmcSettings {
 
 /// Checks the rules that span several keys of `bmc`.
 pub(crate) fn report_bmc_section_mistakes(bmc: &mut SectionChecker) {
+    report_doubled_bmcs(bmc);
     for name in bmc.child_keys("nodes") {
         let Some(mut node) = bmc.subsection(&format!("nodes.{name}")) else { continue };
         node.report_unless_exactly_one_key_set(&["redfish", "ipmi"]);
@@ -113,6 +114,27 @@ pub(crate) fn report_bmc_section_mistakes(bmc: &mut SectionChecker) {
                     node.report_mistake(key, format!("it belongs to {other}; take it out"));
                 }
             }
+        }
+    }
+}
+
+fn report_doubled_bmcs(bmc: &mut SectionChecker) {
+    let mut earlier: Vec<(&str, String, Option<&str>)> = Vec::new();
+    for name in bmc.child_keys("nodes") {
+        let system = bmc.get_str(&format!("nodes.{name}.system"));
+        for (protocol, default_port) in [("redfish", ":443"), ("ipmi", ":623")] {
+            let key = format!("nodes.{name}.{protocol}");
+            let Some(text) = bmc.get_str(&key) else { continue };
+            let target = text.split_once("://").map_or(text, |(_, rest)| rest).trim_end_matches('/');
+            let target = target.strip_suffix(default_port).unwrap_or(target).to_ascii_lowercase();
+            let double = earlier.iter().find(|(other, other_target, other_system)| {
+                *other != name && *other_target == target && *other_system == system
+            });
+            if let Some((other, ..)) = double {
+                let text = format!("{other} has the same BMC and system; give each node its own address or system");
+                bmc.report_mistake(&key, text);
+            }
+            earlier.push((name, target, system));
         }
     }
 }

@@ -11,6 +11,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::observed::votes::CONFIRMING_MEMBERS;
 use pitlane_model::roles::AccessRight;
 use pitlane_model::rules::CephSetup;
+use pitlane_model::server_identity::{ExpectedServer, IdentityDoubt};
 
 use super::files;
 use super::fleet::ServiceConfig;
@@ -47,7 +48,7 @@ pub fn config_hints_with_members(config: &ClusterConfig, discovered_members: &[N
     super::notify_hints::add_notify_hints(config, &mut hints);
     add_node_name_hints(config, &mut hints);
     add_health_code_hints(config, &mut hints);
-    add_power_account_hints(config, &mut hints);
+    add_server_identity_hints(config, &mut hints);
     add_secret_file_hints(config, &mut hints);
     add_missing_kill_file_dir_hint(config, &mut hints);
     hints.extend(super::tables::machine_table_hints(config, discovered_members));
@@ -55,16 +56,29 @@ pub fn config_hints_with_members(config: &ClusterConfig, discovered_members: &[N
     hints
 }
 
-fn add_power_account_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
+fn add_server_identity_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
     let recovery = &config.rules.recovery;
-    for node in &recovery.power_nodes {
-        let serial = recovery.machines.get(node).and_then(|machine| machine.serial.as_deref());
-        if serial.is_none_or(|serial| serial.trim().is_empty()) {
-            hints.push(format!(
+    let mut without_serial = Vec::new();
+    for node in config.bmc.nodes.keys() {
+        match ExpectedServer::of_node(node, &recovery.machines).identifying_serial() {
+            Ok(_) => {}
+            Err(IdentityDoubt::NotConfigured) if recovery.power_nodes.contains(node) => hints.push(format!(
                 "bmc.nodes.{node}.power is not used: pitlane switches only a server that it knows by its serial number; \
                  set jobs.machines.{node}.serial"
-            ));
+            )),
+            Err(IdentityDoubt::NotConfigured) => without_serial.push(node.as_str()),
+            Err(doubt) => hints.push(format!(
+                "bmc.nodes.{node} is unproven: {doubt}. It cannot switch {node} or show that it is off; \
+                 set jobs.machines.{node}.serial to the server's own number"
+            )),
         }
+    }
+    if !without_serial.is_empty() {
+        hints.push(format!(
+            "jobs.machines has no serial number for {}: such a node's BMC is read, but is not proven to be its own, \
+             and cannot show that it is off",
+            without_serial.join(", ")
+        ));
     }
 }
 

@@ -47,6 +47,7 @@ pub mod rounds;
 pub mod rules;
 pub mod seen;
 pub mod serial_number;
+pub mod server_identity;
 pub mod settings;
 pub mod state;
 pub mod status_page;

@@ -16,6 +16,7 @@ use pitlane_model::api::recovery::{RecoveryQuery, RecoveryView};
 use pitlane_model::api::views::VerdictWithPlan;
 use pitlane_model::certificate_pin::PinState;
 use pitlane_model::ids::{CaseId, NodeName};
+use pitlane_model::machines::MachineDirectory;
 use pitlane_model::seen::PortError;
 use pitlane_ports::ArchivePort;
 
@@ -89,7 +90,10 @@ impl LocalBackend for InProcessBackend {
 
     async fn test_bmc_login(&self, node: &NodeName, bmc: &BmcNode) -> Result<(), PortError> {
         let only = BTreeMap::from([(node.clone(), bmc.clone())]);
-        checks::test_bmc_logins(&only, true, Arc::new(SystemClock)).await?.into_values().collect()
+        checks::test_bmc_logins(&only, &MachineDirectory::default(), true, Arc::new(SystemClock))
+            .await?
+            .into_values()
+            .collect()
     }
 
     async fn certificate_pin_states_by_server(&self, config: &ClusterConfig) -> BTreeMap<String, PinState> {

@@ -108,8 +108,9 @@ pub(super) async fn read_hardware_alerts(config: &ClusterConfig) -> Result<Vec<A
     let clock: Arc<dyn Clock> = Arc::new(SystemClock);
     let pve = ProxmoxAdapter::with_https(wiring::proxmox_settings(proxmox)?, clock.clone());
     let pve = Arc::new(pve.map_err(|e| command_failed_error("proxmox", e))?);
-    let (bmcs, _removed_at_the_end) = checks::build_temporary_adapter(&config.bmc.nodes, clock.clone())
-        .map_err(|e| command_failed_error("bmc", e))?;
+    let (bmcs, _removed_at_the_end) =
+        checks::build_temporary_adapter(&config.bmc.nodes, &config.rules.recovery.machines, clock.clone())
+            .map_err(|e| command_failed_error("bmc", e))?;
     let memory = StoreHandles::from_sqlite(&SqlStore::in_memory(clock), None);
     let ports = Ports {
         pve: pve.clone(),

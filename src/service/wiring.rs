@@ -207,7 +207,8 @@ fn build_bmc_adapter(
         config.state.join("bmc"),
         clock.clone(),
     )
-    .map_err(|e| command_failed_error("bmc", e))?;
+    .map_err(|e| command_failed_error("bmc", e))?
+    .with_machines(&config.rules.recovery.machines);
     if let Some(previous) = previous {
         bmcs.keep_readings_of(previous);
     }

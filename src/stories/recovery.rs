@@ -134,6 +134,7 @@ pub(crate) fn apply_recovery_command(world: &mut SimCluster, words: &[&str]) -> 
                 .get_mut(&NodeName::from(*node))
                 .and_then(|machine| machine.bmc.as_mut())
                 .ok_or("no BMC")?;
+            bmc.parts.system_serials = [(*serial).to_owned()].into();
             bmc.parts.parts.insert(
                 PartKey::new(PartKind::Board, "chassis"),
                 HardwarePart { serial: Some((*serial).into()), ..HardwarePart::default() },

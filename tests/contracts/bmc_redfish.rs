@@ -394,7 +394,7 @@ async fn a_bmc_is_trusted_only_by_its_pin_or_its_authority() {
 
 #[tokio::test]
 async fn a_machine_is_known_by_its_systems_serial_number_and_on_dell_by_its_service_tag() {
-    for (manufacturer, expected) in [("Dell Inc.", &["5N814D2", "CN7475", "CH-1"][..]), ("HPE", &["CN7475", "CH-1"])] {
+    for (manufacturer, expected) in [("Dell Inc.", &["5N814D2", "CN7475"][..]), ("HPE", &["CN7475"])] {
         let (machine, bmcs) = start_bmc(NEW_TREE).await;
         {
             let mut machine = machine.lock().expect("no panic while held");
@@ -404,7 +404,7 @@ async fn a_machine_is_known_by_its_systems_serial_number_and_on_dell_by_its_serv
             }
         }
         let inventory = expect_inventory(bmcs.read_inventory_now(&"pve2".into()).await);
-        assert_eq!(inventory.machine_serials().collect::<Vec<_>>(), expected, "{manufacturer}");
+        assert_eq!(Vec::from_iter(inventory.system_serials), expected, "{manufacturer}");
     }
 }
 

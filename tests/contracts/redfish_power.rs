@@ -177,9 +177,11 @@ async fn a_serial_number_that_several_systems_share_names_none() {
     let enclosure = SwitchedBmc::start(ServedVendor::Supermicro).await;
     enclosure.server.lock_state().resource_mut("Systems", "")["SerialNumber"] = "SYS-0".into();
     enclosure.server.lock_state().resource_mut("Chassis", "")["SerialNumber"] = "SYS-1".into();
+    enclosure.assert_nothing_is_sent("not the server's own").await;
+    enclosure.server.lock_state().resource_mut("Systems", "")["SerialNumber"] = "Default string".into();
     enclosure.adapter.check_power_account(&enclosure.node, SERIAL).await.expect("the only system of its chassis");
     enclosure.add_system("2", "SYS-2");
-    enclosure.assert_nothing_is_sent("serial number").await;
+    enclosure.assert_nothing_is_sent("2 systems").await;
 }
 
 #[tokio::test]

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::Duration;
 
 use pitlane_model::seen::PortError;
+use pitlane_model::server_identity::IdentityDoubt;
 use pitlane_model::time::Period;
 use pitlane_net::http::{HttpCallError, HttpSetupError};
 use reqwest::StatusCode;
@@ -25,8 +26,8 @@ pub enum BmcError {
     Account(&'static str),
     #[error("the BMC shows {0} systems; name one of them with system:")]
     SeveralSystems(usize),
-    #[error("the BMC does not report the serial number in jobs.machines, so it may belong to another server")]
-    OtherMachine,
+    #[error("this may be another server: {0}; correct bmc.nodes or jobs.machines")]
+    OtherMachine(IdentityDoubt),
 
     // --- Transport errors ---
     #[error("asking the BMC for {path}: {failure}")]
@@ -77,6 +78,12 @@ impl BmcError {
     }
 }
 
+impl From<IdentityDoubt> for BmcError {
+    fn from(doubt: IdentityDoubt) -> Self {
+        Self::OtherMachine(doubt)
+    }
+}
+
 impl From<BmcError> for PortError {
     fn from(error: BmcError) -> Self {
         let text = error.to_string();
@@ -98,7 +105,7 @@ impl From<BmcError> for PortError {
             }
             BmcError::Licence { .. }
             | BmcError::Forbidden { .. }
-            | BmcError::OtherMachine
+            | BmcError::OtherMachine(_)
             | BmcError::NoLocatorLed(_)
             | BmcError::EventLogFull => Self::Refused(text),
             BmcError::NoEventLog | BmcError::NoDetailsOverIpmi => Self::NotFound(text),

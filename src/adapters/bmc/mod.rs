@@ -7,6 +7,7 @@
 mod background;
 mod error;
 mod exclusive;
+mod identity;
 mod ipmi;
 mod monitor;
 mod power;
@@ -20,6 +21,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use background::BackgroundReader;
 pub use error::BmcError;
+use identity::IdentityCheck;
 pub use ipmi::{IpmiConfig, ipmi_parsers};
 use pitlane_model::api::call_catalog::ExternalCall;
 use pitlane_model::ids::NodeName;
@@ -59,14 +61,21 @@ enum BmcClient {
 }
 
 impl BmcClient {
-    async fn read_status(&self) -> Result<BmcView, BmcError> {
-        match self {
-            Self::Redfish(redfish) => redfish.read_status().await,
-            Self::Ipmi(ipmi) => ipmi.read_status().await,
+    async fn read_status(&self, identity: &IdentityCheck) -> Result<BmcView, BmcError> {
+        identity.refuse_other_server(self).await?;
+        let status = match self {
+            Self::Redfish(redfish) => redfish.read_status().await?,
+            Self::Ipmi(ipmi) => ipmi.read_status().await?,
+        };
+        // "Off" may become evidence, and the address may have passed to another server since the last check.
+        if status.power == Some(OnOff::Off) {
+            identity.refuse_other_server_now(self).await?;
         }
+        Ok(status)
     }
 
-    async fn read_inventory(&self) -> Result<PartInventory, BmcError> {
+    async fn read_inventory(&self, identity: &IdentityCheck) -> Result<PartInventory, BmcError> {
+        identity.refuse_other_server_now(self).await?;
         match self {
             Self::Redfish(redfish) => redfish.read_inventory().await,
             Self::Ipmi(ipmi) => ipmi.read_inventory().await,
@@ -77,6 +86,7 @@ impl BmcClient {
 struct MachineBmc {
     config: BmcConfig,
     controller: Arc<BmcClient>,
+    identity: Arc<IdentityCheck>,
     readings: Arc<BmcReadings>,
     power_account: Option<PowerAccount>,
 }
@@ -135,8 +145,13 @@ impl BmcAdapter {
                 power: BackgroundReader::new(STATUS_INTERVAL, clock.clone()),
                 power_serial: Mutex::default(),
             };
-            let machine =
-                MachineBmc { config, controller: Arc::new(controller), readings: Arc::new(readings), power_account };
+            let machine = MachineBmc {
+                config,
+                controller: Arc::new(controller),
+                identity: Arc::new(IdentityCheck::without_serials(node.clone())),
+                readings: Arc::new(readings),
+                power_account,
+            };
             Ok::<_, BmcError>((node, machine))
         };
         let machines = nodes.into_iter().map(machine).collect::<Result<_, _>>()?;
@@ -147,7 +162,9 @@ impl BmcAdapter {
     /// `previous` may still switch a machine and so invalidate them.
     pub fn keep_readings_of(&mut self, previous: &Self) {
         for (node, machine) in &mut self.machines {
-            if let Some(same) = previous.machines.get(node).filter(|old| old.config == machine.config) {
+            if let Some(same) = previous.machines.get(node).filter(|old| old.config == machine.config)
+                && same.identity.machines == machine.identity.machines
+            {
                 machine.readings = Arc::clone(&same.readings);
             }
         }
@@ -163,15 +180,16 @@ impl BmcAdapter {
     /// # Errors
     /// An order to switch the node off would fail for this reason.
     pub async fn check_power_account(&self, node: &NodeName, serial: &str) -> Result<(), PortError> {
-        let account = self.bmc_of_node(node)?.power_account.as_ref();
+        let machine = self.bmc_of_node(node)?;
+        let account = machine.power_account.as_ref();
         let account = account.ok_or_else(|| PortError::NotConfigured(describe_missing_power_account(node)))?;
-        Ok(account.check_without_switching(serial).await?)
+        Ok(account.check_without_switching(machine.identity.server_with_serial(serial)).await?)
     }
 
     /// Reads the power state and locator LEDs directly, not in the background.
     pub async fn read_status_now(&self, node: &NodeName) -> Seen<BmcView> {
         match self.bmc_of_node(node) {
-            Ok(machine) => await_as_observation(&*self.clock, machine.controller.read_status()).await,
+            Ok(machine) => await_as_observation(&*self.clock, machine.controller.read_status(&machine.identity)).await,
             Err(why) => why.into(),
         }
     }
@@ -179,7 +197,9 @@ impl BmcAdapter {
     /// Reads the parts list directly, not in the background. That can take minutes.
     pub async fn read_inventory_now(&self, node: &NodeName) -> Seen<PartInventory> {
         match self.bmc_of_node(node) {
-            Ok(machine) => await_as_observation(&*self.clock, machine.controller.read_inventory()).await,
+            Ok(machine) => {
+                await_as_observation(&*self.clock, machine.controller.read_inventory(&machine.identity)).await
+            }
             Err(why) => why.into(),
         }
     }
@@ -193,9 +213,10 @@ impl BmcPort for BmcAdapter {
             Err(why) => return why.into(),
         };
         let controller = machine.controller.clone();
+        let identity = machine.identity.clone();
         let clock = self.clock.clone();
         machine.readings.view.latest_result_refreshing_if_due(|| async move {
-            await_as_observation(&*clock, controller.read_status()).await
+            await_as_observation(&*clock, controller.read_status(&identity)).await
         })
     }
 
@@ -205,16 +226,17 @@ impl BmcPort for BmcAdapter {
             Err(why) => return why.into(),
         };
         let controller = machine.controller.clone();
+        let identity = machine.identity.clone();
         let clock = self.clock.clone();
         machine.readings.parts.latest_result_refreshing_if_due(|| async move {
-            await_as_observation(&*clock, controller.read_inventory()).await
+            await_as_observation(&*clock, controller.read_inventory(&identity)).await
         })
     }
 
     async fn set_locate_led(&self, node: &NodeName, target: &LocateTarget, to: OnOff) -> Result<(), PortError> {
         let machine = self.bmc_of_node(node)?;
         machine.readings.view.invalidate();
-        let switched = match &*machine.controller {
+        let switched = match self.checked_client(node).await? {
             BmcClient::Redfish(redfish) => redfish.switch_locator_led(target, to).await,
             BmcClient::Ipmi(ipmi) => ipmi.switch_locator_led(target, to).await,
         };
@@ -229,6 +251,7 @@ impl BmcPort for BmcAdapter {
             Err(why) => return why.into(),
         };
         let controller = machine.controller.clone();
+        let identity = machine.identity.clone();
         let clock = self.clock.clone();
         let serial = serial.to_owned();
         let earlier_serial =
@@ -237,7 +260,7 @@ impl BmcPort for BmcAdapter {
             machine.readings.power.invalidate();
         }
         machine.readings.power.latest_result_refreshing_if_due(|| async move {
-            await_as_observation(&*clock, controller.read_power(&serial)).await
+            await_as_observation(&*clock, controller.read_power(identity.server_with_serial(&serial))).await
         })
     }
 
@@ -251,7 +274,7 @@ impl BmcPort for BmcAdapter {
         };
         // Before the call, because the caller may cancel it. After it, because a read may have begun meanwhile.
         forget_power_state();
-        let outcome = account.switch_power(serial, to).await;
+        let outcome = account.switch_power(machine.identity.server_with_serial(serial), to).await;
         forget_power_state();
         outcome
     }

@@ -3,7 +3,7 @@
 use async_trait::async_trait;
 use pitlane_model::ids::NodeName;
 use pitlane_model::monitor::event_log::{LogPage, LogPosition};
-use pitlane_model::monitor::reading::PartReadings;
+use pitlane_model::monitor::reading::{PartHealth, PartReadings};
 use pitlane_model::patches::FirmwareVersions;
 use pitlane_model::seen::PortError;
 use pitlane_ports::BmcMonitorPort;
@@ -13,30 +13,45 @@ use super::{BmcAdapter, BmcClient};
 #[async_trait]
 impl BmcMonitorPort for BmcAdapter {
     async fn read_summary(&self, node: &NodeName) -> Result<PartReadings, PortError> {
-        Ok(match &*self.bmc_of_node(node)?.controller {
+        let readings = match self.checked_client(node).await? {
             BmcClient::Redfish(redfish) => redfish.read_summary().await?,
             BmcClient::Ipmi(ipmi) => ipmi.read_summary().await?,
-        })
+        };
+        self.check_identity_if_faulty(node, &readings).await?;
+        Ok(readings)
     }
 
     async fn read_firmware(&self, node: &NodeName) -> Result<FirmwareVersions, PortError> {
-        Ok(match &*self.bmc_of_node(node)?.controller {
+        Ok(match self.checked_client(node).await? {
             BmcClient::Redfish(redfish) => redfish.read_firmware().await?,
             BmcClient::Ipmi(ipmi) => ipmi.read_firmware().await?,
         })
     }
 
     async fn read_details(&self, node: &NodeName) -> Result<PartReadings, PortError> {
-        Ok(match &*self.bmc_of_node(node)?.controller {
+        let readings = match self.checked_client(node).await? {
             BmcClient::Redfish(redfish) => redfish.read_details().await?,
             BmcClient::Ipmi(ipmi) => ipmi.read_details().await?,
-        })
+        };
+        self.check_identity_if_faulty(node, &readings).await?;
+        Ok(readings)
     }
 
     async fn read_event_log(&self, node: &NodeName, position: Option<&LogPosition>) -> Result<LogPage, PortError> {
-        Ok(match &*self.bmc_of_node(node)?.controller {
+        Ok(match self.checked_client(node).await? {
             BmcClient::Redfish(redfish) => redfish.read_event_log(position).await?,
             BmcClient::Ipmi(ipmi) => ipmi.read_event_log(position).await?,
         })
+    }
+}
+
+impl BmcAdapter {
+    /// A fault can drain the node, and the address may have passed to another server since the last check.
+    async fn check_identity_if_faulty(&self, node: &NodeName, readings: &PartReadings) -> Result<(), PortError> {
+        if readings.parts.iter().any(|part| matches!(part.health, PartHealth::Warning | PartHealth::Critical)) {
+            let bmc = self.bmc_of_node(node)?;
+            bmc.identity.refuse_other_server_now(&bmc.controller).await?;
+        }
+        Ok(())
     }
 }

@@ -7,6 +7,7 @@ use pitlane_model::ids::NodeName;
 use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{PowerCallOutcome, PowerReading};
 use pitlane_model::seen::PortError;
+use pitlane_model::server_identity::ExpectedServer;
 
 use super::error::BmcError;
 use super::ipmi::{IpmiClient, IpmiConfig};
@@ -53,12 +54,12 @@ impl PowerAccount {
         })
     }
 
-    pub(super) async fn switch_power(&self, serial: &str, to: OnOff) -> PowerCallOutcome {
+    pub(super) async fn switch_power(&self, expected: ExpectedServer<'_>, to: OnOff) -> PowerCallOutcome {
         let outcome = match self {
             Self::Redfish(config) => {
-                async { RedfishClient::for_power_account(config)?.switch_power(serial, to).await }.await
+                async { RedfishClient::for_power_account(config)?.switch_power(expected, to).await }.await
             }
-            Self::Ipmi(ipmi) => ipmi.switch_power(serial, to).await,
+            Self::Ipmi(ipmi) => ipmi.switch_power(expected, to).await,
         };
         outcome.unwrap_or_else(|error| PowerCallOutcome::Rejected {
             why: format!("{}; nothing was sent", describe_error(name_refused_account(error))),
@@ -66,10 +67,10 @@ impl PowerAccount {
     }
 
     /// Does everything that precedes a command, and switches nothing.
-    pub(super) async fn check_without_switching(&self, serial: &str) -> Result<(), BmcError> {
+    pub(super) async fn check_without_switching(&self, expected: ExpectedServer<'_>) -> Result<(), BmcError> {
         let checked = match self {
-            Self::Redfish(config) => RedfishClient::for_power_account(config)?.check_power_account(serial).await,
-            Self::Ipmi(ipmi) => ipmi.check_power_account(serial).await,
+            Self::Redfish(config) => RedfishClient::for_power_account(config)?.check_power_account(expected).await,
+            Self::Ipmi(ipmi) => ipmi.check_power_account(expected).await,
         };
         checked.map_err(name_refused_account)
     }
@@ -84,21 +85,17 @@ fn name_refused_account(error: BmcError) -> BmcError {
 }
 
 impl BmcClient {
-    pub(super) async fn read_power(&self, serial: &str) -> Result<PowerReading, BmcError> {
+    pub(super) async fn read_power(&self, expected: ExpectedServer<'_>) -> Result<PowerReading, BmcError> {
         let state = match self {
-            Self::Redfish(redfish) => redfish.read_power(serial).await,
-            Self::Ipmi(ipmi) => ipmi.read_power(serial).await,
+            Self::Redfish(redfish) => redfish.read_power(expected).await,
+            Self::Ipmi(ipmi) => ipmi.read_power(expected).await,
         };
         match state {
             Ok(state) => Ok(state.map_or(PowerReading::Undetermined, PowerReading::Known)),
-            Err(BmcError::OtherMachine) => Ok(PowerReading::OtherMachine),
+            Err(BmcError::OtherMachine(_)) => Ok(PowerReading::OtherMachine),
             Err(error) => Err(error),
         }
     }
-}
-
-pub(super) fn is_same_serial(reported: &str, configured: &str) -> bool {
-    !configured.trim().is_empty() && reported.trim().eq_ignore_ascii_case(configured.trim())
 }
 
 /// Describes the error with the cause or hint that only the conversion adds.

@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::machines::MachineDetails;
+use pitlane_model::serial_number::is_placeholder_serial;
 use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::text::words::format_count;
 
@@ -49,9 +50,6 @@ const LAYOUT: TableLayout = TableLayout {
 
 /// The columns that make up the place, from the largest area to the smallest.
 const PLACE_KEYS: [&str; 8] = ["site", "building", "place", "hall", "row", "rack", "unit", "slot"];
-/// What firmware and inventories report for a machine whose serial number was never set.
-const UNSET_SERIALS: [&str; 6] =
-    ["to be filled by o.e.m.", "default string", "not specified", "system serial number", "unknown", "0123456789"];
 
 /// Parses the table. The names in the result and in `members` are in lower case. Rows for machines that are not nodes,
 /// such as switches, are accepted.
@@ -136,7 +134,7 @@ fn merge_machine(known: &mut MachineDetails, row: MachineDetails) -> bool {
 }
 
 fn read_serial(table: &Table, row: &Row, notes: &mut GroupedNotes) -> Option<String> {
-    let is_set = |serial: &&str| !UNSET_SERIALS.iter().any(|unset| unset.eq_ignore_ascii_case(serial));
+    let is_set = |serial: &&str| !is_placeholder_serial(serial);
     let serial = ensure_intact(table.cells(row, "serial").find(is_set)?);
     let serial = serial.map_err(|why| notes.add(("serial", "lost"), row.line, format!("serial: {why}"))).ok()?;
     let first_word = serial.split_once(' ').map(|(word, _)| word).unwrap_or_default();

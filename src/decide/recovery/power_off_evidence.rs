@@ -5,11 +5,11 @@ use std::time::Duration;
 
 use pitlane_model::api::recovery::NodeOffEvidence;
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::LrmMode;
+use pitlane_model::observed::{LrmMode, PartInventory};
 use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{Outage, PowerReading};
 use pitlane_model::seen::{PortError, Seen, UnseenReason};
-use pitlane_model::text::words::format_list;
+use pitlane_model::server_identity::{ExpectedServer, IdentityDoubt};
 use pitlane_model::time::age_at;
 
 use super::ensure_node_is_silent;
@@ -146,23 +146,28 @@ fn power_state_verified_by_parts_list(node: &NodeName, view: &DecisionView) -> R
         .power
         .ok_or("it does not report the power state")?;
     let says = if power == OnOff::Off { "it says off" } else { "it says on" };
-    let known = view.rules.recovery.machines.get(node).and_then(|machine| machine.serial.as_deref());
-    let known =
-        known.ok_or_else(|| format!("{says}, but jobs.machines has no serial number to show that it is {node}'s"))?;
     let listed =
         view.seen.inventory.get(node).and_then(|seen| seen.bmc.last_known("nothing proves that the node is off"));
-    let serials: Vec<_> = listed.into_iter().flat_map(|listed| listed.machine_serials()).collect();
-    if serials.iter().any(|serial| serial.trim().eq_ignore_ascii_case(known.trim())) {
-        Ok(power)
-    } else if serials.is_empty() {
-        Err(format!("{says}, but has not reported its serial number"))
-    } else {
-        Err(format!("{says}, but its serial number {} is not {node}'s", format_list(serials)))
-    }
+    let reported = listed.map(PartInventory::server_serials).unwrap_or_default();
+    let Err(doubt) = ExpectedServer::of_node(node, &view.rules.recovery.machines).prove(&reported) else {
+        return Ok(power);
+    };
+    Err(match doubt {
+        IdentityDoubt::NotConfigured => {
+            format!("{says}, but jobs.machines has no serial number to show that it is {node}'s")
+        }
+        IdentityDoubt::NotReported => format!("{says}, but has not reported its serial number"),
+        IdentityDoubt::Different(serial) => format!("{says}, but its serial number {serial} is not {node}'s"),
+        other => format!("{says}, but {other}"),
+    })
 }
 
 fn operator_evidence(outage: &Outage, view: &DecisionView) -> EvidenceResult {
     let by = outage.availability.power_off_confirmed_by().ok_or("nobody has confirmed that it is off")?;
+    let expected = ExpectedServer::of_node(&outage.node, &view.rules.recovery.machines);
+    if let Err(doubt @ (IdentityDoubt::Placeholder | IdentityDoubt::SharedWith(_))) = expected.identifying_serial() {
+        return Ok(format!("{by} has seen it off; {doubt}"));
+    }
     let compared = view
         .rules
         .recovery

@@ -12,6 +12,7 @@ use crate::ids::OsdId;
 use crate::json::pairs;
 use crate::on_off::OnOff;
 use crate::seen::Seen;
+use crate::server_identity::ReportedSerials;
 use crate::time::Time;
 
 /// A node's parts, with one list per source. They are read rarely, because a BMC is slow.
@@ -43,7 +44,7 @@ pub struct PartInventory {
     /// Storages that the node itself reported as inactive. The cluster's list shows this only five minutes later.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub storages_down: BTreeSet<String>,
-    /// Serial numbers of the whole machine: the system serial and Dell's service tag.
+    /// Serial numbers that only this server has, such as the system's and Dell's service tag.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub system_serials: BTreeSet<String>,
 }
@@ -136,10 +137,9 @@ impl PartKey {
 }
 
 impl PartInventory {
-    /// All serial numbers that may identify the machine: its own and those of its chassis and boards.
-    pub fn machine_serials(&self) -> impl Iterator<Item = &str> {
-        let boards = self.parts.iter().filter(|(key, _)| key.kind == PartKind::Board);
-        self.system_serials.iter().chain(boards.filter_map(|(_, part)| part.serial.as_ref())).map(String::as_str)
+    /// The numbers that can prove which server this is. Those of its parts cannot.
+    pub fn server_serials(&self) -> ReportedSerials {
+        ReportedSerials { own: self.system_serials.clone(), ..ReportedSerials::default() }
     }
 
     /// Finds a disk by path (`/dev/sdb`, `sdb`) or serial number.

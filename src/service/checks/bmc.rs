@@ -1,4 +1,4 @@
-//! Tests the logins of BMCs, for `doctor` and `init`.
+//! Tests the logins and identities of BMCs, for `doctor` and `init`.
 
 use std::collections::BTreeMap;
 use std::os::unix::fs::DirBuilderExt as _;
@@ -6,10 +6,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::future::join_all;
-use pitlane_adapters::bmc::BmcAdapter;
+use pitlane_adapters::bmc::{BmcAdapter, BmcError};
 use pitlane_config::{BmcNode, ClusterConfig};
 use pitlane_model::ids::NodeName;
+use pitlane_model::machines::MachineDirectory;
 use pitlane_model::seen::{PortError, Seen};
+use pitlane_model::server_identity::{ExpectedServer, ReportedSerials};
 use pitlane_ports::{BmcMonitorPort as _, Clock, random_hex};
 
 use crate::service::wiring;
@@ -23,18 +25,41 @@ const SENSOR_REFUSAL_WITHIN: Duration = Duration::from_secs(8);
 /// The settings cannot be used at all.
 pub(crate) async fn test_bmc_logins(
     settings: &BTreeMap<NodeName, BmcNode>,
+    machines: &MachineDirectory,
     reads_sensors: bool,
     clock: Arc<dyn Clock>,
 ) -> Result<BTreeMap<NodeName, Result<(), PortError>>, PortError> {
     if settings.is_empty() {
         return Ok(BTreeMap::new());
     }
-    let (bmcs, _removed_at_the_end) = &build_temporary_adapter(settings, clock)?;
+    let (bmcs, _removed_at_the_end) = &build_temporary_adapter(settings, machines, clock)?;
     let test = |node: NodeName| async move {
         let result = test_one_login(bmcs, &node, reads_sensors).await;
         (node, result)
     };
-    Ok(join_all(settings.keys().cloned().map(test)).await.into_iter().collect())
+    let reports: SerialsByNode = join_all(settings.keys().cloned().map(test)).await.into_iter().collect();
+    let judge = |node: &NodeName| (node.clone(), check_identity(ExpectedServer::of_node(node, machines), &reports));
+    Ok(reports.keys().map(judge).collect())
+}
+
+type SerialsByNode = BTreeMap<NodeName, Result<ReportedSerials, PortError>>;
+
+/// A node without a configured serial number passes, unless another node's address leads to the same server.
+fn check_identity(expected: ExpectedServer<'_>, reports: &SerialsByNode) -> Result<(), PortError> {
+    let reported = reports[expected.node].clone()?;
+    let is_same_server = |other: &ReportedSerials| {
+        (!other.own.is_empty() && other.own == reported.own) || other.own.iter().any(|own| expected.has_serial(own))
+    };
+    let double =
+        reports.iter().find(|(node, other)| *node != expected.node && other.as_ref().is_ok_and(is_same_server));
+    if let Some((other, _)) = double {
+        let why = format!("the BMC of {other} reports the same serial number; check both addresses in bmc.nodes");
+        return Err(PortError::Refused(why));
+    }
+    match expected.prove(&reported) {
+        Err(doubt) if !expected.serial.is_empty() => Err(BmcError::from(doubt).into()),
+        _ => Ok(()),
+    }
 }
 
 /// Checks each power account and the serial number that it needs, without switching anything.
@@ -49,7 +74,7 @@ pub(crate) async fn test_power_accounts(
     if rules.power_nodes.is_empty() {
         return Ok(BTreeMap::new());
     }
-    let (bmcs, _removed_at_the_end) = &build_temporary_adapter(&config.bmc.nodes, clock)?;
+    let (bmcs, _removed_at_the_end) = &build_temporary_adapter(&config.bmc.nodes, &rules.machines, clock)?;
     let test = |node: NodeName| async move {
         let result = match rules.machines.get(&node).and_then(|machine| machine.serial.as_deref()) {
             Some(serial) => bmcs.check_power_account(&node, serial).await,
@@ -64,6 +89,7 @@ pub(crate) async fn test_power_accounts(
 
 pub(crate) fn build_temporary_adapter(
     settings: &BTreeMap<NodeName, BmcNode>,
+    machines: &MachineDirectory,
     clock: Arc<dyn Clock>,
 ) -> Result<(BmcAdapter, TemporaryDir), PortError> {
     let configs = wiring::bmc_configs(settings).map_err(|error| PortError::NotConfigured(error.text))?;
@@ -72,19 +98,21 @@ pub(crate) fn build_temporary_adapter(
     let created = std::fs::DirBuilder::new().mode(0o700).create(&private);
     created.map_err(|why| PortError::NotConfigured(format!("{}: {why}", private.display())))?;
     let directory = TemporaryDir(private.clone());
-    Ok((BmcAdapter::with_power_logins(configs, wiring::bmc_power_logins(settings), private, clock)?, directory))
+    let bmcs = BmcAdapter::with_power_logins(configs, wiring::bmc_power_logins(settings), private, clock)?;
+    Ok((bmcs.with_machines(machines), directory))
 }
 
-async fn test_one_login(bmcs: &BmcAdapter, node: &NodeName, reads_sensors: bool) -> Result<(), PortError> {
+async fn test_one_login(bmcs: &BmcAdapter, node: &NodeName, reads_sensors: bool) -> Result<ReportedSerials, PortError> {
     if let Seen::Unknown { why } = bmcs.read_status_now(node).await {
         return Err(why);
     }
+    let serials = bmcs.read_serials(node).await?;
     if !reads_sensors {
-        return Ok(());
+        return Ok(serials);
     }
     match tokio::time::timeout(SENSOR_REFUSAL_WITHIN, bmcs.read_summary(node)).await {
         Ok(Err(why @ (PortError::Refused(_) | PortError::NotConfigured(_)))) => Err(why),
-        _ => Ok(()),
+        _ => Ok(serials),
     }
 }
 

@@ -60,7 +60,12 @@ pub(crate) async fn probe_alertmanagers_if_configured(
 
 async fn probe_bmc_reachability(config: &ClusterConfig, clock: Arc<dyn Clock>) -> ReachabilityResults {
     let results = tokio::try_join!(
-        super::test_bmc_logins(&config.bmc.nodes, config.rules.monitor.bmc, clock.clone()),
+        super::test_bmc_logins(
+            &config.bmc.nodes,
+            &config.rules.recovery.machines,
+            config.rules.monitor.bmc,
+            clock.clone()
+        ),
         super::bmc::test_power_accounts(config, clock)
     );
     match results {

@@ -1,9 +1,11 @@
 //! Power switching by a simulated BMC, and the rule that pitlane never cuts the power of a working node.
 
 use pitlane_model::ids::NodeName;
+use pitlane_model::machines::MachineDirectory;
 use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{PowerCallOutcome, PowerReading};
 use pitlane_model::seen::PortError;
+use pitlane_model::server_identity::ExpectedServer;
 use serde::{Deserialize, Serialize};
 
 use super::node::SimNodeState;
@@ -23,8 +25,9 @@ pub enum SimPowerSwitch {
 
 impl SimCluster {
     pub(crate) fn read_bmc_power(&self, node: &NodeName, serial: &str) -> Result<PowerReading, PortError> {
-        let mut own_serials = self.require_responsive_bmc(node)?.parts.machine_serials();
-        if !own_serials.any(|own| own.eq_ignore_ascii_case(serial)) {
+        let reported = self.require_responsive_bmc(node)?.parts.server_serials();
+        let expected = ExpectedServer { node, serial, machines: &MachineDirectory::default() };
+        if expected.prove(&reported).is_err() {
             return Ok(PowerReading::OtherMachine);
         }
         let is_off = self.nodes.get(node).is_none_or(|node| matches!(node.state, SimNodeState::Off { .. }));

@@ -25,6 +25,7 @@ async fn assert_bad_thermal_hides_no_supply(answer: BrokenAnswer, reason: &str) 
     bmc.break_path(&Dell.resource_path("Chassis", "/Thermal"), answer);
     let summary = bmc.read_summary().await;
     assert!(summary.unread[&PartClass::Fan].contains(reason), "{reason}: {:?}", summary.unread);
+    assert!(summary.parts.iter().all(|part| part.class != PartClass::Fan), "{reason}: a refused fan is listed");
     assert_eq!(list_faults(&summary), [("PS2 Status", Critical)]);
 }
 

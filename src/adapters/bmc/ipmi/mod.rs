@@ -10,6 +10,7 @@ mod power;
 mod sel_cursor;
 mod sel_records;
 mod sensors;
+mod server_serials;
 mod states;
 
 /// The parsers of FreeIPMI's output, which the fuzzer calls without starting a program.
@@ -190,7 +191,8 @@ impl IpmiClient {
             let serials = self.read_ipmi_fru_output().await?;
             let mut parts = parse::parse_sensors(&sensors)?;
             parts.extend(parse::parse_serials(&serials));
-            Ok(PartInventory { parts, ..PartInventory::default() })
+            let system_serials = server_serials::parse_server_serials(&serials).own;
+            Ok(PartInventory { parts, system_serials, ..PartInventory::default() })
         };
         tokio::time::timeout(INVENTORY_TIMEOUT, both).await.map_err(|_| BmcError::TooSlow(INVENTORY_TIMEOUT))?
     }

@@ -4,11 +4,13 @@ use std::time::Duration;
 
 use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::PowerCallOutcome;
+use pitlane_model::server_identity::ExpectedServer;
 
+use super::server_serials::parse_server_serials;
 use super::{IpmiClient, IpmiCommand, IpmiInvocation, IpmiPrivilege, STATUS, parse, stdout_if_successful};
 use crate::bmc::STATUS_TIMEOUT;
 use crate::bmc::error::BmcError;
-use crate::bmc::power::{COMMAND_TIMEOUT, IDENTIFY_TIMEOUT, describe_error, is_same_serial};
+use crate::bmc::power::{COMMAND_TIMEOUT, IDENTIFY_TIMEOUT, describe_error};
 
 /// Reads only the server's own record. The records of its parts need the sensor list, which can take minutes.
 pub(super) const OWN_SERIALS: IpmiCommand = ("ipmi-fru", &["--device-id=0", "--ignore-sdr-cache"]);
@@ -17,15 +19,19 @@ pub(super) const POWER_ON: IpmiCommand = ("ipmi-chassis", &["--chassis-control=P
 
 impl IpmiClient {
     /// Returns `None` if the BMC does not report the state.
-    pub(in crate::bmc) async fn read_power(&self, serial: &str) -> Result<Option<OnOff>, BmcError> {
-        self.ensure_serial_matches(serial, STATUS_TIMEOUT).await?;
+    pub(in crate::bmc) async fn read_power(&self, expected: ExpectedServer<'_>) -> Result<Option<OnOff>, BmcError> {
+        self.prove_identity(expected, STATUS_TIMEOUT).await?;
         Ok(parse::parse_chassis_status(&self.run_at_once(STATUS, STATUS_TIMEOUT).await?)?.power)
     }
 
     /// # Errors
     /// No command was sent.
-    pub(in crate::bmc) async fn switch_power(&self, serial: &str, to: OnOff) -> Result<PowerCallOutcome, BmcError> {
-        let checked = tokio::time::timeout(IDENTIFY_TIMEOUT, self.check_power_account(serial)).await;
+    pub(in crate::bmc) async fn switch_power(
+        &self,
+        expected: ExpectedServer<'_>,
+        to: OnOff,
+    ) -> Result<PowerCallOutcome, BmcError> {
+        let checked = tokio::time::timeout(IDENTIFY_TIMEOUT, self.check_power_account(expected)).await;
         checked.map_err(|_| BmcError::TooSlow(IDENTIFY_TIMEOUT))??;
         let command = if to == OnOff::Off { POWER_OFF } else { POWER_ON };
         Ok(match self.run_at_once(command, COMMAND_TIMEOUT).await {
@@ -34,21 +40,17 @@ impl IpmiClient {
         })
     }
 
-    pub(in crate::bmc) async fn check_power_account(&self, serial: &str) -> Result<(), BmcError> {
+    pub(in crate::bmc) async fn check_power_account(&self, expected: ExpectedServer<'_>) -> Result<(), BmcError> {
         // This changes nothing, but a BMC refuses the session if the account lacks the level that switching needs.
         let status = IpmiInvocation::new(STATUS, IDENTIFY_TIMEOUT);
         let status = IpmiInvocation { privilege: IpmiPrivilege::Operator, is_urgent: true, ..status };
         stdout_if_successful(STATUS.0, self.run_command(status).await?)?;
-        self.ensure_serial_matches(serial, IDENTIFY_TIMEOUT).await
+        self.prove_identity(expected, IDENTIFY_TIMEOUT).await
     }
 
-    async fn ensure_serial_matches(&self, serial: &str, timeout: Duration) -> Result<(), BmcError> {
+    async fn prove_identity(&self, expected: ExpectedServer<'_>, timeout: Duration) -> Result<(), BmcError> {
         let record = self.run_at_once(OWN_SERIALS, timeout).await?;
-        // The chassis's number is left out, because the servers of an enclosure share it.
-        let fields = record.lines().filter_map(|line| line.trim().split_once(": "));
-        let mut own =
-            fields.filter(|(name, _)| matches!(*name, "FRU Product Serial Number" | "FRU Board Serial Number"));
-        if own.any(|(_, own)| is_same_serial(own, serial)) { Ok(()) } else { Err(BmcError::OtherMachine) }
+        Ok(expected.prove(&parse_server_serials(&record))?)
     }
 
     async fn run_at_once(&self, command: IpmiCommand, timeout: Duration) -> Result<String, BmcError> {
@@ -60,6 +62,8 @@ impl IpmiClient {
 #[cfg(test)]
 mod tests {
     use std::os::unix::fs::PermissionsExt;
+
+    use pitlane_model::machines::MachineDirectory;
 
     use super::*;
     use crate::bmc::IpmiConfig;
@@ -84,9 +88,12 @@ mod tests {
             programs: Some(dir.path().to_owned()),
         };
         let ipmi = IpmiClient::new(&"pve1".into(), config, &dir.path().join("private")).expect("a good account");
+        let node = "pve1".into();
+        let machines = MachineDirectory::default();
+        let expected = ExpectedServer { node: &node, serial: "s1", machines: &machines };
         let _slow_sensor_list = ipmi.bmc_lock.lock().await;
-        assert_eq!(ipmi.read_power("s1").await.expect("reading needs only the level USER"), Some(OnOff::On));
-        let why = ipmi.switch_power("s1", OnOff::Off).await.expect_err("no command is sent");
+        assert_eq!(ipmi.read_power(expected).await.expect("reading needs only the level USER"), Some(OnOff::On));
+        let why = ipmi.switch_power(expected, OnOff::Off).await.expect_err("no command is sent");
         assert!(why.to_string().contains("privilege level"), "{why}");
     }
 }

@@ -19,6 +19,7 @@ pub(super) const DETAIL_CLASSES: [PartClass; 3] = [PartClass::Memory, PartClass:
 #[derive(Default)]
 struct StorageControllers {
     named: Vec<(String, Value)>,
+    listed: usize,
     /// Why the list may be incomplete.
     unread: Option<String>,
 }
@@ -86,9 +87,11 @@ impl StorageControllers {
     }
 
     fn add_controller(&mut self, name: String, controller: Value) {
-        if self.named.len() < super::http::MEMBERS_MAX {
+        self.listed += 1;
+        if self.listed <= super::http::MEMBERS_MAX {
             self.named.push((name, controller));
         } else {
+            self.named.clear();
             self.unread.get_or_insert_with(|| "the BMC lists too many controllers".to_owned());
         }
     }

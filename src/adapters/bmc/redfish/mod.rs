@@ -12,6 +12,7 @@ mod locator_led;
 mod parts;
 mod power;
 mod readings;
+mod server_serials;
 mod session;
 mod summary;
 mod vendor;
@@ -141,7 +142,7 @@ impl RedfishClient {
         parts::read_system_parts(&batch, &tree.system, &mut parts).await;
         batch.fail_if_request_limits_exceeded()?;
         let (mut inventory, bays) = parts.into_inventory_and_bays();
-        inventory.system_serials = parts::system_serials(&tree.system);
+        inventory.system_serials = server_serials::classify_serials(&tree.system, &tree.neighbours, &tree.chassis).own;
         self.with_led_cache(|leds| {
             leds.bays = bays.iter().filter_map(|(key, bay)| Some((key.clone(), bay.lit?))).collect();
             leds.paths.retain(|target, _| *target == LocateTarget::Chassis);
@@ -199,9 +200,9 @@ impl RedfishClient {
             }
         }
         let named = |system: &Value| self.system.as_deref().is_none_or(|id| system["Id"].as_str() == Some(id));
-        let mut mine: Vec<Value> = systems.into_iter().filter(named).collect();
+        let (mut mine, neighbours): (Vec<Value>, Vec<Value>) = systems.into_iter().partition(named);
         match (mine.pop(), mine.len()) {
-            (Some(system), 0) => Ok(ResourceTree { root, system, chassis, unread }),
+            (Some(system), 0) => Ok(ResourceTree { root, system, neighbours, chassis, unread }),
             (None, _) => Err(missing("such system")),
             (Some(_), others) => Err(BmcError::SeveralSystems(others + 1)),
         }
@@ -240,6 +241,8 @@ pub(super) fn list_possible_redfish_calls() -> Vec<ExternalCall> {
 struct ResourceTree {
     root: Value,
     system: Value,
+    /// The BMC's other systems.
+    neighbours: Vec<Value>,
     chassis: Vec<Value>,
     /// The chassis whose own resource cannot be read.
     unread: Vec<UnreadChassis>,
@@ -251,9 +254,14 @@ struct UnreadChassis {
 }
 
 impl ResourceTree {
-    /// Returns the path and the LED of the first chassis that has one, or else of the system.
+    /// Returns the path and the LED of its first own chassis that has one, or else of the system.
     fn chassis_path_and_led(&self) -> Option<(String, LocatorLed)> {
-        let all = self.chassis.iter().chain([&self.system]);
+        let is_own = |chassis: &&Value| {
+            let systems = chassis["Links"]["ComputerSystems"].as_array().map(Vec::as_slice);
+            self.neighbours.is_empty()
+                || matches!(systems, Some([only]) if only["@odata.id"] == self.system["@odata.id"])
+        };
+        let all = self.chassis.iter().filter(is_own).chain([&self.system]);
         all.filter_map(|it| Some((it["@odata.id"].as_str()?.to_owned(), LocatorLed::from_resource(it)?))).next()
     }
 }

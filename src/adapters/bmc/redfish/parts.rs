@@ -1,7 +1,7 @@
 //! Converts Redfish resources to parts: fans and power supplies in the old and new schemas, drives, memory, processors
 //! and network cards.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::observed::{HardwarePart, PartInventory, PartKey, PartKind};
 use pitlane_model::on_off::OnOff;
@@ -23,6 +23,8 @@ pub(super) struct InventoryBuilder {
     pub resources: Vec<(PartKey, Value)>,
     /// The redundancy groups of the fans and of the power supplies.
     pub redundancy: Vec<(PartKind, Value)>,
+    /// The kinds that went beyond [`PARTS_MAX`]. The monitor takes none of their parts.
+    pub refused_kinds: BTreeSet<PartKind>,
 }
 
 pub(super) struct DriveBay {
@@ -54,6 +56,7 @@ impl InventoryBuilder {
     ) -> Option<PartKey> {
         let name = name_properties.iter().find_map(|name| text_property(resource, name)).unwrap_or("unnamed");
         if self.resources.len() >= PARTS_MAX {
+            self.refused_kinds.insert(kind);
             self.mark_unknown(&[kind], &BmcError::BadResponse(format!("it lists more than {PARTS_MAX} parts")));
             return None;
         }
@@ -75,7 +78,9 @@ impl InventoryBuilder {
     /// Returns the objects of a list inside a resource. If anything else is there, that kind of part is unknown.
     pub(crate) fn items_or_mark_unknown(&mut self, kind: PartKind, list: &Value) -> Vec<Value> {
         let all = list.as_array().map(Vec::as_slice).unwrap_or_default();
-        let items: Vec<Value> = all.iter().filter(|item| item.is_object()).take(MEMBERS_MAX).cloned().collect();
+        // The first members of a refused list would be remembered, and be missing from the next answer.
+        let accepted: &[Value] = if all.len() > MEMBERS_MAX { &[] } else { all };
+        let items: Vec<Value> = accepted.iter().filter(|item| item.is_object()).cloned().collect();
         if items.len() < all.len() || !(list.is_array() || list.is_null()) {
             let why = format!("a list of parts is malformed or has more than {MEMBERS_MAX} members");
             self.mark_unknown(&[kind], &BmcError::BadResponse(why));
@@ -84,7 +89,7 @@ impl InventoryBuilder {
     }
 
     fn add_redundancy(&mut self, kind: PartKind, groups: &Value) {
-        let groups = groups.as_array().into_iter().flatten().take(MEMBERS_MAX);
+        let groups = groups.as_array().filter(|groups| groups.len() <= MEMBERS_MAX).into_iter().flatten();
         self.redundancy.extend(groups.map(|group| (kind, group.clone())));
     }
 
@@ -170,7 +175,7 @@ pub(super) fn is_below_critical_threshold(resource: &Value) -> bool {
 
 /// Returns the serial numbers that identify the machine. For Dell that includes `SKU`, which holds the service tag on
 /// the label. Other vendors put an order number in `SKU`, which many machines share.
-pub(super) fn system_serials(system: &Value) -> std::collections::BTreeSet<String> {
+pub(super) fn system_serials(system: &Value) -> BTreeSet<String> {
     let is_dell = system["Oem"]["Dell"].is_object()
         || text_property(system, "Manufacturer").is_some_and(|name| name.to_ascii_lowercase().starts_with("dell"));
     let service_tag = text_property(system, "SKU").filter(|_| is_dell);

@@ -20,6 +20,7 @@ pub(super) struct ReadingsBuilder {
 
 impl ReadingsBuilder {
     pub(super) fn from_inventory(mut parts: InventoryBuilder) -> Self {
+        parts.resources.retain(|(key, _)| !parts.refused_kinds.contains(&key.kind));
         let mut builder = Self::default();
         let (empty_slots, present): (Vec<_>, Vec<_>) =
             std::mem::take(&mut parts.resources).into_iter().partition(|(_, resource)| parts::is_part_absent(resource));

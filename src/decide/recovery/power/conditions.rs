@@ -9,10 +9,10 @@ use pitlane_model::observed::{ClusterSnapshot, PowerState};
 use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{GuestRestore, Outage, PowerReading, RestoreResult, format_power_command};
 use pitlane_model::rules::DeclaredLocation;
+use pitlane_model::server_identity::ExpectedServer;
 use pitlane_model::text::words::{format_guest_ids, format_list};
 use pitlane_model::wait::Wait;
 
-use super::configured_serial;
 use crate::cluster_needs::ceph;
 use crate::cluster_needs::quorum::votes_left_without_node;
 use crate::cluster_needs::storage_servers::StorageServer;
@@ -147,12 +147,15 @@ impl<'a> PowerConditions<'a> {
     fn ensure_pitlane_may_switch(&self) -> Result<(), String> {
         let node = self.node;
         let view = self.facts.view;
+        let expected = ExpectedServer::of_node(node, &view.rules.recovery.machines);
         if !self.facts.rules.power_nodes.contains(node) {
             Err(format!("the BMC of {node} has no account for switching power; set bmc.nodes.{node}.power"))
-        } else if configured_serial(node, view.rules).is_none() {
+        } else if expected.serial.is_empty() {
             Err(format!(
                 "pitlane switches only a server that it knows by its serial number; set jobs.machines.{node}.serial"
             ))
+        } else if let Err(doubt) = expected.identifying_serial() {
+            Err(format!("pitlane does not switch {node}: {doubt}; set jobs.machines.{node}.serial to its own number"))
         } else if fresh_power_reading(node, view) == Ok(PowerReading::OtherMachine) {
             Err(describe_other_machine(node))
         } else if ensure_orders_act(view.rules).is_err() {

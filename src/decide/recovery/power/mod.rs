@@ -16,6 +16,7 @@ use pitlane_model::journal::{JournalEvent, RecoveryEvent};
 use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{Outage, PowerOrder, PowerOrderState, power_state_name};
 use pitlane_model::rules::Rules;
+use pitlane_model::server_identity::ExpectedServer;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::time::{Period, time_after};
 pub(super) use progress::advance_power_order;
@@ -52,9 +53,9 @@ pub fn plan_power_reads<'a>(state: &'a StoredState, rules: &'a Rules) -> BTreeMa
         .collect()
 }
 
-fn configured_serial<'a>(node: &NodeName, rules: &'a Rules) -> Option<&'a str> {
-    let serial = rules.recovery.machines.get(node)?.serial.as_deref()?.trim();
-    (!serial.is_empty()).then_some(serial)
+/// Returns the node's serial number, if it can prove which server a BMC belongs to.
+fn configured_serial<'a>(node: &'a NodeName, rules: &'a Rules) -> Option<&'a str> {
+    ExpectedServer::of_node(node, &rules.recovery.machines).identifying_serial().ok()
 }
 
 /// Stores the order in the node's outage, and returns the outage's case.

@@ -1,0 +1,120 @@
+//! Keeps the readings and the locator LED of another server from being taken for a node's.
+
+use std::collections::BTreeSet;
+use std::sync::{Arc, Mutex};
+use std::time::Duration;
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::locks::MutexExt;
+use pitlane_model::machines::MachineDirectory;
+use pitlane_model::seen::PortError;
+use pitlane_model::server_identity::{ExpectedServer, IdentityDoubt, ReportedSerials};
+use tokio::time::Instant;
+
+use super::error::BmcError;
+use super::{BmcAdapter, BmcClient};
+
+/// A check takes as many requests as a poll, so readings without a fault rely on the last one for this long.
+const CHECK_MAX_AGE: Duration = Duration::from_secs(600);
+
+/// Compares one node's BMC with `jobs.machines`.
+pub(super) struct IdentityCheck {
+    node: NodeName,
+    pub machines: Arc<MachineDirectory>,
+    nodes_with_bmc: Arc<BTreeSet<NodeName>>,
+    passed_at: Mutex<Option<Instant>>,
+}
+
+impl IdentityCheck {
+    pub(super) fn without_serials(node: NodeName) -> Self {
+        Self { node, machines: Arc::default(), nodes_with_bmc: Arc::default(), passed_at: Mutex::default() }
+    }
+
+    pub(super) fn server_with_serial<'a>(&'a self, serial: &'a str) -> ExpectedServer<'a> {
+        ExpectedServer { node: &self.node, serial, machines: &self.machines }
+    }
+
+    pub(super) fn expected_server(&self) -> ExpectedServer<'_> {
+        ExpectedServer::of_node(&self.node, &self.machines)
+    }
+
+    /// Fails if the BMC is known to belong to another server. A recent check is not repeated.
+    pub(super) async fn refuse_other_server(&self, client: &BmcClient) -> Result<(), BmcError> {
+        let is_recent = self.passed_at.lock_ignoring_poison().is_some_and(|at| at.elapsed() < CHECK_MAX_AGE);
+        if is_recent { Ok(()) } else { self.refuse_other_server_now(client).await }
+    }
+
+    pub(super) async fn refuse_other_server_now(&self, client: &BmcClient) -> Result<(), BmcError> {
+        if self.machines.0.values().all(|machine| machine.serial.is_none()) {
+            return Ok(());
+        }
+        *self.passed_at.lock_ignoring_poison() = None;
+        let expected = self.expected_server();
+        let reported = client.read_serials(expected).await?;
+        if let Err(doubt) = expected.prove(&reported)
+            && self.is_contradiction(&doubt)
+        {
+            return Err(doubt.into());
+        }
+        *self.passed_at.lock_ignoring_poison() = Some(Instant::now());
+        Ok(())
+    }
+
+    fn is_contradiction(&self, doubt: &IdentityDoubt) -> bool {
+        match doubt {
+            IdentityDoubt::Different(_) => true,
+            // An inventory may list this very server under a name that is no node's.
+            IdentityDoubt::BelongsTo(owner) => {
+                self.expected_server().identifying_serial().is_ok()
+                    || self.nodes_with_bmc.iter().any(|node| node.as_str().eq_ignore_ascii_case(owner.as_str()))
+            }
+            IdentityDoubt::NotConfigured
+            | IdentityDoubt::Placeholder
+            | IdentityDoubt::SharedWith(_)
+            | IdentityDoubt::NotItsOwn
+            | IdentityDoubt::NotReported => false,
+        }
+    }
+}
+
+impl BmcClient {
+    async fn read_serials(&self, expected: ExpectedServer<'_>) -> Result<ReportedSerials, BmcError> {
+        match self {
+            Self::Redfish(redfish) => redfish.read_serials(expected).await,
+            Self::Ipmi(ipmi) => ipmi.read_serials().await,
+        }
+    }
+}
+
+impl BmcAdapter {
+    /// Sets the serial numbers with which every BMC is compared.
+    #[must_use]
+    pub fn with_machines(mut self, machines: &MachineDirectory) -> Self {
+        let machines = Arc::new(machines.clone());
+        let nodes_with_bmc: Arc<BTreeSet<NodeName>> = Arc::new(self.machines.keys().cloned().collect());
+        for (node, bmc) in &mut self.machines {
+            bmc.identity = Arc::new(IdentityCheck {
+                node: node.clone(),
+                machines: Arc::clone(&machines),
+                nodes_with_bmc: Arc::clone(&nodes_with_bmc),
+                passed_at: Mutex::default(),
+            });
+        }
+        self
+    }
+
+    /// Reads the serial numbers at the node's address, whichever server has it.
+    ///
+    /// # Errors
+    /// The BMC cannot be read.
+    pub async fn read_serials(&self, node: &NodeName) -> Result<ReportedSerials, PortError> {
+        let bmc = self.bmc_of_node(node)?;
+        Ok(bmc.controller.read_serials(bmc.identity.expected_server()).await?)
+    }
+
+    pub(super) async fn checked_client(&self, node: &NodeName) -> Result<&BmcClient, PortError> {
+        let bmc = self.bmc_of_node(node)?;
+        bmc.identity.refuse_other_server(&bmc.controller).await?;
+        Ok(&*bmc.controller)
+    }
+}
