@@ -57,6 +57,7 @@ mod redfish_power;
 pub mod redfish_server;
 mod refusal_recordings;
 mod rt_recordings;
+mod server_identity;
 mod sign_in_oidc;
 mod sign_in_proxmox;
 mod sim_http_behaviour;

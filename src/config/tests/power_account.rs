@@ -1,4 +1,4 @@
-//! Tests the BMC account that switches a server's power.
+//! Tests the BMC account that switches a server's power, and what ties a BMC to its server.
 
 use super::load_config_with_files;
 use crate::hints::config_hints_for_cluster;
@@ -19,5 +19,24 @@ fn an_account_without_a_serial_number_gets_a_hint() {
         );
         let hints = config_hints_for_cluster(&config.unwrap_or_else(|mistakes| panic!("{mistakes}")));
         assert_eq!(hints.iter().any(|hint| hint.contains("set jobs.machines.pve2.serial")), has_hint, "{hints:?}");
+    }
+}
+
+#[test]
+fn a_doubled_bmc_is_a_mistake_and_an_unprovable_one_gets_a_hint() {
+    for (address, machines, expected) in [
+        ("192.0.2.22:623", "", "pve2 has the same BMC and system"),
+        ("192.0.2.23", "", "no serial number for pve3"),
+        ("192.0.2.23", "pve3: {serial: Default string}", "is a placeholder"),
+        ("192.0.2.23", "pve2: {serial: 5N81-4D2W}, pve3: {serial: 5n814d2w}", "does not tell it from pve2"),
+    ] {
+        let bmc = format!("    pve3: {{ipmi: '{address}', user: reader, password_file: read}}");
+        let yaml = format!("{CONFIG}{bmc}\njobs: {{machines: {{{machines}}}}}\n");
+        let said = match load_config_with_files(&yaml, &[("read", "first-secret\n"), ("switch", "second-secret\n")]) {
+            Ok(config) => config_hints_for_cluster(&config).join("\n"),
+            Err(mistakes) => format!("refused: {mistakes}"),
+        };
+        assert!(said.contains(expected), "{said}");
+        assert_eq!(said.starts_with("refused"), address.ends_with(":623"), "{said}");
     }
 }

@@ -124,3 +124,22 @@ impl Drop for TemporaryDir {
         let _ = std::fs::remove_dir_all(&self.0);
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn doubled_and_unprovable_bmcs_fail_but_a_missing_serial_number_does_not() {
+        let node = NodeName::from("pve1");
+        let machines = MachineDirectory::default();
+        let report = |own: &str| ReportedSerials { own: [own.to_owned()].into(), ..ReportedSerials::default() };
+        for (serial, of_pve2, passes) in
+            [("S1", "S2", true), ("", "S2", true), ("", "S1", false), ("0000", "S2", false)]
+        {
+            let reports = [(node.clone(), Ok(report("S1"))), ("pve2".into(), Ok(report(of_pve2)))].into();
+            let result = check_identity(ExpectedServer { node: &node, serial, machines: &machines }, &reports);
+            assert_eq!(result.is_ok(), passes, "{serial}, {of_pve2}: {result:?}");
+        }
+    }
+}

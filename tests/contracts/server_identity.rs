@@ -1,0 +1,149 @@
+//! Mixed-up addresses, systems and serial numbers never make pitlane read, light or switch another server.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use pitlane::adapters::bmc::{BmcAdapter, BmcConfig, PowerLogin, RedfishConfig};
+use pitlane::model::ids::NodeName;
+use pitlane::model::machines::{MachineDetails, MachineDirectory};
+use pitlane::model::observed::LocateTarget;
+use pitlane::model::on_off::OnOff;
+use pitlane::model::recovery::{PowerCallOutcome, PowerReading};
+use pitlane::model::seen::{PortError, Seen};
+use pitlane::model::server_identity::ExpectedServer;
+use pitlane::net::tls::TlsTrust;
+use pitlane::ports::{BmcMonitorPort, BmcPort};
+use rand::rngs::StdRng;
+use rand::{RngExt, SeedableRng};
+use serde_json::json;
+
+use super::redfish_server::{PASSWORD, POWER_PASSWORD, POWER_USER, RedfishServer, ServedVendor, USER};
+use super::webhook_server::TestWallClock;
+
+const PLACEHOLDER: &str = "0123456789";
+/// The number of the chassis in every served tree.
+const ENCLOSURE: &str = "CH-1";
+
+/// Serves one system for each number, with the IDs 1, 2 and so on.
+async fn serve_systems(serials: &[&str], chassis_type: &str) -> RedfishServer {
+    let server = RedfishServer::start(ServedVendor::Supermicro).await;
+    let mut bmc = server.lock_state();
+    bmc.resource_mut("Chassis", "")["ChassisType"] = chassis_type.into();
+    let mut members = Vec::new();
+    for (index, serial) in serials.iter().enumerate() {
+        let id = (index + 1).to_string();
+        let path = format!("/redfish/v1/Systems/{id}");
+        bmc.tree.insert(path.clone(), json!({"@odata.id": path, "Id": id, "SerialNumber": serial, "PowerState": "On"}));
+        bmc.offer_reset(&path, &["ForceOff"]);
+        members.push(json!({"@odata.id": path}));
+    }
+    bmc.tree.insert("/redfish/v1/Systems".to_owned(), json!({"Members": members}));
+    drop(bmc);
+    server
+}
+
+fn machines_with_serials(pve1: &str, pve2: &str) -> MachineDirectory {
+    let machine = |serial: &str| MachineDetails { serial: Some(serial.to_owned()), ..MachineDetails::default() };
+    [("pve1".into(), machine(pve1)), ("pve2".into(), machine(pve2))].into()
+}
+
+fn adapter_for_pve1(server: &RedfishServer, system: Option<&str>, machines: &MachineDirectory) -> BmcAdapter {
+    let config = RedfishConfig {
+        url: server.url().parse().expect("an address"),
+        user: USER.to_owned(),
+        password: PASSWORD.to_owned(),
+        trust: TlsTrust::Pinned(vec![server.fingerprint()]),
+        system: system.map(str::to_owned),
+    };
+    let nodes = [("pve1".into(), BmcConfig::Redfish(config))].into();
+    let logins = [("pve1".into(), PowerLogin { user: POWER_USER.into(), password: POWER_PASSWORD.into() })].into();
+    let adapter = BmcAdapter::with_power_logins(nodes, logins, "/nowhere".into(), Arc::new(TestWallClock));
+    adapter.expect("a good configuration").with_machines(machines)
+}
+
+/// Whether the power state would count as evidence, with a power account or without one.
+async fn is_power_state_trusted(adapter: &BmcAdapter, expected: ExpectedServer<'_>) -> bool {
+    let inventory = adapter.read_inventory_now(expected.node).await;
+    if inventory.last_value().is_some_and(|parts| expected.prove(&parts.server_serials()).is_ok()) {
+        return true;
+    }
+    loop {
+        match adapter.observe_power(expected.node, expected.serial).await {
+            Seen::Unknown { why: PortError::NotYet(_) } => tokio::time::sleep(Duration::from_millis(2)).await,
+            reading => return matches!(reading.last_value(), Some(PowerReading::Known(_))),
+        }
+    }
+}
+
+fn pick<T: Copy>(rng: &mut StdRng, choices: &[T]) -> T {
+    choices[rng.random_range(0..choices.len())]
+}
+
+/// There are three servers: the failed pve1, pve2, and a spare that the configuration does not know.
+#[tokio::test]
+async fn no_mix_up_switches_another_server_or_counts_it_as_off() {
+    let node = NodeName::from("pve1");
+    let mut switched = 0;
+    for seed in 0..200 {
+        let rng = &mut StdRng::seed_from_u64(seed);
+        let has_one_bmc = pick(rng, &[true, false]);
+        let common = if has_one_bmc { pick(rng, &["BLADE-7", PLACEHOLDER]) } else { PLACEHOLDER };
+        let serials = ["SYS-1", "SYS-2", "SYS-3"].map(|own| pick(rng, &[own, own, common]));
+        let configured = pick(rng, &[serials[0], serials[0], serials[1], ENCLOSURE, PLACEHOLDER]);
+        let machines = machines_with_serials(configured, serials[1]);
+        let reached: usize = pick(rng, &[0, 1, 2]);
+        let systems = if has_one_bmc { &serials[..] } else { &serials[reached..=reached] };
+        let system = if has_one_bmc { Some(["1", "2", "3"][reached]) } else { None };
+        let chassis_type = if serials[reached] == PLACEHOLDER { "Enclosure" } else { "RackMount" };
+        let server = serve_systems(systems, chassis_type).await;
+        let adapter = adapter_for_pve1(&server, system, &machines);
+
+        let is_trusted = is_power_state_trusted(&adapter, ExpectedServer::of_node(&node, &machines)).await;
+        let outcome = adapter.switch_power(&node, configured, OnOff::Off).await;
+        let commands = server.lock_state().power.commands.clone();
+        if reached != 0 {
+            assert!(!is_trusted && commands.is_empty(), "seed {seed}: {configured} in {serials:?}: {commands:?}");
+        } else if configured == "SYS-1" {
+            assert!(is_trusted && outcome == PowerCallOutcome::Accepted, "seed {seed}: {outcome:?}");
+            assert_eq!(commands, [("1".to_owned(), "ForceOff".to_owned())], "seed {seed}");
+            switched += 1;
+        }
+    }
+    assert!(switched > 0, "no seed has a correct configuration");
+}
+
+#[tokio::test]
+async fn the_bmc_of_another_node_is_neither_read_nor_lit_and_its_owner_is_named() {
+    let node = NodeName::from("pve1");
+    let server = RedfishServer::start(ServedVendor::Dell).await;
+    let adapter = adapter_for_pve1(&server, None, &machines_with_serials("SYS-2", "sys-1"));
+    for result in [
+        adapter.read_summary(&node).await.map(drop),
+        adapter.read_details(&node).await.map(drop),
+        adapter.read_event_log(&node, None).await.map(drop),
+        adapter.set_locate_led(&node, &LocateTarget::Chassis, OnOff::On).await,
+    ] {
+        let why = result.expect_err("it is refused").to_string();
+        assert!(why.contains("the serial number of pve2"), "{why}");
+    }
+}
+
+#[tokio::test]
+async fn an_unproven_bmc_is_still_monitored() {
+    for serial in ["", PLACEHOLDER, ENCLOSURE] {
+        let server = RedfishServer::start(ServedVendor::Dell).await;
+        let adapter = adapter_for_pve1(&server, None, &machines_with_serials(serial, "SYS-2"));
+        adapter.read_summary(&"pve1".into()).await.expect(serial);
+    }
+}
+
+#[tokio::test]
+async fn a_fault_is_not_taken_from_a_server_that_has_just_got_the_address() {
+    let server = RedfishServer::start(ServedVendor::Dell).await;
+    let adapter = adapter_for_pve1(&server, None, &machines_with_serials("SYS-1", "SYS-2"));
+    adapter.read_summary(&"pve1".into()).await.expect("its own BMC");
+    server.lock_state().resource_mut("Systems", "")["SerialNumber"] = "SYS-9".into();
+    server.lock_state().set_fan_running(4, false);
+    let why = adapter.read_summary(&"pve1".into()).await.expect_err("another server");
+    assert!(why.to_string().contains("SYS-9"), "{why}");
+}
