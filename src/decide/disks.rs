@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::OsdId;
-use pitlane_model::monitor::reading::MonitorSource;
+use pitlane_model::monitor::reading::{MonitorSource, PartReading};
 use pitlane_model::observed::{HardwarePart, PartInventory, PartKind};
 use pitlane_model::seen::Seen;
 use pitlane_model::wait::{AccessWait, CephWait, DiskWait, ReadingSource, Wait};
@@ -24,8 +24,10 @@ const INVENTORY_AGE_MAX: Duration = Duration::from_secs(150);
 pub(crate) struct OsdDisk {
     /// The OSDs on the disk; there is at least one.
     pub osds: BTreeSet<OsdId>,
-    /// For the technician: name, bay, model, serial, as far as they are known.
+    /// For the technician: name, model, serial, as far as they are known.
     pub text: String,
+    /// The serial number in `text`.
+    pub serial: Option<String>,
     /// The running system does not list the disk; the monitor remembers it.
     pub has_vanished: bool,
 }
@@ -67,21 +69,59 @@ fn find_disk_by_name(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wai
         let mut disks = parts.parts.iter().filter(|(slot, _)| slot.kind == PartKind::Disk);
         disks.find(|(slot, _)| is_same_part_name(&slot.slot, serial)).map(|(slot, part)| (slot.slot.as_str(), part))
     };
-    let Some((serial, part)) = find_disk_slot_and_part(parts, &key.component).or_else(by_serial) else {
-        return find_unlisted_disk(key, known_serial(), parts, view);
+    let twin = find_disk_with_shared_serial(key, view)?;
+    let found = match twin {
+        Some(twin) => parts
+            .parts
+            .iter()
+            .find(|(_, part)| part.identity.wwn == twin.identity.wwn)
+            .map(|(slot, part)| (slot.slot.as_str(), part)),
+        None => find_disk_slot_and_part(parts, &key.component).or_else(by_serial),
     };
+    let Some((serial, part)) = found else {
+        let serial = known_serial();
+        let is_meant = |disk: &PartReading| match twin {
+            Some(twin) => disk.name == twin.name,
+            None => serial.is_some() && disk.serial.as_deref() == serial && !disk.identity.has_shared_serial,
+        };
+        return find_unlisted_disk(key, is_meant, parts, view);
+    };
+    if part.identity.is_ambiguous {
+        return Err(disks_alike_wait(key));
+    }
     check_osds_on_node(key, &part.osds, view)?;
     let path = part.path.as_deref().unwrap_or(&key.component);
     let known = [part.model.clone(), format!("serial {serial}")];
     let known = known.into_iter().filter(|word| !word.is_empty());
     let text = format!("{path} ({})", known.collect::<Vec<_>>().join(", "));
-    Ok(OsdDisk { osds: part.osds.clone(), text, has_vanished: false })
+    Ok(OsdDisk { osds: part.osds.clone(), text, serial: part.serial.clone(), has_vanished: false })
+}
+
+/// The monitor's disk that the fault names, if only its WWN identifies it.
+///
+/// # Errors
+/// It has no WWN, or the fault names only the shared serial number.
+fn find_disk_with_shared_serial<'a>(key: &FaultKey, view: &DecisionView<'a>) -> Result<Option<&'a PartReading>, Wait> {
+    let disks = last_monitor_readings(view.seen, &key.node, MonitorSource::DiskList);
+    let is_shared = |serial: &str| disks.iter().filter(|disk| disk.serial.as_deref() == Some(serial)).count() > 1;
+    let mut twins =
+        disks.iter().filter(|disk| disk.identity.has_shared_serial || disk.serial.as_deref().is_some_and(is_shared));
+    match twins.clone().find(|disk| disk.name == key.component) {
+        Some(disk) if disk.identity.wwn.is_some() && !disk.identity.is_ambiguous => Ok(Some(disk)),
+        Some(_) => Err(disks_alike_wait(key)),
+        None if twins.any(|disk| disk.serial.as_ref() == Some(&key.component)) => Err(disks_alike_wait(key)),
+        None => Ok(None),
+    }
+}
+
+fn disks_alike_wait(key: &FaultKey) -> Wait {
+    DiskWait::DisksAlike { node: key.node.clone(), disk: key.component.clone() }.into()
 }
 
 /// Finds a disk that has dropped off its bus, among those that the monitor remembers.
 fn find_unlisted_disk(
     key: &FaultKey,
-    serial: Option<&str>,
+    is_meant: impl Fn(&PartReading) -> bool,
     listed: &PartInventory,
     view: &DecisionView,
 ) -> Result<OsdDisk, Wait> {
@@ -90,7 +130,7 @@ fn find_unlisted_disk(
         return Err(DiskWait::NoOsdOn { node: key.node.clone(), disk: key.component.clone() }.into());
     }
     let disk = remembered(MonitorSource::DiskList)
-        .find(|disk| has_vanished(disk) && serial.is_some_and(|serial| disk.serial.as_deref() == Some(serial)))
+        .find(|disk| has_vanished(disk) && is_meant(disk))
         // An OSD id is used again, so it may belong to a healthy disk by now.
         .filter(|disk| listed.parts.values().all(|part| part.osds.is_disjoint(&disk.osds)))
         .ok_or_else(|| DiskWait::DiskUnknown { node: key.node.clone(), disk: key.component.clone() })?;
@@ -98,10 +138,11 @@ fn find_unlisted_disk(
     let known = [
         disk.model.clone(),
         disk.serial.as_ref().map(|serial| format!("serial {serial}")),
+        disk.identity.has_shared_serial.then(|| format!("WWN {}", disk.identity.wwn.as_deref().unwrap_or("unknown"))),
         disk.device.as_ref().map(|path| format!("last seen as {path}")),
     ];
     let text = format!("the missing disk ({})", known.into_iter().flatten().collect::<Vec<_>>().join(", "));
-    Ok(OsdDisk { osds: disk.osds.clone(), text, has_vanished: true })
+    Ok(OsdDisk { osds: disk.osds.clone(), text, serial: disk.serial.clone(), has_vanished: true })
 }
 
 /// Checks that the disk has OSDs, and with Ceph that each belongs to this node's host.
@@ -140,5 +181,42 @@ fn find_disk_by_osd(key: &FaultKey, osd: OsdId, view: &DecisionView) -> Result<O
     if &osd_row.host != host {
         return Err(DiskWait::DiskElsewhere { osd, host: osd_row.host.clone() }.into());
     }
-    Ok(OsdDisk { osds: [osd].into(), text: format!("the disk of OSD {osd}"), has_vanished: false })
+    Ok(OsdDisk { osds: [osd].into(), text: format!("the disk of OSD {osd}"), serial: None, has_vanished: false })
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::monitor::reading::PartHealth;
+    use pitlane_model::observed::{NodeInventories, PartKey};
+    use pitlane_model::state::StoredState;
+
+    use super::*;
+    use crate::fixture;
+
+    #[test]
+    fn a_shared_serial_number_never_leads_to_the_disk_that_is_left() {
+        let at = fixture::secs_after_noon(fixture::NOW);
+        let mut survivor =
+            HardwarePart { serial: Some("SAME".into()), osds: [OsdId(1)].into(), ..HardwarePart::default() };
+        survivor.identity.wwn = Some("b".to_owned());
+        let parts = [(PartKey::new(PartKind::Disk, "SAME"), survivor)].into();
+        let proxmox = Seen::known(PartInventory { parts, ..PartInventory::default() }, at);
+        let mut seen = fixture::observed_cluster();
+        seen.inventory.insert("pve2".into(), NodeInventories { asked_at: at, proxmox, bmc: Seen::NotAsked });
+        let gone = PartReading {
+            health: PartHealth::Critical,
+            osds: BTreeSet::new(),
+            ..fixture::disk_with_shared_serial("a", 0)
+        };
+        let disks = vec![gone, fixture::disk_with_shared_serial("b", 1)];
+        fixture::set_monitor_readings(&mut seen, MonitorSource::DiskList, 0, disks);
+        let state = StoredState::default();
+        let rules = fixture::test_rules();
+        let view = DecisionView::new(&state, &seen, &rules);
+        let find = |name: &str| {
+            find_faulty_disk(&FaultKey { node: "pve2".into(), class: "disk".into(), component: name.into() }, &view)
+        };
+        assert!(matches!(find("SAME (WWN a)"), Err(Wait::Disk(DiskWait::NoOsdOn { .. }))));
+        assert!(matches!(find("SAME"), Err(Wait::Disk(DiskWait::DisksAlike { .. }))));
+    }
 }

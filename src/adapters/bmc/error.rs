@@ -26,7 +26,7 @@ pub enum BmcError {
     Account(&'static str),
     #[error("the BMC shows {0} systems; name one of them with system:")]
     SeveralSystems(usize),
-    #[error("this may be another server: {0}; correct bmc.nodes or jobs.machines")]
+    #[error("the node's address may belong to another server: {0}; correct bmc.nodes or jobs.machines")]
     OtherMachine(IdentityDoubt),
 
     // --- Transport errors ---

@@ -13,7 +13,7 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::Time;
 use tokio::time::Instant;
 
-use super::monitor::disk_list::{check_disk_count, known_text, name_disks, osds_on_disk};
+use super::monitor::disk_list::{check_disk_count, identify_disk, known_text, name_disks, osds_on_disk};
 use super::monitor::smart::SmartReport;
 use super::{calls, client::MemberRoute, proxmox::ProxmoxAdapter, views::is_flag_set, wire};
 
@@ -51,8 +51,8 @@ async fn fetch_part_lists(
             pve.client.send_call(&status, &route)
         )?;
         check_disk_count(node, &disks.value)?;
-        let paths = name_disks(&disks.value).map(|(name, row)| (name, row.devpath.0.clone())).collect();
-        let scan = pve.disk_health.scan_disks(node, &paths, &route, now, scan_until).await?;
+        let rows = name_disks(&disks.value).map(|(name, row)| (name, row.clone())).collect();
+        let scan = pve.disk_health.scan_disks(node, &rows, &route, now, scan_until).await?;
         let inventory = inventory_from_rows(&disks.value, &scan.reports, &network.value, &status.value);
         Ok::<_, PortError>((inventory, scan.started_at))
     };
@@ -74,7 +74,7 @@ fn inventory_from_rows(
 ) -> PartInventory {
     let mut parts = BTreeMap::new();
     for (name, row) in name_disks(disks) {
-        let part = disk_part(row, smart_reports.get(&name).and_then(Option::as_ref));
+        let part = disk_part(row, disks, smart_reports.get(&name).and_then(Option::as_ref));
         parts.insert(PartKey::new(PartKind::Disk, name), part);
     }
     for row in network.iter().filter(|row| row.kind.as_deref() == Some("eth")) {
@@ -101,13 +101,14 @@ fn inventory_from_rows(
     PartInventory { parts, ..PartInventory::default() }
 }
 
-fn disk_part(row: &wire::DiskRow, smart: Option<&SmartReport>) -> HardwarePart {
+fn disk_part(row: &wire::DiskRow, rows: &[wire::DiskRow], smart: Option<&SmartReport>) -> HardwarePart {
     let assessed = smart.filter(|smart| smart.health != PartHealth::Unknown);
     let life_left = smart.and_then(|smart| smart.counters.get(&PartCounter::LifeLeftPercent));
     let wear = life_left.map(|left| format!(", {left} % of its life left")).unwrap_or_default();
     HardwarePart {
         model: known_text(row.model.as_ref()).unwrap_or_default(),
         serial: known_text(row.serial.as_ref()),
+        identity: identify_disk(row, rows),
         good: assessed.map(|smart| smart.health == PartHealth::Good),
         text: assessed.map_or("health not told", |smart| &smart.assessment).to_owned() + &wear,
         size: row.size.and_then(|size| size.0).filter(|size| *size > 0.0).map(|size| size as u64),
@@ -132,7 +133,7 @@ mod tests {
         let status = r#"{"memory":{"total":"270553174016"},"cpuinfo":{"cpus":64,"model":"EPYC"}}"#;
         inventory_from_rows(
             &serde_json::from_str::<Vec<wire::DiskRow>>(disks).expect("rows of disks"),
-            &[("S1".to_owned(), Some(SmartReport::from_response(&passed)))].into(),
+            &[("S1".to_owned(), Some(SmartReport::from_response(&passed, None)))].into(),
             &serde_json::from_str::<Vec<wire::NetworkRow>>(network).expect("rows of interfaces"),
             &read(status).expect("a status"),
         )

@@ -8,6 +8,8 @@ use pitlane_model::monitor::record::{FindingSeverity, PartId, TrackedPart};
 use pitlane_model::time::format_timestamp;
 
 use super::condition::is_excused;
+use super::dead_disk::remember_disk_size;
+use super::identity::name_of_unidentified_part;
 use super::node::NodeMonitor;
 use super::readings::{part_id, raise_finding};
 use super::{MonitorTime, ReadStart};
@@ -40,6 +42,7 @@ impl NodeMonitor {
             }
             if part.listed_by.is_none_or(|lister| lister == source) {
                 update_identity(part, reading);
+                remember_disk_size(part, reading);
                 if part.missing_since.take().is_some() && source == MonitorSource::DiskList {
                     part.findings.remove(&source);
                 }
@@ -49,7 +52,13 @@ impl NodeMonitor {
             let mut predecessors = self.find_replaceable_parts(source, readings);
             // Ceph may have reported a disk before the first list. Those that are listed with it do not replace it.
             predecessors.retain(|(id, _)| !arrivals.contains(id));
-            arrivals.iter().for_each(|arrival| self.replace_part_by_arrival(source, arrival, &predecessors));
+            for arrival in readings.parts.iter().filter(|reading| arrivals.contains(&part_id(reading))) {
+                if source == MonitorSource::DiskList {
+                    self.admit_new_disk(arrival, &predecessors);
+                } else {
+                    self.replace_part_by_arrival(source, &part_id(arrival), &predecessors);
+                }
+            }
         }
         self.link_disks_to_proxmox_names();
     }
@@ -76,7 +85,7 @@ impl NodeMonitor {
 
     /// A disk is replaced by one with another serial number, and a firmware update renames sensors. Both look like one
     /// part that goes and one that comes.
-    fn replace_part_by_arrival(
+    pub(super) fn replace_part_by_arrival(
         &mut self,
         source: MonitorSource,
         arrival: &PartId,
@@ -110,7 +119,8 @@ impl NodeMonitor {
         let is_proxmox_disk = |part: &TrackedPart| part.listed_by == Some(MonitorSource::DiskList);
         let proxmox_name = |disk: &TrackedPart| {
             let is_same_disk = |id: &PartId, listed: &TrackedPart| {
-                disk.serial.as_ref().is_some_and(|serial| serial.eq_ignore_ascii_case(&id.name))
+                let is_serial_unique = !disk.identity.has_shared_serial && !listed.identity.has_shared_serial;
+                (is_serial_unique && disk.serial.as_ref().is_some_and(|serial| serial.eq_ignore_ascii_case(&id.name)))
                     || !disk.osds.is_disjoint(&listed.osds)
             };
             let mut listed = self.record.parts.iter().filter(|(_, part)| is_proxmox_disk(part));
@@ -187,7 +197,7 @@ impl NodeMonitor {
             self.request_read_at(source, time.elapsed + SECOND_READ_AFTER.min(self.rules.poll_every.0));
         } else if part.listed_by != Some(source) {
             part.findings.remove(&source);
-        } else if may_be_missing || part.has_successor || is_named_by_path(id, part) {
+        } else if may_be_missing || part.has_successor || part.disk.is_remnant || is_named_by_path(id, part) {
             self.record.parts.remove(id);
         } else {
             part.missing_since = Some(time.now);
@@ -217,12 +227,16 @@ fn is_named_by_path(id: &PartId, part: &TrackedPart) -> bool {
 }
 
 fn update_identity(part: &mut TrackedPart, reading: &PartReading) {
-    if reading.serial.is_some() && part.serial != reading.serial {
+    if (reading.serial.is_some() || reading.identity.is_ambiguous) && part.serial != reading.serial {
         // Another part is in the slot.
         part.serial.clone_from(&reading.serial);
         part.counters.clear();
         part.alias = None;
     }
+    // A failed part may stop reporting its bay.
+    let bay = reading.identity.bay.clone().or(part.identity.bay.take());
+    part.identity.clone_from(&reading.identity);
+    part.identity.bay = bay;
     part.model.clone_from(&reading.model);
     part.device.clone_from(&reading.device);
     part.osds.clone_from(&reading.osds);
@@ -233,7 +247,11 @@ fn reading_of_unshown_part(id: &PartId, part: &TrackedPart) -> PartReading {
         Some(since) => (PartHealth::Critical, format!("missing since {}", format_timestamp(since))),
         None => (PartHealth::Unknown, "not found in the last read".to_owned()),
     };
+    if let Some(name) = name_of_unidentified_part(id, part) {
+        return PartReading { identity: part.identity.clone(), ..PartReading::new(id.class, name, health, text) };
+    }
     PartReading {
+        identity: part.identity.clone(),
         model: part.model.clone(),
         serial: part.serial.clone(),
         device: part.device.clone(),

@@ -5,7 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::disk::DiskProperties;
 use crate::ids::OsdId;
+use crate::part_identity::PartIdentity;
 
 /// One kind of read that the monitor repeats for each node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -74,11 +76,15 @@ pub struct PartReading {
     pub model: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub serial: Option<String>,
+    #[serde(default, skip_serializing_if = "PartIdentity::is_empty")]
+    pub identity: PartIdentity,
     /// A disk's path in the running system, such as `/dev/sdb`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub device: Option<String>,
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub osds: BTreeSet<OsdId>,
+    #[serde(default, skip_serializing_if = "DiskProperties::is_empty")]
+    pub disk: DiskProperties,
     /// Figures that the monitor compares with its thresholds and with earlier readings. `health` does not reflect them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub counters: BTreeMap<PartCounter, u64>,
@@ -153,8 +159,10 @@ impl PartReading {
             text: text.into(),
             model: None,
             serial: None,
+            identity: PartIdentity::default(),
             device: None,
             osds: BTreeSet::new(),
+            disk: DiskProperties::default(),
             counters: BTreeMap::new(),
             is_rebuilding: false,
             is_slot_occupied: false,

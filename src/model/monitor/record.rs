@@ -4,12 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use serde::{Deserialize, Serialize};
 
+use super::disk::TrackedDisk;
 use super::event_log::LogPosition;
 use super::reading::{MonitorSource, PartClass, PartCounter, PartHealth};
 use super::rules::BmcEndpoint;
 use crate::alert::AlertEpisode;
 use crate::ids::{NodeName, OsdId};
 use crate::json::pairs;
+use crate::part_identity::PartIdentity;
 use crate::record::Record;
 use crate::time::Time;
 
@@ -53,10 +55,17 @@ pub struct TrackedPart {
     pub model: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub serial: Option<String>,
+    #[serde(skip_serializing_if = "PartIdentity::is_empty")]
+    pub identity: PartIdentity,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub device: Option<String>,
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub osds: BTreeSet<OsdId>,
+    /// The name that its source uses, while the part keeps an earlier one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub listed_as: Option<String>,
+    #[serde(skip_serializing_if = "TrackedDisk::is_empty")]
+    pub disk: TrackedDisk,
     /// Proxmox's name for a disk that this source names differently. The alert uses it, so that both report one fault.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub alias: Option<String>,
