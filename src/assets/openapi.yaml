@@ -727,7 +727,7 @@ components:
                   type: object
                   required: [kind, what, why, remedy]
                   properties:
-                    kind: {enum: [monitor-off, no-bmc, no-answer, incomplete, not-offered, no-smart, no-wear, behind-controller, no-event-log, ignored, never-watched]}
+                    kind: {enum: [monitor-off, no-bmc, no-answer, incomplete, assumed-empty, not-offered, no-smart, no-wear, behind-controller, no-event-log, ignored, never-watched]}
                     what: {type: string}
                     why: {type: string}
                     remedy: {type: string}
@@ -740,6 +740,8 @@ components:
         name: {type: string}
         health: {$ref: "#/components/schemas/PartHealth"}
         ignored: {type: boolean}
+        assumed_empty: {type: boolean, description: That its slot is empty is only a guess}
+        explained: {type: boolean, description: It is a bad overall health that other parts explain}
         alert_since: {oneOf: [{type: "null"}, {$ref: "#/components/schemas/Time"}]}
         model: {type: [string, "null"]}
         serial: {type: [string, "null"]}

@@ -118,7 +118,7 @@ fn format_node_hardware(view: &NodeHardwareView, now: Time) -> String {
 
 /// One row for each source; only the first names the part.
 fn format_part_rows(group: &PartGroup, part: &WatchedPart, now: Time) -> Vec<[String; 5]> {
-    let health = if part.ignored && !part.is_bad() { "ignored" } else { describe_part_health(part.health) };
+    let health = if part.ignored && !part.is_bad() { "ignored" } else { part.describe_health() };
     // `monitor.ignore` needs a disk's name, which is not always its serial number.
     let name = if part.display_name() == part.name || part.serial.as_ref() == Some(&part.name) {
         group.describe_part(part)

@@ -143,6 +143,7 @@ impl NodeMonitor {
 
     pub(super) fn forget_source(&mut self, source: MonitorSource) {
         self.hardware.set_ignored_parts(source, BTreeSet::new());
+        self.record.listed_classes.remove(&source);
         self.record.parts.retain(|_, part| part.listed_by != Some(source));
         for part in self.record.parts.values_mut() {
             part.findings.remove(&source);

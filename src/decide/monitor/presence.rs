@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading, PartReadings};
 use pitlane_model::monitor::record::{FindingSeverity, PartId, TrackedPart};
+use pitlane_model::serial_number::is_placeholder_serial;
 use pitlane_model::time::format_timestamp;
 
 use super::condition::is_excused;
@@ -27,16 +28,24 @@ impl NodeMonitor {
             let part = self.record.parts.entry(id.clone()).or_default();
             if looks_empty && part.listed_by.is_none() && part.logged.is_none() {
                 part.is_assumed_empty = true;
+                reading.is_assumed_empty = true;
                 reading.health = PartHealth::Absent;
                 reading.text = format!("{}; taken for an empty slot, because it has never read good", reading.text);
             }
-            if !is_present(source, reading) {
+            if !is_present(source, reading, part) {
                 continue;
             }
             part.is_assumed_empty = false;
             // A disk that has recovered is in use beside the new one, so its loss is a fault again.
             part.has_successor &= !part.findings.is_empty();
-            if part.listed_by.is_none() && is_remembered(source, id.class) {
+            let is_unrated = source.is_from_bmc() && reading.health == PartHealth::Unknown;
+            let has_first_rating = part.is_unrated && !is_unrated;
+            part.is_unrated = is_unrated;
+            // No good reading will come to end the fault of a part that is back or was replaced.
+            if is_unrated && (part.missing_since.is_some() || part.serial != reading.serial) {
+                part.findings.remove(&source);
+            }
+            if (part.listed_by.is_none() || has_first_rating) && is_remembered(source, id.class) {
                 part.listed_by = Some(source);
                 arrivals.push(id);
             }
@@ -95,7 +104,9 @@ impl NodeMonitor {
         let Some(new) = self.record.parts.get(arrival).filter(can_replace) else { return };
         let peers = || {
             let of_class = replaceable.iter().filter(|(id, _)| id.class == arrival.class);
-            of_class.filter_map(|(id, health)| Some((id, self.record.parts.get(id)?, *health)))
+            let tracked = of_class.filter_map(|(id, health)| Some((id, self.record.parts.get(id)?, *health)));
+            // A part that had a health is replaced only by one that has one, too.
+            tracked.filter(|(_, part, _)| part.is_unrated || !new.is_unrated)
         };
         // A slot that is listed as empty is explained only by the same part in another slot.
         let is_gone = |part: &TrackedPart, health: Option<PartHealth>| {
@@ -145,7 +156,6 @@ impl NodeMonitor {
         start: ReadStart,
         time: MonitorTime,
     ) {
-        self.mark_emptied_classes_unread(source, readings);
         let shown: BTreeSet<PartId> =
             readings.parts.iter().filter(|reading| reading.health != PartHealth::Absent).map(part_id).collect();
         let concerns_source =
@@ -166,19 +176,6 @@ impl NodeMonitor {
             if let Some(part) = self.record.parts.get(&id).filter(|part| part.listed_by == Some(source)) {
                 readings.parts.retain(|one| one.class != id.class || one.name != id.name);
                 readings.parts.push(reading_of_unshown_part(&id, part));
-            }
-        }
-    }
-
-    /// A BMC that is starting lists no parts. No running server loses all of its fans, supplies or memory at once.
-    fn mark_emptied_classes_unread(&self, source: MonitorSource, readings: &mut PartReadings) {
-        let remembered = || self.record.parts.iter().filter(|(_, part)| part.listed_by == Some(source));
-        let classes: BTreeSet<PartClass> = remembered().map(|(id, _)| id.class).collect();
-        for class in classes.into_iter().filter(|_| source.is_from_bmc()) {
-            let shows_one = readings.parts.iter().any(|one| one.class == class && one.health != PartHealth::Absent);
-            if !shows_one && remembered().filter(|(id, _)| id.class == class).count() > 1 {
-                readings.parts.retain(|one| one.class != class);
-                readings.unread.entry(class).or_insert_with(|| "the BMC lists none of these parts".to_owned());
             }
         }
     }
@@ -206,10 +203,15 @@ impl NodeMonitor {
     }
 }
 
-fn is_present(source: MonitorSource, reading: &PartReading) -> bool {
+fn is_present(source: MonitorSource, reading: &PartReading, part: &TrackedPart) -> bool {
     match reading.health {
         PartHealth::Absent => false,
-        // Proxmox's list has no health. A BMC also lists sensors of empty slots without one.
+        // A BMC also lists empty slots without a health. A part that has lost its health may be dead.
+        PartHealth::Unknown if source.is_from_bmc() => {
+            let has_serial = reading.serial.as_deref().is_some_and(|serial| !is_placeholder_serial(serial));
+            has_serial && is_remembered(source, reading.class) && (part.listed_by.is_none() || part.is_unrated)
+        }
+        // Proxmox's list has no health.
         PartHealth::Unknown => source == MonitorSource::DiskList,
         PartHealth::Good | PartHealth::Warning | PartHealth::Critical => true,
     }

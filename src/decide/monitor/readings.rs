@@ -58,6 +58,9 @@ impl NodeMonitor {
         if source == MonitorSource::BmcDetails {
             self.forget_built_in_controllers(&readings);
         }
+        if source.is_from_bmc() {
+            self.mark_emptied_classes_unread(source, &mut readings);
+        }
         self.recognize_parts(source, &mut readings);
         if source == MonitorSource::BmcSummary {
             self.request_details_if_summary_changed(&readings, time.elapsed);
@@ -138,15 +141,20 @@ impl NodeMonitor {
         time: MonitorTime,
     ) {
         let id = part_id(reading);
-        let is_explained = id.class == PartClass::System && self.is_system_health_explained();
+        let is_explained = id.class == PartClass::System && self.is_overall_health_explained(reading);
+        reading.is_explained = is_explained;
         let awaits_details = id.class == PartClass::System
             && self.timers.get(&MonitorSource::BmcDetails).is_none_or(ReadTimer::is_answer_pending);
         let is_expected =
             is_excused(start.condition.max(self.condition), id.class) || self.is_rebuilding_after_work(reading);
         let has_log = self.record.log.is_some();
         let part = self.record.parts.entry(id.clone()).or_default();
+        let rating = reading.bmc_rating.unwrap_or(reading.health);
         if id.class == PartClass::Disk {
             apply_thresholds(reading, &mut part.counters, &self.rules.disks, time.now);
+        }
+        if source.is_from_bmc() && reading.health != PartHealth::Unknown {
+            part.bmc_rating = (rating != reading.health).then_some(rating);
         }
         let Some(severity) = finding_severity(reading.health).filter(|_| !is_explained) else {
             if reading.health == PartHealth::Good || is_explained {
@@ -166,12 +174,6 @@ impl NodeMonitor {
                 self.request_smart_read(&name, time.elapsed);
             }
         }
-    }
-
-    /// The BMC's overall health sums up its parts. It is worth an alert only if none of them shows why it is bad.
-    fn is_system_health_explained(&self) -> bool {
-        let is_reported_by_bmc = |part: &TrackedPart| part.findings.keys().any(|source| source.is_from_bmc());
-        self.record.parts.iter().any(|(id, part)| id.class != PartClass::System && is_reported_by_bmc(part))
     }
 
     /// Ends a fault whose end the log does not tell, when later readings show nothing wrong with the part. Memory is

@@ -2,8 +2,9 @@
 
 use serde::Serialize;
 
-use super::hardware::{HardwareReport, NodeHardwareView, group_nodes_by_value};
+use super::hardware::{HardwareReport, NodeHardwareView, WatchedPart, group_nodes_by_value};
 use super::views::ServiceStatus;
+use crate::monitor::reading::PartHealth;
 use crate::text::words::format_list;
 
 /// The findings by category. Each is one sentence, with its remedy if it needs one.
@@ -56,7 +57,8 @@ impl DoctorFindings {
 }
 
 fn list_watched_classes(view: &NodeHardwareView) -> Vec<&'static str> {
-    let watched = view.groups.iter().filter(|group| group.parts.iter().any(|part| part.has_current_reading()));
+    let is_watched = |part: &WatchedPart| part.has_current_reading() && part.health != PartHealth::Absent;
+    let watched = view.groups.iter().filter(|group| group.parts.iter().any(is_watched));
     let mut titles: Vec<_> = watched.map(|group| group.title()).collect();
     titles.sort_unstable_by_key(|title| title.to_lowercase());
     titles

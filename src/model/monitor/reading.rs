@@ -94,6 +94,21 @@ pub struct PartReading {
     /// An IPMI sensor shows that its slot holds a part. Otherwise a critical reading may be that of an empty slot.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_slot_occupied: bool,
+    /// The monitor only guesses that the slot is empty.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_assumed_empty: bool,
+    /// The reading is about the redundancy of its class, and not about one part.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_redundancy: bool,
+    /// The BMC's own rating, if `health` comes from comparing a measurement with its threshold.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub bmc_rating: Option<PartHealth>,
+    /// For the overall health: the subsystems that the BMC rates as bad.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub faulty_subsystems: Vec<FaultySubsystem>,
+    /// For the overall health: the monitor has found the parts that make it bad.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_explained: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
@@ -106,6 +121,13 @@ pub enum PartCounter {
     MediaErrors,
     /// 100 for a new disk.
     LifeLeftPercent,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FaultySubsystem {
+    /// Empty if the monitor reads none of its parts, as with processors.
+    pub classes: Vec<PartClass>,
+    pub health: PartHealth,
 }
 
 /// The result of one read of one source.
@@ -166,6 +188,11 @@ impl PartReading {
             counters: BTreeMap::new(),
             is_rebuilding: false,
             is_slot_occupied: false,
+            is_assumed_empty: false,
+            is_redundancy: false,
+            bmc_rating: None,
+            faulty_subsystems: Vec::new(),
+            is_explained: false,
         }
     }
 }

@@ -32,6 +32,9 @@ pub struct MonitorRecord {
     pub bmc: Option<BmcEndpoint>,
     #[serde(default)]
     pub is_bmc_silent: bool,
+    /// The kinds of part that each of the BMC's sources has ever listed.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub listed_classes: BTreeMap<MonitorSource, BTreeSet<PartClass>>,
     #[serde(default)]
     pub log: Option<LogProgress>,
     /// Episodes that may not have reached the store's alerts yet. Delivering one twice changes nothing.
@@ -80,6 +83,12 @@ pub struct TrackedPart {
     /// An IPMI sensor that has been critical since it was first read.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_assumed_empty: bool,
+    /// The BMC has never given it a health. Only its serial number shows that it is there.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_unrated: bool,
+    /// The BMC's own rating, if a threshold made the monitor conclude a worse one.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub bmc_rating: Option<PartHealth>,
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub counters: BTreeMap<PartCounter, CounterHistory>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -160,13 +169,18 @@ impl MonitorRecord {
             alerts: Default::default(),
             bmc: None,
             is_bmc_silent: false,
+            listed_classes: BTreeMap::new(),
             log: None,
             outbox: Default::default(),
         }
     }
 
     pub fn is_empty(&self) -> bool {
-        self.parts.is_empty() && self.alerts.is_empty() && self.log.is_none() && self.outbox.is_empty()
+        self.parts.is_empty()
+            && self.listed_classes.is_empty()
+            && self.alerts.is_empty()
+            && self.log.is_none()
+            && self.outbox.is_empty()
     }
 }
 

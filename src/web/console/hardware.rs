@@ -28,8 +28,10 @@ fn health_mark(health: PartHealth) -> StatusMark {
 fn part_mark_and_label(part: &WatchedPart) -> (StatusMark, &'static str) {
     if part.ignored && !part.is_bad() {
         (StatusMark::Idle, "ignored")
+    } else if part.assumed_empty && !part.is_bad() {
+        (StatusMark::Unknown, part.describe_health())
     } else {
-        (health_mark(part.health), describe_part_health(part.health))
+        (health_mark(part.health), part.describe_health())
     }
 }
 
@@ -40,6 +42,7 @@ fn describe_part_state(group: &PartGroup, part: &WatchedPart) -> &'static str {
         PartHealth::Warning => "has a warning",
         _ if part.ignored => "is ignored",
         PartHealth::Good => "is good",
+        PartHealth::Absent if part.assumed_empty => "is assumed to be empty",
         PartHealth::Absent => "is empty",
         PartHealth::Unknown => "is unknown",
     }

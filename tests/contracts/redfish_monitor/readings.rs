@@ -129,7 +129,7 @@ async fn the_stopped_fans_of_a_server_that_is_off_are_no_fault() {
 }
 
 #[tokio::test]
-async fn resources_that_moved_are_unknown_once_and_then_found() {
+async fn resources_that_moved_are_unlisted_once_and_then_found() {
     let bmc = MonitoredBmc::start(Lenovo).await;
     bmc.read_summary().await;
     {
@@ -138,7 +138,7 @@ async fn resources_that_moved_are_unknown_once_and_then_found() {
         state.tree.insert("/redfish/v1/Chassis/1/Cooling".to_owned(), thermal);
         state.resource_mut("Chassis", "")["Thermal"]["@odata.id"] = json!("/redfish/v1/Chassis/1/Cooling");
     }
-    assert!(bmc.read_summary().await.unread.contains_key(&PartClass::Fan), "the fans have not vanished");
+    assert!(names_of_class(&bmc.read_summary().await, PartClass::Fan).is_empty());
     assert_eq!(names_of_class(&bmc.read_summary().await, PartClass::Fan).len(), 5);
 }
 
@@ -184,6 +184,16 @@ async fn hpes_own_storage_tree_is_read_and_a_disk_that_is_in_both_is_one() {
     assert_eq!(list_faults(&details), [("Drive 1I:1:2", Critical)]);
     assert_eq!(find_part(&details, "Drive 1I:1:1").counters[&PartCounter::LifeLeftPercent], 97);
     assert_eq!(names_of_class(&details, PartClass::StorageController), ["RAID-8 in Slot 1"]);
+}
+
+#[tokio::test]
+async fn the_answer_of_a_sled_without_fans_and_storage_is_complete() {
+    let bmc = MonitoredBmc::start(Dell).await;
+    bmc.server.lock_state().resource_mut("Chassis", "/Thermal")["Fans"] = json!([]);
+    bmc.server.lock_state().resource_mut("Systems", "/Storage")["Members"] = json!([]);
+    for readings in [bmc.read_summary().await, bmc.read_details().await] {
+        assert!(readings.unread.is_empty(), "{readings:?}");
+    }
 }
 
 #[tokio::test]

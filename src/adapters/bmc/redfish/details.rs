@@ -46,7 +46,6 @@ impl RedfishClient {
         if layout.vendor == BmcVendor::Hpe {
             merge_parts_listed_twice(&mut builder);
         }
-        mark_empty_classes_unread(&mut builder);
         let is_standing_still =
             |system: &Value| readings::is_powered_off(system) || readings::is_discovering_devices(system);
         // The read can take minutes, in which the server may have been switched off.
@@ -183,13 +182,4 @@ fn merge_parts_listed_twice(builder: &mut ReadingsBuilder) {
         }
     }
     builder.readings.parts = merged;
-}
-
-/// A BMC that is starting lists nothing for a while. That must not look as if every part had been pulled.
-fn mark_empty_classes_unread(builder: &mut ReadingsBuilder) {
-    for (class, name) in DETAIL_CLASSES.into_iter().zip(["memory modules", "storage controllers", "disks"]) {
-        if !builder.readings.parts.iter().any(|part| part.class == class) {
-            builder.mark_unread(class, &BmcError::NotOffered(name.to_owned()).to_string());
-        }
-    }
 }

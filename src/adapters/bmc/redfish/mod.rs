@@ -13,12 +13,14 @@ mod firmware;
 mod http;
 mod identity;
 mod locator_led;
+mod overall_health;
 mod parts;
 mod power;
 mod readings;
 mod session;
 mod summary;
 mod temperatures;
+mod thresholds;
 mod vendor;
 
 use std::collections::{BTreeMap, BTreeSet};

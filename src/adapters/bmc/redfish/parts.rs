@@ -187,7 +187,7 @@ pub(super) fn part_from_resource(resource: &Value) -> HardwarePart {
     }
 }
 
-fn measured_value(resource: &Value) -> Option<f64> {
+pub(super) fn measured_value(resource: &Value) -> Option<f64> {
     resource["Reading"].as_f64().or_else(|| resource["ReadingCelsius"].as_f64())
 }
 

@@ -12,6 +12,7 @@ use super::conditions::with_reasons;
 use super::event_log::KnownPart;
 use super::identity::identify_parts;
 use super::parts::{self, InventoryBuilder, text_property};
+use super::thresholds::health_by_threshold;
 use super::vendor::hpe_properties;
 
 /// The readings of one read, and what identifies each part in the event log.
@@ -70,7 +71,11 @@ impl ReadingsBuilder {
             (_, health) => (health, "redundancy is reduced or lost"),
         };
         let name = self.unused_name(class, redundancy_name(class));
-        self.readings.parts.push(PartReading::new(class, name, health, text));
+        self.readings.parts.push(PartReading { is_redundancy: true, ..PartReading::new(class, name, health, text) });
+    }
+
+    pub(super) fn lists_class(&self, class: PartClass) -> bool {
+        self.readings.parts.iter().any(|part| part.class == class && !part.is_redundancy)
     }
 
     fn has_part(&self, class: PartClass, name: &str) -> bool {
@@ -186,15 +191,22 @@ pub(super) fn reading_from_resource(class: PartClass, name: String, resource: &V
     let rating = text_property(&resource["Status"], "Health").or_else(|| text_property(resource, "DIMMStatus"));
     let mut notes: Vec<String> = rating.map(str::to_owned).into_iter().collect();
     notes.extend(format_measurement(class, resource));
+    let mut bmc_rating = None;
+    match health_by_threshold(class, resource) {
+        PartHealth::Good if health == PartHealth::Unknown => health = PartHealth::Good,
+        // What HPE calls a temperature's critical threshold is where its warning begins.
+        PartHealth::Critical if class == PartClass::Fan || !is_fault(health) => {
+            bmc_rating = Some(health);
+            health = PartHealth::Critical;
+            let side = if class == PartClass::Fan { "below" } else { "above" };
+            notes.push(format!("{side} its critical threshold"));
+        }
+        _ => {}
+    }
     let mut add_finding = |found: PartHealth, note: &str| {
         health = worse_health(health, found);
         notes.push(note.to_owned());
     };
-    // A spare fan stands still on purpose.
-    let is_in_use = matches!(resource["Status"]["State"].as_str(), None | Some("Enabled"));
-    if class == PartClass::Fan && is_in_use && parts::is_below_critical_threshold(resource) {
-        add_finding(PartHealth::Critical, "below its critical threshold");
-    }
     if resource["FailurePredicted"] == true {
         add_finding(PartHealth::Warning, "failure predicted");
     }
@@ -209,6 +221,7 @@ pub(super) fn reading_from_resource(class: PartClass, name: String, resource: &V
     PartReading {
         model: Some(sanitize_name(&part.model)).filter(|model| !model.is_empty()),
         serial: part.serial.as_deref().map(sanitize_name),
+        bmc_rating,
         counters: life_left.map(|percent| (PartCounter::LifeLeftPercent, percent)).into_iter().collect(),
         ..PartReading::new(class, name, health, text)
     }

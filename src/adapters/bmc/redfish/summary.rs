@@ -15,10 +15,11 @@ use tokio::time::Instant;
 use super::RedfishClient;
 use super::conditions::with_reasons;
 use super::http::RequestBatch;
+use super::overall_health::overall_health;
 use super::parts::{self, InventoryBuilder};
-use super::readings::{self, ReadingsBuilder, parse_health, worse_health};
+use super::readings::{self, ReadingsBuilder};
 use super::temperatures::complete_temperatures;
-use super::vendor::{BmcVendor, hpe_properties};
+use super::vendor::BmcVendor;
 use crate::bmc::error::BmcError;
 
 /// Two resources that never arrive take a minute, and the rest is still read after one.
@@ -39,7 +40,7 @@ pub(super) struct MachineLayout {
     /// The chassis that could not be read: their kinds of part, and why.
     unread: Vec<(Vec<PartKind>, BmcError)>,
     found_at: Instant,
-    /// The classes that the last summary could not read. If others fail, the links may have changed.
+    /// The classes that the last summary could not read or find. If others fail, the links may have changed.
     unread_classes: Mutex<Option<BTreeSet<PartClass>>>,
 }
 
@@ -63,7 +64,8 @@ impl RedfishClient {
             builder.excuse_standstill(&[PartClass::Temperature], |health| health == PartHealth::Absent);
         }
         builder.readings.parts.push(with_reasons(overall_health(&system), &system));
-        let unread: BTreeSet<PartClass> = builder.readings.unread.keys().copied().collect();
+        let mut unread: BTreeSet<PartClass> = builder.readings.unread.keys().copied().collect();
+        unread.extend(SUMMARY_CLASSES.into_iter().filter(|class| !builder.lists_class(*class)));
         let before = layout.unread_classes.lock_ignoring_poison().replace(unread.clone());
         if before.is_some_and(|before| !unread.is_subset(&before)) {
             self.forget_layout();
@@ -140,49 +142,5 @@ async fn read_chassis_parts(batch: &RequestBatch<'_>, layout: &MachineLayout) ->
         parts::read_power_supplies(batch, chassis, &mut parts).await;
         complete_temperatures(batch, chassis, first, &mut parts).await;
     }
-    // A BMC that is starting lists nothing for a while. That must not look as if every part had been pulled.
-    for (kind, name) in
-        [(PartKind::Fan, "fans"), (PartKind::Sensor, "temperatures"), (PartKind::PowerSupply, "power supplies")]
-    {
-        if !parts.resources.iter().any(|(key, _)| key.kind == kind) {
-            parts.mark_unknown(&[kind], &BmcError::NotOffered(name.to_owned()));
-        }
-    }
     parts
-}
-
-/// Combines the system's health with its rollups. The text names the subsystems that are not well.
-fn overall_health(system: &Value) -> PartReading {
-    let health_of = |resource: &Value| {
-        // Dell also spells it with a capital U.
-        let words = ["Health", "HealthRollup", "HealthRollUp"].map(|name| parse_health(&resource["Status"][name]));
-        words.into_iter().fold(PartHealth::Unknown, worse_health)
-    };
-    let aggregate = &hpe_properties(system)["AggregateHealthStatus"];
-    let subsystems = [
-        ("memory", &system["MemorySummary"]),
-        ("processors", &system["ProcessorSummary"]),
-        ("memory", &aggregate["Memory"]),
-        ("storage", &aggregate["Storage"]),
-        ("storage battery", &aggregate["SmartStorageBattery"]),
-    ];
-    let mut health = health_of(system);
-    let mut faulty = BTreeSet::new();
-    for (name, subsystem) in subsystems {
-        health = worse_health(health, health_of(subsystem));
-        if readings::is_fault(health_of(subsystem)) {
-            faulty.insert(name);
-        }
-    }
-    let word = match health {
-        PartHealth::Good => "OK",
-        PartHealth::Warning => "Warning",
-        PartHealth::Critical => "Critical",
-        PartHealth::Absent | PartHealth::Unknown => "no health reported",
-    };
-    let text =
-        if faulty.is_empty() { word.to_owned() } else { format!("{word}: {}", Vec::from_iter(faulty).join(", ")) };
-    // Some BMCs count the stopped fans of a server that is off against its health.
-    let is_excused = readings::is_powered_off(system) && readings::is_fault(health);
-    PartReading::new(PartClass::System, "System", if is_excused { PartHealth::Unknown } else { health }, text)
 }

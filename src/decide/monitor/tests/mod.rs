@@ -1,5 +1,6 @@
 //! Runs the monitor against a scripted server, in simulated time, and compares the episodes that it delivers.
 
+mod absence;
 mod dead_disks;
 mod disks;
 mod event_log;

@@ -118,6 +118,7 @@ fn a_fan_that_is_critical_from_the_start_is_an_empty_slot_only_over_ipmi() {
     ipmi.run_for(120);
     assert_eq!(ipmi.alerts(), ["psu PS1 critical"], "a part that is present is no empty slot");
     assert_eq!(ipmi.shown_health(BmcSummary, "FAN1"), Some(Absent));
+    assert!(ipmi.status_of(BmcSummary).readings.parts[0].is_assumed_empty);
     for health in [Good, Critical] {
         ipmi.part_mut("FAN1").health = health;
         ipmi.run_for(60);

@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::ignore_entries::has_effect_on_node;
 use super::parts::class_title;
 use super::sources::{SourceState, WatchedSource};
+use super::unrated_parts::{find_slots_assumed_empty, find_unrated_parts, is_rated_part, list_bmc_readings};
 use crate::ids::NodeName;
 use crate::monitor::reading::{MonitorSource, PartClass, PartCounter, PartHealth, PartReading};
 use crate::monitor::rules::{IgnoredParts, MonitorRules};
@@ -13,7 +14,7 @@ use crate::text::sanitize::join_into_one_line;
 use crate::text::words::format_list;
 
 const BMC_SUBJECTS: &str = "fans, power supplies, temperatures, memory, storage controllers and the disks behind them";
-const OTHER_SENDER_REMEDY: &str = "let another monitoring system report them";
+pub(super) const OTHER_SENDER_REMEDY: &str = "let another monitoring system report them";
 
 /// The texts do not name the node, so that equal gaps of many nodes can be shown as one.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -33,6 +34,8 @@ pub enum WatchGapKind {
     NoAnswer,
     /// A source answers, but refuses or fails for some of its parts.
     Incomplete,
+    /// A critical sensor is taken for an empty slot, and nobody has confirmed that.
+    AssumedEmpty,
     NotOffered,
     NoSmart,
     NoWear,
@@ -43,7 +46,12 @@ pub enum WatchGapKind {
 }
 
 impl WatchGap {
-    fn new(kind: WatchGapKind, what: impl Into<String>, why: impl Into<String>, remedy: impl Into<String>) -> Self {
+    pub(super) fn new(
+        kind: WatchGapKind,
+        what: impl Into<String>,
+        why: impl Into<String>,
+        remedy: impl Into<String>,
+    ) -> Self {
         Self { kind, what: what.into(), why: why.into(), remedy: remedy.into() }
     }
 }
@@ -57,7 +65,9 @@ pub(super) fn find_watch_gaps(
     let mut gaps = find_unconfigured_sources(node, rules);
     gaps.extend(find_unanswered_sources(sources));
     gaps.extend(find_incomplete_readings(hardware, sources));
+    gaps.extend(find_slots_assumed_empty(hardware));
     gaps.extend(find_what_the_bmc_lacks(hardware, sources));
+    gaps.extend(find_unrated_parts(hardware));
     gaps.extend(find_disks_without_smart(hardware, sources));
     gaps.extend(find_disks_of_unknown_wear(hardware));
     let ignored = rules.ignore.iter().filter(|entry| has_effect_on_node(entry, node, hardware));
@@ -130,9 +140,10 @@ fn find_incomplete_readings(hardware: &NodeHardware, sources: &[WatchedSource]) 
         for (class, why) in unread {
             let (what, remedy) = match watched.source {
                 MonitorSource::BmcEventLog => ("faults between two polls", "check the event log on the BMC"),
-                source if source.is_from_bmc() => {
-                    (class_title(*class), "check the rights of the BMC account, and the BMC's licence")
-                }
+                source if source.is_from_bmc() => (
+                    class_title(*class),
+                    "look at the BMC's own page; if it shows them, check the account's rights and the licence",
+                ),
                 _ => (class_title(*class), "check them on the node"),
             };
             let why = format!("{} is incomplete ({})", describe_reading_of(watched), join_into_one_line(why));
@@ -156,12 +167,8 @@ fn find_what_the_bmc_lacks(hardware: &NodeHardware, sources: &[WatchedSource]) -
     let has_answered = |source| state_of(source).is_some_and(|state| !state.is_unanswered());
     let is_lacking = |class: &PartClass| {
         let is_in_summary = matches!(class, PartClass::Fan | PartClass::PowerSupply | PartClass::Temperature);
-        let is_rated = |part: &PartReading| {
-            part.class == *class && !matches!(part.health, PartHealth::Unknown | PartHealth::Absent)
-        };
-        let mut readings = [MonitorSource::BmcSummary, MonitorSource::BmcDetails]
-            .into_iter()
-            .filter_map(|source| Some(&hardware.sources.get(&source)?.readings));
+        let is_rated = |part: &PartReading| part.class == *class && is_rated_part(part);
+        let mut readings = list_bmc_readings(hardware);
         has_answered(MonitorSource::BmcSummary)
             && (is_in_summary || has_answered(MonitorSource::BmcDetails))
             && !readings.any(|read| read.unread.contains_key(class) || read.parts.iter().any(is_rated))
@@ -183,7 +190,7 @@ fn find_what_the_bmc_lacks(hardware: &NodeHardware, sources: &[WatchedSource]) -
         gaps.push(WatchGap::new(
             WatchGapKind::BehindController,
             "disks behind a RAID controller, if the node has one",
-            "Proxmox cannot see them, and the BMC reports no disks",
+            "Proxmox cannot see them, and the BMC reports the health of no disk",
             "use Redfish if the BMC has it, or let another monitoring system report them",
         ));
     }

@@ -7,6 +7,7 @@ mod parts;
 mod sources;
 #[cfg(test)]
 mod tests;
+mod unrated_parts;
 
 use std::collections::BTreeSet;
 
@@ -159,9 +160,10 @@ impl NodeHardwareView {
     pub fn bad_parts(&self) -> impl Iterator<Item = (&PartGroup, &WatchedPart)> {
         let parts = self.groups.iter().flat_map(|group| group.parts.iter().map(move |part| (group, part)));
         let is_system = |group: &PartGroup| group.class == Some(PartClass::System);
-        let is_explained = self.groups.iter().any(|group| !is_system(group) && parts::is_bad_health(group.health));
-        parts.filter(move |(group, part)| {
-            part.is_bad() && !(is_explained && is_system(group) && part.alert_since.is_none())
+        // The part that explains it may be ignored.
+        let shows_other_fault = self.groups.iter().any(|group| !is_system(group) && parts::is_bad_health(group.health));
+        parts.filter(move |(_, part)| {
+            part.is_bad() && !(part.explained && shows_other_fault && part.alert_since.is_none())
         })
     }
 

@@ -46,6 +46,12 @@ pub struct WatchedPart {
     pub health: PartHealth,
     /// `monitor.ignore` applies to it, so only the alerts of other senders count.
     pub ignored: bool,
+    /// That its slot is empty is only a guess.
+    #[serde(default)]
+    pub assumed_empty: bool,
+    /// It is a bad overall health that other parts explain.
+    #[serde(default)]
+    pub explained: bool,
     /// Since when an alert about it fires.
     pub alert_since: Option<Time>,
     pub model: Option<String>,
@@ -137,6 +143,8 @@ impl WatchedPart {
             name,
             health: PartHealth::Unknown,
             ignored: false,
+            assumed_empty: false,
+            explained: false,
             alert_since: None,
             model: None,
             serial: None,
@@ -146,6 +154,10 @@ impl WatchedPart {
             counters: BTreeMap::new(),
             findings: Vec::new(),
         }
+    }
+
+    pub fn describe_health(&self) -> &'static str {
+        if self.assumed_empty && !self.is_bad() { "assumed empty" } else { super::describe_part_health(self.health) }
     }
 
     pub fn is_bad(&self) -> bool {
@@ -273,6 +285,8 @@ fn add_reading<'a>(parts: &'a mut Vec<WatchedPart>, reading: &PartReading) -> &'
     part.model = part.model.take().or_else(|| one_line(&reading.model));
     // The device of a pool's reading is its faulty disk.
     part.device = part.device.take().or_else(|| one_line(&reading.device).filter(|_| reading.class == PartClass::Disk));
+    part.assumed_empty |= reading.is_assumed_empty;
+    part.explained |= reading.is_explained;
     part.osds.extend(&reading.osds);
     for (counter, value) in &reading.counters {
         part.counters.entry(*counter).or_insert(*value);

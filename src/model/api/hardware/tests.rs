@@ -173,7 +173,27 @@ fn a_bad_overall_health_is_named_only_if_no_part_explains_it() {
     let named = |view: NodeHardwareView| -> Vec<_> { view.bad_parts().map(|(_, part)| part.name.clone()).collect() };
     assert_eq!(named(node.build_view()), ["System"]);
     node.source_mut(BmcSummary).readings.parts[0].health = Warning;
+    assert_eq!(named(node.build_view()), ["System", "FAN1"]);
+    node.source_mut(BmcSummary).readings.parts[3].is_explained = true;
     assert_eq!(named(node.build_view()), ["FAN1"]);
+}
+
+#[test]
+fn guesses_and_parts_without_a_health_are_listed_on_a_good_node() {
+    let mut node = TestNode::healthy();
+    let parts = &mut node.source_mut(BmcSummary).readings.parts;
+    parts[1].health = Unknown;
+    parts.push(PartReading { is_redundancy: true, ..PartReading::new(PowerSupply, "Redundancy", Good, "") });
+    parts.push(PartReading { is_assumed_empty: true, ..PartReading::new(Fan, "FAN2", PartHealth::Absent, "") });
+    parts.push(PartReading::new(Temperature, "Inlet", Unknown, ""));
+    let view = node.build_view();
+    let subjects: Vec<&str> = view.not_watched.iter().take(3).map(|gap| gap.what.as_str()).collect();
+    assert_eq!(subjects, ["FAN2", "power supplies", "some of the temperatures (Inlet)"]);
+    assert_eq!(view.health, Good);
+    assert_eq!(node.find_part("FAN2").describe_health(), "assumed empty");
+    let mut findings = DoctorFindings::default();
+    findings.add_hardware_coverage(&node.build_report());
+    assert!(findings.not_watched[0].starts_with("on pve1, FAN2: pitlane guesses an empty slot"));
 }
 
 #[test]
