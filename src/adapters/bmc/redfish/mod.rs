@@ -13,6 +13,7 @@ mod firmware;
 mod http;
 mod identity;
 mod locator_led;
+mod overall_health;
 mod parts;
 mod power;
 mod readings;
@@ -20,6 +21,7 @@ mod server_serials;
 mod session;
 mod summary;
 mod temperatures;
+mod thresholds;
 mod vendor;
 
 use std::collections::{BTreeMap, BTreeSet};
