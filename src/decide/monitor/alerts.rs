@@ -7,9 +7,12 @@ use std::time::Duration;
 use pitlane_model::alert::AlertEpisode;
 use pitlane_model::alert::labels::Labels;
 use pitlane_model::ids::NodeName;
-use pitlane_model::monitor::labels::{AlertOrigin, BMC_CONNECTION_PART, BMC_UNREACHABLE_ALERT, ORIGIN_LABEL};
-use pitlane_model::monitor::reading::PartClass;
+use pitlane_model::monitor::labels::{
+    AlertOrigin, BMC_CONNECTION_PART, BMC_REFUSAL_LABEL, BMC_UNREACHABLE_ALERT, ORIGIN_LABEL,
+};
+use pitlane_model::monitor::reading::{MonitorSource, PartClass};
 use pitlane_model::monitor::record::{FindingSeverity, PartId, TrackedAlert};
+use pitlane_model::seen::PortError;
 use pitlane_model::text::hex;
 use pitlane_model::time::{Time, age_at, time_after};
 use sha2::{Digest as _, Sha256};
@@ -27,6 +30,8 @@ impl NodeMonitor {
         self.drop_parts_without_history();
         let wanted = self.severity_by_alert();
         let node = &self.record.node;
+        let bmc_failure =
+            self.hardware.sources.get(&MonitorSource::BmcSummary).and_then(|status| status.failure.as_ref());
         let outbox = &mut self.record.outbox;
         for (_, alert) in self.record.alerts.iter_mut().filter(|(id, _)| !wanted.contains_key(*id)) {
             if !alert.firing.is_empty() {
@@ -44,7 +49,7 @@ impl NodeMonitor {
             }
             let episode = AlertEpisode {
                 fingerprint: fingerprint_of_alert(node, &id, is_escalation).into(),
-                labels: labels_of_alert(node, &id, severity),
+                labels: labels_of_alert(node, &id, severity, bmc_failure),
                 starts_at: advance_change_time(alert, at),
                 received_at: now,
                 ends_at: None,
@@ -107,7 +112,7 @@ fn fingerprint_of_alert(node: &NodeName, id: &PartId, is_escalation: bool) -> St
     hex::encode(&Sha256::digest(identity)[..8])
 }
 
-fn labels_of_alert(node: &NodeName, id: &PartId, severity: FindingSeverity) -> Labels {
+fn labels_of_alert(node: &NodeName, id: &PartId, severity: FindingSeverity, bmc_failure: Option<&PortError>) -> Labels {
     let name = match id.class {
         PartClass::Fan => "FanUnhealthy",
         PartClass::PowerSupply => "PowerSupplyUnhealthy",
@@ -123,12 +128,18 @@ fn labels_of_alert(node: &NodeName, id: &PartId, severity: FindingSeverity) -> L
         FindingSeverity::Warning => "warning",
         FindingSeverity::Critical => "critical",
     };
-    Labels::from([
+    let mut labels = vec![
         ("alarm_class", id.class.alarm_class()),
         ("alertname", name),
         ("component", id.name.as_str()),
         ("node", node.as_str()),
         (ORIGIN_LABEL, AlertOrigin::Monitor.label_value().unwrap_or_default()),
         ("severity", severity),
-    ])
+    ];
+    if name == BMC_UNREACHABLE_ALERT
+        && let Some(PortError::Refused(why)) = bmc_failure
+    {
+        labels.push((BMC_REFUSAL_LABEL, why.as_str()));
+    }
+    Labels::from_pairs(labels)
 }

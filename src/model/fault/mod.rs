@@ -13,9 +13,9 @@ use serde::{Deserialize, Serialize};
 
 use super::alert::AlertEpisode;
 use super::ids::{Fingerprint, NodeName, PolicyName};
-use super::monitor::labels::is_about_silent_bmc;
+use super::monitor::labels::{BMC_REFUSAL_LABEL, is_about_silent_bmc};
 use super::part_place::PartPlace;
-use super::text::sanitize::sanitize_name;
+use super::text::sanitize::{join_into_one_line, sanitize_name};
 use super::time::Time;
 
 /// Identifies a broken part.
@@ -57,8 +57,11 @@ impl Fault {
     /// The line for a firing fault in a list of alerts.
     pub fn describe_failure(&self) -> String {
         let mut firing = self.episodes.iter().filter(|episode| episode.is_firing());
-        if firing.all(|episode| is_about_silent_bmc(&episode.labels)) {
-            format!("The BMC of {} does not answer", self.key.node)
+        if firing.clone().all(|episode| is_about_silent_bmc(&episode.labels)) {
+            match firing.find_map(|episode| episode.labels.get(BMC_REFUSAL_LABEL)) {
+                Some(why) => format!("The BMC of {} is not read: {}", self.key.node, join_into_one_line(why)),
+                None => format!("The BMC of {} does not answer", self.key.node),
+            }
         } else {
             format!("Fails: {}", self.place.describe_fault(&self.key))
         }
@@ -229,6 +232,15 @@ mod tests {
                 line
             );
         }
+    }
+
+    #[test]
+    fn the_bmc_of_another_node_is_not_described_as_silent() {
+        let labels = Labels::from([("alertname", "BmcUnreachable"), (BMC_REFUSAL_LABEL, "it is that of pve3")]);
+        let episodes = vec![AlertEpisode { labels, ..test_episode("1", 0, None) }];
+        let key = FaultKey { node: "pve2".into(), class: "bmc".to_owned(), component: String::new() };
+        let fault = Fault { key, policy: "bmc".into(), episodes, place: PartPlace::default() };
+        assert_eq!(fault.describe_failure(), "The BMC of pve2 is not read: it is that of pve3");
     }
 
     fn test_episode(fingerprint: &str, start_second: i64, end_second: Option<i64>) -> AlertEpisode {

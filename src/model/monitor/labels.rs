@@ -8,6 +8,8 @@ pub const ORIGIN_LABEL: &str = "pitlane_origin";
 pub const BMC_UNREACHABLE_ALERT: &str = "BmcUnreachable";
 /// The `component` of that alert.
 pub const BMC_CONNECTION_PART: &str = "connection";
+/// The label of that alert that says why a BMC that answers is not read, for example because it is another node's.
+pub const BMC_REFUSAL_LABEL: &str = "refusal";
 
 /// Whether the alert says only that a BMC does not answer, be it the monitor's or an exporter's.
 pub fn is_about_silent_bmc(labels: &Labels) -> bool {

@@ -329,3 +329,12 @@ fn a_late_answer_of_the_bmc_from_before_a_reload_is_dropped() {
     server.run_for(1);
     server.assert_no_alert();
 }
+
+#[test]
+fn the_alert_about_a_refused_bmc_has_the_reason() {
+    let mut server = TestServer::watched();
+    server.failing.insert(BmcSummary, PortError::Refused("it is that of pve3".into()));
+    server.run_for(900);
+    let reasons: Vec<_> = server.episodes.values().map(|episode| episode.labels.get("refusal")).collect();
+    assert_eq!(reasons, [Some("it is that of pve3")]);
+}
