@@ -2,12 +2,13 @@
 
 use pitlane_model::case::Worker;
 use pitlane_model::case::rounds::WorkStage;
-use pitlane_model::fault::FaultKey;
+use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::NoticeEvent;
+use pitlane_model::monitor::labels::{BMC_REFUSAL_LABEL, is_about_silent_bmc};
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::notice::{NoticeId, NoticeRecipients};
-use pitlane_model::rules::FaultResponse;
+use pitlane_model::rules::{FaultResponse, Policy};
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::age_at;
@@ -33,6 +34,7 @@ pub(crate) fn add_fault_notices(view: &DecisionView, decision: &mut TurnDecision
     }
     for fault in faults {
         let Some(policy) = view.rules.find_policy(&fault.policy) else { continue };
+        add_refused_bmc_notice(fault, policy, view, decision);
         let node = &fault.key.node;
         if policy.class == NODE_DOWN && (is_rebooting_in_round(node, view) || is_with_the_technician(node, view)) {
             continue;
@@ -76,6 +78,31 @@ pub(crate) fn add_fault_notices(view: &DecisionView, decision: &mut TurnDecision
             ),
         }
     }
+}
+
+/// A silent BMC may recover by itself. One that is another server's, or refuses the account, needs a person.
+fn add_refused_bmc_notice(fault: &Fault, policy: &Policy, view: &DecisionView, decision: &mut TurnDecision) {
+    let mut firing =
+        fault.episodes.iter().filter(|episode| episode.is_firing() && is_about_silent_bmc(&episode.labels));
+    let Some(refused) = firing.find(|episode| episode.labels.get(BMC_REFUSAL_LABEL).is_some()) else { return };
+    let node = &fault.key.node;
+    let text = notice_text(
+        Tell,
+        "",
+        format!("{node}: {}", fault.describe_failure()),
+        "takes no readings from this BMC.",
+        format!("check bmc.nodes.{node} with pitlane doctor"),
+    );
+    let draft = NoticeDraft {
+        id: NoticeId(format!("bmc-refused/{node}/{}", refused.starts_at)),
+        text,
+        node: Some(node.clone()),
+        case: None,
+        recipients: policy.notify.clone(),
+        mode: view.rules.effective_mode(policy),
+        over: false,
+    };
+    add_notice(draft, false, view, decision);
 }
 
 fn add_storm_notice(storm: &AlarmStorm, view: &DecisionView, decision: &mut TurnDecision) {
