@@ -6,6 +6,7 @@ use std::sync::Arc;
 use pitlane_model::ids::NodeName;
 use pitlane_ports::Clock;
 
+use super::identity::IdentityCheck;
 use super::ipmi::IpmiClient;
 use super::{BmcAdapter, BmcClient, BmcConfig, BmcError, BmcReadings, IpmiConfig, MachineBmc, RedfishClient};
 use crate::capture::{AnswerRecorder, CapturedBmc, CapturedProtocol};
@@ -45,7 +46,8 @@ impl BmcAdapter {
 
     fn for_one_client(node: &NodeName, config: BmcConfig, client: BmcClient, clock: Arc<dyn Clock>) -> Self {
         let readings = Arc::new(BmcReadings::new(&clock));
-        let machine = MachineBmc { config, controller: Arc::new(client), readings, power_account: None };
+        let identity = Arc::new(IdentityCheck::without_serials(node.clone()));
+        let machine = MachineBmc { config, identity, controller: Arc::new(client), readings, power_account: None };
         Self { machines: [(node.clone(), machine)].into(), clock }
     }
 }

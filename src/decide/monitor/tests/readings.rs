@@ -118,6 +118,7 @@ fn a_fan_that_is_critical_from_the_start_is_an_empty_slot_only_over_ipmi() {
     ipmi.run_for(120);
     assert_eq!(ipmi.alerts(), ["psu PS1 critical"], "a part that is present is no empty slot");
     assert_eq!(ipmi.shown_health(BmcSummary, "FAN1"), Some(Absent));
+    assert!(ipmi.status_of(BmcSummary).readings.parts[0].is_assumed_empty);
     for health in [Good, Critical] {
         ipmi.part_mut("FAN1").health = health;
         ipmi.run_for(60);
@@ -327,4 +328,13 @@ fn a_late_answer_of_the_bmc_from_before_a_reload_is_dropped() {
     server.monitor.finish_read(read, Ok(answer), time);
     server.run_for(1);
     server.assert_no_alert();
+}
+
+#[test]
+fn the_alert_about_a_refused_bmc_has_the_reason() {
+    let mut server = TestServer::watched();
+    server.failing.insert(BmcSummary, PortError::Refused("it is that of pve3".into()));
+    server.run_for(900);
+    let reasons: Vec<_> = server.episodes.values().map(|episode| episode.labels.get("refusal")).collect();
+    assert_eq!(reasons, [Some("it is that of pve3")]);
 }
