@@ -187,8 +187,22 @@ fn has_same_recovery_rank(one: &RestorePlan, other: &RestorePlan) -> bool {
 /// Whether both plans lead to the same colour, red findings and recovery times. The texts of the doubts are not
 /// compared, because any doubt makes a card yellow.
 fn has_same_findings(plan: &RestorePlan, other: &RestorePlan) -> bool {
-    let RestorePlan { way, takes, basis, without, obstacle, remedy, doubts, data, target: _, notes: _ } = plan;
+    let RestorePlan {
+        way,
+        takes,
+        basis,
+        without,
+        backups_of_lost_disks,
+        unattached_disks,
+        obstacle,
+        remedy,
+        doubts,
+        data,
+        target: _,
+        notes: _,
+    } = plan;
     (way, takes, basis, without, data) == (&other.way, &other.takes, &other.basis, &other.without, &other.data)
+        && (backups_of_lost_disks, unattached_disks) == (&other.backups_of_lost_disks, &other.unattached_disks)
         && (obstacle, remedy, doubts.is_empty()) == (&other.obstacle, &other.remedy, other.doubts.is_empty())
 }
 
