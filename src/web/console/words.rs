@@ -4,7 +4,8 @@ use std::collections::BTreeMap;
 
 use maud::{Markup, html};
 use pitlane_model::api::views::{JournalLine, OwedView};
-use pitlane_model::case::{Case, CaseHardware, CaseOrigin, Worker};
+use pitlane_model::case::parts::CaseHardware;
+use pitlane_model::case::{Case, CaseOrigin, Worker};
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::{CaseEvent, JournalEvent, PersonEvent, RepairEvent};
