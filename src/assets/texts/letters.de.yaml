@@ -77,6 +77,7 @@ letter.intro.still_down: Eine Maschine, auf der Server von Ihnen liefen, ist aus
 letter.since: seit {begins}
 letter.outage.down: Ausgefallen.
 letter.outage.back: Läuft wieder.
+letter.outage.unconfirmed: Laut unserem Team wiederhergestellt; dass er läuft, haben wir noch nicht bestätigt.
 letter.outage.left: Weiterhin ausgefallen. Bitte melden Sie sich bei uns.
 letter.data.whole: Die Festplatten sind nicht betroffen.
 letter.data.as_of: "Daten, die nach {time} geschrieben wurden, können fehlen."

@@ -77,6 +77,7 @@ letter.intro.still_down: A host that ran some of your servers failed, and we are
 letter.since: since {begins}
 letter.outage.down: Down.
 letter.outage.back: Runs again.
+letter.outage.unconfirmed: Our staff report it as recovered, but we have not confirmed that it runs.
 letter.outage.left: Still down. Please contact us.
 letter.data.whole: Its disks are not affected.
 letter.data.as_of: "Data written after {time} may be missing."

@@ -77,6 +77,7 @@ letter.intro.still_down: Une machine qui hébergeait certains de vos serveurs es
 letter.since: depuis le {begins}
 letter.outage.down: En panne.
 letter.outage.back: De nouveau en service.
+letter.outage.unconfirmed: Rétabli selon notre équipe, mais nous n’avons pas confirmé qu’il fonctionne.
 letter.outage.left: Toujours en panne. Veuillez nous contacter.
 letter.data.whole: Ses disques ne sont pas touchés.
 letter.data.as_of: "Les données écrites après {time} peuvent manquer."

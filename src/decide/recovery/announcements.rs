@@ -273,9 +273,11 @@ fn next_outage_letter(
     })
 }
 
-/// Whether the letter reports the end of the recovery, and is still right about which guests are back.
+/// Whether the letter reports the end of the recovery, and is still right about which guests are back and what
+/// they have lost.
 fn has_announced_end(letter: &CustomerLetter, restores: &[&GuestRestore]) -> bool {
     letter.occasion == LetterOccasion::Recovered
+        && !has_unannounced_disk_loss(restores, Some(&letter))
         && restores.iter().all(|restore| {
             let told = letter.guests.get(&restore.recovery_info.guest);
             told.is_some_and(|told| (told.harm == GuestHarm::Nothing) == restore.recovered_at().is_some())
@@ -289,12 +291,18 @@ fn is_end_imminent(restores: &[&GuestRestore], estimate: Option<Time>, promised:
         || (now < promised && estimate.is_some_and(|at| at <= promised.min(time_after(now, NEARLY_RECOVERED))))
 }
 
-/// Whether a guest will lose a disk that the last letter did not mention, or data that it called complete.
+/// Whether a guest will lose a disk that the last letter did not mention, or may lack data that it promised.
 fn has_unannounced_disk_loss(restores: &[&GuestRestore], last_letter: Option<&&CustomerLetter>) -> bool {
     restores.iter().any(|restore| {
         let told = last_letter.and_then(|letter| letter.guests.get(&restore.recovery_info.guest));
         let was_called_whole = told.is_some_and(|told| told.data == Some(DataState::Whole));
         if was_called_whole && matches!(restore.data_state_after_recovery(), DataState::AsOf(_)) {
+            return true;
+        }
+        let was_age_told = told.and_then(|told| told.data).is_some_and(|data| data != DataState::Unknown);
+        let is_age_unknown =
+            restore.recovered_at().is_some() && restore.data_state_after_recovery() == DataState::Unknown;
+        if was_age_told && is_age_unknown {
             return true;
         }
         restore.recovery_losses().disks.iter().any(|disk| told.is_none_or(|told| !told.losses.disks.contains(disk)))
@@ -311,6 +319,7 @@ fn guest_effects(restores: &[&GuestRestore]) -> GuestEffects {
             expected: None,
             data: Some(restore.data_state_after_recovery()),
             losses: restore.recovery_losses(),
+            is_unconfirmed: restore.is_recovery_unconfirmed(),
         }
     };
     restores.iter().map(|restore| (restore.recovery_info.guest, effect(restore))).collect()

@@ -4,7 +4,9 @@ use std::time::Duration;
 
 use pitlane_model::ids::GuestId;
 use pitlane_model::observed::{ClusterSnapshot, GuestDisk, GuestKind};
-use pitlane_model::recovery::{ClusterSetup, GuestHistory, GuestRecoveryInfo, KnownGuest, RecoveryCatalog};
+use pitlane_model::recovery::{
+    ClusterSetup, GuestHistory, GuestRecoveryInfo, GuestRestore, KnownGuest, RecoveryCatalog,
+};
 use pitlane_model::time::{Time, age_at};
 
 use super::volume_origins::find_source_of_move;
@@ -75,6 +77,16 @@ fn is_same_guest(earlier: &KnownGuest, current: &KnownGuest) -> Option<bool> {
         return Some(false);
     }
     same.or(earlier.identity.ctime.and(current.identity.ctime).map(|_| true))
+}
+
+/// Whether `current` is neither the guest from before the outage nor the one in the backup that its plan restores.
+pub(super) fn is_id_reused(restore: &GuestRestore, current: &GuestRecoveryInfo) -> bool {
+    let before = &restore.recovery_info;
+    let identity = &current.setup.identity;
+    let is_as_before = before.setup.identity.is_same_guest(identity).unwrap_or(before.name == current.name);
+    let is_as_in_backup =
+        restore.backup_content().is_some_and(|backup| backup.setup.identity.is_same_guest(identity) == Some(true));
+    before.kind != current.kind || !(is_as_before || is_as_in_backup)
 }
 
 /// Records the disks that were added to backups since `previous_info` was read.

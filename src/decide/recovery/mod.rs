@@ -20,6 +20,7 @@ mod chosen_backup;
 mod commands;
 mod data_loss;
 mod descriptions;
+mod deviations;
 mod execution;
 mod facts;
 mod failback;

@@ -33,14 +33,24 @@ pub(super) fn link_closed_case(outage: &mut Outage, view: &DecisionView) {
     }
 }
 
-/// Whether the end of an outage without waiting guests has to be journaled. It is journaled again, with the new
-/// downtime, when a skipped guest is back.
+/// Whether the end of an outage without waiting guests has to be journaled. It is journaled again when a skipped
+/// guest is back, or a guest turns out to have lost more.
 pub(super) fn needs_end_entry(outage: &Outage, view: &DecisionView) -> bool {
     if outage.over_at.is_none() {
         return !may_guest_run_twice(&outage.node, view);
     }
     let stored = view.state.outages.iter().find(|stored| stored.key() == outage.key());
-    stored.is_some_and(|stored| stored.skipped_guests().count() != outage.skipped_guests().count())
+    stored.is_some_and(|stored| {
+        stored.skipped_guests().count() != outage.skipped_guests().count() || has_loss_changed(stored, outage)
+    })
+}
+
+fn has_loss_changed(stored: &Outage, outage: &Outage) -> bool {
+    outage.guests_that_ran().any(|restore| {
+        let plan = &restore.restore_plan;
+        let before = stored.find_restore(restore.recovery_info.guest).map(|before| &before.restore_plan);
+        before.is_some_and(|before| before.data != plan.data || before.without != plan.without)
+    })
 }
 
 /// Skips the guests that have vanished since the node's return. One that vanished earlier may have been parked by the

@@ -75,6 +75,7 @@ pub(crate) fn update_outage(
         update_restore_estimates(outage, n, facts);
     }
     for restore in &mut outage.lines {
+        super::deviations::record_actual_disks(restore, outage.since, facts);
         super::changed_disks::record_further_lost_disks(restore, facts);
     }
 }
@@ -279,7 +280,7 @@ fn update_progress_returning_recovered_guest<'c>(
     restore.progress = RestoreProgress::unfinished_from_times(started_at, running_since);
     let since = running_since.filter(|since| age_at(now, *since) >= MIN_RUNNING_TIME)?;
     restore.progress.end_with(if at_home { RestoreResult::AtHome } else { RestoreResult::Elsewhere }, since);
-    restore.restore_plan.target = row.map(|row| row.node.clone());
+    super::deviations::record_actual_target(restore, &row?.node);
     row
 }
 

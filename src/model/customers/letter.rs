@@ -70,6 +70,9 @@ pub struct GuestEffect {
     /// For an outage: the disks and settings that the guest loses in the recovery.
     #[serde(default, skip_serializing_if = "RecoveryLosses::is_empty")]
     pub losses: RecoveryLosses,
+    /// For an outage: an operator has marked the guest as recovered, and pitlane has not seen it run.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unconfirmed: bool,
 }
 
 /// The customers affected by the current plan of a case or round. It is only displayed, never stored.

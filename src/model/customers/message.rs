@@ -9,7 +9,7 @@ use super::directory::Customer;
 use super::letter::{CustomerLetter, GuestEffect, LetterOccasion, worst_harm};
 use crate::harm::GuestHarm;
 use crate::ids::CustomerId;
-use crate::recovery::{DataState, RecoveryLosses};
+use crate::recovery::DataState;
 use crate::rules::customers::NoAnswerRule;
 use crate::settings::provider::HostingProvider;
 use crate::status_page::icalendar::{CalendarEvent, render_icalendar};
@@ -162,7 +162,7 @@ impl LetterWording<'_> {
     pub fn describe_effect(&self, guest: &GuestEffect) -> Option<String> {
         let stage = self.letter.update.stage;
         if let Some(data) = guest.data.filter(|_| self.letter.occasion.is_about_outage()) {
-            return Some(self.describe_outage_effect(guest.harm, data, &guest.losses));
+            return Some(self.describe_outage_effect(guest, data));
         }
         (stage == MaintenanceStage::Announced || stage.is_under_way()).then(|| self.describe_planned_effect(guest))
     }
@@ -182,8 +182,10 @@ impl LetterWording<'_> {
         self.language.render_text("letter.rolling.expected", &[("effect", &effect), ("when", &when)])
     }
 
-    fn describe_outage_effect(&self, harm: GuestHarm, data: DataState, losses: &RecoveryLosses) -> String {
-        let state = match harm {
+    fn describe_outage_effect(&self, guest: &GuestEffect, data: DataState) -> String {
+        let losses = &guest.losses;
+        let state = match guest.harm {
+            GuestHarm::Nothing if guest.is_unconfirmed => "letter.outage.unconfirmed",
             GuestHarm::Nothing => "letter.outage.back",
             _ if self.letter.update.stage.is_over() => return self.language.render_text("letter.outage.left", &[]),
             _ => "letter.outage.down",

@@ -292,6 +292,13 @@ impl GuestRestore {
         }
     }
 
+    /// Whether only an operator's word says that the guest runs again. It may do so outside the cluster.
+    pub fn is_recovery_unconfirmed(&self) -> bool {
+        self.recovery_info.runs
+            && self.progress.result() == Some(RestoreResult::Marked)
+            && self.progress.running_since().is_none()
+    }
+
     /// Whether the guest was recovered other than by the planned method.
     pub(super) fn was_recovered_manually(&self) -> bool {
         match self.progress {

@@ -10,17 +10,19 @@ use pitlane_model::observed::{
 use pitlane_model::recovery::{
     DataState, GuestRecoveryInfo, GuestRestore, MigrationMode, Outage, RestoreJob, RestoreStep,
 };
-use pitlane_model::text::sanitize::quote_for_shell;
+use pitlane_model::text::sanitize::{quote_for_shell, sanitize_name};
 use pitlane_model::text::words::format_list;
-use pitlane_model::wait::Wait;
+use pitlane_model::wait::{TargetWait, Wait};
 
 use super::cloudinit_volume_left_at_home;
 use super::offer::{automatic_failback_advice, keeps_guests_away, list_staying_guests};
+use crate::capacity::{CapacityLedger, ResourceNeed, RoomUser};
 use crate::gate::{self, Intent, ScriptPurpose};
 use crate::ha;
 use crate::reading::Reading;
 use crate::recovery::commands::{self, StepPrinter};
 use crate::recovery::facts::RecoveryFacts;
+use crate::recovery::guest_identity::is_id_reused;
 use crate::recovery::second_outage::has_failed_again;
 
 /// Returns one piece of advice per source node and warning. Proxmox passes the migration of an HA guest on to HA, so
@@ -49,6 +51,11 @@ pub(crate) fn migration_advice(
             continue;
         }
         let guest = ReturningGuest::new(restore, listed, home, facts);
+        if let Some(why) = guest.why_it_may_be_another_guest() {
+            let text = format!("Guest {} stays on {}: {why}.", restore.recovery_info.guest, listed.node);
+            others.push(RecoveryInstruction::new(text, []));
+            continue;
+        }
         if guest.is_kept_away_by_ha_rule() {
             let text = format!(
                 "{} stays on {}: an HA rule prefers other nodes to {home}.",
@@ -145,8 +152,6 @@ impl<'a> ReturningGuest<'a> {
         let home = self.home;
         if self.is_moved_by_script() {
             None
-        } else if self.is_another_guest() {
-            Some("its ID seems to belong to another guest than before the outage".to_owned())
         } else if let Some(rule) = self.find_rule_with_companions() {
             Some(format!("HA would move other guests along with it, because of rule {rule}"))
         } else if let Some(storage) = self.storages_missing_at_home().first() {
@@ -161,10 +166,14 @@ impl<'a> ReturningGuest<'a> {
         }
     }
 
-    fn is_another_guest(&self) -> bool {
-        let before = &self.restore.recovery_info;
-        self.listed.kind != before.kind
-            || before.setup.identity.is_same_guest(&self.current.setup.identity) == Some(false)
+    pub(super) fn why_it_may_be_another_guest(&self) -> Option<&'static str> {
+        if self.listed.kind != self.current.kind || is_id_reused(self.restore, self.current) {
+            Some("its ID seems to belong to another guest than before the outage")
+        } else if sanitize_name(&self.listed.name) != sanitize_name(&self.current.name) {
+            Some("it has another name, and pitlane has yet to read whether it is the same guest")
+        } else {
+            None
+        }
     }
 
     /// The guests that HA would move along have not passed the gate.
@@ -192,6 +201,37 @@ impl<'a> ReturningGuest<'a> {
         }
         let job = self.migration_job(outage);
         gate::find_known_target_refusal(&Intent::of_restore_job(&job, ScriptPurpose::Failback(outage)), view)
+            .or_else(|| self.refusal_of_saved_disks())
+    }
+
+    /// The gate knows the guest's disks only once a failback is ordered. Until then its saved configuration counts.
+    fn refusal_of_saved_disks(&self) -> Option<Wait> {
+        let view = self.facts.view;
+        let guest = self.current.guest;
+        if view.guest_detail(guest).is_ok() {
+            return None;
+        }
+        let ledger = CapacityLedger::for_node(self.home, RoomUser::FailbackOrTest, Some(guest), view)
+            .if_known("the gate checks the space before the migration")?;
+        let need = ResourceNeed { disks: self.saved_bytes_to_copy(), ..ResourceNeed::default() };
+        let shortage = ledger.room_of(self.home)?.find_shortage(&need);
+        let why = shortage.if_known("the gate checks the space before the migration")??;
+        Some(TargetWait::NoTarget { guest, blockers: vec![(self.home.clone(), why)], help: None }.into())
+    }
+
+    /// By storage of the original node. A replicated disk takes the place of its old volume.
+    fn saved_bytes_to_copy(&self) -> BTreeMap<String, u64> {
+        let is_replicated = !self.restore.is_from_backup() && !self.current.replicas.is_empty();
+        let mapping = self.storage_mapping();
+        let mut bytes = BTreeMap::<String, u64>::new();
+        for disk in self.current.setup.disks.iter().filter(|disk| !(is_replicated && disk.replicated)) {
+            let storage = disk.storage_name();
+            if self.is_local_storage(storage) {
+                let at_home = mapping.get(storage).map_or(storage, String::as_str);
+                *bytes.entry(at_home.to_owned()).or_default() += disk.bytes;
+            }
+        }
+        bytes
     }
 
     /// A migration runs the guest's replication, even a disabled job, and that replaces the old disks on the original

@@ -142,6 +142,9 @@ pub(super) fn find_movable_guest<'a>(
         return Err("the failback of another node moves it".to_owned());
     }
     let returning = ReturningGuest::new(restore, listed, &outage.node, facts);
+    if let Some(why) = returning.why_it_may_be_another_guest() {
+        return Err(why.to_owned());
+    }
     if returning.is_kept_away_by_ha_rule() {
         return Err(format!("an HA rule prefers other nodes to {}", outage.node));
     }

@@ -65,6 +65,9 @@ impl InstructionBuilder<'_> {
             notes.extend(backup_reading::notes_on_backup_list_freshness(restore, self.outage, self.facts));
         }
         notes.extend(start_at_boot::describe_withheld_start_at_boot(restore, self.facts));
+        if restore.is_recovery_unconfirmed() {
+            notes.push("it was not seen running when it was marked as done".to_owned());
+        }
         let backups = chosen_backup::list_backup_options(restore, self.outage, self.facts);
         notes.extend(chosen_backup::suggest_backup_choice(restore, &backups));
         let stays = state.is_open() && !planned;
