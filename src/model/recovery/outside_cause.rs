@@ -14,23 +14,30 @@ const BACKUP_DEFECTS: &[&str] = &[
     "corrupt",
     "crc error",
     "decoding error",
+    "invalid blob magic",
+    "manifest does not contain",
     "missing chunk",
     "missing cluster",
     "missing key",
     "no configuration file",
     "not in gzip format",
     "premature end",
-    "short vma extent",
+    "read short extent",
+    "unable to decrypt blob",
     "unable to load blob",
     "unable to load chunk",
+    "unable to parse backup manifest",
     "unable to read a chunk",
     "unexpected end of file",
     "unexpected eof in archive",
     "unsupported format",
+    "vma extent",
+    "wrong block address",
     "wrong digest",
     "wrong key",
     "wrong magic",
     "wrong signature",
+    "wrong size for file",
     "/.chunks/",
 ];
 /// Parts of the errors of a restored guest that was launched and did not come up, in lower case.
@@ -112,5 +119,27 @@ impl RestoreJobStatus {
         } else {
             None
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn errors_of_proxmox_about_damaged_data_are_defects() {
+        let is_defect = |line: &str| BACKUP_DEFECTS.iter().any(|part| line.to_lowercase().contains(*part));
+        for line in [
+            // vma spells it like this.
+            "wrong vma extent header chechsum",
+            "read short extent (12 bytes)",
+            "Invalid blob magic number.",
+            "restore failed: blob too small (0 bytes)",
+            "wrong size for file 'drive-scsi0.img.fidx' (8 != 4)",
+            r#"reading file "/store/.chunks/0a1b/0a1b2c" failed: No such file or directory"#,
+        ] {
+            assert!(is_defect(line), "{line}");
+        }
+        assert!(!is_defect("HTTP/2.0 connection failed"));
     }
 }

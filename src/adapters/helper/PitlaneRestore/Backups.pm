@@ -13,7 +13,7 @@ use PitlaneRestore::System qw(describe_error log_line monotonic_seconds refuse_j
 our @EXPORT_OK = qw(chosen_backup has_worker_output read_restore_percent run_restore);
 
 my $SIZE_OF_UNFINISHED_BACKUP = 1;
-my $CONNECTION_ERROR = qr/connection (?:refused|reset|closed|timed out)|error trying to connect|client error \(Connect\)|can't connect|no route to host/i;
+my $CONNECTION_ERROR = qr/connection (?:refused|reset|closed|failed|timed out)|error trying to connect|client error \(Connect\)|can't connect|no route to host/i;
 # If tar runs out of space, the container's files do not fit into its own volume, and no other storage would help.
 my $SPACE_ERROR = qr/^(?!tar: ).*(?:no space left on device|out of space|insufficient free space|not enough space)/im;
 
