@@ -43,6 +43,7 @@ pub(super) struct LastRenewal {
     guessed_backups: BTreeSet<String>,
     /// How long after the last renewal the next description of a backup is due.
     descriptions_due_in: Option<Duration>,
+    has_early_reads: bool,
     cards: CardCache,
 }
 
@@ -73,6 +74,7 @@ impl Reconciler {
             let mut last = self.recovery_refresh.lock().await;
             let listed = guest_list_hash(cluster, &snapshot.state);
             let due = CatalogReadPlan::is_backup_poll_due(snapshot.state.card_counts.read_at, &snapshot.state, now)
+                || last.has_early_reads
                 || last.are_descriptions_due(now);
             let request = recovery::backup_lists_requested_at(&snapshot.state);
             let is_new = |newest: Option<Time>, served: Option<Time>| newest.is_some() && newest != served;
@@ -115,6 +117,7 @@ impl Reconciler {
             }
             last.descriptions_due_in = described.next_due_in;
             let state = self.store_cache.load_state(ports).await?;
+            last.has_early_reads = CatalogReadPlan::has_early_reads(&described.catalog, &state);
             let (decision, cards) = run_on_blocking_thread(move || {
                 let seen = &snapshot.observed;
                 (recovery::decide_catalog_update(&catalog, described.catalog, &state, seen, &rules, &mut cards), cards)

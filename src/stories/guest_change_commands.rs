@@ -3,7 +3,7 @@
 //!
 //! - `changed 101 disk scsi1 added gib 100 on ceph-vm`: backups include it, unless it is a container's mount point.
 //! - `changed 101 disk scsi1 removed`; also `replaced gib 400`, `resized gib 200`, `moved to local-lvm`, `excluded` and
-//!   `included`.
+//!   `included`. `set to VOLUME` gives the key another volume.
 //! - `changed 101 memory 62`: in GiB, all of which the guest uses.
 //! - `changed 101 device hostpci0 added`; also `removed`. A container's `mp3` is a bind mount.
 //! - `changed 101 id reused`: a clone with the same name and settings takes the ID.
@@ -70,6 +70,7 @@ fn change_disk(world: &mut SimCluster, id: GuestId, key: &str, words: &[&str]) -
         }
         ["resized", "gib", gib] => config.bytes = parse_number(gib)? * GIB,
         ["moved", "to", storage] => config.volume = world.new_volume_name(id, storage),
+        ["set", "to", volume] => (*volume).clone_into(&mut config.volume),
         ["excluded"] => config.backed_up = false,
         ["included"] => config.backed_up = true,
         _ => return Err("no such change of a disk".to_owned()),

@@ -13,12 +13,13 @@ use pitlane_model::observed::{
     AddressSet, BackupJob, ClusterLayout, ClusterSnapshot, Guest, GuestSetup, HaRules, NodeSurvey, PowerState,
     ReplicationJob, StorageDefinition, storage_name_of_volume,
 };
-use pitlane_model::recovery::{BackupCopy, ClusterSetup, GuestRecoveryInfo, KnownGuest, RecoveryCatalog};
+use pitlane_model::recovery::{BackupCopy, ClusterSetup, GuestRecoveryInfo, GuestRestore, KnownGuest, RecoveryCatalog};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
 use pitlane_model::time::{Time, age_at, is_within_last};
 
 use super::ownership::{BackupOwner, BackupOwnership};
+use super::red_cards::may_next_list_have_own_backup;
 use super::{backup_reading, guest_identity};
 use crate::capacity::memory_use_to_save;
 use crate::reading::{LastReading, Reading};
@@ -65,16 +66,23 @@ impl CatalogReadPlan {
             (setup.destroyed_guests.contains_key(id) || setup.unread_guests.contains(id))
                 && is_config_readable(listed, cluster)
         };
-        let copies =
-            Self::is_backup_poll_due(catalog.cluster.read_at, state, now) || cluster.guests.iter().any(is_back);
+        let copies = Self::is_backup_poll_due(catalog.cluster.read_at, state, now)
+            || cluster.guests.iter().any(is_back)
+            || catalog.guests.values().any(may_next_list_have_own_backup);
+        let watched: BTreeSet<_> = restores_with_shared_disks(catalog, state)
+            .filter(|restore| restore.recovered_at().is_some())
+            .map(|restore| restore.recovery_info.guest)
+            .collect();
+        let is_list_awaited = backup_reading::backup_lists_requested_at(state).is_some();
         // While operators wait for the backup lists, routine reads are postponed to the next poll.
-        let routine = copies && backup_reading::backup_lists_requested_at(state).is_none();
+        let routine = copies && !is_list_awaited;
         let all_configs =
             routine && !catalog.cluster.setups_read_at.is_some_and(|at| is_within_last(now, at, CONFIG_POLL_INTERVAL));
         let mut nodes = BTreeMap::<_, Vec<_>>::new();
         for (id, listed) in cluster.guests.iter().filter(|(_, listed)| is_config_readable(listed, cluster)) {
             // A guest with a red card is read more often, so that the card turns green soon after the fix.
             let due = all_configs
+                || (!is_list_awaited && watched.contains(id))
                 || catalog.guests.get(id).is_none_or(|recovery_info| {
                     differs_from_listed_guest(recovery_info, listed)
                         || has_guest_started_since_read(
@@ -91,10 +99,29 @@ impl CatalogReadPlan {
         Self { copies, all_configs, nodes }
     }
 
+    /// Whether something has to be read before the next regular poll.
+    pub fn has_early_reads(catalog: &RecoveryCatalog, state: &StoredState) -> bool {
+        restores_with_shared_disks(catalog, state).next().is_some()
+            || catalog.guests.values().any(may_next_list_have_own_backup)
+    }
+
     pub fn is_backup_poll_due(read_at: Option<Time>, state: &StoredState, now: Time) -> bool {
         !read_at.is_some_and(|at| is_within_last(now, at, COPY_POLL_INTERVAL))
             || backup_reading::is_backup_reading_due(state, read_at, now)
     }
+}
+
+/// The restores that may leave a volume on shared storage. It can be attached again while the guest runs, and must then
+/// leave the list of what can be deleted.
+fn restores_with_shared_disks<'a>(
+    catalog: &'a RecoveryCatalog,
+    state: &'a StoredState,
+) -> impl Iterator<Item = &'a GuestRestore> {
+    let open = state.outages.iter().filter(|outage| !outage.response.is_closed());
+    open.flat_map(|outage| &outage.lines).filter(move |restore| {
+        let mut disks = restore.recovery_info.setup.disks.iter();
+        restore.is_from_backup() && disks.any(|disk| catalog.cluster.is_storage_shared(disk.storage_name()))
+    })
 }
 
 /// Whether the guest's configuration can be read now. The configuration is incomplete while the guest is being created,

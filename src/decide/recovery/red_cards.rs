@@ -97,7 +97,7 @@ fn is_cluster_disturbed(view: &DecisionView) -> bool {
 }
 
 /// Whether all saved backups have turned out to be another guest's, while older ones have not been looked at.
-fn may_next_list_have_own_backup(guest: &GuestRecoveryInfo) -> bool {
+pub(super) fn may_next_list_have_own_backup(guest: &GuestRecoveryInfo) -> bool {
     let owner = BackupOwner::from_recovery_info(guest);
     let mut ownerships = guest.backups.iter().map(|copy| owner.classify_backup(&copy.backup, None));
     guest.history.has_unsaved_backups
@@ -117,9 +117,12 @@ mod tests {
     use pitlane_model::ids::GuestId;
     use pitlane_model::observed::GuestBackup;
     use pitlane_model::recovery::{BackupCopy, BackupDescription};
+    use pitlane_model::state::StoredState;
 
     use super::*;
-    use crate::fixture::{running_vm_on, secs_after_noon};
+    use crate::fixture::{observed_cluster, running_vm_on, secs_after_noon};
+    use crate::reading::LastReading;
+    use crate::recovery::CatalogReadPlan;
 
     #[test]
     fn another_guests_backups_alert_only_when_no_older_one_is_left_to_read() {
@@ -143,6 +146,17 @@ mod tests {
         assert!(!may_next_list_have_own_backup(&guest));
         guest.history.has_unsaved_backups = true;
         assert!(may_next_list_have_own_backup(&guest));
+
+        let state = StoredState::default();
+        let seen = observed_cluster();
+        let cluster = seen.pve.first.last_known("the fixture has a cluster").expect("a cluster");
+        let mut catalog = RecoveryCatalog::default();
+        catalog.cluster.read_at = Some(seen.at);
+        assert!(!CatalogReadPlan::new(&catalog, cluster, &state, seen.at).copies);
+        catalog.guests.insert(id, guest.clone());
+        assert!(CatalogReadPlan::has_early_reads(&catalog, &state));
+        assert!(CatalogReadPlan::new(&catalog, cluster, &state, seen.at).copies);
+
         guest.setup.identity.uuid = Some("other".to_owned());
         assert!(!may_next_list_have_own_backup(&guest));
     }

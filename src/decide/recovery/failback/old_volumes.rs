@@ -265,7 +265,7 @@ impl RecoveredGuest<'_> {
         let mut text = format!("Left over of {}: {}.", old.id_and_name(), all.join("; "));
         if disks.iter().any(|disk| self.is_on_shared_storage(&disk.volume) && !self.is_volume_name_used(&disk.volume)) {
             text.push_str(&format!(
-                " A volume that is attached again stays in this list for up to an hour, so check {} config {} first.",
+                " A volume that is attached again stays in this list for a minute or two, so check {} config {} first.",
                 old.kind.cli_command(),
                 old.guest
             ));
