@@ -10,6 +10,7 @@
 //! - `at 1m recovery post-texts`: the posts as customers read them; `day`: what the status page records of this day.
 //! - `at 1m recovery begin pve2 [STORAGE]`; also `off pve2 SERIAL`, `done 101`, `failed 101`, `skip 101`, `close pve2`
 //!   and `tried 101 10m`.
+//! - `at 1m recovery failed 101 "REASON"`
 //! - `at 1m recovery choose 101 VOLUME`; also `auto`.
 //! - `at 1m recovery copy 101`: copies the guest's commands. `paste 101` runs the copied commands, or else the current
 //!   ones.
@@ -168,6 +169,10 @@ impl StoryRunner {
             ["failed", guest] => {
                 RequestKind::Recovery(RecoveryRequest::Failed { guest: parse_guest_id(guest)?, reason })
             }
+            ["failed", guest, reason] => RequestKind::Recovery(RecoveryRequest::Failed {
+                guest: parse_guest_id(guest)?,
+                reason: (*reason).into(),
+            }),
             ["choose", guest, backup] => RequestKind::Recovery(RecoveryRequest::Choose {
                 guest: parse_guest_id(guest)?,
                 backup: (*backup).into(),

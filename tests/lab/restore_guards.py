@@ -63,6 +63,8 @@ def test_guard_against_unplanned_disks(cluster):
         check_refused_early(cluster, "move-vm", "disks-differ", current=current)
     found = cluster.result(cluster.begin(json.loads((BLOCKS / "move-vm.json").read_text())))["found_disks"]
     cluster.check("the disks are reported", found[1:] == [{"key": "virtio1", "volume": "shared2:vm-101-disk-1", "options": "size=2G"}], found)
+    said = cluster.paste((BLOCKS / "move-vm.txt").read_text()).stdout
+    cluster.check("the block reports them", "failed 101 --reason 'disks[scsi0: " in said and "|virtio1: size=2G,file=shared2:vm-101-disk-1]'" in said, said)
     check_started(cluster, "move-vm", current=VM + "scsi1: shared:vm-101-disk-1\nide2: local:iso/a.iso,media=cdrom\n\n[old]\nscsi2: local:a\n")
 
 

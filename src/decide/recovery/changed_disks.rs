@@ -3,8 +3,8 @@
 
 use pitlane_model::observed::{DriveSetting, GuestDisk, GuestSetup};
 use pitlane_model::recovery::{
-    ExecutionEvent, GuestRecoveryInfo, GuestRestore, Outage, RecoveryCatalog, RestoreJobStatus, RestoreProgress,
-    RestoreRefusal, VolumeFate,
+    DiskEntry, ExecutionEvent, GuestRecoveryInfo, GuestRestore, Outage, RecoveryCatalog, RestoreJobStatus,
+    RestoreProgress, RestoreRefusal, VolumeFate,
 };
 
 use super::execution::requests::give_up_copy;
@@ -26,7 +26,7 @@ pub(super) fn replan_from_real_file(
         return None;
     }
     if let Some(status) = status.filter(|status| !status.found_disks.is_empty()) {
-        let setup = setup_with_found_disks(&restore.recovery_info.setup, status)?;
+        let setup = setup_with_found_disks(&restore.recovery_info.setup, &status.found_disks)?;
         adopt_setup(restore, setup, facts);
     } else if let Some(status) = status.filter(|status| status.refusal == Some(RestoreRefusal::ReplicaUnusable)) {
         find_disk_without_replica(&mut restore.recovery_info, status.reason.as_deref()?)?.replicated = false;
@@ -37,15 +37,36 @@ pub(super) fn replan_from_real_file(
         restore.failed.push(OUTDATED_PLAN_ID.to_owned());
         restore.folder = target;
     }
-    restore.progress = RestoreProgress::Waiting;
-    restore.reset_restore_plan();
-    give_up_copy(&mut restore.execution, false);
-    restore.execution.is_offer_announced = false;
+    discard_outdated_plan(restore);
     Some(ExecutionEvent::CalledOff {
         guest: restore.recovery_info.guest,
         name: restore.recovery_info.name.clone(),
         why: "its disks were changed shortly before the failure, so it gets a new plan".to_owned(),
     })
+}
+
+/// Discards the plan of a guest whose pasted block has found other disks. No backup or replica is given up.
+pub(super) fn replan_from_reported_disks(
+    restore: &mut GuestRestore,
+    disks: &[DiskEntry],
+    facts: &RecoveryFacts,
+) -> Result<(), String> {
+    let guest = restore.recovery_info.guest;
+    if !restore.may_be_replanned() {
+        return Err(format!("the recovery of guest {guest} has begun, so this list of disks is outdated"));
+    }
+    let setup = setup_with_found_disks(&restore.recovery_info.setup, disks)
+        .ok_or_else(|| format!("the plan of guest {guest} has these disks already; use its current block"))?;
+    adopt_setup(restore, setup, facts);
+    discard_outdated_plan(restore);
+    Ok(())
+}
+
+fn discard_outdated_plan(restore: &mut GuestRestore) {
+    restore.progress = RestoreProgress::Waiting;
+    restore.reset_restore_plan();
+    give_up_copy(&mut restore.execution, false);
+    restore.execution.is_offer_announced = false;
 }
 
 /// Lets the next plan start from the file that the given-up plan has moved, if that has other disks.
@@ -101,12 +122,12 @@ fn find_disk_without_replica<'g>(guest: &'g mut GuestRecoveryInfo, refusal: &str
     may_be_new.then_some(disk)
 }
 
-/// `None` if the script has found the disks of the plan, so that a new plan would fail in the same way.
-fn setup_with_found_disks(planned: &GuestSetup, status: &RestoreJobStatus) -> Option<GuestSetup> {
+/// `None` if the node has found the disks of the plan, so that a new plan would fail in the same way.
+fn setup_with_found_disks(planned: &GuestSetup, found: &[DiskEntry]) -> Option<GuestSetup> {
     let mut setup = planned.clone();
     setup.disks.clear();
     setup.drive_options.clear();
-    for entry in &status.found_disks {
+    for entry in found {
         let line = format!("{},{}", entry.volume, entry.options.as_deref().unwrap_or_default());
         setup.add_disk(&entry.key, &DriveSetting::parse(&line));
     }

@@ -6,7 +6,7 @@ use pitlane_model::recovery::{GuardSettings, GuestRestore, MovableDisks, RECOVER
 use super::adjustments::node_can_use_storage;
 use super::backups::LostResources;
 use super::facts::RecoveryFacts;
-use super::second_outage::find_unstarted_restore;
+use super::steps::has_original_file;
 use crate::placement::memory::MemoryDemand;
 
 pub(crate) fn guard_settings_for_recovery(
@@ -51,10 +51,7 @@ fn find_movable_disks(restore: &GuestRestore, loss: &LostResources, facts: &Reco
     let guest = &restore.recovery_info;
     let volumes = guest.setup.disks.iter().map(|disk| disk.volume.clone()).collect();
     if matches!(restore.restore_plan.way, RestoreMethod::Restore { .. }) {
-        // The file of an earlier attempt has volumes that no plan knows.
-        let is_original_file = restore.folder == guest.node
-            && restore.failed.is_empty()
-            && find_unstarted_restore(guest.guest, &loss.node, facts.view).is_none();
+        let is_original_file = has_original_file(restore, &loss.node, facts);
         return is_original_file.then_some(MovableDisks { volumes, ..MovableDisks::default() });
     }
     if !matches!(restore.restore_plan.way, RestoreMethod::Move | RestoreMethod::Replica { .. }) {

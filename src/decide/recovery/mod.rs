@@ -21,6 +21,7 @@ mod commands;
 mod data_loss;
 mod descriptions;
 mod deviations;
+mod disk_report;
 mod execution;
 mod facts;
 mod failback;

@@ -327,14 +327,19 @@ impl RecoveryRequestHandler<'_> {
         // What a restore of pitlane has left is neither unlocked by hand nor taken for the guest's file.
         let is_cleared_away = execution::can_put_back(&outage.lines[at], outage, view);
         let restore = &mut outage.lines[at];
-        let mark = match result {
-            Some(RestoreResult::Marked) if restore.recovered_at().is_some() => return Ok(outage.case),
-            Some(result) => {
+        let reported_disks = super::disk_report::parse_disk_report(reason)?;
+        let mark = match (result, reported_disks) {
+            (Some(RestoreResult::Marked), _) if restore.recovered_at().is_some() => return Ok(outage.case),
+            (Some(result), _) => {
                 let ended_at = restore.progress.running_since().unwrap_or(view.now);
                 restore.progress.end_with(result, ended_at);
                 if result == RestoreResult::Marked { "done" } else { "skipped" }
             }
-            None => {
+            (None, Some(disks)) => {
+                super::changed_disks::replan_from_reported_disks(restore, &disks, self.facts)?;
+                "failed"
+            }
+            (None, None) => {
                 let row = view.cluster().map_err(|wait| wait.to_string())?.guests.get(&guest);
                 if let Some(row) = row.filter(|row| row.node != outage.node && row.power == PowerState::Running) {
                     return Err(format!("guest {guest} runs on {}; stop it first", row.node));

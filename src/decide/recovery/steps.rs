@@ -33,6 +33,10 @@ pub(crate) fn recovery_steps(
     if is_listed && restore.failed.is_empty() && !is_unstarted {
         all.extend(assert_lost_disks_unchanged(restore, outage, facts));
     }
+    let adjusting_steps = adjustments::steps_to_adjust_guest_config(restore, target, outage, facts);
+    if is_listed && has_original_file(restore, &outage.node, facts) {
+        all.extend(assert_attached_disks_unchanged(&adjusting_steps, folder));
+    }
     all.extend(check_backup_or_replica(restore, facts));
     if is_listed && !(outage.is_node_offline() && folder == &outage.node) {
         all.extend((folder == &outage.node).then(|| RestoreStep::Stop { node: folder.clone() }));
@@ -49,7 +53,7 @@ pub(crate) fn recovery_steps(
         all.extend((folder != target).then(|| RestoreStep::MoveConfig { from: folder.clone(), to: target.clone() }));
         all.extend(has_stale_lock.then_some(RestoreStep::Unlock));
     }
-    all.extend(adjustments::steps_to_adjust_guest_config(restore, target, outage, facts));
+    all.extend(adjusting_steps);
     all.extend(start_if_it_ran(restore));
     all
 }
@@ -145,6 +149,29 @@ fn assert_lost_disks_unchanged(restore: &GuestRestore, outage: &Outage, facts: &
             volume: disk.volume.clone(),
         })
         .collect()
+}
+
+/// Whether the guest's file is the one from before the failure. That of an earlier attempt has volumes that no plan knows.
+pub(super) fn has_original_file(restore: &GuestRestore, failed_node: &NodeName, facts: &RecoveryFacts) -> bool {
+    let guest = &restore.recovery_info;
+    let is_offline = facts.nodes.get(&guest.node).is_some_and(|node| !node.online);
+    restore.folder == guest.node
+        && (restore.failed.is_empty() || is_offline)
+        && super::second_outage::find_unstarted_restore(guest.guest, failed_node, facts.view).is_none()
+}
+
+/// Proxmox keeps the source of a moved disk, so attaching it would succeed and give the guest outdated data.
+fn assert_attached_disks_unchanged(adjusting_steps: &[RestoreStep], node: &NodeName) -> Vec<RestoreStep> {
+    let mut checks = Vec::new();
+    for step in adjusting_steps {
+        let RestoreStep::AttachDisks { disks, .. } = step else { continue };
+        checks.extend(disks.iter().map(|disk| RestoreStep::AssertDiskUnchanged {
+            node: node.clone(),
+            key: disk.key.clone(),
+            volume: disk.volume.clone(),
+        }));
+    }
+    checks
 }
 
 fn check_backup_or_replica(restore: &GuestRestore, facts: &RecoveryFacts) -> Option<RestoreStep> {

@@ -49,11 +49,12 @@ impl SimCluster {
 
 /// Runs a line of a printed guard and returns whether it succeeds, or `None` if it is another command.
 pub(super) fn run_guard_command(line: &str, id: GuestId, host: &NodeName, world: &mut SimCluster) -> Option<bool> {
-    const VARIABLES: [&str; 12] = [
+    const VARIABLES: [&str; 13] = [
         "ha_resource",
         "config",
         "sizes",
         "disks",
+        "report",
         "disks_mib",
         "backup_mib",
         "guest_mib",
@@ -83,7 +84,7 @@ pub(super) fn run_guard_command(line: &str, id: GuestId, host: &NodeName, world:
         }
         ["test", .., "guest_mib", "+", margin, "))"] => world.has_memory_to_start(host, id, margin.parse().ok()?),
         ["for", "disk", "in", "$disks;", "do", "case", "$disk", "in", ref patterns @ ..] => {
-            !patterns.contains(&"false") || world.find_unmovable_disk(id, &parse_movable_disks(patterns)).is_none()
+            world.find_unmovable_disk(id, &parse_movable_disks(patterns)).is_none()
         }
         ["for", "job", .., "pvesr", "disable", _, "done"] => {
             world.backups.jobs.iter_mut().filter(|job| job.guest == id).for_each(|job| job.disabled = true);

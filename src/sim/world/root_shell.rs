@@ -30,9 +30,10 @@ pub fn run_shell_command(
         ["grep", "-q", node, ..] => {
             return Ok(!world.is_seen_online(host, &node.trim_matches(['\'', '"', ':']).into()));
         }
-        ["grep", "-m1", _, file, .., volume] => {
-            return Ok(at(file)
-                .is_some_and(|row| world.guest_setup(guest, row).disks.iter().any(|disk| disk.volume == volume)));
+        ["grep", "-m1", key, file, "|", "grep", "-qF", volume, ..] => {
+            let key = key.trim_matches(['^', ':']);
+            let disks = at(file).map(|row| world.guest_setup(guest, row).disks).unwrap_or_default();
+            return Ok(disks.iter().any(|disk| disk.key == key && disk.volume == volume));
         }
         ["pvesh", "get", path, ..] => return Ok(at(path).is_some_and(|row| !row.is_active())),
         ["pvesh", "create", path] if path.ends_with("/start") => world.human_starts_guest(guest),

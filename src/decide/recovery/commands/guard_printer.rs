@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::ids::NodeName;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::GuestKind;
 use pitlane_model::recovery::config_patterns::{
     CONTAINER_DISK_SIZE, DISK_VOLUME, HOST_SETTING, MEMORY_MIB, SHARED_BIND_MOUNT, VM_DISK_SIZE,
@@ -11,6 +11,7 @@ use pitlane_model::recovery::{GuardSettings, RestoreStep, StepGuard};
 use pitlane_model::text::sanitize::quote_for_shell;
 
 use super::StepPrinter;
+use crate::recovery::disk_report::{print_command_to_collect_disks, print_commands_to_report_disks};
 
 /// Prints a configuration without its snapshots and pending changes.
 pub(super) const CURRENT_SECTION: &str = r"sed '/^\[/,$d'";
@@ -24,6 +25,12 @@ impl StepPrinter<'_> {
         let disables_all_jobs = steps.iter().any(|step| step.guards().contains(&StepGuard::ReplicationDisabled));
         let mut printed_guards = BTreeSet::new();
         let mut commands = Vec::new();
+        if let Some(node) = steps.iter().find_map(|step| node_of_checked_disks(step, settings)) {
+            let file = self.config_file_on(node);
+            // A block that is pasted twice must not report that the disks are gone.
+            commands.push(format!("test -e {file}"));
+            commands.push(print_command_to_collect_disks(&format!("{CURRENT_SECTION} {file}")));
+        }
         for step in steps {
             for guard in step.guards() {
                 if printed_guards.insert(*guard) {
@@ -52,7 +59,7 @@ impl StepPrinter<'_> {
         });
         match guard {
             StepGuard::NotManagedByHa => self.assert_not_managed_by_ha(),
-            StepGuard::DisksMovable => check_for_unplanned_disks(&file, step, settings),
+            StepGuard::DisksMovable => check_for_unplanned_disks(&file, self.id, settings),
             StepGuard::BackupFits => {
                 storage.map_or_else(Vec::new, |storage| self.assert_backup_fits(&storage, settings))
             }
@@ -170,20 +177,26 @@ impl StepPrinter<'_> {
     }
 }
 
-/// A restore only warns: pitlane does not see a block's output, so it has no better plan to offer.
-fn check_for_unplanned_disks(file: &str, step: &RestoreStep, settings: &GuardSettings) -> Vec<String> {
+/// The node that has the guest's file, if the step compares its disks with the plan.
+fn node_of_checked_disks<'s>(step: &'s RestoreStep, settings: &GuardSettings) -> Option<&'s NodeName> {
+    match step {
+        RestoreStep::AssertDiskUnchanged { node, .. } => Some(node),
+        RestoreStep::MoveConfig { from: node, .. } | RestoreStep::ParkConfig { node, .. } => {
+            settings.movable_disks.is_some().then_some(node)
+        }
+        _ => None,
+    }
+}
+
+fn check_for_unplanned_disks(file: &str, guest: GuestId, settings: &GuardSettings) -> Vec<String> {
     let Some(movable) = &settings.movable_disks else { return Vec::new() };
     let volumes = movable.volumes.iter().map(|volume| quote_for_shell(volume));
     let storages = movable.storages.iter().map(|storage| format!("{}:*", quote_for_shell(storage)));
     let patterns: Vec<_> = volumes.chain(storages).collect();
     let planned = if patterns.is_empty() { "''".to_owned() } else { patterns.join(" | ") };
-    let (comment, reaction) = if matches!(step, RestoreStep::ParkConfig { .. }) {
-        ("# Name the disks that are newer than the plan.", r#"echo "KEEP $disk: the restored guest may lack its data""#)
-    } else {
-        ("# Each disk must be in the plan, or on shared storage.", r#"echo "The plan does not know $disk"; false"#)
-    };
+    let reaction = print_commands_to_report_disks(guest);
     vec![
-        comment.to_owned(),
+        "# The plan must allow for each disk.".to_owned(),
         format!(r"disks=$({CURRENT_SECTION} {file} | grep -oP '{DISK_VOLUME}' || true)"),
         format!("for disk in $disks; do case $disk in {planned} ) ;; *) {reaction} ;; esac; done"),
     ]

@@ -9,6 +9,7 @@ use pitlane_model::text::sanitize::quote_for_shell;
 
 use super::find_backup::commands_to_find_backup;
 use super::{command_to_assert_offline, config_path, quoted_guest_api_path};
+use crate::recovery::disk_report::print_commands_to_report_disks;
 
 pub(crate) struct StepPrinter<'a> {
     pub(super) recovery_info: &'a GuestRecoveryInfo,
@@ -41,10 +42,11 @@ impl<'a> StepPrinter<'a> {
             RestoreStep::AssertNodeOffline { node } => vec![command_to_assert_offline(node)],
             RestoreStep::AssertDiskUnchanged { node, key, volume } => {
                 vec![format!(
-                    "grep -m1 ^{}: {} | grep -qF {}",
+                    "grep -m1 ^{}: {} | grep -qF {} || {{ {}; }}",
                     quote_for_shell(key),
                     path(node),
-                    quote_for_shell(volume)
+                    quote_for_shell(volume),
+                    print_commands_to_report_disks(*id)
                 )]
             }
             RestoreStep::FindBackup(search) => commands_to_find_backup(recovery_info, search, self.node),
