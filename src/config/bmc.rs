@@ -92,7 +92,6 @@ impl BmcSettings {
 
 /// Checks the rules that span several keys of `bmc`.
 pub(crate) fn report_bmc_section_mistakes(bmc: &mut SectionChecker) {
-    report_doubled_bmcs(bmc);
     for name in bmc.child_keys("nodes") {
         let Some(mut node) = bmc.subsection(&format!("nodes.{name}")) else { continue };
         node.report_unless_exactly_one_key_set(&["redfish", "ipmi"]);
@@ -118,23 +117,26 @@ pub(crate) fn report_bmc_section_mistakes(bmc: &mut SectionChecker) {
     }
 }
 
-fn report_doubled_bmcs(bmc: &mut SectionChecker) {
-    let mut earlier: Vec<(&str, String, Option<&str>)> = Vec::new();
-    for name in bmc.child_keys("nodes") {
-        let system = bmc.get_str(&format!("nodes.{name}.system"));
-        for (protocol, default_port) in [("redfish", ":443"), ("ipmi", ":623")] {
-            let key = format!("nodes.{name}.{protocol}");
-            let Some(text) = bmc.get_str(&key) else { continue };
-            let target = text.split_once("://").map_or(text, |(_, rest)| rest).trim_end_matches('/');
-            let target = target.strip_suffix(default_port).unwrap_or(target).to_ascii_lowercase();
-            let double = earlier.iter().find(|(other, other_target, other_system)| {
-                *other != name && *other_target == target && *other_system == system
-            });
-            if let Some((other, ..)) = double {
-                let text = format!("{other} has the same BMC and system; give each node its own address or system");
-                bmc.report_mistake(&key, text);
-            }
-            earlier.push((name, target, system));
+/// The nodes that have another node's BMC and system, each with the reason why that BMC is not used. The
+/// configuration still loads, so that the service can finish its open cases.
+pub fn find_doubled_bmcs(nodes: &BTreeMap<NodeName, BmcNode>) -> BTreeMap<NodeName, String> {
+    let targets: Vec<_> = nodes.iter().map(|(node, bmc)| (node, (normalize_bmc_address(bmc), &bmc.system))).collect();
+    let mut doubled = BTreeMap::new();
+    for (node, target) in &targets {
+        if let Some((other, _)) = targets.iter().find(|(other, other_target)| other != node && other_target == target) {
+            let why = format!(
+                "bmc.nodes.{node} is not used: {other} has the same BMC and system; \
+                 give each node its own address or system"
+            );
+            doubled.insert(NodeName::clone(node), why);
         }
     }
+    doubled
+}
+
+fn normalize_bmc_address(bmc: &BmcNode) -> String {
+    let text = bmc.redfish.as_deref().or(bmc.ipmi.as_deref()).unwrap_or_default();
+    let target = text.split_once("://").map_or(text, |(_, rest)| rest).trim_end_matches('/');
+    let default_port = if bmc.redfish.is_some() { ":443" } else { ":623" };
+    target.strip_suffix(default_port).unwrap_or(target).to_ascii_lowercase()
 }

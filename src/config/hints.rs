@@ -59,7 +59,9 @@ pub fn config_hints_with_members(config: &ClusterConfig, discovered_members: &[N
 fn add_server_identity_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
     let recovery = &config.rules.recovery;
     let mut without_serial = Vec::new();
-    for node in config.bmc.nodes.keys() {
+    let doubled = super::find_doubled_bmcs(&config.bmc.nodes);
+    hints.extend(doubled.values().cloned());
+    for node in config.bmc.nodes.keys().filter(|node| !doubled.contains_key(*node)) {
         match ExpectedServer::of_node(node, &recovery.machines).identifying_serial() {
             Ok(_) => {}
             Err(IdentityDoubt::NotConfigured) if recovery.power_nodes.contains(node) => hints.push(format!(

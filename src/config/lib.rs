@@ -74,7 +74,7 @@ mod names;
 mod notify_hints;
 mod tables;
 
-pub use bmc::BmcNode;
+pub use bmc::{BmcNode, find_doubled_bmcs};
 pub use cluster::{HelperMemberSettings, ProxmoxSettings};
 pub use connection::{ClientCertificateSettings, LoginSettings};
 pub use file::{ConfigFile, LogFormat};

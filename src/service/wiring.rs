@@ -208,7 +208,8 @@ fn build_bmc_adapter(
         clock.clone(),
     )
     .map_err(|e| command_failed_error("bmc", e))?
-    .with_machines(&config.rules.recovery.machines);
+    .with_machines(&config.rules.recovery.machines)
+    .with_excluded_nodes(pitlane_config::find_doubled_bmcs(&config.bmc.nodes));
     if let Some(previous) = previous {
         bmcs.keep_readings_of(previous);
     }

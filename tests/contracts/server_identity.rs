@@ -147,3 +147,15 @@ async fn a_fault_is_not_taken_from_a_server_that_has_just_got_the_address() {
     let why = adapter.read_summary(&"pve1".into()).await.expect_err("another server");
     assert!(why.to_string().contains("SYS-9"), "{why}");
 }
+
+#[tokio::test]
+async fn a_doubled_bmc_counts_for_nothing_although_its_number_matches() {
+    let node = NodeName::from("pve1");
+    let server = serve_systems(&["SYS-1"], "RackMount").await;
+    let machines = machines_with_serials("SYS-1", "SYS-2");
+    let adapter =
+        adapter_for_pve1(&server, None, &machines).with_excluded_nodes([(node.clone(), "doubled".to_owned())].into());
+    assert!(!is_power_state_trusted(&adapter, ExpectedServer::of_node(&node, &machines)).await);
+    assert!(matches!(adapter.switch_power(&node, "SYS-1", OnOff::Off).await, PowerCallOutcome::Rejected { .. }));
+    assert!(matches!(adapter.read_summary(&node).await, Err(PortError::Refused(_))));
+}

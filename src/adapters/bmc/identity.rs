@@ -1,6 +1,6 @@
 //! Keeps the readings and the locator LED of another server from being taken for a node's.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
@@ -103,6 +103,13 @@ impl BmcAdapter {
         self
     }
 
+    /// Never contacts the BMCs of these nodes. Their cases go on as if they had none.
+    #[must_use]
+    pub fn with_excluded_nodes(mut self, reasons: BTreeMap<NodeName, String>) -> Self {
+        self.excluded = reasons;
+        self
+    }
+
     /// Reads the serial numbers at the node's address, whichever server has it.
     ///
     /// # Errors
@@ -113,6 +120,10 @@ impl BmcAdapter {
     }
 
     pub(super) async fn checked_client(&self, node: &NodeName) -> Result<&BmcClient, PortError> {
+        // The monitor tells the operators of a refusal, but not of a BMC that is not configured.
+        if let Some(why) = self.excluded.get(node) {
+            return Err(PortError::Refused(why.clone()));
+        }
         let bmc = self.bmc_of_node(node)?;
         bmc.identity.refuse_other_server(&bmc.controller).await?;
         Ok(&*bmc.controller)

@@ -23,7 +23,7 @@ fn an_account_without_a_serial_number_gets_a_hint() {
 }
 
 #[test]
-fn a_doubled_bmc_is_a_mistake_and_an_unprovable_one_gets_a_hint() {
+fn a_doubled_or_unprovable_bmc_loads_with_a_hint() {
     for (address, machines, expected) in [
         ("192.0.2.22:623", "", "pve2 has the same BMC and system"),
         ("192.0.2.23", "", "no serial number for pve3"),
@@ -32,11 +32,8 @@ fn a_doubled_bmc_is_a_mistake_and_an_unprovable_one_gets_a_hint() {
     ] {
         let bmc = format!("    pve3: {{ipmi: '{address}', user: reader, password_file: read}}");
         let yaml = format!("{CONFIG}{bmc}\njobs: {{machines: {{{machines}}}}}\n");
-        let said = match load_config_with_files(&yaml, &[("read", "first-secret\n"), ("switch", "second-secret\n")]) {
-            Ok(config) => config_hints_for_cluster(&config).join("\n"),
-            Err(mistakes) => format!("refused: {mistakes}"),
-        };
+        let config = load_config_with_files(&yaml, &[("read", "first-secret\n"), ("switch", "second-secret\n")]);
+        let said = config_hints_for_cluster(&config.expect("the service can start")).join("\n");
         assert!(said.contains(expected), "{said}");
-        assert_eq!(said.starts_with("refused"), address.ends_with(":623"), "{said}");
     }
 }

@@ -96,7 +96,7 @@ pub(crate) fn build_temporary_adapter(
     let directory = TemporaryDir::create()?;
     let private = directory.path().to_owned();
     let bmcs = BmcAdapter::with_power_logins(configs, wiring::bmc_power_logins(settings), private, clock)?;
-    Ok((bmcs.with_machines(machines), directory))
+    Ok((bmcs.with_machines(machines).with_excluded_nodes(pitlane_config::find_doubled_bmcs(settings)), directory))
 }
 
 async fn test_one_login(bmcs: &BmcAdapter, node: &NodeName, reads_sensors: bool) -> Result<ReportedSerials, PortError> {
