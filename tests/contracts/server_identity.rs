@@ -1,9 +1,10 @@
 //! Mixed-up addresses, systems and serial numbers never make pitlane read, light or switch another server.
 
+use std::os::unix::fs::PermissionsExt;
 use std::sync::Arc;
 use std::time::Duration;
 
-use pitlane::adapters::bmc::{BmcAdapter, BmcConfig, PowerLogin, RedfishConfig};
+use pitlane::adapters::bmc::{BmcAdapter, BmcConfig, IpmiConfig, PowerLogin, RedfishConfig};
 use pitlane::model::ids::NodeName;
 use pitlane::model::machines::{MachineDetails, MachineDirectory};
 use pitlane::model::observed::LocateTarget;
@@ -112,6 +113,58 @@ async fn no_mix_up_switches_another_server_or_counts_it_as_off() {
     assert!(switched > 0, "no seed has a correct configuration");
 }
 
+/// The same three servers are the sleds of one enclosure. Scripts stand in for FreeIPMI.
+#[tokio::test]
+async fn no_mix_up_over_ipmi_switches_another_server_or_counts_it_as_off() {
+    let node = NodeName::from("pve1");
+    let dir = tempfile::tempdir().expect("a directory");
+    for (name, script) in [
+        ("ipmi-fru", r#"/bin/cat "$0.record""#),
+        ("ipmi-sensors", "true"),
+        ("ipmi-chassis", r#"case "$*" in *POWER-DOWN*) : > "$0.off";; esac; echo 'System Power : on'"#),
+    ] {
+        let file = dir.path().join(name);
+        std::fs::write(&file, format!("#!/bin/sh\n{script}\n")).expect("writable");
+        std::fs::set_permissions(&file, std::fs::Permissions::from_mode(0o755)).expect("ours");
+    }
+    let config = BmcConfig::Ipmi(IpmiConfig {
+        address: "127.0.0.1".into(),
+        user: USER.into(),
+        password: "reading".into(),
+        cipher_suite: None,
+        workarounds: Vec::new(),
+        programs: Some(dir.path().to_owned()),
+    });
+    let mut switched = 0;
+    for seed in 0..100 {
+        let rng = &mut StdRng::seed_from_u64(seed);
+        let serials = ["SYS-1", "SYS-2", "SYS-3"].map(|own| pick(rng, &[own, own, ENCLOSURE, PLACEHOLDER]));
+        let configured = pick(rng, &[serials[0], serials[0], "BOARD-0", serials[1], ENCLOSURE]);
+        let machines = machines_with_serials(configured, serials[1]);
+        let reached: usize = pick(rng, &[0, 1, 2]);
+        let product = serials[reached];
+        let record = format!(
+            "FRU Inventory Device: Default FRU Device (ID 00h)\n FRU Chassis Type: Multi-system Chassis\n\
+             FRU Chassis Serial Number: {ENCLOSURE}\n FRU Board Serial Number: BOARD-{reached}\n\
+             FRU Product Serial Number: {product}\n"
+        );
+        std::fs::write(dir.path().join("ipmi-fru.record"), record).expect("writable");
+        let nodes = [(node.clone(), config.clone())].into();
+        let logins = [(node.clone(), PowerLogin { user: POWER_USER.into(), password: "switching".into() })].into();
+        let adapter =
+            BmcAdapter::with_power_logins(nodes, logins, dir.path().join(seed.to_string()), Arc::new(TestWallClock));
+        let adapter = adapter.expect("a good configuration").with_machines(&machines);
+
+        let is_trusted = is_power_state_trusted(&adapter, ExpectedServer::of_node(&node, &machines)).await;
+        let outcome = adapter.switch_power(&node, configured, OnOff::Off).await;
+        let is_switched = std::fs::remove_file(dir.path().join("ipmi-chassis.off")).is_ok();
+        let is_right = reached == 0 && matches!(configured, "SYS-1" | "BOARD-0");
+        assert_eq!((is_trusted, is_switched), (is_right, is_right), "seed {seed}: {outcome:?}");
+        switched += usize::from(is_switched);
+    }
+    assert!(switched > 0, "no seed has a correct configuration");
+}
+
 #[tokio::test]
 async fn the_bmc_of_another_node_is_neither_read_nor_lit_and_its_owner_is_named() {
     let node = NodeName::from("pve1");
@@ -158,4 +211,30 @@ async fn a_doubled_bmc_counts_for_nothing_although_its_number_matches() {
     assert!(!is_power_state_trusted(&adapter, ExpectedServer::of_node(&node, &machines)).await);
     assert!(matches!(adapter.switch_power(&node, "SYS-1", OnOff::Off).await, PowerCallOutcome::Rejected { .. }));
     assert!(matches!(adapter.read_summary(&node).await, Err(PortError::Refused(_))));
+}
+
+#[tokio::test]
+async fn a_sled_that_repeats_the_number_of_its_enclosure_is_not_proven() {
+    let node = NodeName::from("pve1");
+    let machines = machines_with_serials(ENCLOSURE, "SYS-2");
+    for (inner_type, is_proven) in [("Sled", false), ("Card", true)] {
+        let server = serve_systems(&[ENCLOSURE], "Enclosure").await;
+        {
+            let mut bmc = server.lock_state();
+            let outer = bmc.resource_mut("Chassis", "")["@odata.id"].clone();
+            let inner = "/redfish/v1/Chassis/Inner";
+            bmc.tree.insert(
+                inner.to_owned(),
+                json!({"@odata.id": inner, "Id": "Inner", "ChassisType": inner_type, "SerialNumber": ENCLOSURE}),
+            );
+            bmc.tree.insert(
+                "/redfish/v1/Chassis".to_owned(),
+                json!({"Members": [{"@odata.id": outer}, {"@odata.id": inner}]}),
+            );
+        }
+        let adapter = adapter_for_pve1(&server, None, &machines);
+        assert_eq!(is_power_state_trusted(&adapter, ExpectedServer::of_node(&node, &machines)).await, is_proven);
+        let outcome = adapter.switch_power(&node, ENCLOSURE, OnOff::Off).await;
+        assert_eq!(outcome == PowerCallOutcome::Accepted, is_proven, "{outcome:?}");
+    }
 }

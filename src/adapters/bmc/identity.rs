@@ -17,6 +17,13 @@ use super::{BmcAdapter, BmcClient};
 /// A check takes as many requests as a poll, so readings without a fault rely on the last one for this long.
 const CHECK_MAX_AGE: Duration = Duration::from_secs(600);
 
+/// Why serial numbers are read. Only a proof must find out whether a matching number is an enclosure's.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum SerialPurpose {
+    FindContradiction,
+    Prove,
+}
+
 /// Compares one node's BMC with `jobs.machines`.
 pub(super) struct IdentityCheck {
     node: NodeName,
@@ -50,7 +57,7 @@ impl IdentityCheck {
         }
         *self.passed_at.lock_ignoring_poison() = None;
         let expected = self.expected_server();
-        let reported = client.read_serials(expected).await?;
+        let reported = client.read_serials(expected, SerialPurpose::FindContradiction).await?;
         if let Err(doubt) = expected.prove(&reported)
             && self.is_contradiction(&doubt)
         {
@@ -78,9 +85,13 @@ impl IdentityCheck {
 }
 
 impl BmcClient {
-    async fn read_serials(&self, expected: ExpectedServer<'_>) -> Result<ReportedSerials, BmcError> {
+    async fn read_serials(
+        &self,
+        expected: ExpectedServer<'_>,
+        purpose: SerialPurpose,
+    ) -> Result<ReportedSerials, BmcError> {
         match self {
-            Self::Redfish(redfish) => redfish.read_serials(expected).await,
+            Self::Redfish(redfish) => redfish.read_serials(expected, purpose).await,
             Self::Ipmi(ipmi) => ipmi.read_serials().await,
         }
     }
@@ -116,7 +127,7 @@ impl BmcAdapter {
     /// The BMC cannot be read.
     pub async fn read_serials(&self, node: &NodeName) -> Result<ReportedSerials, PortError> {
         let bmc = self.bmc_of_node(node)?;
-        Ok(bmc.controller.read_serials(bmc.identity.expected_server()).await?)
+        Ok(bmc.controller.read_serials(bmc.identity.expected_server(), SerialPurpose::Prove).await?)
     }
 
     pub(super) async fn checked_client(&self, node: &NodeName) -> Result<&BmcClient, PortError> {

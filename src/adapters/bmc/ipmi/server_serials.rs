@@ -10,6 +10,8 @@ use crate::bmc::error::BmcError;
 
 /// FreeIPMI's words for a session that failed, as opposed to a record that is missing or damaged.
 const SESSION_FAILURES: [&str; 5] = ["timeout", "timed out", "busy", "password", "username"];
+/// The types of chassis that hold several servers.
+const ENCLOSURE_TYPES: [&str; 2] = ["multi-system", "blade enclosure"];
 
 impl IpmiClient {
     /// A BMC without a readable record reports no numbers.
@@ -28,11 +30,19 @@ impl IpmiClient {
 pub(super) fn parse_server_serials(text: &str) -> ReportedSerials {
     let mut reported = ReportedSerials { is_partial: true, ..ReportedSerials::default() };
     let mut is_server_record = true;
+    let mut is_in_enclosure = false;
     for (name, value) in text.lines().filter_map(|line| line.trim().split_once(": ")) {
         if name == "FRU Inventory Device" {
             is_server_record = value.ends_with("(ID 00h)");
         }
         if !is_server_record || is_placeholder_serial(value) {
+            continue;
+        }
+        if name == "FRU Chassis Type" {
+            is_in_enclosure = ENCLOSURE_TYPES.iter().any(|kind| value.to_ascii_lowercase().contains(kind));
+        }
+        // The chassis comes first in a record, and a sled may repeat its number.
+        if is_in_enclosure && reported.shared.contains(value.trim()) {
             continue;
         }
         let numbers = match name {

@@ -1,5 +1,7 @@
 //! Finds a node's system, and tells its own serial numbers from those that other servers may share.
 
+use std::time::Duration;
+
 use pitlane_model::serial_number::{is_placeholder_serial, normalize_serial};
 use pitlane_model::server_identity::{ExpectedServer, ReportedSerials};
 use serde_json::Value;
@@ -9,14 +11,21 @@ use super::parts::{system_serials, text_property};
 use super::{ROOT, RedfishClient};
 use crate::bmc::STATUS_TIMEOUT;
 use crate::bmc::error::BmcError;
+use crate::bmc::identity::SerialPurpose;
 
 /// The types of chassis that can be one server's housing.
 const HOUSING_TYPES: [&str; 4] = ["RackMount", "StandAlone", "Sled", "Blade"];
+/// Chassis that are slow to read must not keep a server with a matching number from being switched off.
+const ENCLOSURE_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl RedfishClient {
-    pub(in crate::bmc) async fn read_serials(&self, expected: ExpectedServer<'_>) -> Result<ReportedSerials, BmcError> {
+    pub(in crate::bmc) async fn read_serials(
+        &self,
+        expected: ExpectedServer<'_>,
+        purpose: SerialPurpose,
+    ) -> Result<ReportedSerials, BmcError> {
         let batch = self.http.begin_batch(STATUS_TIMEOUT);
-        let (_, reported) = self.read_system_and_serials(&batch, expected).await?;
+        let (_, reported) = self.read_system_and_serials(&batch, expected, purpose).await?;
         Ok(reported)
     }
 
@@ -25,7 +34,7 @@ impl RedfishClient {
         batch: &RequestBatch<'_>,
         expected: ExpectedServer<'_>,
     ) -> Result<Value, BmcError> {
-        let (system, reported) = self.read_system_and_serials(batch, expected).await?;
+        let (system, reported) = self.read_system_and_serials(batch, expected, SerialPurpose::Prove).await?;
         expected.prove(&reported)?;
         Ok(system)
     }
@@ -35,6 +44,7 @@ impl RedfishClient {
         &self,
         batch: &RequestBatch<'_>,
         expected: ExpectedServer<'_>,
+        purpose: SerialPurpose,
     ) -> Result<(Value, ReportedSerials), BmcError> {
         let root = batch.get_resource(ROOT).await?;
         let root = root.ok_or_else(|| BmcError::BadResponse("it has no service root".to_owned()))?;
@@ -51,11 +61,16 @@ impl RedfishClient {
             _ => return Err(BmcError::BadResponse("it has no such system".to_owned())),
         };
         let reported = classify_serials(&system, &neighbours, &[]);
-        // The chassis can be slow to read, and add nothing to a proof that is complete.
-        if expected.prove(&reported).is_ok() {
+        let is_match = expected.prove(&reported).is_ok();
+        if is_match && purpose == SerialPurpose::FindContradiction {
             return Ok((system, reported));
         }
-        let answers = batch.read_each_member(&root["Chassis"]).await.unwrap_or_else(|why| vec![Err(why)]);
+        let answers = if is_match {
+            self.http.begin_batch(ENCLOSURE_TIMEOUT).read_each_member(&root["Chassis"]).await
+        } else {
+            batch.read_each_member(&root["Chassis"]).await
+        };
+        let answers = answers.unwrap_or_else(|why| vec![Err(why)]);
         let is_partial = answers.iter().any(|answer| answer.as_ref().is_err_and(|why| !why.is_single_resource_error()));
         let chassis: Vec<Value> = answers.into_iter().flatten().collect();
         let reported = ReportedSerials { is_partial, ..classify_serials(&system, &neighbours, &chassis) };
@@ -66,7 +81,10 @@ impl RedfishClient {
 /// A sled's BMC may show the common enclosure as an ordinary rack chassis. So a chassis's number is the server's own
 /// only if the BMC has one system and one housing, and that system has no number.
 pub(super) fn classify_serials(system: &Value, neighbours: &[Value], chassis: &[Value]) -> ReportedSerials {
-    let taken: Vec<String> = neighbours.iter().flat_map(system_serials).map(|text| normalize_serial(&text)).collect();
+    let mut taken: Vec<String> =
+        neighbours.iter().flat_map(system_serials).map(|text| normalize_serial(&text)).collect();
+    let enclosures = chassis.iter().filter(|one| is_enclosure_of_sleds(one, chassis));
+    taken.extend(enclosures.filter_map(|one| text_property(one, "SerialNumber")).map(normalize_serial));
     let real = system_serials(system).into_iter().filter(|serial| !is_placeholder_serial(serial));
     let (shared, own) = real.partition(|serial| taken.contains(&normalize_serial(serial)));
     let mut reported = ReportedSerials { own, shared, is_partial: false };
@@ -74,10 +92,25 @@ pub(super) fn classify_serials(system: &Value, neighbours: &[Value], chassis: &[
     let is_known_by_housing = reported.own.is_empty() && neighbours.is_empty() && has_one_housing;
     for one in chassis {
         let serial = text_property(one, "SerialNumber").filter(|serial| !is_placeholder_serial(serial));
-        let numbers = if is_known_by_housing && is_housing(one) { &mut reported.own } else { &mut reported.shared };
+        let is_taken = serial.is_some_and(|serial| taken.contains(&normalize_serial(serial)));
+        let numbers =
+            if is_known_by_housing && is_housing(one) && !is_taken { &mut reported.own } else { &mut reported.shared };
         numbers.extend(serial.map(str::to_owned));
     }
     reported
+}
+
+/// The type `Enclosure` alone does not tell, because a BMC may give it to a single server's housing or to a backplane.
+fn is_enclosure_of_sleds(candidate: &Value, chassis: &[Value]) -> bool {
+    let path_of = |resource: &Value| resource["@odata.id"].as_str().map(|path| path.trim_end_matches('/').to_owned());
+    let own_path = path_of(candidate);
+    let is_sled = |one: &Value| matches!(one["ChassisType"].as_str(), Some("Sled" | "Blade"));
+    let is_inside = |one: &Value| own_path.is_some() && path_of(&one["Links"]["ContainedBy"]) == own_path;
+    match candidate["ChassisType"].as_str() {
+        Some("Enclosure") => chassis.iter().any(|one| is_sled(one) || (is_housing(one) && is_inside(one))),
+        Some("RackMount" | "Rack") => chassis.iter().any(|one| is_sled(one) && is_inside(one)),
+        _ => false,
+    }
 }
 
 fn is_housing(chassis: &Value) -> bool {
