@@ -62,14 +62,31 @@ impl NodeMonitor {
         let fails_alone = failing_calls == 1
             && age_at(start.at, failed.since) >= FAILED_CALLS_FOR
             && last_answer.is_some_and(|at| at > failed.since);
+        let failed = *failed;
         if failed.count < FAILED_READS_FOR_FAULT {
             disk.timer.request_at(time.elapsed + self.rules.poll_every.0);
+            self.request_read_of_answering_disk(time.elapsed);
         } else if has_lost_capacity {
             reading.health = PartHealth::Critical;
             reading.text = "it is still listed, but has lost its capacity".to_owned();
-        } else if disk.failure.is_none() || fails_alone {
+        } else if fails_alone || (disk.failure.is_none() && !self.may_smartctl_be_broken(failed.since)) {
             reading.health = PartHealth::Critical;
             reading.text = "it had SMART data, and has stopped answering".to_owned();
+        }
+    }
+
+    /// Proxmox answers `UNKNOWN` also if smartctl itself fails. A node's only disk with SMART data is still accused,
+    /// because nothing could clear it.
+    fn may_smartctl_be_broken(&self, silent_since: Time) -> bool {
+        let comparable = self.disks.values().filter(|disk| disk.has_smart_data() || disk.failed_reads.is_some());
+        let has_later_data =
+            self.disks.values().any(|disk| disk.has_smart_data() && disk.asked_at > Some(silent_since));
+        comparable.count() > 1 && !has_later_data
+    }
+
+    fn request_read_of_answering_disk(&mut self, elapsed: Duration) {
+        if let Some(disk) = self.disks.values_mut().find(|disk| disk.has_smart_data()) {
+            disk.timer.request_at(elapsed);
         }
     }
 

@@ -23,6 +23,17 @@ pub(super) struct SmartDisk {
     reading: PartReading,
 }
 
+impl SmartDisk {
+    pub(super) fn has_smart_data(&self) -> bool {
+        self.failed_reads.is_none() && self.reading.health != PartHealth::Unknown
+    }
+
+    fn is_unread(&self) -> bool {
+        let is_silence_unexplained = self.failed_reads.is_some() && self.reading.health == PartHealth::Unknown;
+        self.failure.is_some() || self.asked_at.is_none() || is_silence_unexplained
+    }
+}
+
 impl NodeMonitor {
     /// Makes the disks to read those that Proxmox lists. One that is new or has another size is due at once.
     pub(super) fn follow_disk_list(&mut self, listed: &[&PartReading], is_complete: bool) {
@@ -118,7 +129,7 @@ impl NodeMonitor {
         let disks = || self.disks.values();
         let mut readings =
             PartReadings { parts: disks().map(|disk| disk.reading.clone()).collect(), ..Default::default() };
-        if let Some(disk) = disks().find(|disk| disk.failure.is_some() || disk.asked_at.is_none()) {
+        if let Some(disk) = disks().find(|disk| disk.is_unread()) {
             readings.unread.insert(PartClass::Disk, format!("{}: {}", disk.reading.name, disk.reading.text));
         }
         let has_answer = disks().any(|disk| disk.asked_at.is_some() && disk.failure.is_none());

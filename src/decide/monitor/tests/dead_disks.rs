@@ -87,3 +87,16 @@ fn failing_calls_accuse_a_disk_only_if_the_others_answer() {
     server.run_for(HOUR);
     assert_eq!(server.alerts(), ["disk S2 critical"]);
 }
+
+#[test]
+fn a_broken_smartctl_accuses_no_disk_and_leaves_them_unread() {
+    let mut server = server_with_disk(Good);
+    server.part_mut("S1").health = Unknown;
+    server.part_mut("S2").health = Unknown;
+    server.run_for(HOUR);
+    server.assert_no_alert();
+    assert!(server.status_of(Smart).readings.unread.contains_key(&PartClass::Disk));
+    server.part_mut("S1").health = Good;
+    server.run_for(2 * HOUR);
+    assert_eq!(server.alerts(), ["disk S2 critical"]);
+}
