@@ -38,12 +38,9 @@ impl NodeMonitor {
             part.is_assumed_empty = false;
             // A disk that has recovered is in use beside the new one, so its loss is a fault again.
             part.has_successor &= !part.findings.is_empty();
-            let is_unrated = source.is_from_bmc() && reading.health == PartHealth::Unknown;
-            let has_first_rating = part.is_unrated && !is_unrated;
-            part.is_unrated = is_unrated;
-            // No good reading will come to end the fault of a part that is back or was replaced.
-            if is_unrated && (part.missing_since.is_some() || part.serial != reading.serial) {
-                part.findings.remove(&source);
+            let has_first_rating = part.is_unrated && reading.health == PartHealth::Good;
+            if source.is_from_bmc() {
+                track_rating(source, part, reading);
             }
             if (part.listed_by.is_none() || has_first_rating) && is_remembered(source, id.class) {
                 part.listed_by = Some(source);
@@ -70,6 +67,19 @@ impl NodeMonitor {
             }
         }
         self.link_disks_to_proxmox_names();
+        self.mark_present_unrated_parts(source, readings);
+    }
+
+    /// Leaves out a disk that SMART can rate, and a class that is unread, as while the server is off.
+    fn mark_present_unrated_parts(&self, source: MonitorSource, readings: &mut PartReadings) {
+        for reading in readings.parts.iter_mut().filter(|reading| reading.health == PartHealth::Unknown) {
+            let Some(part) = self.record.parts.get(&part_id(reading)) else { continue };
+            reading.is_present_unrated = part.is_unrated
+                && part.findings.is_empty()
+                && part.alias.is_none()
+                && is_present(source, reading, part)
+                && !readings.unread.contains_key(&reading.class);
+        }
     }
 
     /// The remembered parts that are faulty or not shown, with the health under which the readings list them.
@@ -200,6 +210,21 @@ impl NodeMonitor {
             part.missing_since = Some(time.now);
             raise_finding(part, source, FindingSeverity::Critical, has_log);
         }
+    }
+}
+
+/// A BMC may rate a part only while it is faulty, so a bad rating does not promise a good one after the repair.
+fn track_rating(source: MonitorSource, part: &mut TrackedPart, reading: &PartReading) {
+    match reading.health {
+        PartHealth::Good => part.is_unrated = false,
+        PartHealth::Unknown => {
+            part.is_unrated = true;
+            // No good reading will come to end the fault of a part that is back or was replaced.
+            if part.missing_since.is_some() || part.serial != reading.serial {
+                part.findings.remove(&source);
+            }
+        }
+        PartHealth::Warning | PartHealth::Critical | PartHealth::Absent => {}
     }
 }
 

@@ -161,6 +161,10 @@ impl<'a> PartSearch<'a> {
             // The end of a fault in the log is an event of the past, and says nothing about the present.
             PartHealth::Good if source == MonitorSource::BmcEventLog => self.read_unlisted_part(),
             PartHealth::Good => Ok(good_reading(&format!("{} reads {}", part.name, part.text))),
+            // Another sender may know of a fault that the part's presence does not refute.
+            PartHealth::Unknown if part.is_present_unrated && self.is_raised_by_monitor => {
+                Ok(good_reading(&format!("{} is present; the BMC does not rate it", part.name)))
+            }
             PartHealth::Unknown => Err(part_not_found_wait(self.fault)),
             PartHealth::Warning | PartHealth::Critical | PartHealth::Absent => {
                 Ok(SensorReading { good: false, text: part.text.clone() })

@@ -97,6 +97,9 @@ pub struct PartReading {
     /// The monitor only guesses that the slot is empty.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_assumed_empty: bool,
+    /// The part is there, no source reports a fault of it, and none will ever rate it as good.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_present_unrated: bool,
     /// The reading is about the redundancy of its class, and not about one part.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_redundancy: bool,
@@ -189,6 +192,7 @@ impl PartReading {
             is_rebuilding: false,
             is_slot_occupied: false,
             is_assumed_empty: false,
+            is_present_unrated: false,
             is_redundancy: false,
             bmc_rating: None,
             faulty_subsystems: Vec::new(),

@@ -83,7 +83,7 @@ pub struct TrackedPart {
     /// An IPMI sensor that has been critical since it was first read.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_assumed_empty: bool,
-    /// The BMC has never given it a health. Only its serial number shows that it is there.
+    /// The BMC first listed it without a health, and has never rated it good. Its serial number shows that it is there.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_unrated: bool,
     /// The BMC's own rating, if a threshold made the monitor conclude a worse one.

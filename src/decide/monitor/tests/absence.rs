@@ -85,3 +85,18 @@ fn a_part_that_fails_later_does_not_end_the_alert_of_the_overall_health() {
     }
     assert_eq!(server.alerts(), ["bmc System critical", "fan FAN1 critical"]);
 }
+
+#[test]
+fn a_part_that_is_rated_only_while_it_fails_is_repaired_by_a_spare() {
+    let mut server = TestServer::unread();
+    for (health, serial, passes) in
+        [(Unknown, "PSU77A", true), (Critical, "PSU77A", false), (Unknown, "PSU77A", false), (Unknown, "PSU78B", true)]
+    {
+        server.part_mut("PS2").health = health;
+        server.part_mut("PS2").serial = Some(serial.into());
+        server.run_for(120);
+        let parts = server.status_of(BmcSummary).readings.parts;
+        assert_eq!(parts.iter().any(|part| part.is_present_unrated), passes, "{health:?} {serial}");
+    }
+    assert_eq!(server.alerts(), ["psu PS2 critical ended"]);
+}

@@ -127,3 +127,11 @@ fn a_disk_that_is_gone_is_judged_by_the_disks_that_are_new() {
         assert_eq!(judge_part(origin, "disk", component, reads), expected, "{component}: {disks:?}");
     }
 }
+
+#[test]
+fn the_presence_of_an_unrated_part_verifies_only_what_the_monitor_reported() {
+    for (origin, expected) in [("monitor", "good"), ("webhook", "no sensor")] {
+        let fan = PartReading { is_present_unrated: true, ..PartReading::new(PartClass::Fan, "FAN3", Unknown, "") };
+        assert_eq!(judge_part(origin, "fan", "FAN3", vec![(BmcSummary, 10, vec![fan])]), expected);
+    }
+}
