@@ -21,6 +21,11 @@ const PLACEHOLDER_PHRASES: [&str; 12] = [
 /// A shorter run of counting digits may well begin a real number.
 const COUNTING_STARTS: [&str; 4] = ["01234567", "12345678", "98765432", "09876543"];
 
+/// What firmware puts around [`PLACEHOLDER_PHRASES`].
+const PHRASE_COMPLETIONS: [&str; 10] =
+    ["BYOEM", "STRING", "NOT", "UN", "BER", "SYSTEM", "CHASSIS", "BASE", "BOARD", "PRODUCT"];
+const COUNTING_RUNS: [&str; 3] = ["01234567890123456789ABCDEF", "012345678901234567890123456789", "09876543210"];
+
 /// Whether the text identifies nothing: it is empty, a phrase such as `Default string`, one repeated character, or
 /// counting digits.
 pub fn is_placeholder_serial(serial: &str) -> bool {
@@ -37,6 +42,18 @@ pub fn is_placeholder_serial(serial: &str) -> bool {
         || PLACEHOLDER_PHRASES.iter().any(|phrase| plain.contains(phrase))
 }
 
+/// Whether the text is a placeholder and nothing else. `default-acme` proves no identity, but may still be private.
+pub fn is_pure_placeholder(serial: &str) -> bool {
+    let plain = normalize_serial(serial);
+    let digits = plain.strip_prefix("0X").unwrap_or(&plain);
+    let known_words = PLACEHOLDER_PHRASES.into_iter().chain(PHRASE_COMPLETIONS);
+    let rest = known_words.fold(digits.to_owned(), |rest, word| rest.replace(word, ""));
+    let is_rest_meaningless = rest.chars().all(|c| rest.starts_with(c))
+        || COUNTING_RUNS.iter().any(|run| run.contains(rest.as_str()))
+        || PLACEHOLDER_WORDS.contains(&plain.as_str());
+    is_placeholder_serial(serial) && is_rest_meaningless
+}
+
 /// Keeps only letters and digits, in upper case, since labels and firmware punctuate one number differently.
 pub fn normalize_serial(serial: &str) -> String {
     serial.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_uppercase()).collect()
@@ -51,7 +68,7 @@ mod tests {
         let phrases = ["", " ...", "N/A", "To Be Filled By O.E.M.", "Default string", "Chassis Serial Number"];
         let numbers = ["0", "0x00000000", "FFFF-FFFF", "123456", "1234567890", "01234567890123456789AB"];
         for serial in phrases.into_iter().chain(numbers) {
-            assert!(is_placeholder_serial(serial), "{serial}");
+            assert!(is_placeholder_serial(serial) && is_pure_placeholder(serial), "{serial}");
         }
         for serial in ["5N81-4D2W", "S1", "1234X7Q", "NA40017", "00000A31"] {
             assert!(!is_placeholder_serial(serial), "{serial}");

@@ -66,6 +66,8 @@ impl HardwareCapture {
         self.rewrite_texts(&mut |kind, text| match kind {
             FieldKind::Unknown if is_safe_word(text) => pseudonyms.replace_identifiers(text),
             FieldKind::Secret | FieldKind::Unknown => REMOVED.to_owned(),
+            // Pseudonyms replace only ASCII letters and digits.
+            FieldKind::Identifier | FieldKind::Host if !text.is_ascii() => REMOVED.to_owned(),
             FieldKind::Figure => pseudonyms.replace_identifiers(text),
             FieldKind::Prose => replace_addresses(&pseudonyms.replace_unknown_words(text), &mut addresses),
             FieldKind::Identifier | FieldKind::Host | FieldKind::Description => {

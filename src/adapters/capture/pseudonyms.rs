@@ -6,7 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
-use pitlane_model::serial_number::is_placeholder_serial;
+use pitlane_model::serial_number::is_pure_placeholder;
 use sha2::{Digest, Sha256};
 
 use super::fields::letters_and_digits;
@@ -42,7 +42,7 @@ impl Pseudonyms {
         for identifier in identifiers {
             let identifier = identifier.trim().trim_start_matches("0x").trim_start_matches("eui.");
             let original = letters_and_digits(identifier);
-            if is_placeholder_serial(identifier) || is_anonymous(&original) {
+            if is_pure_placeholder(identifier) || is_anonymous(&original) {
                 continue;
             }
             let may_have_punctuation = original.len() != identifier.len() || original.len() >= GROUPED_LENGTH;

@@ -74,3 +74,10 @@ fn placeholders_versions_and_counters_are_kept() {
     });
     assert_eq!(anonymize_resource(resource.clone()), resource);
 }
+
+#[test]
+fn an_identifier_that_only_resembles_a_placeholder_is_hidden() {
+    let saved =
+        anonymize_resource(json!({"SerialNumber": "12345678QX7731", "HostName": "default-pecan", "AssetTag": "орех"}));
+    assert_hidden(&saved, "qx7731 pecan орех");
+}
