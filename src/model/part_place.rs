@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::fault::FaultKey;
 use crate::part_identity::label_without_number;
+use crate::serial_number::is_pure_placeholder;
 
 /// A part's bay and the serial number on its label, as far as any source knows them.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -25,7 +26,7 @@ impl PartPlace {
         // The 3 of `SSD #3` counts equal labels, and would be taken for the bay.
         let name = if self.bay.is_some() { label_without_number(name) } else { name };
         let bay = self.bay.clone().filter(|bay| !has_words(name, bay));
-        let serial = self.serial.as_ref().filter(|serial| !has_words(name, serial));
+        let serial = self.serial.as_ref().filter(|serial| !has_words(name, serial) && !is_pure_placeholder(serial));
         let details: Vec<String> = bay.into_iter().chain(serial.map(|serial| format!("serial {serial}"))).collect();
         if details.is_empty() {
             return name.to_owned();
@@ -63,6 +64,8 @@ mod tests {
         ] {
             assert_eq!(place.describe_part(name), text);
         }
+        let unset = PartPlace { serial: Some("N/A".into()), ..place };
+        assert_eq!(unset.describe_part("Fan"), "Fan (bay 1)");
         assert_eq!(PartPlace::default().describe_part("Fan #2"), "Fan #2", "nothing else tells it from the first");
     }
 }

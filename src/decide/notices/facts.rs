@@ -148,6 +148,8 @@ fn format_line(label: &str, text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use pitlane_model::case::Phase;
+    use pitlane_model::fault::FaultKey;
+    use pitlane_model::part_place::PartPlace;
     use pitlane_model::state::StoredState;
     use pitlane_model::time::Time;
 
@@ -168,5 +170,15 @@ mod tests {
             describe_case(&CaseContext::new(&view, case)),
             ["Reason: fan Effect: none, asked by alice", "Date: 2027-01-12T23:30:00Z to 2027-01-13T00:30:00Z"]
         );
+    }
+
+    #[test]
+    fn the_reason_has_the_bay_and_the_serial_number() {
+        let fault = FaultKey { node: "pve2".into(), class: "disk".into(), component: "SSD #3".into() };
+        let mut case = case_in_phase(Phase::Confirming { since: secs_after_noon(0) });
+        case.parts.places.insert(fault.clone(), PartPlace { bay: Some("bay 1".into()), serial: Some("S7".into()) });
+        case.faults.insert(fault.clone());
+        case.origin = CaseOrigin::Alarm { fault };
+        assert_eq!(describe_reason(&case), "an alert for disk SSD (bay 1, serial S7) of pve2");
     }
 }

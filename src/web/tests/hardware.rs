@@ -14,6 +14,10 @@ use super::browser::{assert_says, open_as, open_page};
 use super::fakes::{WebFixture, time_after_noon, web_fixture};
 
 fn fixture_with_fan(health: PartHealth, text: &str) -> WebFixture {
+    fixture_with_part(PartReading::new(PartClass::Fan, "FAN1", health, text))
+}
+
+fn fixture_with_part(part: PartReading) -> WebFixture {
     let mut fixture = web_fixture();
     Arc::make_mut(&mut fixture.app.rules).monitor = MonitorRules {
         bmc: true,
@@ -27,7 +31,7 @@ fn fixture_with_fan(health: PartHealth, text: &str) -> WebFixture {
         failure: None,
     };
     let sources = [
-        (MonitorSource::BmcSummary, status(vec![PartReading::new(PartClass::Fan, "FAN1", health, text)])),
+        (MonitorSource::BmcSummary, status(vec![part])),
         (MonitorSource::BmcDetails, status(Vec::new())),
         (MonitorSource::BmcEventLog, status(Vec::new())),
     ];
@@ -76,4 +80,14 @@ async fn an_instance_that_does_not_lead_names_the_one_that_has_the_readings() {
         &open_page(&fixture, "/nodes/pve1").await,
         &["Instance other manages the cluster and reads its hardware"],
     );
+}
+
+#[tokio::test]
+async fn a_bad_part_is_shown_with_its_bay_and_serial_number() {
+    let mut fan = PartReading::new(PartClass::Fan, "Blower #3", PartHealth::Critical, "0 rpm");
+    fan.serial = Some("S7".into());
+    fan.identity.bay = Some("bay 1".into());
+    let page = open_page(&fixture_with_part(fan), "/nodes/pve1").await;
+    assert_says(&page, &["Fan Blower (bay 1, serial S7) of pve1 has failed"]);
+    assert!(!page.contains("Blower #3"), "{page}");
 }

@@ -353,4 +353,18 @@ mod tests {
         assert_eq!(part_from_resource(&json!({"SerialNumber": "N/A"})).serial, None);
         assert_eq!(part_from_resource(&json!({})).good, None, "silence is no health");
     }
+
+    #[test]
+    fn the_led_of_a_drive_is_also_found_under_its_numbered_name() {
+        let mut parts = InventoryBuilder::default();
+        for id in ["Disk.Bay.7", "Disk.Bay.4"] {
+            let drive = json!({"Name": "SSD", "Id": id, "Status": {"State": "Enabled", "Health": "OK"}});
+            let key = parts.add_resource(PartKind::Disk, &drive, &["Name"]).expect("it is present");
+            parts.bays.insert(key, DriveBay { path: id.to_owned(), lit: None });
+        }
+        let (_, bays) = parts.into_inventory_and_bays();
+        for name in ["SSD #2", "SSD in bay 4"] {
+            assert_eq!(bays[&PartKey::new(PartKind::Disk, name)].path, "Disk.Bay.4", "{name}");
+        }
+    }
 }

@@ -116,3 +116,23 @@ fn find_serial_in_path(path: &str, disks: &[PartReading]) -> Option<String> {
     let listed = disks.iter().filter_map(|disk| disk.serial.as_ref()).find(is_in_link).cloned();
     listed.or_else(|| link.strip_prefix("ata-")?.rsplit_once('_').map(|(_, serial)| sanitize_name(serial)))
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_link_with_a_wwn_names_only_the_disk_that_has_it() {
+        let disks = [("S1", "5000a1"), ("S2", "5000a2")].map(|(serial, wwn)| {
+            let mut disk = PartReading::new(PartClass::Disk, serial, PartHealth::Unknown, "");
+            disk.serial = Some(serial.into());
+            disk.identity.wwn = Some(wwn.into());
+            disk
+        });
+        for (link, serial) in
+            [("wwn-0x5000a2-part3", Some("S2")), ("nvme-eui.5000a1", Some("S1")), ("wwn-0x5000a", None)]
+        {
+            assert_eq!(find_serial_in_path(&format!("{DISK_LINKS}{link}"), &disks).as_deref(), serial, "{link}");
+        }
+    }
+}

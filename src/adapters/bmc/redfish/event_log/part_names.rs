@@ -213,3 +213,35 @@ pub(super) fn normalize_words(text: &str) -> String {
     }
     words
 }
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::monitor::reading::PartHealth;
+    use pitlane_model::observed::PartKind;
+    use serde_json::json;
+
+    use super::*;
+    use crate::bmc::redfish::parts::InventoryBuilder;
+
+    #[test]
+    fn an_entry_of_ilo_6_names_the_supply_by_its_bay_and_not_by_its_id() {
+        let mut supplies = InventoryBuilder::default();
+        for (id, bay) in [("0", 1), ("1", 2)] {
+            let location = json!({"PartLocation": {"LocationOrdinalValue": bay}});
+            let supply = json!({"Name": "HpeServerPowerSupply", "Id": id, "Location": location});
+            supplies.add_resource(PartKind::PowerSupply, &supply, &["Name"]);
+        }
+        let mut known = KnownParts::default();
+        known.update(&[PartClass::PowerSupply], &ReadingsBuilder::from_inventory(supplies));
+        let entry = EntryMeaning {
+            class: PartClass::PowerSupply,
+            health: PartHealth::Critical,
+            message: "System Power Supply: General Failure (Power Supply 1)".to_owned(),
+            is_about_redundancy: false,
+            sensor_name: None,
+            sensor_number: None,
+            origin: None,
+        };
+        assert_eq!(known.name_of_part(&entry), "HpeServerPowerSupply in bay 1");
+    }
+}
