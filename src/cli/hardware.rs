@@ -147,3 +147,20 @@ fn format_gaps(report: &HardwareReport) -> String {
     out.extend(report.ignore_warnings.iter().map(|warning| format!("Warning: {warning}.\n")));
     fit_to_terminal(&out)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_disk_is_shown_with_its_bay_and_its_serial_number_once() {
+        let finding = serde_json::json!({"source": "smart", "health": "critical", "text": "FAILED!", "counts": true});
+        let group = serde_json::json!({"class": "disk", "health": "critical", "parts": [{
+            "name": "S7", "serial": "S7", "bay": "bay 1", "device": "/dev/sdb", "health": "critical",
+            "ignored": false, "osds": [], "counters": {}, "findings": [finding],
+        }]});
+        let group: PartGroup = serde_json::from_value(group).expect("an answer of the API");
+        let rows = format_part_rows(&group, &group.parts[0], Time::UNIX_EPOCH);
+        assert_eq!(rows[0][0], "disk sdb (bay 1, serial S7)");
+    }
+}

@@ -7,9 +7,11 @@ use axum::http::{Request, StatusCode, header};
 use pitlane_model::api::job_sheet::JobSheetSettings;
 use pitlane_model::case::{CaseEnding, Phase};
 use pitlane_model::conversation::{ConversationAction, ConversationEntry, ProblemKind, SHEET_USER};
+use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::CaseId;
 use pitlane_model::journal::PersonEvent;
 use pitlane_model::machines::MachineDetails;
+use pitlane_model::part_place::PartPlace;
 use pitlane_model::proof::SettledProof;
 use pitlane_model::request::RequestKind;
 
@@ -129,4 +131,14 @@ async fn a_cross_site_form_cannot_act_as_the_technician() {
     let unknown = send_request(&fixture, form_request(&format!("/job/{code}/abort"), "same-origin", "text=x")).await;
     assert_eq!(unknown.status(), StatusCode::NOT_FOUND);
     assert!(fixture.store.stored_requests().is_empty());
+}
+
+#[tokio::test]
+async fn the_sheet_has_the_bay_and_no_number_that_looks_like_one() {
+    let (fixture, code) = fixture_with_job_code();
+    let fault = FaultKey { node: "pve2".into(), class: "disk".into(), component: "SSD #3".into() };
+    let place = PartPlace { bay: Some("bay 1".into()), serial: Some("S7".into()) };
+    *fixture.store.located_fault.lock().expect("no test panics holding it") = Some((fault, place));
+    let sheet = body_text(send_request(&fixture, get_request(&format!("/job/{code}"))).await).await;
+    assert!(sheet.contains("SSD (bay 1, serial S7)") && !sheet.contains("SSD #3"), "{sheet}");
 }

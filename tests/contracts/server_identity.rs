@@ -221,7 +221,7 @@ async fn a_sled_that_repeats_the_number_of_its_enclosure_is_not_proven() {
         let server = serve_systems(&[ENCLOSURE], "Enclosure").await;
         {
             let mut bmc = server.lock_state();
-            let outer = bmc.resource_mut("Chassis", "")["@odata.id"].clone();
+            let outer = ServedVendor::Supermicro.resource_path("Chassis", "");
             let inner = "/redfish/v1/Chassis/Inner";
             bmc.tree.insert(
                 inner.to_owned(),

@@ -13,6 +13,7 @@ use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{CaseId, GuestId, RequestId};
 use pitlane_model::journal::{CaseEvent, JournalEntry, JournalEvent, PersonEvent, RepairEvent};
 use pitlane_model::owed::{Debt, FailedMigrations, Owed, WorkOrderDebt};
+use pitlane_model::part_place::PartPlace;
 use pitlane_model::rates::{DrainForecast, DrainTimes, ForecastBasis};
 use pitlane_model::recovery::{Outage, TestCopy};
 use pitlane_model::request::{OperatorRequest, RequestReply};
@@ -34,6 +35,8 @@ pub(crate) struct FakeWebStore {
     pub(super) wait: Mutex<Option<Wait>>,
     /// Makes case 7 a case of a rolling update.
     pub(crate) work: Mutex<Option<Box<NodeWork>>>,
+    /// A fault of case 7, with the place of its part.
+    pub(crate) located_fault: Mutex<Option<(FaultKey, PartPlace)>>,
     /// Untrusted text to use for every name that comes from outside. If empty, ordinary names are used.
     pub(super) untrusted_text: Mutex<String>,
     /// Why the turn refuses every request; `None` if it accepts them.
@@ -71,6 +74,10 @@ impl FakeWebStore {
             }]
             .into();
             case.wait = Some(Wait::Ceph(CephWait::CephHealth { code: untrusted.clone(), summary: untrusted }));
+        }
+        if let Some((fault, place)) = self.located_fault.lock().expect("no test panics holding it").clone() {
+            case.faults.insert(fault.clone());
+            case.parts.places.insert(fault, place);
         }
         case.wait = wait.or(case.wait);
         if let Some(guest) = *self.failed_guest.lock().expect("no test panics holding it") {
