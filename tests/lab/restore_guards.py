@@ -83,6 +83,11 @@ def test_guard_against_dropping_a_shared_bind_mount(cluster):
                   current=CONTAINER + added + others, has=(added,), lacks=("/srv",))
 
 
+def test_guard_against_dropping_a_shared_physical_disk(cluster):
+    shared = "scsi1: /dev/mapper/lun,backup=0,shared=1\n"
+    check_started(cluster, "restore-vm", backup=VM, current=VM + shared + "scsi2: /dev/sdz\n", has=(shared,), lacks=("/dev/sdz",))
+
+
 def test_guard_against_full_storage(cluster):
     """Each storage has 100 GiB free, and a test keeps 20."""
     check_refused_early(cluster, "test-vm", "no-space", backup=VM + "scsi1: local:vm-101-disk-1,size=80G\n")

@@ -42,6 +42,8 @@ pub(crate) fn parse_guest_setup(kind: GuestKind, config: &RawGuestConfig) -> Gue
             setup.discs.extend((volume != "none").then_some((key, volume)));
         } else if drive.storage_name().is_some() {
             setup.add_disk(&key, &drive);
+        } else if drive.has_option_value("shared", "1") {
+            setup.add_shared_path(&key, &drive);
         }
     }
     setup

@@ -65,7 +65,7 @@ pub(crate) enum BackupFlaw {
     FutureDated,
     #[error("it is another guest's: {0}")]
     Foreign(String),
-    #[error("it is another guest's, unless this guest's UUID or MAC address was changed: {0}")]
+    #[error("it is another guest's, unless this guest's name, UUID or MAC address was changed: {0}")]
     OtherIdentity(String),
     #[error("it may be another guest's: {0}")]
     Doubtful(String),
@@ -95,6 +95,11 @@ impl<'c> BackupChoice<'c> {
     /// test of the same backup can clear it.
     pub(super) fn backup_to_test_again(&self) -> Option<&'c BackupCopy> {
         self.passed_over.iter().find(|(_, flaw)| *flaw == BackupFlaw::TestFailed).map(|(copy, _)| *copy)
+    }
+
+    /// Whether an operator could choose a backup that pitlane does not use because of its identity.
+    pub(super) fn has_backup_with_other_identity(&self) -> bool {
+        self.selectable.iter().any(|(_, flaw)| matches!(flaw, Some(BackupFlaw::OtherIdentity(_))))
     }
 
     /// The time of the newest backup that could be restored.

@@ -56,7 +56,7 @@ impl CardInputs<'_> {
             job,
             self.replication_finding(),
             self.excluded_disk_finding(),
-            self.disk_newer_than_backup_finding(),
+            self.disk_newer_than_backup_finding().or_else(|| self.skipped_efi_disk_finding()),
         ];
         all.extend(self.choice.best.map(|copy| guessed_content_finding(recovery_info, copy, facts)));
         all.extend(super::node_loss_texts::node_loss_findings(recovery_info, facts));
@@ -187,7 +187,7 @@ impl CardInputs<'_> {
             let (whose, remedy) = match flaw {
                 BackupFlaw::Foreign(_) => ("another guest's", "back it up now"),
                 BackupFlaw::OtherIdentity(_) => (
-                    "another guest's, unless its UUID or MAC address was changed",
+                    "another guest's, unless its name, UUID or MAC address was changed",
                     "back it up now; in an outage, pitlane recovery choose GUEST offers the earlier backups",
                 ),
                 _ => return None,
@@ -357,7 +357,9 @@ impl CardInputs<'_> {
         let mut clauses = Vec::new();
         for disk in &recovery_info.setup.disks {
             match recovery_info.find_disk_in_backup(disk, &backup, DataState::AsOf(copy.backup.at)) {
-                None if disk.backed_up => clauses.push(format!("its backup is older than its disk {}", disk.key)),
+                None if disk.backed_up && !backup.has_skipped_efi_disk(disk) => {
+                    clauses.push(format!("its backup is older than its disk {}", disk.key))
+                }
                 Some((_, BackupMatch::Changed)) => {
                     clauses.push(format!("its {} was moved, enlarged or replaced after its backup", disk.key));
                 }
@@ -368,6 +370,17 @@ impl CardInputs<'_> {
             return None;
         }
         build_finding(FindingKind::DiskNotBackedUp, clauses.join("; "), "back it up now")
+    }
+
+    fn skipped_efi_disk_finding(&self) -> Option<RecoveryFinding> {
+        let guest = self.planner.recovery_info;
+        let backup = guest.content_of_listed_backup(self.choice.best?);
+        let disk = guest.setup.disks.iter().find(|disk| backup.has_skipped_efi_disk(disk))?;
+        build_finding(
+            FindingKind::DiskNotBackedUp,
+            format!("its backup lacks {}, which Proxmox backs up only if the BIOS is OVMF", disk.key),
+            "remove that disk if the VM uses SeaBIOS; otherwise back it up now",
+        )
     }
 
     fn ha_local_disk_finding(&self) -> Option<RecoveryFinding> {

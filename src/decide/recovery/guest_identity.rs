@@ -59,7 +59,7 @@ pub(crate) fn fill_history_and_match_stored_guest(
 fn is_same_guest(earlier: &KnownGuest, current: &KnownGuest) -> Option<bool> {
     let same = earlier.identity.is_same_guest(&current.identity);
     // A container with the same name counts as the same guest even if its MAC address has changed, because `pct set
-    // --net0` without `hwaddr` assigns a new one. Its earlier backups then count as doubtful.
+    // --net0` without `hwaddr` assigns a new one. Its earlier backups then need an operator's choice.
     let is_container = earlier.kind == GuestKind::Lxc && current.kind == GuestKind::Lxc;
     if is_container && earlier.gone_at.is_none() && earlier.name == current.name {
         return Some(true);

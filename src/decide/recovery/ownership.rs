@@ -30,6 +30,8 @@ pub(crate) struct BackupOwner {
     pub guest: KnownGuest,
     /// The total size of the disks included in backups; `None` if unknown.
     pub bytes: Option<u64>,
+    /// False while the configuration is unread, or empty because a restore runs.
+    has_disks: bool,
     /// For each backup that has been read, by volume ID.
     described: BTreeMap<String, DescribedGuest>,
 }
@@ -46,24 +48,29 @@ struct DescribedGuest {
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum IdentityMatch {
     Same,
-    /// There is nothing to compare, or only a MAC address agrees, which the next customer may have got too.
+    /// There is nothing to compare.
     Inconclusive,
+    /// The name differs, and no UUID settles it. The next customer may have got the same MAC address.
+    OtherName,
     /// The UUID or the MAC addresses differ, but the name or a VM's MAC address agrees.
     Changed,
     Different,
 }
 
 impl IdentityMatch {
-    fn new(guest: &KnownGuest, description: &BackupDescription) -> Self {
+    fn new(guest: &KnownGuest, has_disks: bool, description: &BackupDescription) -> Self {
         let saved = &description.setup.identity;
         let identifiers = guest.backup_identifiers();
         let has_identifier = saved.uuid.iter().chain(&saved.macs).any(|value| identifiers.contains(value));
         let has_name = description.name == guest.name || guest.history.former_names.contains(&description.name);
+        let is_unnamed_container = guest.kind == GuestKind::Lxc && description.name.is_empty();
         if has_identifier && (has_name || guest.identity.uuid.is_some()) {
             Self::Same
-        } else if has_identifier || identifiers.is_empty() {
+        } else if identifiers.is_empty() && !has_disks {
             Self::Inconclusive
-        } else if has_name || !saved.macs.is_disjoint(&guest.identity.macs) {
+        } else if has_identifier || (identifiers.is_empty() && saved.uuid_or_macs().is_empty()) {
+            if has_name || description.name.is_empty() { Self::Inconclusive } else { Self::OtherName }
+        } else if has_name || is_unnamed_container || !saved.macs.is_disjoint(&guest.identity.macs) {
             Self::Changed
         } else {
             Self::Different
@@ -73,13 +80,13 @@ impl IdentityMatch {
 
 impl BackupOwner {
     pub(crate) fn new(guest: KnownGuest, bytes: u64, has_devices: bool) -> Self {
-        Self { guest, bytes: comparable_size(bytes, has_devices), described: BTreeMap::new() }
+        Self { guest, bytes: comparable_size(bytes, has_devices), has_disks: bytes > 0, described: BTreeMap::new() }
     }
 
     pub(crate) fn with_descriptions(mut self, descriptions: &BTreeMap<String, BackupDescription>) -> Self {
         for (volume, description) in descriptions {
             let guest = DescribedGuest {
-                identity: IdentityMatch::new(&self.guest, description),
+                identity: IdentityMatch::new(&self.guest, self.has_disks, description),
                 name: description.name.clone(),
                 bytes: comparable_size(description.setup.backup_bytes(), !description.setup.devices.is_empty()),
             };
@@ -104,11 +111,17 @@ impl BackupOwner {
             return false;
         }
         match self.described.get(&backup.volume) {
-            Some(described) => matches!(described.identity, IdentityMatch::Same | IdentityMatch::Changed),
+            Some(described) => {
+                matches!(described.identity, IdentityMatch::Same | IdentityMatch::Changed | IdentityMatch::OtherName)
+            }
             None => {
                 let named = self.subject_of_notes(backup, store);
                 let has_name_of_predecessor = self.guest.history.predecessor.as_ref() == Some(&self.guest.name);
-                named == NotesSubject::ThisGuest || (has_name_of_predecessor && named != NotesSubject::AnotherGuest)
+                match named {
+                    NotesSubject::ThisGuest => true,
+                    NotesSubject::AnotherGuest => self.is_known_by_name_only(),
+                    NotesSubject::Nobody => has_name_of_predecessor || self.is_older_than_macs(backup),
+                }
             }
         }
     }
@@ -123,6 +136,12 @@ impl BackupOwner {
             let identifier = if guest.identity.uuid.is_some() { "UUID" } else { "MAC address" };
             return BackupOwnership::Foreign(format!("the configuration in it has another {identifier}"));
         }
+        if identity == Some(IdentityMatch::OtherName) {
+            return BackupOwnership::Foreign("the configuration in it has another name".to_owned());
+        }
+        if identity.is_none() && self.is_older_than_macs(backup) {
+            return BackupOwnership::Foreign("the container had another MAC address then".to_owned());
+        }
         let notes = backup.notes.as_deref().unwrap_or_default();
         let named = self.subject_of_notes(backup, store);
         let mut doubts = Vec::new();
@@ -133,14 +152,21 @@ impl BackupOwner {
         }
         doubts.extend((named == NotesSubject::AnotherGuest).then(|| format!("its notes say \"{notes}\"")));
         doubts.extend(self.describe_excess_size(backup));
-        if guest.history.macs_changed_at.is_some_and(|at| backup.at < at) {
-            doubts.push("the container had another MAC address then".to_owned());
-        }
+        let is_unverifiable = identity.is_none() && named == NotesSubject::AnotherGuest && self.is_known_by_name_only();
         match doubts.len() {
             0 => BackupOwnership::Own,
-            1 => BackupOwnership::Doubtful(doubts.concat()),
+            1 if !is_unverifiable => BackupOwnership::Doubtful(doubts.concat()),
             _ => BackupOwnership::Foreign(doubts.join(", and ")),
         }
+    }
+
+    fn is_older_than_macs(&self, backup: &GuestBackup) -> bool {
+        self.guest.history.macs_changed_at.is_some_and(|at| backup.at < at)
+    }
+
+    /// The node cannot check the backup of a container without a network card before it restores it.
+    fn is_known_by_name_only(&self) -> bool {
+        self.guest.kind == GuestKind::Lxc && self.has_disks && self.guest.backup_identifiers().is_empty()
     }
 
     fn why_backup_cannot_be_own(&self, backup: &GuestBackup) -> Option<String> {
@@ -230,14 +256,31 @@ mod tests {
             (Some("1"), "crm", Some("2"), "aa", IdentityMatch::Changed),
             (Some("1"), "crm", Some("2"), "bb", IdentityMatch::Different),
             (None, "shop", None, "aa", IdentityMatch::Same),
-            (None, "crm", None, "aa", IdentityMatch::Inconclusive),
+            (None, "crm", None, "aa", IdentityMatch::OtherName),
             (None, "shop", None, "bb", IdentityMatch::Changed),
             (None, "crm", None, "bb", IdentityMatch::Different),
         ] {
             guest.identity = identity(own_uuid, "aa");
             let mut description = BackupDescription { name: name.to_owned(), ..BackupDescription::default() };
             description.setup.identity = identity(uuid, mac);
-            assert_eq!(IdentityMatch::new(&guest, &description), expected, "{name} {uuid:?} {mac}");
+            assert_eq!(IdentityMatch::new(&guest, true, &description), expected, "{name} {uuid:?} {mac}");
+        }
+    }
+
+    #[test]
+    fn a_guest_without_identifiers_does_not_own_every_backup() {
+        let mut guest = KnownGuest::from(&GuestRecoveryInfo::from_listed_guest(GuestId(101), &running_vm_on("pve1")));
+        guest.name = "shop".to_owned();
+        for (has_disks, name, mac, expected) in [
+            (true, "shop", None, IdentityMatch::Inconclusive),
+            (true, "crm", None, IdentityMatch::OtherName),
+            (true, "shop", Some("aa"), IdentityMatch::Changed),
+            (true, "crm", Some("aa"), IdentityMatch::Different),
+            (false, "crm", Some("aa"), IdentityMatch::Inconclusive),
+        ] {
+            let mut description = BackupDescription { name: name.to_owned(), ..BackupDescription::default() };
+            description.setup.identity.macs.extend(mac.map(str::to_owned));
+            assert_eq!(IdentityMatch::new(&guest, has_disks, &description), expected, "{name} {mac:?}");
         }
     }
 }

@@ -134,6 +134,9 @@ impl RestorePlanner<'_> {
                 self.plan_restore_from(&copy.store, Some(&copy.backup.volume), DataState::AsOf(copy.backup.at))
             }
             (None, Some(store)) => self.plan_restore_from(store, None, DataState::Unknown),
+            (None, None) if choice.has_backup_with_other_identity() => RestorePlan::unrecoverable(
+                "its backup may be another guest's, and is restored only after pitlane recovery choose".to_owned(),
+            ),
             (None, None) => RestorePlan::unrecoverable("no backup or replica is known that survives".to_owned()),
         };
         plan.notes.splice(..0, choice.plan_notes().into_iter().chain(self.describe_failed_test(&choice)));

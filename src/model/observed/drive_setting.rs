@@ -1,7 +1,7 @@
 //! A drive's line in a guest's configuration. It comes from Proxmox's API, or from the script that reads the file of a
 //! failed node.
 
-use super::{GuestDisk, GuestSetup};
+use super::{GuestDisk, GuestSetup, SharedPath};
 
 /// The options that describe the volume itself. Proxmox sets them when the volume is attached.
 const VOLUME_PROPERTIES: [&str; 3] = ["size", "format", "ms-cert"];
@@ -55,6 +55,12 @@ impl<'a> DriveSetting<'a> {
 }
 
 impl GuestSetup {
+    pub fn add_shared_path(&mut self, key: &str, drive: &DriveSetting<'_>) {
+        let option = drive.options.iter().find(|(name, _)| *name == "mp");
+        let mount_path = option.map(|(_, path)| path.trim_matches('/').to_owned());
+        self.shared_paths.insert(key.to_owned(), SharedPath { source: drive.volume.to_owned(), mount_path });
+    }
+
     pub fn add_disk(&mut self, key: &str, drive: &DriveSetting<'_>) {
         let options = drive.options.iter().filter(|(name, _)| !VOLUME_PROPERTIES.contains(name));
         let options: Vec<_> = options.map(|(name, value)| format!("{name}={value}")).collect();

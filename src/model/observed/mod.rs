@@ -55,7 +55,7 @@ pub use pve::{
 };
 pub use requirements::{FileRole, GuestRequirements, NetworkCard, ResourceMapping};
 use serde::{Deserialize, Serialize};
-pub use setup::{BackupJob, GuestDisk, GuestSetup, JobGuests, storage_name_of_volume};
+pub use setup::{BackupJob, GuestDisk, GuestSetup, JobGuests, SharedPath, storage_name_of_volume};
 pub use survey::{GuestBackup, NodeSurvey, ReplicationJob, StorageDefinition};
 pub use vlans::VlanSet;
 pub use votes::{CorosyncVotes, QdeviceClient};

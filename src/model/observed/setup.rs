@@ -31,6 +31,9 @@ pub struct GuestSetup {
     pub has_snapshots: bool,
     /// Devices and paths of the node that the guest uses, such as `hostpci0` or a bind mount.
     pub devices: BTreeSet<String>,
+    /// The physical disks and bind mounts that are marked as shared, by their key.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub shared_paths: BTreeMap<String, SharedPath>,
     pub hookscript: Option<String>,
     #[serde(default)]
     pub requirements: super::GuestRequirements,
@@ -41,6 +44,14 @@ pub struct GuestSetup {
     pub tags: BTreeSet<String>,
     /// The customer named in the guest's notes.
     pub customer: Option<String>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub struct SharedPath {
+    /// The device or directory on the nodes.
+    pub source: String,
+    /// As in [`GuestSetup::mount_path`].
+    pub mount_path: Option<String>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
@@ -114,7 +125,7 @@ impl GuestSetup {
             "mp" => 256,
             _ => return None,
         };
-        let drives = self.disks.iter().map(|disk| &disk.key).chain(self.discs.keys());
+        let drives = self.disks.iter().map(|disk| &disk.key).chain(self.discs.keys()).chain(self.shared_paths.keys());
         let others = self.devices.iter().chain(self.cloudinit.iter().map(|(key, _)| key));
         let used: BTreeSet<&str> = drives.chain(others).filter_map(|entry| entry.split(' ').next()).collect();
         (0..slots).map(|slot| format!("{bus}{slot}")).find(|key| !used.contains(key.as_str()))

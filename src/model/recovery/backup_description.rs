@@ -30,6 +30,8 @@ pub struct DescriptionFailure {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BackupContent<'a> {
     pub kind: GuestKind,
+    /// Empty if the configuration has none.
+    pub name: &'a str,
     pub memory: u64,
     /// As in [`BackupDescription::setup`].
     pub setup: Cow<'a, GuestSetup>,
@@ -41,6 +43,12 @@ impl BackupContent<'_> {
     /// The disks whose data is in the backup.
     pub fn held_disks(&self) -> impl Iterator<Item = &GuestDisk> {
         self.setup.disks.iter().filter(|disk| disk.backed_up)
+    }
+
+    /// Proxmox leaves out the EFI disk of a VM that does not boot with OVMF.
+    pub fn has_skipped_efi_disk(&self, disk: &GuestDisk) -> bool {
+        let is_skipped = |saved: &GuestDisk| saved.volume == disk.volume && !saved.backed_up;
+        !self.is_guess && disk.key.starts_with("efidisk") && self.setup.disks.iter().any(is_skipped)
     }
 
     /// The storage space that a restore needs. A container's mount points that the backup does not hold are also
@@ -55,8 +63,15 @@ impl GuestRecoveryInfo {
     /// The content of the backup with this volume ID, which is `None` if backups cannot be listed. `data` is the
     /// backup's time: a guess does not count on disks that were added later.
     pub fn backup_content(&self, volume: Option<&str>, data: DataState) -> BackupContent<'_> {
-        if let Some(BackupDescription { memory, setup, .. }) = volume.and_then(|volume| self.descriptions.get(volume)) {
-            return BackupContent { kind: self.kind, memory: *memory, setup: Cow::Borrowed(setup), is_guess: false };
+        if let Some(BackupDescription { name, memory, setup }) = volume.and_then(|volume| self.descriptions.get(volume))
+        {
+            return BackupContent {
+                kind: self.kind,
+                name,
+                memory: *memory,
+                setup: Cow::Borrowed(setup),
+                is_guess: false,
+            };
         }
         let mut setup = Cow::Borrowed(&self.setup);
         for (index, disk) in self.setup.disks.iter().enumerate() {
@@ -64,7 +79,7 @@ impl GuestRecoveryInfo {
                 setup.to_mut().disks[index].backed_up = false;
             }
         }
-        BackupContent { kind: self.kind, memory: self.memory, setup, is_guess: true }
+        BackupContent { kind: self.kind, name: &self.name, memory: self.memory, setup, is_guess: true }
     }
 
     pub fn content_of_listed_backup(&self, copy: &BackupCopy) -> BackupContent<'_> {

@@ -8,7 +8,7 @@ pub const ALL_BY_NAME: [(&str, &str); 10] = [
     ("memory_mib", MEMORY_MIB),
     ("disk_volume", DISK_VOLUME),
     ("host_setting", HOST_SETTING),
-    ("shared_bind_mount", SHARED_BIND_MOUNT),
+    ("shared_path", SHARED_PATH),
     ("harmless_vm_key", HARMLESS_VM_KEY),
     ("harmless_container_key", HARMLESS_CONTAINER_KEY),
     ("harmless_value", HARMLESS_VALUE),
@@ -37,8 +37,8 @@ pub const HOST_SETTING: &str = concat!(
     r"|^(ide|sata|scsi|virtio|mp|serial)\d+: (.*,)?(file=|volume=)?/",
 );
 
-/// A directory that is the same on all nodes.
-pub const SHARED_BIND_MOUNT: &str = r"^mp\d+: (?=.*\bshared=1)(.*,)?(volume=)?/";
+/// A physical disk or a directory that is the same on all nodes.
+pub const SHARED_PATH: &str = r"^(ide|sata|scsi|virtio|mp)\d+: (?=.*\bshared=1)(.*,)?(file=|volume=)?/";
 
 /// A test copy keeps only what is known to stay inside the guest, so a setting that a later Proxmox adds is removed.
 pub const HARMLESS_VM_KEY: &str = concat!(

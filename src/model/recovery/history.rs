@@ -78,9 +78,11 @@ impl GuestHistory {
 }
 
 impl KnownGuest {
-    /// The UUID or the MAC addresses of which each backup of this guest has at least one.
+    /// The UUID or the MAC addresses of which each backup of this guest has at least one. Addresses that were all
+    /// replaced at once may be those of an earlier container.
     pub fn backup_identifiers(&self) -> Vec<String> {
-        self.identity.uuid_or_macs().into_iter().chain(&self.history.former_macs).cloned().collect()
+        let former = self.history.former_macs.iter().filter(|_| self.history.macs_changed_at.is_none());
+        self.identity.uuid_or_macs().into_iter().chain(former).cloned().collect()
     }
 }
 

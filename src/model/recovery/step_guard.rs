@@ -20,7 +20,7 @@ pub enum StepGuard {
     /// Disables all replication jobs of the guest, which would reverse direction and overwrite the old disks.
     ReplicationDisabled,
     /// Gives each restored setting that uses the node the value in the parked file, or removes it if that has none.
-    /// Adds the parked file's shared bind mounts whose key and path are free.
+    /// Adds the parked file's shared physical disks and bind mounts whose key and path are free.
     HostSettingsCurrent,
     /// Whatever refers to the copy's ID would apply to the copy, or be deleted with it.
     CopyIdUnused,

@@ -84,7 +84,9 @@ impl GuestRecoveryInfo {
             None => {}
         }
         if let Some(held) = backup.held_disks().find(|held| held.volume == disk.volume) {
-            let is_certain = disk.has_size_of(held) && !self.may_be_of_predecessor(backup, data);
+            // In another place, it may be a new disk that took the name after the old one was moved or deleted.
+            let is_in_place = held.key == disk.key && !self.has_other_mount_path(disk, backup);
+            let is_certain = is_in_place && disk.has_size_of(held) && !self.may_be_of_predecessor(backup, data);
             let found = if is_certain { BackupMatch::Certain } else { BackupMatch::Changed };
             return disk.may_have_grown_from(held).then_some((held, found));
         }
@@ -97,7 +99,13 @@ impl GuestRecoveryInfo {
     fn may_be_of_predecessor(&self, backup: &BackupContent<'_>, data: DataState) -> bool {
         let is_older_than_guest =
             matches!(data, DataState::AsOf(backup_at) if Some(backup_at) < self.history.absent_at);
-        self.setup.identity.is_same_guest(&backup.setup.identity) == Some(false)
+        let own = &self.setup.identity;
+        let saved = &backup.setup.identity;
+        let mut names = self.history.former_names.iter().chain([&self.name]);
+        let has_other_name = !backup.name.is_empty() && names.all(|name| name != backup.name);
+        own.is_same_guest(saved) == Some(false)
+            || own.uuid_or_macs().is_empty() != saved.uuid_or_macs().is_empty()
+            || (has_other_name && own.uuid.is_none())
             || (is_older_than_guest && self.history.predecessor.is_some())
     }
 
@@ -114,9 +122,9 @@ impl GuestRecoveryInfo {
         };
         let is_own_volume_better = match found {
             // Who excludes a disk from backups does not expect a restore to roll it back.
-            BackupMatch::Certain => !disk.backed_up && held.key == disk.key,
+            BackupMatch::Certain => !disk.backed_up,
             BackupMatch::Guessed => self.may_have_been_added_after(disk, data),
-            BackupMatch::Changed => false,
+            BackupMatch::Changed => !disk.backed_up && held.key == disk.key && self.has_other_mount_path(disk, backup),
         };
         if is_own_volume_better && can_attach() { VolumeFate::Intact } else { VolumeFate::Restored(found) }
     }
@@ -141,6 +149,23 @@ impl GuestRecoveryInfo {
             .filter(|mount| attached.iter().any(|disk| self.has_same_mount_path(disk, mount, restored)))
             .map(|mount| mount.key.clone())
             .collect()
+    }
+
+    /// The key of a shared path whose key or mount path a restore gives to another volume.
+    pub fn find_displaced_shared_path(&self, restored: &GuestSetup) -> Option<&String> {
+        let created = || restored.disks.iter().filter(|disk| disk.backed_up || self.kind == GuestKind::Lxc);
+        self.setup.shared_paths.iter().find_map(|(key, shared)| {
+            let is_key_taken = created().any(|disk| disk.key == *key && disk.volume != shared.source);
+            let is_path_taken = shared.mount_path.as_deref().is_some_and(|path| restored.has_mount_at(path));
+            (is_key_taken || is_path_taken).then_some(key)
+        })
+    }
+
+    fn has_other_mount_path(&self, disk: &GuestDisk, backup: &BackupContent<'_>) -> bool {
+        self.setup
+            .mount_path(&disk.key)
+            .zip(backup.setup.mount_path(&disk.key))
+            .is_some_and(|(own, saved)| own != saved)
     }
 
     fn has_same_mount_path(&self, disk: &GuestDisk, mount: &GuestDisk, restored: &GuestSetup) -> bool {

@@ -357,6 +357,7 @@ impl SimCluster {
             has_snapshots: !guest.snapshots.is_empty(),
             discs: guest.local_cdrom.iter().map(|image| (CD_DRIVE.to_owned(), image.clone())).collect(),
             devices: guest.devices.iter().chain(guest.hardware.mapped.keys()).cloned().collect(),
+            shared_paths: Default::default(),
             hookscript: guest.hookscript.as_ref().map(|(script, _)| script.clone()),
             requirements: self.guest_requirements(guest),
             onboot: guest.onboot,

@@ -1,7 +1,7 @@
 //! Tests the backup of a guest that has changed since, kills its node, and recovers the guests: one by its printed
 //! commands, the others by the script.
 
-use pitlane_model::api::recovery::{GuestRestoreState, GuestRestoreView};
+use pitlane_model::api::recovery::GuestRestoreState;
 use pitlane_model::customers::CustomerLetter;
 use pitlane_model::ids::NodeName;
 use pitlane_model::record::RecordFilter;
@@ -31,11 +31,11 @@ pub(crate) fn try_restores(cluster: &GeneratedCluster) -> Result<TrialOutcome, T
         play_and_wait(story, "restore-tests off", 60).await?;
         let cards = story.teller.recovery_view(None).await?.cards;
         let failed_at = story.teller.now();
-        let offered = kill_node_and_recover(story, node).await?;
+        kill_node_and_recover(story, node).await?;
 
         let plan = story.teller.recovery_plan(node.as_str()).await?;
         let letters: Vec<CustomerLetter> = story.teller.read_stored_records(RecordFilter::All).await?;
-        let said = RecoveryStatements { cards: &cards, offered: &offered, plan: &plan, letters: &letters };
+        let said = RecoveryStatements { cards: &cards, plan: &plan, letters: &letters };
         let world = story.cluster_copy();
         let mut checks = judge_recovered_guests(&world, failed_at, &said);
         checks.extend(judge_space_and_memory(&world));
@@ -46,8 +46,7 @@ pub(crate) fn try_restores(cluster: &GeneratedCluster) -> Result<TrialOutcome, T
     })
 }
 
-/// Returns the lines of the plan as the operator first saw it.
-async fn kill_node_and_recover(story: &mut TrialStory, node: &NodeName) -> Result<Vec<GuestRestoreView>, String> {
+async fn kill_node_and_recover(story: &mut TrialStory, node: &NodeName) -> Result<(), String> {
     play_and_wait(story, &format!("dies {node}"), 180).await?;
     play_and_wait(story, &format!("recovery off {node} X"), 90).await?;
     let pasted = CHANGED_GUESTS[0];
@@ -63,8 +62,7 @@ async fn kill_node_and_recover(story: &mut TrialStory, node: &NodeName) -> Resul
         }
     }
     // Old volumes are listed once the recovered guest's configuration has been read.
-    story.run_for(90).await?;
-    Ok(lines)
+    story.run_for(90).await
 }
 
 async fn play_and_wait(story: &mut TrialStory, words: &str, secs: u64) -> Result<(), String> {

@@ -3,7 +3,6 @@
 use pitlane_model::api::recovery::{GuestCard, GuestRestoreState, GuestRestoreView, RecoveryPlan};
 use pitlane_model::customers::{CustomerLetter, LetterOccasion};
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::GuestKind;
 use pitlane_model::recovery::{DataState, RestoreMethod};
 use pitlane_model::time::Time;
 use pitlane_sim::SimCluster;
@@ -12,13 +11,9 @@ use pitlane_stories::listed_volumes::volumes_listed_as_outdated;
 
 use super::{RestoreCheck, RestoreProperty};
 
-const OWNER_WARNING: &str = "may be another guest's";
-
 pub(crate) struct RecoveryStatements<'a> {
     /// The status just before the failure; empty if nobody read it.
     pub cards: &'a [GuestCard],
-    /// The plan's lines before any guest was restored; empty if nobody read them.
-    pub offered: &'a [GuestRestoreView],
     pub plan: &'a RecoveryPlan,
     pub letters: &'a [CustomerLetter],
 }
@@ -26,8 +21,6 @@ pub(crate) struct RecoveryStatements<'a> {
 struct StatedLoss {
     property: RestoreProperty,
     disk_keys: Vec<String>,
-    /// The disks of which the reader is warned that the backup may not have their data.
-    doubted_keys: Vec<String>,
     data: DataState,
 }
 
@@ -36,9 +29,6 @@ struct RecoveredDisks {
     before: Vec<SimDisk>,
     after: Vec<SimDisk>,
     restored_from: Option<Time>,
-    /// The backup is that of an earlier container with the same name. Proxmox shows the same for a container that only
-    /// got a new MAC address, so pitlane can warn of this loss but cannot state it.
-    is_from_namesake: bool,
 }
 
 /// The script must not have changed a guest after `since`.
@@ -47,7 +37,7 @@ pub(crate) fn judge_recovered_guests(world: &SimCluster, since: Time, said: &Rec
     let mut checks = Vec::new();
     for line in said.plan.lines.iter().filter(|line| line.state == GuestRestoreState::Done) {
         let Some(disks) = find_recovered_disks(world, line.guest, &said.plan.node, since) else { continue };
-        checks.extend(said.stated_losses(line, &disks).iter().flat_map(|stated| disks.judge_stated_loss(stated)));
+        checks.extend(said.stated_losses(line).iter().flat_map(|stated| disks.judge_stated_loss(stated)));
         checks.extend(disks.before.iter().filter_map(|old| disks.judge_old_volume(old, &outdated, world)));
     }
     checks
@@ -58,38 +48,27 @@ fn find_recovered_disks(world: &SimCluster, id: GuestId, failed: &NodeName, sinc
     let guest = world.guests.get(&id).filter(|guest| guest.is_active())?;
     let takeovers: Vec<_> = world.backups.earlier_contents.get(&id)?.iter().filter(|(at, _)| *at > since).collect();
     let [(_, taken)] = takeovers[..] else { return None };
-    let backup = guest.volumes.restored_from.and_then(|at| world.backup_content(id, at));
-    let is_from_namesake = backup.is_some_and(|backup| {
-        guest.kind == GuestKind::Lxc
-            && backup.guest.name == taken.guest.name
-            && backup.setup.identity.macs != taken.setup.identity.macs
-    });
     (&taken.guest.node == failed).then(|| RecoveredDisks {
         guest: id,
         before: taken.disks_with_data(),
         after: world.disks_of_guest(id),
         restored_from: guest.volumes.restored_from,
-        is_from_namesake,
     })
 }
 
 impl RecoveryStatements<'_> {
-    fn stated_losses(&self, line: &GuestRestoreView, disks: &RecoveredDisks) -> Vec<StatedLoss> {
+    fn stated_losses(&self, line: &GuestRestoreView) -> Vec<StatedLoss> {
         // A person has recovered the guest in another way, about which pitlane promised nothing.
         let Some(planned) = &line.way_back else { return Vec::new() };
-        let offered = self.offered.iter().filter(|offered| offered.guest == line.guest);
-        let notes: Vec<_> = offered.flat_map(|offered| &offered.notes).map(String::as_str).collect();
-        let mut ways = vec![(RestoreProperty::PlanNamesLostDisk, planned, notes)];
+        let mut ways = vec![(RestoreProperty::PlanNamesLostDisk, planned)];
         if let Some(card) = self.cards.iter().find(|card| card.guest == line.guest)
             && !matches!(card.way_back.way, RestoreMethod::None { .. })
         {
-            let findings = card.findings.iter().map(|finding| finding.text.as_str()).collect();
-            ways.push((RestoreProperty::StatusNamesLostDisk, &card.way_back, findings));
+            ways.push((RestoreProperty::StatusNamesLostDisk, &card.way_back));
         }
-        let stated = ways.into_iter().map(|(property, way, texts)| StatedLoss {
+        let stated = ways.into_iter().map(|(property, way)| StatedLoss {
             property,
             disk_keys: way.without.clone(),
-            doubted_keys: disks.keys_doubted_in(&texts),
             data: way.data,
         });
         stated.chain(self.loss_in_last_letter(line.guest)).collect()
@@ -104,7 +83,6 @@ impl RecoveryStatements<'_> {
         Some(StatedLoss {
             property: RestoreProperty::LetterNamesLostDisk,
             disk_keys: effect.losses.disks.iter().map(|disk| disk.key.clone()).collect(),
-            doubted_keys: effect.losses.changed_disks.clone(),
             // A customer who reads nothing about data takes it to be whole.
             data: effect.data.unwrap_or(DataState::Whole),
         })
@@ -112,13 +90,6 @@ impl RecoveryStatements<'_> {
 }
 
 impl RecoveredDisks {
-    /// The texts must warn of the backup's owner, and name the disk.
-    fn keys_doubted_in(&self, texts: &[&str]) -> Vec<String> {
-        let says = |words: &str| texts.iter().any(|text| text.contains(words));
-        let keys = self.before.iter().map(|disk| disk.config.key.clone());
-        keys.filter(|key| says(OWNER_WARNING) && says(&format!(" {key} was moved, enlarged or replaced"))).collect()
-    }
-
     fn find_data_of(&self, old: &SimDisk) -> Option<&SimDiskData> {
         self.after.iter().map(|disk| &disk.data).find(|data| data.data_name() == old.data.data_name())
     }
@@ -127,8 +98,7 @@ impl RecoveredDisks {
         let lost = self.before.iter().filter(|old| self.find_data_of(old).is_none());
         let disks = lost.map(|old| RestoreCheck {
             property: stated.property,
-            holds: stated.disk_keys.contains(&old.config.key)
-                || (self.is_from_namesake && stated.doubted_keys.contains(&old.config.key)),
+            holds: stated.disk_keys.contains(&old.config.key),
             subject: format!("guest {} lost {}", self.guest, old.config.key),
         });
         let age = self.restored_from.map(|backup_at| RestoreCheck {

@@ -130,7 +130,7 @@ pub(super) async fn check_recoveries(run: &mut SequenceRun<'_>) {
         }
         let letters: Vec<CustomerLetter> =
             run.teller.read_stored_records(RecordFilter::All).await.expect("the letters can be read");
-        let said = RecoveryStatements { cards: &[], offered: &[], plan: &plan, letters: &letters };
+        let said = RecoveryStatements { cards: &[], plan: &plan, letters: &letters };
         checks.extend(judge_recovered_guests(&run.world(), run.teller.began, &said));
     }
     for check in checks {

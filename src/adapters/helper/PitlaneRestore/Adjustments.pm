@@ -82,7 +82,7 @@ sub eject_images($job, $step) {
 
 sub update_host_settings($job, $step) {
     replace_restored_host_settings($job);
-    return add_shared_bind_mounts($job);
+    return add_shared_paths($job);
 }
 
 # A backup may name a device or a directory that the guest has given up since. On this node, that is somebody else's.
@@ -99,19 +99,18 @@ sub replace_restored_host_settings($job) {
     });
 }
 
-# Without a mount that is newer than the backup, the container would write to its root disk instead.
-sub add_shared_bind_mounts($job) {
-    return if $job->{kind} ne 'lxc';
+# A restore lacks the bind mounts that are newer than the backup, and the physical disks that it does not hold.
+sub add_shared_paths($job) {
     my ($mark, $config) = require_marked_guest($job, 'recovery');
     return if !$mark->{parked};
-    my %is_taken = map { $_ => 1 } map { (key_of($_), mount_path_of($_)) } grep { /^mp\d+:/ } @{ $config->{lines} };
-    my @shared = grep { /$PATTERNS{shared_bind_mount}/ } @{ read_parked_config($job, $mark)->{lines} };
-    my @missing = grep { !$is_taken{ key_of($_) } && !$is_taken{ mount_path_of($_) } } @shared or return;
+    my %is_taken = map { $_ => 1 } map { (key_of($_), mount_path_of($_)) } grep { /^[a-z]+\d+:/ } @{ $config->{lines} };
+    my @shared = grep { /$PATTERNS{shared_path}/ } @{ read_parked_config($job, $mark)->{lines} };
+    my @missing = grep { !any { $is_taken{$_} } key_of($_), mount_path_of($_) } @shared or return;
     require_adjustable_guest($job);
     return edit_config(@$job{qw(kind guest)}, sub ($locked) { return config_text_with_lines($locked, @{ $locked->{lines} }, @missing) });
 }
 
-sub mount_path_of($line) { return $line =~ /\bmp=([^,]+)/ ? $1 : '' }
+sub mount_path_of($line) { return $line =~ /\bmp=([^,]+)/ ? $1 : () }
 sub list_host_settings($config) { return grep { /$PATTERNS{host_setting}/ } @{ $config->{lines} } }
 sub key_of($line) { return $line =~ s/[:=\s].*//r }
 sub config_text_with_lines($config, @lines) { return join('', map { "$_\n" } @lines) . ($config->{sections} =~ s/\A(?=.)/\n/r) }

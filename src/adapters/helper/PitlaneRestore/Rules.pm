@@ -23,7 +23,7 @@ our %PATTERNS = (
     memory_mib => qr'^memory: (current=)?\K\d+'a,
     disk_volume => qr'^(rootfs|(ide|sata|scsi|virtio|efidisk|tpmstate|mp)\d+): (?!.*(media=cdrom|-cloudinit))(.*\b(file|volume)=)?\K[\w.-]+:[^,]+'a,
     host_setting => qr'^((hostpci|usb|parallel|virtiofs|dev)\d+|hookscript|args|cicustom|ivshmem|affinity|hugepages):|^lxc\.(?!idmap|arch|uts|environment|init|signal|prlimit)|^(ide|sata|scsi|virtio|mp|serial)\d+: (.*,)?(file=|volume=)?/'a,
-    shared_bind_mount => qr'^mp\d+: (?=.*\bshared=1)(.*,)?(volume=)?/'a,
+    shared_path => qr'^(ide|sata|scsi|virtio|mp)\d+: (?=.*\bshared=1)(.*,)?(file=|volume=)?/'a,
     harmless_vm_key => qr'^(acpi|agent|allow-ksm|amd-sev|arch|audio|balloon|bios|boot|bootdisk|cipassword|citype|ciupgrade|ciuser|cores|cpu|cpulimit|cpuunits|hotplug|intel-tdx|ipconfig|keyboard|kvm|localtime|lock|machine|memory|meta|name|nameserver|numa|ostype|reboot|scsihw|searchdomain|shares|smbios|smp|sockets|spice_enhancements|sshkeys|startdate|tablet|tdf|template|vcpus|vga|vmgenid|watchdog)\d*:'a,
     harmless_container_key => qr'^(arch|cmode|console|cores|cpulimit|cpuunits|entrypoint|env|features|hostname|lock|memory|nameserver|ostype|searchdomain|swap|template|timezone|tty|unprivileged|lxc\.(idmap|arch|uts\.name|environment(\.runtime)?|(init|signal|prlimit)\.[a-z]+))\s*[:=]'a,
     harmless_value => qr'^(#.*|(onboot|protection): 0|tags: pitlane-restore-test|serial\d+: socket|rng\d+: (source=)?/dev/urandom(,.*)?|(ide|sata|scsi)\d+: none,media=cdrom)$'a,

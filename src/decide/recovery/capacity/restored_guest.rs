@@ -40,7 +40,14 @@ impl<'a> RecoveryCapacity<'a> {
         // has is an obstacle too, because an older script would start the guest with it.
         placement::find_tie_to_node(&self.guest_needs(guest, ArrivalMethod::StartByHand))
             .or_else(|| placement::find_tie_to_node(needs).map(attribute_to_backup))
-            .or_else(|| self.unmet_requirement(needs, node))
+            .or_else(|| find_displaced_path(guest, backup))
+            .or_else(|| {
+                let unmet = self.unmet_requirement(needs, node)?;
+                let current = guest.needs_of_backup(None);
+                let fits_today =
+                    self.unmet_requirement(&self.guest_needs_after_restore(guest, &current), node).is_none();
+                Some(if fits_today { attribute_to_backup(unmet) } else { unmet })
+            })
             .or_else(|| {
                 let shortage = self.memory_obstacle(guest, backup, node)?;
                 Some(if backup.memory > guest.memory { attribute_to_backup(shortage) } else { shortage })
@@ -80,7 +87,9 @@ impl<'a> RecoveryCapacity<'a> {
         let Some(target) = &restore.restore_plan.target else { return false };
         let backup = restore.planned_needs();
         let needs = self.guest_needs_after_restore(&restore.recovery_info, &backup);
-        placement::find_tie_to_node(&needs).is_some() || self.unmet_requirement(&needs, target).is_some()
+        placement::find_tie_to_node(&needs).is_some()
+            || find_displaced_path(&restore.recovery_info, &backup).is_some()
+            || self.unmet_requirement(&needs, target).is_some()
     }
 
     /// A bridge that only the backup uses and no node lists is gone, or hidden from the API token.
@@ -102,6 +111,17 @@ impl<'a> RecoveryCapacity<'a> {
     fn is_bridge_listed(&self, bridge: &str) -> bool {
         self.facts.cluster.machines.values().any(|machine| machine.bridges.contains(bridge))
     }
+}
+
+/// The guest would start on an empty or outdated volume, although its data is intact.
+fn find_displaced_path(guest: &GuestRecoveryInfo, backup: &RecoveryNeeds<'_>) -> Option<UnmetRequirement> {
+    let key = guest.find_displaced_shared_path(&backup.setup)?;
+    let source = &guest.setup.shared_paths[key].source;
+    Some(UnmetRequirement {
+        reason: format!("its backup has an earlier volume in the place of {key}, which must be {source} again"),
+        remedy: BACK_UP_AGAIN.to_owned(),
+        is_certain: true,
+    })
 }
 
 fn uses_bridge(guest: &GuestRecoveryInfo, bridge: &str) -> bool {

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use pitlane_model::api::recovery::RecoveryQuery;
 use pitlane_model::ids::GuestId;
-use pitlane_model::observed::GuestSetup;
+use pitlane_model::observed::{DriveSetting, GuestSetup};
 use pitlane_model::recovery::{BackupDescription, CardColour, FindingKind, GuestRestore, Outage};
 use pitlane_model::seen::PortError;
 
@@ -122,4 +122,31 @@ fn a_guest_with_a_device_gets_a_manual_test_on_request_if_its_backup_fits() {
         let view = build_recovery_view(&query, &cluster.catalog, &cluster.state, &cluster.seen, &cluster.rules);
         assert_eq!(view.trial.is_some(), is_planned, "requested: {is_requested}, {memory_gib} GiB");
     }
+}
+
+/// `change` gets the guest's setup and that of its backup.
+fn find_first_remedy(change: impl FnOnce(&mut GuestSetup, &mut GuestSetup)) -> String {
+    let mut cluster = TestCluster::new(3, 64, 1000);
+    let mut guest = backed_up_guest(1, &node_name(1), "tank");
+    change(&mut guest.setup, &mut guest.descriptions.values_mut().next().expect("a description").setup);
+    cluster.add_guest(guest);
+    let query = RecoveryQuery { node: None, trial: None };
+    let view = build_recovery_view(&query, &cluster.catalog, &cluster.state, &cluster.seen, &cluster.rules);
+    view.cards[0].findings[0].remedy.clone()
+}
+
+#[test]
+fn a_new_backup_is_advised_only_where_it_helps() {
+    let fewer_processors = find_first_remedy(|_, backup| backup.requirements.vcpus = Some(64));
+    assert!(fewer_processors.starts_with("back it up now, because"), "{fewer_processors}");
+    let shared_disk = find_first_remedy(|guest, backup| {
+        guest.add_shared_path("scsi1", &DriveSetting::parse("/dev/mapper/lun,shared=1"));
+        backup.add_disk("scsi1", &DriveSetting::parse("tank:data"));
+    });
+    assert!(shared_disk.starts_with("back it up now, because"), "{shared_disk}");
+    let unused_efi_disk = find_first_remedy(|guest, backup| {
+        guest.add_disk("efidisk0", &DriveSetting::parse("tank:efi"));
+        backup.add_disk("efidisk0", &DriveSetting::parse("tank:efi,backup=0"));
+    });
+    assert!(unused_efi_disk.starts_with("remove that disk"), "{unused_efi_disk}");
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::GuestKind;
 use pitlane_model::recovery::config_patterns::{
-    CONTAINER_DISK_SIZE, DISK_VOLUME, HOST_SETTING, MEMORY_MIB, SHARED_BIND_MOUNT, VM_DISK_SIZE,
+    CONTAINER_DISK_SIZE, DISK_VOLUME, HOST_SETTING, MEMORY_MIB, SHARED_PATH, VM_DISK_SIZE,
 };
 use pitlane_model::recovery::{GuardSettings, RestoreStep, StepGuard};
 use pitlane_model::text::sanitize::quote_for_shell;
@@ -30,6 +30,7 @@ impl StepPrinter<'_> {
                     commands.extend(self.print_guard(*guard, step, steps, settings));
                 }
             }
+            commands.extend(self.assert_attached_disks_current(step, steps));
             // A planned job that has been deleted since must not stop the block.
             if !(disables_all_jobs && matches!(step, RestoreStep::DisableReplication { .. })) {
                 commands.extend(self.print_step(step));
@@ -64,7 +65,7 @@ impl StepPrinter<'_> {
             StepGuard::HostSettingsCurrent => match step {
                 RestoreStep::ShowChanges { outage, parked_on } => {
                     let mut commands = self.update_host_settings(&file, outage, parked_on.as_ref());
-                    commands.extend(self.add_shared_bind_mounts(&file, outage, parked_on.as_ref()));
+                    commands.extend(self.add_shared_paths(&file, outage, parked_on.as_ref()));
                     commands
                 }
                 _ => Vec::new(),
@@ -127,6 +128,24 @@ impl StepPrinter<'_> {
         )]
     }
 
+    /// The source of a disk that was moved after the last reading may still exist, with outdated data.
+    fn assert_attached_disks_current(&self, step: &RestoreStep, steps: &[RestoreStep]) -> Vec<String> {
+        let RestoreStep::AttachDisks { disks, .. } = step else { return Vec::new() };
+        let parked = steps.iter().find_map(|other| match other {
+            RestoreStep::ShowChanges { outage, parked_on } => Some(self.oldest_parked_path(outage, parked_on.as_ref())),
+            _ => None,
+        });
+        let Some(parked) = parked else { return Vec::new() };
+        let mut commands =
+            vec!["# If this stops, the disk has moved: attach what the parked file names, and go on.".to_owned()];
+        for disk in disks {
+            let key = quote_for_shell(&disk.key);
+            let volume = quote_for_shell(&disk.volume);
+            commands.push(format!("{CURRENT_SECTION} {parked} | grep ^{key}: | grep -qwF {volume}"));
+        }
+        commands
+    }
+
     /// The file is edited directly, because `pct` cannot remove raw `lxc.*` lines.
     fn update_host_settings(&self, file: &str, outage: &str, parked_on: Option<&NodeName>) -> Vec<String> {
         let parked = self.oldest_parked_path(outage, parked_on);
@@ -142,18 +161,16 @@ impl StepPrinter<'_> {
         ]
     }
 
-    fn add_shared_bind_mounts(&self, file: &str, outage: &str, parked_on: Option<&NodeName>) -> Vec<String> {
-        if self.recovery_info.kind != GuestKind::Lxc {
+    fn add_shared_paths(&self, file: &str, outage: &str, parked_on: Option<&NodeName>) -> Vec<String> {
+        if self.recovery_info.kind != GuestKind::Lxc && self.recovery_info.setup.shared_paths.is_empty() {
             return Vec::new();
         }
         let parked = self.oldest_parked_path(outage, parked_on);
         vec![
-            "# Add the shared bind mounts that are newer than the backup.".to_owned(),
-            format!(r"taken=$(grep -oP '^(rootfs|mp\d+):|\bmp=[^,]+' {file} | sed 's/^mp=.*/&,/')"),
-            format!(
-                r#"mounts=$({CURRENT_SECTION} {parked} | grep -P '{SHARED_BIND_MOUNT}' | grep -vF "$taken" || true)"#
-            ),
-            format!(r#"test -z "$mounts" || echo "$mounts" >>{file}"#),
+            "# Add the shared disks and bind mounts that the restore has left out.".to_owned(),
+            format!(r"taken=$(grep -oP '^(rootfs|[a-z]+\d+):|\bmp=[^,]+' {file} | sed 's/^mp=.*/&,/')"),
+            format!(r#"mounts=$({CURRENT_SECTION} {parked} | grep -P '{SHARED_PATH}' | grep -vF "$taken" || true)"#),
+            format!(r#"test -z "$mounts" || {{ config=$(cat {file}); printf '%s\n' "$mounts" "$config" >{file}; }}"#),
         ]
     }
 

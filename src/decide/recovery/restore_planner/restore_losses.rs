@@ -29,6 +29,7 @@ impl RestorePlanner<'_> {
             }
         }
         plan.notes.extend(self.describe_detached_volumes(&backup));
+        plan.notes.extend(self.describe_shared_paths(&backup));
         if setup.devices.is_empty() && !backup.setup.devices.is_empty() {
             plan.notes.push(format!(
                 "only its backup has {}; its block removes that, and you can then start it",
@@ -63,6 +64,7 @@ impl RestorePlanner<'_> {
         let GuestDisk { key, volume, .. } = disk;
         let held = self.recovery_info.find_disk_in_backup(disk, backup, data).map(|(held, _)| held);
         let reason = match (held, disk.backed_up) {
+            (None, true) if backup.has_skipped_efi_disk(disk) => "was left out of the backup",
             (None, true) => "is newer than the backup",
             (None, false) => "is in no backup",
             (Some(_), true) => "may be newer than the backup",
@@ -72,13 +74,14 @@ impl RestorePlanner<'_> {
         let creates_empty = backup.kind == GuestKind::Lxc && !(backup.is_guess && disk.backed_up);
         let created = backup.setup.disks.iter().find(|other| &other.key == key && (other.backed_up || creates_empty));
         match fate {
-            VolumeFate::Restored(BackupMatch::Changed) => Some(format!(
-                "its {key} was moved, enlarged or replaced after the backup, and comes back as it was then; if it was \
-                 replaced, all data of {volume} is missing"
-            )),
-            VolumeFate::Restored(_) | VolumeFate::Replicated => {
-                held.filter(|held| &held.key != key).map(|held| format!("its {key} comes back as {}", held.key))
+            VolumeFate::Restored(BackupMatch::Changed) => {
+                let state = held.filter(|held| &held.key != key).map_or("it was then", |held| held.key.as_str());
+                Some(format!(
+                    "its {key} was moved, enlarged or replaced after the backup, and comes back as {state}; if it was \
+                     replaced, all data of {volume} is missing"
+                ))
             }
+            VolumeFate::Restored(_) | VolumeFate::Replicated => None,
             VolumeFate::Intact => {
                 let actor = if self.facts.rules.has_restore_key { "its recovery" } else { "its block" };
                 let displaced = match created {
@@ -102,6 +105,21 @@ impl RestorePlanner<'_> {
         }
     }
 
+    fn describe_shared_paths(&self, backup: &BackupContent<'_>) -> Vec<String> {
+        let mut notes = Vec::new();
+        for (key, shared) in &self.recovery_info.setup.shared_paths {
+            let source = &shared.source;
+            if backup.held_disks().any(|held| &held.volume == source) {
+                notes.push(format!("its {key} comes back as a copy from the backup; the newest data is in {source}"));
+            } else if backup.kind == GuestKind::Qemu || !backup.setup.shared_paths.contains_key(key) {
+                notes.push(format!(
+                    "its {key} ({source}) is attached again if its place is free, except by pitlane-restore 0.2.0"
+                ));
+            }
+        }
+        notes
+    }
+
     fn describe_changed_memory(&self, backup: &BackupContent<'_>) -> Option<String> {
         let guest = self.recovery_info;
         let memory_mib = guest.memory >> 20;
@@ -121,7 +139,7 @@ impl RestorePlanner<'_> {
         let is_detached =
             |held: &&GuestDisk| setup.disks.iter().all(|disk| disk.key != held.key && disk.volume != held.volume);
         let mut notes = Vec::new();
-        for held in backup.held_disks().filter(is_detached) {
+        for held in backup.held_disks().filter(is_detached).filter(|held| !setup.shared_paths.contains_key(&held.key)) {
             notes.push(format!("it comes back with {}, which was detached after the backup", held.key));
         }
         let is_missing = |volume: &&String| backup.held_disks().all(|held| &held.volume != *volume);

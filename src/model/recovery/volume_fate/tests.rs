@@ -1,7 +1,7 @@
 use super::BackupMatch::{Certain, Changed, Guessed};
 use super::VolumeFate::{Intact, Lost, Restored};
 use super::*;
-use crate::observed::GuestSetup;
+use crate::observed::{DriveSetting, GuestSetup};
 use crate::recovery::BackupDescription;
 use crate::time::Time;
 
@@ -55,8 +55,8 @@ fn a_disk_is_restored_only_if_the_backup_holds_its_volume() {
         ("scsi0 nas:a 8 excluded", "scsi0 nas:a 8", vec![Intact]),
         ("scsi0 tank:a 8", "scsi0 tank:a 8 excluded", vec![Restored(Certain)]),
         ("scsi0 nas:a 8", "scsi0 nas:a 8 excluded", vec![Intact]),
-        ("scsi0 tank:a 8, scsi1 tank:b 9", "scsi0 tank:b 9, scsi1 tank:a 8", vec![Restored(Certain); 2]),
-        ("scsi0 tank:a 8", "scsi0 nas:b 8, scsi1 tank:a 8", vec![Lost, Restored(Certain)]),
+        ("scsi0 tank:a 8, scsi1 tank:b 9", "scsi0 tank:b 9, scsi1 tank:a 8", vec![Restored(Changed); 2]),
+        ("scsi0 tank:a 8", "scsi0 nas:b 8, scsi1 tank:a 8", vec![Lost, Restored(Changed)]),
     ];
     for (in_backup, now, expected) in cases {
         assert_eq!(fates_in_restore(&guest_with(in_backup, now)), expected, "{in_backup}, then {now}");
@@ -98,4 +98,32 @@ fn a_disk_whose_key_holds_other_restored_data_needs_a_free_key() {
     assert!(guest.would_displace_restored_disk(&guest.setup.disks[0], &backup, DataState::Unknown));
     assert_eq!(backup.setup.find_free_key_like("scsi0").as_deref(), Some("scsi1"));
     assert_eq!(backup.setup.find_free_key_like("rootfs"), None);
+}
+
+#[test]
+fn a_backup_with_another_name_address_or_mount_path_makes_no_volume_outdated() {
+    let changes: [fn(&mut BackupDescription); 3] = [
+        |backup| backup.name = "payroll".into(),
+        |backup| backup.setup.identity.macs = ["aa".into()].into(),
+        |backup| backup.setup.drive_options = [("mp0".into(), "mp=/old".into())].into(),
+    ];
+    for change in changes {
+        let mut guest = guest_with("mp0 tank:a 8", "mp0 tank:a 8");
+        guest.setup.drive_options.insert("mp0".into(), "mp=/new".into());
+        assert_eq!(fates_in_restore(&guest), [Restored(Certain)]);
+        change(guest.descriptions.get_mut(BACKUP).unwrap());
+        assert_eq!(fates_in_restore(&guest), [Restored(Changed)]);
+    }
+}
+
+#[test]
+fn a_restored_volume_displaces_a_shared_path_by_key_or_mount_path() {
+    let mut guest = guest_with("rootfs tank:a 8", "rootfs tank:a 8");
+    guest.kind = GuestKind::Lxc;
+    guest.setup.add_shared_path("mp0", &DriveSetting::parse("/mnt/nas,mp=/data/,shared=1"));
+    for (key, path, is_displaced) in [("mp0", "/srv", true), ("mp1", "/data", true), ("mp1", "/srv", false)] {
+        let mut restored = GuestSetup::default();
+        restored.add_disk(key, &DriveSetting::parse(&format!("tank:b,mp={path}")));
+        assert_eq!(guest.find_displaced_shared_path(&restored).is_some(), is_displaced, "{key} at {path}");
+    }
 }
