@@ -93,6 +93,12 @@ pub(super) fn run_guard_command(line: &str, id: GuestId, host: &NodeName, world:
             world.remove_devices_that_parked_file_lacks(id);
             true
         }
+        // The simulation does not keep the oldest of several parked files.
+        ["sed", _, "\"$(ls", .., "-qwF", _] => true,
+        ["sed", .., "-qwF", volume] => {
+            let parked = world.parked.get(&id);
+            parked.is_some_and(|guest| world.guest_setup(id, guest).has_disk_with(volume.trim_matches('\'')))
+        }
         // The line that tests a variable asks the simulated cluster instead.
         _ if line.split_once('=').is_some_and(|(name, _)| VARIABLES.contains(&name)) => true,
         _ => return None,
