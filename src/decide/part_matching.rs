@@ -71,6 +71,10 @@ impl<'a> PartPairs<'a> {
         });
         // The one part that is left has lost its serial number.
         pairs.pair_unique(|was, is| was.label() == is.label() && is.serial.is_none() && !was.has_other_bay_or_wwn(is));
+        // It has lost its label, too.
+        pairs.pair_unique(|was, is| {
+            is.identity.has_failed_without_label && is.serial.is_none() && !was.has_other_bay_or_wwn(is)
+        });
         pairs
     }
 

@@ -25,6 +25,9 @@ pub struct PartIdentity {
     /// Nothing reliable tells the part from another one.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_ambiguous: bool,
+    /// The part is faulty and has only its ID for a name, so it may be any part that the list lacks.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_failed_without_label: bool,
 }
 
 impl PartIdentity {

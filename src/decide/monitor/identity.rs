@@ -88,6 +88,9 @@ impl NodeMonitor {
             reading.identity.has_shared_serial |= part.identity.has_shared_serial;
             reading.identity.numbered_name.clone_from(&part.identity.numbered_name);
         }
+        if reading.identity.has_failed_without_label && reading.identity.bay.is_none() {
+            reading.identity.bay.clone_from(&part.identity.bay);
+        }
         if reading.name != id.name {
             reading.serial = reading.serial.take().or_else(|| part.serial.clone());
             part.listed_as = Some(std::mem::replace(&mut reading.name, id.name.clone()));

@@ -5,6 +5,7 @@ use pitlane_model::text::sanitize::sanitize_name;
 use serde_json::{Value, json};
 
 use super::parts::{is_part_absent, text_property};
+use super::readings::{is_fault, status_health};
 use super::vendor::hpe_properties;
 
 /// Returns the name and identity of each of these parts of one kind, in their order. Equal labels may be numbered.
@@ -16,7 +17,22 @@ pub(super) fn identify_parts(resources: &[(&str, &Value)]) -> Vec<(String, PartI
         let is_numbered = label != name && resources.iter().any(|(other, _)| *other == label);
         parts.push(describe_part(if is_numbered { label } else { name }, resource));
     }
-    name_parts(&parts)
+    let mut named = name_parts(&parts);
+    for ((name, identity), (_, resource)) in named.iter_mut().zip(resources) {
+        if is_drive_named_by_id(name, resource) {
+            let place = if identity.bay.is_some() { "" } else { " in an unknown bay" };
+            identity.numbered_name = Some(name.clone());
+            identity.has_failed_without_label = is_fault(status_health(resource));
+            *name = format!("Drive{place} (Redfish ID {name})");
+        }
+    }
+    named
+}
+
+/// A dead drive may report nothing but its ID, and `disk 3` would be taken for the disk in bay 3.
+fn is_drive_named_by_id(name: &str, resource: &Value) -> bool {
+    let is_drive = resource["@odata.type"].as_str().is_some_and(|kind| kind.starts_with("#Drive."));
+    is_drive && name.parse::<u32>().is_ok() && text_property(resource, "Id") == Some(name)
 }
 
 fn describe_part<'a>(label: &'a str, resource: &Value) -> LabelledPart<'a> {
@@ -114,6 +130,15 @@ mod tests {
                 assert_eq!((name.as_str(), identity.is_ambiguous), (expected.1, expected.2));
             }
         }
+    }
+
+    #[test]
+    fn the_id_of_a_nameless_drive_does_not_look_like_its_bay() {
+        let drive = json!({"@odata.type": "#Drive.v1_0_0.Drive", "Id": "3", "Status": {"Health": "Critical"}});
+        let (name, identity) = identify_parts(&[("3", &drive)]).remove(0);
+        assert_eq!(name, "Drive in an unknown bay (Redfish ID 3)");
+        assert_eq!(identity.numbered_name.as_deref(), Some("3"));
+        assert!(identity.has_failed_without_label);
     }
 
     #[test]

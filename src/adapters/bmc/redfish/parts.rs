@@ -68,6 +68,9 @@ impl InventoryBuilder {
         // HPE gives all power supplies the same name, but reports their bay number.
         let bay = ["Hpe", "Hp"].iter().find_map(|oem| resource["Oem"][oem]["BayNumber"].as_u64());
         let name = match (kind, bay) {
+            (PartKind::PowerSupply, Some(bay)) if is_part_absent(resource) && resource["Name"].is_null() => {
+                format!("Bay {bay}")
+            }
             (PartKind::PowerSupply, Some(bay)) => format!("{name} {bay}"),
             _ => name.to_owned(),
         };

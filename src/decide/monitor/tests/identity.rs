@@ -135,3 +135,18 @@ fn of_two_disks_with_one_serial_number_only_the_one_that_left_is_accused() {
     server.run_for(300);
     assert_eq!(server.alerts(), ["disk SAME (WWN a) critical"]);
 }
+
+#[test]
+fn a_part_that_fails_and_reports_only_its_id_keeps_its_name() {
+    let mut server = TestServer::unread();
+    let supply =
+        |id: usize| Supply { id, bay: Some(format!("bay {id}")), serial: Some(format!("P{id}")), health: Good };
+    list_supplies(&mut server, &[supply(1), supply(2)]);
+    server.run_for(120);
+    list_supplies(&mut server, &[supply(2)]);
+    let mut dead = PartReading::new(PartClass::PowerSupply, "7", Critical, "");
+    dead.identity.has_failed_without_label = true;
+    server.readings_mut(BmcSummary).parts.push(dead);
+    server.run_for(300);
+    assert_eq!(server.alerts(), ["psu PSU in bay 1 critical"]);
+}
