@@ -37,6 +37,8 @@ pub(super) struct MachineLayout {
     system_path: String,
     /// Each chassis, reduced to its [`CHASSIS_LINKS`].
     chassis: Vec<Value>,
+    /// The same for the chassis that have another system's ID, but no link that says whose they are.
+    neighbour_chassis: Vec<Value>,
     /// The chassis that could not be read: their kinds of part, and why.
     unread: Vec<(Vec<PartKind>, BmcError)>,
     found_at: Instant,
@@ -94,11 +96,14 @@ impl RedfishClient {
         let system_path = tree.system["@odata.id"].as_str().ok_or_else(no_path)?.to_owned();
         let vendor = BmcVendor::of_machine(&tree.root, &tree.system);
         let unread = tree.unread.into_iter().map(|chassis| (parts::part_kinds_in_chassis(&chassis.id), chassis.why));
+        let (neighbour_chassis, own_chassis): (Vec<Value>, Vec<Value>) =
+            tree.chassis.into_iter().partition(|chassis| is_named_after_neighbour(chassis, &tree.neighbours));
         let layout = Arc::new(MachineLayout {
             vendor,
             expand: vendor.expand_query(&tree.root),
             managers: tree.root["Managers"].clone(),
-            chassis: links_of_own_chassis(&tree.chassis, &system_path),
+            chassis: links_of_own_chassis(&own_chassis, &system_path),
+            neighbour_chassis: links_of_own_chassis(&neighbour_chassis, &system_path),
             system_path,
             unread: unread.filter(|(kinds, _)| kinds.contains(&PartKind::Fan)).collect(),
             found_at: Instant::now(),
@@ -112,6 +117,13 @@ impl RedfishClient {
     fn forget_layout(&self) {
         *self.layout.lock_ignoring_poison() = None;
     }
+}
+
+/// A bare number says nothing, because chassis and systems are counted separately.
+fn is_named_after_neighbour(chassis: &Value, neighbours: &[Value]) -> bool {
+    let has_name = chassis["Id"].as_str().is_some_and(|id| id.parse::<u32>().is_err());
+    let is_linked = chassis["Links"]["ComputerSystems"][0].is_object();
+    has_name && !is_linked && neighbours.iter().any(|system| system["Id"] == chassis["Id"])
 }
 
 /// Leaves out the chassis of a BMC's other systems, and those that only repeat the links of another.
@@ -142,5 +154,33 @@ async fn read_chassis_parts(batch: &RequestBatch<'_>, layout: &MachineLayout) ->
         parts::read_power_supplies(batch, chassis, &mut parts).await;
         complete_temperatures(batch, chassis, first, &mut parts).await;
     }
+    // A neighbour's fans and power supplies may serve this server too, but its temperatures are its own.
+    let own_count = parts.resources.len();
+    for chassis in &layout.neighbour_chassis {
+        parts::read_cooling(batch, chassis, &mut parts).await;
+        parts::read_power_supplies(batch, chassis, &mut parts).await;
+    }
+    let of_neighbours = parts.resources.split_off(own_count);
+    parts.resources.extend(of_neighbours.into_iter().filter(|(key, _)| key.kind != PartKind::Sensor));
     parts
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn a_chassis_without_links_belongs_to_the_system_with_its_name() {
+        let neighbours = [json!({"Id": "Node1"}), json!({"Id": "1"})];
+        for (chassis, expected) in [
+            (json!({"Id": "Node1"}), true),
+            (json!({"Id": "Enclosure"}), false),
+            (json!({"Id": "1"}), false),
+            (json!({"Id": "Node1", "Links": {"ComputerSystems": [{"@odata.id": "/Systems/Node0"}]}}), false),
+        ] {
+            assert_eq!(is_named_after_neighbour(&chassis, &neighbours), expected, "{chassis}");
+        }
+    }
 }
