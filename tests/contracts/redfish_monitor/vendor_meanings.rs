@@ -79,3 +79,16 @@ async fn a_bad_reading_has_the_reasons_that_the_bmc_gives() {
     assert_eq!(find_part(&bmc.read_summary().await, "System").text, text);
     assert_eq!(find_part(&bmc.read_details().await, "DIMM A2").text, text);
 }
+
+#[tokio::test]
+async fn a_drives_reading_has_the_reason_that_smart_storage_gives() {
+    let bmc = MonitoredBmc::start(Hpe).await;
+    {
+        let mut state = bmc.server.lock_state();
+        let disk = state.resource_mut("Systems", "/SmartStorage/ArrayControllers/0/DiskDrives/2");
+        disk["Status"]["Health"] = json!("Warning");
+        disk["DiskDriveStatusReasons"] = json!(["NonAuthenticDrive"]);
+    }
+    let parts = bmc.read_details().await.parts;
+    assert!(parts.iter().any(|part| part.text.ends_with("; NonAuthenticDrive")), "{parts:?}");
+}

@@ -19,6 +19,8 @@ pub(super) fn with_reasons(mut reading: PartReading, resource: &Value) -> PartRe
     conditions.retain(|condition| parse_health(&condition["Severity"]) != PartHealth::Good);
     conditions.sort_by_key(|condition| parse_health(&condition["Severity"]) != PartHealth::Critical);
     let mut reasons: Vec<&str> = conditions.into_iter().filter_map(reason_of_condition).collect();
+    let hpe_reasons = resource["DiskDriveStatusReasons"].as_array().into_iter().flatten();
+    reasons.extend(hpe_reasons.filter_map(Value::as_str).filter(|reason| *reason != "None"));
     reasons.dedup();
     for reason in reasons.into_iter().take(REASONS_MAX) {
         reading.text = sanitize_name(&format!("{}; {reason}", reading.text));
