@@ -48,6 +48,10 @@ impl NodeMonitor {
             }
             if part.listed_by.is_none_or(|lister| lister == source) {
                 update_identity(part, reading);
+                // A failed part may stop reporting the number that the technician finds on its label.
+                if source.is_from_bmc() && matches!(reading.health, PartHealth::Warning | PartHealth::Critical) {
+                    reading.serial.clone_from(&part.serial);
+                }
                 remember_disk_size(part, reading);
                 if part.missing_since.take().is_some() && source == MonitorSource::DiskList {
                     part.findings.remove(&source);

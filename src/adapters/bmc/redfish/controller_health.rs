@@ -17,6 +17,14 @@ pub(super) fn merge_built_in_controllers(controllers: Vec<Value>, drives: &mut [
     let has_no_drive = drives.iter().all(|(_, drive)| is_part_absent(drive));
     let mut separate = Vec::new();
     for controller in controllers {
+        // A dead drive may report no serial number.
+        if controller["Name"] == HPE_DRIVE_CONTROLLER
+            && !has_no_drive
+            && let [(_, drive)] = &mut *drives
+        {
+            adopt_worse_status(drive, &controller);
+            continue;
+        }
         let serial = text_property(&controller, "SerialNumber");
         let mut owners =
             drives.iter_mut().filter(|(_, drive)| serial.is_some() && text_property(drive, "SerialNumber") == serial);
@@ -42,5 +50,20 @@ pub(super) fn keep_own_health(controller: &mut Value, drives: &[(PartKey, Value)
         let cache = json!({"Status": controller["CacheModuleStatus"]});
         set_property(controller, "Status", board);
         set_property(controller, "CacheSummary", cache);
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::observed::PartKind;
+
+    use super::*;
+
+    #[test]
+    fn the_controller_of_a_drive_without_a_serial_number_is_no_part() {
+        let controller = json!({"Name": HPE_DRIVE_CONTROLLER, "Status": {"Health": "Critical"}});
+        let mut drives = [(PartKey::new(PartKind::Disk, "SSD"), json!({"Status": {"Health": "OK"}}))];
+        assert!(merge_built_in_controllers(vec![controller], &mut drives).is_empty());
+        assert_eq!(status_health(&drives[0].1), PartHealth::Critical);
     }
 }

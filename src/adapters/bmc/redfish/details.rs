@@ -163,7 +163,9 @@ fn merge_parts_listed_twice(builder: &mut ReadingsBuilder) {
     let mut merged: Vec<PartReading> = Vec::new();
     for part in std::mem::take(&mut builder.readings.parts) {
         let can_repeat = part.class != PartClass::Memory && part.serial.is_some();
-        let is_same = |first: &&mut PartReading| can_repeat && first.class == part.class && first.serial == part.serial;
+        let is_same = |first: &&mut PartReading| {
+            (can_repeat && first.class == part.class && first.serial == part.serial) || is_same_dead_disk(first, &part)
+        };
         let is_in_same_place = |first: &&mut PartReading| {
             !part.identity.has_shared_serial || (part.identity.bay.is_some() && first.identity.bay == part.identity.bay)
         };
@@ -185,4 +187,30 @@ fn merge_parts_listed_twice(builder: &mut ReadingsBuilder) {
         }
     }
     builder.readings.parts = merged;
+}
+
+/// A dead disk may report no serial number. The bay alone is not enough, because each controller counts its own.
+fn is_same_dead_disk(first: &PartReading, second: &PartReading) -> bool {
+    let are_faulty_disks =
+        [first, second].iter().all(|one| one.class == PartClass::Disk && readings::is_fault(one.health));
+    let lacks_serial = first.serial.is_none() || second.serial.is_none();
+    are_faulty_disks && lacks_serial && first.identity.bay.is_some() && first.identity.bay == second.identity.bay
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_dead_disk_without_a_serial_number_is_merged_by_its_bay() {
+        let mut builder = ReadingsBuilder::default();
+        for (name, bay) in [("SSD", "box 1 bay 1"), ("Drive 2I:1:1", "box 1 bay 1"), ("Drive 2I:1:2", "box 1 bay 2")] {
+            let mut disk = PartReading::new(PartClass::Disk, name, PartHealth::Critical, "");
+            disk.identity.bay = Some(bay.to_owned());
+            builder.readings.parts.push(disk);
+        }
+        merge_parts_listed_twice(&mut builder);
+        let names: Vec<&str> = builder.readings.parts.iter().map(|disk| disk.name.as_str()).collect();
+        assert_eq!(names, ["SSD", "Drive 2I:1:2"]);
+    }
 }

@@ -150,3 +150,13 @@ fn a_part_that_fails_and_reports_only_its_id_keeps_its_name() {
     server.run_for(300);
     assert_eq!(server.alerts(), ["psu PSU in bay 1 critical"]);
 }
+
+#[test]
+fn a_failed_part_is_shown_with_the_serial_number_that_it_had() {
+    let mut server = TestServer::unread();
+    for (serial, health) in [(Some("P1".to_owned()), Good), (None, Critical)] {
+        list_supplies(&mut server, &[Supply { id: 0, bay: None, serial, health }]);
+        server.run_for(120);
+        assert_eq!(server.status_of(BmcSummary).readings.parts[0].serial.as_deref(), Some("P1"));
+    }
+}
