@@ -20,6 +20,8 @@ mod chosen_backup;
 mod commands;
 mod data_loss;
 mod descriptions;
+mod deviations;
+mod disk_report;
 mod execution;
 mod facts;
 mod failback;

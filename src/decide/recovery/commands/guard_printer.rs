@@ -2,15 +2,16 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::ids::NodeName;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::GuestKind;
 use pitlane_model::recovery::config_patterns::{
-    CONTAINER_DISK_SIZE, DISK_VOLUME, HOST_SETTING, MEMORY_MIB, SHARED_BIND_MOUNT, VM_DISK_SIZE,
+    CONTAINER_DISK_SIZE, DISK_VOLUME, HOST_SETTING, MEMORY_MIB, SHARED_PATH, VM_DISK_SIZE,
 };
 use pitlane_model::recovery::{GuardSettings, RestoreStep, StepGuard};
 use pitlane_model::text::sanitize::quote_for_shell;
 
 use super::StepPrinter;
+use crate::recovery::disk_report::{print_command_to_collect_disks, print_commands_to_report_disks};
 
 /// Prints a configuration without its snapshots and pending changes.
 pub(super) const CURRENT_SECTION: &str = r"sed '/^\[/,$d'";
@@ -24,12 +25,19 @@ impl StepPrinter<'_> {
         let disables_all_jobs = steps.iter().any(|step| step.guards().contains(&StepGuard::ReplicationDisabled));
         let mut printed_guards = BTreeSet::new();
         let mut commands = Vec::new();
+        if let Some(node) = steps.iter().find_map(|step| node_of_checked_disks(step, settings)) {
+            let file = self.config_file_on(node);
+            // A block that is pasted twice must not report that the disks are gone.
+            commands.push(format!("test -e {file}"));
+            commands.push(print_command_to_collect_disks(&format!("{CURRENT_SECTION} {file}")));
+        }
         for step in steps {
             for guard in step.guards() {
                 if printed_guards.insert(*guard) {
                     commands.extend(self.print_guard(*guard, step, steps, settings));
                 }
             }
+            commands.extend(self.assert_attached_disks_current(step, steps));
             // A planned job that has been deleted since must not stop the block.
             if !(disables_all_jobs && matches!(step, RestoreStep::DisableReplication { .. })) {
                 commands.extend(self.print_step(step));
@@ -52,7 +60,7 @@ impl StepPrinter<'_> {
         });
         match guard {
             StepGuard::NotManagedByHa => self.assert_not_managed_by_ha(),
-            StepGuard::DisksMovable => check_for_unplanned_disks(&file, step, settings),
+            StepGuard::DisksMovable => check_for_unplanned_disks(&file, self.id, settings),
             StepGuard::BackupFits => {
                 storage.map_or_else(Vec::new, |storage| self.assert_backup_fits(&storage, settings))
             }
@@ -64,7 +72,7 @@ impl StepPrinter<'_> {
             StepGuard::HostSettingsCurrent => match step {
                 RestoreStep::ShowChanges { outage, parked_on } => {
                     let mut commands = self.update_host_settings(&file, outage, parked_on.as_ref());
-                    commands.extend(self.add_shared_bind_mounts(&file, outage, parked_on.as_ref()));
+                    commands.extend(self.add_shared_paths(&file, outage, parked_on.as_ref()));
                     commands
                 }
                 _ => Vec::new(),
@@ -127,6 +135,24 @@ impl StepPrinter<'_> {
         )]
     }
 
+    /// The source of a disk that was moved after the last reading may still exist, with outdated data.
+    fn assert_attached_disks_current(&self, step: &RestoreStep, steps: &[RestoreStep]) -> Vec<String> {
+        let RestoreStep::AttachDisks { disks, .. } = step else { return Vec::new() };
+        let parked = steps.iter().find_map(|other| match other {
+            RestoreStep::ShowChanges { outage, parked_on } => Some(self.oldest_parked_path(outage, parked_on.as_ref())),
+            _ => None,
+        });
+        let Some(parked) = parked else { return Vec::new() };
+        let mut commands =
+            vec!["# If this stops, the disk has moved: attach what the parked file names, and go on.".to_owned()];
+        for disk in disks {
+            let key = quote_for_shell(&disk.key);
+            let volume = quote_for_shell(&disk.volume);
+            commands.push(format!("{CURRENT_SECTION} {parked} | grep ^{key}: | grep -qwF {volume}"));
+        }
+        commands
+    }
+
     /// The file is edited directly, because `pct` cannot remove raw `lxc.*` lines.
     fn update_host_settings(&self, file: &str, outage: &str, parked_on: Option<&NodeName>) -> Vec<String> {
         let parked = self.oldest_parked_path(outage, parked_on);
@@ -142,18 +168,16 @@ impl StepPrinter<'_> {
         ]
     }
 
-    fn add_shared_bind_mounts(&self, file: &str, outage: &str, parked_on: Option<&NodeName>) -> Vec<String> {
-        if self.recovery_info.kind != GuestKind::Lxc {
+    fn add_shared_paths(&self, file: &str, outage: &str, parked_on: Option<&NodeName>) -> Vec<String> {
+        if self.recovery_info.kind != GuestKind::Lxc && self.recovery_info.setup.shared_paths.is_empty() {
             return Vec::new();
         }
         let parked = self.oldest_parked_path(outage, parked_on);
         vec![
-            "# Add the shared bind mounts that are newer than the backup.".to_owned(),
-            format!(r"taken=$(grep -oP '^(rootfs|mp\d+):|\bmp=[^,]+' {file} | sed 's/^mp=.*/&,/')"),
-            format!(
-                r#"mounts=$({CURRENT_SECTION} {parked} | grep -P '{SHARED_BIND_MOUNT}' | grep -vF "$taken" || true)"#
-            ),
-            format!(r#"test -z "$mounts" || echo "$mounts" >>{file}"#),
+            "# Add the shared disks and bind mounts that the restore has left out.".to_owned(),
+            format!(r"taken=$(grep -oP '^(rootfs|[a-z]+\d+):|\bmp=[^,]+' {file} | sed 's/^mp=.*/&,/')"),
+            format!(r#"mounts=$({CURRENT_SECTION} {parked} | grep -P '{SHARED_PATH}' | grep -vF "$taken" || true)"#),
+            format!(r#"test -z "$mounts" || {{ config=$(cat {file}); printf '%s\n' "$mounts" "$config" >{file}; }}"#),
         ]
     }
 
@@ -170,20 +194,26 @@ impl StepPrinter<'_> {
     }
 }
 
-/// A restore only warns: pitlane does not see a block's output, so it has no better plan to offer.
-fn check_for_unplanned_disks(file: &str, step: &RestoreStep, settings: &GuardSettings) -> Vec<String> {
+/// The node that has the guest's file, if the step compares its disks with the plan.
+fn node_of_checked_disks<'s>(step: &'s RestoreStep, settings: &GuardSettings) -> Option<&'s NodeName> {
+    match step {
+        RestoreStep::AssertDiskUnchanged { node, .. } => Some(node),
+        RestoreStep::MoveConfig { from: node, .. } | RestoreStep::ParkConfig { node, .. } => {
+            settings.movable_disks.is_some().then_some(node)
+        }
+        _ => None,
+    }
+}
+
+fn check_for_unplanned_disks(file: &str, guest: GuestId, settings: &GuardSettings) -> Vec<String> {
     let Some(movable) = &settings.movable_disks else { return Vec::new() };
     let volumes = movable.volumes.iter().map(|volume| quote_for_shell(volume));
     let storages = movable.storages.iter().map(|storage| format!("{}:*", quote_for_shell(storage)));
     let patterns: Vec<_> = volumes.chain(storages).collect();
     let planned = if patterns.is_empty() { "''".to_owned() } else { patterns.join(" | ") };
-    let (comment, reaction) = if matches!(step, RestoreStep::ParkConfig { .. }) {
-        ("# Name the disks that are newer than the plan.", r#"echo "KEEP $disk: the restored guest may lack its data""#)
-    } else {
-        ("# Each disk must be in the plan, or on shared storage.", r#"echo "The plan does not know $disk"; false"#)
-    };
+    let reaction = print_commands_to_report_disks(guest);
     vec![
-        comment.to_owned(),
+        "# The plan must allow for each disk.".to_owned(),
         format!(r"disks=$({CURRENT_SECTION} {file} | grep -oP '{DISK_VOLUME}' || true)"),
         format!("for disk in $disks; do case $disk in {planned} ) ;; *) {reaction} ;; esac; done"),
     ]
