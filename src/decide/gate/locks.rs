@@ -32,12 +32,16 @@ fn ensure_unlocked(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
     Ok(())
 }
 
-/// Between the jobs of its recovery, a guest has no lock in Proxmox.
+/// Between the jobs of its recovery, a guest has no lock in Proxmox. A return also waits until the recovery has seen
+/// the guest run, because a case starts no guest whose recovery is open.
 fn ensure_no_recovery_holds_guest(id: GuestId, kind: ActionKind, view: &DecisionView) -> Result<(), Wait> {
     let holding = view.state.outages.iter().find(|outage| {
-        outage
-            .find_restore(id)
-            .is_some_and(|restore| restore.progress.is_open() && restore.execution.has_unfinished_changes())
+        outage.find_restore(id).is_some_and(|restore| {
+            let is_being_confirmed = !outage.only_failback_remains()
+                && (restore.execution.finished_at.is_some() || restore.progress.running_since().is_some());
+            restore.progress.is_open()
+                && (restore.execution.has_unfinished_changes() || (kind == ActionKind::Return && is_being_confirmed))
+        })
     });
     let Some(outage) = holding else { return Ok(()) };
     if kind == ActionKind::Return {
