@@ -65,7 +65,9 @@ impl<'a> RoundContext<'a> {
         let wait = wait.filter(|wait| !self.round.status.has_ended() && !wait.needs_detailed_read());
         if wait.as_ref().map(Wait::deduplication_key) == self.round.wait.as_ref().map(Wait::deduplication_key) {
             // The reason is not journaled again, but its details may have changed.
-            if matches!(wait, Some(Wait::Round(RoundWait::RoundWaiting { .. }))) {
+            let names_same_nodes = wait.as_ref().map(Wait::reasons_naming_other_nodes)
+                == self.round.wait.as_ref().map(Wait::reasons_naming_other_nodes);
+            if !names_same_nodes || matches!(wait, Some(Wait::Round(RoundWait::RoundWaiting { .. }))) {
                 self.round.wait = wait;
             }
             return;

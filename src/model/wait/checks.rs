@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::reason::{CaseArgument, Reason};
-use super::{ResolvedBy, Wait};
+use super::{BudgetWait, MaintenanceWait, ResolvedBy, Wait};
 
 /// A reason to wait that concerns a set of checks that did not pass.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
@@ -65,6 +65,23 @@ impl CheckWait {
             Self::Verdict { reasons } | Self::NotInPlaceNow { reasons } | Self::UpdateInPlaceBlocked { reasons } => {
                 reasons
             }
+        }
+    }
+}
+
+impl Wait {
+    /// The reasons that refer the operator to the work on other nodes. Their keys do not include those nodes.
+    pub fn reasons_naming_other_nodes(&self) -> Vec<&Self> {
+        match self {
+            Self::Check(check) => check.reasons().iter().flat_map(Self::reasons_naming_other_nodes).collect(),
+            Self::Budget(
+                BudgetWait::NodesOut { .. }
+                | BudgetWait::SharedBudgetSpent { .. }
+                | BudgetWait::DomainOut { .. }
+                | BudgetWait::OtherDrainFirst { .. },
+            )
+            | Self::Maintenance(MaintenanceWait::HelperLimit { .. }) => vec![self],
+            _ => Vec::new(),
         }
     }
 }
