@@ -3,9 +3,12 @@
 //! The cluster runs undisturbed until nothing changes. Whatever is still open then must have a known end, or be marked
 //! as needing a person and offer a remedy.
 
+use std::time::Duration;
+
 use pitlane_model::api::views::NodeDisplayState;
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
+use pitlane_model::time::age_at;
 use pitlane_model::turn_snapshot::TurnSnapshot;
 use pitlane_model::wait::{
     AlarmWait, ApprovalWait, BudgetWait, CheckWait, CustomerWait, MaintenanceWait, RepairWait, RoundWait, Wait,
@@ -18,6 +21,7 @@ use super::run::SequenceRun;
 const QUIET_PERIOD_SECS: u64 = 240;
 /// A round over five nodes finishes within this many quiet periods.
 const PERIODS_MAX: usize = 20;
+const TIMEOUT_NOTICED_WITHIN: Duration = Duration::from_secs(30);
 
 pub(super) async fn check_endless_waits(run: &mut SequenceRun<'_>) -> Result<(), String> {
     run_until_stable(run).await?;
@@ -50,12 +54,24 @@ pub(super) async fn check_endless_waits(run: &mut SequenceRun<'_>) -> Result<(),
 async fn run_until_stable(run: &mut SequenceRun<'_>) -> Result<(), String> {
     for _ in 0..PERIODS_MAX {
         let before = run.teller.store.last_journal_sequence().await.map_err(|why| why.to_string())?;
+        let awaits_timeout = is_silent_node_within_timeout(run);
         run.run_for(QUIET_PERIOD_SECS).await?;
-        if before == run.teller.store.last_journal_sequence().await.map_err(|why| why.to_string())? {
+        if !awaits_timeout && before == run.teller.store.last_journal_sequence().await.map_err(|why| why.to_string())? {
             return Ok(());
         }
     }
     Err("the journal grows without end".to_owned())
+}
+
+/// A round gives a silent node longer than a quiet period. Its case is judged when that time is up.
+fn is_silent_node_within_timeout(run: &SequenceRun<'_>) -> bool {
+    let now = run.teller.now();
+    let snapshot = run.turn_snapshot();
+    let mut works = snapshot.state.cases.iter().filter_map(Case::active_helper_work);
+    works.any(|work| {
+        !work.is_stuck()
+            && work.silent_since.is_some_and(|since| age_at(now, since) < work.back_within.0 + TIMEOUT_NOTICED_WITHIN)
+    })
 }
 
 fn has_known_end(wait: Option<&Wait>) -> bool {
