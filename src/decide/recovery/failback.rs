@@ -27,6 +27,8 @@ use pitlane_model::text::words::format_list;
 
 use super::commands::{self, StepPrinter};
 use super::facts::RecoveryFacts;
+use super::guest_identity::is_id_reused;
+use super::second_outage::has_failed_again;
 use super::steps;
 use crate::reading::Reading;
 use crate::turn::CaseContext;
@@ -127,19 +129,7 @@ pub(crate) fn failback_advice(
     all.extend(
         away.iter().chain(&on_node).flat_map(|(restore, row)| old_volumes::old_volume_advice(restore, row, facts)),
     );
-    let taken_from_ha = away
-        .iter()
-        .chain(&on_node)
-        .filter(|(restore, row)| restore.was_ha && !row.ha && restore.recovered_at().is_some());
-    let to_ha: Vec<_> = taken_from_ha
-        .map(|(restore, _)| {
-            commands::command_to_set_ha_state(
-                &restore.recovery_info,
-                if restore.recovery_info.runs { "started" } else { "stopped" },
-            )
-        })
-        .collect();
-    all.extend((!to_ha.is_empty()).then(|| RecoveryInstruction::new("Return these guests to HA:", to_ha)));
+    all.extend(advice_to_return_to_ha(away.iter().chain(&on_node).copied(), facts));
     if !outage.is_cause_present() || !outage.declared.is_empty() {
         let case = facts.view.state.cases.iter().find(|case| case.node == outage.node);
         match case.and_then(|case| Some((case.id, case.conversation.hold()?))) {
@@ -159,6 +149,38 @@ pub(crate) fn failback_advice(
             );
         }
     }
+    all
+}
+
+/// Whether a command with the recovered guest's ID might act on another guest.
+fn may_be_another_guest(restore: &GuestRestore, listed: &Guest, facts: &RecoveryFacts) -> bool {
+    let old = &restore.recovery_info;
+    if facts.guests.get(&old.guest).is_some_and(|current| is_id_reused(restore, current)) {
+        return true;
+    }
+    // The list may lack the names of a failed node's guests.
+    !has_failed_again(old.guest, &listed.node, facts.view)
+        && migration::ReturningGuest::new(restore, listed, &old.node, facts).why_it_may_be_another_guest().is_some()
+}
+
+fn advice_to_return_to_ha<'g>(
+    guests: impl Iterator<Item = (&'g GuestRestore, &'g Guest)>,
+    facts: &RecoveryFacts,
+) -> Vec<RecoveryInstruction> {
+    let mut all = Vec::new();
+    let mut to_ha = Vec::new();
+    for (restore, listed) in
+        guests.filter(|(restore, row)| restore.was_ha && !row.ha && restore.recovered_at().is_some())
+    {
+        let old = &restore.recovery_info;
+        if may_be_another_guest(restore, listed, facts) {
+            let text = format!("HA managed {}, but its ID may belong to another guest now.", old.id_and_name());
+            all.push(RecoveryInstruction::new(text, []));
+        } else {
+            to_ha.push(commands::command_to_set_ha_state(old, if old.runs { "started" } else { "stopped" }));
+        }
+    }
+    all.extend((!to_ha.is_empty()).then(|| RecoveryInstruction::new("Return these guests to HA:", to_ha)));
     all
 }
 
@@ -204,7 +226,10 @@ fn replication_advice(outage: &Outage, facts: &RecoveryFacts) -> Vec<RecoveryIns
             let printer = StepPrinter::for_guest(&restore.recovery_info, node);
             hold.extend(steps::disable_replication(&restore.recovery_info).flat_map(|step| printer.print_step(&step)));
         }
-        let held = now.replicas.iter().filter(|job| job.disabled && !restore.progress.is_open());
+        let held = now
+            .replicas
+            .iter()
+            .filter(|job| job.disabled && !restore.progress.is_open() && !is_id_reused(restore, now));
         release.extend(held.map(|job| format!("pvesr enable {}", quote_for_shell(&job.job))));
     }
     let all = [

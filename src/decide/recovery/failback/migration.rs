@@ -41,6 +41,14 @@ pub(crate) fn migration_advice(
     let recovered = guests_away.iter().filter(|(restore, _)| restore.recovered_at().is_some());
     let mut migrations = BTreeMap::<_, Vec<_>>::new();
     let mut others = Vec::new();
+    let mut claimed_bytes = BTreeMap::<String, u64>::new();
+    for (restore, listed) in recovered.clone() {
+        // The offer comes first in the advice. Once it is ordered, the gate checks the space before each migration.
+        if !outage.failback.is_running() && moved_by_pitlane.contains(&restore.recovery_info.guest) {
+            let guest = ReturningGuest::new(restore, listed, home, facts);
+            claimed_bytes.extend(guest.bytes_to_copy_on_top_of(&claimed_bytes));
+        }
+    }
     for (restore, listed) in
         recovered.clone().filter(|(restore, _)| !moved_by_pitlane.contains(&restore.recovery_info.guest))
     {
@@ -73,6 +81,18 @@ pub(crate) fn migration_advice(
         match guest.why_migration_would_be_refused() {
             Some(why) => others.push(guest.offline_move_advice(&why)),
             None => {
+                let total_bytes = guest.bytes_to_copy_on_top_of(&claimed_bytes);
+                let shares_storage = total_bytes.keys().any(|storage| claimed_bytes.contains_key(storage));
+                if shares_storage
+                    && guest.is_home_in_service()
+                    && let Some(why) = guest.find_space_shortage(total_bytes.clone())
+                {
+                    let name = restore.recovery_info.id_and_name();
+                    let text = format!("{name} does not fit on {home} once the guests above are back: {why}.");
+                    others.push(RecoveryInstruction::new(text, []));
+                    continue;
+                }
+                claimed_bytes.extend(total_bytes);
                 let left = staying.iter().find(|left| left.guest == restore.recovery_info.guest);
                 automatic.extend(left.map(|left| RecoveryInstruction::new(left.to_string(), [])));
                 migrations.entry(guest.advice_heading()).or_default().extend(guest.migration_commands());
@@ -194,14 +214,17 @@ impl<'a> ReturningGuest<'a> {
     /// What the gate has against the original node. During its repair, the advice is about the time afterwards.
     pub(super) fn refusal_by_home(&self, outage: &Outage) -> Option<Wait> {
         let view = self.facts.view;
-        let is_online = self.facts.nodes.get(self.home).is_some_and(|row| row.online);
-        let is_in_repair = view.state.cases.iter().any(|case| &case.node == self.home && keeps_guests_away(case));
-        if !is_online || is_in_repair {
+        if !self.is_home_in_service() {
             return None;
         }
         let job = self.migration_job(outage);
         gate::find_known_target_refusal(&Intent::of_restore_job(&job, ScriptPurpose::Failback(outage)), view)
             .or_else(|| self.refusal_of_saved_disks())
+    }
+
+    fn is_home_in_service(&self) -> bool {
+        self.facts.nodes.get(self.home).is_some_and(|row| row.online)
+            && !self.facts.view.state.cases.iter().any(|case| &case.node == self.home && keeps_guests_away(case))
     }
 
     /// The gate knows the guest's disks only once a failback is ordered. Until then its saved configuration counts.
@@ -211,12 +234,26 @@ impl<'a> ReturningGuest<'a> {
         if view.guest_detail(guest).is_ok() {
             return None;
         }
-        let ledger = CapacityLedger::for_node(self.home, RoomUser::FailbackOrTest, Some(guest), view)
-            .if_known("the gate checks the space before the migration")?;
-        let need = ResourceNeed { disks: self.saved_bytes_to_copy(), ..ResourceNeed::default() };
-        let shortage = ledger.room_of(self.home)?.find_shortage(&need);
-        let why = shortage.if_known("the gate checks the space before the migration")??;
+        let why = self.find_space_shortage(self.saved_bytes_to_copy())?;
         Some(TargetWait::NoTarget { guest, blockers: vec![(self.home.clone(), why)], help: None }.into())
+    }
+
+    fn find_space_shortage(&self, disks: BTreeMap<String, u64>) -> Option<String> {
+        let ledger =
+            CapacityLedger::for_node(self.home, RoomUser::FailbackOrTest, Some(self.current.guest), self.facts.view)
+                .if_known("the gate checks the space before the migration")?;
+        let need = ResourceNeed { disks, ..ResourceNeed::default() };
+        let shortage = ledger.room_of(self.home)?.find_shortage(&need);
+        shortage.if_known("the gate checks the space before the migration")?
+    }
+
+    /// For each storage that the guest needs at home, its bytes plus those of the guests that move before it.
+    fn bytes_to_copy_on_top_of(&self, claimed_bytes: &BTreeMap<String, u64>) -> BTreeMap<String, u64> {
+        let mut total = self.saved_bytes_to_copy();
+        for (storage, bytes) in &mut total {
+            *bytes += claimed_bytes.get(storage).copied().unwrap_or(0);
+        }
+        total
     }
 
     /// By storage of the original node. A replicated disk takes the place of its old volume.

@@ -17,7 +17,7 @@ use pitlane_model::text::words::{format_list, format_size};
 use pitlane_model::wait::{DrainWait, Wait};
 
 use super::attach_block::print_block_to_attach;
-use super::{has_left_data_behind, has_left_home_node};
+use super::{has_left_data_behind, has_left_home_node, may_be_another_guest};
 use crate::reading::Reading;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::guest_identity::last_config_read_time;
@@ -34,6 +34,9 @@ pub(crate) fn old_volume_advice(
         return Vec::new();
     };
     let guest = RecoveredGuest { restore, old: &restore.recovery_info, current, facts };
+    if may_be_another_guest(restore, listed_guest, facts) {
+        return guest.advice_for_reused_id().into_iter().collect();
+    }
     let has_failed_again = has_failed_again(current.guest, &listed_guest.node, facts.view);
     let mut all = Vec::new();
     let mut outdated = Vec::new();
@@ -141,6 +144,21 @@ impl RecoveredGuest<'_> {
         fates
     }
 
+    /// Another guest's disks are no copy of the old ones, and no old disk may be attached to it.
+    fn advice_for_reused_id(&self) -> Option<RecoveryInstruction> {
+        let disks = self.fates_of_old_disks().into_iter().map(|(disk, _)| &disk.volume);
+        let mut volumes: Vec<_> =
+            disks.map(|volume| format!("{volume}{}", self.on_node_suffix_if_volume_local(volume))).collect();
+        volumes.extend(self.describe_unused_volumes_left());
+        let text = format!(
+            "KEEP {} until you have checked the data: the ID of {} may belong to another guest now. A volume of that \
+             name may be the old guest's last copy, or a disk of the new one.",
+            format_list(&volumes),
+            self.old.id_and_name()
+        );
+        (!volumes.is_empty()).then(|| RecoveryInstruction::new(text, []))
+    }
+
     fn has_restored_copy_of(&self, disk: &GuestDisk) -> bool {
         let Some(backup) = self.restore.backup_content() else { return false };
         let found = self.old.find_disk_in_backup(disk, &backup, self.restore.restore_plan.data);
@@ -232,7 +250,7 @@ impl RecoveredGuest<'_> {
 
     /// Lists the guest's unused volumes that the recovery left behind. A restore leaves all of them behind, moving the
     /// configuration file leaves the local ones, and a start from a replica leaves none.
-    fn unused_volume_advice(&self) -> Option<RecoveryInstruction> {
+    fn describe_unused_volumes_left(&self) -> Vec<String> {
         let is_left = |volume: &&String| {
             let is_dropped = self.restore.is_from_backup()
                 || (self.restore.restore_plan.way == RestoreMethod::Move && !self.is_on_shared_storage(volume));
@@ -240,8 +258,11 @@ impl RecoveredGuest<'_> {
             is_dropped && !(is_listed && self.is_visible_to_guest(volume))
         };
         let left = self.old.setup.unused.iter().filter(is_left);
-        let left: Vec<_> =
-            left.map(|volume| format!("{volume}{}", self.on_node_suffix_if_volume_local(volume))).collect();
+        left.map(|volume| format!("{volume}{}", self.on_node_suffix_if_volume_local(volume))).collect()
+    }
+
+    fn unused_volume_advice(&self) -> Option<RecoveryInstruction> {
+        let left = self.describe_unused_volumes_left();
         let rescan = format!("{} rescan --vmid {}", self.old.kind.cli_command(), self.old.guest);
         let text = format!(
             "KEEP the unused volumes of {}: {}. When the guest is back on its original node, {rescan} \
