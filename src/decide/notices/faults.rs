@@ -2,14 +2,15 @@
 
 use pitlane_model::case::Worker;
 use pitlane_model::case::rounds::WorkStage;
-use pitlane_model::fault::{Fault, FaultKey};
+use pitlane_model::fault::{AlertEpisode, FaultKey};
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::NoticeEvent;
-use pitlane_model::monitor::labels::{BMC_REFUSAL_LABEL, is_about_silent_bmc};
+use pitlane_model::monitor::labels::{AlertOrigin, BMC_REFUSAL_LABEL, is_about_silent_bmc};
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::notice::{NoticeId, NoticeRecipients};
-use pitlane_model::rules::{FaultResponse, Policy};
+use pitlane_model::rules::FaultResponse;
 use pitlane_model::state::TurnDecision;
+use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::age_at;
 
@@ -32,9 +33,11 @@ pub(crate) fn add_fault_notices(view: &DecisionView, decision: &mut TurnDecision
     for storm in view.storms.iter().filter(|storm| storm.confirmed) {
         add_storm_notice(storm, view, decision);
     }
+    for episode in view.seen.episodes.iter().filter(|episode| episode.is_firing()) {
+        add_refused_bmc_notice(episode, view, decision);
+    }
     for fault in faults {
         let Some(policy) = view.rules.find_policy(&fault.policy) else { continue };
-        add_refused_bmc_notice(fault, policy, view, decision);
         let node = &fault.key.node;
         if policy.class == NODE_DOWN && (is_rebooting_in_round(node, view) || is_with_the_technician(node, view)) {
             continue;
@@ -81,25 +84,33 @@ pub(crate) fn add_fault_notices(view: &DecisionView, decision: &mut TurnDecision
 }
 
 /// A silent BMC may recover by itself. One that is another server's, or refuses the account, needs a person.
-fn add_refused_bmc_notice(fault: &Fault, policy: &Policy, view: &DecisionView, decision: &mut TurnDecision) {
-    let mut firing =
-        fault.episodes.iter().filter(|episode| episode.is_firing() && is_about_silent_bmc(&episode.labels));
-    let Some(refused) = firing.find(|episode| episode.labels.get(BMC_REFUSAL_LABEL).is_some()) else { return };
-    let node = &fault.key.node;
+/// That holds without a policy for BMCs, too.
+fn add_refused_bmc_notice(refused: &AlertEpisode, view: &DecisionView, decision: &mut TurnDecision) {
+    let Some(why) = refused.labels.get(BMC_REFUSAL_LABEL) else { return };
+    if !is_about_silent_bmc(&refused.labels) || AlertOrigin::of_labels(&refused.labels) != AlertOrigin::Monitor {
+        return;
+    }
+    let Some(node) = refused.labels.get("node").map(NodeName::from) else { return };
+    let fault = view
+        .derived
+        .faults
+        .iter()
+        .find(|fault| fault.episodes.iter().any(|one| one.fingerprint == refused.fingerprint));
+    let policy = fault.and_then(|fault| view.rules.find_policy(&fault.policy));
     let text = notice_text(
         Tell,
         "",
-        format!("{node}: {}", fault.describe_failure()),
+        format!("{node}: The BMC of {node} is not read: {}", join_into_one_line(why)),
         "takes no readings from this BMC.",
         format!("check bmc.nodes.{node} with pitlane doctor"),
     );
     let draft = NoticeDraft {
         id: NoticeId(format!("bmc-refused/{node}/{}", refused.starts_at)),
         text,
-        node: Some(node.clone()),
+        node: Some(node),
         case: None,
-        recipients: policy.notify.clone(),
-        mode: view.rules.effective_mode(policy),
+        recipients: policy.map(|policy| policy.notify.clone()).unwrap_or_default(),
+        mode: policy.map_or(view.rules.mode, |policy| view.rules.effective_mode(policy)),
         over: false,
     };
     add_notice(draft, false, view, decision);
