@@ -1,8 +1,9 @@
 //! Notices about faults that open no case, and about alarms on many nodes at once.
 
+use pitlane_model::alert::AlertEpisode;
 use pitlane_model::case::Worker;
 use pitlane_model::case::rounds::WorkStage;
-use pitlane_model::fault::{AlertEpisode, FaultKey};
+use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::NodeName;
 use pitlane_model::journal::NoticeEvent;
 use pitlane_model::monitor::labels::{AlertOrigin, BMC_REFUSAL_LABEL, is_about_silent_bmc};
