@@ -16,7 +16,7 @@ pub(crate) fn assert_linked_and_explained(notice: &Notice) {
         (_, Some(case)) => format!("/cases/{case}"),
         ("round", _) => format!("/rounds/{}", parts[1]),
         ("schedule", _) => "/schedules".to_owned(),
-        ("fault", _) => format!("/nodes/{node}"),
+        ("fault" | "bmc-refused", _) => format!("/nodes/{node}"),
         ("outage" | "old-disks" | "never-off", _) => format!("/recovery/{node}"),
         ("red-cards" | "trial" | "restore-test" | "test-copy", _) => "/recovery".to_owned(),
         ("storm" | "blind" | "clock" | "backup" | "token" | "channel", _) => "/".to_owned(),

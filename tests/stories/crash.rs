@@ -78,26 +78,29 @@ fn play_to_end_state(
         }
         let untold = runner.flush_notices().await?;
         let letters = runner.customers.titles_by_route();
-let copies = runner.customers.lock_mailboxes().duplicate_count;
+        let copies = runner.customers.lock_mailboxes().duplicate_count;
         if copies > runner.crashes.planned_crashes() {
             return Err(format!("{copies} second copies of letters"));
         }
         let left = runner.describe_final_state().await? + &runner.describe_what_jobs_left().await?;
         let left = format!("{}{left}", runner.describe_rounds_and_job_kinds().await?);
         let kept: Vec<&str> = left.lines().filter(|line| !line.starts_with("pitlane did")).collect();
-let red = runner.store.recorded_notices().iter().filter(|notice| notice.id.0.starts_with("red-cards/")).count();
+        let red = runner.store.recorded_notices().iter().filter(|notice| notice.id.0.starts_with("red-cards/")).count();
         let own_episodes = runner.count_own_episodes().await?;
         let (orders, silences) = {
             let world = runner.ports.lock_cluster();
             (world.board.orders.len(), world.silences.len())
         };
-        Ok((
-            format!(
-                "{}\nwork orders in all: {orders}\nsilences in all: {silences}\nuntold: {untold}\nletters: {letters:?}\nred cards: {red}\nown episodes: {own_episodes}",
-                kept.join("\n")
-            ),
-            runner.crashes.points_passed(),
-        ))
+        let end_state = [
+            kept.join("\n"),
+            format!("work orders in all: {orders}"),
+            format!("silences in all: {silences}"),
+            format!("untold: {untold}"),
+            format!("letters: {letters:?}"),
+            format!("red cards: {red}"),
+            format!("own episodes: {own_episodes}"),
+        ];
+        Ok((end_state.join("\n"), runner.crashes.points_passed()))
     })
 }
 
