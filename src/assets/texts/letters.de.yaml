@@ -81,6 +81,7 @@ letter.outage.unconfirmed: Laut unserem Team wiederhergestellt; dass er läuft, 
 letter.outage.left: Weiterhin ausgefallen. Bitte melden Sie sich bei uns.
 letter.data.whole: Die Festplatten sind nicht betroffen.
 letter.data.as_of: "Daten, die nach {time} geschrieben wurden, können fehlen."
+letter.data.backup_unconfirmed: Das ist der Zeitpunkt der vorgesehenen Sicherung. Falls eine ältere wiederhergestellt wurde, können auch frühere Daten fehlen.
 letter.data.disk_lost: "Die Festplatte {disk} ({size}) fehlt, mit allen Daten darauf."
 letter.data.others_whole: Die übrigen Festplatten sind nicht betroffen.
 letter.data.disk_unattached: "Die Festplatte {disk} ({size}) ist unversehrt, aber noch nicht angeschlossen."

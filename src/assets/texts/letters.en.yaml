@@ -81,6 +81,7 @@ letter.outage.unconfirmed: Our staff report it as recovered, but we have not con
 letter.outage.left: Still down. Please contact us.
 letter.data.whole: Its disks are not affected.
 letter.data.as_of: "Data written after {time} may be missing."
+letter.data.backup_unconfirmed: That is the time of the planned backup. If an older one was restored, earlier data may be missing too.
 letter.data.disk_lost: "Its disk {disk} ({size}) is missing, with all data on it."
 letter.data.others_whole: Its other disks are not affected.
 letter.data.disk_unattached: "Its disk {disk} ({size}) is intact, but not attached yet."

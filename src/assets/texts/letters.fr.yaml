@@ -81,6 +81,7 @@ letter.outage.unconfirmed: Rétabli selon notre équipe, mais nous n’avons pas
 letter.outage.left: Toujours en panne. Veuillez nous contacter.
 letter.data.whole: Ses disques ne sont pas touchés.
 letter.data.as_of: "Les données écrites après {time} peuvent manquer."
+letter.data.backup_unconfirmed: Cette date est celle de la sauvegarde prévue. Si une sauvegarde plus ancienne a été restaurée, des données antérieures peuvent aussi manquer.
 letter.data.disk_lost: "Son disque {disk} ({size}) manque, avec toutes ses données."
 letter.data.others_whole: Ses autres disques ne sont pas touchés.
 letter.data.disk_unattached: "Son disque {disk} ({size}) est intact, mais pas encore attaché."

@@ -215,6 +215,9 @@ impl LetterWording<'_> {
             sentences.push(self.language.render_text("letter.data.disk_changed", &[("disk", &sanitize_name(key))]));
         }
         sentences.push(data);
+        if losses.is_backup_unconfirmed {
+            sentences.push(self.language.render_text("letter.data.backup_unconfirmed", &[]));
+        }
         sentences.extend(losses.settings_reverted.then(|| self.language.render_text("letter.data.settings", &[])));
         sentences.join(" ")
     }

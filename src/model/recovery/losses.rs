@@ -4,7 +4,7 @@ use std::fmt;
 
 use serde::{Deserialize, Serialize};
 
-use super::{BackupCopy, BackupMatch, GuestRestore, RestoreResult, VolumeFate};
+use super::{BackupCopy, BackupMatch, DataState, GuestRestore, RestoreResult, VolumeFate};
 use crate::observed::GuestDisk;
 use crate::text::words::{format_list, format_size};
 
@@ -24,6 +24,9 @@ pub struct RecoveryLosses {
     pub changed_disks: Vec<String>,
     /// The guest's settings are reverted to those in the backup.
     pub settings_reverted: bool,
+    /// A person restored the guest, and may have taken an older backup than planned.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_backup_unconfirmed: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -49,6 +52,7 @@ impl GuestRestore {
         }
         let mut losses = RecoveryLosses {
             settings_reverted: self.is_from_backup(),
+            is_backup_unconfirmed: self.is_backup_unconfirmed(),
             unattached_disks: self.restore_plan.unattached_disks.clone(),
             ..RecoveryLosses::default()
         };
@@ -62,6 +66,16 @@ impl GuestRestore {
             }
         }
         losses
+    }
+
+    /// Whether a person has restored the guest and had an older backup at hand. A restored configuration does not name
+    /// its backup.
+    pub fn is_backup_unconfirmed(&self) -> bool {
+        let DataState::AsOf(planned_at) = self.data_state_after_recovery() else { return false };
+        self.is_from_backup()
+            && self.recovered_at().is_some()
+            && !self.execution.has_arrived
+            && self.recovery_info.backups.iter().any(|copy| copy.backup.at < planned_at)
     }
 
     /// The backup from which a person could restore a disk that the plan gives up.
@@ -80,6 +94,9 @@ impl fmt::Display for LostDisk {
 /// Formats the losses as a suffix for a text such as "lost: up to 9h".
 impl fmt::Display for RecoveryLosses {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if self.is_backup_unconfirmed {
+            f.write_str(" if the planned backup was restored")?;
+        }
         if !self.disks.is_empty() {
             write!(f, "; came back without {}", format_list(&self.disks))?;
         }

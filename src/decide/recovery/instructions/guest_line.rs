@@ -68,6 +68,9 @@ impl InstructionBuilder<'_> {
         if restore.is_recovery_unconfirmed() {
             notes.push("it was not seen running when it was marked as done".to_owned());
         }
+        if restore.is_backup_unconfirmed() {
+            notes.push("it was restored by hand; with an older backup than planned, more data is lost".to_owned());
+        }
         let backups = chosen_backup::list_backup_options(restore, self.outage, self.facts);
         notes.extend(chosen_backup::suggest_backup_choice(restore, &backups));
         let stays = state.is_open() && !planned;
