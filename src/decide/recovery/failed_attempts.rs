@@ -12,8 +12,15 @@ use crate::capacity::{last_listed_guest, space_with_reserve};
 const FULL_TARGET_PREFIX: &str = "@full/";
 
 /// `None` if the guest has no plan.
-pub(super) fn id_to_avoid_after_failure(restore: &GuestRestore, facts: &RecoveryFacts) -> Option<String> {
-    find_full_target_id(restore, facts).or_else(|| restore.restore_plan.attempt_id().map(str::to_owned))
+pub(super) fn id_to_avoid_after_failure(restore: &GuestRestore, reason: &str, facts: &RecoveryFacts) -> Option<String> {
+    if let Some(target) = find_full_target_id(restore, facts) {
+        return Some(target);
+    }
+    if restore.is_from_backup() && OutsideCause::is_lack_of_room_quoted(reason) {
+        // The room is back, or the plan has another target already. The attempt counts, and nothing is avoided.
+        return Some(format!("{FULL_TARGET_PREFIX}past"));
+    }
+    restore.restore_plan.attempt_id().map(str::to_owned)
 }
 
 /// The storage or node that had no room for the guest's restore.

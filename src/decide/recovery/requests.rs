@@ -351,7 +351,7 @@ impl RecoveryRequestHandler<'_> {
                         row.node
                     ));
                 }
-                let avoided = id_to_avoid_after_failure(restore, self.facts).ok_or_else(|| {
+                let avoided = id_to_avoid_after_failure(restore, reason, self.facts).ok_or_else(|| {
                     format!("guest {guest} has no plan that could have failed; see pitlane recovery {}", outage.node)
                 })?;
                 restore.failed.push(avoided);

@@ -46,6 +46,8 @@ const START_DEFECTS: &[&str] = &["qemu exited with code", "startup for container
 const NO_SPACE_ERRORS: &[&str] =
     &["no space left on device", "out of space", "insufficient free space", "free space in thin pool"];
 const NO_MEMORY_ERRORS: &[&str] = &["cannot allocate memory", "out of memory", "hugepage allocation failed"];
+/// The documented reasons with which `recovery failed` keeps the backup. A pasted block prints the first.
+const NO_ROOM_REASONS: &[&str] = &["no room", "no space", "no memory"];
 /// Parts of the errors of Proxmox's storage layer, its backup client and the script, in lower case.
 const STORAGE_AWAY_ERRORS: &[&str] = &[
     "can't connect to",
@@ -72,6 +74,15 @@ pub enum OutsideCause {
     NoSpace,
     NoMemory,
     StorageAway,
+}
+
+impl OutsideCause {
+    /// Whether an operator's reason quotes a pasted block's refusal, or an error about space or memory.
+    pub fn is_lack_of_room_quoted(reason: &str) -> bool {
+        let reason = reason.to_lowercase();
+        let mut errors = NO_ROOM_REASONS.iter().chain(NO_SPACE_ERRORS).chain(NO_MEMORY_ERRORS);
+        errors.any(|error| reason.contains(*error))
+    }
 }
 
 impl RestoreJobStatus {

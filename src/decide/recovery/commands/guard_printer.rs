@@ -15,7 +15,7 @@ use crate::recovery::disk_report::{print_command_to_collect_disks, print_command
 
 /// Prints a configuration without its snapshots and pending changes.
 pub(super) const CURRENT_SECTION: &str = r"sed '/^\[/,$d'";
-/// The plan may have another target by now, and `recovery failed` would then give up a good backup.
+/// `recovery failed` keeps the backup if its reason quotes this refusal.
 const OR_REPORT_NO_ROOM: &str =
     "|| { echo 'No room; the data is not at fault. Make room, or see the current plan.'; false; }";
 
