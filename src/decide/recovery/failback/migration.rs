@@ -16,7 +16,7 @@ use pitlane_model::wait::{TargetWait, Wait};
 
 use super::cloudinit_volume_left_at_home;
 use super::offer::{automatic_failback_advice, keeps_guests_away, list_staying_guests};
-use crate::capacity::{CapacityLedger, ResourceNeed, RoomUser};
+use crate::capacity::{CapacityLedger, GuestArrival, ResourceNeed, RoomUser};
 use crate::gate::{self, Intent, ScriptPurpose};
 use crate::ha;
 use crate::reading::Reading;
@@ -41,12 +41,12 @@ pub(crate) fn migration_advice(
     let recovered = guests_away.iter().filter(|(restore, _)| restore.recovered_at().is_some());
     let mut migrations = BTreeMap::<_, Vec<_>>::new();
     let mut others = Vec::new();
-    let mut claimed_bytes = BTreeMap::<String, u64>::new();
+    let mut claimed = Vec::new();
     for (restore, listed) in recovered.clone() {
-        // The offer comes first in the advice. Once it is ordered, the gate checks the space before each migration.
+        // The offer comes first in the advice. Once it is ordered, the gate checks the room before each migration.
         if !outage.failback.is_running() && moved_by_pitlane.contains(&restore.recovery_info.guest) {
             let guest = ReturningGuest::new(restore, listed, home, facts);
-            claimed_bytes.extend(guest.bytes_to_copy_on_top_of(&claimed_bytes));
+            claimed.push(guest.need_at_home(outage));
         }
     }
     for (restore, listed) in
@@ -81,18 +81,12 @@ pub(crate) fn migration_advice(
         match guest.why_migration_would_be_refused() {
             Some(why) => others.push(guest.offline_move_advice(&why)),
             None => {
-                let total_bytes = guest.bytes_to_copy_on_top_of(&claimed_bytes);
-                let shares_storage = total_bytes.keys().any(|storage| claimed_bytes.contains_key(storage));
-                if shares_storage
-                    && guest.is_home_in_service()
-                    && let Some(why) = guest.find_space_shortage(total_bytes.clone())
-                {
+                if let Err(why) = guest.claim_room(&mut claimed, outage) {
                     let name = restore.recovery_info.id_and_name();
                     let text = format!("{name} does not fit on {home} once the guests above are back: {why}.");
                     others.push(RecoveryInstruction::new(text, []));
                     continue;
                 }
-                claimed_bytes.extend(total_bytes);
                 let left = staying.iter().find(|left| left.guest == restore.recovery_info.guest);
                 automatic.extend(left.map(|left| RecoveryInstruction::new(left.to_string(), [])));
                 migrations.entry(guest.advice_heading()).or_default().extend(guest.migration_commands());
@@ -234,26 +228,39 @@ impl<'a> ReturningGuest<'a> {
         if view.guest_detail(guest).is_ok() {
             return None;
         }
-        let why = self.find_space_shortage(self.saved_bytes_to_copy())?;
+        let need = ResourceNeed { disks: self.saved_bytes_to_copy(), ..ResourceNeed::default() };
+        let why = self.find_shortage(&need, &[])?;
         Some(TargetWait::NoTarget { guest, blockers: vec![(self.home.clone(), why)], help: None }.into())
     }
 
-    fn find_space_shortage(&self, disks: BTreeMap<String, u64>) -> Option<String> {
-        let ledger =
-            CapacityLedger::for_node(self.home, RoomUser::FailbackOrTest, Some(self.current.guest), self.facts.view)
-                .if_known("the gate checks the space before the migration")?;
-        let need = ResourceNeed { disks, ..ResourceNeed::default() };
-        let shortage = ledger.room_of(self.home)?.find_shortage(&need);
-        shortage.if_known("the gate checks the space before the migration")?
+    /// Adds the guest's need to those of the guests that move before it, or says what it would lack after them.
+    pub(super) fn claim_room(&self, claimed: &mut Vec<ResourceNeed>, outage: &Outage) -> Result<(), String> {
+        let need = self.need_at_home(outage);
+        // `refusal_by_home` judges a guest alone.
+        if !claimed.is_empty()
+            && self.is_home_in_service()
+            && let Some(why) = self.find_shortage(&need, claimed)
+        {
+            return Err(why);
+        }
+        claimed.push(need);
+        Ok(())
     }
 
-    /// For each storage that the guest needs at home, its bytes plus those of the guests that move before it.
-    fn bytes_to_copy_on_top_of(&self, claimed_bytes: &BTreeMap<String, u64>) -> BTreeMap<String, u64> {
-        let mut total = self.saved_bytes_to_copy();
-        for (storage, bytes) in &mut total {
-            *bytes += claimed_bytes.get(storage).copied().unwrap_or(0);
+    fn need_at_home(&self, outage: &Outage) -> ResourceNeed {
+        let arrival = GuestArrival::by_failback(&self.migration_job(outage), self.listed, self.home, self.facts.view);
+        ResourceNeed { disks: self.saved_bytes_to_copy(), ..arrival.need }
+    }
+
+    fn find_shortage(&self, need: &ResourceNeed, claimed: &[ResourceNeed]) -> Option<String> {
+        let mut ledger =
+            CapacityLedger::for_node(self.home, RoomUser::FailbackOrTest, Some(self.current.guest), self.facts.view)
+                .if_known("the gate checks the room before the migration")?;
+        for earlier in claimed {
+            ledger.reserve_capacity(self.home, earlier);
         }
-        total
+        let shortage = ledger.room_of(self.home)?.find_shortage(need);
+        shortage.if_known("the gate checks the room before the migration")?
     }
 
     /// By storage of the original node. A replicated disk takes the place of its old volume.

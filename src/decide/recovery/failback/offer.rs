@@ -79,6 +79,14 @@ fn describe_offer(
     if !containers.is_empty() {
         text += &format!(" Containers are restarted for it: {}.", format_guest_ids(&containers));
     }
+    let mut claimed = Vec::new();
+    for guest in guests {
+        let Some((restore, listed)) = outage.find_restore(*guest).zip(cluster.guests.get(guest)) else { continue };
+        let returning = ReturningGuest::new(restore, listed, node, facts);
+        if let Err(why) = returning.claim_room(&mut claimed, outage) {
+            text += &format!(" Guest {guest} does not fit after the others, and stays unless you make room: {why}.");
+        }
+    }
     match why_no_guest_may_move(outage, cluster, facts) {
         Some(why) => RecoveryInstruction::new(format!("{text} Not yet: {why}."), []),
         None => RecoveryInstruction::new(text, [format!("pitlane recovery failback {node}")])
