@@ -13,7 +13,9 @@ use pitlane_model::observed::{
     AddressSet, BackupJob, ClusterLayout, ClusterSnapshot, Guest, GuestSetup, HaRules, NodeSurvey, PowerState,
     ReplicationJob, StorageDefinition, storage_name_of_volume,
 };
-use pitlane_model::recovery::{BackupCopy, ClusterSetup, GuestRecoveryInfo, GuestRestore, KnownGuest, RecoveryCatalog};
+use pitlane_model::recovery::{
+    BackupCopy, ClusterSetup, GuestRecoveryInfo, GuestRestore, KnownGuest, RecoveryCatalog, RestoreMethod,
+};
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::state::StoredState;
 use pitlane_model::time::{Time, age_at, is_within_last};
@@ -315,6 +317,7 @@ fn assign_backups_to_guests(RecoveryCatalog { cluster, guests }: &mut RecoveryCa
     let restores = state.outages.iter().flat_map(|outage| &outage.lines);
     let chosen: BTreeSet<_> =
         restores.flat_map(|restore| &restore.chosen_backup).map(|choice| &choice.volume).collect();
+    let choosing = guests_that_may_need_any_backup(state);
     for (name, store) in &mut cluster.stores {
         // If unknown, the guests keep the backups that were listed before.
         let Seen::Known { value: listed, .. } = &mut store.backups else { continue };
@@ -330,7 +333,8 @@ fn assign_backups_to_guests(RecoveryCatalog { cluster, guests }: &mut RecoveryCa
             };
             // The limit on kept backups applies to each category separately, so that unusable backups cannot push out
             // usable ones.
-            let ownership = discriminant(&owner.classify_backup(&backup, Some(store)));
+            let classified = owner.classify_backup(&backup, Some(store));
+            let ownership = discriminant(&classified);
             let mut rejections = state.test_ledger.rejected_backups.of_guest(backup.guest, recovery_info.created_at);
             let is_rejected = rejections.any(|rejection| rejection.volume == backup.volume);
             let category =
@@ -339,11 +343,25 @@ fn assign_backups_to_guests(RecoveryCatalog { cluster, guests }: &mut RecoveryCa
             *count += 1;
             // Without its description, another guest's backup would come back as a candidate with the next list.
             let is_described = recovery_info.descriptions.contains_key(&backup.volume);
-            if *count <= BACKUPS_KEPT || is_described || chosen.contains(&backup.volume) {
+            let may_be_chosen = choosing.contains(&backup.guest)
+                && backup.verified != Some(false)
+                && !matches!(classified, BackupOwnership::Foreign(_));
+            if *count <= BACKUPS_KEPT || may_be_chosen || is_described || chosen.contains(&backup.volume) {
                 recovery_info.backups.push(BackupCopy { store: name.clone(), backup });
             } else if ownership == discriminant(&BackupOwnership::Own) {
                 recovery_info.history.has_unsaved_backups = true;
             }
         }
     }
+}
+
+/// The guests that wait for their recovery and do not have all their disks. An operator may choose a backup of any age.
+fn guests_that_may_need_any_backup(state: &StoredState) -> BTreeSet<GuestId> {
+    let may_need_backup = |restore: &&GuestRestore| {
+        let plan = &restore.restore_plan;
+        let keeps_disks = matches!(plan.way, RestoreMethod::Ha | RestoreMethod::Move) && plan.without.is_empty();
+        restore.progress.is_open() && !keeps_disks
+    };
+    let restores = state.outages.iter().flat_map(|outage| &outage.lines);
+    restores.filter(may_need_backup).map(|restore| restore.recovery_info.guest).collect()
 }

@@ -99,8 +99,7 @@ fn check_choice(
     let Some((_, flaw)) = backups.selectable.iter().find(|(copy, _)| copy.backup.volume == volume) else {
         let guest = restore.recovery_info.guest;
         let flaw = backups.passed_over.iter().find(|(copy, _)| copy.backup.volume == volume);
-        let why =
-            flaw.map_or_else(|| "it is not among the newest usable backups".to_owned(), |(_, flaw)| flaw.to_string());
+        let why = flaw.map_or_else(|| "it is not among the usable backups".to_owned(), |(_, flaw)| flaw.to_string());
         return Err(format!(
             "{} cannot be chosen for guest {guest}: {why}; pitlane recovery choose {guest} lists the choices",
             join_into_one_line(volume)
