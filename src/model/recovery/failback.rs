@@ -54,6 +54,9 @@ pub struct FailbackMigration {
     /// The job that first frees the guest's old cloud-init drive on its original node, until that job has ended.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cleanup: Option<RestoreJob>,
+    /// That job was refused, has failed or was not answered, so the drive may still be in the way.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_cleanup_failed: bool,
     /// Set if Proxmox's API migrates the guest instead of the script.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub via_api: Option<FailbackRequests>,
@@ -81,6 +84,9 @@ pub enum FailbackEvent {
     Ordered {
         by: Person,
         guests: Vec<GuestId>,
+    },
+    FreesCloudinitDrive {
+        guest: GuestId,
     },
     Moved {
         guest: GuestId,
@@ -117,6 +123,9 @@ impl fmt::Display for FailbackEvent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Ordered { by, guests } => write!(f, "{by} has pitlane move {} back.", format_guest_ids(guests)),
+            Self::FreesCloudinitDrive { guest } => {
+                write!(f, "The old cloud-init drive of {guest} is to be freed on its original node.")
+            }
             Self::Moved { guest, name } => write!(f, "{guest} ({name}) has moved back to its original node."),
             Self::Failed { guest, name, cause } => write!(f, "{guest} ({name}) could not be moved back: {cause}."),
             Self::CalledOff { guests, why } => {

@@ -4,12 +4,12 @@
 use pitlane_model::ids::GuestId;
 use pitlane_model::observation::ReadPlan;
 use pitlane_model::observed::{ClusterSnapshot, PowerState};
-use pitlane_model::recovery::{FailbackMigration, FailbackRequests, Outage, RecoveryRequest};
+use pitlane_model::recovery::{FailbackEvent, FailbackMigration, FailbackRequests, Outage, RecoveryRequest};
 use pitlane_model::request::RequestKind;
 use pitlane_model::state::{StoredState, TurnDecision};
 use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
 
-use super::events::{record_arrival, record_failure};
+use super::events::{record_arrival, record_event, record_failure};
 use super::offer::{find_movable_guest, why_no_guest_may_move};
 use super::orders::call_off_failback;
 use super::{api_migration, cloudinit_cleanup, overdue, script_migration, stopped_guests};
@@ -107,6 +107,11 @@ fn advance_migration(
         Some(MigrationEnd::Failed(cause)) if migration.cancelled_at.is_some() => {
             Some(MigrationEnd::Failed(format!("its migration took too long and was cancelled ({cause})")))
         }
+        Some(MigrationEnd::Failed(cause)) if migration.has_cleanup_failed => Some(MigrationEnd::Failed(format!(
+            "{cause}; pitlane-restore did not free its old cloud-init drive on {}: install the current script there, \
+             or use the plan's command",
+            outage.node
+        ))),
         Some(end) => Some(end),
         None => {
             overdue::cancel_if_overdue(migration, &outage.node, actions, view)
@@ -159,6 +164,9 @@ fn store_next_migration(
     outage.failback.waiting.remove(index);
     match planned {
         Ok(migration) => {
+            if migration.cleanup.is_some() {
+                record_event(outage, FailbackEvent::FreesCloudinitDrive { guest }, facts, decision);
+            }
             outage.failback.jobs_issued += 1;
             outage.failback.current = Some(migration);
         }
@@ -185,6 +193,7 @@ fn plan_migration(
     let old_drive = returning.old_cloudinit_volume();
     Ok(FailbackMigration {
         cleanup: old_drive.map(|volume| cloudinit_cleanup::cleanup_job(&job, volume, &outage.node)),
+        has_cleanup_failed: false,
         via_api: (!returning.is_moved_by_script()).then(FailbackRequests::default),
         job,
         silent_since: None,

@@ -3,7 +3,7 @@
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::storage_name_of_volume;
-use pitlane_model::recovery::{FailbackMigration, Outage, RestoreJob, RestoreStep};
+use pitlane_model::recovery::{FailbackMigration, Outage, RestoreJob, RestoreJobState, RestoreStep};
 
 use crate::gate::{ClearedActions, is_refusal_final};
 use crate::node_jobs::{JobHistory, JobLimits, JobProgress, is_silence_too_long, record_silence};
@@ -35,10 +35,12 @@ pub(super) fn advance_cleanup(
     // Running this job twice does no harm.
     let progress = follow_restore_job(job, JobHistory::Stored, &JobLimits::FAILBACK, view);
     let since = record_silence(&mut migration.silent_since, view.now);
-    let mut is_over = migration.is_called_off
-        || matches!(progress, JobProgress::Ended(_))
+    let has_succeeded = matches!(&progress, JobProgress::Ended(status) if status.state == RestoreJobState::Succeeded);
+    let has_ended = matches!(progress, JobProgress::Ended(_))
         || is_script_missing(&job.node, view)
         || is_silence_too_long(since, view.now, &JobLimits::FAILBACK);
+    migration.has_cleanup_failed = has_ended && !has_succeeded;
+    let mut is_over = migration.is_called_off || has_ended;
     if !is_over && progress.needs_sending() {
         let sent = actions.begin_failback_cleanup(job, &migration.job, outage, view);
         is_over = sent.is_err_and(|refusal| is_refusal_final(&refusal));

@@ -34,7 +34,7 @@ pub(super) fn record_event(outage: &Outage, event: FailbackEvent, facts: &Recove
     let notice = match &event {
         FailbackEvent::Failed { guest, .. } => Some((format!("failback-{guest}"), "goes on with the other guests.")),
         FailbackEvent::CalledOff { .. } => Some(("failback".to_owned(), "leaves these guests where they are.")),
-        FailbackEvent::Ordered { .. } | FailbackEvent::Moved { .. } => None,
+        FailbackEvent::Ordered { .. } | FailbackEvent::FreesCloudinitDrive { .. } | FailbackEvent::Moved { .. } => None,
     };
     if let Some((subject, does)) = notice {
         let title = format!("{node}: {}", event.to_string().trim_end_matches('.'));

@@ -86,6 +86,9 @@ fn describe_offer(
         if let Err(why) = returning.claim_room(&mut claimed, outage) {
             text += &format!(" Guest {guest} does not fit after the others, and stays unless you make room: {why}.");
         }
+        if let Some(volume) = returning.old_cloudinit_volume() {
+            text += &format!(" It frees the old cloud-init drive {volume} on {node}, which holds no data.");
+        }
     }
     match why_no_guest_may_move(outage, cluster, facts) {
         Some(why) => RecoveryInstruction::new(format!("{text} Not yet: {why}."), []),

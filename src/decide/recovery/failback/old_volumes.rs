@@ -88,6 +88,10 @@ pub(crate) fn cloudinit_volume_left_at_home(
     is_storage_shared: impl Fn(&str) -> bool,
 ) -> Option<&String> {
     let (_, volume) = restore.recovery_info.setup.cloudinit.as_ref()?;
+    // A copied configuration may name the drive of another VM.
+    if !volume.contains(&format!("vm-{}-cloudinit", restore.recovery_info.guest)) {
+        return None;
+    }
     (has_left_home_node(restore) && !is_storage_shared(storage_name_of_volume(volume))).then_some(volume)
 }
 
