@@ -1586,6 +1586,7 @@ components:
             restorable_disks: {type: array, items: {type: string}, description: The keys of the lost disks that a backup still holds}
             changed_disks: {type: array, items: {type: string}, description: The keys of the restored disks that may have been replaced after the backup}
             settings_reverted: {type: boolean}
+            is_backup_unconfirmed: {type: boolean, description: A person restored the guest and may have taken an older backup than planned}
         red_since: {anyOf: [{$ref: "#/components/schemas/Time"}, {type: "null"}]}
     ScheduleKeys:
       description: The keys of schedule.example.yaml, which are those of an entry of `updates.schedules` in the configuration

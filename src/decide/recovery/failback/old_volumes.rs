@@ -338,4 +338,14 @@ mod tests {
         assert!(!is_other_user_of(volume, false, &owner, &guest(102, "pve2")));
         assert!(!is_other_user_of(volume, true, &owner, &owner));
     }
+
+    #[test]
+    fn only_the_guests_own_cloudinit_drive_counts_as_left_behind() {
+        let mut restore = GuestRestore::new(GuestRecoveryInfo::from_listed_guest(GuestId(101), &running_vm_on("pve2")));
+        restore.folder = "pve1".into();
+        for (volume, is_left) in [("local:101/vm-101-cloudinit.qcow2", true), ("tank:vm-9101-cloudinit", false)] {
+            restore.recovery_info.setup.cloudinit = Some(("ide2".to_owned(), volume.to_owned()));
+            assert_eq!(cloudinit_volume_left_at_home(&restore, |_| false).is_some(), is_left, "{volume}");
+        }
+    }
 }
