@@ -36,6 +36,8 @@ pub enum IdentityDoubt {
     NotReported,
     #[error("the BMC reports the serial number of {0}")]
     BelongsTo(NodeName),
+    #[error("the BMC of {0} reports this node's serial number, so that number proves nothing")]
+    ReportedBy(NodeName),
     #[error("the BMC reports the serial number {0}, which is not the one in jobs.machines")]
     Different(String),
 }

@@ -48,15 +48,23 @@ fn machines_with_serials(pve1: &str, pve2: &str) -> MachineDirectory {
     [("pve1".into(), machine(pve1)), ("pve2".into(), machine(pve2))].into()
 }
 
-fn adapter_for_pve1(server: &RedfishServer, system: Option<&str>, machines: &MachineDirectory) -> BmcAdapter {
-    let config = RedfishConfig {
+fn redfish_config(server: &RedfishServer, system: Option<&str>) -> BmcConfig {
+    BmcConfig::Redfish(RedfishConfig {
         url: server.url().parse().expect("an address"),
         user: USER.to_owned(),
         password: PASSWORD.to_owned(),
         trust: TlsTrust::Pinned(vec![server.fingerprint()]),
         system: system.map(str::to_owned),
-    };
-    let nodes = [("pve1".into(), BmcConfig::Redfish(config))].into();
+    })
+}
+
+fn adapter_for_pve1(server: &RedfishServer, system: Option<&str>, machines: &MachineDirectory) -> BmcAdapter {
+    adapter_for_nodes(vec![redfish_config(server, system)], machines)
+}
+
+/// The BMCs are those of pve1, pve2 and pve3. Only pve1 has a power account.
+fn adapter_for_nodes(bmcs: Vec<BmcConfig>, machines: &MachineDirectory) -> BmcAdapter {
+    let nodes = ["pve1", "pve2", "pve3"].into_iter().map(NodeName::from).zip(bmcs).collect();
     let logins = [("pve1".into(), PowerLogin { user: POWER_USER.into(), password: POWER_PASSWORD.into() })].into();
     let adapter = BmcAdapter::with_power_logins(nodes, logins, "/nowhere".into(), Arc::new(TestWallClock));
     adapter.expect("a good configuration").with_machines(machines)
@@ -111,6 +119,65 @@ async fn no_mix_up_switches_another_server_or_counts_it_as_off() {
         }
     }
     assert!(switched > 0, "no seed has a correct configuration");
+}
+
+/// Each server has its own BMC, and any of them may have a common number. `jobs.machines` may lack that of pve2.
+#[tokio::test]
+async fn no_mix_up_among_several_bmcs_switches_another_server_or_counts_it_as_off() {
+    let node = NodeName::from("pve1");
+    let mut switched = 0;
+    for seed in 0..120 {
+        let rng = &mut StdRng::seed_from_u64(seed);
+        let placeholder = pick(rng, &["SYS-1234567890", "System Serial#", "TBD by OEM"]);
+        // A real number that an unknown spare has too cannot be found out, so then every BMC is configured.
+        let (common, bmc_count): (&str, usize) = pick(rng, &[("TWIN-7", 3), (placeholder, 1)]);
+        let serials = ["SYS-1", "SYS-2", "SYS-3"].map(|own| pick(rng, &[own, common]));
+        let machines = machines_with_serials(serials[0], pick(rng, &[serials[1], ""]));
+        let reached: usize = pick(rng, &[0, 1, 2]);
+        let mut servers = Vec::new();
+        for offset in 0..bmc_count {
+            servers.push(serve_systems(&[serials[(reached + offset) % 3]], "RackMount").await);
+        }
+        let bmcs: Vec<BmcConfig> = servers.iter().map(|server| redfish_config(server, None)).collect();
+
+        // Separate adapters, so that the command cannot rely on what the readings found.
+        let reader = adapter_for_nodes(bmcs.clone(), &machines);
+        let is_trusted = is_power_state_trusted(&reader, ExpectedServer::of_node(&node, &machines)).await;
+        let outcome = adapter_for_nodes(bmcs, &machines).switch_power(&node, serials[0], OnOff::Off).await;
+        let is_switched = !servers[0].lock_state().power.commands.is_empty();
+        let is_right = reached == 0 && serials[0] != placeholder && !serials[1..].contains(&serials[0]);
+        assert_eq!((is_trusted, is_switched), (is_right, is_right), "seed {seed}: {serials:?}: {outcome:?}");
+        switched += usize::from(is_switched);
+    }
+    assert!(switched > 0, "no seed has a correct configuration");
+}
+
+#[tokio::test]
+async fn a_number_that_a_second_bmc_has_just_begun_to_report_is_refused_for_both() {
+    let node = NodeName::from("pve1");
+    let first = serve_systems(&["SYS-1"], "RackMount").await;
+    let second = serve_systems(&["SYS-2"], "RackMount").await;
+    let bmcs = vec![redfish_config(&first, None), redfish_config(&second, None)];
+    let machines = machines_with_serials("SYS-1", "");
+    let adapter = adapter_for_nodes(bmcs.clone(), &machines);
+    adapter.check_power_account(&node, "SYS-1").await.expect("the number is unique");
+
+    second.lock_state().tree.get_mut("/redfish/v1/Systems/1").expect("a system")["SerialNumber"] = "SYS-1".into();
+    assert!(matches!(adapter.switch_power(&node, "SYS-1", OnOff::Off).await, PowerCallOutcome::Rejected { .. }));
+    for (result, other) in [
+        (adapter.read_summary(&node).await.map(drop), "pve2"),
+        (adapter.read_serials(&node).await.map(drop), "pve2"),
+        (adapter.read_summary(&"pve2".into()).await.map(drop), "pve1"),
+    ] {
+        let why = result.expect_err("it is refused").to_string();
+        assert!(why.contains(other), "{why}");
+    }
+
+    second.lock_state().tree.insert("/redfish/v1/Systems".to_owned(), json!({"Members": []}));
+    let mut reloaded = adapter_for_nodes(bmcs, &machines);
+    reloaded.check_power_account(&node, "SYS-1").await.expect("an unreadable BMC alone prevents nothing");
+    reloaded.keep_readings_of(&adapter);
+    reloaded.check_power_account(&node, "SYS-1").await.expect_err("its last answer counts");
 }
 
 /// The same three servers are the sleds of one enclosure. Scripts stand in for FreeIPMI.

@@ -12,29 +12,39 @@ use pitlane_model::server_identity::{ExpectedServer, IdentityDoubt, ReportedSeri
 use tokio::time::Instant;
 
 use super::error::BmcError;
+use super::serial_survey::SerialSurvey;
 use super::{BmcAdapter, BmcClient};
 
 /// A check takes as many requests as a poll, so readings without a fault rely on the last one for this long.
-const CHECK_MAX_AGE: Duration = Duration::from_secs(600);
+pub(super) const CHECK_MAX_AGE: Duration = Duration::from_secs(600);
 
 /// Why serial numbers are read. Only a proof must find out whether a matching number is an enclosure's.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum SerialPurpose {
     FindContradiction,
     Prove,
+    /// To compare them with the number of another node.
+    Survey,
 }
 
-/// Compares one node's BMC with `jobs.machines`.
+/// Compares one node's BMC with `jobs.machines` and with the other BMCs.
 pub(super) struct IdentityCheck {
     node: NodeName,
     pub machines: Arc<MachineDirectory>,
     nodes_with_bmc: Arc<BTreeSet<NodeName>>,
+    pub survey: Arc<SerialSurvey>,
     passed_at: Mutex<Option<Instant>>,
 }
 
 impl IdentityCheck {
     pub(super) fn without_serials(node: NodeName) -> Self {
-        Self { node, machines: Arc::default(), nodes_with_bmc: Arc::default(), passed_at: Mutex::default() }
+        Self {
+            node,
+            machines: Arc::default(),
+            nodes_with_bmc: Arc::default(),
+            survey: Arc::default(),
+            passed_at: Mutex::default(),
+        }
     }
 
     pub(super) fn server_with_serial<'a>(&'a self, serial: &'a str) -> ExpectedServer<'a> {
@@ -48,16 +58,45 @@ impl IdentityCheck {
     /// Fails if the BMC is known to belong to another server. A recent check is not repeated.
     pub(super) async fn refuse_other_server(&self, client: &BmcClient) -> Result<(), BmcError> {
         let is_recent = self.passed_at.lock_ignoring_poison().is_some_and(|at| at.elapsed() < CHECK_MAX_AGE);
-        if is_recent { Ok(()) } else { self.refuse_other_server_now(client).await }
+        if !is_recent {
+            self.compare_with_machines(client).await?;
+        }
+        if self.survey.find_other_reporter(self.expected_server()).is_some() {
+            self.refuse_shared_serial(self.expected_server(), CHECK_MAX_AGE).await?;
+        }
+        Ok(())
     }
 
     pub(super) async fn refuse_other_server_now(&self, client: &BmcClient) -> Result<(), BmcError> {
+        self.compare_with_machines(client).await?;
+        self.refuse_shared_serial(self.expected_server(), CHECK_MAX_AGE).await
+    }
+
+    /// Fails if another node's BMC reports the expected number. BMCs that were asked within `max_age` are not read.
+    pub(super) async fn refuse_shared_serial(
+        &self,
+        expected: ExpectedServer<'_>,
+        max_age: Duration,
+    ) -> Result<(), BmcError> {
+        // Nothing relies on a number that proves nothing anyway.
+        if expected.identifying_serial().is_err() {
+            return Ok(());
+        }
+        self.survey.ask_other_bmcs(&self.node, &self.machines, max_age).await;
+        match self.survey.find_other_reporter(expected) {
+            Some(other) => Err(IdentityDoubt::ReportedBy(other).into()),
+            None => Ok(()),
+        }
+    }
+
+    async fn compare_with_machines(&self, client: &BmcClient) -> Result<(), BmcError> {
         if self.machines.0.values().all(|machine| machine.serial.is_none()) {
             return Ok(());
         }
         *self.passed_at.lock_ignoring_poison() = None;
         let expected = self.expected_server();
         let reported = client.read_serials(expected, SerialPurpose::FindContradiction).await?;
+        self.survey.record_serials(&self.node, &reported);
         if let Err(doubt) = expected.prove(&reported)
             && self.is_contradiction(&doubt)
         {
@@ -69,7 +108,7 @@ impl IdentityCheck {
 
     fn is_contradiction(&self, doubt: &IdentityDoubt) -> bool {
         match doubt {
-            IdentityDoubt::Different(_) => true,
+            IdentityDoubt::Different(_) | IdentityDoubt::ReportedBy(_) => true,
             // An inventory may list this very server under a name that is no node's.
             IdentityDoubt::BelongsTo(owner) => {
                 self.expected_server().identifying_serial().is_ok()
@@ -85,7 +124,7 @@ impl IdentityCheck {
 }
 
 impl BmcClient {
-    async fn read_serials(
+    pub(super) async fn read_serials(
         &self,
         expected: ExpectedServer<'_>,
         purpose: SerialPurpose,
@@ -103,11 +142,19 @@ impl BmcAdapter {
     pub fn with_machines(mut self, machines: &MachineDirectory) -> Self {
         let machines = Arc::new(machines.clone());
         let nodes_with_bmc: Arc<BTreeSet<NodeName>> = Arc::new(self.machines.keys().cloned().collect());
+        let mut survey = SerialSurvey::default();
+        for (node, bmc) in &self.machines {
+            if !self.excluded.contains_key(node) {
+                survey.add_bmc(node, Arc::clone(&bmc.controller));
+            }
+        }
+        let survey = Arc::new(survey);
         for (node, bmc) in &mut self.machines {
             bmc.identity = Arc::new(IdentityCheck {
                 node: node.clone(),
                 machines: Arc::clone(&machines),
                 nodes_with_bmc: Arc::clone(&nodes_with_bmc),
+                survey: Arc::clone(&survey),
                 passed_at: Mutex::default(),
             });
         }
@@ -118,15 +165,18 @@ impl BmcAdapter {
     #[must_use]
     pub fn with_excluded_nodes(mut self, reasons: BTreeMap<NodeName, String>) -> Self {
         self.excluded = reasons;
-        self
+        // The survey is built again, without these nodes.
+        let machines = self.machines.values().next().map(|bmc| Arc::clone(&bmc.identity.machines)).unwrap_or_default();
+        self.with_machines(&machines)
     }
 
     /// Reads the serial numbers at the node's address, whichever server has it.
     ///
     /// # Errors
-    /// The BMC cannot be read.
+    /// The BMC cannot be read, or another one reports the node's number.
     pub async fn read_serials(&self, node: &NodeName) -> Result<ReportedSerials, PortError> {
         let bmc = self.bmc_of_node(node)?;
+        bmc.identity.refuse_shared_serial(bmc.identity.expected_server(), CHECK_MAX_AGE).await?;
         Ok(bmc.controller.read_serials(bmc.identity.expected_server(), SerialPurpose::Prove).await?)
     }
 

@@ -13,6 +13,7 @@ mod ipmi;
 mod monitor;
 mod power;
 mod redfish;
+mod serial_survey;
 
 use std::collections::BTreeMap;
 use std::path::PathBuf;
@@ -22,7 +23,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use background::BackgroundReader;
 pub use error::BmcError;
-use identity::IdentityCheck;
+use identity::{CHECK_MAX_AGE, IdentityCheck};
 pub use ipmi::{IpmiConfig, ipmi_parsers};
 use pitlane_model::api::call_catalog::ExternalCall;
 use pitlane_model::ids::NodeName;
@@ -171,9 +172,9 @@ impl BmcAdapter {
     /// `previous` may still switch a machine and so invalidate them.
     pub fn keep_readings_of(&mut self, previous: &Self) {
         for (node, machine) in &mut self.machines {
-            if let Some(same) = previous.machines.get(node).filter(|old| old.config == machine.config)
-                && same.identity.machines == machine.identity.machines
-            {
+            let Some(same) = previous.machines.get(node).filter(|old| old.config == machine.config) else { continue };
+            machine.identity.survey.copy_serials_from(&same.identity.survey, node);
+            if same.identity.machines == machine.identity.machines {
                 machine.readings = Arc::clone(&same.readings);
             }
         }
@@ -195,7 +196,9 @@ impl BmcAdapter {
         let machine = self.bmc_of_node(node)?;
         let account = machine.power_account.as_ref();
         let account = account.ok_or_else(|| PortError::NotConfigured(describe_missing_power_account(node)))?;
-        Ok(account.check_without_switching(machine.identity.server_with_serial(serial)).await?)
+        let expected = machine.identity.server_with_serial(serial);
+        account.check_without_switching(expected).await?;
+        Ok(machine.identity.refuse_shared_serial(expected, CHECK_MAX_AGE).await?)
     }
 
     /// Reads the power state and locator LEDs directly, not in the background.
@@ -272,7 +275,7 @@ impl BmcPort for BmcAdapter {
             machine.readings.power.invalidate();
         }
         machine.readings.power.latest_result_refreshing_if_due(|| async move {
-            await_as_observation(&*clock, controller.read_power(identity.server_with_serial(&serial))).await
+            await_as_observation(&*clock, controller.read_power(&identity, &serial)).await
         })
     }
 
@@ -289,7 +292,7 @@ impl BmcPort for BmcAdapter {
         };
         // Before the call, because the caller may cancel it. After it, because a read may have begun meanwhile.
         forget_power_state();
-        let outcome = account.switch_power(machine.identity.server_with_serial(serial), to).await;
+        let outcome = account.switch_power(&machine.identity, serial, to).await;
         forget_power_state();
         outcome
     }

@@ -10,6 +10,7 @@ use pitlane_model::seen::PortError;
 use pitlane_model::server_identity::ExpectedServer;
 
 use super::error::BmcError;
+use super::identity::{CHECK_MAX_AGE, IdentityCheck};
 use super::ipmi::{IpmiClient, IpmiConfig};
 use super::redfish::{RedfishClient, RedfishConfig};
 use super::{BmcClient, BmcConfig};
@@ -54,19 +55,28 @@ impl PowerAccount {
         })
     }
 
-    pub(super) async fn switch_power(&self, expected: ExpectedServer<'_>, to: OnOff) -> PowerCallOutcome {
-        let outcome = match self {
-            Self::Redfish(config) => {
-                async { RedfishClient::for_power_account(config)?.switch_power(expected, to).await }.await
-            }
-            Self::Ipmi(ipmi) => ipmi.switch_power(expected, to).await,
-        };
+    pub(super) async fn switch_power(&self, identity: &IdentityCheck, serial: &str, to: OnOff) -> PowerCallOutcome {
+        let outcome = self.identify_and_switch(identity, serial, to).await;
         outcome.unwrap_or_else(|error| PowerCallOutcome::Rejected {
             why: format!("{}; nothing was sent", describe_error(name_refused_account(error))),
         })
     }
 
-    /// Does everything that precedes a command, and switches nothing.
+    async fn identify_and_switch(
+        &self,
+        identity: &IdentityCheck,
+        serial: &str,
+        to: OnOff,
+    ) -> Result<PowerCallOutcome, BmcError> {
+        let expected = identity.server_with_serial(serial);
+        identity.refuse_shared_serial(expected, Duration::ZERO).await?;
+        match self {
+            Self::Redfish(config) => RedfishClient::for_power_account(config)?.switch_power(expected, to).await,
+            Self::Ipmi(ipmi) => ipmi.switch_power(expected, to).await,
+        }
+    }
+
+    /// Asks this BMC everything that precedes a command, and switches nothing.
     pub(super) async fn check_without_switching(&self, expected: ExpectedServer<'_>) -> Result<(), BmcError> {
         let checked = match self {
             Self::Redfish(config) => RedfishClient::for_power_account(config)?.check_power_account(expected).await,
@@ -85,13 +95,17 @@ fn name_refused_account(error: BmcError) -> BmcError {
 }
 
 impl BmcClient {
-    pub(super) async fn read_power(&self, expected: ExpectedServer<'_>) -> Result<PowerReading, BmcError> {
+    pub(super) async fn read_power(&self, identity: &IdentityCheck, serial: &str) -> Result<PowerReading, BmcError> {
+        let expected = identity.server_with_serial(serial);
         let state = match self {
             Self::Redfish(redfish) => redfish.read_power(expected).await,
             Self::Ipmi(ipmi) => ipmi.read_power(expected).await,
         };
         match state {
-            Ok(state) => Ok(state.map_or(PowerReading::Undetermined, PowerReading::Known)),
+            Ok(state) => {
+                identity.refuse_shared_serial(expected, CHECK_MAX_AGE).await?;
+                Ok(state.map_or(PowerReading::Undetermined, PowerReading::Known))
+            }
             Err(BmcError::OtherMachine(_)) => Ok(PowerReading::OtherMachine),
             Err(error) => Err(error),
         }

@@ -62,7 +62,12 @@ impl RedfishClient {
         };
         let reported = classify_serials(&system, &neighbours, &[]);
         let is_match = expected.prove(&reported).is_ok();
-        if is_match && purpose == SerialPurpose::FindContradiction {
+        let is_sufficient = match purpose {
+            SerialPurpose::FindContradiction => is_match,
+            SerialPurpose::Survey => !reported.own.is_empty(),
+            SerialPurpose::Prove => false,
+        };
+        if is_sufficient {
             return Ok((system, reported));
         }
         let answers = if is_match {
