@@ -103,7 +103,9 @@ impl BmcClient {
         };
         match state {
             Ok(state) => {
-                identity.refuse_shared_serial(expected, CHECK_MAX_AGE).await?;
+                if identity.refuse_shared_serial(expected, CHECK_MAX_AGE).await.is_err() {
+                    return Ok(PowerReading::SharedSerial);
+                }
                 Ok(state.map_or(PowerReading::Undetermined, PowerReading::Known))
             }
             Err(BmcError::OtherMachine(_)) => Ok(PowerReading::OtherMachine),

@@ -127,6 +127,7 @@ pub(crate) fn verified_power_state_or_reason(node: &NodeName, view: &DecisionVie
         Ok(PowerReading::Known(power)) => Ok(power),
         Ok(PowerReading::Undetermined) => Err("it does not report the power state".to_owned()),
         Ok(PowerReading::OtherMachine) => Err(format!("it does not report the serial number of {node}")),
+        Ok(PowerReading::SharedSerial) => Err(format!("another node's BMC also reports the serial number of {node}")),
         Err(UnseenReason::NotAsked) => power_state_verified_by_parts_list(node, view),
         Err(why) => Err(why.to_string()),
     }

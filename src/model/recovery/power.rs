@@ -158,4 +158,6 @@ pub enum PowerReading {
     Undetermined,
     /// No system of this BMC has the serial number.
     OtherMachine,
+    /// Another node's BMC reports the serial number too.
+    SharedSerial,
 }

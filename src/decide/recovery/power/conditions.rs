@@ -41,6 +41,13 @@ pub(super) fn describe_other_machine(node: &NodeName) -> String {
     )
 }
 
+pub(super) fn describe_shared_serial(node: &NodeName) -> String {
+    format!(
+        "another node's BMC also reports the serial number of {node}, so pitlane cannot tell the servers apart; \
+         `pitlane doctor` names both"
+    )
+}
+
 impl<'a> PowerConditions<'a> {
     pub(super) fn new(node: &'a NodeName, outage: Option<&'a Outage>, facts: &'a RecoveryFacts<'a>) -> Self {
         Self { node, outage, facts }
@@ -158,6 +165,8 @@ impl<'a> PowerConditions<'a> {
             Err(format!("pitlane does not switch {node}: {doubt}; set jobs.machines.{node}.serial to its own number"))
         } else if fresh_power_reading(node, view) == Ok(PowerReading::OtherMachine) {
             Err(describe_other_machine(node))
+        } else if fresh_power_reading(node, view) == Ok(PowerReading::SharedSerial) {
+            Err(describe_shared_serial(node))
         } else if ensure_orders_act(view.rules).is_err() {
             Err("the mode is observe, so pitlane changes nothing; set mode: approve".to_owned())
         } else if let Some(by) = view.name_of_pausing_person_or_file() {

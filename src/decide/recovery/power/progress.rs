@@ -8,7 +8,7 @@ use pitlane_model::seen::Seen;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::time::{Period, Time, time_after};
 
-use super::conditions::{PowerConditions, describe_other_machine};
+use super::conditions::{PowerConditions, describe_other_machine, describe_shared_serial};
 use super::{configured_serial, store_and_journal_order};
 use crate::gate::ClearedActions;
 use crate::recovery::facts::RecoveryFacts;
@@ -130,6 +130,7 @@ fn state_after_sending(
         Ok(PowerReading::Known(state)) => format!("the power is {}", power_state_name(state)),
         Ok(PowerReading::Undetermined) => "the BMC does not report the power state".to_owned(),
         Ok(PowerReading::OtherMachine) => return Err(describe_other_machine(node)),
+        Ok(PowerReading::SharedSerial) => return Err(describe_shared_serial(node)),
         Err(why) => format!("the BMC cannot be read: {why}"),
     };
     Err(format!("{state}; {call}"))
