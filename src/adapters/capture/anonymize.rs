@@ -8,7 +8,7 @@ use std::sync::LazyLock;
 use regex::{Captures, Regex};
 use serde_json::Value;
 
-use super::fields::{FieldKind, classify_field};
+use super::fields::{AnswerSubject, FieldKind, classify_field};
 use super::pseudonyms::{Pseudonyms, is_safe_word};
 use super::{CapturedAnswer, CapturedAnswers, HardwareCapture};
 
@@ -17,6 +17,9 @@ const REMOVED: &str = "(removed)";
 const FIRST_ADDRESS: Ipv4Addr = Ipv4Addr::new(198, 18, 0, 1);
 
 static IPV4_ADDRESS: LazyLock<Regex> = LazyLock::new(|| compile_pattern(r"[0-9]{1,3}(?:\.[0-9]{1,3}){3}"));
+/// A MAC address or another number in groups, each of which would pass for a small number.
+static GROUPED_NUMBER: LazyLock<Regex> =
+    LazyLock::new(|| compile_pattern(r"[[:xdigit:]]{4}(?:[.-][[:xdigit:]]{4}){2,}"));
 /// The first group of each is an identifier, or several with dots between them.
 static IDENTIFIER_PATTERNS: LazyLock<[Regex; 8]> = LazyLock::new(|| {
     [
@@ -79,24 +82,25 @@ impl HardwareCapture {
     fn rewrite_texts(&mut self, rewrite: &mut Rewrite<'_>) {
         self.node = rewrite(FieldKind::Host, self.node.as_str()).into();
         if let Some(answers) = &mut self.proxmox {
-            // The adapter parses the messages of Proxmox and Ceph, which have fixed forms.
-            rewrite_answers(answers, &mut |kind, text| {
-                rewrite(if kind == FieldKind::Prose { FieldKind::Description } else { kind }, text)
-            });
+            rewrite_answers(answers, |_| AnswerSubject::Disks, rewrite);
         }
         if let Some(bmc) = &mut self.bmc {
             bmc.system = bmc.system.as_deref().map(|id| rewrite(FieldKind::Description, id));
-            rewrite_answers(&mut bmc.answers, rewrite);
+            rewrite_answers(&mut bmc.answers, AnswerSubject::of_redfish_path, rewrite);
         }
     }
 }
 
 type Rewrite<'a> = dyn FnMut(FieldKind, &str) -> String + 'a;
 
-fn rewrite_answers(answers: &mut CapturedAnswers, rewrite: &mut Rewrite<'_>) {
+fn rewrite_answers(answers: &mut CapturedAnswers, subject_of: fn(&str) -> AnswerSubject, rewrite: &mut Rewrite<'_>) {
     for (request, mut answer) in std::mem::take(answers) {
         match &mut answer {
-            CapturedAnswer::Http { body, .. } => rewrite_json(FieldKind::Unknown, body, rewrite),
+            CapturedAnswer::Http { status, body } => {
+                let subject = if *status < 300 { subject_of(&request) } else { AnswerSubject::Other };
+                rewrite_json(subject, FieldKind::Unknown, body, rewrite);
+            }
+            CapturedAnswer::TooLarge { .. } => {}
             CapturedAnswer::Failed { why } => *why = rewrite(FieldKind::Prose, why),
             CapturedAnswer::Program { stdout, stderr, .. } => {
                 *stdout = rewrite_program_output(&request, stdout, rewrite);
@@ -107,19 +111,22 @@ fn rewrite_answers(answers: &mut CapturedAnswers, rewrite: &mut Rewrite<'_>) {
     }
 }
 
-fn rewrite_json(kind: FieldKind, value: &mut Value, rewrite: &mut Rewrite<'_>) {
+fn rewrite_json(subject: AnswerSubject, kind: FieldKind, value: &mut Value, rewrite: &mut Rewrite<'_>) {
     match value {
         _ if kind == FieldKind::Secret => *value = REMOVED.into(),
         Value::String(text) => *text = rewrite(kind, text),
         Value::Number(number) if kind == FieldKind::Identifier => *value = rewrite(kind, &number.to_string()).into(),
-        Value::Array(items) => items.iter_mut().for_each(|item| rewrite_json(kind, item, rewrite)),
+        Value::Array(items) => items.iter_mut().for_each(|item| rewrite_json(subject, kind, item, rewrite)),
         Value::Object(fields) => {
+            let path = fields.get("@odata.id").and_then(Value::as_str);
+            let subject = path.map_or(subject, AnswerSubject::of_redfish_path);
             // A server's SKU may be its serial number. That of a part is its model, which must stay readable.
             let repeats_model = ["Model", "PartNumber"].iter().any(|name| fields.get(*name) == fields.get("SKU"));
             let is_sku_a_model = repeats_model || fields.contains_key("CapacityBytes");
             for (name, mut field) in std::mem::take(fields) {
-                let kind = if is_sku_a_model && name == "SKU" { FieldKind::Figure } else { classify_field(&name) };
-                rewrite_json(kind, &mut field, rewrite);
+                let kind =
+                    if is_sku_a_model && name == "SKU" { FieldKind::Figure } else { subject.classify_field(&name) };
+                rewrite_json(subject, kind, &mut field, rewrite);
                 let may_be_identifier = name.contains(|c: char| c.is_ascii_digit());
                 fields.insert(if may_be_identifier { rewrite(FieldKind::Description, &name) } else { name }, field);
             }
@@ -149,6 +156,9 @@ fn collect_identifiers(kind: FieldKind, text: &str, found: &mut BTreeSet<String>
         FieldKind::Description | FieldKind::Prose => {
             for groups in IDENTIFIER_PATTERNS.iter().flat_map(|pattern| pattern.captures_iter(text)) {
                 collect_identifiers(FieldKind::Host, &groups[1], found);
+            }
+            if kind == FieldKind::Prose {
+                found.extend(GROUPED_NUMBER.find_iter(text).map(|number| number.as_str().to_owned()));
             }
             let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != ':');
             let words = words.flat_map(|word| [word, word.trim_matches(':')]);

@@ -61,6 +61,7 @@ pub enum CapturedAnswer {
     Http { status: u16, body: Value },
     Program { exit_code: i32, stdout: String, stderr: String },
     Failed { why: String },
+    TooLarge { bytes_max: usize },
 }
 
 /// Collects the latest answer to each request. Its clones share the answers.
@@ -90,6 +91,11 @@ impl HardwareCapture {
                 return Err(format!("it has format {other}, and this pitlane reads format {CAPTURE_FORMAT}"));
             }
             None => return Err("it was not written by `pitlane hardware NODE --capture FILE`".to_owned()),
+        }
+        // The name is printed, and becomes a part of requests.
+        let node = document["node"].as_str().unwrap_or_default();
+        if node.is_empty() || !node.chars().all(|c| c.is_ascii_graphic()) {
+            return Err("it is damaged: `node` is no node's name".to_owned());
         }
         serde_json::from_value(document).map_err(|why| format!("it is damaged: {}", sanitize_name(&why.to_string())))
     }

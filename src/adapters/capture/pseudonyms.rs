@@ -42,7 +42,7 @@ impl Pseudonyms {
         for identifier in identifiers {
             let identifier = identifier.trim().trim_start_matches("0x").trim_start_matches("eui.");
             let original = letters_and_digits(identifier);
-            if is_pure_placeholder(identifier) || is_anonymous(&original) {
+            if (is_pure_placeholder(identifier) && !is_mac_address_of_digits(identifier)) || is_anonymous(&original) {
                 continue;
             }
             let may_have_punctuation = original.len() != identifier.len() || original.len() >= GROUPED_LENGTH;
@@ -143,6 +143,13 @@ pub(super) fn is_safe_word(word: &str) -> bool {
 fn is_anonymous(identifier: &str) -> bool {
     let is_small_number = identifier.len() <= SAFE_DIGITS_MAX && identifier.chars().all(|c| c.is_ascii_digit());
     is_small_number || identifier.len() == 1 || SAFE_WORDS.contains(identifier)
+}
+
+/// Such an address is no placeholder, even if its digits happen to count up.
+fn is_mac_address_of_digits(identifier: &str) -> bool {
+    let digits: Vec<char> = identifier.chars().filter(char::is_ascii_digit).collect();
+    let is_grouped = identifier.split([':', '-', '.']).count() >= 3;
+    is_grouped && digits.len() == GROUPED_LENGTH && digits.iter().any(|digit| *digit != digits[0])
 }
 
 fn in_case_of(old: char, new: char) -> char {

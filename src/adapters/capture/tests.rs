@@ -71,6 +71,7 @@ fn placeholders_versions_and_counters_are_kept() {
     let resource = json!({
         "SerialNumber": ["To be filled by O.E.M.", "0123456789", "N/A", "unknown", "00000000", ""],
         "FirmwareVersion": "6.10.30.20", "raw": "281474976710655", "HostName": "storage", "Name": "Storage 1",
+        "SensorType": [{"Member": "Power Supply"}],
     });
     assert_eq!(anonymize_resource(resource.clone()), resource);
 }
@@ -80,4 +81,43 @@ fn an_identifier_that_only_resembles_a_placeholder_is_hidden() {
     let saved =
         anonymize_resource(json!({"SerialNumber": "12345678QX7731", "HostName": "default-pecan", "AssetTag": "орех"}));
     assert_hidden(&saved, "qx7731 pecan орех");
+}
+
+#[test]
+fn only_the_names_of_parts_are_kept() {
+    for (path, is_kept) in
+        [("Chassis/1", false), ("Systems/1/Storage/1/Volumes/1", false), ("Chassis/1/Drives/1", true)]
+    {
+        let path = format!("/redfish/v1/{path}");
+        let saved = anonymize_resource(json!({"@odata.id": path, "Name": "Chestnut", "Location": {"Info": "Pecan"}}));
+        assert_eq!(saved["Name"] == "Chestnut", is_kept, "{saved}");
+        assert_eq!(saved["Location"]["Info"] == "Pecan", is_kept, "{saved}");
+    }
+}
+
+#[test]
+fn a_mac_address_of_digits_is_hidden() {
+    let saved = anonymize_resource(json!({"Message": "from 12:34:56:78:90:12 and 0250.5611.2233"}));
+    assert_hidden(&saved, "34:56:78:90 5611.2233");
+}
+
+#[test]
+fn errors_of_proxmox_and_zfs_keep_only_what_the_adapter_reads() {
+    let failure = |message: &str| json!({"http": {"status": 500, "body": {"message": message}}});
+    let capture = json!({
+        "pitlane_capture": 1, "pitlane_version": "", "node": "walnut", "thresholds": {},
+        "proxmox": {
+            "/a": failure("hostname lookup 'peanut.hazelnut.example' failed"),
+            "/b": failure("binary not installed: /usr/bin/ceph-mon"),
+            "/c": failure("zfsutils-linux not installed"),
+            "/d": {"http": {"status": 200, "body": {"errors": "2 data errors, /tank/chestnut"}}},
+        },
+    });
+    let mut capture: HardwareCapture = serde_json::from_value(capture).expect("a capture");
+    capture.anonymize(&PrivateValues::default());
+    let saved = serde_json::to_value(capture).expect("JSON");
+    assert_hidden(&saved, "peanut hazelnut chestnut");
+    for kept in ["binary not installed: /usr/bin/ceph", "zfsutils-linux not installed", "2 data errors,"] {
+        assert!(saved.to_string().contains(kept), "{saved}");
+    }
 }

@@ -79,6 +79,7 @@ async fn a_bad_file_is_refused_with_the_reason() {
         ("[]", "not written by"),
         (r#"{"pitlane_capture": 2}"#, "format 2"),
         (r#"{"pitlane_capture": 1}"#, "damaged"),
+        (r#"{"pitlane_capture": 1, "node": "a\nb"}"#, "`node`"),
     ] {
         site.write_file("bad.json", text);
         let refused = site.run_cli("nobody", &["hardware", "--from", "bad.json"]).await;

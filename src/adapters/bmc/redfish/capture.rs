@@ -40,6 +40,9 @@ impl RedfishTransport for RecordingTransport {
             }
             Err(BmcError::LoginPaused(_)) => CapturedAnswer::Http { status: 401, body: Value::Null },
             Err(BmcError::Forbidden { .. }) => CapturedAnswer::Http { status: 403, body: Value::Null },
+            Err(BmcError::Call { failure: HttpCallError::TooLarge(limit), .. }) => {
+                CapturedAnswer::TooLarge { bytes_max: *limit }
+            }
             Err(BmcError::Call { failure, .. }) => CapturedAnswer::Failed { why: failure.to_string() },
             Err(error) => CapturedAnswer::Failed { why: error.to_string() },
         };
@@ -53,6 +56,10 @@ struct ReplayTransport(CapturedAnswers);
 #[async_trait]
 impl RedfishTransport for ReplayTransport {
     async fn send_request(&self, request: &RedfishRequest<'_>) -> Result<Response<Bytes>, BmcError> {
+        // Unlike a broken connection, this does not make the client give up on the other resources.
+        if let Some(CapturedAnswer::TooLarge { bytes_max }) = self.0.get(request.path) {
+            return Err(BmcError::Call { path: request.path.to_owned(), failure: HttpCallError::TooLarge(*bytes_max) });
+        }
         replay_response(&self.0, request.path)
             .map_err(|why| BmcError::Call { path: request.path.to_owned(), failure: HttpCallError::Broken(why) })
     }
