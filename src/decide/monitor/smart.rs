@@ -35,7 +35,7 @@ impl SmartDisk {
 }
 
 impl NodeMonitor {
-    /// Makes the disks to read those that Proxmox lists. One that is new or has another size is due at once.
+    /// Makes the disks to read those that Proxmox lists. One that is new or has another size or model is due at once.
     pub(super) fn follow_disk_list(&mut self, listed: &[&PartReading], is_complete: bool) {
         self.disks.retain(|name, _| !is_complete || listed.iter().any(|disk| disk.name == *name));
         for disk in listed {
@@ -49,6 +49,10 @@ impl NodeMonitor {
             });
             if known.reading.disk.size_bytes != disk.disk.size_bytes {
                 known.reading.disk = disk.disk;
+                known.timer.request_at(Duration::ZERO);
+            }
+            if known.reading.model != disk.model {
+                known.reading.model.clone_from(&disk.model);
                 known.timer.request_at(Duration::ZERO);
             }
             known.reading.device.clone_from(&disk.device);

@@ -6,16 +6,17 @@ use pitlane_model::monitor::reading::{PartCounter, PartHealth};
 use pitlane_model::text::sanitize::sanitize_name;
 use pitlane_model::text::words::format_count;
 
-use super::smart_attributes::read_counters;
+use super::smart_attributes::{is_boot_loader_model, read_counters};
 use crate::pve::wire::SmartResponse;
 
 const SMART_OFF: &str = "SMART Disabled";
+const FIRMWARE_FAILED: &str = "its firmware has failed: it reports the model name of its boot loader";
 
 #[derive(Clone, Debug)]
 pub(in crate::pve) struct SmartReport {
     /// The disk's own assessment.
     pub health: PartHealth,
-    /// That assessment in smartctl's words, such as `PASSED`.
+    /// That assessment in smartctl's words, such as `PASSED`, or why it does not count.
     pub assessment: String,
     pub counters: BTreeMap<PartCounter, u64>,
     /// The attributes that are below their thresholds, or NVMe's critical warnings.
@@ -24,7 +25,9 @@ pub(in crate::pve) struct SmartReport {
 
 impl SmartReport {
     pub(in crate::pve) fn from_response(response: &SmartResponse, model: Option<&str>) -> Self {
-        let assessment = sanitize_name(&response.health);
+        // An SSD without its firmware may still pass its own assessment.
+        let assessment =
+            if is_boot_loader_model(model) { FIRMWARE_FAILED.to_owned() } else { sanitize_name(&response.health) };
         let health = match assessment.as_str() {
             "PASSED" | "OK" => PartHealth::Good,
             // Proxmox writes `UNKNOWN` for every error, and smartctl `UNKNOWN!` if the disk does not tell.
@@ -99,4 +102,21 @@ impl SmartReport {
 /// NVMe's counters have 128 bits, so a count that does not fit is the largest one.
 fn parse_count(digits: &str) -> Option<u64> {
     (!digits.is_empty()).then(|| digits.parse().unwrap_or(u64::MAX))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_disk_under_the_name_of_its_boot_loader_is_critical_although_it_passes() {
+        let passed: SmartResponse = serde_json::from_str(r#"{"health": "PASSED"}"#).expect("a response");
+        for (model, health) in [
+            ("SATAFIRM_S11", PartHealth::Critical),
+            ("SandForce_200026BB_", PartHealth::Critical),
+            ("SATA_SSD", PartHealth::Good),
+        ] {
+            assert_eq!(SmartReport::from_response(&passed, Some(model)).health, health, "{model}");
+        }
+    }
 }

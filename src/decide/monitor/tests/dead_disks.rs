@@ -56,6 +56,16 @@ fn a_disk_that_loses_its_capacity_is_a_fault_although_it_passes() {
 }
 
 #[test]
+fn a_disk_under_another_model_name_is_read_at_once_under_that_name() {
+    let mut server = server_with_disk(Good);
+    server.part_mut("S2").model = Some("SATAFIRM_S11".to_owned());
+    server.part_mut("S2").health = Critical;
+    server.run_for(200);
+    assert_eq!(server.shown_health(Smart, "S2"), Some(Critical));
+    assert!(server.status_of(Smart).readings.parts.iter().any(|disk| disk.model.as_deref() == Some("SATAFIRM_S11")));
+}
+
+#[test]
 fn a_dead_disk_under_another_serial_number_replaces_nothing_and_is_not_missed() {
     for (health, size) in [(Unknown, 8 << 20), (Good, 8 << 20), (Unknown, FULL_SIZE)] {
         let mut server = server_with_disk(Good);
