@@ -242,6 +242,18 @@ async fn a_guest_that_was_off_is_listed_apart_and_a_skipped_one_is_late() {
 }
 
 #[tokio::test]
+async fn guests_that_were_off_are_offered_as_a_move() {
+    let mut plan = offered_plan();
+    plan.lines[0].was_off = true;
+    let page = show(plan.clone(), Role::Approve, "").await;
+    assert_says(&page, &["bring 1 guest back and move 1 stopped guest?", "Bring this guest back"]);
+
+    plan.lines[1].was_off = true;
+    let page = show(plan, Role::Approve, "").await;
+    assert_says(&page, &["May pitlane move 2 stopped guests?", "Move the stopped guests", "Guests that were off"]);
+}
+
+#[tokio::test]
 async fn each_form_stores_its_request_for_the_roles_that_may_send_it() {
     let node = || "pve3".into();
     let stop_guests = vec![GuestId(7), GuestId(8)];

@@ -38,12 +38,10 @@ pub(super) fn render_guest_table(page: &OutagePage<'_>) -> Markup {
     let lines: Vec<_> = page.plan.lines.iter().filter(|line| !needs_person(line, page.plan)).collect();
     let (were_off, ran): (Vec<&GuestRestoreView>, Vec<&GuestRestoreView>) =
         lines.iter().copied().partition(|line| line.was_off);
-    let is_approved = !page.approval.given.is_empty();
-    let all = format_count(ran.len(), "guest");
-    let has_begun = is_approved || !page.has_guests_down();
+    let has_begun = !page.approval.given.is_empty() || !page.has_guests_down();
     html! { section.card data-live="guests" { @if !lines.is_empty() {
         div.head {
-            h2 { @if !page.has_guests_down() { "How the guests came back" } @else if is_approved { "pitlane brings " (all) " back" } @else { (all) " that can come back without commands" } }
+            h2 { (describe_guest_table(page, ran.len())) }
             small { "in this order" @if !has_begun { "; times from your approval" } }
         }
         (render_totals(page, &ran, has_begun))
@@ -60,6 +58,19 @@ pub(super) fn render_guest_table(page: &OutagePage<'_>) -> Markup {
             } } }
         }
     } } }
+}
+
+fn describe_guest_table(page: &OutagePage<'_>, guests_that_ran: usize) -> String {
+    let guests = format_count(guests_that_ran, "guest");
+    if guests_that_ran == 0 {
+        "Guests that were off".to_owned()
+    } else if !page.has_guests_down() {
+        "How the guests came back".to_owned()
+    } else if page.approval.given.is_empty() {
+        format!("{guests} that can come back without commands")
+    } else {
+        format!("pitlane brings {guests} back")
+    }
 }
 
 fn render_totals(page: &OutagePage<'_>, lines: &[&GuestRestoreView], has_begun: bool) -> Markup {
