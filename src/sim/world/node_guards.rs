@@ -49,7 +49,7 @@ impl SimCluster {
 
 /// Runs a line of a printed guard and returns whether it succeeds, or `None` if it is another command.
 pub(super) fn run_guard_command(line: &str, id: GuestId, host: &NodeName, world: &mut SimCluster) -> Option<bool> {
-    const VARIABLES: [&str; 13] = [
+    const VARIABLES: &[&str] = &[
         "ha_resource",
         "config",
         "sizes",

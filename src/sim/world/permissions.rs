@@ -49,13 +49,14 @@ impl SimCluster {
         self.safety.permissions.as_ref().is_some_and(|given| given.approved.contains(&SimWork::Repair(node.clone())))
     }
 
-    /// Any node's drain counts, because a drain may move the guests of other nodes to make room.
+    /// A failback covers only the migrations to its own node.
     pub(super) fn assert_migration_is_approved(&mut self, target: &NodeName) {
         self.assert_is_approved("a migration", |work| {
             matches!(work, SimWork::Drain(_) | SimWork::Update) || *work == SimWork::Failback(target.clone())
         });
     }
 
+    /// Any node's drain counts, because a drain may move the guests of other nodes to make room.
     pub(super) fn assert_some_drain_is_approved(&mut self, action: &str) {
         self.assert_is_approved(action, |work| matches!(work, SimWork::Drain(_) | SimWork::Update));
     }

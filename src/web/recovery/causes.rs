@@ -68,7 +68,7 @@ pub(super) fn describe_finding_remedy(finding: &RecoveryFinding) -> String {
     match finding.kind {
         FindingKind::TrialFailed => "Fix the cause, then test again".to_owned(),
         FindingKind::BootNotSeen => "A VM needs a running guest agent. See to that, then test again".to_owned(),
-        FindingKind::NeverTested => "Its page says why; fix that, and test it".to_owned(),
+        FindingKind::NeverTested => "Fix the cause shown on the guest's page, then test it".to_owned(),
         FindingKind::TestOverdue => "Test it now, or widen the calendar or the budget in recovery.tests".to_owned(),
         FindingKind::RateUnknown => "Measure it with a restore test".to_owned(),
         _ => words::to_sentence(&finding.remedy, 1_000),

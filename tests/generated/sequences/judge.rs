@@ -124,7 +124,7 @@ pub(super) async fn check_recoveries(run: &mut SequenceRun<'_>) {
         // There is no plan while the cluster cannot be read.
         let Ok(mut plan) = run.teller.recovery_plan(outage.node.as_str()).await else { continue };
         check_deletion_advice(run, &plan);
-        // pitlane says so if a trouble has kept it from reading a backup.
+        // A plan that calls the content of its backup a guess promises nothing about the disks.
         for restore in outage.lines.iter().filter(|one| one.backup_content().is_some_and(|content| content.is_guess)) {
             plan.lines.retain(|line| line.guest != restore.recovery_info.guest);
         }
