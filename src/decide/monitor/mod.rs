@@ -12,6 +12,7 @@ mod event_log;
 mod identity;
 mod log_times;
 mod node;
+mod offline_parts;
 mod overall_health;
 mod presence;
 mod readings;

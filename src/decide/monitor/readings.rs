@@ -62,6 +62,7 @@ impl NodeMonitor {
             self.mark_emptied_classes_unread(source, &mut readings);
         }
         self.recognize_parts(source, &mut readings);
+        self.judge_offline_parts(&mut readings);
         if source == MonitorSource::BmcSummary {
             self.request_details_if_summary_changed(&readings, time.elapsed);
         }

@@ -94,6 +94,9 @@ pub struct PartReading {
     /// An IPMI sensor shows that its slot holds a part. Otherwise a critical reading may be that of an empty slot.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_slot_occupied: bool,
+    /// The BMC of a running server lists the part as offline or disabled, and does not rate it as bad.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_offline: bool,
     /// The monitor only guesses that the slot is empty.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_assumed_empty: bool,
@@ -191,6 +194,7 @@ impl PartReading {
             counters: BTreeMap::new(),
             is_rebuilding: false,
             is_slot_occupied: false,
+            is_offline: false,
             is_assumed_empty: false,
             is_present_unrated: false,
             is_redundancy: false,

@@ -235,6 +235,7 @@ async fn a_part_that_does_not_work_is_not_good_although_the_bmc_rates_it_ok() {
     }
     let summary = bmc.read_summary().await;
     assert_eq!(["System Board Fan1A", "PS2 Status"].map(|name| find_part(&summary, name).health), [Unknown; 2]);
+    assert!(find_part(&summary, "PS2 Status").is_offline);
 }
 
 #[tokio::test]

@@ -92,3 +92,17 @@ async fn a_drives_reading_has_the_reason_that_smart_storage_gives() {
     let parts = bmc.read_details().await.parts;
     assert!(parts.iter().any(|part| part.text.ends_with("; NonAuthenticDrive")), "{parts:?}");
 }
+
+#[tokio::test]
+async fn repeated_links_that_lead_to_an_error_are_no_drives() {
+    let bmc = MonitoredBmc::start(Dell).await;
+    {
+        let mut state = bmc.server.lock_state();
+        let path = Dell.resource_path("Systems", "/Storage/1/Drives/None");
+        state.resource_mut("Systems", "/Storage/1")["Drives"] = json!([{"@odata.id": path}, {"@odata.id": path}]);
+        state.tree.insert(path, json!({"error": {"message": "not found"}}));
+    }
+    let details = bmc.read_details().await;
+    assert!(names_of_class(&details, Disk).is_empty());
+    assert!(!details.unread.contains_key(&Disk));
+}

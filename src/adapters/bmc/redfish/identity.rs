@@ -77,7 +77,12 @@ fn bay_from_service_label(label: &str) -> Option<String> {
     // HPE's `Slot=12:Port=2I:Box=1:Bay=2`. The slot is that of the controller.
     let field = |name: &str| label.split(':').find_map(|field| field.strip_prefix(name));
     if let Some(bay) = field("Bay=") {
-        return format_box_and_bay(field("Box=").unwrap_or_default(), bay);
+        let place = format_box_and_bay(field("Box=").unwrap_or_default(), bay)?;
+        // A boot device has its drives on the card. A bare `bay 1` would lead to the front of the server.
+        return Some(match (field("Box="), field("Slot=")) {
+            (None, Some(slot)) => sanitize_name(&format!("controller slot {slot} {place}")),
+            _ => place,
+        });
     }
     let number = label.strip_prefix("Drive ").or_else(|| label.strip_prefix("Bay "));
     number.and_then(|bay| format_box_and_bay("", bay)).or_else(|| Some(sanitize_name(label)))
@@ -119,6 +124,7 @@ mod tests {
         let at = |label: &str| json!({"PartLocation": {"ServiceLabel": label}});
         let mut parts = [
             (json!({"PhysicalLocation": at("Slot=12:Port=2I:Box=1:Bay=2")}), "SSD in box 1 bay 2", false),
+            (json!({"PhysicalLocation": at("Slot=9:Bay=1")}), "SSD in controller slot 9 bay 1", false),
             (json!({"PhysicalLocation": at("Drive 0"), "SerialNumber": "0"}), "SSD in bay 0", false),
             (json!({"PhysicalLocation": at("Box=Unknown:Bay=Unknown"), "SerialNumber": "A"}), "SSD (A)", false),
             (json!({"Id": "7", "SerialNumber": "0"}), "SSD (Redfish ID 7)", true),

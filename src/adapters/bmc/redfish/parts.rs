@@ -200,9 +200,11 @@ pub(super) fn measured_value(resource: &Value) -> Option<f64> {
 }
 
 pub(super) fn is_below_critical_threshold(resource: &Value) -> bool {
-    measured_value(resource)
-        .zip(resource["LowerThresholdCritical"].as_f64())
-        .is_some_and(|(reading, low)| reading < low)
+    let Some(speed) = resource["Reading"].as_f64() else { return false };
+    let Some(limit) = resource["LowerThresholdCritical"].as_f64() else { return false };
+    // Some BMCs give a fan's speed in percent, and its threshold in rpm.
+    let has_other_unit = resource["ReadingUnits"] == "Percent" && limit >= 100.0;
+    if has_other_unit { speed <= 0.0 } else { speed < limit }
 }
 
 /// Returns the serial numbers that identify the machine. For Dell that includes `SKU`, which holds the service tag on
@@ -307,7 +309,7 @@ pub(super) async fn read_memory(batch: &RequestBatch<'_>, system: &Value, parts:
 
 pub(super) async fn read_drives(batch: &RequestBatch<'_>, storage: &Value, parts: &mut InventoryBuilder) {
     let links = parts.items_or_mark_unknown(PartKind::Disk, &storage["Drives"]);
-    for (_, drive) in batch.follow_links(&links).await {
+    for drive in follow_drive_links(batch, &links).await {
         let Some(drive) = parts.ok_or_mark_unknown(&[PartKind::Disk], drive) else { continue };
         if let Some(key) = parts.add_resource(PartKind::Disk, &drive, &["Name", "Id"])
             && let Some(path) = drive["@odata.id"].as_str()
@@ -316,6 +318,29 @@ pub(super) async fn read_drives(batch: &RequestBatch<'_>, storage: &Value, parts
             parts.bays.insert(key, DriveBay { path: path.to_owned(), lit });
         }
     }
+}
+
+/// Reads each drive once. Intel fills the list with repetitions of one link that leads nowhere.
+async fn follow_drive_links(batch: &RequestBatch<'_>, links: &[Value]) -> Vec<Result<Value, BmcError>> {
+    let is_error = |answer: &Value| answer["error"].is_object();
+    let mut distinct = Vec::new();
+    for (index, link) in links.iter().enumerate() {
+        if links[..index].contains(link) {
+            continue;
+        }
+        let is_repeated = links[index + 1..].contains(link);
+        let is_filler =
+            is_repeated && batch.follow_link(link).await.is_ok_and(|drive| drive.as_ref().is_none_or(is_error));
+        if !is_filler {
+            distinct.push(link.clone());
+        }
+    }
+    let answers = batch.follow_links(&distinct).await;
+    let drives = answers.into_iter().map(|(id, answer)| match answer {
+        Ok(body) if is_error(&body) => Err(BmcError::BadResponse(format!("it sends an error for drive {id:?}"))),
+        other => other,
+    });
+    drives.collect()
 }
 
 #[cfg(test)]

@@ -12,7 +12,7 @@ use super::conditions::with_reasons;
 use super::event_log::KnownPart;
 use super::identity::identify_parts;
 use super::parts::{self, InventoryBuilder, text_property};
-use super::thresholds::health_by_threshold;
+use super::thresholds::{are_fans_unmeasured, health_by_threshold};
 use super::vendor::hpe_properties;
 
 /// The readings of one read, and what identifies each part in the event log.
@@ -26,6 +26,7 @@ impl ReadingsBuilder {
     pub(super) fn from_inventory(mut parts: InventoryBuilder) -> Self {
         parts.resources.retain(|(key, _)| !parts.refused_kinds.contains(&key.kind));
         let mut builder = Self::default();
+        let has_unmeasured_fans = are_fans_unmeasured(&parts.resources);
         let names = parts.identify_resources().into_values();
         let mut listed: Vec<_> = std::mem::take(&mut parts.resources).into_iter().zip(names).collect();
         listed.sort_by_key(|((_, resource), _)| parts::is_part_absent(resource));
@@ -35,6 +36,10 @@ impl ReadingsBuilder {
             if let Some(class) = class_of_kind(key.kind).filter(|class| !builder.has_part(*class, &name)) {
                 builder.add_resource(class, &name, identity, &resource);
             }
+        }
+        if has_unmeasured_fans {
+            builder.mark_unread(PartClass::Fan, "the BMC reports neither a speed nor a health for any fan");
+            builder.excuse_standstill(&[PartClass::Fan], is_fault);
         }
         for (kind, group) in std::mem::take(&mut parts.redundancy) {
             builder.add_redundancy(kind, &group);
@@ -104,6 +109,7 @@ impl ReadingsBuilder {
     /// fault, and neither is a part that is missing from the list.
     pub(super) fn excuse_standstill(&mut self, classes: &[PartClass], is_caused_by_standstill: fn(PartHealth) -> bool) {
         for part in self.readings.parts.iter_mut().filter(|part| classes.contains(&part.class)) {
+            part.is_offline = false;
             if is_caused_by_standstill(part.health) {
                 part.health = PartHealth::Unknown;
             }
@@ -192,6 +198,12 @@ pub(super) fn reading_from_resource(class: PartClass, name: String, resource: &V
     let rating = text_property(&resource["Status"], "Health").or_else(|| text_property(resource, "DIMMStatus"));
     let mut notes: Vec<String> = rating.map(str::to_owned).into_iter().collect();
     notes.extend(format_measurement(class, resource));
+    let is_offline = health == PartHealth::Unknown
+        && class != PartClass::Temperature
+        && matches!(resource["Status"]["State"].as_str(), Some("UnavailableOffline" | "Disabled"));
+    if is_offline {
+        notes.push("offline or disabled".to_owned());
+    }
     let mut bmc_rating = None;
     match health_by_threshold(class, resource) {
         PartHealth::Good if health == PartHealth::Unknown => health = PartHealth::Good,
@@ -223,6 +235,7 @@ pub(super) fn reading_from_resource(class: PartClass, name: String, resource: &V
         model: Some(sanitize_name(&part.model)).filter(|model| !model.is_empty()),
         serial: part.serial.as_deref().map(sanitize_name),
         bmc_rating,
+        is_offline,
         counters: life_left.map(|percent| (PartCounter::LifeLeftPercent, percent)).into_iter().collect(),
         ..PartReading::new(class, name, health, text)
     }

@@ -1,9 +1,11 @@
 //! Compares a measurement with the BMC's own critical threshold. Some BMCs give no other sign of a part's health.
 
 use pitlane_model::monitor::reading::{PartClass, PartHealth};
+use pitlane_model::observed::{PartKey, PartKind};
 use serde_json::Value;
 
-use super::parts::{is_below_critical_threshold, measured_value};
+use super::parts::{is_below_critical_threshold, is_part_absent, measured_value};
+use super::readings::status_health;
 
 /// Sensors without a reading report values such as 255.
 const PLAUSIBLE_CELSIUS_MAX: f64 = 200.0;
@@ -25,6 +27,17 @@ pub(super) fn health_by_threshold(class: PartClass, resource: &Value) -> PartHea
         },
         _ => PartHealth::Unknown,
     }
+}
+
+/// A BMC that has just started lists every fan at 0, and without a health.
+pub(super) fn are_fans_unmeasured(resources: &[(PartKey, Value)]) -> bool {
+    let present = resources.iter().filter(|(key, fan)| key.kind == PartKind::Fan && !is_part_absent(fan));
+    let fans: Vec<&Value> = present.map(|(_, fan)| fan).collect();
+    let is_blank = |fan: &&Value| {
+        status_health(fan) == PartHealth::Unknown && measured_value(fan).is_none_or(|speed| speed <= 0.0)
+    };
+    let stopped = fans.iter().filter(|fan| health_by_threshold(PartClass::Fan, fan) == PartHealth::Critical);
+    stopped.count() > 1 && fans.iter().all(is_blank)
 }
 
 fn upper_threshold(sensor: &Value) -> Option<f64> {
@@ -62,5 +75,21 @@ mod tests {
             let reading = reading_from_resource(PartClass::Temperature, "CPU".to_owned(), &resource);
             assert_eq!((reading.health, reading.bmc_rating), (health, bmc_rating), "{resource}");
         }
+    }
+
+    #[test]
+    fn a_speed_in_percent_is_not_compared_with_a_threshold_in_rpm() {
+        for (percent, limit, health) in [(35, 600, Good), (0, 600, Critical), (5, 10, Critical)] {
+            let fan = json!({"Reading": percent, "ReadingUnits": "Percent", "LowerThresholdCritical": limit});
+            assert_eq!(health_by_threshold(PartClass::Fan, &fan), health, "{fan}");
+        }
+    }
+
+    #[test]
+    fn unrated_fans_are_unmeasured_only_if_all_stand_still() {
+        let fan =
+            |rpm: u32| (PartKey::new(PartKind::Fan, "Fan"), json!({"Reading": rpm, "LowerThresholdCritical": 600}));
+        assert!(are_fans_unmeasured(&[fan(0), fan(0)]));
+        assert!(!are_fans_unmeasured(&[fan(0), fan(0), fan(5000)]));
     }
 }

@@ -338,3 +338,19 @@ fn the_alert_about_a_refused_bmc_has_the_reason() {
     let reasons: Vec<_> = server.episodes.values().map(|episode| episode.labels.get("refusal")).collect();
     assert_eq!(reasons, [Some("it is that of pve3")]);
 }
+
+#[test]
+fn an_offline_part_is_faulty_if_it_was_rated_and_others_still_are() {
+    for (mut server, offline, alerts) in [
+        (TestServer::watched(), vec!["PS1"], vec!["psu PS1 critical"]),
+        (TestServer::watched(), vec!["PS1", "PS2"], vec![]),
+        (TestServer::unread(), vec!["PS1"], vec![]),
+    ] {
+        for name in offline {
+            server.part_mut(name).health = Unknown;
+            server.part_mut(name).is_offline = true;
+        }
+        server.run_for(120);
+        assert_eq!(server.alerts(), alerts);
+    }
+}

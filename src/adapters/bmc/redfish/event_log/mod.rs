@@ -2,6 +2,7 @@
 
 mod entry;
 mod pages;
+mod part_context;
 mod part_names;
 mod position;
 

@@ -10,6 +10,7 @@ use pitlane_model::part_identity::label_without_number;
 use serde_json::Value;
 
 use super::entry::EntryMeaning;
+use super::part_context::PartContext;
 use crate::bmc::redfish::identity::find_bay;
 use crate::bmc::redfish::parts::text_property;
 use crate::bmc::redfish::readings::{ReadingsBuilder, redundancy_name};
@@ -30,13 +31,16 @@ pub(in crate::bmc::redfish) struct KnownPart {
     sensor_number: Option<u64>,
     /// The ways in which a message may name the part, each as [`normalize_words`] returns it.
     spellings: Vec<String>,
+    context: PartContext,
 }
 
 impl KnownPart {
     pub(in crate::bmc::redfish) fn from_resource(class: PartClass, name: &str, resource: &Value) -> Self {
         let mut spellings = Vec::new();
+        // A drive's bare model, such as `SSD`, also fits drives that are not listed.
+        let is_bare_model = class == PartClass::Disk && !name.contains(|c: char| c.is_ascii_digit());
         // The number that tells equal labels apart is not the one that the log uses.
-        if resource["Name"] == name || label_without_number(name) == name {
+        if !is_bare_model && (resource["Name"] == name || label_without_number(name) == name) {
             spellings.push(name.to_owned());
         }
         // Supermicro's `P1-DIMMA1` is `DIMMA1(CPU1)` in its log.
@@ -58,6 +62,7 @@ impl KnownPart {
         if class == PartClass::StorageController {
             spellings.extend(text_property(resource, "Location").map(str::to_owned));
         }
+        let context = PartContext::from_resource(class, resource, &spellings);
         let spellings: BTreeSet<String> = spellings.iter().map(|spelling| normalize_words(spelling)).collect();
         // A bare `Fan` would match every message about any fan.
         let is_specific =
@@ -69,6 +74,7 @@ impl KnownPart {
             bay: find_bay(resource),
             sensor_number: resource["SensorNumber"].as_u64(),
             spellings: spellings.into_iter().filter(is_specific).collect(),
+            context,
         }
     }
 }
@@ -135,8 +141,9 @@ impl KnownParts {
         let of_class = || self.parts.iter().filter(|part| part.class == entry.class);
         let words =
             normalize_words(&format!("{} ; {}", entry.sensor_name.as_deref().unwrap_or_default(), entry.message));
-        let match_length =
-            |part: &KnownPart| part.spellings.iter().filter(|it| words.contains(it.as_str())).map(String::len).max();
+        let match_length = |part: &KnownPart| {
+            part.spellings.iter().filter(|it| part.context.is_named_by(&words, it)).map(String::len).max()
+        };
         let longest = of_class().filter_map(match_length).max();
         let by_path = only_name(of_class().filter(|part| part.path.is_some() && part.path == entry.origin));
         let by_words = || only_name(of_class().filter(|part| longest.is_some() && match_length(part) == longest));
@@ -146,7 +153,10 @@ impl KnownParts {
             )
         };
         let known = by_path.or_else(by_words).or_else(by_number).map(str::to_owned);
-        known.or_else(|| entry.sensor_name.clone()).or_else(|| find_designator(entry.class, &words)).unwrap_or_default()
+        // `DISK 1` would be taken for the listed part that the entry only seems to name.
+        let resembles_listed_part = of_class().flat_map(|part| &part.spellings).any(|it| words.contains(it.as_str()));
+        let designator = if resembles_listed_part { None } else { find_designator(entry.class, &words) };
+        known.or_else(|| entry.sensor_name.clone()).or(designator).unwrap_or_default()
     }
 }
 
@@ -243,5 +253,37 @@ mod tests {
             origin: None,
         };
         assert_eq!(known.name_of_part(&entry), "HpeServerPowerSupply in bay 1");
+    }
+
+    #[test]
+    fn an_entry_about_an_unlisted_drive_names_no_listed_one() {
+        let at = |label: &str| json!({"PhysicalLocation": {"PartLocation": {"ServiceLabel": label}}});
+        let dell = || json!({"Id": "Disk.Bay.0:Enclosure.Internal.0-1"});
+        for (drive, message, expected) in [
+            (at("Drive 1"), "The Drive 1 has a fault.", "Listed"),
+            (at("Drive 1"), "The M.2 Drive 1 has a fault.", ""),
+            (at("M.2 Drive 1"), "The M.2 Drive 1 has a fault.", "Listed"),
+            (at("Drive 1"), "The 7mm Drive 1 has a fault.", ""),
+            (at("Drive 1"), "Drive 1 in the rear cage has a fault.", ""),
+            (at("Bay 1"), "Fault on drive 7 in disk drive bay 1.", ""),
+            (at("Slot=1:Box=1:Bay=2"), "Slot 1: Drive at Box 1 Bay 2 failed", "Listed"),
+            (at("Slot=1:Box=1:Bay=2"), "Slot 3: Drive at Box 1 Bay 2 failed", ""),
+            (dell(), "Fault on drive 0 in disk drive bay 1.", "Listed"),
+            (dell(), "Fault on drive 0 in disk drive bay 2.", ""),
+            (dell(), "Physical Disk 0:1:5 failed.", ""),
+        ] {
+            let parts = vec![KnownPart::from_resource(PartClass::Disk, "Listed", &drive)];
+            let known = KnownParts { parts, ..KnownParts::default() };
+            let entry = EntryMeaning {
+                class: PartClass::Disk,
+                health: PartHealth::Critical,
+                message: message.to_owned(),
+                is_about_redundancy: false,
+                sensor_name: None,
+                sensor_number: None,
+                origin: None,
+            };
+            assert_eq!(known.name_of_part(&entry), expected, "{message}");
+        }
     }
 }
