@@ -62,6 +62,7 @@ impl NodeMonitor {
             self.mark_emptied_classes_unread(source, &mut readings);
         }
         self.recognize_parts(source, &mut readings);
+        self.forget_parts_of_neighbours(&mut readings);
         self.judge_offline_parts(&mut readings);
         if source == MonitorSource::BmcSummary {
             self.request_details_if_summary_changed(&readings, time.elapsed);
@@ -89,6 +90,14 @@ impl NodeMonitor {
         readings.parts.retain(|reading| !self.is_ignored(&part_id(reading)));
         readings.parts.shrink_to_fit();
         self.publish_readings(source, readings, Some(start.at));
+    }
+
+    /// A stored record may list them, and they must not count as missing.
+    fn forget_parts_of_neighbours(&mut self, readings: &mut PartReadings) {
+        for reading in readings.parts.iter().filter(|reading| reading.is_of_neighbour) {
+            self.record.parts.remove(&part_id(reading));
+        }
+        readings.parts.retain(|reading| !reading.is_of_neighbour);
     }
 
     /// Limits the number of parts and the length of texts. Of several parts with one name, the worst is kept.

@@ -97,6 +97,9 @@ pub struct PartReading {
     /// The BMC of a running server lists the part as offline or disabled, and does not rate it as bad.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_offline: bool,
+    /// The part serves another server of this BMC. It is listed only so that the monitor can forget it.
+    #[serde(skip)]
+    pub is_of_neighbour: bool,
     /// The monitor only guesses that the slot is empty.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_assumed_empty: bool,
@@ -195,6 +198,7 @@ impl PartReading {
             is_rebuilding: false,
             is_slot_occupied: false,
             is_offline: false,
+            is_of_neighbour: false,
             is_assumed_empty: false,
             is_present_unrated: false,
             is_redundancy: false,

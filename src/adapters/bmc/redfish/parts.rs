@@ -25,6 +25,8 @@ pub(super) struct InventoryBuilder {
     pub resources: Vec<(PartKey, Value)>,
     /// For a temperature that has taken its sensor's name, that of its excerpt. Alerts and `monitor.ignore` may have it.
     pub excerpt_names: BTreeMap<PartKey, String>,
+    /// The resources that serve another server of this BMC.
+    pub neighbour_paths: BTreeSet<String>,
     /// The redundancy groups of the fans and of the power supplies.
     pub redundancy: Vec<(PartKind, Value)>,
     /// The kinds that went beyond [`PARTS_MAX`]. The monitor takes none of their parts.

@@ -35,6 +35,10 @@ impl ReadingsBuilder {
             // An empty slot may have the same name as a part, which must keep it.
             if let Some(class) = class_of_kind(key.kind).filter(|class| !builder.has_part(*class, &name)) {
                 builder.add_resource(class, &name, identity, &resource);
+                if let Some(reading) = builder.readings.parts.last_mut() {
+                    reading.is_of_neighbour =
+                        resource["@odata.id"].as_str().is_some_and(|path| parts.neighbour_paths.contains(path));
+                }
             }
         }
         if has_unmeasured_fans {

@@ -154,13 +154,17 @@ async fn read_chassis_parts(batch: &RequestBatch<'_>, layout: &MachineLayout) ->
         parts::read_power_supplies(batch, chassis, &mut parts).await;
         complete_temperatures(batch, chassis, first, &mut parts).await;
     }
-    // A neighbour's fans and power supplies may serve this server too, but its temperatures are its own.
+    // A neighbour's fans and power supplies may serve a server that lists none. Its temperatures are its own.
     let own_count = parts.resources.len();
     for chassis in &layout.neighbour_chassis {
         parts::read_cooling(batch, chassis, &mut parts).await;
         parts::read_power_supplies(batch, chassis, &mut parts).await;
     }
     let of_neighbours = parts.resources.split_off(own_count);
+    let present = parts.resources.iter().filter(|(_, resource)| !parts::is_part_absent(resource));
+    let own_kinds: BTreeSet<PartKind> = present.map(|(key, _)| key.kind).collect();
+    let foreign = of_neighbours.iter().filter(|(key, _)| own_kinds.contains(&key.kind));
+    parts.neighbour_paths = foreign.filter_map(|(_, part)| part["@odata.id"].as_str().map(str::to_owned)).collect();
     parts.resources.extend(of_neighbours.into_iter().filter(|(key, _)| key.kind != PartKind::Sensor));
     parts
 }

@@ -354,3 +354,12 @@ fn an_offline_part_is_faulty_if_it_was_rated_and_others_still_are() {
         assert_eq!(server.alerts(), alerts);
     }
 }
+
+#[test]
+fn a_remembered_part_of_a_neighbour_is_neither_faulty_nor_missing() {
+    let mut server = TestServer::watched();
+    server.part_mut("PS2").health = Critical;
+    server.part_mut("PS2").is_of_neighbour = true;
+    server.run_for(300);
+    server.assert_no_alert();
+}
