@@ -69,19 +69,25 @@ fn find_disk_by_name(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wai
         let mut disks = parts.parts.iter().filter(|(slot, _)| slot.kind == PartKind::Disk);
         disks.find(|(slot, _)| is_same_part_name(&slot.slot, serial)).map(|(slot, part)| (slot.slot.as_str(), part))
     };
-    let twin = find_disk_with_shared_serial(key, view)?;
-    let found = match twin {
-        Some(twin) => parts
+    let monitored = last_monitor_readings(view.seen, &key.node, MonitorSource::DiskList);
+    let named = monitored.iter().find(|disk| disk.name == key.component && disk.identity.wwn.is_some());
+    let lacks_serial = |disk: &&PartReading| {
+        disk.serial.is_none()
+            || parts.parts.values().any(|part| part.serial.is_none() && part.identity.wwn == disk.identity.wwn)
+    };
+    let known_by_wwn = find_disk_with_shared_serial(key, view)?.or(named.filter(lacks_serial));
+    let found = match known_by_wwn {
+        Some(known) => parts
             .parts
             .iter()
-            .find(|(_, part)| part.identity.wwn == twin.identity.wwn)
+            .find(|(_, part)| part.identity.wwn == known.identity.wwn)
             .map(|(slot, part)| (slot.slot.as_str(), part)),
         None => find_disk_slot_and_part(parts, &key.component).or_else(by_serial),
     };
     let Some((serial, part)) = found else {
         let serial = known_serial();
-        let is_meant = |disk: &PartReading| match twin {
-            Some(twin) => disk.name == twin.name,
+        let is_meant = |disk: &PartReading| match known_by_wwn {
+            Some(known) => disk.name == known.name,
             None => serial.is_some() && disk.serial.as_deref() == serial && !disk.identity.has_shared_serial,
         };
         return find_unlisted_disk(key, is_meant, parts, view);
@@ -138,7 +144,8 @@ fn find_unlisted_disk(
     let known = [
         disk.model.clone(),
         disk.serial.as_ref().map(|serial| format!("serial {serial}")),
-        disk.identity.has_shared_serial.then(|| format!("WWN {}", disk.identity.wwn.as_deref().unwrap_or("unknown"))),
+        (disk.identity.has_shared_serial || disk.serial.is_none())
+            .then(|| format!("WWN {}", disk.identity.wwn.as_deref().unwrap_or("unknown"))),
         disk.device.as_ref().map(|path| format!("last seen as {path}")),
     ];
     let text = format!("the missing disk ({})", known.into_iter().flatten().collect::<Vec<_>>().join(", "));

@@ -118,7 +118,7 @@ pub(crate) fn find_disks_to_service(case: &Case, view: &DecisionView) -> Result<
     Ok(found)
 }
 
-/// Adds the disk with its place, instead of what was recorded while less of that was known.
+/// Adds the disk with its place, instead of what was recorded while that was another or less of it was known.
 fn add_disk_description(descriptions: &mut BTreeSet<String>, disk: &disks::OsdDisk, place: &PartPlace) {
     let is_another_disk = disk.serial.is_some() && disk.serial != place.serial;
     if is_another_disk {
@@ -126,6 +126,13 @@ fn add_disk_description(descriptions: &mut BTreeSet<String>, disk: &disks::OsdDi
         return;
     }
     let without_bay = PartPlace { bay: None, serial: place.serial.clone() };
+    if place.bay.is_some() {
+        let before_place = match disk.text.strip_suffix(')') {
+            Some(unclosed) => format!("{unclosed}, "),
+            None => format!("{} (", disk.text),
+        };
+        descriptions.retain(|text| !text.starts_with(&before_place));
+    }
     descriptions.remove(&disk.text);
     descriptions.remove(&without_bay.describe_part(&disk.text));
     descriptions.insert(place.describe_part(&disk.text));

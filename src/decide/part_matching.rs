@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::disk_identity::{is_placeholder_wwn, is_same_disk_serial};
 use pitlane_model::ids::OsdId;
 use pitlane_model::part_identity::{PartIdentity, label_without_number};
 
@@ -20,6 +21,17 @@ impl PartEvidence<'_> {
 
     fn numbered_name(&self) -> &str {
         self.identity.numbered_name.as_deref().unwrap_or(self.name)
+    }
+
+    /// Whether the WWN is the same, and the serial number does not contradict it. udev may report the WWN as that number.
+    fn is_same_by_wwn(&self, other: &PartEvidence) -> bool {
+        let Some(wwn) = self.identity.wwn.as_deref() else { return false };
+        let is_compatible = |(own, theirs): (&str, &str)| {
+            is_same_disk_serial(own, theirs) || own.eq_ignore_ascii_case(wwn) || theirs.eq_ignore_ascii_case(wwn)
+        };
+        self.identity.wwn == other.identity.wwn
+            && !is_placeholder_wwn(wwn)
+            && self.serial.zip(other.serial).is_none_or(is_compatible)
     }
 
     fn has_other_bay_or_wwn(&self, other: &PartEvidence) -> bool {
@@ -45,6 +57,7 @@ impl<'a> PartPairs<'a> {
         let is_shared_label = |name: &str| recorded.iter().any(|other| other.name != name && other.label() == name);
         pairs.pair_unique(|was, is| was.name == is.name && !is.identity.is_ambiguous && !is_shared_label(is.name));
         pairs.pair_unique(|was, is| was.identity.bay.is_some() && was.identity.bay == is.identity.bay);
+        pairs.pair_unique(|was, is| was.is_same_by_wwn(is) && !was.has_other_bay_or_wwn(is));
         let has_same_serial = |was: &PartEvidence, is: &PartEvidence| {
             was.serial.is_some() && was.serial == is.serial && !was.has_other_bay_or_wwn(is)
         };
@@ -70,7 +83,11 @@ impl<'a> PartPairs<'a> {
             (was.identity.is_ambiguous && is_alike(was, is)) || (is_ambiguous(was, is) && was.label() == is.label())
         });
         // The one part that is left has lost its serial number.
-        pairs.pair_unique(|was, is| was.label() == is.label() && is.serial.is_none() && !was.has_other_bay_or_wwn(is));
+        pairs.pair_unique(|was, is| {
+            // The label of such a disk is its device, which passes on to other disks.
+            let has_only_wwn = was.serial.is_none() && was.identity.wwn.is_some();
+            was.label() == is.label() && is.serial.is_none() && !has_only_wwn && !was.has_other_bay_or_wwn(is)
+        });
         // It has lost its label, too.
         pairs.pair_unique(|was, is| {
             is.identity.has_failed_without_label && is.serial.is_none() && !was.has_other_bay_or_wwn(is)

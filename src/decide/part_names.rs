@@ -115,6 +115,7 @@ pub(crate) fn baseline_inventory(case: &Case, source: PartSource) -> Option<&Par
 
 /// The names of one disk in one list.
 struct DiskNames<'a> {
+    /// For a disk that has only a WWN, its name in Proxmox's list.
     serial: &'a str,
     slot: &'a str,
     path: Option<&'a str>,
@@ -126,7 +127,9 @@ impl<'a> DiskNames<'a> {
         if disk.identity.has_shared_serial {
             return None;
         }
-        Some(Self { serial: disk.serial.as_deref()?, slot: &disk.name, path: disk.device.as_deref(), osds: &disk.osds })
+        let is_named_by_wwn = disk.device.is_some() && disk.identity.wwn.is_some();
+        let serial = disk.serial.as_deref().or(is_named_by_wwn.then_some(disk.name.as_str()))?;
+        Some(Self { serial, slot: &disk.name, path: disk.device.as_deref(), osds: &disk.osds })
     }
 
     fn from_inventory(inventory: Option<&'a PartInventory>) -> Vec<Self> {
@@ -135,7 +138,7 @@ impl<'a> DiskNames<'a> {
             .filter(|(key, disk)| key.kind == PartKind::Disk && !disk.identity.has_shared_serial)
             .filter_map(|(key, disk)| {
                 Some(Self {
-                    serial: disk.serial.as_deref()?,
+                    serial: disk.serial.as_deref().or(disk.identity.wwn.is_some().then_some(key.slot.as_str()))?,
                     slot: &key.slot,
                     path: disk.path.as_deref(),
                     osds: &disk.osds,

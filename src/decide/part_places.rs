@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::case::Case;
+use pitlane_model::disk_identity::is_same_disk_serial;
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::NodeName;
 use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartReading};
@@ -24,7 +25,7 @@ pub(crate) fn record_part_places(case: &mut Case, seen: &Observed) {
         let mut place = case.parts.place_of(&fault);
         let is_corrected = found.serial.is_some() && case.owed.work_order.is_none();
         if found.serial == place.serial {
-            place.bay = place.bay.or(found.bay);
+            place.bay = found.bay.or(place.bay);
         } else if place.is_empty() || is_corrected {
             place = found;
         }
@@ -59,14 +60,21 @@ fn find_named_reading<'a>(fault: &FaultKey, seen: &'a Observed) -> Option<&'a Pa
 
 /// Only a BMC knows bays, and only the serial number connects its disks with those of Proxmox.
 fn find_bay_of_disk<'a>(serial: &str, node: &NodeName, case: Option<&'a Case>, seen: &'a Observed) -> Option<&'a str> {
-    let is_wanted = |other: Option<&str>| other.is_some_and(|other| other.eq_ignore_ascii_case(serial));
+    let is_wanted = |other: Option<&str>| other.is_some_and(|other| is_same_disk_serial(other, serial));
     let is_the_disk = |part: &&PartReading| part.class == PartClass::Disk && is_wanted(part.serial.as_deref());
     if last_monitor_readings(seen, node, MonitorSource::DiskList).iter().filter(is_the_disk).count() > 1 {
         return None;
     }
     let monitored = last_monitor_readings(seen, node, MonitorSource::BmcDetails).iter().filter(is_the_disk);
     let mut bays: BTreeSet<&str> = monitored.filter_map(|disk| disk.identity.bay.as_deref()).collect();
-    if let Some(baseline) = case.and_then(|case| baseline_inventory(case, PartSource::Bmc)) {
+    // The disk may have changed bays, so only the latest knowledge counts.
+    if bays.is_empty() {
+        let places = case.into_iter().flat_map(|case| case.parts.places.values());
+        bays.extend(places.filter(|place| is_wanted(place.serial.as_deref())).filter_map(|place| place.bay.as_deref()));
+    }
+    if bays.is_empty()
+        && let Some(baseline) = case.and_then(|case| baseline_inventory(case, PartSource::Bmc))
+    {
         let recorded =
             baseline.parts.iter().filter(|(key, disk)| key.kind == PartKind::Disk && is_wanted(disk.serial.as_deref()));
         bays.extend(recorded.filter_map(|(_, disk)| disk.identity.bay.as_deref()));
@@ -74,7 +82,7 @@ fn find_bay_of_disk<'a>(serial: &str, node: &NodeName, case: Option<&'a Case>, s
     only_item(bays.into_iter())
 }
 
-fn only_item<T>(mut items: impl Iterator<Item = T>) -> Option<T> {
+pub(crate) fn only_item<T>(mut items: impl Iterator<Item = T>) -> Option<T> {
     let first = items.next()?;
     items.next().is_none().then_some(first)
 }

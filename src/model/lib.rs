@@ -14,6 +14,7 @@ pub mod console_page;
 pub mod conversation;
 pub mod customers;
 pub mod debian_version;
+pub mod disk_identity;
 mod documents;
 pub mod fault;
 mod flat_enum;

@@ -25,6 +25,7 @@ impl PartPlace {
     pub fn describe_part(&self, name: &str) -> String {
         // The 3 of `SSD #3` counts equal labels, and would be taken for the bay.
         let name = if self.bay.is_some() { label_without_number(name) } else { name };
+        let name = self.without_former_bay(name);
         let bay = self.bay.clone().filter(|bay| !has_words(name, bay));
         let serial = self.serial.as_ref().filter(|serial| !has_words(name, serial) && !is_pure_placeholder(serial));
         let details: Vec<String> = bay.into_iter().chain(serial.map(|serial| format!("serial {serial}"))).collect();
@@ -35,6 +36,13 @@ impl PartPlace {
             Some(unclosed) => format!("{unclosed}, {})", details.join(", ")),
             None => format!("{name} ({})", details.join(", ")),
         }
+    }
+
+    /// A fault keeps the name `SSD in bay 1` when its disk is moved.
+    fn without_former_bay<'a>(&self, name: &'a str) -> &'a str {
+        let Some((bay, (label, named_bay))) = self.bay.as_deref().zip(name.rsplit_once(" in ")) else { return name };
+        let without_numbers = |text: &str| text.replace(|c: char| c.is_ascii_digit(), "");
+        if bay != named_bay && without_numbers(bay) == without_numbers(named_bay) { label } else { name }
     }
 
     /// `disk sdb (bay 2, serial S1) of pve2`
@@ -58,6 +66,7 @@ mod tests {
         for (name, text) in [
             ("SSD #3", "SSD (bay 1, serial S7)"),
             ("SSD in Bay 1", "SSD in Bay 1 (serial S7)"),
+            ("SSD in bay 2", "SSD (bay 1, serial S7)"),
             ("S7", "S7 (bay 1)"),
             ("S700", "S700 (bay 1, serial S7)"),
             ("/dev/sdb (serial S7)", "/dev/sdb (serial S7, bay 1)"),

@@ -89,6 +89,12 @@ async fn each_physical_disk_is_one_part() {
         {"devpath": "/dev/sdd", "serial": "CTRL", "wwn": "0x600508b1001c0002"},
         {"devpath": "/dev/sde", "serial": 1234, "wwn": "unknown"},
         {"devpath": "/dev/sdf", "serial": 1234, "wwn": "unknown"},
+        // Cheap SSDs of one batch have the same numbers.
+        {"devpath": "/dev/sdg", "serial": "AA12", "wwn": "0x5000000000000001"},
+        {"devpath": "/dev/sdh", "serial": "AA12", "wwn": "0x5000000000000001"},
+        {"devpath": "/dev/sdi", "serial": "BB34", "wwn": "0x5000c5002", "vendor": "ATA     "},
+        {"devpath": "/dev/sdj", "serial": "BB34", "wwn": "0x5000c5002", "vendor": "ATA     "},
+        {"devpath": "/dev/sdk", "serial": "unknown", "wwn": "0x5000c5003"},
     ]);
     let disks = list_rows(rows).await.expect("a list");
     let expected = [
@@ -98,6 +104,11 @@ async fn each_physical_disk_is_one_part() {
         ("CTRL (WWN 600508b1001c0002)", "/dev/sdd"),
         ("1234 (sde)", "/dev/sde"),
         ("1234 (sdf)", "/dev/sdf"),
+        ("AA12 (sdg)", "/dev/sdg"),
+        ("AA12 (sdh)", "/dev/sdh"),
+        ("BB34 (sdi)", "/dev/sdi"),
+        ("BB34 (sdj)", "/dev/sdj"),
+        ("WWN 5000c5003", "/dev/sdk"),
     ];
     assert_eq!(names_and_paths(&disks), expected);
     assert_eq!(disks[0].osds, [OsdId(1), OsdId(2), OsdId(3)].into());

@@ -40,8 +40,8 @@ impl NodeMonitor {
         let Some(disk) = self.disks.get_mut(&reading.name) else { return };
         let has_lost_capacity = is_without_capacity(reading) && part.disk.size_bytes.is_some();
         let has_data = reading.health != PartHealth::Unknown;
-        // Without a serial number, the name may be that of another disk after a reboot.
-        if has_data && !is_without_capacity(reading) && reading.serial.is_some() {
+        // Without a serial number or a WWN, the name may be that of another disk after a reboot.
+        if has_data && !is_without_capacity(reading) && (reading.serial.is_some() || reading.identity.wwn.is_some()) {
             part.disk.has_had_smart = true;
             part.disk.is_remnant = false;
         }

@@ -47,11 +47,16 @@ impl NodeMonitor {
                 arrivals.push(id);
             }
             if part.listed_by.is_none_or(|lister| lister == source) {
-                update_identity(part, reading);
                 // A failed part may stop reporting the number that the technician finds on its label.
-                if source.is_from_bmc() && matches!(reading.health, PartHealth::Warning | PartHealth::Critical) {
+                let has_failed =
+                    source.is_from_bmc() && matches!(reading.health, PartHealth::Warning | PartHealth::Critical);
+                let has_lost_serial =
+                    part.serial.is_some() && reading.serial.as_deref().is_none_or(is_placeholder_serial);
+                if has_failed && has_lost_serial && !reading.identity.is_ambiguous {
                     reading.serial.clone_from(&part.serial);
+                    reading.identity.has_shared_serial = part.identity.has_shared_serial;
                 }
+                update_identity(part, reading);
                 remember_disk_size(part, reading);
                 if part.missing_since.take().is_some() && source == MonitorSource::DiskList {
                     part.findings.remove(&source);
@@ -124,7 +129,7 @@ impl NodeMonitor {
         };
         // A slot that is listed as empty is explained only by the same part in another slot.
         let is_gone = |part: &TrackedPart, health: Option<PartHealth>| {
-            health.is_none()
+            (health.is_none() && !is_unrelated(part, new))
                 || (health == Some(PartHealth::Absent) && part.serial.is_some() && part.serial == new.serial)
         };
         let likeness = |part: &TrackedPart| (!part.osds.is_disjoint(&new.osds), !part.findings.is_empty());
@@ -136,29 +141,6 @@ impl NodeMonitor {
                 self.record.parts.entry(faulty).or_default().has_successor = true;
             }
             _ => {}
-        }
-    }
-
-    /// Finds Proxmox's name for the disks that the BMC or Ceph reports.
-    fn link_disks_to_proxmox_names(&mut self) {
-        let is_proxmox_disk = |part: &TrackedPart| part.listed_by == Some(MonitorSource::DiskList);
-        let proxmox_name = |disk: &TrackedPart| {
-            let is_same_disk = |id: &PartId, listed: &TrackedPart| {
-                let is_serial_unique = !disk.identity.has_shared_serial && !listed.identity.has_shared_serial;
-                (is_serial_unique && disk.serial.as_ref().is_some_and(|serial| serial.eq_ignore_ascii_case(&id.name)))
-                    || !disk.osds.is_disjoint(&listed.osds)
-            };
-            let mut listed = self.record.parts.iter().filter(|(_, part)| is_proxmox_disk(part));
-            listed.find(|(id, part)| is_same_disk(id, part)).map(|(id, _)| id.name.clone())
-        };
-        let unlinked = self
-            .record
-            .parts
-            .iter()
-            .filter(|(id, part)| id.class == PartClass::Disk && !is_proxmox_disk(part) && part.alias.is_none());
-        let links: Vec<_> = unlinked.filter_map(|(id, part)| Some((id.clone(), proxmox_name(part)?))).collect();
-        for (id, name) in links {
-            self.record.parts.entry(id).or_default().alias = Some(name);
         }
     }
 
@@ -203,12 +185,13 @@ impl NodeMonitor {
         }) else {
             return;
         };
+        let may_be_renamed = is_named_by_path(id, part) && part.findings.is_empty();
         // Ceph lists only the devices that it warns about, so one read is enough.
         if source != MonitorSource::CephDevices && self.missed_once.insert((source, id.clone())) {
             self.request_read_at(source, time.elapsed + SECOND_READ_AFTER.min(self.rules.poll_every.0));
         } else if part.listed_by != Some(source) {
             part.findings.remove(&source);
-        } else if may_be_missing || part.has_successor || part.disk.is_remnant || is_named_by_path(id, part) {
+        } else if may_be_missing || part.has_successor || part.disk.is_remnant || may_be_renamed {
             self.record.parts.remove(id);
         } else {
             part.missing_since = Some(time.now);
@@ -252,9 +235,19 @@ fn is_remembered(source: MonitorSource, class: PartClass) -> bool {
         && !matches!(class, PartClass::Temperature | PartClass::System | PartClass::ZfsPool)
 }
 
-/// A disk without a serial number cannot be recognized after a reboot.
+/// Whether `new` is another part in another bay. For a disk that Proxmox lists, that list decides what replaces it.
+fn is_unrelated(old: &TrackedPart, new: &TrackedPart) -> bool {
+    let bays = old.identity.bay.as_ref().zip(new.identity.bay.as_ref());
+    old.alias.is_none() && old.serial != new.serial && bays.is_some_and(|(old, new)| old != new)
+}
+
+/// A disk without a serial number or a WWN cannot be recognized after a reboot.
 fn is_named_by_path(id: &PartId, part: &TrackedPart) -> bool {
-    part.device.as_ref().is_some_and(|path| *path == id.name || path.strip_prefix("/dev/") == Some(id.name.as_str()))
+    part.identity.wwn.is_none()
+        && part
+            .device
+            .as_ref()
+            .is_some_and(|path| *path == id.name || path.strip_prefix("/dev/") == Some(id.name.as_str()))
 }
 
 fn update_identity(part: &mut TrackedPart, reading: &PartReading) {

@@ -62,6 +62,9 @@ impl NodeMonitor {
             self.mark_emptied_classes_unread(source, &mut readings);
         }
         self.recognize_parts(source, &mut readings);
+        if source.is_from_bmc() {
+            self.follow_moved_parts(source, &readings);
+        }
         self.forget_parts_of_neighbours(&mut readings);
         self.judge_offline_parts(&mut readings);
         if source == MonitorSource::BmcSummary {
@@ -90,6 +93,9 @@ impl NodeMonitor {
         readings.parts.retain(|reading| !self.is_ignored(&part_id(reading)));
         readings.parts.shrink_to_fit();
         self.publish_readings(source, readings, Some(start.at));
+        if matches!(source, MonitorSource::DiskList | MonitorSource::BmcDetails) {
+            self.publish_proxmox_serials();
+        }
     }
 
     /// A stored record may list them, and they must not count as missing.

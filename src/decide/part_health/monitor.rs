@@ -134,7 +134,8 @@ impl<'a> PartSearch<'a> {
             return self.classes.is_some_and(|classes| classes.contains(&part.class))
                 && part.health != PartHealth::Absent;
         }
-        let has_serial = self.disk_serial.zip(part.serial.as_deref()).is_some_and(|(a, b)| is_same_part_name(a, b));
+        let serial = part.serial.as_deref().unwrap_or(&part.name);
+        let has_serial = self.disk_serial.is_some_and(|wanted| is_same_part_name(wanted, serial));
         self.classes.is_none_or(|classes| classes.contains(&part.class))
             && (self.names.iter().any(|name| is_same_part_name(name, &part.name))
                 || has_serial && part.class == PartClass::Disk)

@@ -141,6 +141,12 @@ fn add_newly_failed_disks(context: &mut CaseContext) {
     let Ok(found) = find_disks_to_service(&context.case, context.view) else { return };
     let known = context.case.in_place.clone().unwrap_or_default();
     if found.osds == known.osds {
+        // A disk may have changed bays. An additional description is that of a spare.
+        if found.disks.len() == known.disks.len()
+            && let Some(repair) = &mut context.case.in_place
+        {
+            repair.disks = found.disks;
+        }
         return;
     }
     let disks: Vec<String> = found.disks.difference(&known.disks).cloned().collect();

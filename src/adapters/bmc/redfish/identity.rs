@@ -1,5 +1,6 @@
 //! Reads what tells a part from others with its label: its bay, its serial number and its resource's ID.
 
+use pitlane_model::disk_identity::{is_placeholder_wwn, normalize_wwn};
 use pitlane_model::part_identity::{LabelledPart, PartIdentity, label_without_number, name_parts};
 use pitlane_model::text::sanitize::sanitize_name;
 use serde_json::{Value, json};
@@ -27,6 +28,13 @@ pub(super) fn identify_parts(resources: &[(&str, &Value)]) -> Vec<(String, PartI
         }
     }
     named
+}
+
+pub(super) fn find_wwn(drive: &Value) -> Option<String> {
+    let mut identifiers = drive["Identifiers"].as_array()?.iter();
+    let identifier = identifiers.find(|one| matches!(one["DurableNameFormat"].as_str(), Some("NAA" | "EUI")))?;
+    let wwn = normalize_wwn(&sanitize_name(text_property(identifier, "DurableName")?));
+    (!is_placeholder_wwn(&wwn)).then_some(wwn)
 }
 
 /// A dead drive may report nothing but its ID, and `disk 3` would be taken for the disk in bay 3.

@@ -10,7 +10,7 @@ use serde_json::Value;
 
 use super::conditions::with_reasons;
 use super::event_log::KnownPart;
-use super::identity::identify_parts;
+use super::identity::{find_wwn, identify_parts};
 use super::parts::{self, InventoryBuilder, text_property};
 use super::thresholds::{are_fans_unmeasured, health_by_threshold};
 use super::vendor::hpe_properties;
@@ -32,6 +32,9 @@ impl ReadingsBuilder {
         listed.sort_by_key(|((_, resource), _)| parts::is_part_absent(resource));
         for ((key, resource), (name, mut identity)) in listed {
             identity.numbered_name = parts.excerpt_names.remove(&key).or(identity.numbered_name);
+            if key.kind == PartKind::Disk {
+                identity.wwn = find_wwn(&resource);
+            }
             // An empty slot may have the same name as a part, which must keep it.
             if let Some(class) = class_of_kind(key.kind).filter(|class| !builder.has_part(*class, &name)) {
                 builder.add_resource(class, &name, identity, &resource);

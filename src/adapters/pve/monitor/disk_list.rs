@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use pitlane_model::disk_identity::{is_placeholder_wwn, normalize_wwn};
 use pitlane_model::ids::{NodeName, OsdId};
 use pitlane_model::monitor::disk::DiskProperties;
 use pitlane_model::monitor::reading::{PartClass, PartHealth, PartReading};
@@ -73,20 +74,26 @@ pub(super) fn disk_readings_from_rows(rows: &[DiskRow]) -> Vec<PartReading> {
 }
 
 /// Names each row by its serial number, because `/dev/sda` may be another disk after a reboot. A disk without one is
-/// named `sda`. Disks that share one get their WWN or device added, and further paths to one disk are numbered.
+/// named by its WWN, or else `sda`. Disks that share one get their WWN or device added, and further paths to one disk
+/// are numbered.
 pub(in crate::pve) fn name_disks(rows: &[DiskRow]) -> impl Iterator<Item = (String, &DiskRow)> {
     let mut uses = BTreeMap::<String, usize>::new();
     rows.iter().map(move |row| {
-        let device_name = || sanitize_name(row.devpath.rsplit('/').next().unwrap_or_default());
-        let mut name = known_text(row.serial.as_ref()).unwrap_or_else(device_name);
         let identity = identify_disk(row, rows);
-        if identity.has_shared_serial {
-            name = format!("{name} ({})", identity.wwn.map_or_else(device_name, |wwn| format!("WWN {wwn}")));
-        }
+        let wwn_or_device = identity.wwn.map_or_else(|| device_name(row), |wwn| format!("WWN {wwn}"));
+        let name = match known_text(row.serial.as_ref()) {
+            Some(serial) if identity.has_shared_serial => format!("{serial} ({wwn_or_device})"),
+            Some(serial) => serial,
+            None => wwn_or_device,
+        };
         let count = uses.entry(name.clone()).or_default();
         *count += 1;
         (number_name(name, *count), row)
     })
+}
+
+fn device_name(row: &DiskRow) -> String {
+    sanitize_name(row.devpath.rsplit('/').next().unwrap_or_default())
 }
 
 fn number_name(name: String, number: usize) -> String {
@@ -95,10 +102,17 @@ fn number_name(name: String, number: usize) -> String {
 
 /// What tells the disk of `row` from those of the other `rows`.
 pub(in crate::pve) fn identify_disk(row: &DiskRow, rows: &[DiskRow]) -> PartIdentity {
-    let wwn =
-        known_text(row.wwn.as_ref()).map(|wwn| wwn.trim_start_matches("0x").trim_start_matches("eui.").to_lowercase());
+    let wwn = known_text(row.wwn.as_ref()).map(|wwn| normalize_wwn(&wwn));
     let mut identity = PartIdentity { wwn, ..PartIdentity::default() };
-    let Some(serial) = known_text(row.serial.as_ref()) else { return identity };
+    let Some(serial) = known_text(row.serial.as_ref()) else {
+        let is_shared = rows.iter().any(|other| other.devpath != row.devpath && other.wwn == row.wwn);
+        if is_shared || !has_real_wwn(row) {
+            return PartIdentity::default();
+        }
+        // Stored records and `monitor.ignore` may name the disk by its device.
+        identity.numbered_name = Some(device_name(row));
+        return identity;
+    };
     let with_serial = || rows.iter().filter(|other| other.serial == row.serial);
     let twins = || with_serial().filter(|other| other.devpath != row.devpath && !is_same_disk(row, other));
     if twins().next().is_none() {
@@ -133,8 +147,7 @@ fn is_own_hardware(row: &DiskRow) -> bool {
     let is_removable =
         row.kind.as_deref() == Some("usb") || VIRTUAL_MEDIA_MODELS.iter().any(|media| model.contains(media));
     // A disk's WWN begins with 5, and that of a logical volume with 6. Those of a RAID controller have a single path.
-    let is_multipath_volume = row.wwn.as_deref().is_some_and(|wwn| wwn.starts_with("0x6"))
-        && matches!(row.used.as_deref(), Some("mpath_member" | "Device Mapper"));
+    let is_multipath_volume = row.wwn.as_deref().is_some_and(|wwn| wwn.starts_with("0x6")) && is_multipath_member(row);
     let product = format!("{vendor} {model}");
     let is_remote = is_multipath_volume
         || STORAGE_ARRAY_LUNS.iter().any(|lun| product.starts_with(lun))
@@ -151,8 +164,22 @@ fn is_same_disk(row: &DiskRow, other: &DiskRow) -> bool {
             (Some(controller), Some(other_controller)) if controller == other_controller => true,
             // Paths to one disk cannot lead to different OSDs.
             _ if has_other_osds(row, other) => false,
-            _ => is_known_and_equal(row.wwn.as_ref(), other.wwn.as_ref()) && row.size == other.size,
+            // A SATA disk has one port.
+            _ if known_text(row.vendor.as_ref()).is_some_and(|vendor| vendor.trim() == "ATA")
+                && !is_multipath_member(row) =>
+            {
+                false
+            }
+            _ => row.wwn == other.wwn && has_real_wwn(row) && row.size == other.size,
         }
+}
+
+fn has_real_wwn(row: &DiskRow) -> bool {
+    known_text(row.wwn.as_ref()).is_some_and(|wwn| !is_placeholder_wwn(&normalize_wwn(&wwn)))
+}
+
+fn is_multipath_member(row: &DiskRow) -> bool {
+    matches!(row.used.as_deref(), Some("mpath_member" | "Device Mapper"))
 }
 
 fn has_other_osds(row: &DiskRow, other: &DiskRow) -> bool {

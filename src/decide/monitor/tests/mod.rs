@@ -2,6 +2,7 @@
 
 mod absence;
 mod dead_disks;
+mod disk_identity;
 mod disks;
 mod event_log;
 mod identity;

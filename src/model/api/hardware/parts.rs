@@ -324,7 +324,11 @@ fn add_fault(parts: &mut PartsByClass, fault: &Fault, now: Time) {
     };
     let name = join_into_one_line(&name);
     let parts = parts.entry(class).or_default();
-    let known = parts.iter().position(|part| part.has_name(&name));
+    // A disk may have left the bay after which its fault is named.
+    let place = &fault.place;
+    let is_placed_disk = class == Some(PartClass::Disk) && place.serial.is_some() && place.bay.is_some();
+    let at_place = parts.iter().position(|part| is_placed_disk && part.serial == place.serial && part.bay == place.bay);
+    let known = at_place.or_else(|| parts.iter().position(|part| part.has_name(&name)));
     let part = find_or_add_part(parts, known, name);
     part.alert_since = fault.firing_since(now);
     for episode in fault.episodes.iter().filter(|episode| episode.is_firing()) {

@@ -1,0 +1,113 @@
+//! One disk, as Proxmox and the BMC name it while it moves, fails and leaves.
+
+use pitlane_model::monitor::reading::MonitorSource::{BmcDetails, DiskList};
+use pitlane_model::monitor::reading::PartHealth::{Critical, Warning};
+use pitlane_model::observation::Observed;
+use rand::rngs::StdRng;
+use rand::{RngExt, SeedableRng};
+
+use super::*;
+use crate::part_places::record_part_places;
+
+fn drive(number: usize) -> PartReading {
+    let mut drive = PartReading { serial: Some(format!("ZA1B2C3{number}")), ..good_part(PartClass::Disk, "") };
+    drive.identity.wwn = Some(format!("5000c500a1b2c3d{number}"));
+    drive
+}
+
+fn list_in_bays(server: &mut TestServer, bays: &[Option<PartReading>]) {
+    let occupied = bays.iter().enumerate().filter_map(|(bay, drive)| {
+        let mut drive = drive.clone()?;
+        drive.name = format!("SSD in bay {bay}");
+        drive.identity.bay = Some(format!("bay {bay}"));
+        Some(drive)
+    });
+    server.readings_mut(BmcDetails).parts = occupied.collect();
+    // After a restart, every source is read at once.
+    server.run_for(0);
+    server.restart_after(5);
+    server.run_for(300);
+}
+
+fn disk_in_any_form(number: usize, rng: &mut StdRng) -> PartReading {
+    let device = format!("/dev/nvme{number}n1");
+    match rng.random_range(0..4) {
+        0 => good_disk(&format!("ZA1B2C3{number}"), &device),
+        1 => good_disk(&format!("WD-ZA1B2C3{number}"), &device),
+        2 => good_disk(&format!("ZA1B2C3{number}0000C8451ABC"), &device),
+        _ => PartReading { identity: drive(number).identity, ..good_disk(&format!("OTHER{number}"), &device) },
+    }
+}
+
+fn observe(server: &TestServer) -> Observed {
+    let mut seen = observed_cluster();
+    seen.hardware = server.monitor.hardware_of_members(&server.rules, server.members.nodes.keys());
+    seen
+}
+
+#[test]
+fn one_alert_and_the_place_in_the_case_follow_the_faulty_disk() {
+    for seed in 0..100 {
+        let mut rng = StdRng::seed_from_u64(seed);
+        let mut server = TestServer::unread();
+        let disks: Vec<_> = (0..3).map(|number| disk_in_any_form(number, &mut rng)).collect();
+        let name = disks[0].name.clone();
+        server.readings_mut(DiskList).parts = disks;
+        let mut bays = [Some(drive(0)), Some(drive(1)), Some(drive(2)), None];
+        list_in_bays(&mut server, &bays);
+        bays[0] = Some(PartReading { health: Warning, ..drive(0) });
+        list_in_bays(&mut server, &bays);
+        if rng.random_bool(0.5) {
+            server.hand_over(Handover::Halfway);
+        }
+        let fault = FaultKey { node: NODE.into(), class: "disk".into(), component: name.clone() };
+        let mut case = case_in_phase(Phase::Confirming { since: server.time().now });
+        case.faults = [fault.clone()].into();
+        for step in 0..4 {
+            if step < 3 {
+                bays.swap(rng.random_range(0..4_usize), rng.random_range(0..4_usize));
+            } else if let Some(faulty) = bays.iter_mut().flatten().find(|drive| drive.health == Warning) {
+                faulty.serial = rng.random_bool(0.5).then(|| "N/A".to_owned());
+            }
+            list_in_bays(&mut server, &bays);
+            assert_eq!(server.alerts(), [format!("disk {name} warning")], "seed {seed}, step {step}");
+            record_part_places(&mut case, &observe(&server));
+            let bay = bays.iter().position(|drive| drive.as_ref().is_some_and(|drive| drive.health == Warning));
+            assert_eq!(case.parts.place_of(&fault).bay, bay.map(|bay| format!("bay {bay}")), "seed {seed}");
+        }
+    }
+}
+
+#[test]
+fn a_missing_raid_drive_is_replaced_only_in_its_bay() {
+    let mut server = TestServer::unread();
+    list_in_bays(&mut server, &[Some(drive(0)), Some(drive(1))]);
+    list_in_bays(&mut server, &[None, Some(drive(1))]);
+    list_in_bays(&mut server, &[None, Some(drive(1)), Some(drive(2))]);
+    assert_eq!(server.alerts(), ["disk SSD in bay 0 critical"]);
+    list_in_bays(&mut server, &[Some(drive(3)), Some(drive(1)), Some(drive(2))]);
+    assert_eq!(server.alerts(), ["disk SSD in bay 0 critical ended"]);
+}
+
+#[test]
+fn a_disk_that_loses_its_serial_number_is_known_by_its_wwn() {
+    let mut server = TestServer::unread();
+    server.part_mut("S2").identity = drive(2).identity;
+    server.run_for(120);
+    server.part_mut("S2").serial = None;
+    server.part_mut("S2").name = "WWN 5000c500a1b2c3d2".to_owned();
+    server.run_for(300);
+    server.assert_no_alert();
+    assert!(server.shown_health(DiskList, "S2").is_some());
+}
+
+#[test]
+fn a_failed_disk_without_any_number_is_missed() {
+    let mut server = TestServer::unread();
+    let failed = PartReading { serial: None, health: Critical, ..good_disk("sdc", "/dev/sdc") };
+    server.readings_mut(DiskList).parts.push(failed);
+    server.run_for(120);
+    server.unlist_part("sdc");
+    server.run_for(300);
+    assert_eq!(server.alerts(), ["disk sdc critical"]);
+}
