@@ -41,9 +41,9 @@ impl NodeMonitor {
     }
 
     /// Shows the BMC's disks with Proxmox's form of their serial numbers, by which cases and pages join the sources.
-    pub(super) fn publish_proxmox_serials(&mut self) {
+    pub(super) fn publish_proxmox_serials(&mut self, source: MonitorSource) {
         let parts = &self.record.parts;
-        let Some(status) = self.hardware.sources_mut().get_mut(&MonitorSource::BmcDetails) else { return };
+        let Some(status) = self.hardware.sources_mut().get_mut(&source) else { return };
         for reading in status.readings.parts.iter_mut().filter(|reading| reading.class == PartClass::Disk) {
             let mut id = part_id(reading);
             let part = parts.get(&id).filter(|part| part.serial == reading.serial);

@@ -196,5 +196,6 @@ impl NodeMonitor {
         };
         let parts = self.record.parts.iter().filter_map(reading).collect();
         self.publish_readings(LOG, PartReadings { parts, ..PartReadings::default() }, Some(read_at));
+        self.publish_proxmox_serials(LOG);
     }
 }

@@ -94,7 +94,7 @@ impl NodeMonitor {
         readings.parts.shrink_to_fit();
         self.publish_readings(source, readings, Some(start.at));
         if matches!(source, MonitorSource::DiskList | MonitorSource::BmcDetails) {
-            self.publish_proxmox_serials();
+            self.publish_proxmox_serials(MonitorSource::BmcDetails);
         }
     }
 
