@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pitlane_model::observed::{GuestBackup, GuestKind, StorageDefinition};
+use pitlane_model::observed::{GuestBackup, GuestKind, GuestSetup, StorageDefinition};
 use pitlane_model::recovery::{BackupDescription, GuestRecoveryInfo, KnownGuest};
 use pitlane_model::text::words::format_size;
 use pitlane_model::time::format_timestamp;
@@ -76,6 +76,14 @@ impl IdentityMatch {
             Self::Different
         }
     }
+
+    fn by_name_only(self) -> Self {
+        match self {
+            Self::Changed => Self::Inconclusive,
+            Self::Different => Self::OtherName,
+            Self::Same | Self::Inconclusive | Self::OtherName => self,
+        }
+    }
 }
 
 impl BackupOwner {
@@ -96,8 +104,18 @@ impl BackupOwner {
     }
 
     pub(crate) fn from_recovery_info(recovery_info: &GuestRecoveryInfo) -> Self {
-        Self::new(recovery_info.into(), recovery_info.setup.backup_bytes(), !recovery_info.setup.devices.is_empty())
-            .with_descriptions(&recovery_info.descriptions)
+        let setup = &recovery_info.setup;
+        let mut owner = Self::new(recovery_info.into(), setup.backup_bytes(), !setup.devices.is_empty())
+            .with_descriptions(&recovery_info.descriptions);
+        // A record of pitlane 0.1.0 has no identity until the guest is read again, which a dead node prevents.
+        if setup.identity.is_empty() {
+            for (volume, described) in &mut owner.described {
+                if has_matching_network(setup, &recovery_info.descriptions[volume].setup) {
+                    described.identity = described.identity.by_name_only();
+                }
+            }
+        }
+        owner
     }
 
     pub(crate) fn is_backup_described(&self, backup: &GuestBackup) -> bool {
@@ -228,6 +246,15 @@ impl BackupOwner {
     }
 }
 
+/// Whether the guest's network options have a MAC address of the backup, or neither has a network card.
+fn has_matching_network(guest: &GuestSetup, backup: &GuestSetup) -> bool {
+    let macs = &backup.identity.macs;
+    if guest.network.is_empty() {
+        return macs.is_empty();
+    }
+    guest.network.values().any(|options| macs.iter().any(|mac| options.to_lowercase().contains(mac.as_str())))
+}
+
 /// With `has_devices` the backup size counts as unknown: a device may be a physical disk of the node, which backups
 /// include and whose size is not known.
 fn comparable_size(bytes: u64, has_devices: bool) -> Option<u64> {
@@ -237,7 +264,7 @@ fn comparable_size(bytes: u64, has_devices: bool) -> Option<u64> {
 #[cfg(test)]
 mod tests {
     use pitlane_model::ids::GuestId;
-    use pitlane_model::observed::GuestIdentity;
+    use pitlane_model::observed::{DriveSetting, GuestIdentity};
 
     use super::*;
     use crate::fixture::running_vm_on;
@@ -264,6 +291,25 @@ mod tests {
             let mut description = BackupDescription { name: name.to_owned(), ..BackupDescription::default() };
             description.setup.identity = identity(uuid, mac);
             assert_eq!(IdentityMatch::new(&guest, true, &description), expected, "{name} {uuid:?} {mac}");
+        }
+    }
+
+    #[test]
+    fn a_record_without_an_identity_keeps_its_own_backups() {
+        let mut guest = GuestRecoveryInfo::from_listed_guest(GuestId(101), &running_vm_on("pve1"));
+        guest.name = "shop".to_owned();
+        guest.setup.add_disk("scsi0", &DriveSetting::parse("tank:vm-101-disk-0,size=8G"));
+        guest.setup.network.insert("net0".to_owned(), "virtio=BC:24:11:00:00:AA,bridge=vmbr0".to_owned());
+        for (name, mac, expected) in [
+            ("shop", "bc:24:11:00:00:aa", IdentityMatch::Inconclusive),
+            ("crm", "bc:24:11:00:00:aa", IdentityMatch::OtherName),
+            ("shop", "bc:24:11:00:00:bb", IdentityMatch::Changed),
+            ("crm", "bc:24:11:00:00:bb", IdentityMatch::Different),
+        ] {
+            let mut description = BackupDescription { name: name.to_owned(), ..BackupDescription::default() };
+            description.setup.identity = identity(Some("1"), mac);
+            guest.descriptions.insert("backup".to_owned(), description);
+            assert_eq!(BackupOwner::from_recovery_info(&guest).described["backup"].identity, expected, "{name} {mac}");
         }
     }
 
