@@ -1,5 +1,6 @@
 //! Reads what tells a part from others with its label: its bay, its serial number and its resource's ID.
 
+use pitlane_model::disk_identity::{is_placeholder_wwn, normalize_wwn};
 use pitlane_model::part_identity::{LabelledPart, PartIdentity, label_without_number, name_parts};
 use pitlane_model::text::sanitize::sanitize_name;
 use serde_json::{Value, json};
@@ -27,6 +28,13 @@ pub(super) fn identify_parts(resources: &[(&str, &Value)]) -> Vec<(String, PartI
         }
     }
     named
+}
+
+pub(super) fn find_wwn(drive: &Value) -> Option<String> {
+    let mut identifiers = drive["Identifiers"].as_array()?.iter();
+    let identifier = identifiers.find(|one| matches!(one["DurableNameFormat"].as_str(), Some("NAA" | "EUI")))?;
+    let wwn = normalize_wwn(&sanitize_name(text_property(identifier, "DurableName")?));
+    (!is_placeholder_wwn(&wwn)).then_some(wwn)
 }
 
 /// A dead drive may report nothing but its ID, and `disk 3` would be taken for the disk in bay 3.
@@ -77,7 +85,12 @@ fn bay_from_service_label(label: &str) -> Option<String> {
     // HPE's `Slot=12:Port=2I:Box=1:Bay=2`. The slot is that of the controller.
     let field = |name: &str| label.split(':').find_map(|field| field.strip_prefix(name));
     if let Some(bay) = field("Bay=") {
-        return format_box_and_bay(field("Box=").unwrap_or_default(), bay);
+        let place = format_box_and_bay(field("Box=").unwrap_or_default(), bay)?;
+        // A boot device has its drives on the card. A bare `bay 1` would lead to the front of the server.
+        return Some(match (field("Box="), field("Slot=")) {
+            (None, Some(slot)) => sanitize_name(&format!("controller slot {slot} {place}")),
+            _ => place,
+        });
     }
     let number = label.strip_prefix("Drive ").or_else(|| label.strip_prefix("Bay "));
     number.and_then(|bay| format_box_and_bay("", bay)).or_else(|| Some(sanitize_name(label)))
@@ -119,6 +132,7 @@ mod tests {
         let at = |label: &str| json!({"PartLocation": {"ServiceLabel": label}});
         let mut parts = [
             (json!({"PhysicalLocation": at("Slot=12:Port=2I:Box=1:Bay=2")}), "SSD in box 1 bay 2", false),
+            (json!({"PhysicalLocation": at("Slot=9:Bay=1")}), "SSD in controller slot 9 bay 1", false),
             (json!({"PhysicalLocation": at("Drive 0"), "SerialNumber": "0"}), "SSD in bay 0", false),
             (json!({"PhysicalLocation": at("Box=Unknown:Bay=Unknown"), "SerialNumber": "A"}), "SSD (A)", false),
             (json!({"Id": "7", "SerialNumber": "0"}), "SSD (Redfish ID 7)", true),

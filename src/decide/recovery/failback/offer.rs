@@ -79,6 +79,17 @@ fn describe_offer(
     if !containers.is_empty() {
         text += &format!(" Containers are restarted for it: {}.", format_guest_ids(&containers));
     }
+    let mut claimed = Vec::new();
+    for guest in guests {
+        let Some((restore, listed)) = outage.find_restore(*guest).zip(cluster.guests.get(guest)) else { continue };
+        let returning = ReturningGuest::new(restore, listed, node, facts);
+        if let Err(why) = returning.claim_room(&mut claimed, outage) {
+            text += &format!(" Guest {guest} does not fit after the others, and stays unless you make room: {why}.");
+        }
+        if let Some(volume) = returning.old_cloudinit_volume() {
+            text += &format!(" It frees the old cloud-init drive {volume} on {node}, which holds no data.");
+        }
+    }
     match why_no_guest_may_move(outage, cluster, facts) {
         Some(why) => RecoveryInstruction::new(format!("{text} Not yet: {why}."), []),
         None => RecoveryInstruction::new(text, [format!("pitlane recovery failback {node}")])
