@@ -120,11 +120,19 @@ impl NodeMonitor {
         if names.is_empty() {
             return;
         }
-        let with_listed_health = |name: String| {
-            let health = self.disks.contains_key(&name).then_some(PartHealth::Unknown);
-            (PartId { class: PartClass::Disk, name }, health)
+        let with_listed_health = |name: &String| {
+            let health = self.disks.contains_key(name).then_some(PartHealth::Unknown);
+            (PartId { class: PartClass::Disk, name: name.clone() }, health)
         };
-        let predecessors: Vec<_> = names.into_iter().map(with_listed_health).collect();
+        // A spare that never read good has taken no disk's place, so it needs no replacement of its own.
+        let is_failed_spare = |part: &TrackedPart| !part.disk.predecessors.is_disjoint(&names);
+        let (failed_spares, predecessors): (Vec<_>, Vec<_>) = names
+            .iter()
+            .map(with_listed_health)
+            .partition(|(id, _)| self.record.parts.get(id).is_some_and(is_failed_spare));
+        for spare in failed_spares {
+            self.replace_part_by_arrival(MonitorSource::DiskList, good_disk, &[spare]);
+        }
         self.replace_part_by_arrival(MonitorSource::DiskList, good_disk, &predecessors);
         // The published list still shows the old disk as missing.
         self.request_read_at(MonitorSource::DiskList, elapsed);

@@ -77,6 +77,17 @@ fn a_dead_disk_under_another_serial_number_replaces_nothing_and_is_not_missed() 
 }
 
 #[test]
+fn a_good_disk_replaces_the_old_one_and_the_spares_that_failed() {
+    let mut server = server_with_disk(Good);
+    swap_disk(&mut server, "S2", "S3", Critical, FULL_SIZE);
+    swap_disk(&mut server, "S3", "S4", Critical, FULL_SIZE);
+    swap_disk(&mut server, "S4", "S5", Good, FULL_SIZE);
+    let mut alerts = server.alerts();
+    alerts.sort();
+    assert_eq!(alerts, ["disk S2 critical ended", "disk S3 critical ended", "disk S4 critical ended"]);
+}
+
+#[test]
 fn a_replacement_must_be_like_the_old_disk() {
     for (health, size, alerts) in [(Good, FULL_SIZE / 2, 0), (Good, FULL_SIZE / 8, 1), (Unknown, FULL_SIZE, 0)] {
         let mut server = server_with_disk(health);
