@@ -60,10 +60,9 @@ pub(super) fn poll_node_software_until_overdue<'a>(
         WorkStage::Rebooting { kernel: Some(kernel), .. } => kernel.clone(),
         _ => old_kernel.clone(),
     };
-    Err(record_work_failure(
-        work,
-        Wait::Work(WorkWait::NotBackAfterReboot { node, since, kernel, old_kernel, seen: seen.to_owned() }),
-    ))
+    let holds_no_noout = context.case.owed.noout.is_none() || context.case.heal;
+    let wait = WorkWait::NotBackAfterReboot { node, since, kernel, old_kernel, seen: seen.to_owned(), holds_no_noout };
+    Err(record_work_failure(work, wait.into()))
 }
 
 /// Checks that the requested reboot starts in time.

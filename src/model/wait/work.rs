@@ -43,6 +43,8 @@ pub enum WorkWait {
         kernel: String,
         old_kernel: String,
         seen: String,
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        holds_no_noout: bool,
     },
     RebootIgnored {
         round: String,
@@ -98,11 +100,17 @@ impl Reason for WorkWait {
                 "fix it on the node, then pitlane round again {round} {node}; pitlane round skip {round} {node} \
                  moves its guests back without the fix"
             ),
-            Self::NotBackAfterReboot { old_kernel, .. } => format!(
-                "look at its console; to start the old kernel, choose {old_kernel} in the boot menu (in GRUB under \
-                 Advanced options), then proxmox-boot-tool kernel pin {old_kernel}; if it stays down, pitlane heal \
-                 {case} lets Ceph heal"
-            ),
+            Self::NotBackAfterReboot { old_kernel, holds_no_noout, .. } => {
+                let advice = format!(
+                    "look at its console; to start the old kernel, choose {old_kernel} in the boot menu (in GRUB under \
+                     Advanced options), then proxmox-boot-tool kernel pin {old_kernel}"
+                );
+                if *holds_no_noout {
+                    advice
+                } else {
+                    format!("{advice}; if it stays down, pitlane heal {case} lets Ceph heal")
+                }
+            }
             Self::RebootIgnored { round, node, .. } => format!(
                 "see what holds it up (systemctl list-jobs), then reboot it by hand, or pitlane round again {round} \
                  {node}"
