@@ -100,7 +100,8 @@ pub(super) fn format_test_schedule(schedule: &RestoreTestSchedule) -> String {
     let mut guests_by_reason = BTreeMap::<&str, Vec<GuestId>>::new();
     schedule.untestable.iter().for_each(|one| guests_by_reason.entry(&one.reason).or_default().push(one.guest));
     for (reason, guests) in guests_by_reason {
-        text += &format!("No restore test of {}: {}.\n", format_guest_ids(&guests), join_into_one_line(reason));
+        let reason = join_into_one_line(reason.trim_end_matches('.'));
+        text += &format!("No restore test of {}: {reason}.\n", format_guest_ids(&guests));
     }
     text
 }
