@@ -300,7 +300,7 @@ impl GuestRestore {
     }
 
     /// Whether the guest was recovered other than by the planned method.
-    pub(super) fn was_recovered_manually(&self) -> bool {
+    pub fn was_recovered_manually(&self) -> bool {
         match self.progress {
             RestoreProgress::Ended { result: RestoreResult::Marked, started_at: None, running_since: None, .. } => true,
             RestoreProgress::Ended { .. } => !self.has_restore_method(),

@@ -283,8 +283,9 @@ impl<'a> ReturningGuest<'a> {
     pub(super) fn why_old_disks_are_at_risk(&self) -> Option<String> {
         let jobs = &self.current.replicas;
         let is_read_since_the_move = self.current.node == self.listed.node;
-        let is_given_up =
-            is_read_since_the_move && !self.restore.is_from_backup() && jobs.iter().all(|job| !job.disabled);
+        // After a manual recovery, the jobs may never have been disabled.
+        let may_be_restored = self.restore.is_from_backup() || self.restore.was_recovered_manually();
+        let is_given_up = is_read_since_the_move && !may_be_restored && jobs.iter().all(|job| !job.disabled);
         (!jobs.is_empty() && !is_given_up)
             .then(|| format!("its replication would overwrite the old disks on {}", self.home))
     }
