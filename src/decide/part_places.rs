@@ -9,13 +9,14 @@ use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::NodeName;
 use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartReading};
 use pitlane_model::observation::Observed;
-use pitlane_model::observed::{PartKind, PartSource};
+use pitlane_model::observed::{PartInventory, PartKind, PartSource};
 use pitlane_model::part_place::PartPlace;
 use pitlane_model::text::sanitize::sanitize_name;
 
 use crate::part_names::{
     baseline_inventory, find_disk_serial, is_same_part_name, last_monitor_readings, monitor_classes_of,
 };
+use crate::reading::LastReading;
 
 /// Stores the places of the case's faults. Once the work order is written, another serial number is the spare part's.
 pub(crate) fn record_part_places(case: &mut Case, seen: &Observed) {
@@ -25,7 +26,11 @@ pub(crate) fn record_part_places(case: &mut Case, seen: &Observed) {
         let mut place = case.parts.place_of(&fault);
         let is_corrected = found.serial.is_some() && case.owed.work_order.is_none();
         if found.serial == place.serial {
+            let has_moved = place.bay.is_some() && found.bay.is_some() && place.bay != found.bay;
             place.bay = found.bay.or(place.bay);
+            if has_moved && case.owed.work_order.is_some() {
+                case.parts.moves.push((fault.clone(), place.clone()));
+            }
         } else if place.is_empty() || is_corrected {
             place = found;
         }
@@ -67,19 +72,25 @@ fn find_bay_of_disk<'a>(serial: &str, node: &NodeName, case: Option<&'a Case>, s
     }
     let monitored = last_monitor_readings(seen, node, MonitorSource::BmcDetails).iter().filter(is_the_disk);
     let mut bays: BTreeSet<&str> = monitored.filter_map(|disk| disk.identity.bay.as_deref()).collect();
-    // The disk may have changed bays, so only the latest knowledge counts.
+    if !bays.is_empty() {
+        return only_item(bays.into_iter());
+    }
+    let case = case?;
+    let places = case.parts.places.values().filter(|place| is_wanted(place.serial.as_deref()));
+    bays.extend(places.filter_map(|place| place.bay.as_deref()));
     if bays.is_empty() {
-        let places = case.into_iter().flat_map(|case| case.parts.places.values());
-        bays.extend(places.filter(|place| is_wanted(place.serial.as_deref())).filter_map(|place| place.bay.as_deref()));
+        let recorded = bays_in_inventory(serial, baseline_inventory(case, PartSource::Bmc));
+        bays.insert(only_item(recorded.into_iter())?);
     }
-    if bays.is_empty()
-        && let Some(baseline) = case.and_then(|case| baseline_inventory(case, PartSource::Bmc))
-    {
-        let recorded =
-            baseline.parts.iter().filter(|(key, disk)| key.kind == PartKind::Disk && is_wanted(disk.serial.as_deref()));
-        bays.extend(recorded.filter_map(|(_, disk)| disk.identity.bay.as_deref()));
-    }
-    only_item(bays.into_iter())
+    // Without the monitor, only the parts list shows that the disk has changed bays.
+    let listed = seen.inventory.get(node).and_then(|lists| lists.bmc.last_known("the recorded bay stays"));
+    only_item(bays_in_inventory(serial, listed).into_iter()).or_else(|| only_item(bays.into_iter()))
+}
+
+fn bays_in_inventory<'a>(serial: &str, inventory: Option<&'a PartInventory>) -> BTreeSet<&'a str> {
+    let disks = inventory.into_iter().flat_map(|list| &list.parts).filter(|(key, _)| key.kind == PartKind::Disk);
+    let same = disks.filter(|(_, disk)| disk.serial.as_deref().is_some_and(|own| is_same_disk_serial(own, serial)));
+    same.filter_map(|(_, disk)| disk.identity.bay.as_deref()).collect()
 }
 
 pub(crate) fn only_item<T>(mut items: impl Iterator<Item = T>) -> Option<T> {

@@ -60,6 +60,8 @@ pub enum WorkOrderStep {
         class: String,
         component: String,
     },
+    /// Reports that a faulty part is in another bay. Moves are numbered from 1.
+    PartMoved(u32),
     Cancelled,
     /// Reports a danger to the technician. Warnings are numbered from 1.
     Warning(u32),
@@ -122,6 +124,7 @@ fn write_work_order_step(f: &mut fmt::Formatter<'_>, step: &WorkOrderStep) -> fm
         WorkOrderStep::Reopen { repair_attempt } => write!(f, "work-order/reopen-{repair_attempt}"),
         WorkOrderStep::Close { repair_attempt } => write!(f, "work-order/close-{repair_attempt}"),
         WorkOrderStep::FaultJoined { class, component } => write!(f, "work-order/also/{class}/{component}"),
+        WorkOrderStep::PartMoved(number) => write!(f, "work-order/moved-{number}"),
         WorkOrderStep::Cancelled => f.write_str("work-order/called-off"),
         WorkOrderStep::Warning(number) => write!(f, "work-order/warned-{number}"),
         WorkOrderStep::WarningOver(number) => write!(f, "work-order/warned-{number}-over"),
@@ -206,6 +209,7 @@ fn parse_work_order_step(text: &str) -> Option<WorkOrderStep> {
     }
     Some(match text.split_once('-')? {
         ("called", "off") => WorkOrderStep::Cancelled,
+        ("moved", number) => WorkOrderStep::PartMoved(number.parse().ok()?),
         ("reopen", number) => WorkOrderStep::Reopen { repair_attempt: number.parse().ok()? },
         ("close", number) => WorkOrderStep::Close { repair_attempt: number.parse().ok()? },
         ("warned", rest) => match rest.strip_suffix("-over") {
@@ -253,6 +257,7 @@ mod tests {
             (StepKey::WorkOrder(WorkOrderStep::Close { repair_attempt: 1 }), "work-order/close-1"),
             (StepKey::WorkOrder(fault("FAN3")), "work-order/also/fan/FAN3"),
             (StepKey::WorkOrder(fault("")), "work-order/also/fan/"),
+            (StepKey::WorkOrder(WorkOrderStep::PartMoved(1)), "work-order/moved-1"),
             (StepKey::WorkOrder(WorkOrderStep::Cancelled), "work-order/called-off"),
             (StepKey::WorkOrder(WorkOrderStep::Warning(1)), "work-order/warned-1"),
             (StepKey::WorkOrder(WorkOrderStep::WarningOver(1)), "work-order/warned-1-over"),

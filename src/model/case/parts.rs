@@ -55,6 +55,9 @@ pub struct CaseHardware {
     /// Where each fault's part is. It is stored because no source lists a part that has been replaced.
     #[serde(default, with = "pairs", skip_serializing_if = "BTreeMap::is_empty")]
     pub places: BTreeMap<FaultKey, PartPlace>,
+    /// Each change of bay since the work order was written, as the fault with its new place.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub moves: Vec<(FaultKey, PartPlace)>,
     /// Faults whose repair a person has accepted for the case that no sensor reads the part.
     #[serde(default, with = "pairs", skip_serializing_if = "BTreeMap::is_empty")]
     pub accepted_without_sensor: BTreeMap<FaultKey, AcceptedDifference>,

@@ -34,7 +34,9 @@ pub(crate) fn light_locate_leds(context: &mut CaseContext) -> Result<(), Wait> {
         return Ok(());
     }
     let (view, _) = bmc_reading(context)?;
-    for target in locate_leds_to_light(context, view) {
+    let wanted = locate_leds_to_light(context, view);
+    switch_off_leds_of_former_bays(context, &wanted);
+    for target in wanted {
         let Some(lit) = view.lit.get(&target).copied() else { continue };
         let node = context.case.node.clone();
         match context.case.owed.locate.get_mut(&target) {
@@ -62,9 +64,23 @@ pub(crate) fn light_locate_leds(context: &mut CaseContext) -> Result<(), Wait> {
     Ok(())
 }
 
+/// The bay that a faulty disk has left may hold a sound one.
+fn switch_off_leds_of_former_bays(context: &mut CaseContext, wanted: &BTreeSet<LocateTarget>) {
+    if context.case.parts.moves.is_empty() {
+        return;
+    }
+    let former = context.case.owed.locate.keys().filter(|target| !wanted.contains(*target)).cloned().collect();
+    // The work does not wait for it. The LED stays owed, and the next turn tries again.
+    drop(switch_off_leds(context, former));
+}
+
 /// Switches off the LEDs that pitlane lit, and drops each debt once its LED is observed to be off.
 pub(crate) fn switch_off_locate_leds(context: &mut CaseContext) -> Result<(), Wait> {
     let targets: Vec<LocateTarget> = context.case.owed.locate.keys().cloned().collect();
+    switch_off_leds(context, targets)
+}
+
+fn switch_off_leds(context: &mut CaseContext, targets: Vec<LocateTarget>) -> Result<(), Wait> {
     if targets.is_empty() {
         return Ok(());
     }
@@ -135,4 +151,38 @@ fn locate_leds_to_light(context: &CaseContext, view: &BmcView) -> BTreeSet<Locat
         targets.extend(bay.filter(|bay| view.lit.contains_key(bay)));
     }
     targets
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::case::Phase;
+    use pitlane_model::fault::FaultKey;
+    use pitlane_model::observed::PartKey;
+    use pitlane_model::part_place::PartPlace;
+    use pitlane_model::seen::Seen;
+    use pitlane_model::state::StoredState;
+
+    use super::*;
+    use crate::fixture::{NOW, case_in_phase, observed_cluster, secs_after_noon, test_rules};
+    use crate::view::DecisionView;
+
+    #[test]
+    fn only_the_led_of_the_bay_that_a_disk_has_left_is_switched_off() {
+        let at = secs_after_noon(NOW);
+        let bay = |name: &str| LocateTarget::Part(PartKey::new(PartKind::Disk, name));
+        let lit = [(bay("1"), OnOff::On), (bay("2"), OnOff::On)].into();
+        let mut seen = observed_cluster();
+        seen.bmc.insert("pve2".into(), Seen::known(BmcView { power: None, lit }, at));
+        let state = StoredState::default();
+        let rules = test_rules();
+        let view = DecisionView::new(&state, &seen, &rules);
+        let mut context = CaseContext::new(&view, case_in_phase(Phase::Confirming { since: at }));
+        let debt = new_debt(&context, "");
+        context.case.owed.locate = [(bay("1"), debt.clone()), (bay("2"), debt)].into();
+        let fault = FaultKey { node: "pve2".into(), class: "disk".into(), component: "S7".into() };
+        context.case.parts.moves.push((fault, PartPlace::default()));
+        switch_off_leds_of_former_bays(&mut context, &[bay("2")].into());
+        let actions: Vec<_> = context.steps.iter().map(|step| &step.action).collect();
+        assert_eq!(actions, [&StepAction::Locate { node: "pve2".into(), target: bay("1"), to: OnOff::Off }]);
+    }
 }

@@ -74,7 +74,21 @@ pub(crate) fn open_work_order(context: &mut CaseContext) -> Result<(), Wait> {
         context.plan_step_if_due(&key, StepAction::ReopenWorkOrder { round, text }, NEVER_AGAIN);
         return Err(context.step_failure(&key).unwrap_or(RepairWait::WorkOrderPending.into()));
     }
+    note_moved_parts_on_work_order(context);
     note_new_faults_on_work_order(context)
+}
+
+/// Corrects the bay on the ticket. The comments are sent one by one, so that the last has the current bay.
+fn note_moved_parts_on_work_order(context: &mut CaseContext) {
+    let keys = (1..).map(|number| StepKey::WorkOrder(WorkOrderStep::PartMoved(number)));
+    let unsent = keys.zip(&context.case.parts.moves).find(|(key, _)| context.completed_outcome(key).is_none());
+    let Some((key, (fault, place))) = unsent else { return };
+    let text = format!(
+        "The faulty part has changed bays: {}. Before you take it out, ask: pitlane show {}",
+        place.describe_fault(fault),
+        context.case.id
+    );
+    context.plan_step_if_due(&key, StepAction::Comment { text }, NEVER_AGAIN);
 }
 
 /// Adds a comment for each fault that joined the case after the work order was written, so that the technician fixes it
@@ -270,4 +284,61 @@ fn disk_replacement_instructions(case: &Case, osds: &BTreeSet<OsdId>) -> String 
         disks = format_list(disks),
         osds = format_list(osds),
     )
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::fault::FaultKey;
+    use pitlane_model::observed::{HardwarePart, NodeInventories, PartInventory, PartKey, PartKind};
+    use pitlane_model::part_place::PartPlace;
+    use pitlane_model::state::StoredState;
+    use pitlane_model::step::{StepAttempt, StepId};
+
+    use super::*;
+    use crate::fixture::{NOW, case_in_phase, observed_cluster, secs_after_noon, test_rules};
+    use crate::part_places::record_part_places;
+    use crate::view::DecisionView;
+
+    #[test]
+    fn each_change_of_bay_gets_one_comment_even_without_the_monitor() {
+        let at = secs_after_noon(NOW);
+        let fault = FaultKey { node: "pve2".into(), class: "disk".into(), component: "S7".into() };
+        let mut case =
+            case_in_phase(Phase::HandedOver { since: at, handover: Handover::Halfway, claim: None, cancelled: None });
+        case.faults = [fault.clone()].into();
+        case.parts.places.insert(fault, PartPlace { bay: Some("bay 1".into()), serial: Some("S7".into()) });
+        case.owed.work_order = Some(WorkOrderDebt {
+            since: at,
+            round: 1,
+            ticket: None,
+            why: String::new(),
+            warning: None,
+            warned: 0,
+            names: case.faults.clone(),
+        });
+        let done = || StepAttempt { tries: 1, at, outcome: StepOutcome::Done { ticket: None } };
+        let mut state = StoredState::default();
+        state.ledger.insert(StepId::new(case.id, &StepKey::OPEN_WORK_ORDER), done());
+        let rules = test_rules();
+        for (bay, comments) in [("bay 1", 0), ("bay 2", 1), ("bay 2", 0), ("bay 1", 1)] {
+            let mut disk = HardwarePart { serial: Some("S7".into()), ..HardwarePart::default() };
+            disk.identity.bay = Some(bay.to_owned());
+            let parts = [(PartKey::new(PartKind::Disk, "SSD"), disk)].into();
+            let bmc = Seen::known(PartInventory { parts, ..PartInventory::default() }, at);
+            let mut seen = observed_cluster();
+            seen.inventory.insert("pve2".into(), NodeInventories { asked_at: at, proxmox: Seen::NotAsked, bmc });
+            record_part_places(&mut case, &seen);
+            let steps = {
+                let view = DecisionView::new(&state, &seen, &rules);
+                let mut context = CaseContext::new(&view, case.clone());
+                assert_eq!(open_work_order(&mut context), Ok(()));
+                context.steps
+            };
+            assert_eq!(steps.len(), comments, "{bay}");
+            for step in steps {
+                assert!(matches!(&step.action, StepAction::Comment { text } if text.contains(bay)));
+                state.ledger.insert(step.id.clone(), done());
+            }
+        }
+    }
 }
