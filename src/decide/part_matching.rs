@@ -34,6 +34,12 @@ impl PartEvidence<'_> {
             && self.serial.zip(other.serial).is_none_or(is_compatible)
     }
 
+    /// Such a part is neither this one after a move nor its replacement, whatever its label.
+    pub(crate) fn has_other_bay_and_serial(&self, other: &PartEvidence) -> bool {
+        let bays = self.identity.bay.as_deref().zip(other.identity.bay.as_deref());
+        [bays, self.serial.zip(other.serial)].into_iter().all(|pair| pair.is_some_and(|(own, theirs)| own != theirs))
+    }
+
     fn has_other_bay_or_wwn(&self, other: &PartEvidence) -> bool {
         let differs = |own: &Option<String>, other: &Option<String>| own.is_some() && other.is_some() && own != other;
         differs(&self.identity.bay, &other.identity.bay) || differs(&self.identity.wwn, &other.identity.wwn)
@@ -55,7 +61,12 @@ impl<'a> PartPairs<'a> {
         let unpaired_recorded = (0..recorded.len()).collect();
         let mut pairs = Self { recorded, current, recorded_by_current: BTreeMap::new(), unpaired_recorded };
         let is_shared_label = |name: &str| recorded.iter().any(|other| other.name != name && other.label() == name);
-        pairs.pair_unique(|was, is| was.name == is.name && !is.identity.is_ambiguous && !is_shared_label(is.name));
+        pairs.pair_unique(|was, is| {
+            was.name == is.name
+                && !is.identity.is_ambiguous
+                && !is_shared_label(is.name)
+                && !was.has_other_bay_and_serial(is)
+        });
         pairs.pair_unique(|was, is| was.identity.bay.is_some() && was.identity.bay == is.identity.bay);
         pairs.pair_unique(|was, is| was.is_same_by_wwn(is) && !was.has_other_bay_or_wwn(is));
         let has_same_serial = |was: &PartEvidence, is: &PartEvidence| {

@@ -42,6 +42,10 @@ impl NodeMonitor {
         let recorded: Vec<_> = remembered.clone().map(|(id, part)| evidence_of_record(id, part)).collect();
         let current: Vec<_> = readings.iter().map(|reading| evidence_of_reading(reading)).collect();
         let pairs = PartPairs::from_evidence(&recorded, &current).recorded_by_current;
+        let has_name_of_other_part: Vec<bool> = current
+            .iter()
+            .map(|is| recorded.iter().any(|was| was.name == is.name && was.has_other_bay_and_serial(is)))
+            .collect();
         let ids: Vec<_> = remembered.map(|(id, _)| id.clone()).collect();
         for id in &ids {
             self.record.parts.entry(id.clone()).or_default().listed_as = None;
@@ -53,7 +57,9 @@ impl NodeMonitor {
                 Some(id) if id.name == reading.name && (is_complete || reading.identity.numbered_name.is_some()) => {}
                 Some(id) if self.may_rename(id, reading, is_complete) => self.rename_part(id, part_id(reading)),
                 Some(id) => self.keep_name(id, reading),
-                None if kept_names.contains(reading.name.as_str()) => reading.name.push_str(" (another part)"),
+                None if has_name_of_other_part[index] || kept_names.contains(reading.name.as_str()) => {
+                    reading.name.push_str(" (another part)");
+                }
                 None => self.keep_ignored_name(reading),
             }
         }

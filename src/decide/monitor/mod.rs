@@ -7,6 +7,7 @@ mod alerts;
 mod built_in_controllers;
 mod condition;
 mod dead_disk;
+mod device_names;
 mod disk_links;
 mod empty_lists;
 mod event_log;

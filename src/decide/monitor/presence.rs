@@ -242,7 +242,7 @@ fn is_unrelated(old: &TrackedPart, new: &TrackedPart) -> bool {
 }
 
 /// A disk without a serial number or a WWN cannot be recognized after a reboot.
-fn is_named_by_path(id: &PartId, part: &TrackedPart) -> bool {
+pub(super) fn is_named_by_path(id: &PartId, part: &TrackedPart) -> bool {
     part.identity.wwn.is_none()
         && part
             .device

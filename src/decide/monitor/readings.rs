@@ -64,6 +64,8 @@ impl NodeMonitor {
         self.recognize_parts(source, &mut readings);
         if source.is_from_bmc() {
             self.follow_moved_parts(source, &readings);
+        } else if source == MonitorSource::DiskList {
+            self.report_lost_unidentified_disks(&readings, start, time.now);
         }
         self.forget_parts_of_neighbours(&mut readings);
         self.judge_offline_parts(&mut readings);

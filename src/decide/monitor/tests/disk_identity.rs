@@ -111,3 +111,31 @@ fn a_failed_disk_without_any_number_is_missed() {
     server.run_for(300);
     assert_eq!(server.alerts(), ["disk sdc critical"]);
 }
+
+#[test]
+fn a_failed_disk_is_missed_although_another_takes_its_device() {
+    let disk = |name: &str| PartReading { serial: None, ..good_disk(name, &format!("/dev/{name}")) };
+    let failed = || PartReading { health: Critical, ..disk("sdc") };
+    for (later, is_missed) in [(vec![disk("sdc")], true), (vec![failed(), disk("sde")], false)] {
+        let mut server = TestServer::unread();
+        server.readings_mut(DiskList).parts = vec![failed(), disk("sdd")];
+        server.run_for(120);
+        server.readings_mut(DiskList).parts = later;
+        server.run_for(HOUR);
+        assert_eq!(server.alerts().iter().any(|alert| alert == "disk sdd critical"), is_missed);
+    }
+}
+
+#[test]
+fn a_drive_with_the_same_label_in_another_bay_is_no_replacement() {
+    for (bay, alert) in [("bay 0", "disk SSD critical ended"), ("bay 1", "disk SSD critical")] {
+        let mut server = TestServer::unread();
+        for (mut listed, bay) in [(PartReading { health: Critical, ..drive(0) }, "bay 0"), (drive(1), bay)] {
+            listed.name = "SSD".to_owned();
+            listed.identity.bay = Some(bay.to_owned());
+            server.readings_mut(BmcDetails).parts = vec![listed];
+            server.run_for(HOUR);
+        }
+        assert_eq!(server.alerts(), [alert]);
+    }
+}

@@ -1,0 +1,44 @@
+//! Counts the disks that are known only by their device. If a faulty one leaves, a sound one may take its name and end
+//! its alert. The loss is reported under the name that has become free, which leads nobody to the sound disk.
+
+use pitlane_model::monitor::reading::MonitorSource::DiskList;
+use pitlane_model::monitor::reading::{PartClass, PartReadings};
+use pitlane_model::monitor::record::{FindingSeverity, PartId};
+use pitlane_model::time::Time;
+
+use super::ReadStart;
+use super::condition::is_excused;
+use super::node::NodeMonitor;
+use super::presence::is_named_by_path;
+use super::readings::raise_finding;
+
+impl NodeMonitor {
+    /// Does not wait for a second read, because the sound disk's SMART data may have ended the fault by then.
+    pub(super) fn report_lost_unidentified_disks(&mut self, list: &PartReadings, start: ReadStart, now: Time) {
+        let is_expected = is_excused(start.condition.max(self.condition), PartClass::Disk);
+        if is_expected || list.unread.contains_key(&PartClass::Disk) {
+            return;
+        }
+        let is_listed = |id: &PartId| list.parts.iter().any(|disk| disk.name == id.name);
+        let remembered = self.record.parts.iter().filter(|(id, part)| {
+            part.listed_by == Some(DiskList) && part.missing_since.is_none() && is_named_by_path(id, part)
+        });
+        let mut faulty = remembered.clone().filter(|(_, part)| !part.findings.is_empty() && !part.has_successor);
+        if !faulty.any(|(id, _)| is_listed(id) && !self.is_ignored(id)) {
+            return;
+        }
+        let listed = list.parts.iter().filter(|disk| disk.serial.is_none() && disk.identity.wwn.is_none());
+        let lost_count = remembered.clone().count().saturating_sub(listed.count());
+        let freed = remembered.filter(|(id, part)| !is_listed(id) && !self.may_be_missing(id) && !part.disk.is_remnant);
+        let lost: Vec<PartId> = freed.take(lost_count).map(|(id, _)| id.clone()).collect();
+        let has_log = self.record.log.is_some();
+        for id in lost {
+            let part = self.record.parts.entry(id).or_default();
+            // They may be those of the sound disk.
+            part.model = None;
+            part.osds.clear();
+            part.missing_since = Some(now);
+            raise_finding(part, DiskList, FindingSeverity::Critical, has_log);
+        }
+    }
+}
