@@ -32,12 +32,16 @@ fn monitored_node() -> NodeName {
 }
 
 fn new_adapter(server: &RedfishServer, password: &str) -> BmcAdapter {
+    new_adapter_for_system(server, password, None)
+}
+
+fn new_adapter_for_system(server: &RedfishServer, password: &str, system: Option<&str>) -> BmcAdapter {
     let config = RedfishConfig {
         url: server.url().parse().expect("an address"),
         user: USER.to_owned(),
         password: password.to_owned(),
         trust: TlsTrust::Pinned(vec![server.fingerprint()]),
-        system: None,
+        system: system.map(str::to_owned),
     };
     let nodes = [(monitored_node(), BmcConfig::Redfish(config))].into();
     BmcAdapter::new(nodes, "/nowhere".into(), Arc::new(TestWallClock)).expect("a good configuration")

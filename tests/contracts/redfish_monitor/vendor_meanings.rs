@@ -4,7 +4,8 @@ use pitlane::model::monitor::reading::PartClass::{self, Disk, StorageController,
 use pitlane::model::monitor::reading::PartHealth::{Critical, Warning};
 use serde_json::json;
 
-use super::{MonitoredBmc, find_part, list_faults, names_of_class};
+use super::{MonitoredBmc, find_part, list_faults, names_of_class, new_adapter_for_system};
+use crate::contracts::redfish_server::PASSWORD;
 use crate::contracts::redfish_server::ServedVendor::{Dell, Hpe, OpenBmc};
 
 async fn read_faulty_classes(bmc: &MonitoredBmc) -> Vec<PartClass> {
@@ -105,4 +106,47 @@ async fn repeated_links_that_lead_to_an_error_are_no_drives() {
     let details = bmc.read_details().await;
     assert!(names_of_class(&details, Disk).is_empty());
     assert!(!details.unread.contains_key(&Disk));
+}
+
+#[tokio::test]
+async fn an_entry_about_the_same_bay_of_another_controller_names_no_listed_drive() {
+    let mut bmc = MonitoredBmc::start(Hpe).await;
+    let details = bmc.read_details().await;
+    bmc.append_harmless_entries(1);
+    bmc.try_read_log().await.expect("the end of the log");
+    for (slot, is_listed) in [(1, true), (3, false)] {
+        let message = format!("Slot {slot}: Drive at Box 1 Bay 2 failed");
+        bmc.server.lock_state().append_log_entry(json!({"Severity": "Critical", "Message": message}));
+        let events = bmc.try_read_log().await.expect("a page").events;
+        assert_eq!(names_of_class(&details, Disk).contains(&events[0].part.as_str()), is_listed, "{events:?}");
+    }
+}
+
+#[tokio::test]
+async fn a_neighbours_supply_counts_only_for_a_server_that_has_none() {
+    for has_own_supplies in [true, false] {
+        let mut bmc = MonitoredBmc::start(Dell).await;
+        bmc.adapter = new_adapter_for_system(&bmc.server, PASSWORD, Some("System.Embedded.1"));
+        {
+            let mut state = bmc.server.lock_state();
+            let power = "/redfish/v1/Chassis/Node2/Power";
+            for collection in ["/redfish/v1/Systems", "/redfish/v1/Chassis"] {
+                let path = format!("{collection}/Node2");
+                let list = state.tree.get_mut(collection).expect("a collection");
+                list["Members"].as_array_mut().expect("a list").push(json!({"@odata.id": path}));
+                list["Members@odata.count"] = json!(2);
+                let member = json!({"@odata.id": path, "Id": "Node2", "Power": {"@odata.id": power}});
+                state.tree.insert(path, member);
+            }
+            let status = json!({"State": "Enabled", "Health": "Critical"});
+            let supply = json!({"@odata.id": format!("{power}#/PowerSupplies/0"), "Name": "PS9", "Status": status});
+            state.tree.insert(power.to_owned(), json!({"@odata.id": power, "PowerSupplies": [supply]}));
+            if !has_own_supplies {
+                state.resource_mut("Chassis", "/Power")["PowerSupplies"] = json!([]);
+            }
+        }
+        let summary = bmc.read_summary().await;
+        assert_eq!(find_part(&summary, "PS9").is_of_neighbour, has_own_supplies);
+        assert!(summary.parts.iter().all(|part| part.name == "PS9" || !part.is_of_neighbour));
+    }
 }

@@ -139,6 +139,8 @@ async fn read_smart_storage(
             for mut drive in parts.read_collection_or_mark_unknown(batch, &[PartKind::Disk], drives).await {
                 let location = text_property(&drive, "Location").or_else(|| text_property(&drive, "Id"));
                 drive["Name"] = format!("Drive {}", location.unwrap_or_default()).into();
+                // The log tells equal bays apart by the slot of their controller.
+                drive["ControllerLocation"] = controller["Location"].clone();
                 parts.add_resource(PartKind::Disk, &drive, &["Name"]);
             }
             keep_own_health(&mut controller, &parts.resources[first_drive..]);

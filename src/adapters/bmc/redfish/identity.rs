@@ -168,4 +168,17 @@ mod tests {
         copy_bays_of_supplies(&mut supplies, &power);
         assert_eq!(supplies.iter().filter_map(find_bay).collect::<Vec<_>>(), ["bay 1", "bay 2"]);
     }
+
+    #[test]
+    fn only_a_real_wwn_is_taken_from_a_drives_identifiers() {
+        for (format, name, wwn) in [
+            ("NAA", "5000C500A1B2C3D4", Some("5000c500a1b2c3d4")),
+            ("EUI", "00:25:38:B1:C2:D3:E4:F5", Some("002538b1c2d3e4f5")),
+            ("NAA", "5000000000000001", None),
+            ("UUID", "5000C500A1B2C3D4", None),
+        ] {
+            let drive = json!({"Identifiers": [{"DurableNameFormat": format, "DurableName": name}]});
+            assert_eq!(find_wwn(&drive).as_deref(), wwn, "{drive}");
+        }
+    }
 }

@@ -27,7 +27,7 @@ pub(super) struct PartContext {
 impl PartContext {
     pub(super) fn from_resource(class: PartClass, resource: &Value, spellings: &[String]) -> Self {
         let mut texts = spellings.to_vec();
-        for property in ["Name", "Id", "MediaType", "Protocol", "PhysicalContext"] {
+        for property in ["Name", "Id", "MediaType", "Protocol", "PhysicalContext", "ControllerLocation"] {
             texts.extend(text_property(resource, property).map(str::to_owned));
         }
         // Dell's log calls `Enclosure.Internal.0-1` backplane 1, or drive bay 1.
