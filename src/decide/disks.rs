@@ -194,7 +194,8 @@ fn find_disk_by_osd(key: &FaultKey, osd: OsdId, view: &DecisionView) -> Result<O
 #[cfg(test)]
 mod tests {
     use pitlane_model::monitor::reading::PartHealth;
-    use pitlane_model::observed::{NodeInventories, PartKey};
+    use pitlane_model::observed::{CephView, NodeInventories, Osd, PartKey};
+    use pitlane_model::rules::{CephSetup, Rules};
     use pitlane_model::state::StoredState;
 
     use super::*;
@@ -225,5 +226,36 @@ mod tests {
         };
         assert!(matches!(find("SAME (WWN a)"), Err(Wait::Disk(DiskWait::NoOsdOn { .. }))));
         assert!(matches!(find("SAME"), Err(Wait::Disk(DiskWait::DisksAlike { .. }))));
+    }
+
+    #[test]
+    fn a_disk_without_a_serial_number_leads_to_its_osd_by_its_wwn() {
+        let at = fixture::secs_after_noon(fixture::NOW);
+        let mut ceph = CephView {
+            quorum: ["a".into()].into(),
+            monitors: ["a".into()].into(),
+            hosts: [("pve2".into(), "pve2".into())].into(),
+            ..CephView::default()
+        };
+        let mut listed = PartInventory::default();
+        for (device, wwn, osd) in [("/dev/sda", "a", OsdId(1)), ("/dev/sdb", "b", OsdId(2))] {
+            let mut disk = HardwarePart { path: Some(device.into()), osds: [osd].into(), ..HardwarePart::default() };
+            disk.identity.wwn = Some(wwn.to_owned());
+            listed.parts.insert(PartKey::new(PartKind::Disk, device), disk);
+            ceph.osds.insert(osd, Osd { host: "pve2".into(), up: true, r#in: true, version: None, class: None });
+        }
+        let mut seen = fixture::observed_cluster();
+        seen.ceph = Seen::known(ceph, at);
+        let proxmox = Seen::known(listed, at);
+        seen.inventory.insert("pve2".into(), NodeInventories { asked_at: at, proxmox, bmc: Seen::NotAsked });
+        // The alert has kept the name of a device that is another disk's.
+        let mut faulty = PartReading { serial: None, ..fixture::disk_reading("sda", "/dev/sdb", PartHealth::Unknown) };
+        faulty.identity.wwn = Some("b".to_owned());
+        fixture::set_monitor_readings(&mut seen, MonitorSource::DiskList, 0, vec![faulty]);
+        let state = StoredState::default();
+        let rules = Rules { ceph: CephSetup::Hyperconverged, ..fixture::test_rules() };
+        let key = FaultKey { node: "pve2".into(), class: "disk".into(), component: "sda".into() };
+        let disk = find_faulty_disk(&key, &DecisionView::new(&state, &seen, &rules)).expect("it is identified");
+        assert_eq!(disk.osds, BTreeSet::from([OsdId(2)]));
     }
 }

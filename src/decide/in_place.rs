@@ -189,3 +189,25 @@ pub(crate) fn ensure_osds_back_and_list_new(
     }
     Ok(ceph.osds_on_host(host).map(|(id, _)| *id).filter(|id| !host_osds_before.contains(id)).collect())
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_disks_new_bay_replaces_only_its_own_description() {
+        let mut descriptions = BTreeSet::new();
+        for (text, bay) in [
+            ("sdb (serial S1)", "bay 1"),
+            ("the disk of OSD 1", "bay 2"),
+            ("the disk of OSD 12", "bay 3"),
+            ("sdb (serial S1)", "bay 2"),
+            ("the disk of OSD 1", "bay 1"),
+        ] {
+            let disk = disks::OsdDisk { osds: BTreeSet::new(), text: text.into(), serial: None, has_vanished: false };
+            add_disk_description(&mut descriptions, &disk, &PartPlace { bay: Some(bay.into()), serial: None });
+        }
+        let expected = ["sdb (serial S1, bay 2)", "the disk of OSD 1 (bay 1)", "the disk of OSD 12 (bay 3)"];
+        assert_eq!(descriptions, BTreeSet::from(expected.map(String::from)));
+    }
+}

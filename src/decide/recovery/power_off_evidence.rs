@@ -180,3 +180,23 @@ fn operator_evidence(outage: &Outage, view: &DecisionView) -> EvidenceResult {
         if compared { "the serial number matches" } else { "jobs.machines has no serial number to compare" }
     ))
 }
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::seen::Seen;
+    use pitlane_model::state::StoredState;
+
+    use super::*;
+    use crate::fixture::{NOW, observed_cluster, secs_after_noon, test_rules};
+
+    #[test]
+    fn a_bmc_with_a_shared_serial_number_proves_no_power_state() {
+        let node = NodeName::from("pve2");
+        let mut seen = observed_cluster();
+        seen.power.insert(node.clone(), Seen::known(PowerReading::SharedSerial, secs_after_noon(NOW)));
+        let state = StoredState::default();
+        let rules = test_rules();
+        let power = verified_power_state_or_reason(&node, &DecisionView::new(&state, &seen, &rules));
+        assert_eq!(power, Err("another node's BMC also reports the serial number of pve2".to_owned()));
+    }
+}
