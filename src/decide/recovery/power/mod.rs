@@ -24,6 +24,7 @@ pub(super) use progress::advance_power_order;
 use super::facts::RecoveryFacts;
 use super::outages::record_outage_event;
 use crate::approval::{ApprovalRule, Approvers, SECOND_PERSON_WITHIN};
+use crate::reading::Reading;
 use crate::view::DecisionView;
 
 /// How long after an order its command may still be sent. That is enough for a restart or a takeover. Later, somebody
@@ -55,7 +56,9 @@ pub fn plan_power_reads<'a>(state: &'a StoredState, rules: &'a Rules) -> BTreeMa
 
 /// Returns the node's serial number, if it can prove which server a BMC belongs to.
 fn configured_serial<'a>(node: &'a NodeName, rules: &'a Rules) -> Option<&'a str> {
-    ExpectedServer::of_node(node, &rules.recovery.machines).identifying_serial().ok()
+    ExpectedServer::of_node(node, &rules.recovery.machines)
+        .identifying_serial()
+        .if_known("without a serial number, power is neither read nor switched")
 }
 
 /// Stores the order in the node's outage, and returns the outage's case.
