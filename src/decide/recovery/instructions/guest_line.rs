@@ -74,6 +74,7 @@ impl InstructionBuilder<'_> {
         let backups = chosen_backup::list_backup_options(restore, self.outage, self.facts);
         notes.extend(chosen_backup::suggest_backup_choice(restore, &backups));
         let stays = state.is_open() && !planned;
+        let is_skipped = state == GuestRestoreState::Skipped;
         let follows_plan =
             restore.has_restore_method() && (planned || restore.progress.result() == Some(RestoreResult::Elsewhere));
         if follows_plan && self.outage.affects_guest(recovery_info) {
@@ -87,7 +88,7 @@ impl InstructionBuilder<'_> {
             was_off: !recovery_info.runs && !is_started_anyway,
             way: if stays { format!("stays on {}", recovery_info.node) } else { restore.describe_method_used() },
             takes: way.takes.filter(|_| !stays),
-            back_at: self.forecast.get(&recovery_info.guest).copied().filter(|_| !stays),
+            back_at: self.forecast.get(&recovery_info.guest).copied().filter(|_| !stays && !is_skipped),
             lost: if stays {
                 restore.describe_loss(DataState::Whole, self.outage.since, &[])
             } else {
