@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::case::Case;
+use pitlane_model::case::{Case, Phase};
 use pitlane_model::disk_identity::is_same_disk_serial;
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::NodeName;
@@ -24,6 +24,11 @@ pub(crate) fn record_part_places(case: &mut Case, seen: &Observed) {
     for fault in case.faults.clone() {
         let found = find_part_place(&fault, Some(&*case), seen);
         let mut place = case.parts.place_of(&fault);
+        // Only the work order's title needs a place that repeats the fault's name.
+        let repeats_name = found.bay.is_none() && found.serial.as_ref() == Some(&fault.component);
+        if repeats_name && place.is_empty() && matches!(case.phase, Phase::Confirming { .. }) {
+            continue;
+        }
         let is_corrected = found.serial.is_some() && case.owed.work_order.is_none();
         if found.serial == place.serial {
             let has_moved = place.bay.is_some() && found.bay.is_some() && place.bay != found.bay;
@@ -96,4 +101,30 @@ fn bays_in_inventory<'a>(serial: &str, inventory: Option<&'a PartInventory>) -> 
 pub(crate) fn only_item<T>(mut items: impl Iterator<Item = T>) -> Option<T> {
     let first = items.next()?;
     items.next().is_none().then_some(first)
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::monitor::reading::PartHealth;
+
+    use super::*;
+    use crate::fixture;
+
+    #[test]
+    fn a_place_that_repeats_the_name_does_not_change_an_unconfirmed_case() {
+        let since = fixture::secs_after_noon(0);
+        let mut seen = fixture::observed_cluster();
+        let disk = fixture::disk_reading("ZA1B2C3D", "/dev/sdb", PartHealth::Warning);
+        fixture::set_monitor_readings(&mut seen, MonitorSource::DiskList, 0, vec![disk]);
+        for (name, phase, places) in [
+            ("ZA1B2C3D", Phase::Confirming { since }, 0),
+            ("/dev/sdb", Phase::Confirming { since }, 1),
+            ("ZA1B2C3D", Phase::Stranded { since, cancelled: None }, 1),
+        ] {
+            let mut case = fixture::case_in_phase(phase);
+            case.faults.insert(FaultKey { node: "pve2".into(), class: "disk".into(), component: name.into() });
+            record_part_places(&mut case, &seen);
+            assert_eq!(case.parts.places.len(), places, "{name}");
+        }
+    }
 }
