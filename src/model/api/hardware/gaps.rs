@@ -69,7 +69,6 @@ pub(super) fn find_watch_gaps(
     gaps.extend(find_what_the_bmc_lacks(hardware, sources));
     gaps.extend(find_unrated_parts(hardware));
     gaps.extend(find_disks_without_smart(hardware, sources));
-    gaps.extend(find_disks_of_unknown_wear(hardware));
     let ignored = rules.ignore.iter().filter(|entry| has_effect_on_node(entry, node, hardware));
     gaps.extend(ignored.filter(|_| rules.is_enabled()).map(describe_ignored_parts));
     gaps.push(WatchGap::new(
@@ -78,6 +77,7 @@ pub(super) fn find_watch_gaps(
         "the monitor does not read them",
         OTHER_SENDER_REMEDY,
     ));
+    gaps.extend(find_disks_of_unknown_wear(hardware));
     gaps
 }
 

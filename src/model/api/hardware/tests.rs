@@ -162,7 +162,9 @@ fn each_cause_of_a_gap_is_reported_as_its_kind() {
         let mut node = TestNode::healthy();
         change(&mut node);
         let kinds: Vec<WatchGapKind> = node.build_view().not_watched.iter().map(|gap| gap.kind).collect();
-        assert_eq!(kinds, [expected, &[NeverWatched]].concat(), "case {index}");
+        let mut expected = [expected, &[NeverWatched]].concat();
+        expected.sort_by_key(|kind| *kind == NoWear);
+        assert_eq!(kinds, expected, "case {index}");
     }
 }
 
