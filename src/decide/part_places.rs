@@ -118,7 +118,7 @@ mod tests {
         fixture::set_monitor_readings(&mut seen, MonitorSource::DiskList, 0, vec![disk]);
         for (name, phase, places) in [
             ("ZA1B2C3D", Phase::Confirming { since }, 0),
-            ("/dev/sdb", Phase::Confirming { since }, 1),
+            ("sdb", Phase::Confirming { since }, 1),
             ("ZA1B2C3D", Phase::Stranded { since, cancelled: None }, 1),
         ] {
             let mut case = fixture::case_in_phase(phase);
