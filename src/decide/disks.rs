@@ -97,7 +97,11 @@ fn find_disk_by_name(key: &FaultKey, view: &DecisionView) -> Result<OsdDisk, Wai
     }
     check_osds_on_node(key, &part.osds, view)?;
     let path = part.path.as_deref().unwrap_or(&key.component);
-    let known = [part.model.clone(), format!("serial {serial}")];
+    let number = match (&part.serial, &part.identity.wwn) {
+        (None, Some(wwn)) => format!("WWN {wwn}"),
+        _ => format!("serial {serial}"),
+    };
+    let known = [part.model.clone(), number];
     let known = known.into_iter().filter(|word| !word.is_empty());
     let text = format!("{path} ({})", known.collect::<Vec<_>>().join(", "));
     Ok(OsdDisk { osds: part.osds.clone(), text, serial: part.serial.clone(), has_vanished: false })
@@ -257,5 +261,6 @@ mod tests {
         let key = FaultKey { node: "pve2".into(), class: "disk".into(), component: "sda".into() };
         let disk = find_faulty_disk(&key, &DecisionView::new(&state, &seen, &rules)).expect("it is identified");
         assert_eq!(disk.osds, BTreeSet::from([OsdId(2)]));
+        assert_eq!(disk.text, "/dev/sdb (WWN b)");
     }
 }

@@ -26,6 +26,9 @@ pub enum DiskWait {
 impl fmt::Display for DiskWait {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
+            Self::DiskUnknown { node, disk } if disk.is_empty() => {
+                write!(f, "the alert does not say which disk of {node} fails; a person has to decide")
+            }
             Self::DiskUnknown { node, disk } => {
                 write!(f, "no disk of {node} is known as {disk}, so its OSDs are unknown; a person has to decide")
             }

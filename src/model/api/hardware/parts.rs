@@ -120,7 +120,7 @@ impl PartGroup {
             Some(PartClass::ZfsPool) => "ZFS pool ",
             Some(PartClass::System) | None => "",
         };
-        format!("{kind}{}", part.name_with_place())
+        format!("{kind}{}", part.name_with_place()).trim_end().to_owned()
     }
 }
 
@@ -328,7 +328,8 @@ fn add_fault(parts: &mut PartsByClass, fault: &Fault, now: Time) {
     let place = &fault.place;
     let is_placed_disk = class == Some(PartClass::Disk) && place.serial.is_some() && place.bay.is_some();
     let at_place = parts.iter().position(|part| is_placed_disk && part.serial == place.serial && part.bay == place.bay);
-    let known = at_place.or_else(|| parts.iter().position(|part| part.has_name(&name)));
+    let unnamed = parts.iter().position(|part| part.name.is_empty() && fault.key.component.is_empty());
+    let known = at_place.or(unnamed).or_else(|| parts.iter().position(|part| part.has_name(&name)));
     let part = find_or_add_part(parts, known, name);
     part.alert_since = fault.firing_since(now);
     for episode in fault.episodes.iter().filter(|episode| episode.is_firing()) {

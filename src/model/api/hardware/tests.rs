@@ -87,6 +87,15 @@ impl TestNode {
 }
 
 #[test]
+fn a_logged_disk_without_a_name_and_its_alert_are_one_part() {
+    let mut node = TestNode::healthy();
+    node.source_mut(BmcEventLog).readings.parts.push(PartReading::new(Disk, "", Critical, "a drive has failed"));
+    node.fire_alert("disk", "");
+    assert_eq!(node.build_view().bad_parts().count(), 1);
+    assert!(node.find_part("").alert_since.is_some());
+}
+
+#[test]
 fn an_old_reading_or_no_answer_is_never_good() {
     assert_eq!(TestNode::healthy().build_view().health, Good);
     let silent = || Some(PortError::TooSlow("no answer".into()));
