@@ -20,8 +20,13 @@ impl NodeMonitor {
             return;
         }
         let is_listed = |id: &PartId| list.parts.iter().any(|disk| disk.name == id.name);
+        // A disk that the last list has missed is counted already, possibly under its new name.
+        let was_listed = |id: &PartId| !self.missed_once.contains(&(DiskList, id.clone()));
         let remembered = self.record.parts.iter().filter(|(id, part)| {
-            part.listed_by == Some(DiskList) && part.missing_since.is_none() && is_named_by_path(id, part)
+            part.listed_by == Some(DiskList)
+                && part.missing_since.is_none()
+                && is_named_by_path(id, part)
+                && was_listed(id)
         });
         let mut faulty = remembered.clone().filter(|(_, part)| !part.findings.is_empty() && !part.has_successor);
         if !faulty.any(|(id, _)| is_listed(id) && !self.is_ignored(id)) {
