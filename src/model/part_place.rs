@@ -2,7 +2,6 @@
 
 use serde::{Deserialize, Serialize};
 
-use crate::fault::FaultKey;
 use crate::part_identity::label_without_number;
 use crate::serial_number::is_pure_placeholder;
 
@@ -43,11 +42,6 @@ impl PartPlace {
         let Some((bay, (label, named_bay))) = self.bay.as_deref().zip(name.rsplit_once(" in ")) else { return name };
         let without_numbers = |text: &str| text.replace(|c: char| c.is_ascii_digit(), "");
         if bay != named_bay && without_numbers(bay) == without_numbers(named_bay) { label } else { name }
-    }
-
-    /// `disk sdb (bay 2, serial S1) of pve2`
-    pub fn describe_fault(&self, fault: &FaultKey) -> String {
-        FaultKey { component: self.describe_part(&fault.component), ..fault.clone() }.to_string()
     }
 }
 

@@ -8,12 +8,13 @@ use super::{find_files, read_file, relative_path, repo_root};
 const FLOORS: [(&str, &str); 4] = [
     (
         "values",
-        "calendar clock console_page debian_version flat_enum harm helper_job ids json local_time locks on_off record \
-         roles seen text time timeline typed_time",
+        "calendar clock console_page debian_version disk_identity flat_enum harm helper_job ids json local_time locks \
+         on_off part_identity part_place record roles seen serial_number text time timeline typed_time",
     ),
     (
         "readings and rules",
-        "alert ceph_codes certificate_pin fault machines monitor notice observed people rates rules settings webhook",
+        "alert ceph_codes certificate_pin fault machines monitor notice observed people rates rules server_identity \
+         settings webhook",
     ),
     (
         "stored records",

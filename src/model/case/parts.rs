@@ -81,7 +81,7 @@ pub struct AcceptedDifference {
 impl Case {
     /// Lists the faults, each with its part's bay and serial number.
     pub fn describe_faults(&self) -> String {
-        format_list(self.faults.iter().map(|fault| self.parts.place_of(fault).describe_fault(fault)))
+        format_list(self.faults.iter().map(|fault| fault.describe_with_place(&self.parts.place_of(fault))))
     }
 
     /// Each alias with the fault that it stands for. A fault that has left the case takes its aliases with it.

@@ -28,6 +28,13 @@ pub struct FaultKey {
     pub component: String,
 }
 
+impl FaultKey {
+    /// `disk sdb (bay 2, serial S1) of pve2`
+    pub fn describe_with_place(&self, place: &PartPlace) -> String {
+        Self { component: place.describe_part(&self.component), ..self.clone() }.to_string()
+    }
+}
+
 impl fmt::Display for FaultKey {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.component.as_str() {
@@ -63,7 +70,7 @@ impl Fault {
                 None => format!("The BMC of {} does not answer", self.key.node),
             }
         } else {
-            format!("Fails: {}", self.place.describe_fault(&self.key))
+            format!("Fails: {}", self.key.describe_with_place(&self.place))
         }
     }
 

@@ -31,7 +31,7 @@ pub(super) async fn show_alerts_page(State(web_state): State<WebState>, ConsoleU
         section.card data-live="faults" { @if !firing.is_empty() {
             h2 { "What fails now" }
             ul.list { @for fault in firing.iter().take(FAULTS_SHOWN) { li.head {
-                a href={ (base) "/nodes/" (fault.key.node) } { b { (words::to_sentence(&fault.place.describe_fault(&fault.key), 200)) } }
+                a href={ (base) "/nodes/" (fault.key.node) } { b { (words::to_sentence(&fault.key.describe_with_place(&fault.place), 200)) } }
                 small { "policy " (fault.policy) @if let Some(since) = fault.firing_since(status.now) { ", since " (formatting::render_time_and_age(status.now, since)) } }
             } } }
             @if firing.len() > FAULTS_SHOWN { p.dim { "And " (firing.len() - FAULTS_SHOWN) " more." } }

@@ -85,7 +85,7 @@ fn note_moved_parts_on_work_order(context: &mut CaseContext) {
     let Some((key, (fault, place))) = unsent else { return };
     let text = format!(
         "The faulty part has changed bays: {}. Before you take it out, ask: pitlane show {}",
-        place.describe_fault(fault),
+        fault.describe_with_place(&place),
         context.case.id
     );
     context.plan_step_if_due(&key, StepAction::Comment { text }, NEVER_AGAIN);
@@ -108,7 +108,7 @@ fn note_new_faults_on_work_order(context: &mut CaseContext) -> Result<(), Wait> 
         return note_new_faults_on_work_order(context);
     }
     context.ensure_not_observe_only()?;
-    let text = format!("Also: {}.", context.case.parts.place_of(&fault).describe_fault(&fault));
+    let text = format!("Also: {}.", fault.describe_with_place(&context.case.parts.place_of(&fault)));
     context.plan_step_if_due(&key, StepAction::Comment { text }, NEVER_AGAIN);
     Err(context.step_failure(&key).unwrap_or(RepairWait::WorkOrderPending.into()))
 }
