@@ -151,14 +151,16 @@ fn deciding_is_pure() {
     let mut violations = Vec::new();
     for layer in PURE_LAYERS {
         for path in find_files(&repo_root().join("src").join(layer), &[".rs"]) {
-            // Unit tests may use randomness, in a file of their own as well as inline.
+            // Unit tests may use randomness, in a file or folder of their own as well as inline.
             if path.ends_with("tests.rs") {
                 continue;
             }
+            let is_in_test_folder = relative_path(&path).contains("/tests/");
             // `IpAddr` is a plain value and is allowed, unlike the rest of `std::net`.
             let text = production_code(&read_file(&path)).replace("std::net::IpAddr", "std::IpAddr");
             for word in forbidden {
-                if text.contains(word) {
+                let is_allowed = is_in_test_folder && word == "rand::";
+                if text.contains(word) && !is_allowed {
                     violations.push(format!("{} contains {word}", relative_path(&path)));
                 }
             }
