@@ -34,7 +34,7 @@ async fn command_blocks(story: &str) -> BTreeMap<String, String> {
     all
 }
 
-/// Runs the script in bash and returns its output. In the script, `paste NAME` runs the named block.
+/// Runs the script in bash and returns its output. In the script, `run_block NAME` runs the named block.
 fn run_in_bash(blocks: &BTreeMap<String, String>, script: &str) -> String {
     let dir = tempfile::tempdir().expect("a directory");
     let real = std::env::var("PITLANE_PMXCFS").ok();
@@ -61,7 +61,9 @@ async fn each_guest_starts_once_however_many_people_paste_its_block() {
         (STORAGE_LOSS_EVENTS, "141 142 143"),
         (&format!("lacks VM.Backup\n{NODE_DEATH_EVENTS}"), "142 143"),
     ] {
-        let script = format!("for id in {guests}; do paste $id & paste $id & paste $id & wait; paste $id; done; files");
+        let script = format!(
+            "for id in {guests}; do run_block $id & run_block $id & run_block $id & wait; run_block $id; done; files"
+        );
         let out = run_in_bash(&command_blocks(story).await, &script);
         for id in guests.split(' ') {
             assert_eq!(out.matches(&format!("started {id}\n")).count(), 1, "{id}: {out}");
@@ -100,7 +102,7 @@ async fn a_block_changes_no_file_when_its_plan_no_longer_holds() {
     ] {
         let out = run_in_bash(
             blocks,
-            &format!("{change}\nbefore=$(files); paste {guest}; test \"$before\" = \"$(files)\" && echo unchanged"),
+            &format!("{change}\nbefore=$(files); run_block {guest}; test \"$before\" = \"$(files)\" && echo unchanged"),
         );
         assert!(out.contains(says) && out.ends_with("unchanged\n") && !out.contains("started"), "{change}: {out}");
     }
@@ -112,9 +114,9 @@ async fn a_parked_file_goes_back_only_while_its_id_is_free() {
     let returned =
         NODE_DEATH_EVENTS.replace("until 4m", "at 4m recovery paste 142 ends-at qmrestore\nat 6m boots pve2\nuntil 9m");
     blocks.insert("home".into(), self::command_blocks(&returned).await["142"].clone());
-    let free = run_in_bash(&blocks, "qmrestore() { false; }; paste 142; HOST=pve2; paste home; files");
+    let free = run_in_bash(&blocks, "qmrestore() { false; }; run_block 142; HOST=pve2; run_block home; files");
     assert!(free.contains("started 142\n") && free.contains("file pve2/qemu-server/142.conf\n"), "{free}");
-    let taken = run_in_bash(&blocks, "paste 142; HOST=pve2; paste home");
+    let taken = run_in_bash(&blocks, "run_block 142; HOST=pve2; run_block home");
     assert!(taken.matches("started 142").count() == 1 && taken.contains("File exists"), "{taken}");
 }
 
@@ -122,19 +124,21 @@ async fn a_parked_file_goes_back_only_while_its_id_is_free() {
 async fn a_restore_test_copy_starts_isolated_from_the_real_guest() {
     let out = run_in_bash(
         &command_blocks("until 1m").await,
-        "paste trial; cat $FILES/nodes/pve3/qemu-server/9000142.conf; files",
+        "run_block trial; cat $FILES/nodes/pve3/qemu-server/9000142.conf; files",
     );
     assert!(out.contains("started 9000142\nname: copy\ntags: pitlane-restore-test\nfile "), "{out}");
     assert!(out.contains("file pve2/qemu-server/142.conf\n"), "{out}");
-    let raw =
-        run_in_bash(&command_blocks("until 1m").await, "BACKED_UP='lxc.mount.entry: /srv a none bind'; paste trial");
+    let raw = run_in_bash(
+        &command_blocks("until 1m").await,
+        "BACKED_UP='lxc.mount.entry: /srv a none bind'; run_block trial",
+    );
     assert!(raw.contains("STOPPED at: test -z") && !raw.contains("started"), "{raw}");
 }
 
 #[tokio::test]
 async fn a_restore_test_copy_starts_without_images_and_snippets() {
     let backup = "BACKED_UP=$'ide2: local:iso/a.iso,media=cdrom\\nide3: local-lvm:vm-9000142-cloudinit,media=cdrom\\ncicustom: user=local:a\\nprotection: 1'";
-    let script = format!("{backup}; paste trial; cat $FILES/nodes/pve3/qemu-server/9000142.conf");
+    let script = format!("{backup}; run_block trial; cat $FILES/nodes/pve3/qemu-server/9000142.conf");
     let out = run_in_bash(&command_blocks("until 1m").await, &script);
     let drives = "ide2: none,media=cdrom\nide3: local-lvm:vm-9000142-cloudinit,media=cdrom\n";
     assert!(out.contains("started 9000142\n") && out.contains(drives), "{out}");
@@ -149,7 +153,7 @@ async fn a_guest_that_drops_a_disk_keeps_its_protection_however_its_block_ends()
     let paste = |before: &str, protection: &str| {
         let file = format!("scsi1: local-lvm:vm-140-disk-0,backup=0\\n{protection}");
         let write = format!("printf '{file}' >$FILES/nodes/pve2/qemu-server/140.conf");
-        run_in_bash(&blocks, &format!("{write}; {before}\npaste 140; cat $FILES/nodes/*/qemu-server/140.conf"))
+        run_in_bash(&blocks, &format!("{write}; {before}\nrun_block 140; cat $FILES/nodes/*/qemu-server/140.conf"))
     };
     assert_eq!(paste("", ""), "started 140\n");
     // The guest was protected after pitlane read its configuration.
@@ -162,7 +166,7 @@ async fn a_guest_that_drops_a_disk_keeps_its_protection_however_its_block_ends()
 async fn a_restore_shows_which_settings_it_has_undone_before_the_start() {
     let changed = "printf 'memory: 8192\\nname: copy\\n[old]\\ncores: 7\\n' >>$FILES/nodes/pve2/qemu-server/142.conf";
     let backup = "BACKED_UP=$'memory: 4096\\nide2: local:iso/a.iso,media=cdrom'";
-    let out = run_in_bash(&command_blocks(NODE_DEATH_EVENTS).await, &format!("{changed}; {backup}; paste 142"));
+    let out = run_in_bash(&command_blocks(NODE_DEATH_EVENTS).await, &format!("{changed}; {backup}; run_block 142"));
     assert!(out.contains("\n< memory: 8192\n") && out.contains("\n> memory: 4096\n"), "{out}");
     assert!(!out.contains("name: copy") && !out.contains("cores") && out.ends_with("started 142\n"), "{out}");
 }
@@ -175,7 +179,7 @@ async fn an_old_cloudinit_drive_is_freed_only_while_no_guest_has_the_id() {
     all.insert("parked".into(), command_blocks(&format!("{setting}{parked}")).await["142"].clone());
     let script = "echo 'scsi1: local-lvm:vm-142-disk-0' >>$FILES/nodes/pve2/qemu-server/142.conf
         echo ceph-vm:vm-142-cloudinit >volumes; BACKED_UP='ide3: ceph-vm:vm-142-cloudinit,media=cdrom'
-        paste 142; paste 142; paste parked";
+        run_block 142; run_block 142; run_block parked";
     let out = run_in_bash(&all, script);
     assert_eq!(
         (out.matches("freed ceph-vm:vm-142-cloudinit").count(), out.matches("started 142").count()),
