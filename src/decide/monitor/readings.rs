@@ -98,6 +98,9 @@ impl NodeMonitor {
         if matches!(source, MonitorSource::DiskList | MonitorSource::BmcDetails) {
             self.publish_proxmox_serials(MonitorSource::BmcDetails);
         }
+        if source == MonitorSource::DiskList {
+            self.judge_unconfirmed_answers(start, time);
+        }
     }
 
     /// A stored record may list them, and they must not count as missing.

@@ -10,6 +10,7 @@ use super::dead_disk::FailedReads;
 use super::node::NodeMonitor;
 use super::readings::{finding_severity, part_id, sanitize_reading};
 use super::schedule::{CLOSE_WATCH_FACTOR, ReadTimer, seed_from_name};
+use super::thresholds::apply_thresholds;
 use super::{MonitorTime, NodeRead, ReadStart};
 
 pub(super) struct SmartDisk {
@@ -21,6 +22,16 @@ pub(super) struct SmartDisk {
     pub failed_reads: Option<FailedReads>,
     /// The last answer, or the disk as listed, with unknown health.
     reading: PartReading,
+    unconfirmed: Option<UnconfirmedAnswer>,
+}
+
+/// An answer that would end or lessen a fault. SMART is read by device, and a sound disk may have taken the device of
+/// the faulty one, so the answer counts only once a later list shows the same disk there.
+struct UnconfirmedAnswer {
+    asked: PartReading,
+    start: ReadStart,
+    reading: PartReading,
+    received_at: Time,
 }
 
 impl SmartDisk {
@@ -38,6 +49,11 @@ impl NodeMonitor {
     /// Makes the disks to read those that Proxmox lists. One that is new or has another size or model is due at once.
     pub(super) fn follow_disk_list(&mut self, listed: &[&PartReading], is_complete: bool) {
         self.disks.retain(|name, _| !is_complete || listed.iter().any(|disk| disk.name == *name));
+        for (name, known) in &mut self.disks {
+            if known.unconfirmed.is_some() && !listed.iter().any(|disk| disk.name == *name) {
+                known.unconfirmed = None;
+            }
+        }
         for disk in listed {
             let known = self.disks.entry(disk.name.clone()).or_insert_with(|| SmartDisk {
                 timer: ReadTimer::default(),
@@ -46,6 +62,7 @@ impl NodeMonitor {
                 failure: None,
                 failed_reads: None,
                 reading: with_unknown_health(disk, "not read yet"),
+                unconfirmed: None,
             });
             if known.reading.disk.size_bytes != disk.disk.size_bytes {
                 known.reading.disk = disk.disk;
@@ -93,8 +110,50 @@ impl NodeMonitor {
         answer: Result<PartReading, PortError>,
         time: MonitorTime,
     ) {
+        let lessens_fault = answer.as_ref().is_ok_and(|reading| self.is_better_than_finding(asked, reading, time.now));
         let Some(disk) = self.disks.get_mut(&asked.name) else { return };
         disk.timer.record_finish(answer.as_ref().err());
+        disk.unconfirmed = None;
+        match answer {
+            Ok(reading) if lessens_fault => {
+                disk.unconfirmed =
+                    Some(UnconfirmedAnswer { asked: asked.clone(), start, reading, received_at: time.now });
+                self.request_read_at(MonitorSource::DiskList, time.elapsed);
+            }
+            answer => self.judge_smart_answer(asked, start, answer, time),
+        }
+    }
+
+    fn is_better_than_finding(&self, asked: &PartReading, answer: &PartReading, now: Time) -> bool {
+        let Some(part) = self.record.parts.get(&part_id(asked)) else { return false };
+        let Some(severity) = part.findings.get(&MonitorSource::Smart) else { return false };
+        let mut judged = answer.clone();
+        // Another disk's counters must not enter the history.
+        let mut histories = part.counters.clone();
+        apply_thresholds(&mut judged, &mut histories, &self.rules.disks, now);
+        judged.health != PartHealth::Unknown && finding_severity(judged.health) < Some(*severity)
+    }
+
+    /// Judges the answers that waited for a list. The list must have been applied.
+    pub(super) fn judge_unconfirmed_answers(&mut self, list_start: ReadStart, time: MonitorTime) {
+        let answers: Vec<UnconfirmedAnswer> = self
+            .disks
+            .values_mut()
+            .filter_map(|disk| disk.unconfirmed.take_if(|answer| answer.received_at <= list_start.at))
+            .collect();
+        for answer in answers {
+            self.judge_smart_answer(&answer.asked, answer.start, Ok(answer.reading), time);
+        }
+    }
+
+    fn judge_smart_answer(
+        &mut self,
+        asked: &PartReading,
+        start: ReadStart,
+        answer: Result<PartReading, PortError>,
+        time: MonitorTime,
+    ) {
+        let Some(disk) = self.disks.get_mut(&asked.name) else { return };
         if disk.reading.device != asked.device {
             // The path was another disk's by the time it was read.
             disk.timer.request_at(time.elapsed);

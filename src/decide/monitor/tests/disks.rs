@@ -185,3 +185,24 @@ fn the_disks_of_the_first_list_do_not_replace_one_that_ceph_reported_before() {
     server.run_for(120);
     assert_eq!(server.shown_health(DiskList, "S2"), Some(Critical));
 }
+
+#[test]
+fn a_good_answer_ends_a_fault_only_when_a_later_list_confirms_the_device() {
+    for (is_device_taken, alert) in [(true, "disk S2 critical"), (false, "disk S2 critical ended")] {
+        let mut server = TestServer::unread();
+        server.part_mut("S2").health = Critical;
+        server.run_for(120);
+        server.failing.insert(DiskList, PortError::TooSlow("a disk hangs".into()));
+        if is_device_taken {
+            server.unlist_part("S2");
+            server.part_mut("S1").device = Some("/dev/sdb".into());
+        } else {
+            server.part_mut("S2").health = Good;
+        }
+        server.run_for(600);
+        assert_eq!(server.alerts(), ["disk S2 critical"]);
+        server.failing.clear();
+        server.run_for(120);
+        assert_eq!(server.alerts(), [alert]);
+    }
+}

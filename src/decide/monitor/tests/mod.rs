@@ -155,7 +155,9 @@ impl TestServer {
         Ok(match target {
             ReadTarget::CephDevices => ReadAnswer::PartsByNode([(NODE.into(), readings)].into()),
             ReadTarget::Node(_, NodeRead::Smart(disk)) => {
-                let found = self.parts[&MonitorSource::DiskList].parts.iter().find(|one| one.name == disk.name);
+                let disks = || self.parts[&MonitorSource::DiskList].parts.iter();
+                let at_device = disks().find(|one| one.device == disk.device);
+                let found = disks().find(|one| one.name == disk.name).or(at_device);
                 ReadAnswer::Disk(Box::new(found.cloned().ok_or_else(|| PortError::Refused("no such disk".into()))?))
             }
             ReadTarget::Node(_, NodeRead::BmcEventLog(after)) => {
