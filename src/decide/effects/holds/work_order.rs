@@ -85,7 +85,7 @@ fn note_moved_parts_on_work_order(context: &mut CaseContext) {
     let Some((key, (fault, place))) = unsent else { return };
     let text = format!(
         "The faulty part has changed bays: {}. Before you take it out, ask: pitlane show {}",
-        fault.describe_with_place(&place),
+        fault.describe_with_place(place),
         context.case.id
     );
     context.plan_step_if_due(&key, StepAction::Comment { text }, NEVER_AGAIN);
