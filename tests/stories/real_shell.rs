@@ -95,7 +95,7 @@ async fn a_block_changes_no_file_when_its_plan_no_longer_holds() {
             &dead,
             "printf 'scsi0: ceph:a\\nunused0: local-lvm:vm-142-disk-0\\n' >$FILES/nodes/pve2/qemu-server/142.conf",
             142,
-            "STOPPED at: grep -qF",
+            "pitlane recovery failed 142 --reason 'disks[scsi0: ceph:a]'\nSTOPPED at: false",
         ),
         (&alive, "STATUS=running", 142, "STOPPED at: grep -q '\"status"),
         (&unproved, "", 140, "unchanged"),
