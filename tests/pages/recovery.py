@@ -100,6 +100,7 @@ def bring_guests_back(walk: Walk, page: Page) -> None:
     play(walk, page, "kill-node", node="pve3")
     wait_for(page, plan, "May pitlane bring", "")
     look_at_plan(walk, "node-failed-approve")
+    expect(page.locator(".order")).to_contain_text("go back to those of the backup")
     page.get_by_role("button", name="Bring these").click()
     expect(page.locator(".five")).to_contain_text(", by ")
     look_at_plan(walk, "node-failed-running")

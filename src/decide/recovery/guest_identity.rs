@@ -9,7 +9,7 @@ use pitlane_model::recovery::{
 };
 use pitlane_model::time::{Time, age_at};
 
-use super::volume_origins::find_source_of_move;
+use super::volume_origins::{find_source_of_move, is_renumbered_by_migration};
 
 /// How long a destroyed guest is kept on record. If it is restored later than that, it counts as a guest that pitlane
 /// has never seen.
@@ -99,6 +99,7 @@ pub(crate) fn record_added_disks(
     let lacked_at = |disk: &GuestDisk| {
         // A disk that was only moved, or reattached under another key, is in the same backups as before.
         let same = previous_info.setup.disks.iter().find(|earlier| earlier.volume == disk.volume);
+        let same = same.filter(|_| !is_renumbered_by_migration(disk, recovery_info, previous_info));
         match same.or_else(|| find_source_of_move(disk, recovery_info, previous_info)) {
             Some(earlier) if earlier.backed_up => previous_info.history.added_disks.get(&earlier.key).copied(),
             _ => read_at,

@@ -13,10 +13,12 @@ pub(super) fn record_volume_origins(
     let Some(read_at) = last_config_read_time(previous, cluster) else { return };
     let has_volume =
         |info: &GuestRecoveryInfo, volume: &str| info.setup.has_disk_with(volume) || info.setup.unused.contains(volume);
-    let mut origins = std::mem::take(&mut guest.history.volume_origins);
-    for disk in guest.setup.disks.iter().filter(|disk| !has_volume(previous, &disk.volume)) {
+    let mut origins = guest.history.volume_origins.clone();
+    let has_new_name =
+        |disk: &&GuestDisk| !has_volume(previous, &disk.volume) || is_renumbered_by_migration(disk, guest, previous);
+    for disk in guest.setup.disks.iter().filter(has_new_name) {
         let source = find_source_of_move(disk, guest, previous);
-        let origin = match source.and_then(|source| origins.get(&source.volume)) {
+        let origin = match source.and_then(|source| guest.history.volume_origins.get(&source.volume)) {
             Some(VolumeOrigin::Created(at)) => VolumeOrigin::Created(*at),
             _ if source.is_some() || is_being_restored(previous) => VolumeOrigin::Moved(read_at),
             _ => VolumeOrigin::Created(read_at),
@@ -25,6 +27,14 @@ pub(super) fn record_volume_origins(
     }
     origins.retain(|volume, _| has_volume(guest, volume));
     guest.history.volume_origins = origins;
+}
+
+pub(super) fn is_renumbered_by_migration(
+    disk: &GuestDisk,
+    guest: &GuestRecoveryInfo,
+    previous: &GuestRecoveryInfo,
+) -> bool {
+    guest.node != previous.node && guest.setup.find_disk_before_renumbering(disk, &previous.setup).is_some()
 }
 
 /// The disk of the previous reading of which `disk` seems to be a copy. A migration or a restore may rename a volume
@@ -36,7 +46,8 @@ pub(super) fn find_source_of_move<'p>(
 ) -> Option<&'p GuestDisk> {
     let earlier = previous.setup.disks.iter().find(|earlier| earlier.key == disk.key)?;
     let is_copy = if guest.node == previous.node {
-        disk.may_be_moved_from(earlier) && !guest.setup.has_disk_with(&earlier.volume)
+        (disk.may_be_moved_from(earlier) && !guest.setup.has_disk_with(&earlier.volume))
+            || guest.setup.find_disk_before_renumbering(disk, &previous.setup).is_some()
     } else {
         disk.has_size_of(earlier)
     };
@@ -46,6 +57,7 @@ pub(super) fn find_source_of_move<'p>(
 #[cfg(test)]
 mod tests {
     use pitlane_model::ids::GuestId;
+    use pitlane_model::observed::DriveSetting;
 
     use super::*;
     use crate::fixture::{running_vm_on, secs_after_noon};
@@ -68,6 +80,23 @@ mod tests {
             record_volume_origins(&mut guest, &previous, &ClusterSetup::default());
         }
         guest.history.volume_origins.into_values().collect()
+    }
+
+    #[test]
+    fn a_new_disk_stays_new_when_a_migration_swaps_the_names() {
+        let created = VolumeOrigin::Created(secs_after_noon(0));
+        let mut previous = GuestRecoveryInfo::from_listed_guest(GuestId(101), &running_vm_on("pve1"));
+        previous.history.setup_read_at = Some(secs_after_noon(1));
+        previous.history.volume_origins.insert("tank:a".to_owned(), created);
+        let mut guest = previous.clone();
+        guest.node = "pve2".into();
+        for (key, before, after) in [("scsi0", "tank:b", "tank:a"), ("scsi1", "tank:a", "tank:b")] {
+            previous.setup.add_disk(key, &DriveSetting::parse(before));
+            guest.setup.add_disk(key, &DriveSetting::parse(after));
+        }
+        record_volume_origins(&mut guest, &previous, &ClusterSetup::default());
+        assert_eq!(guest.history.volume_origins["tank:a"], VolumeOrigin::Moved(secs_after_noon(1)));
+        assert_eq!(guest.history.volume_origins["tank:b"], created);
     }
 
     #[test]

@@ -47,8 +47,12 @@ impl BackupContent<'_> {
 
     /// Proxmox leaves out the EFI disk of a VM that does not boot with OVMF.
     pub fn has_skipped_efi_disk(&self, disk: &GuestDisk) -> bool {
-        let is_skipped = |saved: &GuestDisk| saved.volume == disk.volume && !saved.backed_up;
-        !self.is_guess && disk.key.starts_with("efidisk") && self.setup.disks.iter().any(is_skipped)
+        disk.key.starts_with("efidisk") && self.has_left_out(disk)
+    }
+
+    /// Whether the guest had a disk under this key, and the backup is known to lack its data.
+    pub fn has_left_out(&self, disk: &GuestDisk) -> bool {
+        !self.is_guess && self.setup.disks.iter().any(|saved| saved.key == disk.key && !saved.backed_up)
     }
 
     /// The storage space that a restore needs. A container's mount points that the backup does not hold are also

@@ -20,6 +20,7 @@ mod power;
 mod promises;
 mod recovery_info;
 mod recovery_needs;
+mod renumbered_disks;
 mod request;
 mod restore_job;
 mod restore_plan;

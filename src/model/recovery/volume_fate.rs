@@ -2,7 +2,7 @@
 //! follow from it.
 //!
 //! Proxmox gives a volume no identity: a move renames it, and a new volume takes the first free name. So a backup's
-//! disk is recognized by name and size, and by what pitlane has seen of the guest since.
+//! disk is recognized by key, name and size, and by what pitlane has seen of the guest since.
 
 #[cfg(test)]
 mod tests;
@@ -83,7 +83,13 @@ impl GuestRecoveryInfo {
             }
             None => {}
         }
+        if let Some(before) = self.setup.find_disk_before_renumbering(disk, &backup.setup) {
+            return before.backed_up.then_some((before, BackupMatch::Changed));
+        }
         if let Some(held) = backup.held_disks().find(|held| held.volume == disk.volume) {
+            if held.key != disk.key && !self.may_be_reattached(disk, held, &backup.setup) {
+                return None;
+            }
             // In another place, it may be a new disk that took the name after the old one was moved or deleted.
             let is_in_place = held.key == disk.key && !self.has_other_mount_path(disk, backup);
             let is_certain = is_in_place && disk.has_size_of(held) && !self.may_be_of_predecessor(backup, data);
@@ -93,6 +99,15 @@ impl GuestRecoveryInfo {
         let held = under_key?;
         let is_another_disk = self.setup.has_disk_with(&held.volume) || backup.setup.has_disk_with(&disk.volume);
         (!is_another_disk && disk.may_be_moved_from(held)).then_some((held, BackupMatch::Changed))
+    }
+
+    /// Whether `disk` may be `held` under another key, and has not only inherited the name of its volume.
+    fn may_be_reattached(&self, disk: &GuestDisk, held: &GuestDisk, saved: &GuestSetup) -> bool {
+        let mut renumbered =
+            self.setup.disks.iter().filter_map(|own| self.setup.find_disk_before_renumbering(own, saved));
+        let is_another_disk = renumbered.any(|before| before.key == held.key);
+        let is_key_new = saved.disks.iter().all(|before| before.key != disk.key);
+        !is_another_disk && !held.is_firmware_state() && (is_key_new || disk.has_size_of(held))
     }
 
     /// An operator may choose such a backup. An earlier guest with the same ID had the same volume names.

@@ -21,6 +21,8 @@ use crate::view::DecisionView;
 
 /// How many nodes' scripts are tried in one attempt. The next attempt takes others.
 const SCRIPTS_TRIED_MAX: usize = 3;
+/// How many backups are searched for a disk that the newest leaves out: a week of nightly ones.
+const BACKUPS_SEARCHED_MAX: usize = 7;
 
 #[derive(Debug, Default)]
 pub struct DescriptionReadPlan {
@@ -120,7 +122,13 @@ fn find_used_backups<'g>(
         let doubtful = choice.passed_over.iter().filter(|(_, flaw)| {
             matches!(flaw, BackupFlaw::Doubtful(_) | BackupFlaw::Foreign(_) | BackupFlaw::OtherIdentity(_))
         });
-        doubtful.map(|(copy, _)| *copy).chain(choice.best).map(|copy| copy.backup.volume.clone()).collect()
+        let searched = find_backups_to_search(guest, &choice.usable);
+        doubtful
+            .map(|(copy, _)| *copy)
+            .chain(choice.best)
+            .chain(searched)
+            .map(|copy| copy.backup.volume.clone())
+            .collect()
     };
     let mut volumes = BTreeSet::<String>::new();
     if let Some((outage, restore)) = restore {
@@ -134,6 +142,25 @@ fn find_used_backups<'g>(
         }
     }
     guest.backups.iter().filter(|copy| volumes.contains(&copy.backup.volume)).collect()
+}
+
+/// The backups that may hold a disk which the newest one leaves out, so that a plan can offer them. Backups that were
+/// read stay in the result, because their descriptions would otherwise be dropped and read again.
+fn find_backups_to_search<'c>(guest: &GuestRecoveryInfo, usable: &[&'c BackupCopy]) -> Vec<&'c BackupCopy> {
+    let recent = || usable.iter().copied().take(BACKUPS_SEARCHED_MAX);
+    let is_read = |copy: &BackupCopy| guest.descriptions.contains_key(&copy.backup.volume);
+    let Some(newest_read) = recent().find(|&copy| is_read(copy)) else { return Vec::new() };
+    let newest = guest.content_of_listed_backup(newest_read);
+    let mut searched = Vec::new();
+    for disk in guest.setup.disks.iter().filter(|disk| !disk.is_firmware_state() && newest.has_left_out(disk)) {
+        for copy in recent() {
+            searched.push(copy);
+            if is_read(copy) && !guest.content_of_listed_backup(copy).has_left_out(disk) {
+                break;
+            }
+        }
+    }
+    searched
 }
 
 /// The nodes in service that have each storage whose backups are listed.

@@ -21,7 +21,7 @@ impl RestorePlanner<'_> {
         let moved = is_worth_moving.then(|| RestorePlanner { recovery_info: &reduced, ..*self }.plan_config_move());
         let Some(mut moved) = moved.filter(|way| way.target.is_some()) else { return self.plan_restore() };
         for disk in lost_disks {
-            let reason = if disk.backed_up { "is newer than the backup" } else { "is excluded from backups" };
+            let reason = if disk.backed_up { "is not in the backup" } else { "is excluded from backups" };
             moved.notes.push(describe_disk_loss(disk, reason));
         }
         if lost_disks.iter().any(|disk| disk.is_firmware_state()) && self.plan_restore().target.is_some() {

@@ -28,7 +28,7 @@ impl RestorePlanner<'_> {
                 ));
             }
         }
-        plan.notes.extend(self.describe_detached_volumes(&backup));
+        plan.notes.extend(self.describe_detached_volumes(&backup, plan.data));
         plan.notes.extend(self.describe_shared_paths(&backup));
         if setup.devices.is_empty() && !backup.setup.devices.is_empty() {
             plan.notes.push(format!(
@@ -64,11 +64,10 @@ impl RestorePlanner<'_> {
         let GuestDisk { key, volume, .. } = disk;
         let held = self.recovery_info.find_disk_in_backup(disk, backup, data).map(|(held, _)| held);
         let reason = match (held, disk.backed_up) {
-            (None, true) if backup.has_skipped_efi_disk(disk) => "was left out of the backup",
-            (None, true) => "is newer than the backup",
-            (None, false) => "is in no backup",
+            (None, true) if backup.has_left_out(disk) => "was left out of the backup",
+            (None, true) => "is not in the backup",
             (Some(_), true) => "may be newer than the backup",
-            (Some(_), false) => "is excluded from backups",
+            (_, false) => "is excluded from backups",
         };
         // The restore of a container also creates the mount points whose data it lacks.
         let creates_empty = backup.kind == GuestKind::Lxc && !(backup.is_guess && disk.backed_up);
@@ -134,10 +133,11 @@ impl RestorePlanner<'_> {
         })
     }
 
-    fn describe_detached_volumes(&self, backup: &BackupContent<'_>) -> Vec<String> {
+    fn describe_detached_volumes(&self, backup: &BackupContent<'_>, data: DataState) -> Vec<String> {
         let setup = &self.recovery_info.setup;
-        let is_detached =
-            |held: &&GuestDisk| setup.disks.iter().all(|disk| disk.key != held.key && disk.volume != held.volume);
+        let found = setup.disks.iter().filter_map(|disk| self.recovery_info.find_disk_in_backup(disk, backup, data));
+        let attached: Vec<_> = found.map(|(held, _)| held).chain(&setup.disks).collect();
+        let is_detached = |held: &&GuestDisk| attached.iter().all(|disk| disk.key != held.key);
         let mut notes = Vec::new();
         for held in backup.held_disks().filter(is_detached).filter(|held| !setup.shared_paths.contains_key(&held.key)) {
             notes.push(format!("it comes back with {}, which was detached after the backup", held.key));
@@ -145,7 +145,7 @@ impl RestorePlanner<'_> {
         let is_missing = |volume: &&String| backup.held_disks().all(|held| &held.volume != *volume);
         let missing: Vec<_> = setup.unused.iter().filter(is_missing).collect();
         if !missing.is_empty() {
-            notes.push(format!("no backup has its unused volumes: {}", format_list(missing)));
+            notes.push(format!("the backup lacks its unused volumes: {}", format_list(missing)));
         }
         notes
     }

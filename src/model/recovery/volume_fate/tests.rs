@@ -64,6 +64,30 @@ fn a_disk_is_restored_only_if_the_backup_holds_its_volume() {
 }
 
 #[test]
+fn a_renumbered_volume_is_not_taken_for_the_disk_that_had_its_name() {
+    let cases = [
+        ("scsi0 tank:a 8, efidisk0 tank:b 1", "scsi0 tank:b 8, efidisk0 tank:a 1", vec![Restored(Changed); 2]),
+        (
+            "scsi0 tank:b 8, scsi1 tank:c 50 excluded",
+            "scsi0 tank:a 8, scsi1 tank:b 50 excluded",
+            vec![Restored(Changed), Lost],
+        ),
+        ("scsi1 tank:a 8, scsi2 tank:b 8 excluded", "scsi2 tank:a 8 excluded", vec![Lost]),
+        ("scsi1 tank:a 8, scsi2 tank:b 50 excluded", "scsi2 tank:a 60 excluded", vec![Lost]),
+        (
+            "scsi0 tank:a 8, scsi1 tank:b 8 excluded",
+            "scsi0 tank:b 8 excluded, scsi1 tank:a 8",
+            vec![Lost, Restored(Changed)],
+        ),
+        ("scsi0 tank:vm-101-disk-1 8", "scsi0 tank:vm-101-disk-0 8", vec![Restored(Changed)]),
+        ("scsi0 tank:vm-101-disk-1 8", "scsi0 tank:vm-101-disk-2 8", vec![Lost]),
+    ];
+    for (in_backup, now, expected) in cases {
+        assert_eq!(fates_in_restore(&guest_with(in_backup, now)), expected, "{in_backup}, then {now}");
+    }
+}
+
+#[test]
 fn a_new_volume_with_the_name_of_a_deleted_one_is_not_in_the_backup() {
     let mut guest = guest_with("scsi0 tank:a 8", "scsi0 tank:a 8");
     guest.history.volume_origins.insert("tank:a".to_owned(), VolumeOrigin::Created(Time::MAX));

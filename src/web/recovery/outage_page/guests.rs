@@ -49,7 +49,7 @@ pub(super) fn render_guest_table(page: &OutagePage<'_>) -> Markup {
             thead { tr { @for head in ["Guest", "Recovery method", "Data lost", if has_begun { "Progress" } else { "Back in" }] { th scope="col" { (head) } } } }
             tbody { @for line in ran.iter().chain(&were_off) { tr {
                 th scope="row" { (render_name(line)) }
-                td { (render_method(line)) }
+                td { (render_method(line)) @for note in format_notes(line, page.now) { " " small.line { (note) } } }
                 @if loses_data(line) { td data-of="Data lost" { span.say.you { (describe_loss(line, page.now)) } } }
                 @else { td.m { span.dim { @if line.way_back.is_some() { "none" } @else { (formatting::humanize_times(page.now, &line.lost)) } } } }
                 td.end { (render_progress(line, page.now))
@@ -116,6 +116,11 @@ fn render_method(line: &GuestRestoreView) -> Markup {
         RestoreMethod::Ha | RestoreMethod::None { .. } => return html! { (capitalize_first(&line.way)) },
     };
     html! { (method) " " span.dim { "→\u{a0}" (target) } }
+}
+
+/// All notes that `pitlane recovery` prints for the guest, so that nobody approves without seeing a warning.
+fn format_notes(line: &GuestRestoreView, now: Time) -> Vec<String> {
+    line.notes.iter().map(|note| formatting::humanize_times(now, &capitalize_first(note)) + ".").collect()
 }
 
 fn describe_loss(line: &GuestRestoreView, now: Time) -> String {
@@ -215,7 +220,7 @@ fn render_guest_for_a_person(page: &OutagePage<'_>, line: &GuestRestoreView) -> 
                 @if let Some(GuestExecutionView::NeedsPerson { why }) = line.execution.as_ref().filter(|_| !is_unrecoverable) { (words::to_sentence(why.trim_end_matches('.'), 1_000)) ". " }
                 "Lost: " (formatting::humanize_times(page.now, &line.lost)) "."
             }
-            @for note in &line.notes { p { (formatting::humanize_times(page.now, &capitalize_first(note))) "." } }
+            @for note in format_notes(line, page.now) { p { (note) } }
         }
         @if let Some(todo) = &line.todo {
             @let has_button = page.may_operate() && is_unrecoverable;
