@@ -358,7 +358,8 @@ impl CardInputs<'_> {
         for disk in &recovery_info.setup.disks {
             match recovery_info.find_disk_in_backup(disk, &backup, DataState::AsOf(copy.backup.at)) {
                 None if disk.backed_up && !backup.has_skipped_efi_disk(disk) => {
-                    clauses.push(format!("its backup is older than its disk {}", disk.key))
+                    let relation = if backup.has_left_out(disk) { "leaves out" } else { "is older than" };
+                    clauses.push(format!("its backup {relation} its disk {}", disk.key));
                 }
                 Some((_, BackupMatch::Changed)) => {
                     clauses.push(format!("its {} was moved, enlarged or replaced after its backup", disk.key));
