@@ -286,7 +286,7 @@ impl CardInputs<'_> {
         build_finding(
             FindingKind::NeverTested,
             "its restore test is configured, but has never run to a result".to_owned(),
-            "pitlane recovery and the guest's page say why; fix that, then: pitlane recovery test GUEST",
+            "the guest's page and pitlane recovery say why; fix that, then: pitlane recovery test GUEST",
         )
     }
 
