@@ -1583,6 +1583,7 @@ components:
           properties:
             disks: {type: array, items: {type: object, properties: {key: {type: string}, bytes: {type: integer}}}}
             unattached_disks: {type: array, items: {type: string}, description: The keys of the missing disks whose volume is intact}
+            intact_at_home: {type: array, items: {type: string}, description: The keys of the disks that stay behind on a working storage of the node}
             restorable_disks: {type: array, items: {type: string}, description: The keys of the lost disks that a backup still holds}
             changed_disks: {type: array, items: {type: string}, description: The keys of the restored disks that may have been replaced after the backup}
             settings_reverted: {type: boolean}

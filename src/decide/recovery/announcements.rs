@@ -23,7 +23,7 @@ use sha2::{Digest as _, Sha256};
 
 use super::facts::RecoveryFacts;
 use super::forecast::{self, RecoveryForecast};
-use super::{backup_reading, power_off_evidence};
+use super::{backup_reading, power_off_evidence, storage_loss};
 use crate::preflight::channels_hosted_on_node;
 use crate::reading::Reading;
 use crate::view::DecisionView;
@@ -47,7 +47,7 @@ pub(crate) fn announce_outage(
     }
     let recovery_times = recovery_forecast_for_customers(outage, earlier_outages, facts);
     if !outage.guests_still_down().any(|restore| backup_reading::is_waiting_for_backups(restore, outage, facts)) {
-        post_status_update(outage, &recovery_times, view, decision);
+        post_status_update(outage, &recovery_times, facts, decision);
     }
     let Some(case) = outage.case.filter(|_| view.rules.customers.is_some()) else { return };
     let mut owners = BTreeMap::<_, Vec<_>>::new();
@@ -131,15 +131,17 @@ pub(super) fn has_skipped_guest_down(outage: &Outage, view: &DecisionView) -> bo
 }
 
 /// Whether an outage that is over needs another post after the incident's `posts`, which are sorted oldest first.
-fn needs_final_post(outage: &Outage, posts: &[&StatusPost], view: &DecisionView) -> bool {
+fn needs_final_post(outage: &Outage, posts: &[&StatusPost], must_stay_open: bool, view: &DecisionView) -> bool {
     let has_just_ended = outage.over_at == Some(view.now);
     let Some(last) = posts.last() else { return has_just_ended };
-    if has_skipped_guest_down(outage, view) {
+    if must_stay_open {
         // An operator decides whether the incident ends. This post withdraws pitlane's estimate and its next update.
         return last.is_open() && last.next_by_pitlane;
     }
-    // Later, only the deletion of a skipped guest resolves it, and not against an operator who has reopened it.
-    let was_left_open = outage.skipped_guests().next().is_some() && posts.iter().all(|post| post.is_open());
+    // Later, pitlane resolves only an incident that it has left open, not one that an operator has reopened.
+    let has_withdrawn = posts.iter().any(|post| post.by.is_none() && !post.next_by_pitlane);
+    let was_left_open =
+        (has_withdrawn || outage.skipped_guests().next().is_some()) && posts.iter().all(|post| post.is_open());
     last.is_open() && (has_just_ended || was_left_open)
 }
 
@@ -148,20 +150,22 @@ fn needs_final_post(outage: &Outage, posts: &[&StatusPost], view: &DecisionView)
 fn post_status_update(
     outage: &mut Outage,
     recovery_times: &RecoveryForecast,
-    view: &DecisionView,
+    facts: &RecoveryFacts,
     decision: &mut TurnDecision,
 ) {
+    let view = facts.view;
     let key = outage.key();
     let id = |n: usize| hex::encode(&Sha256::digest(format!("{key}/{n}"))[..ID_BYTES]);
     let incident = id(0);
     let now = view.now;
     let over = outage.over_at.is_some();
-    let is_resolved = over && !has_skipped_guest_down(outage, view);
+    let must_stay_open = has_skipped_guest_down(outage, view) || storage_loss::is_incident_shared(outage, facts);
+    let is_resolved = over && !must_stay_open;
     let mut posts: Vec<&StatusPost> = view.seen.posts.iter().filter(|post| post.incident == incident).collect();
     posts.sort_by_key(|post| post.order);
     let last = posts.last().copied();
     let announcement = if over {
-        needs_final_post(outage, &posts, view).then_some((EtaStatus::Unknown, now))
+        needs_final_post(outage, &posts, must_stay_open, view).then_some((EtaStatus::Unknown, now))
     } else {
         // With no guest down, the outage is open because one may run twice, and nobody knows for how long.
         let has_guest_down = outage.guests_still_down().next().is_some();

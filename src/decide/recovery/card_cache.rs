@@ -194,6 +194,7 @@ fn has_same_findings(plan: &RestorePlan, other: &RestorePlan) -> bool {
         without,
         backups_of_lost_disks,
         unattached_disks,
+        intact_at_home,
         obstacle,
         remedy,
         doubts,
@@ -203,6 +204,7 @@ fn has_same_findings(plan: &RestorePlan, other: &RestorePlan) -> bool {
     } = plan;
     (way, takes, basis, without, data) == (&other.way, &other.takes, &other.basis, &other.without, &other.data)
         && (backups_of_lost_disks, unattached_disks) == (&other.backups_of_lost_disks, &other.unattached_disks)
+        && intact_at_home == &other.intact_at_home
         && (obstacle, remedy, doubts.is_empty()) == (&other.obstacle, &other.remedy, other.doubts.is_empty())
 }
 

@@ -57,6 +57,7 @@ mod restore_test;
 mod second_outage;
 mod start_at_boot;
 mod steps;
+mod storage_loss;
 pub(super) mod vendor;
 pub(super) mod verdict;
 mod volume_origins;

@@ -21,7 +21,7 @@ use super::facts::RecoveryFacts;
 use super::rebooted_nodes::{add_outages_of_rebooted_nodes, has_unstarted_guest, rebooted_nodes_with_guests_down};
 use super::{
     announcements, backup_reading, execution, failback, notices, outage_record, owners, plan, power_off_evidence,
-    progress,
+    progress, storage_loss,
 };
 use crate::gate::ClearedActions;
 use crate::reading::{ConversionResult, LastReading};
@@ -174,6 +174,9 @@ impl<'a> OutageTracker<'a> {
             }
         }
         super::replanning::improve_waiting_plans(&mut self.outages, facts);
+        for outage in &mut self.outages {
+            storage_loss::record_disks_intact_at_home(outage, facts);
+        }
         execution::run_approved_recoveries(&mut self.outages, actions, facts, decision);
         for outage in &mut self.outages {
             failback::automatic::advance_failback(outage, actions, facts, decision);
@@ -239,6 +242,7 @@ fn update_outage_plan(outage: &mut Outage, capacity: &mut RecoveryCapacity, fact
     let stored = facts.view.state.outages.iter().find(|old| old.key() == outage.key());
     let grown = stored.is_none_or(|old| old.lines.len() != outage.lines.len() || !old.is_cause_present());
     plan::add_missing_restore_plans(outage, capacity, facts, grown);
+    storage_loss::record_disks_intact_at_home(outage, facts);
     if outage.guests_still_down().any(|restore| restore.forecast.is_none()) {
         let back = announcements::recovery_forecast_for_customers(outage, &[], facts);
         for restore in outage.lines.iter_mut().filter(|restore| restore.progress.is_open()) {
@@ -345,5 +349,6 @@ fn is_outage_finished(outage: &Outage, cluster: &ClusterSnapshot, facts: &Recove
         && !outage.has_running_power_order()
         && !outage.has_unfinished_changes()
         && !outage.failback.is_running()
+        && !storage_loss::is_incident_shared(outage, facts)
         && (outage.returned_at.is_some_and(home) || !cluster.nodes.contains_key(&outage.node))
 }

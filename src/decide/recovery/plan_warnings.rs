@@ -25,6 +25,7 @@ pub(super) fn find_plan_warnings(guests: &[&GuestRestore], facts: &RecoveryFacts
         let jobs = restore.recovery_info.replicas.iter();
         warnings.extend(jobs.filter_map(|job| describe_unusable_replica(job, restore, facts)));
         warnings.extend(super::chosen_backup::describe_backup_choice(restore));
+        warnings.extend(super::storage_loss::warn_of_intact_disks(restore));
     }
     let faults = faults_of_targets(guests, facts.view);
     let nodes: BTreeSet<&NodeName> = faults.iter().map(|fault| &fault.node).collect();

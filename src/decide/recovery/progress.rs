@@ -21,6 +21,7 @@ use super::execution::is_leftover_of_other_outage;
 use super::facts::RecoveryFacts;
 use super::rates::restore_time_at_rate;
 use super::restore_planner::set_restore_time;
+use super::storage_loss::find_storages_declared_elsewhere;
 use crate::capacity::memory_use_to_save;
 use crate::reading::Reading;
 
@@ -42,6 +43,10 @@ pub(crate) fn update_outage(
     let is_current = !outage.only_failback_remains();
     if is_current {
         record_observation_time(outage, now);
+        if !outage.is_node_offline() {
+            let shared = find_storages_declared_elsewhere(outage, facts);
+            outage.declared.extend(shared);
+        }
         update_outage_cause(outage, cluster, facts);
     }
     for n in 0..outage.lines.len() {
@@ -95,9 +100,9 @@ pub(crate) fn update_outage_cause(outage: &mut Outage, cluster: &ClusterSnapshot
     let before = (outage.is_node_offline(), outage.storages.clone());
     if cluster.is_online(&node) {
         // The node is back after being offline, so a storage that an operator declared lost may have been repaired.
-        // Drop the declarations and rely on the status that Proxmox reports.
+        // Only the declarations on other nodes still count.
         if outage.is_node_offline() {
-            outage.declared.clear();
+            outage.declared = find_storages_declared_elsewhere(outage, facts);
         }
         outage.availability = NodeAvailability::Online;
         if cluster.nodes.get(&node).is_some_and(|row| row.capacity.is_some()) {

@@ -6,7 +6,8 @@ use pitlane_model::journal::{JournalEntry, JournalEvent, RecoveryEvent};
 use pitlane_model::observed::PowerState;
 use pitlane_model::on_off::OnOff;
 use pitlane_model::recovery::{
-    GuestRecoveryInfo, Outage, OutageResponse, RecoveryRequest, RestoreProgress, RestoreResult, RestoreTest,
+    GuestRecoveryInfo, GuestRestore, Outage, OutageResponse, RecoveryRequest, RestoreProgress, RestoreResult,
+    RestoreTest,
 };
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::sanitize_name;
@@ -118,6 +119,20 @@ pub(crate) fn apply_recovery_request<'a>(
 /// Whether the guest counts as running once the recovery is begun, although it was off when its node failed.
 pub(super) fn has_stopped_with_fault(recovery_info: &GuestRecoveryInfo, outage_start: Time) -> bool {
     recovery_info.stopped_at.is_some_and(|at| age_at(outage_start, at) < FAULT_STOP_WINDOW.0)
+}
+
+/// A guest that stays on its node has tried no backup or replica, so none may be marked as failed.
+fn ensure_plan_applies(restore: &GuestRestore, outage: &Outage) -> Result<(), String> {
+    let is_at_home = restore.progress.result() == Some(RestoreResult::AtHome)
+        || (restore.may_be_replanned() && restore.folder == outage.node);
+    if !is_at_home || restore.execution.failure.is_some() || outage.affects_guest(&restore.recovery_info) {
+        return Ok(());
+    }
+    let remedy = super::storage_loss::suggest_declaring_loss(restore);
+    Err(format!(
+        "guest {} stays on {}, whose storages are listed as working; {remedy}",
+        restore.recovery_info.guest, outage.node
+    ))
 }
 
 fn find_newest_open_outage<'o>(outages: &'o mut [Outage], node: &NodeName) -> Result<&'o mut Outage, String> {
@@ -324,6 +339,9 @@ impl RecoveryRequestHandler<'_> {
         let view = self.facts.view;
         let (at, outage) = find_guest_in_open_outage(self.outages, guest)?;
         execution::requests::ensure_no_job_runs(&outage.lines[at], outage, result, view)?;
+        if result.is_none() {
+            ensure_plan_applies(&outage.lines[at], outage)?;
+        }
         // What a restore of pitlane has left is neither unlocked by hand nor taken for the guest's file.
         let is_cleared_away = execution::can_put_back(&outage.lines[at], outage, view);
         let restore = &mut outage.lines[at];

@@ -60,6 +60,9 @@ impl GuestRestore {
         for (disk, fate) in self.recovery_info.volume_fates(&self.restore_plan, |_| true) {
             if fate == VolumeFate::Lost {
                 losses.disks.push(LostDisk { key: disk.key.clone(), bytes: disk.bytes });
+                if self.restore_plan.intact_at_home.contains(&disk.key) {
+                    losses.unattached_disks.push(disk.key.clone());
+                }
                 losses.restorable_disks.extend(self.find_backup_of_lost_disk(disk).map(|_| disk.key.clone()));
             } else if fate == VolumeFate::Restored(BackupMatch::Changed) {
                 losses.changed_disks.push(disk.key.clone());

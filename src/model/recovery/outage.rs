@@ -319,7 +319,8 @@ impl GuestRestore {
 
     /// The keys of the disks that the guest has lost or will lose.
     pub fn lost_disk_keys(&self) -> Vec<String> {
-        self.recovery_losses().disks.into_iter().map(|disk| disk.key).collect()
+        let missing = self.recovery_losses().disks.into_iter().map(|disk| disk.key);
+        missing.filter(|key| !self.restore_plan.intact_at_home.contains(key)).collect()
     }
 
     pub fn describe_method_used(&self) -> String {

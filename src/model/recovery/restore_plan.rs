@@ -30,6 +30,9 @@ pub struct RestorePlan {
     /// The keys in `without` whose volume survives, but cannot be attached in its old place.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub unattached_disks: Vec<String>,
+    /// The keys of the disks that stay behind on a working local storage of a node that has lost another storage.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub intact_at_home: Vec<String>,
     /// Why the guest cannot start on its target. An operator has to fix that, so the commands do not start the guest.
     pub obstacle: Option<String>,
     /// Remarks on backups and replicas that were skipped, and on disks that are not recovered.
@@ -92,6 +95,7 @@ impl RestorePlan {
             without: Vec::new(),
             backups_of_lost_disks: BTreeMap::new(),
             unattached_disks: Vec::new(),
+            intact_at_home: Vec::new(),
             obstacle: None,
             notes: Vec::new(),
             remedy: None,

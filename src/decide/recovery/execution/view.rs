@@ -86,8 +86,9 @@ fn describe_data_loss(guests: &[&GuestRestore], outage: &Outage) -> String {
             DataState::AsOf(copied) => Some(Period::rounded_up_to_minutes(age_at(outage.since, copied)).0),
             DataState::Unknown => Some(Duration::MAX),
         };
-        if age.is_some() || !plan.without.is_empty() {
-            losses.entry((age, &plan.without)).or_default().push(&recovery_info.name);
+        let lost: Vec<_> = plan.without.iter().filter(|key| !plan.intact_at_home.contains(key)).collect();
+        if age.is_some() || !lost.is_empty() {
+            losses.entry((age, lost)).or_default().push(&recovery_info.name);
         }
     }
     if losses.is_empty() {

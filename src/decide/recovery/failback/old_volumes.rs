@@ -48,6 +48,9 @@ pub(crate) fn old_volume_advice(
             continue;
         }
         match fate {
+            VolumeFate::Restored(_) if restore.restore_plan.intact_at_home.contains(&disk.key) => {
+                all.extend(guest.advice_to_keep_intact_disk(disk));
+            }
             VolumeFate::Restored(_) if fate.is_outdated() || has_failed_again => outdated.push(disk),
             VolumeFate::Restored(found) => all.extend(guest.advice_to_compare_disk(disk, found)),
             _ => all.extend(guest.advice_to_keep_disk(disk, &listed_guest.node)),
@@ -179,6 +182,18 @@ impl RecoveredGuest<'_> {
             self.old.id_and_name()
         );
         Some(RecoveryInstruction::new(text, []))
+    }
+
+    fn advice_to_keep_intact_disk(&self, disk: &GuestDisk) -> Option<RecoveryInstruction> {
+        let text = format!(
+            "KEEP {} ({}) on {}: its storage did not fail, so it has the data that {} wrote to {} after the backup.",
+            disk.volume,
+            format_size(disk.bytes),
+            self.old.node,
+            self.old.id_and_name(),
+            disk.key
+        );
+        (!self.is_known_to_be_attached(&disk.volume)).then(|| RecoveryInstruction::new(text, []))
     }
 
     fn advice_to_compare_disk(&self, disk: &GuestDisk, found: BackupMatch) -> Option<RecoveryInstruction> {

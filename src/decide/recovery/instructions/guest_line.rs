@@ -2,7 +2,7 @@
 
 use pitlane_model::api::recovery::{GuestRestoreState, GuestRestoreView};
 use pitlane_model::observed::GuestDisk;
-use pitlane_model::recovery::{DataState, GuestRestore, RestoreResult};
+use pitlane_model::recovery::{DataState, GuestRestore, RestoreProgress, RestoreResult};
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::format_list;
 use pitlane_model::time::{Period, age_at, format_timestamp};
@@ -10,7 +10,7 @@ use pitlane_model::time::{Period, age_at, format_timestamp};
 use super::InstructionBuilder;
 use crate::recovery::plan_warnings::find_plan_warnings;
 use crate::recovery::requests::has_stopped_with_fault;
-use crate::recovery::{backup_reading, chosen_backup, forecast, second_outage, start_at_boot};
+use crate::recovery::{backup_reading, chosen_backup, forecast, second_outage, start_at_boot, storage_loss};
 
 impl InstructionBuilder<'_> {
     pub(super) fn guest_instructions(&self, restore: &GuestRestore) -> GuestRestoreView {
@@ -74,6 +74,11 @@ impl InstructionBuilder<'_> {
         let backups = chosen_backup::list_backup_options(restore, self.outage, self.facts);
         notes.extend(chosen_backup::suggest_backup_choice(restore, &backups));
         let stays = state.is_open() && !planned;
+        let are_disks_unproven = recovery_info.runs
+            && restore.progress == RestoreProgress::Waiting
+            && !self.outage.affects_guest(recovery_info)
+            && !self.outage.is_caused_by_failback();
+        notes.extend(are_disks_unproven.then(|| storage_loss::suggest_declaring_loss(restore)));
         let is_skipped = state == GuestRestoreState::Skipped;
         let follows_plan =
             restore.has_restore_method() && (planned || restore.progress.result() == Some(RestoreResult::Elsewhere));
@@ -89,7 +94,9 @@ impl InstructionBuilder<'_> {
             way: if stays { format!("stays on {}", recovery_info.node) } else { restore.describe_method_used() },
             takes: way.takes.filter(|_| !stays),
             back_at: self.forecast.get(&recovery_info.guest).copied().filter(|_| !stays && !is_skipped),
-            lost: if stays {
+            lost: if stays && are_disks_unproven {
+                "unknown until it runs".to_owned()
+            } else if stays {
                 restore.describe_loss(DataState::Whole, self.outage.since, &[])
             } else {
                 restore.describe_loss(restore.data_state_after_recovery(), self.outage.since, &restore.lost_disk_keys())

@@ -128,7 +128,7 @@ impl InstructionBuilder<'_> {
         let block = commands::shell_block_for_steps(recovery_info, node, &steps, &GuardSettings::default());
         (
             GuestRestoreState::Ready,
-            RecoveryInstruction::new(format!("Its own disks are back. As root on {node}:"), block),
+            RecoveryInstruction::new(format!("Start it from its own disks. As root on {node}:"), block),
         )
     }
 }
