@@ -40,6 +40,16 @@ impl PartEvidence<'_> {
         [bays, self.serial.zip(other.serial)].into_iter().all(|pair| pair.is_some_and(|(own, theirs)| own != theirs))
     }
 
+    /// A bay begins with its controller only while another controller uses the same numbers.
+    fn is_same_with_longer_bay(&self, other: &PartEvidence) -> bool {
+        let bays = self.identity.bay.as_deref().zip(other.identity.bay.as_deref());
+        let has_own_serial =
+            self.serial.is_some() && !self.identity.has_shared_serial && !other.identity.has_shared_serial;
+        has_own_serial
+            && self.serial == other.serial
+            && bays.is_some_and(|(own, theirs)| own.ends_with(&format!(" {theirs}")))
+    }
+
     fn has_other_bay_or_wwn(&self, other: &PartEvidence) -> bool {
         let differs = |own: &Option<String>, other: &Option<String>| own.is_some() && other.is_some() && own != other;
         differs(&self.identity.bay, &other.identity.bay) || differs(&self.identity.wwn, &other.identity.wwn)
@@ -68,6 +78,7 @@ impl<'a> PartPairs<'a> {
                 && !was.has_other_bay_and_serial(is)
         });
         pairs.pair_unique(|was, is| was.identity.bay.is_some() && was.identity.bay == is.identity.bay);
+        pairs.pair_unique(|was, is| was.is_same_with_longer_bay(is) || is.is_same_with_longer_bay(was));
         pairs.pair_unique(|was, is| was.is_same_by_wwn(is) && !was.has_other_bay_or_wwn(is));
         let has_same_serial = |was: &PartEvidence, is: &PartEvidence| {
             was.serial.is_some() && was.serial == is.serial && !was.has_other_bay_or_wwn(is)

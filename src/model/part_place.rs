@@ -41,7 +41,10 @@ impl PartPlace {
     fn without_former_bay<'a>(&self, name: &'a str) -> &'a str {
         let Some((bay, (label, named_bay))) = self.bay.as_deref().zip(name.rsplit_once(" in ")) else { return name };
         let without_numbers = |text: &str| text.replace(|c: char| c.is_ascii_digit(), "");
-        if bay != named_bay && without_numbers(bay) == without_numbers(named_bay) { label } else { name }
+        let (form, named_form) = (without_numbers(bay), without_numbers(named_bay));
+        // Either may begin with an enclosure or a controller.
+        let is_bay = form.ends_with(&named_form) || named_form.ends_with(&form);
+        if bay != named_bay && is_bay { label } else { name }
     }
 }
 

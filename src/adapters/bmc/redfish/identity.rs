@@ -5,6 +5,7 @@ use pitlane_model::part_identity::{LabelledPart, PartIdentity, label_without_num
 use pitlane_model::text::sanitize::sanitize_name;
 use serde_json::{Value, json};
 
+use super::drive_places::{find_separate_enclosure, find_unique_bays, prefix_bay};
 use super::parts::{is_part_absent, text_property};
 use super::readings::{is_fault, status_health};
 use super::vendor::hpe_properties;
@@ -12,11 +13,11 @@ use super::vendor::hpe_properties;
 /// Returns the name and identity of each of these parts of one kind, in their order. Equal labels may be numbered.
 pub(super) fn identify_parts(resources: &[(&str, &Value)]) -> Vec<(String, PartIdentity)> {
     let mut parts = Vec::new();
-    for &(name, resource) in resources {
+    for (&(name, resource), bay) in resources.iter().zip(find_unique_bays(resources)) {
         let label = label_without_number(name);
         // `Fan #2` is the vendor's own label unless there is a `Fan`.
         let is_numbered = label != name && resources.iter().any(|(other, _)| *other == label);
-        parts.push(describe_part(if is_numbered { label } else { name }, resource));
+        parts.push(describe_part(if is_numbered { label } else { name }, resource, bay));
     }
     let mut named = name_parts(&parts);
     for ((name, identity), (_, resource)) in named.iter_mut().zip(resources) {
@@ -43,13 +44,13 @@ fn is_drive_named_by_id(name: &str, resource: &Value) -> bool {
     is_drive && name.parse::<u32>().is_ok() && text_property(resource, "Id") == Some(name)
 }
 
-fn describe_part<'a>(label: &'a str, resource: &Value) -> LabelledPart<'a> {
+fn describe_part<'a>(label: &'a str, resource: &Value, bay: Option<String>) -> LabelledPart<'a> {
     let id = text_property(resource, "Id").or_else(|| text_property(resource, "MemberId"));
     let scope = resource["@odata.id"].as_str().and_then(|path| path.split('/').nth(4));
     LabelledPart {
         label,
         is_present: !is_part_absent(resource),
-        bay: find_bay(resource),
+        bay,
         serial: text_property(resource, "SerialNumber").map(sanitize_name),
         id: id.map(sanitize_name),
         scoped_id: scope.zip(id).map(|(scope, id)| sanitize_name(&format!("{scope}/{id}"))),
@@ -58,6 +59,10 @@ fn describe_part<'a>(label: &'a str, resource: &Value) -> LabelledPart<'a> {
 
 /// The part's place as it is printed on the server.
 pub(super) fn find_bay(resource: &Value) -> Option<String> {
+    find_bay_in_enclosure(resource).map(|bay| prefix_bay(find_separate_enclosure(resource), bay))
+}
+
+fn find_bay_in_enclosure(resource: &Value) -> Option<String> {
     if let Some(bay) = hpe_properties(resource)["BayNumber"].as_u64() {
         return Some(format!("bay {bay}"));
     }

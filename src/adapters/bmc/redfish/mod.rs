@@ -8,6 +8,7 @@ mod capture;
 mod conditions;
 mod controller_health;
 mod details;
+mod drive_places;
 mod event_log;
 mod firmware;
 mod http;

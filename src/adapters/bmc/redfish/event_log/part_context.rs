@@ -5,6 +5,7 @@ use pitlane_model::monitor::reading::PartClass;
 use serde_json::Value;
 
 use super::part_names::normalize_words;
+use crate::bmc::redfish::drive_places::find_dell_card;
 use crate::bmc::redfish::parts::text_property;
 
 /// Words whose number says where a drive is.
@@ -22,6 +23,7 @@ const OWNERS: &[&str] = &["cpu", "gpu", "riser", "rear", "enclosure", "external"
 pub(super) struct PartContext {
     class: PartClass,
     description: String,
+    is_on_card: bool,
 }
 
 impl PartContext {
@@ -34,7 +36,8 @@ impl PartContext {
         let id = text_property(resource, "Id").unwrap_or_default();
         let enclosure = id.split(':').find_map(|field| field.strip_prefix("Enclosure.")?.split_once('-'));
         texts.extend(enclosure.map(|(_, number)| format!("backplane {number} enclosure {number}")));
-        Self { class, description: texts.iter().map(|text| normalize_words(text)).collect() }
+        let description = texts.iter().map(|text| normalize_words(text)).collect();
+        Self { class, description, is_on_card: find_dell_card(resource).is_some() }
     }
 
     /// Whether the message has this spelling of the part, and nothing that points to another part.
@@ -60,6 +63,10 @@ impl PartContext {
 
     fn has_other_place(&self, message: &str) -> bool {
         let message = message.replace(" in disk disk bay ", " in backplane ");
+        let message = message.replace(" from disk disk bay ", " from backplane ");
+        if self.is_on_card && [" bay ", " backplane ", " enclosure "].iter().any(|place| message.contains(place)) {
+            return true;
+        }
         DRIVE_PLACES.iter().any(|place| {
             let own = numbers_after(&self.description, place);
             let named = numbers_after(&message, place);

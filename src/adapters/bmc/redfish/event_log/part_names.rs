@@ -11,6 +11,7 @@ use serde_json::Value;
 
 use super::entry::EntryMeaning;
 use super::part_context::PartContext;
+use crate::bmc::redfish::drive_places::{find_bay_owner, prefix_bay};
 use crate::bmc::redfish::identity::find_bay;
 use crate::bmc::redfish::parts::text_property;
 use crate::bmc::redfish::readings::{ReadingsBuilder, redundancy_name};
@@ -71,7 +72,7 @@ impl KnownPart {
             class,
             name: name.to_owned(),
             path: resource["@odata.id"].as_str().map(str::to_owned),
-            bay: find_bay(resource),
+            bay: find_bay(resource).map(|bay| prefix_bay(find_bay_owner(resource), bay)),
             sensor_number: resource["SensorNumber"].as_u64(),
             spellings: spellings.into_iter().filter(is_specific).collect(),
             context,
@@ -259,6 +260,8 @@ mod tests {
     fn an_entry_about_an_unlisted_drive_names_no_listed_one() {
         let at = |label: &str| json!({"PhysicalLocation": {"PartLocation": {"ServiceLabel": label}}});
         let dell = || json!({"Id": "Disk.Bay.0:Enclosure.Internal.0-1"});
+        let boot =
+            || json!({"Id": "Disk.Direct.1-1:AHCI.SL.6-1", "Location": {"PartLocation": {"LocationOrdinalValue": 1}}});
         for (drive, message, expected) in [
             (at("Drive 1"), "The Drive 1 has a fault.", "Listed"),
             (at("Drive 1"), "The M.2 Drive 1 has a fault.", ""),
@@ -270,6 +273,9 @@ mod tests {
             (at("Slot=1:Box=1:Bay=2"), "Slot 3: Drive at Box 1 Bay 2 failed", ""),
             (dell(), "Fault on drive 0 in disk drive bay 1.", "Listed"),
             (dell(), "Fault on drive 0 in disk drive bay 2.", ""),
+            (dell(), "Drive 0 is removed from disk drive bay 1.", "Listed"),
+            (boot(), "Drive 1 is removed from disk drive bay 1.", ""),
+            (boot(), "Disk 1 on AHCI Controller in SL 6 failed.", "Listed"),
             (dell(), "Physical Disk 0:1:5 failed.", ""),
         ] {
             let parts = vec![KnownPart::from_resource(PartClass::Disk, "Listed", &drive)];
