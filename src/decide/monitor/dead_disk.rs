@@ -99,22 +99,27 @@ impl NodeMonitor {
             let Some(old) = self.record.parts.get(id).filter(|old| !old.disk.is_remnant) else { continue };
             is_remnant |= old.disk.has_had_smart && health.is_none() && old.device == reading.device;
             if !is_far_smaller(reading, old) {
-                needs_good_reading |= old.disk.has_had_smart || !old.counters.is_empty();
+                needs_good_reading |= has_had_smart_data(old);
                 predecessors.push((id.clone(), *health));
             }
         }
         let arrival = part_id(reading);
+        let needs_bmc = predecessors.iter().any(|(id, _)| self.holds_bay(&id.name));
         let Some(new) = self.record.parts.get_mut(&arrival) else { return };
         new.disk.is_remnant = is_remnant;
-        if needs_good_reading {
+        if needs_good_reading || needs_bmc {
             new.disk.predecessors = predecessors.into_iter().map(|(id, _)| id.name).collect();
         } else {
             self.replace_part_by_arrival(MonitorSource::DiskList, &arrival, &predecessors);
         }
     }
 
-    /// Completes the replacement that waited for this disk to read good.
+    /// Completes the replacement that waited for this disk to read good, unless it still waits for the BMC.
     pub(super) fn replace_predecessor(&mut self, good_disk: &PartId, elapsed: Duration) {
+        if self.record.parts.get(good_disk).is_some_and(|new| self.awaits_bay(&good_disk.name, &new.disk.predecessors))
+        {
+            return;
+        }
         let Some(part) = self.record.parts.get_mut(good_disk) else { return };
         let names = std::mem::take(&mut part.disk.predecessors);
         if names.is_empty() {
@@ -143,6 +148,10 @@ pub(super) fn remember_disk_size(part: &mut TrackedPart, reading: &PartReading) 
     if reading.disk.size_bytes.is_some() && !is_without_capacity(reading) {
         part.disk.size_bytes = reading.disk.size_bytes;
     }
+}
+
+pub(super) fn has_had_smart_data(part: &TrackedPart) -> bool {
+    part.disk.has_had_smart || !part.counters.is_empty()
 }
 
 fn is_without_capacity(reading: &PartReading) -> bool {

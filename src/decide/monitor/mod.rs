@@ -8,6 +8,7 @@ mod built_in_controllers;
 mod condition;
 mod dead_disk;
 mod device_names;
+mod disk_bays;
 mod disk_links;
 mod empty_lists;
 mod event_log;

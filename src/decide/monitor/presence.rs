@@ -123,7 +123,10 @@ impl NodeMonitor {
         let Some(new) = self.record.parts.get(arrival).filter(can_replace) else { return };
         let peers = || {
             let of_class = replaceable.iter().filter(|(id, _)| id.class == arrival.class);
-            let tracked = of_class.filter_map(|(id, health)| Some((id, self.record.parts.get(id)?, *health)));
+            let vacating = of_class.filter(|(id, health)| {
+                source != MonitorSource::DiskList || health.is_some() || !self.holds_bay(&id.name)
+            });
+            let tracked = vacating.filter_map(|(id, health)| Some((id, self.record.parts.get(id)?, *health)));
             // A part that had a health is replaced only by one that has one, too.
             tracked.filter(|(_, part, _)| part.is_unrated || !new.is_unrated)
         };
@@ -178,10 +181,13 @@ impl NodeMonitor {
 
     fn record_miss(&mut self, source: MonitorSource, id: &PartId, time: MonitorTime) {
         let may_be_missing = self.may_be_missing(id);
+        let holds_bay = source == MonitorSource::DiskList && self.holds_bay(&id.name);
+        let may_be_replaced = holds_bay && self.is_replacement_being_checked(&id.name);
+        let is_replaced = !holds_bay && self.record.parts.get(id).is_some_and(|part| part.has_successor);
         let has_log = self.record.log.is_some();
         let Some(part) = self.record.parts.get_mut(id).filter(|part| {
             // Another source's finding about a missing part can still end.
-            part.missing_since.is_none() || part.listed_by != Some(source)
+            part.missing_since.is_none() || part.listed_by != Some(source) || is_replaced
         }) else {
             return;
         };
@@ -191,9 +197,9 @@ impl NodeMonitor {
             self.request_read_at(source, time.elapsed + SECOND_READ_AFTER.min(self.rules.poll_every.0));
         } else if part.listed_by != Some(source) {
             part.findings.remove(&source);
-        } else if may_be_missing || part.has_successor || part.disk.is_remnant || may_be_renamed {
+        } else if may_be_missing || is_replaced || part.disk.is_remnant || may_be_renamed {
             self.record.parts.remove(id);
-        } else {
+        } else if !may_be_replaced {
             part.missing_since = Some(time.now);
             raise_finding(part, source, FindingSeverity::Critical, has_log);
         }

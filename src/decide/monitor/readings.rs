@@ -47,6 +47,9 @@ impl NodeMonitor {
                 if source == MonitorSource::DiskList && self.disks.is_empty() {
                     self.publish_failure(MonitorSource::Smart, why.clone());
                 }
+                if source == MonitorSource::DiskList {
+                    self.judge_worse_answers_without_list(time);
+                }
                 self.publish_failure(source, why);
             }
         }
@@ -84,7 +87,11 @@ impl NodeMonitor {
         }
         if source == MonitorSource::DiskList {
             let watched: Vec<_> = readings.parts.iter().filter(|disk| !self.is_ignored(&part_id(disk))).collect();
-            self.follow_disk_list(&watched, !readings.unread.contains_key(&PartClass::Disk));
+            let is_complete = !readings.unread.contains_key(&PartClass::Disk);
+            if self.has_disk_list_changed(&watched, is_complete) {
+                self.request_details(time.elapsed);
+            }
+            self.follow_disk_list(&watched, is_complete);
         }
         self.track_missing_parts(source, &mut readings, start, time);
         if source == MonitorSource::BmcDetails {
@@ -100,6 +107,8 @@ impl NodeMonitor {
         }
         if source == MonitorSource::DiskList {
             self.judge_unconfirmed_answers(start, time);
+        } else if source == MonitorSource::BmcDetails {
+            self.complete_disk_replacements(time.elapsed);
         }
     }
 
@@ -190,6 +199,10 @@ impl NodeMonitor {
             self.recheck_details_after_lag(source, time.elapsed);
         } else if !is_expected && !awaits_details {
             let is_new = raise_finding(part, source, severity, has_log);
+            if is_new && id.class == PartClass::Disk && !source.is_from_bmc() {
+                // The disk may have changed bays since the BMC's drives were read.
+                self.request_details(time.elapsed);
+            }
             if is_new && id.class == PartClass::Disk && source != MonitorSource::Smart {
                 let name = self.alert_id_of_part(&id).name;
                 self.request_smart_read(&name, time.elapsed);

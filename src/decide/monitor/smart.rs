@@ -25,16 +25,28 @@ pub(super) struct SmartDisk {
     unconfirmed: Option<UnconfirmedAnswer>,
 }
 
-/// An answer that would end or lessen a fault. SMART is read by device, and a sound disk may have taken the device of
-/// the faulty one, so the answer counts only once a later list shows the same disk there.
+/// An answer that would change a fault or a counter. SMART is read by device, and another disk may have taken the
+/// device, so the answer counts only once a later list shows the same disk there.
 struct UnconfirmedAnswer {
     asked: PartReading,
     start: ReadStart,
     reading: PartReading,
+    change: SmartChange,
     received_at: Time,
 }
 
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum SmartChange {
+    Better,
+    Worse,
+    Counters,
+}
+
 impl SmartDisk {
+    pub(super) fn is_good(&self) -> bool {
+        self.reading.health == PartHealth::Good
+    }
+
     pub(super) fn has_smart_data(&self) -> bool {
         self.failed_reads.is_none() && self.reading.health != PartHealth::Unknown
     }
@@ -46,6 +58,15 @@ impl SmartDisk {
 }
 
 impl NodeMonitor {
+    /// Whether a disk has come, gone or taken another device since the last list.
+    pub(super) fn has_disk_list_changed(&self, listed: &[&PartReading], is_complete: bool) -> bool {
+        let was_read = self.hardware.sources.get(&MonitorSource::DiskList).is_some_and(|list| list.read_at.is_some());
+        let are_all_known = listed
+            .iter()
+            .all(|disk| self.disks.get(&disk.name).is_some_and(|known| known.reading.device == disk.device));
+        was_read && (!are_all_known || (is_complete && listed.len() != self.disks.len()))
+    }
+
     /// Makes the disks to read those that Proxmox lists. One that is new or has another size or model is due at once.
     pub(super) fn follow_disk_list(&mut self, listed: &[&PartReading], is_complete: bool) {
         self.disks.retain(|name, _| !is_complete || listed.iter().any(|disk| disk.name == *name));
@@ -110,37 +131,54 @@ impl NodeMonitor {
         answer: Result<PartReading, PortError>,
         time: MonitorTime,
     ) {
-        let lessens_fault = answer.as_ref().is_ok_and(|reading| self.is_better_than_finding(asked, reading, time.now));
+        let change = answer.iter().find_map(|reading| self.find_change(asked, reading, time.now));
         let Some(disk) = self.disks.get_mut(&asked.name) else { return };
         disk.timer.record_finish(answer.as_ref().err());
         disk.unconfirmed = None;
-        match answer {
-            Ok(reading) if lessens_fault => {
+        match (answer, change) {
+            (Ok(reading), Some(change)) => {
                 disk.unconfirmed =
-                    Some(UnconfirmedAnswer { asked: asked.clone(), start, reading, received_at: time.now });
+                    Some(UnconfirmedAnswer { asked: asked.clone(), start, reading, change, received_at: time.now });
                 self.request_read_at(MonitorSource::DiskList, time.elapsed);
             }
-            answer => self.judge_smart_answer(asked, start, answer, time),
+            (answer, _) => self.judge_smart_answer(asked, start, answer, time),
         }
     }
 
-    fn is_better_than_finding(&self, asked: &PartReading, answer: &PartReading, now: Time) -> bool {
-        let Some(part) = self.record.parts.get(&part_id(asked)) else { return false };
-        let Some(severity) = part.findings.get(&MonitorSource::Smart) else { return false };
+    fn find_change(&self, asked: &PartReading, answer: &PartReading, now: Time) -> Option<SmartChange> {
+        let part = self.record.parts.get(&part_id(asked))?;
         let mut judged = answer.clone();
         // Another disk's counters must not enter the history.
         let mut histories = part.counters.clone();
         apply_thresholds(&mut judged, &mut histories, &self.rules.disks, now);
-        judged.health != PartHealth::Unknown && finding_severity(judged.health) < Some(*severity)
+        let known = part.findings.get(&MonitorSource::Smart).copied();
+        let severity = finding_severity(judged.health);
+        if judged.health != PartHealth::Unknown && severity < known {
+            return Some(SmartChange::Better);
+        }
+        // A disk's first read follows the list that showed it.
+        if self.disks.get(&asked.name).is_none_or(|disk| disk.asked_at.is_none()) {
+            return None;
+        }
+        if severity > known {
+            return Some(SmartChange::Worse);
+        }
+        (histories != part.counters).then_some(SmartChange::Counters)
+    }
+
+    /// A dying disk can make the list fail, which must not hide its fault.
+    pub(super) fn judge_worse_answers_without_list(&mut self, time: MonitorTime) {
+        self.judge_waiting_answers(|answer| answer.change == SmartChange::Worse, time);
     }
 
     /// Judges the answers that waited for a list. The list must have been applied.
     pub(super) fn judge_unconfirmed_answers(&mut self, list_start: ReadStart, time: MonitorTime) {
-        let answers: Vec<UnconfirmedAnswer> = self
-            .disks
-            .values_mut()
-            .filter_map(|disk| disk.unconfirmed.take_if(|answer| answer.received_at <= list_start.at))
-            .collect();
+        self.judge_waiting_answers(|answer| answer.received_at <= list_start.at, time);
+    }
+
+    fn judge_waiting_answers(&mut self, is_ready: impl Fn(&UnconfirmedAnswer) -> bool, time: MonitorTime) {
+        let answers: Vec<UnconfirmedAnswer> =
+            self.disks.values_mut().filter_map(|disk| disk.unconfirmed.take_if(|answer| is_ready(answer))).collect();
         for answer in answers {
             self.judge_smart_answer(&answer.asked, answer.start, Ok(answer.reading), time);
         }

@@ -15,7 +15,7 @@ fn drive(number: usize) -> PartReading {
     drive
 }
 
-fn list_in_bays(server: &mut TestServer, bays: &[Option<PartReading>]) {
+fn put_in_bays(server: &mut TestServer, bays: &[Option<PartReading>]) {
     let occupied = bays.iter().enumerate().filter_map(|(bay, drive)| {
         let mut drive = drive.clone()?;
         drive.name = format!("SSD in bay {bay}");
@@ -23,6 +23,10 @@ fn list_in_bays(server: &mut TestServer, bays: &[Option<PartReading>]) {
         Some(drive)
     });
     server.readings_mut(BmcDetails).parts = occupied.collect();
+}
+
+fn list_in_bays(server: &mut TestServer, bays: &[Option<PartReading>]) {
+    put_in_bays(server, bays);
     // After a restart, every source is read at once.
     server.run_for(0);
     server.restart_after(5);
@@ -75,6 +79,53 @@ fn one_alert_and_the_place_in_the_case_follow_the_faulty_disk() {
             let bay = bays.iter().position(|drive| drive.as_ref().is_some_and(|drive| drive.health == Warning));
             assert_eq!(case.parts.place_of(&fault).bay, bay.map(|bay| format!("bay {bay}")), "seed {seed}");
         }
+    }
+}
+
+#[test]
+fn only_a_new_disk_in_its_bay_ends_the_alert_of_a_lost_disk() {
+    for seed in 0..60 {
+        let mut rng = StdRng::seed_from_u64(seed);
+        let mut server = TestServer::unread();
+        let disks: Vec<_> = (0..5).map(|number| disk_in_any_form(number, &mut rng)).collect();
+        let name = &disks[0].name;
+        let mut bays = [Some(drive(0)), Some(drive(1)), Some(drive(2))];
+        server.readings_mut(DiskList).parts = disks[..2].to_vec();
+        list_in_bays(&mut server, &bays);
+        server.unlist_part(name);
+        server.run_for(rng.random_range(0..200));
+        if rng.random_bool(0.5) {
+            // The wrong disk is exchanged.
+            server.readings_mut(DiskList).parts = vec![disks[3].clone()];
+            bays[1] = Some(drive(3));
+        } else {
+            // A guest gives a disk back.
+            server.readings_mut(DiskList).parts.push(disks[2].clone());
+        }
+        put_in_bays(&mut server, &bays);
+        server.run_for(300);
+        assert_eq!(server.alerts(), [format!("disk {name} critical")], "seed {seed}");
+        server.readings_mut(DiskList).parts.push(disks[4].clone());
+        bays[0] = Some(drive(4));
+        put_in_bays(&mut server, &bays);
+        server.run_for(300);
+        assert_eq!(server.alerts(), [format!("disk {name} critical ended")], "seed {seed}");
+    }
+}
+
+#[test]
+fn disks_that_exchange_devices_keep_their_health_and_have_their_bays_read() {
+    for delay in (0..60).step_by(5) {
+        let mut server = TestServer::unread();
+        server.rules.smart_every.0 = Duration::from_secs(30);
+        server.part_mut("S2").health = Critical;
+        server.run_for(120 + delay);
+        server.reads.clear();
+        server.part_mut("S1").device = Some("/dev/sdb".into());
+        server.part_mut("S2").device = Some("/dev/sda".into());
+        server.run_for(120);
+        assert_eq!(server.alerts(), ["disk S2 critical"], "after {delay} s");
+        assert!(!server.read_times(BmcDetails).is_empty(), "after {delay} s");
     }
 }
 

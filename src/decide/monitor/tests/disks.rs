@@ -128,7 +128,6 @@ fn one_disk_that_four_sources_report_is_one_alert() {
     server.unlist_part("osd.4");
     server.unlist_part("S1");
     server.readings_mut(DiskList).parts.push(good_disk("S3", "/dev/sda"));
-    server.run_for(60);
     *server.part_mut("Bay 1") = PartReading { serial: Some("S3".into()), ..good_part(PartClass::Disk, "Bay 1") };
     server.run_for(900);
     assert_eq!(server.alerts(), ["disk S1 warning ended"]);

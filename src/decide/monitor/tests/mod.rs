@@ -157,7 +157,7 @@ impl TestServer {
             ReadTarget::Node(_, NodeRead::Smart(disk)) => {
                 let disks = || self.parts[&MonitorSource::DiskList].parts.iter();
                 let at_device = disks().find(|one| one.device == disk.device);
-                let found = disks().find(|one| one.name == disk.name).or(at_device);
+                let found = disks().find(|one| one.name == disk.name && one.device == disk.device).or(at_device);
                 ReadAnswer::Disk(Box::new(found.cloned().ok_or_else(|| PortError::Refused("no such disk".into()))?))
             }
             ReadTarget::Node(_, NodeRead::BmcEventLog(after)) => {
