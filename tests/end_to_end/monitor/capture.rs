@@ -8,6 +8,7 @@ use pitlane::sim::SimCluster;
 
 use super::{ipmi, redfish};
 use crate::contracts::redfish_server::{PASSWORD, RedfishServer, ServedVendor};
+use crate::end_to_end::alarm_chain::run_lab_checked;
 use crate::end_to_end::site::TestSite;
 
 const DISK_SERIAL: &str = "QX7731KP";
@@ -33,7 +34,7 @@ fn list_verdicts(json: &str) -> Vec<String> {
     verdicts
 }
 
-async fn assert_round_trip(describe_bmc: impl FnOnce(&TestSite) -> String) {
+async fn assert_round_trip(bmc_verdicts: &[&str], describe_bmc: impl FnOnce(&TestSite) -> String) {
     let site = site_with_failed_disk().await;
     site.write_config(&format!("ceph: {{setup: none}}\nbmc:\n  nodes:\n    pve1: {}\n", describe_bmc(&site)));
     let saving = ["hardware", "pve1", "--capture", "capture.json", "--json"];
@@ -50,8 +51,8 @@ async fn assert_round_trip(describe_bmc: impl FnOnce(&TestSite) -> String) {
     assert_eq!(replayed.code, live.code, "{replayed:?}");
     let verdicts = list_verdicts(&replayed.out);
     assert_eq!(verdicts, list_verdicts(&live.out));
-    for fault in ["Some(Fan) is bad: true", "Some(Disk) is bad: true"] {
-        assert!(verdicts.iter().any(|verdict| verdict.starts_with(fault)), "{verdicts:?}");
+    for &expected in bmc_verdicts.iter().chain(&["Some(Disk) is bad: true"]) {
+        assert!(verdicts.iter().any(|verdict| verdict.starts_with(expected)), "{verdicts:?}");
     }
 }
 
@@ -60,15 +61,18 @@ async fn a_capture_of_each_vendor_gives_the_live_verdict() {
     for vendor in ServedVendor::ALL {
         let server = RedfishServer::start(vendor).await;
         server.lock_state().set_fan_running(3, false);
-        assert_round_trip(|site| redfish::describe_bmc(site, &server)).await;
+        assert_round_trip(&["Some(Fan) is bad: true"], |site| redfish::describe_bmc(site, &server)).await;
     }
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_capture_over_ipmi_gives_the_live_verdict() {
     let lab = ipmi::start_ipmi_lab(&[]);
+    run_lab_checked(&lab, "psu", &["2", "failed"]);
+    // A fan that stands still at the first reading looks like an empty slot.
     ipmi::set_fan_running(&lab, "FAN3", false);
-    assert_round_trip(|site| ipmi::describe_bmc(site, &lab)).await;
+    let expected = ["Some(PowerSupply) is bad: true", "Some(Fan) is bad: false, Absent"];
+    assert_round_trip(&expected, |site| ipmi::describe_bmc(site, &lab)).await;
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
