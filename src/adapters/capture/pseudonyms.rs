@@ -41,6 +41,8 @@ impl Pseudonyms {
         let mut by_length: BTreeMap<(usize, String), bool> = BTreeMap::new();
         for identifier in identifiers {
             let identifier = identifier.trim().trim_start_matches("0x").trim_start_matches("eui.");
+            // A disk is recognized with and without this prefix, so it must stay.
+            let identifier = identifier.trim_start_matches("WD-");
             let original = letters_and_digits(identifier);
             if (is_pure_placeholder(identifier) && !is_mac_address_of_digits(identifier)) || is_anonymous(&original) {
                 continue;

@@ -60,7 +60,7 @@ fn an_identifier_stays_the_same_in_every_spelling() {
         "DurableName": "5002538E40A1B2C3", "wwn": "0x5002538e40a1b2c3",
     }));
     let text = |name: &str| saved[name].as_str().expect("a text").to_lowercase();
-    assert!(text("serial").ends_with(&text("SerialNumber")));
+    assert_eq!(text("serial"), format!("wd-{}", text("SerialNumber")));
     assert_eq!(text("@odata.id"), format!("/drives/{}", text("SerialNumber")));
     assert_eq!(text("wwn"), format!("0x{}", text("DurableName")));
     assert!(text("wwn").starts_with("0x5"));

@@ -10,10 +10,12 @@ impl NodeMonitor {
     pub(super) fn judge_offline_parts(&self, readings: &mut PartReadings) {
         let mut implausible = Vec::new();
         // No server runs without any of these, so it is the BMC that has lost sight of them.
-        for class in [PartClass::Fan, PartClass::PowerSupply, PartClass::Memory] {
+        for class in [PartClass::Fan, PartClass::PowerSupply, PartClass::Memory, PartClass::Disk] {
             let of_class = || readings.parts.iter().filter(|part| part.class == class && !part.is_redundancy);
             let is_none_rated = of_class().all(|part| matches!(part.health, PartHealth::Unknown | PartHealth::Absent));
-            if is_none_rated && of_class().any(|part| self.has_gone_offline(part)) {
+            // A BMC may see only one of the server's disks, and that one can fail.
+            let plausible_max = usize::from(class == PartClass::Disk);
+            if is_none_rated && of_class().filter(|part| self.has_gone_offline(part)).count() > plausible_max {
                 implausible.push(class);
             }
         }

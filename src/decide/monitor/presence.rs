@@ -259,6 +259,13 @@ pub(super) fn is_named_by_path(id: &PartId, part: &TrackedPart) -> bool {
 fn update_identity(part: &mut TrackedPart, reading: &PartReading) {
     if (reading.serial.is_some() || reading.identity.is_ambiguous) && part.serial != reading.serial {
         // Another part is in the slot.
+        let serials = [part.serial.as_deref(), reading.serial.as_deref()];
+        if reading.health == PartHealth::Good
+            && !serials.into_iter().any(|serial| serial.is_none_or(is_placeholder_serial))
+        {
+            part.findings.remove(&MonitorSource::BmcEventLog);
+            part.logged = None;
+        }
         part.serial.clone_from(&reading.serial);
         part.counters.clear();
         part.alias = None;

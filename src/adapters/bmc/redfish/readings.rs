@@ -250,7 +250,9 @@ pub(super) fn reading_from_resource(class: PartClass, name: String, resource: &V
 
 /// The BMC's own rating. `OK` counts only for a part that works: one that stands still must not pass as repaired.
 fn reported_health(class: PartClass, resource: &Value) -> PartHealth {
-    let is_offline = resource["Status"]["State"] == "UnavailableOffline";
+    let state = &resource["Status"]["State"];
+    // A module that the firmware has mapped out may keep its rating.
+    let is_offline = state == "UnavailableOffline" || (class == PartClass::Memory && state == "Disabled");
     let speed = [&resource["SpeedPercent"]["SpeedRPM"], &resource["Reading"]].into_iter().find_map(Value::as_f64);
     let is_stopped_fan = class == PartClass::Fan && speed.is_some_and(|speed| speed <= 0.0);
     match status_health(resource) {

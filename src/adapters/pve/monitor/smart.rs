@@ -32,6 +32,8 @@ impl SmartReport {
             "PASSED" | "OK" => PartHealth::Good,
             // Proxmox writes `UNKNOWN` for every error, and smartctl `UNKNOWN!` if the disk does not tell.
             "" | "UNKNOWN" | "UNKNOWN!" | SMART_OFF => PartHealth::Unknown,
+            // A SAS disk also warns of its enclosure, which is no failure of the disk.
+            reason if reason.to_ascii_lowercase().contains("enclosure") => PartHealth::Good,
             // ATA and NVMe say `FAILED!`; a SAS disk gives its reason instead.
             _ => PartHealth::Critical,
         };

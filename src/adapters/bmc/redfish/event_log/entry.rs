@@ -10,6 +10,7 @@ use pitlane_model::time::Time;
 use serde_json::Value;
 use sha2::{Digest, Sha256};
 
+use super::array_states::is_only_about_array;
 use super::part_names::normalize_words;
 use crate::bmc::redfish::http::LINK_BYTES_MAX;
 use crate::bmc::redfish::parts::text_property;
@@ -109,6 +110,14 @@ fn interpret_entry(entry: &Value, is_repaired: bool) -> Option<EntryMeaning> {
     // A presence sensor may belong to any class of part.
     let is_general = enumerated_value(&entry["SensorType"]).is_some_and(|name| name.contains("Presence"));
     let class = class.or_else(|| class_of_message(&words).filter(|_| is_general))?;
+    let has_drive_codes =
+        codes.is_some_and(|codes| codes.event_type == SENSOR_SPECIFIC_EVENT && codes.sensor_type == 0x0d);
+    if matches!(class, PartClass::Disk | PartClass::StorageController)
+        && !has_drive_codes
+        && is_only_about_array(&words)
+    {
+        return None;
+    }
     let severity = parse_health(entry.get("Severity").filter(|it| it.is_string()).unwrap_or(&entry["MessageSeverity"]));
     let health = match codes {
         _ if is_repaired && !is_fault(severity) => severity_before_repair(&words),

@@ -1,5 +1,6 @@
 //! Finds a BMC's hardware event log and reads its new entries. The log is never cleared: it is the vendor's evidence.
 
+mod array_states;
 mod entry;
 mod pages;
 mod part_context;
