@@ -43,7 +43,10 @@ def on_the_day(walk: Walk, page: Page) -> None:
     expect(page.locator("li pre").first).to_contain_text("#   mv ")
     page.get_by_label("The serial number on the server").fill("5n81-4d2w")
     send(page, "I have seen that it is off")
-    expect(page.locator("li pre").first).not_to_contain_text("#")
+    block = page.locator("li pre").first
+    expect(block).not_to_contain_text("#   mv ")
+    # The explanations in a block are indented; a disabled line is not.
+    assert not any(line.startswith("#") for line in block.inner_text().splitlines()), block.inner_text()
     walk.look("recovery-plan", "/recovery/pve2")
     walk.faults += api.judge("/api/v1/recovery?node=pve2", api.spec["paths"]["/api/v1/recovery"]["get"])
     metrics = page.request.get(f"{api.base}/metrics", headers=api.headers).text()
