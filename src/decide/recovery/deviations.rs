@@ -19,21 +19,23 @@ const COMPARED_FOR: Duration = Duration::from_secs(180);
 pub(super) fn record_actual_target(restore: &mut GuestRestore, node: &NodeName) {
     let plan = &mut restore.restore_plan;
     let is_as_planned = plan.target.replace(node.clone()).is_none_or(|planned| &planned == node);
-    if is_as_planned || restore.execution.has_arrived || node == &restore.recovery_info.node {
+    let is_chosen_by_ha = plan.way == RestoreMethod::Ha;
+    if (is_as_planned && !is_chosen_by_ha) || restore.execution.has_arrived || node == &restore.recovery_info.node {
         return;
     }
+    let replica = restore.recovery_info.replicas.iter().find(|job| job.target.as_ref() == Some(node));
     match plan.way {
-        RestoreMethod::Restore { .. } => plan.data = DataState::Unknown,
-        RestoreMethod::Replica { .. } => {
-            let replica = restore.recovery_info.replicas.iter().find(|job| job.target.as_ref() == Some(node));
-            match replica.filter(|_| plan.data != DataState::Unknown) {
-                Some(replica) => {
-                    plan.way = RestoreMethod::Replica { job: replica.job.clone() };
-                    plan.data = replica.synced.map_or(DataState::Unknown, DataState::AsOf);
-                }
-                None => record_unknown_method(plan),
-            }
+        RestoreMethod::Ha if matches!(plan.data, DataState::AsOf(_)) => {
+            plan.data = replica.and_then(|job| job.synced).map_or(DataState::Unknown, DataState::AsOf);
         }
+        RestoreMethod::Restore { .. } => plan.data = DataState::Unknown,
+        RestoreMethod::Replica { .. } => match replica.filter(|_| plan.data != DataState::Unknown) {
+            Some(replica) => {
+                plan.way = RestoreMethod::Replica { job: replica.job.clone() };
+                plan.data = replica.synced.map_or(DataState::Unknown, DataState::AsOf);
+            }
+            None => record_unknown_method(plan),
+        },
         RestoreMethod::Ha | RestoreMethod::Move | RestoreMethod::None { .. } => {}
     }
 }
@@ -112,9 +114,32 @@ fn record_unrestored_disks(restore: &mut GuestRestore, current: &GuestSetup) {
 #[cfg(test)]
 mod tests {
     use pitlane_model::ids::GuestId;
+    use pitlane_model::observed::ReplicationJob;
 
     use super::*;
     use crate::fixture::{running_vm_on, secs_after_noon};
+
+    #[test]
+    fn an_ha_guest_has_the_data_of_the_replica_on_its_new_node() {
+        let mut guest = GuestRecoveryInfo::from_listed_guest(GuestId(101), &running_vm_on("pve2"));
+        guest.replicas.push(ReplicationJob {
+            job: "101-0".to_owned(),
+            guest: GuestId(101),
+            target: Some("pve3".into()),
+            disabled: false,
+            synced: Some(secs_after_noon(60)),
+            failed: 0,
+            error: None,
+            interval: None,
+            runs: Default::default(),
+        });
+        for (node, data) in [("pve3", DataState::AsOf(secs_after_noon(60))), ("pve1", DataState::Unknown)] {
+            let mut restore = GuestRestore::new(guest.clone());
+            restore.restore_plan = RestorePlan::new(RestoreMethod::Ha, None, DataState::AsOf(secs_after_noon(0)));
+            record_actual_target(&mut restore, &node.into());
+            assert_eq!(restore.restore_plan.data, data);
+        }
+    }
 
     #[test]
     fn the_age_of_a_copy_holds_only_on_the_planned_node() {

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::HaRules;
 use pitlane_model::recovery::GuestRecoveryInfo;
+use pitlane_model::time::Time;
 
 use super::capacity::RecoveryCapacity;
 use super::facts::RecoveryFacts;
@@ -60,6 +61,14 @@ impl<'a> HaRestarts<'a> {
         }
         let others = self.in_service.iter().copied().filter(|node| **node != recovery_info.node).collect();
         ha::nodes_allowed_by_node_affinity(recovery_info.guest, &others, self.rules.unwrap_or(&HaRules::default()))
+    }
+
+    /// The time of the oldest replica that HA may start. HA does not consider their age.
+    pub(crate) fn oldest_replica_time(&self, recovery_info: &GuestRecoveryInfo) -> Option<Time> {
+        let allowed = self.allowed_nodes_or_reason(recovery_info).if_known("HA has no node for the guest")?;
+        let jobs =
+            recovery_info.replicas.iter().filter(|job| job.target.as_ref().is_some_and(|node| allowed.contains(node)));
+        jobs.filter_map(|job| job.synced).min()
     }
 
     pub(crate) fn predicted_node(&self, recovery_info: &GuestRecoveryInfo) -> Option<&NodeName> {

@@ -74,7 +74,7 @@ impl RestorePlanner<'_> {
                     let synced = recovery_info.replicas.iter().filter(|job| job.synced.is_some());
                     let replicas = synced.filter_map(|job| job.target.as_ref()).collect();
                     with_obstacles(
-                        of_ha(data),
+                        of_ha(self.capacity.ha.oldest_replica_time(recovery_info).map_or(data, DataState::AsOf)),
                         ha_restarts::find_ha_start_obstacles(recovery_info, Some(&replicas), self.capacity),
                     )
                 }
