@@ -97,7 +97,7 @@ enum RecoveryCommand {
     },
     /// Move recovered guests back to their repaired node, one at a time.
     ///
-    /// Running VMs migrate live, and containers restart. The old disks stay. A VM's old cloud-init drive is freed.
+    /// Running VMs migrate live, and containers restart. Unreplicated old disks stay. A VM's old cloud-init drive is freed.
     Failback {
         /// The node's name, as Proxmox shows it.
         #[arg(add = ArgValueCandidates::new(complete::node_completion_candidates))]

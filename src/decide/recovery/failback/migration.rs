@@ -290,6 +290,12 @@ impl<'a> ReturningGuest<'a> {
             .then(|| format!("its replication would overwrite the old disks on {}", self.home))
     }
 
+    pub(super) fn is_replicated_to_home(&self) -> bool {
+        // A job that still names the guest's present node reverses its direction when it next runs.
+        let mut targets = self.current.replicas.iter().filter_map(|job| job.target.as_ref());
+        targets.any(|target| target == self.home || *target == self.listed.node)
+    }
+
     /// A storage that the guest serves according to the recovery catalog. Advice has no fresher reading; the gate has.
     pub(super) fn served_storage(&self) -> Option<&'a str> {
         self.facts.servers.iter().find(|(_, server)| server.guest == self.current.guest).map(|(storage, _)| *storage)

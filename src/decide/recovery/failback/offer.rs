@@ -75,7 +75,8 @@ fn describe_offer(
         cluster.guests.get(*guest).is_some_and(|row| row.kind == GuestKind::Lxc && row.power != PowerState::Stopped)
     };
     let containers: Vec<_> = guests.iter().filter(is_restarted).copied().collect();
-    let mut text = format!("pitlane can move {} back to {node}. The old disks stay.", format_guest_ids(guests));
+    let mut text = describe_moves(guests, outage);
+    text += &describe_old_disks(guests, outage, cluster, facts);
     if !containers.is_empty() {
         text += &format!(" Containers are restarted for it: {}.", format_guest_ids(&containers));
     }
@@ -95,6 +96,39 @@ fn describe_offer(
         None => RecoveryInstruction::new(text, [format!("pitlane recovery failback {node}")])
             .with_action(RecoveryAction::Failback { node: node.clone() }),
     }
+}
+
+/// The cause of a failed attempt may still hold, so such a guest is not promised to move.
+fn describe_moves(guests: &[GuestId], outage: &Outage) -> String {
+    let node = &outage.node;
+    let (failed, untried): (Vec<GuestId>, Vec<GuestId>) =
+        guests.iter().copied().partition(|guest| outage.failback.failures.contains_key(guest));
+    let mut sentences = Vec::new();
+    if !untried.is_empty() {
+        sentences.push(format!("pitlane can move {} back to {node}.", format_guest_ids(&untried)));
+    }
+    if !failed.is_empty() {
+        sentences.push(format!("Once the cause is fixed, pitlane can try {} again.", format_guest_ids(&failed)));
+    }
+    sentences.join(" ")
+}
+
+/// A sentence with a leading space.
+fn describe_old_disks(guests: &[GuestId], outage: &Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) -> String {
+    let is_replicated = |guest: &GuestId| {
+        let found = outage.find_restore(*guest).zip(cluster.guests.get(guest));
+        found.is_some_and(|(restore, listed)| {
+            ReturningGuest::new(restore, listed, &outage.node, facts).is_replicated_to_home()
+        })
+    };
+    let replicated: Vec<_> = guests.iter().copied().filter(is_replicated).collect();
+    if replicated.is_empty() {
+        return " The old disks stay.".to_owned();
+    }
+    format!(
+        " Replication overwrites the old disks of {}, at the latest during the move.",
+        format_guest_ids(&replicated)
+    )
 }
 
 pub(super) fn why_no_guest_may_move(
