@@ -254,6 +254,9 @@ pub struct ReadPlan {
     /// Nodes whose jobs of `pitlane-restore` are to be read.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub restore_jobs: BTreeSet<NodeName>,
+    /// Those of `restore_jobs` whose script is also asked whether it has guards.
+    #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
+    pub restore_features: BTreeSet<NodeName>,
 }
 
 /// The nodes whose descriptions the health checks need.

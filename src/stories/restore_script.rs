@@ -185,6 +185,10 @@ impl RestorePort for CrashingPorts {
         self.ports.read_restore_jobs(node).await
     }
 
+    async fn accepts_guard_settings(&self, node: &NodeName) -> Result<bool, PortError> {
+        self.ports.accepts_guard_settings(node).await
+    }
+
     async fn describe_backup(
         &self,
         node: &NodeName,

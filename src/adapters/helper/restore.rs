@@ -66,18 +66,6 @@ impl SshRestoreScript {
         self.accepts_guard_settings(node).await
     }
 
-    /// A script refuses a job with a field that it does not know, and that uses up the job's ID.
-    async fn accepts_guard_settings(&self, node: &NodeName) -> Result<bool, PortError> {
-        let printed = match self.send_request(node, &[FEATURES_VERB], "").await {
-            // An older script does not know the request.
-            Err(PortError::NotConfigured(_)) => return Ok(false),
-            answer => answer?,
-        };
-        let known: KnownJobFields = serde_json::from_str(&printed)
-            .map_err(|why| HelperError::BadResponse { member: node.clone(), why: why.to_string() })?;
-        Ok(known.guards)
-    }
-
     /// Sends one request to the node, and returns the script's output.
     async fn send_request(&self, node: &NodeName, request: &[&str], input: &str) -> Result<String, PortError> {
         let not_configured = PortError::NotConfigured;
@@ -107,6 +95,18 @@ impl RestorePort for SshRestoreScript {
             return Err(garbled(format!("it calls itself {}; are the addresses mixed up?", answer.node)).into());
         }
         Ok(answer)
+    }
+
+    /// A script refuses a job with a field that it does not know, and that uses up the job's ID.
+    async fn accepts_guard_settings(&self, node: &NodeName) -> Result<bool, PortError> {
+        let printed = match self.send_request(node, &[FEATURES_VERB], "").await {
+            // An older script does not know the request.
+            Err(PortError::NotConfigured(_)) => return Ok(false),
+            answer => answer?,
+        };
+        let known: KnownJobFields = serde_json::from_str(&printed)
+            .map_err(|why| HelperError::BadResponse { member: node.clone(), why: why.to_string() })?;
+        Ok(known.guards)
     }
 
     async fn describe_backup(

@@ -81,6 +81,9 @@ pub struct NodeRestoreJobs {
     /// The key is limited to restore tests, so the node would refuse every other job.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub tests_only: bool,
+    /// The answer to `restore-features`, if the read plan asks for it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub has_guards: Option<bool>,
     /// The running jobs and the newest ended ones, by ID.
     pub jobs: BTreeMap<String, RestoreJobStatus>,
     /// The test copies that the script has made on this node and not yet removed, with the ID of the job that made each.

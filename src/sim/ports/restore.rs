@@ -16,6 +16,13 @@ impl RestorePort for SimulatedPorts {
         self.run_query(PortCall::RestoreLook, |world| world.read_restore_jobs(node))
     }
 
+    async fn accepts_guard_settings(&self, node: &NodeName) -> Result<bool, PortError> {
+        self.run_query(PortCall::RestoreLook, |world| {
+            world.require_restore_script_on(node)?;
+            Ok(!world.restore_script.is_outdated)
+        })
+    }
+
     async fn describe_backup(
         &self,
         node: &NodeName,

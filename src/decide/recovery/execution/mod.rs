@@ -4,6 +4,7 @@
 mod jobs;
 mod notices;
 mod offer;
+mod older_script;
 mod put_back;
 mod queue;
 pub(super) mod requests;
@@ -34,6 +35,8 @@ pub(super) fn plan_script_reads(state: &StoredState, read_plan: &mut ReadPlan) {
             }
             if restore.progress.is_open() && outage.affects_guest(&restore.recovery_info) {
                 read_plan.restore_jobs.extend(jobs::nodes_for_recovery(restore, outage).cloned());
+                let correction = older_script::NeededCorrection::find(restore);
+                read_plan.restore_features.extend(correction.map(|needed| needed.target.clone()));
             }
         }
     }

@@ -7,7 +7,7 @@ use pitlane_model::recovery::{
 };
 use pitlane_model::state::TurnDecision;
 
-use super::{jobs, notices, put_back, scripts};
+use super::{jobs, notices, older_script, put_back, scripts};
 use crate::approval::ApprovalRule;
 use crate::capacity::{last_listed_guest, space_with_reserve};
 use crate::gate::{Intent, ScriptPurpose, find_known_target_refusal};
@@ -77,6 +77,8 @@ pub(super) fn who_recovers(restore: &GuestRestore, outage: &Outage, facts: &Reco
         format!("pitlane-restore is not installed on {node}")
     } else if has_limited_key {
         "the key of pitlane-restore is limited to restore tests".to_owned()
+    } else if let Some(why) = older_script::why_script_is_too_old(restore, facts.view) {
+        why
     } else if listed.is_some_and(|row| row.lock.as_deref() == Some("migrate")) {
         "it was being migrated, and a part of it may be left on the other node".to_owned()
     } else if has_other_config && !restore.is_from_backup() && execution.parked.is_none() {

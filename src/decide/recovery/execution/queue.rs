@@ -7,6 +7,7 @@ use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::recovery::{GuestRestore, JobPurpose, Outage, RestoreMethod, RestoreStep};
 use pitlane_model::time::age_at;
 
+use super::older_script::NeededCorrection;
 use super::{jobs, put_back, scripts};
 use crate::reading::Reading;
 use crate::recovery::backup_reading::is_waiting_for_backups;
@@ -88,10 +89,13 @@ impl RecoveryQueue<'_> {
         let view = self.facts.view;
         let mut nodes = jobs::nodes_for_recovery(restore, outage);
         let mut servers = guests_ahead(restore, outage).filter(|other| forecast::serves_guest(other, restore, facts));
+        let unconfirmed = NeededCorrection::find(restore).filter(|needed| needed.is_supported(view) != Some(true));
         if put_back::needs_put_back(restore, outage) {
             Some("its configuration file to be put back".to_owned())
         } else if let Some(node) = nodes.find(|node| scripts::read_jobs_of(node, view).is_err()) {
             Some(format!("pitlane-restore on {node} to answer"))
+        } else if let Some(needed) = unconfirmed {
+            Some(format!("the version of pitlane-restore on {}", needed.target))
         } else if view.cluster().is_ok() && view.ha_status().is_err() {
             Some("HA's status, which says whether its target is in maintenance".to_owned())
         } else if let Some(server) = servers.next() {

@@ -13,10 +13,10 @@ use pitlane_model::text::sanitize::join_into_one_line;
 use pitlane_model::time::{Time, age_at, time_after};
 use pitlane_model::wait::Wait;
 
-use super::{notices, offer, put_back, scripts};
+use super::{notices, offer, older_script, put_back, scripts};
 use crate::gate::{ClearedActions, Intent, ScriptPurpose, check_intent, is_refusal_final};
 use crate::node_jobs::{JobHistory, JobLimits, JobProgress, UnlistedJob};
-use crate::recovery::changed_disks::replan_from_real_file;
+use crate::recovery::changed_disks::{record_unplanned_disk, replan_from_real_file};
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::power_off_evidence::may_run_recovery_commands;
 use crate::recovery::second_outage::failed_target;
@@ -43,6 +43,11 @@ pub(super) fn track_guest(
         Some(status) => apply_status(restore, status, now),
         None => fail_if_started_guest_stopped(restore, now),
     };
+    if let Some(status) = status.as_ref().filter(|status| status.state == RestoreJobState::Succeeded) {
+        for (key, drive) in older_script::parse_dropped_disks(&status.lines) {
+            record_unplanned_disk(restore, key, &drive, facts);
+        }
+    }
     event = replan_from_real_file(restore, status.as_ref(), facts).or(event);
     if let Some(ExecutionEvent::CalledOff { why, .. }) = &mut event
         && let Some(cause) = why_cancelled

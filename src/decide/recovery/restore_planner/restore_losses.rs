@@ -111,9 +111,7 @@ impl RestorePlanner<'_> {
             if backup.held_disks().any(|held| &held.volume == source) {
                 notes.push(format!("its {key} comes back as a copy from the backup; the newest data is in {source}"));
             } else if backup.kind == GuestKind::Qemu || !backup.setup.shared_paths.contains_key(key) {
-                notes.push(format!(
-                    "its {key} ({source}) is attached again if its place is free, except by pitlane-restore 0.2.0"
-                ));
+                notes.push(format!("its {key} ({source}) is attached again if its place is free"));
             }
         }
         notes

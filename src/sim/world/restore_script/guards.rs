@@ -40,6 +40,18 @@ impl SimCluster {
         }
     }
 
+    /// The part of the output of `ShowChanges` that pitlane reads.
+    pub(super) fn log_dropped_disks(&self, job: &mut RunningJob) {
+        let id = job.request.guest;
+        let Some(parked) = self.parked.get(&id) else { return };
+        let restored = self.disks_of_guest(id);
+        for disk in self.guest_setup(id, parked).disks {
+            if restored.iter().all(|new| new.config.key != disk.key) {
+                job.log_change(format!("< {}: {}", disk.key, disk_config_value(&disk)));
+            }
+        }
+    }
+
     fn require_room_for_backup(&self, job: &RunningJob, settings: &GuardSettings) -> StepResult<()> {
         let node = &job.request.node;
         let Some(storage) = job.request.steps.iter().find_map(RestoreStep::restore_storage) else { return Ok(()) };

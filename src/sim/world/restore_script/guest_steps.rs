@@ -49,6 +49,7 @@ impl SimCluster {
                 })?;
             }
             RestoreStep::Restore { storage } => return self.restore_under_own_id(job, storage),
+            RestoreStep::ShowChanges { .. } if self.restore_script.is_outdated => self.log_dropped_disks(job),
             RestoreStep::ShowChanges { .. } => {}
             RestoreStep::Start => self.start_recovered_guest(job)?,
             RestoreStep::Migrate { to, how, storages } => return self.migrate_back(job, to, *how, storages),

@@ -149,6 +149,7 @@ impl SimCluster {
             restore: SCRIPT_VERSION,
             node: node.to_string(),
             tests_only: script.tests_only,
+            has_guards: None,
             jobs: running
                 .map(|job| (job.request.id.clone(), job.status.clone()))
                 .chain(ended.map(|job| (job.id.clone(), job.status.clone())))
