@@ -13,10 +13,15 @@ use pitlane_stories::script::{self, StoryScript};
 /// Every build crashes at every write and call. A debug build only samples the seeds and the pairs of crashes;
 /// `tests/run all_crashes` tries all of them in a release build.
 const DEFAULT_SEED_COUNT: u64 = if cfg!(debug_assertions) { 2 } else { 5_000 };
-/// The first crash of a pair is at every n-th crash point.
-const FIRST_CRASH_STRIDE: usize = if cfg!(debug_assertions) { 7 } else { 1 };
-/// The second crash is at the next point, and at every n-th one after that. `PITLANE_PAIRS_APART` overrides it.
-const SECOND_CRASH_STRIDE: usize = if cfg!(debug_assertions) { 151 } else { 1 };
+/// In the sample, the first crash of a pair is at every n-th crash point.
+const FIRST_CRASH_STRIDE: usize = 7;
+/// In the sample, the second crash is at the next point, and at every n-th one after that.
+const SECOND_CRASH_STRIDE: usize = 151;
+
+/// `PITLANE_PAIRS_APART` replaces the sample in any build: the first crash is at every point, the second at every n-th.
+fn is_sampled() -> bool {
+    cfg!(debug_assertions) && number_from_env("PITLANE_PAIRS_APART").is_none()
+}
 
 /// With `PITLANE_PART=2/5`, keeps the second of every five runs, so that a long test can be split into five stages.
 fn keep_own_part<T>(runs: impl IntoIterator<Item = T>) -> Vec<T> {
@@ -198,10 +203,14 @@ fn check_selected_crashes(text: &str, is_selected: fn(&[usize]) -> bool) {
     let (expected, boundaries) =
         play_to_end_state(&script, CrashInjector::never_crashing(), None).expect("the story ends without deaths");
     assert!(boundaries > 20, "only {boundaries} boundaries: the story is too short to say anything");
-    let second_stride = number_from_env("PITLANE_PAIRS_APART").map_or(SECOND_CRASH_STRIDE, |n| n.max(1) as usize);
+    let (first_stride, second_stride) = if is_sampled() {
+        (FIRST_CRASH_STRIDE, SECOND_CRASH_STRIDE)
+    } else {
+        (1, number_from_env("PITLANE_PAIRS_APART").map_or(1, |n| n.max(1) as usize))
+    };
     let singles = (0..boundaries).map(|point| vec![point]);
     let pairs = (0..boundaries)
-        .step_by(FIRST_CRASH_STRIDE)
+        .step_by(first_stride)
         .flat_map(|first| (first + 1..boundaries).step_by(second_stride).map(move |second| vec![first, second]));
     let crash_points = keep_own_part(singles.chain(pairs).filter(|points| is_selected(points)));
     let run_count = crash_points.len();

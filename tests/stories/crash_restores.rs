@@ -7,7 +7,8 @@ use std::time::Duration;
 use pitlane::sim::world::SeededRng;
 
 use super::{
-    DEFAULT_SEED_COUNT, check_selected_crashes, keep_own_part, number_from_env, parse_script, play_to_end_state,
+    DEFAULT_SEED_COUNT, check_selected_crashes, is_sampled, keep_own_part, number_from_env, parse_script,
+    play_to_end_state,
 };
 use pitlane_stories::check_in_parallel;
 use pitlane_stories::crash_injection::CrashInjector;
@@ -56,9 +57,9 @@ fn check_end_state_and_crashes(text: &str, expected: &[&str]) {
     let played = play_to_end_state(&parse_script(text), CrashInjector::never_crashing(), None);
     let (end, _) = played.expect("the story ends without crashes");
     assert!(expected.iter().all(|part| end.contains(part)), "not all of {expected:?} in\n{end}");
-    // A crash before a write or call leaves what a crash after the previous one does. Turns of a recovery are slow in a
-    // debug build, so it tries only the points after, which have odd numbers.
-    check_selected_crashes(text, |points| !cfg!(debug_assertions) || matches!(points, [point] if point % 2 == 1));
+    // A crash before a write or call leaves what a crash after the previous one does. Turns of a recovery are slow, so
+    // the sample has only the points after, which have odd numbers.
+    check_selected_crashes(text, |points| !is_sampled() || matches!(points, [point] if point % 2 == 1));
 }
 
 /// A failing call may make pitlane refuse a request or postpone a test, so the end states differ. None may be unsafe.
