@@ -83,6 +83,8 @@ def the_head_is_one_line(page: Page, base: str, judge: Callable[[str, Page], Non
     judge("menu (phone)", page)
     page.get_by_role("link", name="Recovery", exact=True).click()
     expect(page.locator("#guests")).to_be_visible()
+    expect(page.locator("main")).to_contain_text("build3: it has no backup")
+    expect(page.get_by_role("button", name="Test build3 now")).to_have_count(0)
     assert height(page.locator("body")) <= PHONE_RECOVERY_MAX, height(page.locator("body"))
 
 

@@ -280,7 +280,9 @@ impl CardInputs<'_> {
     }
 
     fn never_tested_finding(&self) -> Option<RecoveryFinding> {
-        if !is_first_test_missed(self.planner.recovery_info, self.planner.facts) {
+        // Without a backup there is nothing to test, and `backup_finding` says so.
+        let has_no_backup = matches!(self.backup, LastBackup::Missing);
+        if has_no_backup || !is_first_test_missed(self.planner.recovery_info, self.planner.facts) {
             return None;
         }
         build_finding(
