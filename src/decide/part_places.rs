@@ -18,6 +18,8 @@ use crate::part_names::{
 };
 use crate::reading::LastReading;
 
+const UNCONFIRMED_BAY_PREFIX: &str = "probably ";
+
 /// Stores the places of the case's faults. Once the work order is written, another serial number is the spare part's.
 pub(crate) fn record_part_places(case: &mut Case, seen: &Observed) {
     case.parts.places.retain(|fault, _| case.faults.contains(fault));
@@ -31,7 +33,8 @@ pub(crate) fn record_part_places(case: &mut Case, seen: &Observed) {
         }
         let is_corrected = found.serial.is_some() && case.owed.work_order.is_none();
         if found.serial == place.serial {
-            let has_moved = place.bay.is_some() && found.bay.is_some() && place.bay != found.bay;
+            let bays = place.bay.as_deref().zip(found.bay.as_deref());
+            let has_moved = bays.is_some_and(|(old, new)| plain_bay(old) != plain_bay(new));
             place.bay = found.bay.or(place.bay);
             if has_moved && case.owed.work_order.is_some() {
                 case.parts.moves.push((fault.clone(), place.clone()));
@@ -96,6 +99,15 @@ fn bays_in_inventory<'a>(serial: &str, inventory: Option<&'a PartInventory>) -> 
     let disks = inventory.into_iter().flat_map(|list| &list.parts).filter(|(key, _)| key.kind == PartKind::Disk);
     let same = disks.filter(|(_, disk)| disk.serial.as_deref().is_some_and(|own| is_same_disk_serial(own, serial)));
     same.filter_map(|(_, disk)| disk.identity.bay.as_deref()).collect()
+}
+
+/// How a bay is shown while the disk may have left it.
+pub(crate) fn format_unconfirmed_bay(bay: &str) -> String {
+    format!("{UNCONFIRMED_BAY_PREFIX}{}", plain_bay(bay))
+}
+
+fn plain_bay(bay: &str) -> &str {
+    bay.trim_start_matches(UNCONFIRMED_BAY_PREFIX)
 }
 
 pub(crate) fn only_item<T>(mut items: impl Iterator<Item = T>) -> Option<T> {

@@ -1,4 +1,4 @@
-//! Checks a disk's replacement against the BMC. Proxmox's list cannot tell a disk that was taken out from one that has
+//! Checks changes of the disks against the BMC. Proxmox's list cannot tell a disk that was taken out from one that has
 //! dropped off the bus, nor which bay a new disk is in.
 
 use std::collections::BTreeSet;
@@ -13,8 +13,25 @@ use super::node::NodeMonitor;
 use super::readings::part_id;
 use super::schedule::ReadTimer;
 use super::smart::SmartDisk;
+use crate::part_places::format_unconfirmed_bay;
 
 impl NodeMonitor {
+    /// Any listed disk may have moved if the list has changed since the BMC's drives were read. A disk that is gone
+    /// keeps the bay in which it was last seen.
+    pub(super) fn mark_outdated_bays(&mut self) {
+        let Some(changed_at) = self.disk_list_changed_at else { return };
+        let Some(status) = self.hardware.sources_mut().get_mut(&BmcDetails) else { return };
+        if status.read_at.is_none_or(|read_at| read_at >= changed_at) {
+            return;
+        }
+        for drive in &mut status.readings.parts {
+            let alias = self.record.parts.get(&part_id(drive)).and_then(|part| part.alias.as_ref());
+            if alias.is_some_and(|name| self.disks.contains_key(name)) {
+                drive.identity.bay = drive.identity.bay.as_deref().map(format_unconfirmed_bay);
+            }
+        }
+    }
+
     /// Whether the BMC has listed this disk of Proxmox's list, and has shown no other drive in its place since.
     pub(super) fn holds_bay(&self, name: &str) -> bool {
         self.record.parts.iter().any(|(id, drive)| {

@@ -13,13 +13,20 @@ impl NodeMonitor {
         let present = readings.parts.iter().filter(|one| one.health != PartHealth::Absent && !one.is_redundancy);
         let present: BTreeSet<PartClass> = present.map(|one| one.class).collect();
         let listed = self.record.listed_classes.entry(source).or_default();
-        listed.extend(&present);
+        // Only a complete list of the memory shows which slots are disabled from the start.
+        listed.extend(
+            present.iter().filter(|class| **class != PartClass::Memory || !readings.unread.contains_key(*class)),
+        );
         let mut expected = listed.clone();
         let remembered = self.record.parts.iter().filter(|(_, part)| part.listed_by == Some(source));
         expected.extend(remembered.map(|(id, _)| id.class));
         for class in expected.difference(&present) {
             self.judge_class_without_parts(source, *class, readings);
         }
+    }
+
+    pub(super) fn has_listed_class(&self, source: MonitorSource, class: PartClass) -> bool {
+        self.record.listed_classes.get(&source).is_some_and(|classes| classes.contains(&class))
     }
 
     fn judge_class_without_parts(&mut self, source: MonitorSource, class: PartClass, readings: &mut PartReadings) {

@@ -42,6 +42,8 @@ pub(super) struct NodeMonitor {
     pub schedule_seed: u64,
     /// The disks whose SMART data is read, by name.
     pub disks: BTreeMap<String, SmartDisk>,
+    /// When a disk last came, went or took another device.
+    pub disk_list_changed_at: Option<Time>,
     /// The parts that a source's last complete read did not show.
     pub missed_once: BTreeSet<(MonitorSource, PartId)>,
     /// The parts of the last summary that were not good.
@@ -70,6 +72,7 @@ impl NodeMonitor {
             bmc_replaced_at: None,
             timers: BTreeMap::new(),
             disks: BTreeMap::new(),
+            disk_list_changed_at: None,
             missed_once: BTreeSet::new(),
             summary_faults: BTreeMap::new(),
             has_fault_in_details: false,
@@ -115,6 +118,7 @@ impl NodeMonitor {
             .alerts
             .retain(|_, alert| !alert.firing.is_empty() || age_at(alert.changed_at, now) < CLOCK_SET_BACK_MIN);
         self.silent_since = self.silent_since.map(|since| since.min(now));
+        self.disk_list_changed_at = self.disk_list_changed_at.map(|at| at.min(now));
     }
 
     /// Switches sources on and off. What a source has found goes with it, or its alerts would fire for ever.

@@ -30,6 +30,15 @@ impl NodeMonitor {
         }
     }
 
+    /// A record of 0.2.0, which has no `listed_classes`, holds a disabled slot as good if its health is `OK`.
+    pub(super) fn drop_ratings_of_disabled_memory(&mut self, readings: &PartReadings) {
+        for reading in readings.parts.iter().filter(|one| one.class == PartClass::Memory && one.is_offline) {
+            if let Some(part) = self.record.parts.get_mut(&part_id(reading)) {
+                part.is_unrated |= part.findings.is_empty();
+            }
+        }
+    }
+
     fn has_gone_offline(&self, reading: &PartReading) -> bool {
         if !reading.is_offline || reading.health != PartHealth::Unknown {
             return false;

@@ -61,6 +61,7 @@ impl NodeMonitor {
         if source == MonitorSource::BmcDetails {
             self.forget_built_in_controllers(&readings);
         }
+        let has_listed_memory = self.has_listed_class(source, PartClass::Memory);
         if source.is_from_bmc() {
             self.mark_emptied_classes_unread(source, &mut readings);
         }
@@ -71,6 +72,9 @@ impl NodeMonitor {
             self.report_lost_unidentified_disks(&readings, start, time.now);
         }
         self.forget_parts_of_neighbours(&mut readings);
+        if !has_listed_memory {
+            self.drop_ratings_of_disabled_memory(&readings);
+        }
         self.judge_offline_parts(&mut readings);
         if source == MonitorSource::BmcSummary {
             self.request_details_if_summary_changed(&readings, time.elapsed);
@@ -89,6 +93,7 @@ impl NodeMonitor {
             let watched: Vec<_> = readings.parts.iter().filter(|disk| !self.is_ignored(&part_id(disk))).collect();
             let is_complete = !readings.unread.contains_key(&PartClass::Disk);
             if self.has_disk_list_changed(&watched, is_complete) {
+                self.disk_list_changed_at = Some(time.now);
                 self.request_details(time.elapsed);
             }
             self.follow_disk_list(&watched, is_complete);
@@ -104,6 +109,7 @@ impl NodeMonitor {
         self.publish_readings(source, readings, Some(start.at));
         if matches!(source, MonitorSource::DiskList | MonitorSource::BmcDetails) {
             self.publish_proxmox_serials(MonitorSource::BmcDetails);
+            self.mark_outdated_bays();
         }
         if source == MonitorSource::DiskList {
             self.judge_unconfirmed_answers(start, time);

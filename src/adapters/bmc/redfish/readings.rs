@@ -295,3 +295,19 @@ fn life_left_percent(drive: &Value) -> Option<u64> {
     };
     (wears_out && (0.0..=100.0).contains(&left)).then_some(left as u64)
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_memory_is_offline_when_it_is_disabled_and_rated_ok() {
+        let disabled = serde_json::json!({"Status": {"State": "Disabled", "Health": "OK"}});
+        for (class, expected) in
+            [(PartClass::Memory, (PartHealth::Unknown, true)), (PartClass::Disk, (PartHealth::Good, false))]
+        {
+            let reading = reading_from_resource(class, "A1".to_owned(), &disabled);
+            assert_eq!((reading.health, reading.is_offline), expected);
+        }
+    }
+}

@@ -121,4 +121,18 @@ mod tests {
             assert_eq!(SmartReport::from_response(&passed, Some(model)).health, health, "{model}");
         }
     }
+
+    #[test]
+    fn a_sas_disk_is_not_blamed_for_its_enclosure() {
+        for (reason, health) in [
+            ("WARNING - ENCLOSURE DEGRADED", PartHealth::Good),
+            ("FAILURE PREDICTION THRESHOLD EXCEEDED", PartHealth::Critical),
+        ] {
+            let answer = format!(r#"{{"health": "{reason}"}}"#);
+            let response: SmartResponse = serde_json::from_str(&answer).expect("a response");
+            let report = SmartReport::from_response(&response, None);
+            assert_eq!(report.health, health, "{reason}");
+            assert_eq!(report.describe(), reason);
+        }
+    }
 }

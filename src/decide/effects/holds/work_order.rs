@@ -320,7 +320,9 @@ mod tests {
         let mut state = StoredState::default();
         state.ledger.insert(StepId::new(case.id, &StepKey::OPEN_WORK_ORDER), done());
         let rules = test_rules();
-        for (bay, comments) in [("bay 1", 0), ("bay 2", 1), ("bay 2", 0), ("bay 1", 1)] {
+        for (bay, comments) in
+            [("bay 1", 0), ("probably bay 1", 0), ("bay 1", 0), ("bay 2", 1), ("bay 2", 0), ("bay 1", 1)]
+        {
             let mut disk = HardwarePart { serial: Some("S7".into()), ..HardwarePart::default() };
             disk.identity.bay = Some(bay.to_owned());
             let parts = [(PartKey::new(PartKind::Disk, "SSD"), disk)].into();

@@ -7,7 +7,7 @@ use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
 use super::*;
-use crate::part_places::record_part_places;
+use crate::part_places::{find_part_place, record_part_places};
 
 fn drive(number: usize) -> PartReading {
     let mut drive = PartReading { serial: Some(format!("ZA1B2C3{number}")), ..good_part(PartClass::Disk, "") };
@@ -189,4 +189,35 @@ fn a_drive_with_the_same_label_in_another_bay_is_no_replacement() {
         }
         assert_eq!(server.alerts(), [alert]);
     }
+}
+
+#[test]
+fn a_drive_whose_bay_only_gains_a_prefix_keeps_its_alert() {
+    let mut server = TestServer::unread();
+    list_in_bays(&mut server, &[Some(PartReading { health: Warning, ..drive(0) }), Some(drive(1))]);
+    for (number, listed) in server.readings_mut(BmcDetails).parts.iter_mut().enumerate() {
+        listed.name = format!("SSD in controller A bay {number}");
+        listed.identity.bay = Some(format!("controller A bay {number}"));
+    }
+    server.restart_after(5);
+    server.run_for(300);
+    assert_eq!(server.alerts(), ["disk SSD in bay 0 warning"]);
+}
+
+#[test]
+fn a_bay_is_unconfirmed_from_a_change_of_the_disk_list_until_the_bmc_answers() {
+    let fault = FaultKey { node: NODE.into(), class: "disk".into(), component: "ZA1B2C30".into() };
+    let shown = |server: &TestServer| find_part_place(&fault, None, &observe(server)).describe_part("ZA1B2C30");
+    let mut server = TestServer::unread();
+    server.readings_mut(DiskList).parts = vec![good_disk("ZA1B2C30", "/dev/sda")];
+    list_in_bays(&mut server, &[Some(drive(0))]);
+    assert_eq!(shown(&server), "ZA1B2C30 (bay 0)");
+    server.failing.insert(BmcDetails, PortError::Unreachable("no answer".into()));
+    server.part_mut("ZA1B2C30").device = Some("/dev/sdb".into());
+    put_in_bays(&mut server, &[None, Some(drive(0))]);
+    server.run_for(300);
+    assert_eq!(shown(&server), "ZA1B2C30 (probably bay 0)");
+    server.failing.clear();
+    server.run_for(HOUR);
+    assert_eq!(shown(&server), "ZA1B2C30 (bay 1)");
 }

@@ -201,3 +201,19 @@ fn a_correctable_memory_error_of_a_booting_node_raises_nothing() {
     server.run_for(120);
     server.assert_no_alert();
 }
+
+#[test]
+fn a_new_part_does_not_inherit_a_fault_from_the_log() {
+    for (serial, alert) in
+        [("36B7F210", "ecc A1 critical ended"), ("36A4C9E1", "ecc A1 critical"), ("N/A", "ecc A1 critical")]
+    {
+        let mut server = TestServer::unread();
+        server.part_mut("A1").serial = Some("36A4C9E1".into());
+        server.run_for(120);
+        server.log_entry_at(server.secs, Memory, "A1", Critical);
+        server.run_for(120);
+        server.part_mut("A1").serial = Some(serial.into());
+        server.run_for(HOUR);
+        assert_eq!(server.alerts(), [alert], "{serial}");
+    }
+}
