@@ -14,7 +14,7 @@ COMPUTED = re.compile(r"""^\.took$ | \.(
 )$""", re.VERBOSE)
 
 # The entries of two lists are paired by the first of these keys that tells them apart, or else by position.
-IDENTIFYING_KEYS = ("id", "seq", "guest", "node", "name")
+IDENTIFYING_KEYS = ("id", "seq", "guest", "node", "name", "kind")
 
 
 @dataclass
@@ -43,6 +43,9 @@ class Comparison:
                 yield f"{entry_path} is gone"
 
     def may_differ(self, then: Any, now: Any, path: str) -> bool:
+        if path.endswith(".revision") and isinstance(then, int):
+            # An open case is saved once, to add what the release did not store, such as the places of its parts.
+            return bool(now == then + 1)
         if not isinstance(then, str) or not isinstance(now, str) or not now:
             return False
         is_forecast = path.endswith(".back_at") and then > self.written_at
