@@ -134,5 +134,5 @@ pub fn ensure_calendar_allows_work(
     let view = DecisionView::new(state, observed, rules);
     preflight::find_open_window(Some(case), view.case_policy(case)?, Duration::ZERO, &view)
         .map(drop)
-        .map_err(|closed| closed.wait)
+        .map_err(|closed| *closed.wait)
 }

@@ -12,6 +12,7 @@ use super::readings::{finding_severity, part_id, sanitize_reading};
 use super::schedule::{CLOSE_WATCH_FACTOR, ReadTimer, seed_from_name};
 use super::thresholds::apply_thresholds;
 use super::{MonitorTime, NodeRead, ReadStart};
+use crate::reading::Reading;
 
 pub(super) struct SmartDisk {
     pub timer: ReadTimer,
@@ -131,7 +132,8 @@ impl NodeMonitor {
         answer: Result<PartReading, PortError>,
         time: MonitorTime,
     ) {
-        let change = answer.iter().find_map(|reading| self.find_change(asked, reading, time.now));
+        let answered = answer.as_ref().if_known("a failed read changes no health, and is counted below");
+        let change = answered.and_then(|reading| self.find_change(asked, reading, time.now));
         let Some(disk) = self.disks.get_mut(&asked.name) else { return };
         disk.timer.record_finish(answer.as_ref().err());
         disk.unconfirmed = None;

@@ -52,11 +52,11 @@ pub(super) fn evaluate_work_window_check(context: &CheckContext, own_policy: Res
         ),
         Err(WindowClosed { calendar: Some(calendar), wait }) => {
             let mut result = CheckResult::new(describe_calendar_window(&calendar, context.view.now));
-            result.add_blocker(wait);
+            result.add_blocker(*wait);
             context.finish_check(CheckName::Window, &Seen::<()>::NotAsked, Ok(result))
         }
         Err(WindowClosed { calendar: None, wait }) => {
-            context.finish_check(CheckName::Window, &Seen::<()>::NotAsked, Err(wait))
+            context.finish_check(CheckName::Window, &Seen::<()>::NotAsked, Err(*wait))
         }
     }
 }
@@ -95,7 +95,7 @@ pub(crate) struct WindowOpen {
 /// Why the calendars do not allow work to begin.
 #[derive(Clone, Debug)]
 pub(crate) struct WindowClosed {
-    pub wait: Wait,
+    pub wait: Box<Wait>,
     /// `None` if the current time is in doubt.
     calendar: Option<Box<Calendar>>,
 }
@@ -116,7 +116,7 @@ pub(crate) fn find_open_window(
     if let Some(policy) = applicable.iter().find(|policy| policy.respond.when.is_none()) {
         return Ok(WindowOpen { policy: policy.name.clone(), calendar: None });
     }
-    let unsure = WindowClosed { wait: BudgetWait::ClocksDisagree.into(), calendar: None };
+    let unsure = WindowClosed { wait: Box::new(BudgetWait::ClocksDisagree.into()), calendar: None };
     if !is_clock_trusted(view) {
         return Err(unsure);
     }
@@ -126,7 +126,8 @@ pub(crate) fn find_open_window(
         match next_opening_and_wait(calendar, work_duration, view.now) {
             None => return Ok(WindowOpen { policy: policy.name.clone(), calendar: Some(calendar.clone()) }),
             Some((opens, wait)) if soonest.as_ref().is_none_or(|(sooner, _)| opens < *sooner) => {
-                soonest = Some((opens, WindowClosed { wait, calendar: Some(Box::new(calendar.clone())) }));
+                soonest =
+                    Some((opens, WindowClosed { wait: Box::new(wait), calendar: Some(Box::new(calendar.clone())) }));
             }
             Some(_) => {}
         }
