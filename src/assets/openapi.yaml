@@ -598,7 +598,13 @@ components:
       properties:
         key: {$ref: "#/components/schemas/Part"}
         policy: {type: string}
-        place: {type: object, description: Where the part is, properties: {bay: {type: string}, serial: {type: string}}}
+        place:
+          type: object
+          description: Where the part is
+          properties:
+            bay: {type: string}
+            is_bay_unconfirmed: {type: boolean, description: The disk may have left this bay. Omitted if false}
+            serial: {type: string}
         episodes:
           type: array
           items: {type: object, required: [fingerprint, starts_at], additionalProperties: true, properties: {fingerprint: {type: string}, starts_at: {$ref: "#/components/schemas/Time"}}}
@@ -746,6 +752,7 @@ components:
         model: {type: [string, "null"]}
         serial: {type: [string, "null"]}
         bay: {type: [string, "null"]}
+        is_bay_unconfirmed: {type: boolean, description: The disk may have left this bay. Omitted if false}
         device: {type: [string, "null"]}
         osds: {type: array, items: {type: integer}}
         counters: {type: object, additionalProperties: {type: integer}, description: "pending-sectors, reallocated-sectors, media-errors, life-left-percent"}

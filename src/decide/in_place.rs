@@ -125,7 +125,7 @@ fn add_disk_description(descriptions: &mut BTreeSet<String>, disk: &disks::OsdDi
         descriptions.insert(disk.text.clone());
         return;
     }
-    let without_bay = PartPlace { bay: None, serial: place.serial.clone() };
+    let without_bay = PartPlace { serial: place.serial.clone(), ..PartPlace::default() };
     if place.bay.is_some() {
         let before_place = match disk.text.strip_suffix(')') {
             Some(unclosed) => format!("{unclosed}, "),
@@ -205,7 +205,11 @@ mod tests {
             ("the disk of OSD 1", "bay 1"),
         ] {
             let disk = disks::OsdDisk { osds: BTreeSet::new(), text: text.into(), serial: None, has_vanished: false };
-            add_disk_description(&mut descriptions, &disk, &PartPlace { bay: Some(bay.into()), serial: None });
+            add_disk_description(
+                &mut descriptions,
+                &disk,
+                &PartPlace { bay: Some(bay.into()), ..PartPlace::default() },
+            );
         }
         let expected = ["sdb (serial S1, bay 2)", "the disk of OSD 1 (bay 1)", "the disk of OSD 12 (bay 3)"];
         assert_eq!(descriptions, BTreeSet::from(expected.map(String::from)));

@@ -18,8 +18,6 @@ use crate::part_names::{
 };
 use crate::reading::LastReading;
 
-const UNCONFIRMED_BAY_PREFIX: &str = "probably ";
-
 /// Stores the places of the case's faults. Once the work order is written, another serial number is the spare part's.
 pub(crate) fn record_part_places(case: &mut Case, seen: &Observed) {
     case.parts.places.retain(|fault, _| case.faults.contains(fault));
@@ -34,8 +32,10 @@ pub(crate) fn record_part_places(case: &mut Case, seen: &Observed) {
         let is_corrected = found.serial.is_some() && case.owed.work_order.is_none();
         if found.serial == place.serial {
             let bays = place.bay.as_deref().zip(found.bay.as_deref());
-            let has_moved = bays.is_some_and(|(old, new)| plain_bay(old) != plain_bay(new));
-            place.bay = found.bay.or(place.bay);
+            let has_moved = bays.is_some_and(|(old, new)| old != new);
+            if found.bay.is_some() {
+                place = found;
+            }
             if has_moved && case.owed.work_order.is_some() {
                 case.parts.moves.push((fault.clone(), place.clone()));
             }
@@ -59,7 +59,12 @@ pub(crate) fn find_part_place(fault: &FaultKey, case: Option<&Case>, seen: &Obse
         (None, Some(serial)) if may_be_disk => find_bay_of_disk(serial, &fault.node, case, seen),
         _ => own_bay,
     };
-    PartPlace { bay: bay.map(sanitize_name), serial: serial.map(sanitize_name) }
+    let is_bay_unconfirmed = if own_bay.is_some() {
+        named.is_some_and(|part| part.identity.is_bay_unconfirmed)
+    } else {
+        serial.zip(bay).is_some_and(|(serial, bay)| may_have_left_bay(serial, bay, &fault.node, case, seen))
+    };
+    PartPlace { bay: bay.map(sanitize_name), is_bay_unconfirmed, serial: serial.map(sanitize_name) }
 }
 
 fn find_named_reading<'a>(fault: &FaultKey, seen: &'a Observed) -> Option<&'a PartReading> {
@@ -101,13 +106,17 @@ fn bays_in_inventory<'a>(serial: &str, inventory: Option<&'a PartInventory>) -> 
     same.filter_map(|(_, disk)| disk.identity.bay.as_deref()).collect()
 }
 
-/// How a bay is shown while the disk may have left it.
-pub(crate) fn format_unconfirmed_bay(bay: &str) -> String {
-    format!("{UNCONFIRMED_BAY_PREFIX}{}", plain_bay(bay))
-}
-
-fn plain_bay(bay: &str) -> &str {
-    bay.trim_start_matches(UNCONFIRMED_BAY_PREFIX)
+/// The case keeps the doubt while the monitor does not list the disk, as after a restart.
+fn may_have_left_bay(serial: &str, bay: &str, node: &NodeName, case: Option<&Case>, seen: &Observed) -> bool {
+    let is_wanted = |other_serial: Option<&str>, other_bay: Option<&str>| {
+        other_bay == Some(bay) && other_serial.is_some_and(|other| is_same_disk_serial(other, serial))
+    };
+    let drives = last_monitor_readings(seen, node, MonitorSource::BmcDetails);
+    if let Some(drive) = drives.iter().find(|one| is_wanted(one.serial.as_deref(), one.identity.bay.as_deref())) {
+        return drive.identity.is_bay_unconfirmed;
+    }
+    let mut places = case.into_iter().flat_map(|case| case.parts.places.values());
+    places.any(|place| place.is_bay_unconfirmed && is_wanted(place.serial.as_deref(), place.bay.as_deref()))
 }
 
 pub(crate) fn only_item<T>(mut items: impl Iterator<Item = T>) -> Option<T> {

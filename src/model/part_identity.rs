@@ -12,6 +12,9 @@ pub struct PartIdentity {
     /// Where a technician finds the part: `bay 2`, `box 1 bay 2`, `slot 0`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bay: Option<String>,
+    /// The disk may have left `bay` since the BMC's drives were read.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_bay_unconfirmed: bool,
     /// A disk's World Wide Name, in lower case and without a prefix.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub wwn: Option<String>,

@@ -11,6 +11,9 @@ use crate::serial_number::is_pure_placeholder;
 pub struct PartPlace {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub bay: Option<String>,
+    /// The disk may have left `bay` since the BMC's drives were read.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub is_bay_unconfirmed: bool,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub serial: Option<String>,
 }
@@ -25,7 +28,11 @@ impl PartPlace {
         // The 3 of `SSD #3` counts equal labels, and would be taken for the bay.
         let name = if self.bay.is_some() { label_without_number(name) } else { name };
         let name = self.without_former_bay(name);
-        let bay = self.bay.clone().filter(|bay| !has_words(name, bay));
+        let bay = if self.is_bay_unconfirmed {
+            self.bay.as_ref().map(|bay| format!("probably {bay}"))
+        } else {
+            self.bay.clone().filter(|bay| !has_words(name, bay))
+        };
         let serial = self.serial.as_ref().filter(|serial| !has_words(name, serial) && !is_pure_placeholder(serial));
         let details: Vec<String> = bay.into_iter().chain(serial.map(|serial| format!("serial {serial}"))).collect();
         if details.is_empty() {
@@ -44,7 +51,8 @@ impl PartPlace {
         let (form, named_form) = (without_numbers(bay), without_numbers(named_bay));
         // Either may begin with an enclosure or a controller.
         let is_bay = form.ends_with(&named_form) || named_form.ends_with(&form);
-        if bay != named_bay && is_bay { label } else { name }
+        let may_have_moved = bay != named_bay || self.is_bay_unconfirmed;
+        if may_have_moved && is_bay { label } else { name }
     }
 }
 
@@ -59,7 +67,7 @@ mod tests {
 
     #[test]
     fn bay_and_serial_number_are_shown_once_and_a_list_number_is_not() {
-        let place = PartPlace { bay: Some("bay 1".into()), serial: Some("S7".into()) };
+        let place = PartPlace { bay: Some("bay 1".into()), serial: Some("S7".into()), ..PartPlace::default() };
         for (name, text) in [
             ("SSD #3", "SSD (bay 1, serial S7)"),
             ("SSD in Bay 1", "SSD in Bay 1 (serial S7)"),
@@ -73,5 +81,14 @@ mod tests {
         let unset = PartPlace { serial: Some("N/A".into()), ..place };
         assert_eq!(unset.describe_part("Fan"), "Fan (bay 1)");
         assert_eq!(PartPlace::default().describe_part("Fan #2"), "Fan #2", "nothing else tells it from the first");
+    }
+
+    #[test]
+    fn an_unconfirmed_bay_is_a_word_in_texts_and_a_field_in_json() {
+        let mut place = PartPlace { bay: Some("bay 1".into()), ..PartPlace::default() };
+        assert_eq!(serde_json::json!(place), serde_json::json!({"bay": "bay 1"}));
+        place.is_bay_unconfirmed = true;
+        assert_eq!(serde_json::json!(place), serde_json::json!({"bay": "bay 1", "is_bay_unconfirmed": true}));
+        assert_eq!(place.describe_part("SSD in bay 1"), "SSD (probably bay 1)");
     }
 }

@@ -137,7 +137,7 @@ async fn a_cross_site_form_cannot_act_as_the_technician() {
 async fn the_sheet_has_the_bay_and_no_number_that_looks_like_one() {
     let (fixture, code) = fixture_with_job_code();
     let fault = FaultKey { node: "pve2".into(), class: "disk".into(), component: "SSD #3".into() };
-    let place = PartPlace { bay: Some("bay 1".into()), serial: Some("S7".into()) };
+    let place = PartPlace { bay: Some("bay 1".into()), serial: Some("S7".into()), ..PartPlace::default() };
     *fixture.store.located_fault.lock().expect("no test panics holding it") = Some((fault, place));
     let sheet = body_text(send_request(&fixture, get_request(&format!("/job/{code}"))).await).await;
     assert!(sheet.contains("SSD (bay 1, serial S7)") && !sheet.contains("SSD #3"), "{sheet}");

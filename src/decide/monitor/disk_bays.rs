@@ -13,7 +13,6 @@ use super::node::NodeMonitor;
 use super::readings::part_id;
 use super::schedule::ReadTimer;
 use super::smart::SmartDisk;
-use crate::part_places::format_unconfirmed_bay;
 
 impl NodeMonitor {
     /// Any listed disk may have moved if the list has changed since the BMC's drives were read. A disk that is gone
@@ -27,7 +26,7 @@ impl NodeMonitor {
         for drive in &mut status.readings.parts {
             let alias = self.record.parts.get(&part_id(drive)).and_then(|part| part.alias.as_ref());
             if alias.is_some_and(|name| self.disks.contains_key(name)) {
-                drive.identity.bay = drive.identity.bay.as_deref().map(format_unconfirmed_bay);
+                drive.identity.is_bay_unconfirmed = drive.identity.bay.is_some();
             }
         }
     }

@@ -176,7 +176,10 @@ mod tests {
     fn the_reason_has_the_bay_and_the_serial_number() {
         let fault = FaultKey { node: "pve2".into(), class: "disk".into(), component: "SSD #3".into() };
         let mut case = case_in_phase(Phase::Confirming { since: secs_after_noon(0) });
-        case.parts.places.insert(fault.clone(), PartPlace { bay: Some("bay 1".into()), serial: Some("S7".into()) });
+        case.parts.places.insert(
+            fault.clone(),
+            PartPlace { bay: Some("bay 1".into()), serial: Some("S7".into()), ..PartPlace::default() },
+        );
         case.faults.insert(fault.clone());
         case.origin = CaseOrigin::Alarm { fault };
         assert_eq!(describe_reason(&case), "an alert for disk SSD (bay 1, serial S7) of pve2");

@@ -62,7 +62,7 @@ mod tests {
         assert_eq!(fill_work_order_text(text, &case("FAN3"), "fan", &[again]), "pve2: clean FAN3 (3)");
 
         let mut placed = case("FAN3");
-        let place = PartPlace { bay: Some("bay 1".into()), serial: None };
+        let place = PartPlace { bay: Some("bay 1".into()), ..PartPlace::default() };
         placed.parts.places = placed.faults.iter().map(|fault| (fault.clone(), place.clone())).collect();
         assert_eq!(fill_work_order_title(text, &placed, "fan", &[]), "pve2: clean FAN3 (bay 1) (1)");
         assert_eq!(fill_work_order_title("maintenance", &placed, "fan", &[]), "maintenance, fan FAN3 (bay 1)");

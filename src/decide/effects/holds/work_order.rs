@@ -306,7 +306,9 @@ mod tests {
         let mut case =
             case_in_phase(Phase::HandedOver { since: at, handover: Handover::Halfway, claim: None, cancelled: None });
         case.faults = [fault.clone()].into();
-        case.parts.places.insert(fault, PartPlace { bay: Some("bay 1".into()), serial: Some("S7".into()) });
+        case.parts
+            .places
+            .insert(fault, PartPlace { bay: Some("bay 1".into()), serial: Some("S7".into()), ..PartPlace::default() });
         case.owed.work_order = Some(WorkOrderDebt {
             since: at,
             round: 1,
@@ -320,9 +322,7 @@ mod tests {
         let mut state = StoredState::default();
         state.ledger.insert(StepId::new(case.id, &StepKey::OPEN_WORK_ORDER), done());
         let rules = test_rules();
-        for (bay, comments) in
-            [("bay 1", 0), ("probably bay 1", 0), ("bay 1", 0), ("bay 2", 1), ("bay 2", 0), ("bay 1", 1)]
-        {
+        for (bay, comments) in [("bay 1", 0), ("bay 2", 1), ("bay 2", 0), ("bay 1", 1)] {
             let mut disk = HardwarePart { serial: Some("S7".into()), ..HardwarePart::default() };
             disk.identity.bay = Some(bay.to_owned());
             let parts = [(PartKey::new(PartKind::Disk, "SSD"), disk)].into();

@@ -217,6 +217,7 @@ fn a_bay_is_unconfirmed_from_a_change_of_the_disk_list_until_the_bmc_answers() {
     put_in_bays(&mut server, &[None, Some(drive(0))]);
     server.run_for(300);
     assert_eq!(shown(&server), "ZA1B2C30 (probably bay 0)");
+    assert_eq!(find_part_place(&fault, None, &observe(&server)).bay.as_deref(), Some("bay 0"));
     server.failing.clear();
     server.run_for(HOUR);
     assert_eq!(shown(&server), "ZA1B2C30 (bay 1)");

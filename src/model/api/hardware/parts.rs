@@ -58,6 +58,9 @@ pub struct WatchedPart {
     pub serial: Option<String>,
     #[serde(default)]
     pub bay: Option<String>,
+    /// The disk may have left `bay` since the BMC's drives were read.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_bay_unconfirmed: bool,
     pub device: Option<String>,
     pub osds: BTreeSet<OsdId>,
     pub counters: BTreeMap<PartCounter, u64>,
@@ -149,6 +152,7 @@ impl WatchedPart {
             model: None,
             serial: None,
             bay: None,
+            is_bay_unconfirmed: false,
             device: None,
             osds: BTreeSet::new(),
             counters: BTreeMap::new(),
@@ -180,7 +184,12 @@ impl WatchedPart {
     }
 
     pub fn name_with_place(&self) -> String {
-        PartPlace { bay: self.bay.clone(), serial: self.serial.clone() }.describe_part(self.display_name())
+        let place = PartPlace {
+            bay: self.bay.clone(),
+            is_bay_unconfirmed: self.is_bay_unconfirmed,
+            serial: self.serial.clone(),
+        };
+        place.describe_part(self.display_name())
     }
 
     fn has_name(&self, name: &str) -> bool {
@@ -282,6 +291,7 @@ fn add_reading<'a>(parts: &'a mut Vec<WatchedPart>, reading: &PartReading) -> &'
     let part = find_or_add_part(parts, known, name);
     part.serial = part.serial.take().or(serial);
     part.bay = part.bay.take().or_else(|| one_line(&reading.identity.bay));
+    part.is_bay_unconfirmed |= reading.identity.is_bay_unconfirmed;
     part.model = part.model.take().or_else(|| one_line(&reading.model));
     // The device of a pool's reading is its faulty disk.
     part.device = part.device.take().or_else(|| one_line(&reading.device).filter(|_| reading.class == PartClass::Disk));
