@@ -1,5 +1,5 @@
-//! What a person must know before approving a plan: faults of its targets, replicas that it cannot use, and chosen
-//! backups. They change while the plan stays, so they are not stored in it.
+//! What a person must know before approving a plan: faults of its targets, replicas that it cannot use, chosen
+//! backups, and intact disks that it leaves behind. They change while the plan stays, so they are not stored in it.
 
 use std::collections::BTreeSet;
 
@@ -7,7 +7,7 @@ use pitlane_model::case::Phase;
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::ReplicationJob;
-use pitlane_model::recovery::{DataState, GuestRestore, RestoreMethod};
+use pitlane_model::recovery::{DataState, GuestRestore, Outage, RestoreMethod};
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::format_timestamp;
 
@@ -19,13 +19,13 @@ use crate::view::DecisionView;
 const NAMED_FAULTS_MAX: usize = 10;
 
 /// Each warning is a clause without a full stop.
-pub(super) fn find_plan_warnings(guests: &[&GuestRestore], facts: &RecoveryFacts) -> Vec<String> {
+pub(super) fn find_plan_warnings(guests: &[&GuestRestore], outage: &Outage, facts: &RecoveryFacts) -> Vec<String> {
     let mut warnings = Vec::new();
     for restore in guests {
         let jobs = restore.recovery_info.replicas.iter();
         warnings.extend(jobs.filter_map(|job| describe_unusable_replica(job, restore, facts)));
         warnings.extend(super::chosen_backup::describe_backup_choice(restore));
-        warnings.extend(super::storage_loss::warn_of_intact_disks(restore));
+        warnings.extend(super::storage_loss::warn_of_intact_disks(restore, &outage.storages));
     }
     let faults = faults_of_targets(guests, facts.view);
     let nodes: BTreeSet<&NodeName> = faults.iter().map(|fault| &fault.node).collect();

@@ -46,13 +46,13 @@ pub(super) fn record_disks_intact_at_home(outage: &mut Outage, facts: &RecoveryF
 }
 
 /// Warns that the recovered guest does not use its intact disks. Each warning is a clause without a full stop.
-pub(super) fn warn_of_intact_disks(restore: &GuestRestore) -> Vec<String> {
+pub(super) fn warn_of_intact_disks(restore: &GuestRestore, lost_storages: &BTreeSet<String>) -> Vec<String> {
     let info = &restore.recovery_info;
     let plan = &restore.restore_plan;
     let guest = info.id_and_name();
     let node = &info.node;
-    let (intact, others): (Vec<&GuestDisk>, Vec<&GuestDisk>) =
-        info.setup.disks.iter().partition(|disk| plan.intact_at_home.contains(&disk.key));
+    let intact: Vec<_> = info.setup.disks.iter().filter(|disk| plan.intact_at_home.contains(&disk.key)).collect();
+    let lost: Vec<_> = info.setup.disks.iter().filter(|disk| lost_storages.contains(disk.storage_name())).collect();
     let mut warnings = Vec::new();
     for GuestDisk { key, volume, .. } in &intact {
         let effect = if plan.without.contains(key) { "without its data" } else { "with an older copy of it" };
@@ -60,11 +60,11 @@ pub(super) fn warn_of_intact_disks(restore: &GuestRestore) -> Vec<String> {
     }
     let is_dispensable = |disk: &&GuestDisk| disk.is_firmware_state() || plan.without.contains(&disk.key);
     let has_intact_data = intact.iter().any(|disk| !disk.is_firmware_state());
-    if has_intact_data && others.iter().all(is_dispensable) && restore.may_be_replanned() {
+    if has_intact_data && !lost.is_empty() && lost.iter().all(is_dispensable) && restore.may_be_replanned() {
         warnings.push(format!(
             "to keep the newest data of {guest} instead, stop it, remove or replace {}, start it on {node}, and run \
              pitlane recovery done {}",
-            format_list(others.iter().map(|disk| &disk.key)),
+            format_list(lost.iter().map(|disk| &disk.key)),
             info.guest
         ));
     }
@@ -77,4 +77,28 @@ pub(super) fn suggest_declaring_loss(restore: &GuestRestore) -> String {
     let storages = info.setup.disk_storages();
     let storage = storages.first().filter(|_| storages.len() == 1).map_or("NAME", String::as_str);
     format!("if its disks are gone, this plans its recovery: pitlane recovery begin {} --storage {storage}", info.node)
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::ids::GuestId;
+    use pitlane_model::observed::DriveSetting;
+    use pitlane_model::recovery::GuestRecoveryInfo;
+
+    use super::*;
+    use crate::fixture::running_vm_on;
+
+    #[test]
+    fn only_lost_disks_are_named_for_removal() {
+        for shared_key in ["tpmstate0", "scsi1"] {
+            let mut guest = GuestRecoveryInfo::from_listed_guest(GuestId(101), &running_vm_on("pve2"));
+            for (key, volume) in [("scsi0", "lvm:a"), ("efidisk0", "tank:b"), (shared_key, "nas:c")] {
+                guest.setup.add_disk(key, &DriveSetting::parse(volume));
+            }
+            let mut restore = GuestRestore::new(guest);
+            restore.restore_plan.intact_at_home.push("scsi0".to_owned());
+            let warnings = warn_of_intact_disks(&restore, &BTreeSet::from(["tank".to_owned()])).join("; ");
+            assert!(warnings.contains("remove or replace efidisk0, start it"), "{warnings}");
+        }
+    }
 }

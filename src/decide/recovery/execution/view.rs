@@ -47,7 +47,7 @@ pub(crate) fn build_approval_view(
             first_approver: requests::first_approver_of(&hash, outage).cloned(),
             guests: offer::guest_ids(&guests),
             data_loss: describe_data_loss(&guests, outage),
-            warnings: find_plan_warnings(&guests, facts)
+            warnings: find_plan_warnings(&guests, outage, facts)
                 .iter()
                 .map(|text| format!("{}.", capitalize_first(text)))
                 .collect(),

@@ -60,7 +60,7 @@ impl InstructionBuilder<'_> {
                 notes.extend(start_at_boot::describe_start_at_boot_risk(restore));
             }
             notes.extend(second_outage::describe_older_disks(restore, &self.outage.node, self.facts.view));
-            notes.extend(find_plan_warnings(&[restore], self.facts));
+            notes.extend(find_plan_warnings(&[restore], self.outage, self.facts));
             notes.extend(way.basis.iter().chain(&way.notes).cloned());
             notes.extend(backup_reading::notes_on_backup_list_freshness(restore, self.outage, self.facts));
         }
