@@ -4,12 +4,14 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::case::Case;
+use pitlane_model::disk_identity::is_same_disk_serial;
 use pitlane_model::fault::FaultKey;
 use pitlane_model::ids::{NodeName, OsdId};
 use pitlane_model::monitor::reading::{MonitorSource, PartClass, PartHealth, PartReading};
 use pitlane_model::observation::Observed;
 use pitlane_model::observed::{PartInventory, PartKind, PartSource};
 
+use crate::part_places::only_item;
 use crate::reading::LastReading;
 
 /// Makes spellings such as `PS1 Status` and `ps1_status` compare equal. `Fan 1-1` and `Fan 11` stay different.
@@ -106,7 +108,12 @@ pub(crate) fn find_disk_serial<'a>(fault: &FaultKey, case: Option<&'a Case>, see
         let named = disks.iter().filter(|disk| disk.has_name(&fault.component));
         Some(named.map(|disk| disk.serial).collect::<BTreeSet<_>>()).filter(|serials| !serials.is_empty())
     })?;
-    serials.first().copied().filter(|_| serials.len() == 1)
+    let serial = only_item(serials.into_iter())?;
+    // A BMC may report another form of the number, and the callers search Proxmox's lists.
+    let of_proxmox = current.iter().chain(&earlier).flatten().filter(|disk| disk.path.is_some());
+    let forms: BTreeSet<&str> =
+        of_proxmox.map(|disk| disk.serial).filter(|form| is_same_disk_serial(form, serial)).collect();
+    Some(only_item(forms.into_iter()).unwrap_or(serial))
 }
 
 pub(crate) fn baseline_inventory(case: &Case, source: PartSource) -> Option<&PartInventory> {
@@ -164,6 +171,21 @@ impl<'a> DiskNames<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::fixture;
+
+    #[test]
+    fn a_bay_leads_to_the_serial_number_as_proxmox_reports_it() {
+        let fault = FaultKey { node: "pve2".into(), class: "disk".into(), component: "Bay 2".into() };
+        for (listed, expected) in [("WD-WCC4N7", "WD-WCC4N7"), ("WD-WCC4N8", "WCC4N7")] {
+            let mut seen = fixture::observed_cluster();
+            let disk = fixture::disk_reading(listed, "/dev/sdb", PartHealth::Unknown);
+            fixture::set_monitor_readings(&mut seen, MonitorSource::DiskList, 0, vec![disk]);
+            let mut drive = PartReading::new(PartClass::Disk, "Bay 2", PartHealth::Warning, "");
+            drive.serial = Some("WCC4N7".into());
+            fixture::set_monitor_readings(&mut seen, MonitorSource::BmcDetails, 0, vec![drive]);
+            assert_eq!(find_disk_serial(&fault, None, &seen), Some(expected));
+        }
+    }
 
     #[test]
     fn spelling_is_ignored_but_the_boundary_between_numbers_is_not() {

@@ -6,6 +6,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use pitlane_model::disk_identity::is_same_disk_serial;
 use pitlane_model::journal::HoldEvent;
 use pitlane_model::observed::{BmcView, LocateTarget, PartKind};
 use pitlane_model::on_off::OnOff;
@@ -143,7 +144,8 @@ fn locate_leds_to_light(context: &CaseContext, view: &BmcView) -> BTreeSet<Locat
         let disk = disk.or_else(|| find_disk_serial(fault, Some(&context.case), context.view.seen));
         let bay = outside.zip(disk).and_then(|(parts, serial)| {
             let same = |part: &pitlane_model::observed::HardwarePart| {
-                part.serial.as_deref() == Some(serial) && !part.identity.has_shared_serial
+                part.serial.as_deref().is_some_and(|own| is_same_disk_serial(own, serial))
+                    && !part.identity.has_shared_serial
             };
             parts.parts.iter().find(|(key, part)| key.kind == PartKind::Disk && same(part))
         });
