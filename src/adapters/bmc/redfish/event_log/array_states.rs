@@ -23,7 +23,16 @@ pub(super) fn is_only_about_array(words: &str) -> bool {
     let rest = VOLUMES.into_iter().fold(words.clone(), |rest, volume| rest.replace(volume, " array "));
     let is_about_volume = rest != words && !rest.contains(" disk ");
     let is_about_array = is_about_volume || ARRAY_STATES.into_iter().any(|state| rest.contains(state));
-    is_about_array && !OWN_FAULTS.into_iter().any(|fault| rest.contains(fault))
+    is_about_array && !OWN_FAULTS.into_iter().any(|fault| rest.contains(fault)) && !names_failed_disk(&rest)
+}
+
+fn names_failed_disk(words: &str) -> bool {
+    words.split(" disk ").skip(1).any(|rest| {
+        let after_number = rest.trim_start_matches(|c: char| c.is_ascii_digit() || c == ' ');
+        // `Drive 1: failed array` is said of every member.
+        !after_number.starts_with("failed array ")
+            && ["failed ", "has failed ", "is failed "].into_iter().any(|verb| after_number.starts_with(verb))
+    })
 }
 
 #[cfg(test)]
@@ -40,6 +49,9 @@ mod tests {
             ("Smart Array - Logical drive 1 status changed to Interim Recovery Mode", false),
             ("Fault detected on drive 1 in degraded array", true),
             ("Drive 2 of logical drive 1 failed", true),
+            ("Drive 2 has failed, and the array is degraded", true),
+            ("Drive 2 failed; rebuild started", true),
+            ("Drive 1: failed array", false),
             ("Smart Array failed", true),
         ] {
             let entry = LogEntry::from_resource(&json!({"Message": message, "Severity": "Critical"}));
