@@ -6,12 +6,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pitlane_model::observed::{ClassifiedSettings, DriveSetting, GuestKind, StorageStatus};
+use pitlane_model::observed::{ClassifiedSettings, DRIVE_KEY_PREFIXES, DriveSetting, GuestKind, StorageStatus};
 
 use super::wire::RawGuestConfig;
-
-/// The configuration keys of a VM's disks and CD drives, without their numbers.
-pub(super) const DRIVE_KEY_PREFIXES: [&str; 6] = ["ide", "sata", "scsi", "virtio", "efidisk", "tpmstate"];
 
 /// The devices, volumes and networks that one guest uses on its node.
 #[derive(Debug, Default, PartialEq, Eq)]

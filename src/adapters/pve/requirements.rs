@@ -4,10 +4,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::{
-    ClassifiedSettings, DriveSetting, FileRole, GuestKind, GuestRequirements, NetworkCard, ResourceMapping, VlanSet,
+    ClassifiedSettings, DRIVE_KEY_PREFIXES, DriveSetting, FileRole, GuestKind, GuestRequirements, NetworkCard,
+    ResourceMapping, VlanSet,
 };
 
-use super::bindings::{DRIVE_KEY_PREFIXES, is_cloudinit_drive};
+use super::bindings::is_cloudinit_drive;
 use super::wire::{PreconditionsResponse, RawGuestConfig};
 
 pub(crate) fn parse_requirements(kind: GuestKind, config: &RawGuestConfig) -> GuestRequirements {

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use pitlane_model::customers::parse_customer_id_from_notes;
 use pitlane_model::ids::GuestId;
-use pitlane_model::observed::{BackupJob, DriveSetting, GuestKind, GuestSetup, JobGuests};
+use pitlane_model::observed::{BackupJob, DRIVE_KEY_PREFIXES, DriveSetting, GuestKind, GuestSetup, JobGuests};
 
-use super::bindings::{self, DRIVE_KEY_PREFIXES};
+use super::bindings;
 use super::views::is_flag_set;
 use super::wire::{BackupJobRow, PerlBool, PerlString, RawGuestConfig};
 

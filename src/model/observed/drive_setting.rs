@@ -3,6 +3,9 @@
 
 use super::{GuestDisk, GuestSetup, SharedPath};
 
+/// The configuration keys of a VM's disks and CD drives, without their numbers.
+pub const DRIVE_KEY_PREFIXES: [&str; 6] = ["ide", "sata", "scsi", "virtio", "efidisk", "tpmstate"];
+
 /// The options that describe the volume itself. Proxmox sets them when the volume is attached.
 const VOLUME_PROPERTIES: [&str; 3] = ["size", "format", "ms-cert"];
 

@@ -35,7 +35,7 @@ pub use ceph::{
     is_host_level_or_above,
 };
 pub use directory::{FileSystemUsage, StorageDirectory};
-pub use drive_setting::DriveSetting;
+pub use drive_setting::{DRIVE_KEY_PREFIXES, DriveSetting};
 pub use guest_settings::{ClassifiedSettings, SettingNeed, SettingNeedKind};
 pub use ha::{
     AffinityKind, DatacenterOptions, HaNode, HaNodeState, HaResource, HaRules, HaScheduler, HaService, HaView, LrmMode,

@@ -2,7 +2,7 @@
 //! devices of its backup, and does not stop at a disk that the plan lacks.
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{DriveSetting, FileRole, GuestKind, GuestSetup};
+use pitlane_model::observed::{DRIVE_KEY_PREFIXES, DriveSetting, FileRole, GuestKind, GuestSetup};
 use pitlane_model::recovery::GuestRestore;
 
 use super::scripts::read_jobs_of;
@@ -11,7 +11,6 @@ use crate::view::DecisionView;
 
 /// The beginnings of the settings that can name any file or device of the node.
 const RAW_SETTINGS: [&str; 3] = ["args", "ivshmem", "lxc."];
-const DISK_KEY_PREFIXES: [&str; 7] = ["ide", "sata", "scsi", "virtio", "efidisk", "tpmstate", "mp"];
 
 /// A setting that only a script with guards corrects after the restore.
 pub(super) struct NeededCorrection<'a> {
@@ -82,7 +81,8 @@ pub(super) fn parse_dropped_disks(log: &[String]) -> Vec<(&str, DriveSetting<'_>
     let mut disks = Vec::new();
     for (key, value) in log.iter().filter_map(|line| line.strip_prefix("< ")?.split_once(": ")) {
         let drive = DriveSetting::parse(value);
-        let is_disk = DISK_KEY_PREFIXES.contains(&key.trim_end_matches(|c: char| c.is_ascii_digit()));
+        let prefix = key.trim_end_matches(|c: char| c.is_ascii_digit());
+        let is_disk = prefix == "mp" || DRIVE_KEY_PREFIXES.contains(&prefix);
         let restored_line = format!("> {key}: ");
         let is_restored = log.iter().any(|line| line.starts_with(&restored_line));
         if is_disk && !is_restored && !drive.is_cdrom() && drive.storage_name().is_some() {
