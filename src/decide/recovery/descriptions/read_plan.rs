@@ -13,7 +13,7 @@ use pitlane_model::state::StoredState;
 use super::retries::count_failed_attempts;
 use super::{planned_volume, prune_descriptions};
 use crate::reading::LastReading;
-use crate::recovery::backups::{BackupFlaw, LostResources};
+use crate::recovery::backups::{BackupChoice, BackupFlaw, LostResources};
 use crate::recovery::capacity::RecoveryCapacity;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::restore_planner::RestorePlanner;
@@ -122,7 +122,7 @@ fn find_used_backups<'g>(
         let doubtful = choice.passed_over.iter().filter(|(_, flaw)| {
             matches!(flaw, BackupFlaw::Doubtful(_) | BackupFlaw::Foreign(_) | BackupFlaw::OtherIdentity(_))
         });
-        let searched = find_backups_to_search(guest, &choice.usable);
+        let searched = find_backups_to_search(guest, &choice);
         doubtful
             .map(|(copy, _)| *copy)
             .chain(choice.best)
@@ -146,16 +146,23 @@ fn find_used_backups<'g>(
 
 /// The backups that may hold a disk which the newest one leaves out, so that a plan can offer them. Backups that were
 /// read stay in the result, because their descriptions would otherwise be dropped and read again.
-fn find_backups_to_search<'c>(guest: &GuestRecoveryInfo, usable: &[&'c BackupCopy]) -> Vec<&'c BackupCopy> {
-    let recent = || usable.iter().copied().take(BACKUPS_SEARCHED_MAX);
+fn find_backups_to_search<'c>(guest: &GuestRecoveryInfo, choice: &BackupChoice<'c>) -> Vec<&'c BackupCopy> {
     let is_read = |copy: &BackupCopy| guest.descriptions.contains_key(&copy.backup.volume);
-    let Some(newest_read) = recent().find(|&copy| is_read(copy)) else { return Vec::new() };
+    // Until it is read, a backup with a further disk may seem too large to be this guest's.
+    let candidates = choice
+        .selectable
+        .iter()
+        .filter(|(copy, flaw)| matches!(flaw, None | Some(BackupFlaw::Doubtful(_))) || is_read(copy));
+    let recent: Vec<_> = candidates.take(BACKUPS_SEARCHED_MAX).collect();
+    let Some((newest_read, _)) = recent.iter().find(|(copy, flaw)| flaw.is_none() && is_read(copy)) else {
+        return Vec::new();
+    };
     let newest = guest.content_of_listed_backup(newest_read);
     let mut searched = Vec::new();
     for disk in guest.setup.disks.iter().filter(|disk| !disk.is_firmware_state() && newest.has_left_out(disk)) {
-        for copy in recent() {
-            searched.push(copy);
-            if is_read(copy) && !guest.content_of_listed_backup(copy).has_left_out(disk) {
+        for (copy, flaw) in &recent {
+            searched.push(*copy);
+            if flaw.is_none() && is_read(copy) && !guest.content_of_listed_backup(copy).has_left_out(disk) {
                 break;
             }
         }
