@@ -59,6 +59,8 @@ pub(crate) enum BackupFlaw {
     ForeignKey,
     #[error("its restore test failed")]
     TestFailed,
+    #[error("a recovery found it damaged")]
+    RestoreFailed,
     #[error("it is unfinished")]
     Unfinished,
     #[error("its date is in the future")]
@@ -74,7 +76,7 @@ pub(crate) enum BackupFlaw {
 impl BackupFlaw {
     /// Whether pitlane uses such a backup if there is none without a flaw. A test can fail for reasons of its own.
     fn is_last_resort(&self) -> bool {
-        matches!(self, Self::Doubtful(_) | Self::FutureDated | Self::TestFailed)
+        matches!(self, Self::Doubtful(_) | Self::FutureDated | Self::TestFailed | Self::RestoreFailed)
     }
 
     fn may_be_overruled(&self) -> bool {
@@ -97,6 +99,13 @@ impl<'c> BackupChoice<'c> {
         self.passed_over.iter().find(|(_, flaw)| *flaw == BackupFlaw::TestFailed).map(|(copy, _)| *copy)
     }
 
+    /// The best backup with its flaw, if it is used although a recovery found it damaged.
+    pub(super) fn damaged_last_resort(&self) -> Option<(&'c BackupCopy, BackupFlaw)> {
+        let best = self.best?;
+        let (_, flaw) = self.selectable.iter().find(|(copy, _)| copy.backup.volume == best.backup.volume)?;
+        (*flaw == Some(BackupFlaw::RestoreFailed)).then_some((best, BackupFlaw::RestoreFailed))
+    }
+
     /// Whether an operator could choose a backup that pitlane does not use because of its identity.
     pub(super) fn has_backup_with_other_identity(&self) -> bool {
         self.selectable.iter().any(|(_, flaw)| matches!(flaw, Some(BackupFlaw::OtherIdentity(_))))
@@ -112,7 +121,8 @@ impl<'c> BackupChoice<'c> {
         let passed_over = self.passed_over.iter().map(|(copy, flaw)| format!("not {}: {flaw}", copy.backup.volume));
         let doubt = self.best.zip(self.doubt.as_ref());
         let doubt = doubt.map(|(copy, why)| format!("its backup {} may be another guest's: {why}", copy.backup.volume));
-        passed_over.chain(doubt).chain(self.describe_verified_alternative()).collect()
+        let damage = self.damaged_last_resort().map(|(_, flaw)| format!("its backup is used although {flaw}"));
+        passed_over.chain(doubt).chain(damage).chain(self.describe_verified_alternative()).collect()
     }
 
     fn describe_verified_alternative(&self) -> Option<String> {
@@ -234,6 +244,7 @@ impl BackupStores<'_> {
             }
             BackupOwnership::Foreign(why) => return Some(BackupFlaw::Foreign(why)),
             _ if rejected_for == Some(BackupRejectionCause::TestFailed) => Some(BackupFlaw::TestFailed),
+            _ if rejected_for == Some(BackupRejectionCause::RestoreFailed) => Some(BackupFlaw::RestoreFailed),
             BackupOwnership::Doubtful(why) => Some(BackupFlaw::Doubtful(why)),
             BackupOwnership::Own if age_at(backup.at, self.view.now) > CLOCK_LEAD_MAX.0 => {
                 Some(BackupFlaw::FutureDated)

@@ -234,9 +234,12 @@ impl CardInputs<'_> {
     }
 
     fn unreadable_backup_finding(&self) -> Option<RecoveryFinding> {
-        self.choice.passed_over.iter().find_map(|(copy, flaw)| {
+        let last_resort = self.choice.damaged_last_resort();
+        self.choice.passed_over.iter().chain(&last_resort).find_map(|(copy, flaw)| {
             let remedy = match flaw {
-                BackupFlaw::Broken => "back it up again, and look at the backup server's disks",
+                BackupFlaw::Broken | BackupFlaw::RestoreFailed => {
+                    "back it up again, and look at the backup server's disks"
+                }
                 BackupFlaw::ForeignKey => {
                     "give the storage that key, or back it up again; keep a copy of the key outside the cluster"
                 }

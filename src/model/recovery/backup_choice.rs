@@ -21,8 +21,8 @@ pub struct OperatorBackupChoice {
     pub accepts_other_identity: bool,
 }
 
-/// The backups that restore tests have found unusable, oldest finding first. The stored tests cannot tell, because a
-/// guest's next test replaces its last.
+/// The backups that restore tests or recoveries have found unusable, oldest finding first. The stored tests cannot tell,
+/// because a guest's next test replaces its last.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct BackupRejections(BTreeMap<GuestId, Vec<BackupRejection>>);
@@ -38,6 +38,8 @@ pub struct BackupRejection {
 #[serde(rename_all = "kebab-case")]
 pub enum BackupRejectionCause {
     TestFailed,
+    /// A recovery gave the backup up as damaged.
+    RestoreFailed,
     /// The configuration in the backup lacks the guest's UUID or MAC address.
     OtherIdentity,
 }

@@ -3,7 +3,7 @@
 
 use serde::{Deserialize, Serialize};
 
-use super::{RestoreJob, RestoreJobState, RestoreJobStatus, RestoreRefusal, RestoreStep};
+use super::{GuestExecution, RestoreJob, RestoreJobState, RestoreJobStatus, RestoreRefusal, RestoreStep};
 
 /// Parts of the errors of the backup client, vma, tar and the decompressors about a backup's data, in lower case.
 const BACKUP_DEFECTS: &[&str] = &[
@@ -82,6 +82,17 @@ impl OutsideCause {
         let reason = reason.to_lowercase();
         let mut errors = NO_ROOM_REASONS.iter().chain(NO_SPACE_ERRORS).chain(NO_MEMORY_ERRORS);
         errors.any(|error| reason.contains(*error))
+    }
+}
+
+impl GuestExecution {
+    /// Whether the failed job, or the operator's reason for giving it up, names a defect of the backup.
+    pub fn is_backup_reported_damaged(&self, reason: &str) -> bool {
+        let has_outside_cause = OutsideCause::is_lack_of_room_quoted(reason)
+            || self.failure.as_ref().is_some_and(|failure| failure.outside_cause.is_some());
+        let output = self.failure.iter().flat_map(|failure| failure.lines.iter().chain([&failure.cause]));
+        let mut reports = output.map(String::as_str).chain([reason]).map(str::to_lowercase);
+        !has_outside_cause && reports.any(|report| BACKUP_DEFECTS.iter().any(|defect| report.contains(*defect)))
     }
 }
 

@@ -109,7 +109,10 @@ fn reformat_times(text: &str, format_instant: impl Fn(Time) -> String) -> String
         }
         let span = word.starts_with(|c: char| c.is_ascii_digit()) && word.ends_with(['s', 'm', 'h', 'd']);
         let period = word.parse::<Period>().ok().filter(|_| span)?;
-        (period.0.subsec_nanos() == 0).then(|| self::format_duration(period.0.as_secs()))
+        // The period may be a loss of data, which must not be rounded down to days.
+        let words =
+            if period > Period::hours(48) { format_period(period) } else { format_duration(period.0.as_secs()) };
+        (period.0.subsec_nanos() == 0).then_some(words)
     };
     let one = |word: &str| {
         let bare = word.trim_matches(|c: char| !c.is_ascii_alphanumeric());
@@ -167,6 +170,13 @@ mod tests {
             [60, 24 * 60, 26 * 60 + 10, 71 * 60].map(|mins| format_period(Period::mins(mins)).replace('\u{a0}', " "));
         assert_eq!(periods, ["60 min", "24 h", "26 h 10 min", "2 days 23 h"]);
         assert_eq!(format_percent(1, 3), "33.3%");
+    }
+
+    #[test]
+    fn a_loss_inside_a_text_is_not_rounded_down_to_days() {
+        let now: Time = "2026-01-01T12:00:00Z".parse().expect("a valid instant");
+        let text = humanize_times(now, "loses up to 2d5h11m of data");
+        assert_eq!(text.replace('\u{a0}', " "), "loses up to 2 days 5 h 11 min of data");
     }
 
     #[test]

@@ -127,6 +127,7 @@ pub(crate) fn advance_restore_tests(
     let tests = test_rules_if_enabled(view.rules);
     let mut ledger = stored.clone();
     rejections::apply_reported_and_stored_tests(&mut ledger.rejected_backups, view, decision);
+    rejections::apply_failed_recoveries(&mut ledger.rejected_backups, view, decision);
     if tests.is_none() && stored.enabled_since.is_none() && stored.copies.is_empty() && ledger == *stored {
         return None;
     }

@@ -1,9 +1,10 @@
-//! Remembers which backups a test has found unusable, so that no plan counts on them.
+//! Remembers which backups a test or a recovery has found unusable, so that no plan counts on them.
 
 use pitlane_model::ids::GuestId;
 use pitlane_model::journal::{JournalEvent, RecoveryEvent};
 use pitlane_model::recovery::{
-    BackupRejection, BackupRejectionCause, BackupRejections, RestoreJobStatus, RestoreTest, RestoreTestResult,
+    BackupRejection, BackupRejectionCause, BackupRejections, RestoreJobStatus, RestoreMethod, RestoreTest,
+    RestoreTestResult,
 };
 use pitlane_model::state::{StoredState, TurnDecision};
 
@@ -54,6 +55,21 @@ pub(super) fn apply_reported_and_stored_tests(
         };
         if let Some(volume) = volume {
             apply_test_result(rejected, test, volume);
+        }
+    }
+}
+
+/// Rejects the backups that operators give up as damaged in this turn. The stored outage still has the failed attempt.
+pub(super) fn apply_failed_recoveries(rejected: &mut BackupRejections, view: &DecisionView, decision: &TurnDecision) {
+    for entry in &decision.notes {
+        if let JournalEvent::Recovery(RecoveryEvent::RestoreMarked { guest, mark, reason, .. }) = &entry.what
+            && mark == "failed"
+            && let Some(restore) = view.state.outages.iter().rev().find_map(|outage| outage.find_restore(*guest))
+            && let RestoreMethod::Restore { volume: Some(volume), .. } = &restore.restore_plan.way
+            && restore.execution.is_backup_reported_damaged(reason)
+        {
+            let cause = BackupRejectionCause::RestoreFailed;
+            rejected.add(*guest, BackupRejection { volume: volume.clone(), cause, at: view.now });
         }
     }
 }
