@@ -77,6 +77,7 @@ impl NodeMonitor {
         }
         self.judge_offline_parts(&mut readings);
         if source == MonitorSource::BmcSummary {
+            self.mark_vacated_memory_slots(&mut readings);
             self.request_details_if_summary_changed(&readings, time.elapsed);
         }
         self.remember_parts(source, &mut readings);
@@ -115,6 +116,23 @@ impl NodeMonitor {
             self.judge_unconfirmed_answers(start, time);
         } else if source == MonitorSource::BmcDetails {
             self.complete_disk_replacements(time.elapsed);
+        }
+    }
+
+    /// Over IPMI, an empty memory slot reads like a healthy sensor that never reports presence. Only its past tells them apart.
+    fn mark_vacated_memory_slots(&mut self, readings: &mut PartReadings) {
+        let shows_any_module = readings.parts.iter().any(|one| one.class == PartClass::Memory && one.is_slot_occupied);
+        for reading in readings.parts.iter_mut().filter(|one| one.class == PartClass::Memory) {
+            let id = part_id(reading);
+            if reading.is_slot_occupied {
+                self.record.parts.entry(id).or_default().has_shown_module = true;
+            } else if reading.health == PartHealth::Good
+                && self.record.parts.get(&id).is_some_and(|part| part.has_shown_module)
+            {
+                // A server that is off or starting may show no module at all.
+                reading.health = if shows_any_module { PartHealth::Absent } else { PartHealth::Unknown };
+                reading.text = "no module detected".into();
+            }
         }
     }
 

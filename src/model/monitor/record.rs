@@ -83,6 +83,9 @@ pub struct TrackedPart {
     /// An IPMI sensor that has been critical since it was first read.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_assumed_empty: bool,
+    /// The IPMI sensor of a memory slot has shown a module in it.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_shown_module: bool,
     /// The BMC first listed it without a health, and has never rated it good. Its serial number shows that it is there.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_unrated: bool,

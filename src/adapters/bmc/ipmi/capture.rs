@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 
+use super::monitor::SHARED_SENSORS;
 use super::{IpmiClient, IpmiConfig, IpmiInvocation};
 use crate::bmc::error::BmcError;
 use crate::capture::{AnswerRecorder, CapturedAnswer, CapturedAnswers, describe_missing_answer};
@@ -36,7 +37,9 @@ impl IpmiClient {
         let (program, arguments) = invocation.command;
         let request = format!("{program} {}{}", arguments.join(" "), invocation.input);
         if let CaptureMode::Replay(answers) = &self.capture {
-            return replay_output(program, answers.get(&request));
+            // A capture may have been made without this option.
+            let plain_request = request.replace(&format!(" {SHARED_SENSORS}"), "");
+            return replay_output(program, answers.get(&request).or_else(|| answers.get(&plain_request)));
         }
         let result = self.run_program(invocation).await;
         if let CaptureMode::Record(recorder) = &self.capture {

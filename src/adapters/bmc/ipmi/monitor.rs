@@ -24,13 +24,17 @@ const LOG_OUTPUT_MAX: usize = 2 << 20;
 const RECORD_ID_MAX: u16 = 0xfffe;
 
 const WATCHED_TYPES: &str = "--sensor-types=Temperature,Fan,Power_Supply,Power_Unit,Cooling_Device,Memory,Drive_Slot";
-const SENSOR_DEFINITIONS: IpmiCommand = ("ipmi-sensors", &["--verbose", WATCHED_TYPES, "--sdr-cache-recreate"]);
+/// One record can define a row of sensors, such as all drive slots. Without this option only the first is read.
+pub(super) const SHARED_SENSORS: &str = "--shared-sensors";
+const SENSOR_DEFINITIONS: IpmiCommand =
+    ("ipmi-sensors", &["--verbose", SHARED_SENSORS, WATCHED_TYPES, "--sdr-cache-recreate"]);
 const SENSOR_READINGS: IpmiCommand = (
     "ipmi-sensors",
     &[
         "--comma-separated-output",
         "--no-header-output",
         "--output-event-bitmask",
+        SHARED_SENSORS,
         WATCHED_TYPES,
         "--sdr-cache-recreate",
     ],

@@ -13,6 +13,8 @@ use crate::bmc::error::BmcError;
 const SENSORS_MAX: usize = 2000;
 /// IPMI allows 16 bytes for a name, which some encodings unpack to 32 characters. Numbers and units are shorter.
 const FIELD_MAX: usize = 64;
+/// The entities "memory module" and "memory device", as the end of a definition's `Entity ID`.
+const MEMORY_MODULE_ENTITIES: [&str; 2] = ["(8)", "(32)"];
 
 /// How a log entry names its sensor.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,16 +31,18 @@ struct SensorDefinition {
     part_name: String,
     address: Option<SensorAddress>,
     kind: Option<SensorKind>,
+    is_memory_module: bool,
 }
 
-/// What each sensor of a BMC is, by record id. It changes only with the hardware or the firmware.
+/// What each sensor of a BMC is, by record id and position in the record. It changes only with the hardware or the firmware.
 #[derive(Debug, Default)]
-pub struct SensorDirectory(BTreeMap<u16, SensorDefinition>);
+pub struct SensorDirectory(BTreeMap<(u16, usize), SensorDefinition>);
 
 impl SensorDirectory {
     /// Parses the output of `ipmi-sensors --verbose`: a block of `key: value` lines for each sensor.
     pub fn from_verbose_output(text: &str) -> Result<Self, BmcError> {
         let mut sensors = BTreeMap::new();
+        let mut positions = BTreeMap::new();
         let mut names = BTreeSet::new();
         for block in format!("\n{text}").split("\nRecord ID: ").skip(1) {
             let field = |key: &str| block.lines().find_map(|line| line.strip_prefix(key)?.strip_prefix(": "));
@@ -52,14 +56,20 @@ impl SensorDirectory {
             let code = |key: &str| field(key).and_then(parse_trailing_code);
             let codes = code("Sensor Type").zip(code("Event/Reading Type Code"));
             let kind = codes.and_then(|(sensor_type, reading_type)| SensorKind::from_codes(sensor_type, reading_type));
+            let kind = kind.map(|kind| kind.adapt_to_name(printed_name));
+            let entity = field("Entity ID").unwrap_or_default();
+            let is_memory_module = MEMORY_MODULE_ENTITIES.into_iter().any(|code| entity.ends_with(code));
             let number = field("Sensor Number").and_then(|number| number.parse().ok());
             let owner = code("Sensor Owner ID").zip(code("Sensor Owner LUN"));
             let address = owner.zip(number).map(|((owner, lun), number)| SensorAddress { owner, lun, number });
-            let mut part_name = sanitize_name(printed_name);
+            let position = take_position(&mut positions, id);
+            let mut part_name = sanitize_name(&name_sensor_of_record(printed_name, position));
             while !names.insert((kind.map(|kind| kind.class), part_name.clone())) {
                 part_name = name_repeated_sensor(&part_name, &id.to_string());
             }
-            sensors.insert(id, SensorDefinition { printed_name: printed_name.to_owned(), part_name, address, kind });
+            let printed_name = printed_name.to_owned();
+            sensors
+                .insert((id, position), SensorDefinition { printed_name, part_name, address, kind, is_memory_module });
         }
         if sensors.is_empty() { Err(no_sensors_error()) } else { Ok(Self(sensors)) }
     }
@@ -77,7 +87,7 @@ impl SensorDirectory {
     /// # Errors
     /// A line is malformed, or names a sensor that this directory lacks.
     pub fn parse_readings(&self, text: &str) -> Result<Vec<PartReading>, BmcError> {
-        let mut seen = BTreeSet::new();
+        let mut positions = BTreeMap::new();
         let mut parts = Vec::new();
         let mut unreadable = Vec::new();
         for (index, line) in text.lines().filter(|line| !line.is_empty()).enumerate() {
@@ -89,8 +99,9 @@ impl SensorDirectory {
                 return Err(bad_line("is too long"));
             }
             let sensor = start.split_once(',').and_then(|(id, rest)| {
-                let (id, sensor) = self.0.get_key_value(&id.parse::<u16>().ok()?)?;
-                (rest.starts_with(&sensor.printed_name) && seen.insert(*id)).then_some(sensor)
+                let id = id.parse::<u16>().ok()?;
+                let sensor = self.0.get(&(id, take_position(&mut positions, id)))?;
+                rest.starts_with(&sensor.printed_name).then_some(sensor)
             });
             let sensor = sensor.ok_or_else(|| bad_line("names an unknown sensor, or one that was already listed"))?;
             let Some(kind) = sensor.kind else { continue };
@@ -100,17 +111,35 @@ impl SensorDirectory {
             }
             let (health, text) = judge_reading(kind, bits, value, units);
             let is_slot_occupied = bits.is_some_and(|bits| kind.shows_presence(bits))
+                || (sensor.is_memory_module && bits.is_some_and(|bits| kind.shows_memory_presence(bits)))
                 || (kind.has_thresholds() && value.parse::<f64>().is_ok_and(|number| number > 0.0));
             parts.push(PartReading {
                 is_slot_occupied,
                 ..PartReading::new(kind.class, &sensor.part_name, health, text)
             });
         }
-        if seen.is_empty() {
+        if positions.is_empty() {
             return Err(no_sensors_error());
         }
         mark_empty_slots(&mut parts, &unreadable);
         Ok(parts)
+    }
+}
+
+/// Counts a sensor of the record `id`, and returns how many came before it.
+fn take_position(positions: &mut BTreeMap<u16, usize>, id: u16) -> usize {
+    *positions.entry(id).and_modify(|position| *position += 1).or_insert(0)
+}
+
+/// Sensors that share a record are all defined under the first one's name. `Drive 0` is followed by `Drive 1`.
+fn name_sensor_of_record(name: &str, position: usize) -> String {
+    if position == 0 {
+        return name.to_owned();
+    }
+    let numbered = name.rsplit_once(' ').and_then(|(stem, number)| Some((stem, number.parse::<u8>().ok()?)));
+    match numbered {
+        Some((stem, first)) => format!("{stem} {}", usize::from(first) + position),
+        None => format!("{name} +{position}"),
     }
 }
 
@@ -147,5 +176,53 @@ fn mark_empty_slots(parts: &mut [PartReading], unreadable: &[usize]) {
         {
             part.health = PartHealth::Absent;
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn define_sensor(name: &str, number: u8, [sensor_type, reading_type, entity]: [u8; 3]) -> String {
+        format!(
+            "Record ID: 1\nID String: {name}\nSensor Type: Type ({sensor_type:X}h)\nSensor Number: {number}\n\
+             Sensor Owner ID: 20h\nSensor Owner LUN: 0h\nEntity ID: Entity ({entity})\n\
+             Event/Reading Type Code: {reading_type:X}h\n\n"
+        )
+    }
+
+    fn read_sensor(name: &str, codes: [u8; 3], bits: u16) -> PartReading {
+        let sensors = SensorDirectory::from_verbose_output(&define_sensor(name, 1, codes)).expect("a sensor");
+        sensors.parse_readings(&format!("1,{name},Type,N/A,N/A,{bits:04X}h")).expect("a reading").remove(0)
+    }
+
+    #[test]
+    fn the_name_of_a_signal_says_whether_asserted_is_good() {
+        let read_both_states = |name: &str| [2, 1].map(|bits| read_sensor(name, [0x08, 0x03, 10], bits).health);
+        for name in ["PSU1_AC_OK", "PSU2_PWRGD", "Power Good 1"] {
+            assert_eq!(read_both_states(name), [PartHealth::Good, PartHealth::Unknown], "{name}");
+        }
+        for name in ["PS1 Fault", "PS1 PWRGD Fail", "PS1 Not OK"] {
+            assert_eq!(read_both_states(name), [PartHealth::Warning, PartHealth::Good], "{name}");
+        }
+    }
+
+    #[test]
+    fn only_the_sensor_of_a_memory_module_shows_its_presence() {
+        assert!(read_sensor("DIMM 1", [0x0c, 0x6f, 32], 0x40).is_slot_occupied);
+        assert!(!read_sensor("DIMM 1", [0x0c, 0x6f, 32], 0).is_slot_occupied);
+        assert!(!read_sensor("ECC", [0x0c, 0x6f, 34], 0x40).is_slot_occupied);
+    }
+
+    #[test]
+    fn slots_that_share_a_record_are_separate_parts() {
+        let definitions = [32, 33].map(|number| define_sensor("Drive 0", number, [0x0d, 0x6f, 26])).concat();
+        let sensors = SensorDirectory::from_verbose_output(&definitions).expect("sensors");
+        let output = "1,Drive 0 0,Drive Slot,N/A,N/A,0001h\n1,Drive 0 1,Drive Slot,N/A,N/A,0003h\n";
+        let parts = sensors.parse_readings(output).expect("readings");
+        let states: Vec<_> = parts.iter().map(|part| (part.name.as_str(), part.health)).collect();
+        assert_eq!(states, [("Drive 0", PartHealth::Good), ("Drive 1", PartHealth::Critical)]);
+        let address = SensorAddress { owner: 0x20, lun: 0, number: 33 };
+        assert_eq!(sensors.find_part_name(address, PartClass::Disk), Some("Drive 1"));
     }
 }

@@ -4,7 +4,7 @@
 //! FreeIPMI's own rating is not used: it calls a crossed non-critical threshold and a pulled power supply nominal, and the
 //! end of a fault critical.
 
-use pitlane_model::monitor::reading::PartHealth::{Absent, Critical, Good, Warning};
+use pitlane_model::monitor::reading::PartHealth::{Absent, Critical, Good, Unknown, Warning};
 use pitlane_model::monitor::reading::{PartClass, PartHealth};
 
 const TEMPERATURE: u8 = 0x01;
@@ -27,6 +27,11 @@ pub(super) const SENSOR_SPECIFIC: u8 = 0x6f;
 
 /// The bit with which a power supply or a drive slot says that the part is there.
 const PRESENT: u16 = 1;
+const MEMORY_PRESENT: u16 = 1 << 6;
+
+/// The last words in the names of signals that are asserted while all is well, as in `PSU1_AC_OK`.
+const GOOD_SIGNAL_WORDS: &[&str] =
+    &["OK", "ACOK", "DCOK", "POK", "PWROK", "GOOD", "PGOOD", "PWRGD", "PWRGOOD", "PRESENT", "PRESENCE", "PRSNT"];
 
 /// A state that is not good: its bit's number, its health and its description. Each table has the worst state first.
 type FaultState = (u8, PartHealth, &'static str);
@@ -63,6 +68,8 @@ const MEMORY_FAULTS: &[FaultState] = &[
 /// those would destroy it.
 const DRIVE_FAULTS: &[FaultState] =
     &[(1, Critical, "failed"), (2, Warning, "failure predicted"), (8, Warning, "rebuild aborted")];
+/// Such a signal also drops for an empty slot, a supply on standby and a server that is off, so that proves no fault.
+const GOOD_SIGNAL_STATES: &[FaultState] = &[(0, Unknown, "signal not asserted")];
 const SEVERITY_FAULTS: &[FaultState] = &[
     (3, Critical, "non-recoverable"),
     (6, Critical, "non-recoverable"),
@@ -127,6 +134,27 @@ impl SensorKind {
         };
         let has_presence_bit = reading_type == SENSOR_SPECIFIC && matches!(sensor_type, POWER_SUPPLY | DRIVE_SLOT);
         Some(Self { class, reading_type, faults, has_presence_bit })
+    }
+
+    /// IPMI does not say whether an asserted signal is good or bad. Only the sensor's name does.
+    pub(super) fn adapt_to_name(self, name: &str) -> Self {
+        let name = name.to_ascii_uppercase();
+        let words: Vec<&str> = name.split(|c: char| !c.is_ascii_alphabetic()).filter(|word| !word.is_empty()).collect();
+        let has_good_name = words.last().is_some_and(|word| GOOD_SIGNAL_WORDS.contains(word))
+            && !words.iter().any(|word| matches!(*word, "NO" | "NOT" | "FAIL" | "FAULT"));
+        if has_good_name && self.reading_type == DIGITAL_STATE && self.class != PartClass::Disk {
+            Self { faults: GOOD_SIGNAL_STATES, ..self }
+        } else {
+            self
+        }
+    }
+
+    pub(super) fn is_good_signal(self) -> bool {
+        self.faults == GOOD_SIGNAL_STATES
+    }
+
+    pub(super) fn shows_memory_presence(self, bits: u16) -> bool {
+        self.class == PartClass::Memory && self.reading_type == SENSOR_SPECIFIC && bits & MEMORY_PRESENT != 0
     }
 
     pub(super) fn has_thresholds(self) -> bool {

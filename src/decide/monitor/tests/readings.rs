@@ -127,6 +127,24 @@ fn a_fan_that_is_critical_from_the_start_is_an_empty_slot_only_over_ipmi() {
 }
 
 #[test]
+fn a_memory_slot_that_stops_showing_its_module_has_lost_it() {
+    let mut server = TestServer::unread();
+    for (name, is_slot_occupied) in [("Slot A", true), ("Slot B", true), ("Slot C", false)] {
+        let slot = PartReading { is_slot_occupied, ..good_part(PartClass::Memory, name) };
+        server.readings_mut(BmcSummary).parts.push(slot);
+    }
+    server.run_for(120);
+    server.part_mut("Slot A").is_slot_occupied = false;
+    server.part_mut("Slot B").is_slot_occupied = false;
+    server.run_for(180);
+    server.assert_no_alert();
+    server.part_mut("Slot B").is_slot_occupied = true;
+    server.run_for(180);
+    assert_eq!(server.shown_health(BmcSummary, "Slot A"), Some(Critical));
+    assert_eq!(server.shown_health(BmcSummary, "Slot C"), Some(Good));
+}
+
+#[test]
 fn the_alert_of_a_missing_part_ends_when_somebody_has_dealt_with_it() {
     let endings: [ServerChange; 7] = [
         |server| {

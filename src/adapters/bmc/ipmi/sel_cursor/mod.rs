@@ -120,6 +120,9 @@ impl SelCursor {
             return;
         }
         let part = sensors.find_part_name(event.address, kind.class).unwrap_or_default();
+        if kind.adapt_to_name(part).is_good_signal() {
+            return;
+        }
         let new_event = |health, text: &str| LogEvent {
             id: record.id().to_string(),
             created: record.created(),

@@ -70,6 +70,20 @@ fn each_fault_is_one_beginning_and_one_end() {
 }
 
 #[test]
+fn an_asserted_power_good_signal_is_no_fault() {
+    let log = new_log(&[[0x08, 0x03, 1]]);
+    for (name, expected) in [("PSU1_PWRGD", vec![]), ("PSU1_FAULT", vec![Warning])] {
+        let definition = format!(
+            "Record ID: 1\nID String: {name}\nSensor Type: Power Supply (8h)\nSensor Number: 1\n\
+             Sensor Owner ID: 20h\nSensor Owner LUN: 0h\nEvent/Reading Type Code: 3h\n"
+        );
+        let sensors = SensorDirectory::from_verbose_output(&definition).expect("a sensor");
+        let page = SelCursor::default().read_page(&describe_log(&log, false), &log, &sensors);
+        assert_eq!(list_health(&page), expected, "{name}");
+    }
+}
+
+#[test]
 fn a_fault_ends_with_its_last_threshold_even_on_a_later_page() {
     let log = new_log(&[FAN_SLOW, FAN_CRITICAL, FAN_SLOW_ENDS, FAN_CRITICAL_ENDS]);
     let mut cursor = SelCursor::default();
