@@ -74,7 +74,7 @@ fn depends_on_backups(restore: &GuestRestore, outage_start: Time, facts: &Recove
         && match (&restore.restore_plan.way, restore.restore_plan.data) {
             (RestoreMethod::Restore { .. } | RestoreMethod::None { .. }, _) => true,
             (RestoreMethod::Replica { .. }, DataState::AsOf(at)) => {
-                !restore.restore_plan.without.is_empty() || age_at(outage_start, at) > lag_max
+                !restore.restore_plan.without.is_empty() || age_at(restore.failure_time(outage_start), at) > lag_max
             }
             _ => false,
         }

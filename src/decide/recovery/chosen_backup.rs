@@ -139,7 +139,7 @@ pub(super) fn list_backup_options(restore: &GuestRestore, outage: &Outage, facts
     let to_option = |(copy, flaw): (&BackupCopy, Option<BackupFlaw>)| BackupOption {
         volume: copy.backup.volume.clone(),
         at: copy.backup.at,
-        data_loss: Period::rounded_up_to_minutes(age_at(outage.since, copy.backup.at)),
+        data_loss: Period::rounded_up_to_minutes(age_at(restore.failure_time(outage.since), copy.backup.at)),
         verified: copy.backup.verified == Some(true),
         planned: restore.restore_plan.backup_or_replica_id() == Some(&copy.backup.volume),
         warning: flaw.map(|flaw| flaw.to_string()),

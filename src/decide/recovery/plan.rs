@@ -73,7 +73,7 @@ pub(super) fn preview_next_plan(restore: &GuestRestore, outage: &Outage, facts: 
 pub(super) fn find_restore_plan(
     restore: &GuestRestore,
     loss: &LostResources,
-    failure_time: Time,
+    outage_start: Time,
     is_node_offline: bool,
     capacity: &RecoveryCapacity,
     facts: &RecoveryFacts,
@@ -81,7 +81,7 @@ pub(super) fn find_restore_plan(
     let planner = RestorePlanner {
         recovery_info: &restore.recovery_info,
         loss,
-        at: failure_time,
+        at: restore.failure_time(outage_start),
         failed: &restore.failed,
         capacity,
         facts,

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use pitlane_model::case::Phase;
 use pitlane_model::fault::{Fault, FaultKey};
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::ReplicationJob;
+use pitlane_model::observed::{GuestDisk, ReplicationJob};
 use pitlane_model::recovery::{DataState, GuestRestore, Outage, RestoreMethod};
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::format_timestamp;
@@ -73,6 +73,11 @@ fn describe_unusable_replica(job: &ReplicationJob, restore: &GuestRestore, facts
     };
     if !has_newer_data || can_take_recovered_guests(node, facts) {
         return None;
+    }
+    let replicated = restore.recovery_info.setup.disks.iter().filter(|disk| disk.replicated);
+    let mut local = replicated.map(GuestDisk::storage_name).filter(|name| !facts.cluster.is_storage_shared(name));
+    if let Some(storage) = local.find(|name| facts.is_storage_declared_lost(node, name)) {
+        return Some(format!("{guest} cannot use its replica on {node}, where storage {storage} was declared lost"));
     }
     let time = format_timestamp(synced);
     Some(format!("{guest} has a replica from {time} on {node}, which can be used once {node} is back in service"))

@@ -121,10 +121,11 @@ pub(crate) fn update_outage_cause(outage: &mut Outage, cluster: &ClusterSnapshot
         outage.availability = NodeAvailability::newly_offline(facts.view.now);
     }
     outage.storages.extend(outage.declared.clone());
+    let has_new_failure = !before.0 && (outage.is_node_offline() || !outage.storages.is_subset(&before.1));
     if before != (outage.is_node_offline(), outage.storages.clone()) && outage.is_cause_present() {
         reset_unstarted_plans(outage);
         outage.backups_requested_at = Some(facts.view.now);
-        if !before.0 && (outage.is_node_offline() || !outage.storages.is_subset(&before.1)) {
+        if has_new_failure {
             outage.unpaged_since.get_or_insert(facts.view.now);
         }
     }
@@ -135,12 +136,13 @@ pub(crate) fn update_outage_cause(outage: &mut Outage, cluster: &ClusterSnapshot
         || outage.storages != before.1
         || outage.storages != outage.declared
     {
-        add_affected_guests(outage, cluster, facts);
+        let joined_at = (has_new_failure && !outage.lines.is_empty()).then_some(facts.view.now);
+        add_affected_guests(outage, joined_at, cluster, facts);
     }
 }
 
 /// Adds a `GuestRestore` for each affected guest. A guest that had recovered and is affected again gets a new one.
-fn add_affected_guests(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) {
+fn add_affected_guests(outage: &mut Outage, joined_at: Option<Time>, cluster: &ClusterSnapshot, facts: &RecoveryFacts) {
     let node = outage.node.clone();
     for (id, row) in cluster.guests_on(&node) {
         let recovery_info = guest_info_at_outage_start(*id, row, facts);
@@ -155,7 +157,7 @@ fn add_affected_guests(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &R
                 outage.response.reopen();
             }
             outage.lines.retain(|restore| restore.recovery_info.guest != *id);
-            outage.lines.push(GuestRestore::new(recovery_info));
+            outage.lines.push(GuestRestore { joined_at, ..GuestRestore::new(recovery_info) });
         }
     }
 }

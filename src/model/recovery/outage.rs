@@ -76,6 +76,8 @@ pub struct GuestRestore {
     /// True if HA managed the guest at the time of the failure. `recovery_info.ha` cannot tell this, because it is
     /// cleared when HA gives the guest up.
     pub was_ha: bool,
+    /// When a further failure hit the guest, if it could still write data after the outage began.
+    pub joined_at: Option<Time>,
     /// The node whose directory held the guest's configuration file when the restore was planned.
     pub folder: NodeName,
     /// For each failed attempt, the ID of its backup or replica, or of the target that had no room.
@@ -251,6 +253,7 @@ impl GuestRestore {
         Self {
             folder: recovery_info.node.clone(),
             was_ha: recovery_info.ha,
+            joined_at: None,
             recovery_info,
             restore_plan: RestorePlan::unrecoverable("it is not planned yet".to_owned()),
             failed: Vec::new(),
@@ -259,6 +262,11 @@ impl GuestRestore {
             progress: RestoreProgress::Waiting,
             execution: GuestExecution::default(),
         }
+    }
+
+    /// The time up to which the guest's data loss is counted.
+    pub fn failure_time(&self, outage_start: Time) -> Time {
+        self.joined_at.unwrap_or(outage_start)
     }
 
     /// Whether the plan restores the guest from a backup.
@@ -337,7 +345,7 @@ impl GuestRestore {
         match data {
             DataState::Whole if !self.recovery_info.runs && lost_disk_keys.is_empty() => "nothing".to_owned(),
             DataState::Whole if !self.recovery_info.runs => format!("all of {}", format_list(lost_disk_keys)),
-            _ => data.describe_loss(outage_start, lost_disk_keys),
+            _ => data.describe_loss(self.failure_time(outage_start), lost_disk_keys),
         }
     }
 

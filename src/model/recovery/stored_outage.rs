@@ -51,6 +51,8 @@ struct StoredGuestRestore {
     will: GuestRecoveryInfo,
     way: RestorePlan,
     was_ha: bool,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    joined_at: Option<Time>,
     folder: NodeName,
     failed: Vec<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -145,6 +147,7 @@ impl From<StoredGuestRestore> for GuestRestore {
             recovery_info: stored.will,
             restore_plan: stored.way,
             was_ha: stored.was_ha,
+            joined_at: stored.joined_at,
             folder: stored.folder,
             failed: stored.failed,
             chosen_backup: stored.chosen_backup,
@@ -162,6 +165,7 @@ impl From<GuestRestore> for StoredGuestRestore {
             will: restore.recovery_info,
             way: restore.restore_plan,
             was_ha: restore.was_ha,
+            joined_at: restore.joined_at,
             folder: restore.folder,
             failed: restore.failed,
             chosen_backup: restore.chosen_backup,

@@ -80,10 +80,12 @@ fn why_held_back(outage: &Outage, facts: &RecoveryFacts) -> Option<String> {
 /// Names the guests with the same loss together, the greatest loss first.
 fn describe_data_loss(guests: &[&GuestRestore], outage: &Outage) -> String {
     let mut losses = BTreeMap::<_, Vec<&str>>::new();
-    for GuestRestore { recovery_info, restore_plan: plan, .. } in guests {
+    for restore in guests {
+        let GuestRestore { recovery_info, restore_plan: plan, .. } = restore;
+        let failed_at = restore.failure_time(outage.since);
         let age = match plan.data {
             DataState::Whole => None,
-            DataState::AsOf(copied) => Some(Period::rounded_up_to_minutes(age_at(outage.since, copied)).0),
+            DataState::AsOf(copied) => Some(Period::rounded_up_to_minutes(age_at(failed_at, copied)).0),
             DataState::Unknown => Some(Duration::MAX),
         };
         let lost: Vec<_> = plan.without.iter().filter(|key| !plan.intact_at_home.contains(key)).collect();

@@ -106,7 +106,7 @@ impl InstructionBuilder<'_> {
             way_back: follows_plan.then(|| way.clone()),
             data_loss: match way.data {
                 DataState::AsOf(copied) if follows_plan => {
-                    Some(Period::rounded_up_to_minutes(age_at(self.outage.since, copied)))
+                    Some(Period::rounded_up_to_minutes(age_at(restore.failure_time(self.outage.since), copied)))
                 }
                 _ => None,
             },
