@@ -19,6 +19,7 @@ use crate::part_names::{
 use crate::reading::LastReading;
 
 /// Stores the places of the case's faults. Once the work order is written, another serial number is the spare part's.
+/// Only a pool's place always follows its worst member, because the disk named before may now hold the last copy.
 pub(crate) fn record_part_places(case: &mut Case, seen: &Observed) {
     case.parts.places.retain(|fault, _| case.faults.contains(fault));
     for fault in case.faults.clone() {
@@ -39,6 +40,12 @@ pub(crate) fn record_part_places(case: &mut Case, seen: &Observed) {
             if has_moved && case.owed.work_order.is_some() {
                 case.parts.moves.push((fault.clone(), place.clone()));
             }
+        } else if has_other_faulty_member(&fault, &place, seen) {
+            place = found;
+            case.parts.places.remove(&fault);
+            if case.owed.work_order.is_some() {
+                case.parts.moves.push((fault.clone(), place.clone()));
+            }
         } else if place.is_empty() || is_corrected {
             place = found;
         }
@@ -46,6 +53,23 @@ pub(crate) fn record_part_places(case: &mut Case, seen: &Observed) {
             case.parts.places.insert(fault, place);
         }
     }
+}
+
+pub(crate) fn find_pool_reading<'a>(fault: &FaultKey, seen: &'a Observed) -> Option<&'a PartReading> {
+    find_named_reading(fault, seen).filter(|part| part.class == PartClass::ZfsPool)
+}
+
+/// Whether the fault's pool has a faulty member that is not known to be the disk at `place`.
+fn has_other_faulty_member(fault: &FaultKey, place: &PartPlace, seen: &Observed) -> bool {
+    let Some(pool) = find_pool_reading(fault, seen) else { return false };
+    if pool.serial.is_some() {
+        return pool.serial != place.serial;
+    }
+    // The reading loses the serial number of a disk that has left, but the member's path may still identify it.
+    let disks = last_monitor_readings(seen, &fault.node, MonitorSource::DiskList);
+    let wwn = disks.iter().find(|disk| disk.serial == place.serial).and_then(|disk| disk.identity.wwn.as_deref());
+    let Some(path) = &pool.device else { return false };
+    !place.serial.as_deref().into_iter().chain(wwn).any(|name| path.contains(name))
 }
 
 /// The monitor keeps a reading of a part that has left, so that is found too. A pool has the place of its faulty disk.
@@ -127,6 +151,7 @@ pub(crate) fn only_item<T>(mut items: impl Iterator<Item = T>) -> Option<T> {
 #[cfg(test)]
 mod tests {
     use pitlane_model::monitor::reading::PartHealth;
+    use pitlane_model::owed::WorkOrderDebt;
 
     use super::*;
     use crate::fixture;
@@ -146,6 +171,40 @@ mod tests {
             case.faults.insert(FaultKey { node: "pve2".into(), class: "disk".into(), component: name.into() });
             record_part_places(&mut case, &seen);
             assert_eq!(case.parts.places.len(), places, "{name}");
+        }
+    }
+
+    #[test]
+    fn the_place_of_a_pool_follows_its_worst_member_after_the_work_order_is_written() {
+        let since = fixture::secs_after_noon(0);
+        let fault = FaultKey { node: "pve2".into(), class: "disk".into(), component: "rpool".into() };
+        let mut seen = fixture::observed_cluster();
+        let mut case = fixture::case_in_phase(Phase::Stranded { since, cancelled: None });
+        case.faults = [fault.clone()].into();
+        case.owed.work_order = Some(WorkOrderDebt {
+            since,
+            round: 1,
+            ticket: None,
+            why: String::new(),
+            warning: None,
+            warned: 0,
+            names: case.faults.clone(),
+        });
+        for (device, serial, named, corrections) in [
+            (Some("nvme-SSD_D1"), Some("D1"), Some("D1"), 1),
+            (Some("nvme-SSD_D2"), Some("D2"), Some("D2"), 2),
+            (Some("nvme-SSD_D2"), None, Some("D2"), 2),
+            (None, None, Some("D2"), 2),
+            (Some("/dev/sdc3"), None, None, 3),
+            (Some("/dev/sdc3"), None, None, 3),
+        ] {
+            let mut pool = PartReading::new(PartClass::ZfsPool, "rpool", PartHealth::Warning, "DEGRADED");
+            pool.device = device.map(str::to_owned);
+            pool.serial = serial.map(str::to_owned);
+            fixture::set_monitor_readings(&mut seen, MonitorSource::ZfsPools, 0, vec![pool]);
+            record_part_places(&mut case, &seen);
+            assert_eq!(case.parts.place_of(&fault).serial.as_deref(), named, "{device:?}");
+            assert_eq!(case.parts.moves.len(), corrections, "{device:?}");
         }
     }
 }

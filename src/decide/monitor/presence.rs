@@ -36,6 +36,10 @@ impl NodeMonitor {
                 continue;
             }
             part.is_assumed_empty = false;
+            if id.class == PartClass::ZfsPool {
+                // A pool is remembered only while it is missing.
+                part.listed_by = None;
+            }
             // A disk that has recovered is in use beside the new one, so its loss is a fault again.
             part.has_successor &= !part.findings.is_empty();
             let has_first_rating = part.is_unrated && reading.health == PartHealth::Good;
@@ -195,6 +199,10 @@ impl NodeMonitor {
         // Ceph lists only the devices that it warns about, so one read is enough.
         if source != MonitorSource::CephDevices && self.missed_once.insert((source, id.clone())) {
             self.request_read_at(source, time.elapsed + SECOND_READ_AFTER.min(self.rules.poll_every.0));
+        } else if source == MonitorSource::ZfsPools && !may_be_missing {
+            // The pool was faulty, so its import may have failed. Which member is to blame is no longer known.
+            *part = TrackedPart { listed_by: Some(source), missing_since: Some(time.now), ..TrackedPart::default() };
+            raise_finding(part, source, FindingSeverity::Critical, has_log);
         } else if part.listed_by != Some(source) {
             part.findings.remove(&source);
         } else if may_be_missing || is_replaced || part.disk.is_remnant || may_be_renamed {

@@ -55,7 +55,7 @@ pub struct CaseHardware {
     /// Where each fault's part is. It is stored because no source lists a part that has been replaced.
     #[serde(default, with = "pairs", skip_serializing_if = "BTreeMap::is_empty")]
     pub places: BTreeMap<FaultKey, PartPlace>,
-    /// Each change of bay since the work order was written, as the fault with its new place.
+    /// Each change of place since the work order was written, as the fault with its new place.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub moves: Vec<(FaultKey, PartPlace)>,
     /// Faults whose repair a person has accepted for the case that no sensor reads the part.

@@ -16,7 +16,9 @@ const DISK_LINKS: &str = "/dev/disk/by-id/";
 struct FaultyDevice<'a> {
     path: &'a str,
     is_leaf: bool,
+    /// ZFS still reads from it. A last copy with too many errors becomes `DEGRADED` instead of `FAULTED`.
     is_working: bool,
+    is_online: bool,
     description: String,
 }
 
@@ -30,7 +32,7 @@ pub(super) fn pool_reading_from_status(
     for device in status.children.iter().flatten() {
         collect_faulty_devices(device, &mut faulty);
     }
-    faulty.sort_by_key(|device| device.is_working);
+    faulty.sort_by_key(|device| (device.is_working, device.is_online));
     // Such as `2 data errors, use '-v' for a list`.
     let data_errors = status.errors.as_deref().filter(|errors| errors.starts_with(|c: char| c.is_ascii_digit()));
     let data_errors = data_errors.and_then(|errors| errors.split(',').next());
@@ -44,10 +46,12 @@ pub(super) fn pool_reading_from_status(
         status.scan.as_deref().is_some_and(|scan| scan.starts_with("resilver") && scan.contains("in progress"));
     let state = format!("{}{}", &*status.state, if is_rebuilding { ", resilver in progress" } else { "" });
     let text = if details.is_empty() { state } else { format!("{state}: {}", details.join("; ")) };
-    let member = faulty.iter().find(|device| device.is_leaf).map(|device| device.path);
+    let member = faulty.iter().find(|device| device.is_leaf);
+    // A resilver may be reading the last copy from a member that works.
+    let replaceable = member.filter(|device| !(is_rebuilding && device.is_working));
     PartReading {
-        device: member.map(sanitize_name),
-        serial: member.and_then(|path| find_serial_in_path(path, disks)),
+        device: member.map(|device| sanitize_name(device.path)),
+        serial: replaceable.and_then(|device| find_serial_in_path(device.path, disks)),
         is_rebuilding,
         ..PartReading::new(PartClass::ZfsPool, sanitize_name(name), health, sanitize_name(&text))
     }
@@ -99,7 +103,14 @@ fn collect_faulty_devices<'a>(device: &'a ZfsDeviceRow, found: &mut Vec<FaultyDe
         (Some(state), true) => format!("{name} is {state}"),
         (Some(state), false) => format!("{name} is {state} with {} errors", format_list(errors)),
     };
-    found.push(FaultyDevice { path, is_leaf: children.is_empty(), is_working: state.is_none(), description });
+    let is_working = matches!(state, None | Some("DEGRADED"));
+    found.push(FaultyDevice {
+        path,
+        is_leaf: children.is_empty(),
+        is_working,
+        is_online: state.is_none(),
+        description,
+    });
 }
 
 /// Finds the disk that a path such as `/dev/disk/by-id/ata-MODEL_SERIAL-part3` names. `/dev/sdb3` is not resolved,
@@ -133,6 +144,22 @@ mod tests {
             [("wwn-0x5000a2-part3", Some("S2")), ("nvme-eui.5000a1", Some("S1")), ("wwn-0x5000a", None)]
         {
             assert_eq!(find_serial_in_path(&format!("{DISK_LINKS}{link}"), &disks).as_deref(), serial, "{link}");
+        }
+    }
+
+    #[test]
+    fn the_last_copy_of_a_mirror_is_not_the_disk_to_replace() {
+        for (first, second, scan, serial) in [
+            ("DEGRADED", "FAULTED", "none requested", Some("D2")),
+            ("DEGRADED", "ONLINE", "none requested", Some("D1")),
+            ("DEGRADED", "ONLINE", "resilver in progress", None),
+        ] {
+            let children = [("D1", first), ("D2", second)].map(
+                |(disk, state)| serde_json::json!({"name": format!("{DISK_LINKS}ata-SSD_{disk}"), "state": state}),
+            );
+            let answer = serde_json::json!({"state": "DEGRADED", "scan": scan, "children": children});
+            let status: ZfsPoolStatusResponse = serde_json::from_str(&answer.to_string()).expect("it is a status");
+            assert_eq!(pool_reading_from_status("rpool", &status, &[]).serial.as_deref(), serial, "{second}, {scan}");
         }
     }
 }

@@ -20,6 +20,7 @@ use pitlane_model::time::{Time, age_at, format_in_days};
 use pitlane_model::wait::{AccessWait, ReadingSource, RepairWait, Wait};
 
 use crate::case_history::recurring_faults;
+use crate::part_places::find_pool_reading;
 use crate::turn::CaseContext;
 
 /// The settle time (the wait before a step is repeated) for steps that must never be repeated after a success.
@@ -83,8 +84,15 @@ fn note_moved_parts_on_work_order(context: &mut CaseContext) {
     let keys = (1..).map(|number| StepKey::WorkOrder(WorkOrderStep::PartMoved(number)));
     let unsent = keys.zip(&context.case.parts.moves).find(|(key, _)| context.completed_outcome(key).is_none());
     let Some((key, (fault, place))) = unsent else { return };
+    let change = if place.is_empty() {
+        "Leave the disk named before in place. Find the faulty one with zpool status"
+    } else if find_pool_reading(fault, context.view.seen).is_some() {
+        "Leave the pool's other disks in place. The one to replace is now"
+    } else {
+        "The faulty part has changed bays"
+    };
     let text = format!(
-        "The faulty part has changed bays: {}. Before you take it out, ask: pitlane show {}",
+        "{change}: {}. Before you take it out, ask: pitlane show {}",
         fault.describe_with_place(place),
         context.case.id
     );

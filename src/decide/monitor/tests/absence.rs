@@ -100,3 +100,21 @@ fn a_part_that_is_rated_only_while_it_fails_is_repaired_by_a_spare() {
     }
     assert_eq!(server.alerts(), ["psu PS2 critical ended"]);
 }
+
+#[test]
+fn only_a_faulty_pool_that_leaves_the_list_is_missing() {
+    let mut server = TestServer::watched();
+    server.part_mut("rpool").health = Critical;
+    server.run_for(120);
+    server.unlist_part("rpool");
+    server.run_for(120);
+    server.restart_after(5);
+    server.run_for(120);
+    assert_eq!(server.alerts(), ["zfs rpool critical"]);
+    assert_eq!(server.shown_health(MonitorSource::ZfsPools, "rpool"), Some(Critical));
+    server.readings_mut(MonitorSource::ZfsPools).parts.push(good_part(PartClass::ZfsPool, "rpool"));
+    server.run_for(120);
+    server.unlist_part("rpool");
+    server.run_for(120);
+    assert_eq!(server.alerts(), ["zfs rpool critical ended"]);
+}

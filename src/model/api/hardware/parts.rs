@@ -333,10 +333,14 @@ fn add_fault(parts: &mut PartsByClass, fault: &Fault, now: Time) {
         (None, component) => format!("{} {component}", fault.key.class),
     };
     let name = join_into_one_line(&name);
-    let parts = parts.entry(class).or_default();
     // A disk may have left the bay after which its fault is named.
     let place = &fault.place;
     let is_placed_disk = class == Some(PartClass::Disk) && place.serial.is_some() && place.bay.is_some();
+    // The disk policy also handles pools.
+    let names_pool = class == Some(PartClass::Disk)
+        && parts.get(&Some(PartClass::ZfsPool)).is_some_and(|pools| pools.iter().any(|pool| pool.name == name));
+    let group = if names_pool && !is_placed_disk { Some(PartClass::ZfsPool) } else { class };
+    let parts = parts.entry(group).or_default();
     let at_place = parts.iter().position(|part| is_placed_disk && part.serial == place.serial && part.bay == place.bay);
     let unnamed = parts.iter().position(|part| part.name.is_empty() && fault.key.component.is_empty());
     let known = at_place.or(unnamed).or_else(|| parts.iter().position(|part| part.has_name(&name)));
