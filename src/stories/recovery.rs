@@ -11,6 +11,7 @@
 //! - `at 1m recovery begin pve2 [STORAGE]`; also `off pve2 SERIAL`, `done 101`, `failed 101`, `skip 101`, `close pve2`
 //!   and `tried 101 10m`.
 //! - `at 1m recovery failed 101 "REASON"`
+//! - `at 1m recovery failed 101 source VOLUME`
 //! - `at 1m recovery choose 101 VOLUME`; also `auto`.
 //! - `at 1m recovery copy 101`: copies the guest's commands. `paste 101` runs the copied commands, or else the current
 //!   ones.
@@ -167,11 +168,17 @@ impl StoryRunner {
             ["test", guest] => RequestKind::Recovery(RecoveryRequest::Test { guest: parse_guest_id(guest)? }),
             ["done", guest] => RequestKind::Recovery(RecoveryRequest::Done { guest: parse_guest_id(guest)? }),
             ["failed", guest] => {
-                RequestKind::Recovery(RecoveryRequest::Failed { guest: parse_guest_id(guest)?, reason })
+                RequestKind::Recovery(RecoveryRequest::Failed { guest: parse_guest_id(guest)?, reason, source: None })
             }
+            ["failed", guest, "source", source] => RequestKind::Recovery(RecoveryRequest::Failed {
+                guest: parse_guest_id(guest)?,
+                reason,
+                source: Some((*source).into()),
+            }),
             ["failed", guest, reason] => RequestKind::Recovery(RecoveryRequest::Failed {
                 guest: parse_guest_id(guest)?,
                 reason: (*reason).into(),
+                source: None,
             }),
             ["choose", guest, backup] => RequestKind::Recovery(RecoveryRequest::Choose {
                 guest: parse_guest_id(guest)?,

@@ -124,6 +124,9 @@ enum RecoveryCommand {
         /// Why; it is recorded in the journal.
         #[arg(long, value_name = "TEXT")]
         reason: String,
+        /// Refuse the report unless the plan uses this backup volume or replication job.
+        #[arg(long, value_name = "ID")]
+        source: Option<String>,
     },
     /// Choose the backup from which a guest is restored, or list the choices.
     ///
@@ -249,7 +252,9 @@ pub(crate) async fn run_recovery_command(
         },
         RecoveryCommand::Stop { node } => RecoveryRequest::Stop { node: super::parse_node_name(&node)? },
         RecoveryCommand::Done { guest } => RecoveryRequest::Done { guest: GuestId(guest) },
-        RecoveryCommand::Failed { guest, reason } => RecoveryRequest::Failed { guest: GuestId(guest), reason },
+        RecoveryCommand::Failed { guest, reason, source } => {
+            RecoveryRequest::Failed { guest: GuestId(guest), reason, source }
+        }
         RecoveryCommand::Choose { guest, backup: None } => {
             return backup_options::show_backup_options(source, GuestId(guest), printer).await;
         }

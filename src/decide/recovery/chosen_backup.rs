@@ -40,6 +40,7 @@ pub(super) fn record_backup_choice(
         Some(choice) => restore.restore_plan.backup_or_replica_id() == Some(&choice.volume),
         None => restore.chosen_backup.is_none(),
     };
+    super::failed_attempts::withdraw_failure_report(restore, volume);
     if !keeps_plan {
         restore.execution.withdraw_approval();
         // The operator reads in the answer that an approval is needed, so nobody is paged.
@@ -63,6 +64,8 @@ fn why_no_backup_may_be_chosen(restore: &GuestRestore, outage: &Outage, facts: &
     let is_attempt_open = execution.parked.is_some() && execution.approved.is_some();
     if !outage.affects_guest(&restore.recovery_info) {
         Some("its node and its disks work again")
+    } else if super::skipped_guests::is_skipped(restore) {
+        Some("it is skipped; to take it back in: pitlane recovery retry GUEST")
     } else if !restore.progress.may_be_replanned()
         || execution.run.is_some()
         || execution.has_arrived
@@ -84,8 +87,9 @@ pub(super) fn has_unusable_disks(restore: &GuestRestore, loss: &LostResources, f
         || restore.failed.iter().any(|id| id == RestorePlan::OWN_DISKS_ID)
 }
 
+/// Includes the backups that were reported as failed, because a report can be a mistake.
 fn rank_backups<'r>(restore: &'r GuestRestore, outage: &Outage, facts: &RecoveryFacts) -> BackupChoice<'r> {
-    facts.choose_guest_backup(&restore.recovery_info, &facts.loss_in_outage(outage), &restore.failed)
+    facts.choose_guest_backup(&restore.recovery_info, &facts.loss_in_outage(outage), &[])
 }
 
 fn check_choice(
@@ -142,13 +146,16 @@ pub(super) fn list_backup_options(restore: &GuestRestore, outage: &Outage, facts
         data_loss: Period::rounded_up_to_minutes(age_at(restore.failure_time(outage.since), copy.backup.at)),
         verified: copy.backup.verified == Some(true),
         planned: restore.restore_plan.backup_or_replica_id() == Some(&copy.backup.volume),
-        warning: flaw.map(|flaw| flaw.to_string()),
+        warning: flaw
+            .map(|flaw| flaw.to_string())
+            .or_else(|| restore.failed.contains(&copy.backup.volume).then(|| "it was reported as failed".to_owned())),
     };
     rank_backups(restore, outage, facts).selectable.into_iter().map(to_option).collect()
 }
 
 /// Points to the command if another backup has something that the plan lacks: a verification, or newer data.
 pub(super) fn suggest_backup_choice(restore: &GuestRestore, options: &[BackupOption]) -> Option<String> {
+    let options: Vec<_> = options.iter().filter(|option| !restore.failed.contains(&option.volume)).collect();
     let is_worth_a_look = match options.iter().find(|option| option.planned) {
         Some(planned) => options.iter().any(|other| other.at > planned.at || (other.verified && !planned.verified)),
         None => !options.is_empty() && !restore.has_restore_method(),

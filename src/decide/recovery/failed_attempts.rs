@@ -11,10 +11,27 @@ use crate::capacity::{last_listed_guest, space_with_reserve};
 
 /// No ID of a storage, a volume or a replication job begins like this.
 const FULL_TARGET_PREFIX: &str = "@full/";
+/// Replaces the ID of a backup that an operator has chosen again, so that the attempt still counts.
+const WITHDRAWN_REPORT_ID: &str = "@withdrawn";
 /// For this long after a report of failure, another one is probably about the same attempt.
 const REPEATED_REPORT_WINDOW: Period = Period::mins(2);
 
-/// A report names only the guest, so a repeated one would give up the next backup, which nobody has tried.
+pub(super) fn withdraw_failure_report(restore: &mut GuestRestore, volume: &str) {
+    for id in restore.failed.iter_mut().filter(|id| id.as_str() == volume) {
+        WITHDRAWN_REPORT_ID.clone_into(id);
+    }
+}
+
+/// Refuses a report about an earlier plan, such as one from a page that was not reloaded.
+pub(super) fn ensure_source_is_planned(restore: &GuestRestore, source: Option<&str>) -> Result<(), String> {
+    if source.is_none() || source == restore.restore_plan.attempt_id() {
+        return Ok(());
+    }
+    let guest = restore.recovery_info.guest;
+    Err(format!("the plan for guest {guest} does not use the reported backup or replica; read the current plan first"))
+}
+
+/// A report may name only the guest, so a repeated one would give up the next backup, which nobody has tried.
 pub(super) fn ensure_report_is_not_repeated(restore: &GuestRestore, is_listed: bool, now: Time) -> Result<(), String> {
     let execution = &restore.execution;
     let Some(given_up_at) = execution.given_up_at else { return Ok(()) };

@@ -55,6 +55,7 @@ mod requests;
 mod restore_planner;
 mod restore_test;
 mod second_outage;
+mod skipped_guests;
 mod start_at_boot;
 mod steps;
 mod storage_loss;

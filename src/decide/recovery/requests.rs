@@ -18,6 +18,7 @@ use super::facts::RecoveryFacts;
 use super::failed_attempts::{ensure_report_is_not_repeated, id_to_avoid_after_failure, is_full_target_id};
 use super::outages::{OutageTracker, record_outage_event};
 use super::power::{PowerRequest, accept_power_request};
+use super::skipped_guests::{is_skipped, reopen_guest};
 use super::{execution, failback, lost_quorum, power_off_evidence, progress};
 use crate::reading::LastReading;
 use crate::requests::{MANUAL_POLICY, new_case};
@@ -71,6 +72,11 @@ pub(crate) fn apply_recovery_request<'a>(
             Ok(request.outages[at].case)
         }
         RecoveryRequest::Retry { guest } => {
+            if let Ok((at, outage)) = find_guest_in_open_outage(request.outages, *guest)
+                && is_skipped(&outage.lines[at])
+            {
+                return reopen_guest(outage, at, operator, facts, request.out);
+            }
             execution::requests::retry_guest(request.outages, *guest, operator, facts, request.out)
         }
         RecoveryRequest::Failback { node, guests } => {
@@ -95,7 +101,11 @@ pub(crate) fn apply_recovery_request<'a>(
         RecoveryRequest::Skip { guest, reason } => {
             request.record_guest_result(*guest, Some(RestoreResult::Skipped), reason)
         }
-        RecoveryRequest::Failed { guest, reason } => request.record_guest_result(*guest, None, reason),
+        RecoveryRequest::Failed { guest, reason, source } => {
+            let (at, outage) = find_guest_in_open_outage(request.outages, *guest)?;
+            super::failed_attempts::ensure_source_is_planned(&outage.lines[at], source.as_deref())?;
+            request.record_guest_result(*guest, None, reason)
+        }
         RecoveryRequest::Choose { guest, backup } => {
             super::chosen_backup::record_backup_choice(request.outages, *guest, backup, operator, facts, request.out)
         }
@@ -341,6 +351,9 @@ impl RecoveryRequestHandler<'_> {
         execution::requests::ensure_no_job_runs(&outage.lines[at], outage, result, view)?;
         if result.is_none() {
             ensure_plan_applies(&outage.lines[at], outage)?;
+            if is_skipped(&outage.lines[at]) {
+                return reopen_guest(outage, at, self.by, self.facts, self.out);
+            }
         }
         // What a restore of pitlane has left is neither unlocked by hand nor taken for the guest's file.
         let is_cleared_away = execution::can_put_back(&outage.lines[at], outage, view);

@@ -60,6 +60,9 @@ pub enum RecoveryRequest {
     Failed {
         guest: GuestId,
         reason: String,
+        /// The backup's volume ID or the replication job. The report is refused if the plan uses another.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        source: Option<String>,
     },
     /// Plans the guest's restore from the backup with this volume ID. `auto` leaves the choice to pitlane again.
     Choose {
@@ -94,7 +97,8 @@ impl RecoveryRequest {
             Self::Approve { node, plan } => vec![node.as_str(), plan.as_str()],
             Self::Off { node, serial } => vec![node.as_str(), serial],
             Self::Retry { .. } | Self::Done { .. } | Self::Test { .. } => Vec::new(),
-            Self::Failed { reason, .. } | Self::Skip { reason, .. } => vec![reason],
+            Self::Failed { reason, source, .. } => source.as_deref().into_iter().chain([reason.as_str()]).collect(),
+            Self::Skip { reason, .. } => vec![reason],
             Self::PowerOff { node, .. }
             | Self::PowerOn { node }
             | Self::Failback { node, .. }

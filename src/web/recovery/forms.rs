@@ -37,13 +37,15 @@ pub(crate) struct RecoveryForm {
     even_if_online: Option<String>,
     /// Guest IDs, separated by commas.
     stop_guests: String,
+    /// The backups and replicas that the page showed, as `GUEST=ID|GUEST=ID`.
+    sources: String,
 }
 
 pub(crate) async fn submit_outage_form(
     State(web_state): State<WebState>,
     FormSender(caller): FormSender,
     Path((node, kind)): Path<(String, String)>,
-    Form(RecoveryForm { key, text, guest, even_if_online, stop_guests, .. }): Form<RecoveryForm>,
+    Form(RecoveryForm { key, text, guest, even_if_online, stop_guests, sources, .. }): Form<RecoveryForm>,
 ) -> Result<Redirect, HttpRefusal> {
     let node = parse_node_name(&node)?;
     let guest = GuestId(guest);
@@ -64,13 +66,25 @@ pub(crate) async fn submit_outage_form(
         "failback" => RecoveryRequest::Failback { node, guests: Vec::new() },
         "stop" => RecoveryRequest::Stop { node },
         "done" => RecoveryRequest::Done { guest },
-        "failed" => RecoveryRequest::Failed { guest, reason: text },
+        "failed" => RecoveryRequest::Failed { guest, reason: text, source: find_shown_source(&sources, guest) },
         "choose" => RecoveryRequest::Choose { guest, backup: text },
         "skip" => RecoveryRequest::Skip { guest, reason: text },
         "close" => RecoveryRequest::Close { node },
         other => return Err(HttpRefusal::Missing(format!("form {other:?}"))),
     };
     submit_and_redirect(&web_state, &caller, RequestKind::Recovery(kind), &key, &page).await
+}
+
+fn find_shown_source(sources: &str, guest: GuestId) -> Option<String> {
+    let prefix = format!("{guest}=");
+    sources.split('|').find_map(|entry| entry.strip_prefix(prefix.as_str())).map(str::to_owned)
+}
+
+/// Ties a report of failure to the plans that the page shows.
+pub(crate) fn render_shown_sources<'a>(lines: impl IntoIterator<Item = &'a GuestRestoreView>) -> Markup {
+    let to_entry = |line: &GuestRestoreView| Some(format!("{}={}", line.guest, line.way_back.as_ref()?.attempt_id()?));
+    let entries: Vec<String> = lines.into_iter().filter_map(to_entry).collect();
+    html! { input type="hidden" name="sources" value=(entries.join("|")); }
 }
 
 fn parse_guest_ids(list: &str) -> Result<Vec<GuestId>, HttpRefusal> {
@@ -197,6 +211,7 @@ pub(crate) fn render_confirm_power_off_form(recovery_path: &str) -> Markup {
 pub(crate) fn render_guest_restore_outcome_form(recovery_path: &str, restore: &GuestRestoreView) -> Markup {
     let fields = html! {
         input type="hidden" name="guest" value=(restore.guest);
+        (render_shown_sources([restore]))
         label { "Why, if it failed or is skipped" textarea name="text" rows="1" maxlength="400" {} }
         div.row {
             button.btn { "It is back" }

@@ -268,6 +268,11 @@ async fn each_form_stores_its_request_for_the_roles_that_may_send_it() {
             "guest=301&text=auto",
             RecoveryRequest::Choose { guest: GuestId(301), backup: "auto".into() },
         ),
+        (
+            "/recovery/pve3/failed",
+            "guest=301&text=bad&sources=30%3Da%7C301%3Db",
+            RecoveryRequest::Failed { guest: GuestId(301), reason: "bad".to_owned(), source: Some("b".to_owned()) },
+        ),
         ("/recovery/pve3/retry", "guest=301", RecoveryRequest::Retry { guest: GuestId(301) }),
         ("/recovery/pve3/failback", "", RecoveryRequest::Failback { node: node(), guests: Vec::new() }),
         ("/recovery/pve3/stop", "", RecoveryRequest::Stop { node: node() }),

@@ -80,6 +80,9 @@ impl InstructionBuilder<'_> {
             && !self.outage.is_caused_by_failback();
         notes.extend(are_disks_unproven.then(|| storage_loss::suggest_declaring_loss(restore)));
         let is_skipped = state == GuestRestoreState::Skipped;
+        if is_skipped && !self.outage.response.is_closed() && self.outage.affects_guest(recovery_info) {
+            notes.push(format!("to take it back in: pitlane recovery retry {}", recovery_info.guest));
+        }
         let follows_plan =
             restore.has_restore_method() && (planned || restore.progress.result() == Some(RestoreResult::Elsewhere));
         if follows_plan && self.outage.affects_guest(recovery_info) {

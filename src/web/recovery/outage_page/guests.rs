@@ -15,7 +15,7 @@ use crate::console::formatting::{self, format_period};
 use crate::console::forms::render_form_with_idempotency_key;
 use crate::console::marks::{StatusMark, render_progress_bar};
 use crate::console::words;
-use crate::recovery::forms::render_guest_restore_outcome_form;
+use crate::recovery::forms::{render_guest_restore_outcome_form, render_shown_sources};
 
 pub(super) fn is_later_than_promised(line: &GuestRestoreView, plan: &RecoveryPlan) -> bool {
     let down = line.back_at.zip(plan.since).map(|(back, since)| Period(age_at(back, since)));
@@ -186,6 +186,7 @@ fn render_retry_form(page: &OutagePage<'_>, line: &GuestRestoreView, has_next_co
     let lacks_room = matches!(line.execution, Some(GuestExecutionView::Failed { lacks_room: true, .. }));
     let fields = html! {
         input type="hidden" name="guest" value=(line.guest);
+        (render_shown_sources([line]))
         input type="hidden" name="text" value="its recovery failed";
         div.row {
             button.btn.main.whole { "Try " (line.name) " again" }

@@ -77,6 +77,7 @@ fn render_rare_actions(page: &OutagePage<'_>) -> Markup {
         button.btn.danger { "Stop now" }
     };
     let mark = html! {
+        (forms::render_shown_sources(page.open_guests()))
         label { "Guest" select name="guest" { @for line in page.open_guests() { option value=(line.guest) { (line.name) " (" (line.guest) ")" } } } }
         label { "Why" textarea name="text" rows="1" maxlength="400" required {} }
         div.row { button.btn { "Leave it out" } button.btn formaction={ (path) "/failed" } { "Take another backup" } }
