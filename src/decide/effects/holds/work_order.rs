@@ -20,6 +20,7 @@ use pitlane_model::time::{Time, age_at, format_in_days};
 use pitlane_model::wait::{AccessWait, ReadingSource, RepairWait, Wait};
 
 use crate::case_history::recurring_faults;
+use crate::part_places::find_pool_reading;
 use crate::turn::CaseContext;
 
 /// The settle time (the wait before a step is repeated) for steps that must never be repeated after a success.
@@ -83,8 +84,15 @@ fn note_moved_parts_on_work_order(context: &mut CaseContext) {
     let keys = (1..).map(|number| StepKey::WorkOrder(WorkOrderStep::PartMoved(number)));
     let unsent = keys.zip(&context.case.parts.moves).find(|(key, _)| context.completed_outcome(key).is_none());
     let Some((key, (fault, place))) = unsent else { return };
+    let change = if place.is_empty() {
+        "Leave the disk named before in place. Find the faulty one with zpool status"
+    } else if find_pool_reading(fault, context.view.seen).is_some() {
+        "Leave the pool's other disks in place. The one to replace is now"
+    } else {
+        "The faulty part has changed bays"
+    };
     let text = format!(
-        "The faulty part has changed bays: {}. Before you take it out, ask: pitlane show {}",
+        "{change}: {}. Before you take it out, ask: pitlane show {}",
         fault.describe_with_place(place),
         context.case.id
     );
@@ -306,7 +314,9 @@ mod tests {
         let mut case =
             case_in_phase(Phase::HandedOver { since: at, handover: Handover::Halfway, claim: None, cancelled: None });
         case.faults = [fault.clone()].into();
-        case.parts.places.insert(fault, PartPlace { bay: Some("bay 1".into()), serial: Some("S7".into()) });
+        case.parts
+            .places
+            .insert(fault, PartPlace { bay: Some("bay 1".into()), serial: Some("S7".into()), ..PartPlace::default() });
         case.owed.work_order = Some(WorkOrderDebt {
             since: at,
             round: 1,
@@ -320,9 +330,7 @@ mod tests {
         let mut state = StoredState::default();
         state.ledger.insert(StepId::new(case.id, &StepKey::OPEN_WORK_ORDER), done());
         let rules = test_rules();
-        for (bay, comments) in
-            [("bay 1", 0), ("probably bay 1", 0), ("bay 1", 0), ("bay 2", 1), ("bay 2", 0), ("bay 1", 1)]
-        {
+        for (bay, comments) in [("bay 1", 0), ("bay 2", 1), ("bay 2", 0), ("bay 1", 1)] {
             let mut disk = HardwarePart { serial: Some("S7".into()), ..HardwarePart::default() };
             disk.identity.bay = Some(bay.to_owned());
             let parts = [(PartKey::new(PartKind::Disk, "SSD"), disk)].into();

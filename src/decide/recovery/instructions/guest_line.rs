@@ -60,7 +60,7 @@ impl InstructionBuilder<'_> {
                 notes.extend(start_at_boot::describe_start_at_boot_risk(restore));
             }
             notes.extend(second_outage::describe_older_disks(restore, &self.outage.node, self.facts.view));
-            notes.extend(find_plan_warnings(&[restore], self.facts));
+            notes.extend(find_plan_warnings(&[restore], self.outage, self.facts));
             notes.extend(way.basis.iter().chain(&way.notes).cloned());
             notes.extend(backup_reading::notes_on_backup_list_freshness(restore, self.outage, self.facts));
         }
@@ -80,6 +80,9 @@ impl InstructionBuilder<'_> {
             && !self.outage.is_caused_by_failback();
         notes.extend(are_disks_unproven.then(|| storage_loss::suggest_declaring_loss(restore)));
         let is_skipped = state == GuestRestoreState::Skipped;
+        if is_skipped && !self.outage.response.is_closed() && self.outage.affects_guest(recovery_info) {
+            notes.push(format!("to take it back in: pitlane recovery retry {}", recovery_info.guest));
+        }
         let follows_plan =
             restore.has_restore_method() && (planned || restore.progress.result() == Some(RestoreResult::Elsewhere));
         if follows_plan && self.outage.affects_guest(recovery_info) {
@@ -106,7 +109,7 @@ impl InstructionBuilder<'_> {
             way_back: follows_plan.then(|| way.clone()),
             data_loss: match way.data {
                 DataState::AsOf(copied) if follows_plan => {
-                    Some(Period::rounded_up_to_minutes(age_at(self.outage.since, copied)))
+                    Some(Period::rounded_up_to_minutes(age_at(restore.failure_time(self.outage.since), copied)))
                 }
                 _ => None,
             },
