@@ -48,7 +48,8 @@ impl PartPlace {
     fn without_former_bay<'a>(&self, name: &'a str) -> &'a str {
         let Some((bay, (label, named_bay))) = self.bay.as_deref().zip(name.rsplit_once(" in ")) else { return name };
         let without_numbers = |text: &str| text.replace(|c: char| c.is_ascii_digit(), "");
-        let (form, named_form) = (without_numbers(bay), without_numbers(named_bay));
+        let form = without_numbers(bay);
+        let named_form = without_numbers(named_bay);
         // Either may begin with an enclosure or a controller.
         let is_bay = form.ends_with(&named_form) || named_form.ends_with(&form);
         let may_have_moved = bay != named_bay || self.is_bay_unconfirmed;

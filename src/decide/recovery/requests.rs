@@ -72,6 +72,7 @@ pub(crate) fn apply_recovery_request<'a>(
             Ok(request.outages[at].case)
         }
         RecoveryRequest::Retry { guest } => {
+            // If unknown, the guest is in no open outage, which `retry_guest` reports.
             if let Ok((at, outage)) = find_guest_in_open_outage(request.outages, *guest)
                 && is_skipped(&outage.lines[at])
             {
