@@ -2,8 +2,7 @@
 //! or replica. `GuestRestore::failed` has one ID for each attempt.
 
 use pitlane_model::ids::NodeName;
-use pitlane_model::recovery::{GuestRestore, OutsideCause, RestoreMethod, RestoreProgress};
-use pitlane_model::time::{Period, Time, age_at, format_timestamp, time_after};
+use pitlane_model::recovery::{GuestRestore, OutsideCause, RestoreMethod};
 
 use super::facts::RecoveryFacts;
 use super::guard_settings::recovery_memory_margin_mib;
@@ -13,8 +12,6 @@ use crate::capacity::{last_listed_guest, space_with_reserve};
 const FULL_TARGET_PREFIX: &str = "@full/";
 /// Replaces the ID of a backup that an operator has chosen again, so that the attempt still counts.
 const WITHDRAWN_REPORT_ID: &str = "@withdrawn";
-/// For this long after a report of failure, another one is probably about the same attempt.
-const REPEATED_REPORT_WINDOW: Period = Period::mins(2);
 
 pub(super) fn withdraw_failure_report(restore: &mut GuestRestore, volume: &str) {
     for id in restore.failed.iter_mut().filter(|id| id.as_str() == volume) {
@@ -29,24 +26,6 @@ pub(super) fn ensure_source_is_planned(restore: &GuestRestore, source: Option<&s
     }
     let guest = restore.recovery_info.guest;
     Err(format!("the plan for guest {guest} does not use the reported backup or replica; read the current plan first"))
-}
-
-/// A report may name only the guest, so a repeated one would give up the next backup, which nobody has tried.
-pub(super) fn ensure_report_is_not_repeated(restore: &GuestRestore, is_listed: bool, now: Time) -> Result<(), String> {
-    let execution = &restore.execution;
-    let Some(given_up_at) = execution.given_up_at else { return Ok(()) };
-    // A guest that is not listed may still be parked from the earlier attempt.
-    let has_moved = is_listed && restore.progress != RestoreProgress::Waiting;
-    let was_tried = has_moved || execution.has_arrived || execution.failure.is_some();
-    if was_tried || age_at(now, given_up_at) >= REPEATED_REPORT_WINDOW.0 {
-        return Ok(());
-    }
-    let guest = restore.recovery_info.guest;
-    Err(format!(
-        "a failure of guest {guest} has just been reported, and its new plan has not been tried; if that is no good \
-         either, report it after {}, or take another backup now: pitlane recovery choose {guest}",
-        format_timestamp(time_after(given_up_at, REPEATED_REPORT_WINDOW.0))
-    ))
 }
 
 /// `None` if the guest has no plan.

@@ -15,7 +15,7 @@ use pitlane_model::text::words::{format_guest_ids, format_list};
 use pitlane_model::time::{Period, Time, age_at};
 
 use super::facts::RecoveryFacts;
-use super::failed_attempts::{ensure_report_is_not_repeated, id_to_avoid_after_failure, is_full_target_id};
+use super::failed_attempts::id_to_avoid_after_failure;
 use super::outages::{OutageTracker, record_outage_event};
 use super::power::{PowerRequest, accept_power_request};
 use super::skipped_guests::{is_skipped, reopen_guest};
@@ -386,10 +386,6 @@ impl RecoveryRequestHandler<'_> {
                 let avoided = id_to_avoid_after_failure(restore, reason, self.facts).ok_or_else(|| {
                     format!("guest {guest} has no plan that could have failed; see pitlane recovery {}", outage.node)
                 })?;
-                if !is_full_target_id(&avoided) {
-                    ensure_report_is_not_repeated(restore, row.is_some(), view.now)?;
-                }
-                restore.execution.given_up_at = Some(view.now);
                 restore.failed.push(avoided);
                 super::changed_disks::adopt_moved_file(restore, self.facts);
                 restore.folder = row.filter(|_| !is_cleared_away).map_or(&restore.folder, |row| &row.node).clone();

@@ -49,9 +49,6 @@ pub struct GuestExecution {
     pub failure: Option<JobFailure>,
     /// Stored before the job that parks the file is sent, and kept until the guest runs or has its file again.
     pub parked: Option<ParkedConfig>,
-    /// When an operator last reported an attempt as failed.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub given_up_at: Option<Time>,
 }
 
 /// Jobs that run one after the other, possibly on different nodes.
