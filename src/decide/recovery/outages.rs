@@ -262,6 +262,10 @@ fn journal_outage_changes(outage: &mut Outage, facts: &RecoveryFacts, decision: 
     let node = outage.node.clone();
     let has_returned_unreported = !outage.is_cause_present() && !outage.response.is_reported();
     let delay = if has_returned_unreported { ANNOUNCE_UNSTARTED_AFTER } else { ANNOUNCE_AFTER };
+    if has_returned_unreported && outage.is_back_with_guests_running() {
+        // Guests that run again need nobody. The page stays due, in case one of them stops.
+        return;
+    }
     let due = outage.unpaged_since.take_if(|since| age_at(view.now, *since) >= delay).is_some();
     if due && (outage.is_cause_present() || has_returned_unreported) && outage.guests_still_down().next().is_some() {
         if has_returned_unreported {

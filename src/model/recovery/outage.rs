@@ -260,7 +260,7 @@ impl Outage {
     }
 
     /// Whether the cause is gone, and every guest that does not count as recovered yet is listed as running.
-    pub(crate) fn is_back_with_guests_running(&self) -> bool {
+    pub fn is_back_with_guests_running(&self) -> bool {
         !self.is_cause_present() && self.guests_still_down().all(|restore| restore.progress.running_since().is_some())
     }
 
