@@ -120,12 +120,9 @@ struct StoppedHaServices {
 fn list_stopped_ha_services(leaving: &NodeName, view: &DecisionView) -> Result<StoppedHaServices, Wait> {
     let ha = view.ha_status()?;
     let rules = view.ha_rules()?;
-    let members = ha.nodes.iter().filter(|(node, member)| match member.state {
-        HaNodeState::Online => true,
-        HaNodeState::Maintenance => false,
-        // HA notices a few seconds after the cluster that a node is back.
-        HaNodeState::Unknown | HaNodeState::Fence | HaNodeState::Gone => is_node_up(node, view),
-    });
+    // HA notices later than the cluster that a node has died or is back.
+    let members =
+        ha.nodes.iter().filter(|(node, member)| member.state != HaNodeState::Maintenance && is_node_up(node, view));
     let online = members.map(|(node, _)| node);
     let staying: BTreeSet<&NodeName> = online.clone().filter(|node| *node != leaving).collect();
     let mut stopped = StoppedHaServices::default();
