@@ -48,6 +48,10 @@ impl StoryRunner {
                 self.remark_faults();
                 Ok(())
             }
+            ["concerns"] => {
+                self.remark_concerns();
+                Ok(())
+            }
             ["ask", rest @ ..] => self.submit_request(rest).await,
             ["page", "loads", subject] => self.load_page(subject).await,
             ["page", "sends"] => self.send_next_request_from_page(),

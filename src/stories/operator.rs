@@ -1,6 +1,7 @@
 //! Script commands for an operator at the command line. Typed commands go through the program's own parser.
 //!
 //! - `at 1m check pve1`: adds the verdict, its warnings and the plan's hash to the history.
+//! - `at 1m concerns`: adds the cluster's assessment, which the overview and `pitlane status` show.
 //! - `at 2m types "pitlane drain pve1 --yes"`: submits the request, unless the command line refuses it.
 
 use std::cell::RefCell;
@@ -49,6 +50,14 @@ impl StoryRunner {
         self.remarks
             .push((self.now(), format!("(check {node}: {}; {plan}{downtime}{warnings})", describe_verdict(&verdict))));
         Ok(())
+    }
+
+    pub(super) fn remark_concerns(&mut self) {
+        let assessment = self.reconciler.subscribe_snapshots().borrow().assessment_at(self.now());
+        for concern in assessment.concerns {
+            let text = format!("(concern {:?} for {}: {})", concern.kind, concern.actor, concern.headline);
+            self.remarks.push((self.now(), text));
+        }
     }
 
     pub async fn type_command(&mut self, line: &str) -> Result<(), String> {
