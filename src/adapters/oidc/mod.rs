@@ -177,10 +177,11 @@ impl RedirectSignIn for OidcSignIn {
         };
         let subject = claims.subject().to_owned();
         let is_complete = has_all_judged_claims(&self.config, &claims);
-        // The answer also shows which claims a recheck can expect from this endpoint.
-        let user_info = match self.fetch_user_info(&client, access_token, &subject).await {
-            Err(refusal) if !is_complete => return Err(refusal),
-            answer => answer.ok().flatten(),
+        let user_info = match &token {
+            _ if !is_complete => self.fetch_user_info(&client, access_token, &subject).await?,
+            // The answer only shows which claims a recheck can expect from this endpoint, so it may fail.
+            RenewalToken::Access(_) => self.fetch_user_info(&client, access_token, &subject).await.ok().flatten(),
+            RenewalToken::Refresh(_) => None,
         };
         let user_info = user_info.unwrap_or_default();
         let id_token_claims = match &token {
