@@ -1,49 +1,34 @@
 //! Plays every scenario of `pitlane demo --serve` through the real program.
 
-use std::io::{BufRead, BufReader};
 use std::path::Path;
-use std::process::{Child, Stdio};
 
 use pitlane_model::rates::DrainTimes;
 use serde_json::{Value, json};
 
 use super::played_demo::PLAYED_DEMO;
+use super::run_pitlane;
+use super::serving_demo::ServingDemo;
 use super::test_service::{TestService, wait_until};
-use super::{interactive_command, run_pitlane};
 
-struct ServedDemo<'a> {
-    process: Child,
+/// Types commands in front of a running demo.
+struct DemoOperator<'a> {
+    serving: ServingDemo,
     dir: &'a Path,
-    url: String,
 }
 
-impl<'a> ServedDemo<'a> {
+impl<'a> DemoOperator<'a> {
     fn start_after_scripted_part(dir: &'a Path) -> Self {
         PLAYED_DEMO.copy_to(dir);
         Self::resume(dir)
     }
 
-    /// The clock runs slowly, and the tests skip ahead. With a fast clock, readings would go stale on a busy machine.
     fn resume(dir: &'a Path) -> Self {
-        let mut command = interactive_command();
-        command.args(["--json", "demo", "--serve", "--speed", "1", "--dir", "."]);
-        let mut process = command.current_dir(dir).stdout(Stdio::piped()).spawn().expect("it starts");
-        let lines = BufReader::new(process.stdout.take().expect("piped")).lines();
-        let mut demo = Self { process, dir, url: String::new() };
-        for line in lines {
-            let line: Value = serde_json::from_str(&line.expect("text")).expect("JSON");
-            if let Some(url) = line["url"].as_str() {
-                demo.url = url.to_owned();
-                return demo;
-            }
-        }
-        panic!("the demo ended before it served");
+        Self { serving: ServingDemo::start_in(dir), dir }
     }
 
     /// Returns the exit code and all output of a command, whose words are separated by spaces.
     fn try_command(&self, command: &str) -> (i32, String) {
-        let service =
-            [("PITLANE_CONFIG", "pitlane.yaml"), ("PITLANE_URL", &self.url), ("PITLANE_TOKEN_FILE", "operator.token")];
+        let service: Vec<_> = self.serving.environment().collect();
         let words: Vec<&str> = command.split(' ').collect();
         let (code, out, err) = super::run_pitlane_with_env(self.dir, &service, &words);
         (code, out + &err)
@@ -102,13 +87,6 @@ impl<'a> ServedDemo<'a> {
     }
 }
 
-impl Drop for ServedDemo<'_> {
-    fn drop(&mut self) {
-        let _ = self.process.kill();
-        let _ = self.process.wait();
-    }
-}
-
 fn assert_forecast_is_near_the_truth(narration: &[Value]) {
     let timed = narration.iter().map(|line| &line["note"]["took"]).find(|took| took["planned"].is_object());
     let times: DrainTimes = serde_json::from_value(timed.expect("a timed drain").clone()).expect("its times");
@@ -120,7 +98,7 @@ fn assert_forecast_is_near_the_truth(narration: &[Value]) {
 #[test]
 fn broken_parts_are_repaired_and_a_rolling_update_starts() {
     let dir = tempfile::tempdir().expect("a directory");
-    let demo = ServedDemo::start_after_scripted_part(dir.path());
+    let demo = DemoOperator::start_after_scripted_part(dir.path());
     let narration = json!(PLAYED_DEMO.narration).to_string();
     assert!(narration.contains("2026-03-07T05:3") && !narration.contains("guests-started-on-node"), "{narration}");
     assert_forecast_is_near_the_truth(&PLAYED_DEMO.narration);
@@ -164,7 +142,7 @@ fn broken_parts_are_repaired_and_a_rolling_update_starts() {
 #[tokio::test]
 async fn a_recovery_lists_the_backups_to_choose_and_the_guests_that_a_failback_leaves() {
     let dir = tempfile::tempdir().expect("a directory");
-    let demo = ServedDemo::start_after_scripted_part(dir.path());
+    let demo = DemoOperator::start_after_scripted_part(dir.path());
     let killed = demo.read_json("demo kill-node");
     assert_eq!(demo.try_command("recovery choose 301").0, 3, "HA restarts it from its shared disks");
     let view = demo.read_json("recovery pve3");
@@ -185,7 +163,7 @@ async fn a_recovery_lists_the_backups_to_choose_and_the_guests_that_a_failback_l
 #[tokio::test]
 async fn a_dead_node_is_recovered_and_customers_answer_after_a_restart() {
     let dir = tempfile::tempdir().expect("a directory");
-    let demo = ServedDemo::start_after_scripted_part(dir.path());
+    let demo = DemoOperator::start_after_scripted_part(dir.path());
     assert_eq!(demo.try_command("recovery begin pve3 --dry-run").0, 3, "no guest is down");
     let preview = demo.run_command("post --incident new 2027-01-12T21:00:00Z --dry-run");
     assert!(preview.contains("2027-01-12T21:00:00Z"), "a post is shown as it was written: {preview}");
@@ -226,7 +204,7 @@ async fn a_dead_node_is_recovered_and_customers_answer_after_a_restart() {
 
     demo.run_command("demo plan-maintenance");
     drop(demo);
-    let demo = ServedDemo::resume(dir.path());
+    let demo = DemoOperator::resume(dir.path());
     let mails = demo.read_json("demo mails globex");
     let link =
         mails["mails"].as_array().and_then(|all| all.last()).expect("an email")["link"].as_str().expect("a link");
@@ -242,19 +220,19 @@ async fn a_dead_node_is_recovered_and_customers_answer_after_a_restart() {
     assert!(demo.run_command("demo skip 30d").contains("where the maintenance of pve5 is due"));
 
     let anonymous =
-        http.post(format!("{}/api/v1/demo/scenarios", demo.url)).json(&json!({"scenario": "rolling-update"}));
+        http.post(format!("{}/api/v1/demo/scenarios", demo.serving.url())).json(&json!({"scenario": "rolling-update"}));
     assert_eq!(anonymous.send().await.expect("an answer").status(), 401);
 }
 
 #[test]
 fn a_served_demo_goes_on_with_the_drain_in_which_it_was_killed() {
     let dir = tempfile::tempdir().expect("a directory");
-    let demo = ServedDemo::start_after_scripted_part(dir.path());
+    let demo = DemoOperator::start_after_scripted_part(dir.path());
     demo.run_command("drain pve4 --reason x --yes");
     demo.skip_until("the drain begins", || demo.read_phase("pve4") == "draining");
     drop(demo);
 
-    let demo = ServedDemo::resume(dir.path());
+    let demo = DemoOperator::resume(dir.path());
     demo.skip_until("the node is handed over", || demo.read_phase("pve4") == "handed-over");
     let shown = demo.try_command("show pve4").1;
     assert!(shown.contains(": handed over,"), "{shown}");

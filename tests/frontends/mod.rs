@@ -25,6 +25,7 @@ mod reload;
 mod reverse_proxy;
 mod roles_page;
 mod secrets;
+mod serving_demo;
 pub mod sign_in;
 mod store;
 mod stored_request;

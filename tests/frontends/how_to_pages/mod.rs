@@ -8,7 +8,6 @@
 //!
 //! Blocks inside an HTML comment count too: they are the steps that only the test needs.
 
-mod demo;
 mod shell;
 
 use std::collections::BTreeSet;

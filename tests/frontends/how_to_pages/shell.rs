@@ -9,8 +9,8 @@ use std::time::Duration;
 use regex::{Captures, Regex};
 
 use super::STAND_INS;
-use super::demo::ServingDemo;
 use crate::frontends::played_demo::PLAYED_DEMO;
+use crate::frontends::serving_demo::ServingDemo;
 
 /// The directories of a real installation that pages may name. They are moved into the temporary directory.
 const SYSTEM_DIRECTORIES: [&str; 8] = ["backup", "etc", "home", "root", "run", "srv", "tmp", "var"];

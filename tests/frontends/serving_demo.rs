@@ -6,10 +6,10 @@ use std::process::{Child, Stdio};
 
 use serde_json::Value;
 
-use crate::frontends::interactive_command;
+use super::interactive_command;
 
-/// While a page is followed, the clock runs slowly and the test skips ahead when it waits. On a busy machine, a fast clock
-/// would make a reading stale before `pitlane check` has finished with it.
+/// The clock runs slowly, and a test skips ahead when it waits. On a busy machine, a fast clock would make a reading
+/// stale before `pitlane check` has finished with it.
 const SERVING_SPEED: &str = "1";
 
 /// Dropping this value kills the demo.
@@ -45,6 +45,10 @@ impl ServingDemo {
         // Keep reading, or the demo would block on a full pipe.
         std::thread::spawn(move || lines.for_each(drop));
         demo
+    }
+
+    pub fn url(&self) -> &str {
+        self.announcement["url"].as_str().expect("it was found by its address")
     }
 
     /// The variables that point `pitlane` to this demo.
