@@ -241,7 +241,7 @@ pub enum CliCommand {
     },
     /// An older form of `cancel`, for a drain that has not ended.
     ///
-    /// It is `abort` with a default reason, and is refused after the hand-over.
+    /// It is `abort` with a default reason, and is refused from the hand-over until `done`.
     Undrain {
         /// The case's number, or its node's name.
         #[arg(value_name = "CASE|NODE", add = ArgValueCandidates::new(complete::case_completion_candidates))]

@@ -63,7 +63,7 @@ fn format_case_state(view: &CaseView) -> Message {
     if case.is_open() {
         out.extend(case.owed.describe_down_guests().map(|down| message!("Warning: {down}.\n")));
     }
-    out.extend(case.wait.iter().map(next_steps::format_wait));
+    out.extend(next_steps::find_wait_worth_telling(case).map(next_steps::format_wait));
     if let Some(hold) = case.conversation.hold().filter(|hold| case.is_open() && case.wait.as_ref() != Some(hold)) {
         out.push(message!("Also waits: {hold}.\n"));
     }
@@ -74,11 +74,12 @@ fn format_case_state(view: &CaseView) -> Message {
         out.push(format_time_limit(&case.node, time_box, may_cancel, now));
     }
     out.push(next_steps::format_clearance(view));
-    if !view.checklist.is_empty() {
+    // Whoever drains a node for work of their own needs no checklist.
+    if !view.checklist.is_empty() && (view.site.technicians || !case.faults.is_empty()) {
         out.push("Work order:\n");
-    }
-    for step in &view.checklist {
-        out.push(message!("  [{}]  {}\n", if step.done { "x" } else { " " }, join_into_one_line(&step.text)));
+        for step in &view.checklist {
+            out.push(message!("  [{}]  {}\n", if step.done { "x" } else { " " }, join_into_one_line(&step.text)));
+        }
     }
     if let Some(link) = view.sheet_link.as_ref().filter(|_| view.site.technicians) {
         out.push(message!("Job sheet: {link}\n"));

@@ -20,9 +20,7 @@ pub(crate) fn describe_case_and_next_steps(view: &CaseView, has_service: bool) -
     let case = &view.case;
     let mut out = message!("Case {}: {}.\n", case.id, join_into_one_line(&describe_phase(view)));
     // The next command says the same as these two waits.
-    let wait = case
-        .wait
-        .as_ref()
+    let wait = find_wait_worth_telling(case)
         .filter(|wait| !matches!(wait, Wait::Repair(RepairWait::Technician | RepairWait::HandsOffPending)));
     out.extend(wait.filter(|_| case.is_open()).map(format_wait));
     out.push(format_failed_moves(case));
@@ -70,13 +68,19 @@ pub(crate) fn format_command_to_go_on(case: &Case) -> Option<Message> {
         }
         Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Draining { .. } => "drain",
     };
-    Some(message!("No service runs, so nothing goes on until: [pitlane {verb} {}]\n", case.node))
+    Some(message!("No service runs, so it goes on only with: [pitlane {verb} {}]\n", case.node))
 }
 
 /// The names of the flags that a drain sets.
 pub(crate) fn list_flags(has_noout: bool, has_maintenance: bool) -> Vec<&'static str> {
     let flags = [(has_noout, "Ceph's noout"), (has_maintenance, "HA maintenance mode")];
     flags.into_iter().filter(|(is_set, _)| *is_set).map(|(_, name)| name).collect()
+}
+
+/// Writing the work order ends with the next turn, which without a service is that of the next command. If it fails, the
+/// case has another wait.
+pub(crate) fn find_wait_worth_telling(case: &Case) -> Option<&Wait> {
+    case.wait.as_ref().filter(|wait| !matches!(wait, Wait::Repair(RepairWait::WorkOrderPending)))
 }
 
 pub(crate) fn format_wait(wait: &Wait) -> Message {

@@ -53,10 +53,15 @@ fn print_state_or_error(state: Result<Message, CliError>, printer: Printer) {
     }));
 }
 
+/// Reads a case once it shows the results of the last request.
+pub(crate) async fn fetch_settled_case(client: &ServiceClient, case: CaseId) -> Result<CaseView, CliError> {
+    let is_settled = |view: &CaseView| !client.is_advancing_cases() || is_case_settled(view);
+    fetch_when_settled(client, &format!("/api/v1/cases/{case}?limit=1"), is_settled).await
+}
+
 /// Reads a case, and says how it stands and what to do next.
 pub(crate) async fn describe_case_now(client: &ServiceClient, case: CaseId) -> Result<Message, CliError> {
-    let is_settled = |view: &CaseView| !client.is_advancing_cases() || is_case_settled(view);
-    let view: CaseView = fetch_when_settled(client, &format!("/api/v1/cases/{case}?limit=1"), is_settled).await?;
+    let view = fetch_settled_case(client, case).await?;
     let mut text = next_steps::describe_case_and_next_steps(&view, client.has_service());
     text.extend(view.story.iter().find_map(|line| match line.note.what {
         JournalEvent::Case(CaseEvent::Closed { stay: stay @ 1.., .. }) => {

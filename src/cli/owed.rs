@@ -44,7 +44,7 @@ async fn fetch_owed_from_service(global: &GlobalArgs, printer: Printer) -> Resul
     };
     match answer {
         Err(stop) if matches!(stop.exit, CliExit::Unseen | CliExit::Usage) && store_location(global).is_ok() => {
-            let why = if stop.exit == CliExit::Unseen { "pitlane does not answer".into() } else { stop.text };
+            let why = if stop.exit == CliExit::Unseen { "No service answers".into() } else { stop.text };
             printer.print_hint(message!("{why}. Reading its database instead."));
             Ok(None)
         }

@@ -122,6 +122,7 @@ pub(crate) async fn schedule_drain(
     let case = request::submit_and_await_acceptance(client, &request, None).await?;
     request::print_acceptance(case, printer);
     let Some(case) = case else { return Ok(CliExit::Done) };
+    super::drain::offer_approval_for_date(client, args, case, printer).await?;
     let view: CaseView = client.get_json(&format!("/api/v1/cases/{case}?limit=1")).await?;
     if args.yes {
         super::drain::warn_if_yes_was_ignored(&view, printer);

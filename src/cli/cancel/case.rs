@@ -95,7 +95,9 @@ impl Cancellation<'_> {
             self.confirm(preview, &format!("Cancel the maintenance of {node}?")).await?;
             Ok(false)
         } else if self.may_ask() {
-            let answer = question::ask_without_default(preview, &format!("Is anybody working on {node}?")).await;
+            let text =
+                message!("{preview}That begins once nobody works on the server. To cancel nothing, press Enter.");
+            let answer = question::ask_without_default(text, &format!("Is anybody working on {node}?")).await;
             answer.ok_or_else(nothing_cancelled_error)
         } else {
             let later = self.describe_hands_off_command(case);
@@ -209,7 +211,7 @@ fn describe_undoing(case: &Case) -> Message {
     }
     steps.extend(describe_cleared_flags(case));
     let mut text = match case.schedule.pending_date() {
-        Some(date) => message!("The maintenance of {node} on {} is dropped.", date.begins),
+        Some(date) => message!("pitlane will drop the maintenance of {node} on {}.", date.begins),
         None if steps.is_empty() => {
             message!("Case {} of {node} has changed nothing, so nothing has to be undone.", case.id)
         }

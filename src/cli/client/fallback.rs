@@ -48,14 +48,7 @@ impl ServiceClient {
         let command_loop = match backend.prepare_command_loop(global, LoopCaller { token, is_standalone }) {
             Ok(command_loop) => command_loop,
             Err(error) if is_standalone => return Err(error),
-            Err(error) => {
-                let without = message!("Without the service it does not work: {error}");
-                let unanswered = Self::new(global)?.fetch_status().await.err();
-                return match unanswered {
-                    Some(first) => Err(CliError::new(first.exit, message!("{first}\n{without}"))),
-                    None => Self::new(global),
-                };
-            }
+            Err(error) => return Self::for_service_or_explain(global, &error).await,
         };
         if is_standalone && command_loop.has_service_claim() {
             return Err(CliError::new(CliExit::Failed, "the service runs; leave out --standalone"));
@@ -68,6 +61,19 @@ impl ServiceClient {
                 Err(error)
             }
         }
+    }
+
+    /// The service may have started meanwhile. `why_no_loop` keeps this command from running the loop itself.
+    async fn for_service_or_explain(global: &GlobalArgs, why_no_loop: &CliError) -> Result<Self, CliError> {
+        let client = Self::new(global)?;
+        let Err(unanswered) = client.fetch_status().await else { return Ok(client) };
+        let text = if pitlane_config::load_service_config(&global.config).is_err() {
+            // The service would not start with these mistakes either.
+            message!("{why_no_loop}\nNo service runs that could answer instead.")
+        } else {
+            message!("{unanswered}\nWithout the service it does not work: {why_no_loop}")
+        };
+        Err(CliError::new(unanswered.exit, text))
     }
 
     /// Makes sure that the loop does `task`. The service always does.

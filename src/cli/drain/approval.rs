@@ -13,7 +13,7 @@ use super::{Drain, preview};
 use crate::exit::{CliError, CliExit, CliResult};
 use crate::follow::{CaseFollower, WaitGoal};
 use crate::request::submit_and_await_acceptance;
-use crate::{node_state, question};
+use crate::{node_state, outcome, question};
 
 /// How often the case's plan may differ from the one that the person was asked about. It then changes faster than
 /// anybody can answer.
@@ -80,6 +80,20 @@ impl Drain<'_> {
         self.ensure_safe_to_power_off(id).await
     }
 
+    /// Asks only if the case awaits an approval.
+    pub(super) async fn ask_once_and_approve(&self, id: CaseId) -> Result<(), CliError> {
+        let view = outcome::fetch_settled_case(self.client, id).await?;
+        let Some(hash) = awaited_plan(&view.case) else { return Ok(()) };
+        let Some(consent) = self.ask_about_current_plan(&view, &Consent::None).await? else { return Ok(()) };
+        if !consent.is_given_for(hash, &view.case) {
+            self.printer.print_hint("The plan has changed, so nothing was approved.");
+            return Ok(());
+        }
+        self.client.set_revision_of_next_request(view.case.facts().revision());
+        let approve = RequestKind::Approve { case: id, hash: hash.clone() };
+        submit_and_await_acceptance(self.client, &approve, None).await.map(drop)
+    }
+
     /// Returns `None` if the answer is no.
     async fn ask_about_current_plan(&self, view: &CaseView, earlier: &Consent) -> Result<Option<Consent>, CliError> {
         let node = &self.node;
@@ -91,7 +105,8 @@ impl Drain<'_> {
         let mut text = if has_changed { message!("The plan has changed.\n") } else { Message::new() };
         text.push(preview::format_drain_preview(judged));
         text.push(node_state::format_date_and_letters(view));
-        let is_agreed = question::ask_yes_or_no(&text, &format!("Drain {node}?")).await;
+        let when = if view.case.schedule.pending_date().is_some() { " at that date" } else { "" };
+        let is_agreed = question::ask_yes_or_no(&text, &format!("Drain {node}{when}?")).await;
         Ok(is_agreed.then(|| Consent::ToPlan(Box::new(plan.clone()))))
     }
 

@@ -30,15 +30,20 @@ const CLEARANCE_POLL_INTERVAL: Duration = Duration::from_millis(500);
 
 /// `--timeout` counts from the start of this call.
 pub(crate) async fn run_drain(client: &ServiceClient, args: &DrainArgs, printer: Printer) -> CliResult {
-    let drain = Drain {
-        client,
-        args,
-        printer,
-        node: super::parse_node_name(&args.node)?,
-        deadline: WaitDeadline::from_timeout(args.wait.timeout),
-    };
+    let drain = Drain::new(client, args, printer)?;
     let status = drain.deadline.run_before_deadline(client.fetch_status()).await?;
     drain.run(&status).await
+}
+
+/// At a terminal, shows the plan of a case that has just got its date, and asks. After a no, the case keeps waiting.
+pub(crate) async fn offer_approval_for_date(
+    client: &ServiceClient,
+    args: &DrainArgs,
+    id: CaseId,
+    printer: Printer,
+) -> Result<(), CliError> {
+    let drain = Drain::new(client, args, printer)?;
+    if drain.may_ask() { drain.ask_once_and_approve(id).await } else { Ok(()) }
 }
 
 struct Drain<'a> {
@@ -49,7 +54,12 @@ struct Drain<'a> {
     deadline: WaitDeadline,
 }
 
-impl Drain<'_> {
+impl<'a> Drain<'a> {
+    fn new(client: &'a ServiceClient, args: &'a DrainArgs, printer: Printer) -> Result<Self, CliError> {
+        let node = super::parse_node_name(&args.node)?;
+        Ok(Self { client, args, printer, node, deadline: WaitDeadline::from_timeout(args.wait.timeout) })
+    }
+
     /// Whether the person at the terminal approves the plan, by answering a question.
     fn may_ask(&self) -> bool {
         self.printer.is_interactive() && !self.args.yes
@@ -177,10 +187,12 @@ impl Drain<'_> {
             options.extend(["--timeout".into(), CommandWord::Value(wait.timeout.to_string())]);
         }
         let node = &self.node;
-        message!(
-            "{node} was not drained. To start as soon as these obstacles are gone:\n  \
-             [pitlane drain {node} --when-clear {options..}]"
-        )
+        let purpose = if *yes {
+            "To start as soon as these obstacles are gone"
+        } else {
+            "To be asked as soon as these obstacles are gone (with --yes it starts unasked)"
+        };
+        message!("{node} was not drained. {purpose}:\n  [pitlane drain {node} --when-clear {options..}]")
     }
 
     fn show_plan_in_observe_mode(&self, judged: &VerdictWithPlan) -> CliResult {

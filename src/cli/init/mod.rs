@@ -47,7 +47,7 @@ const MEMBER_SCRIPT: &str = include_str!("member.sh");
 const CLUSTER_SCRIPT: &str = include_str!("cluster.sh");
 const CONFIRMATION_TEXT: &str =
     "pitlane will create the user pitlane@pve with an API token (read; migrate, start and shut down \
-guests), a Ceph key (read; set noout), and a root script for HA maintenance mode and backup lists, with its SSH key.
+guests), a key if there is Ceph (read; set noout), and a root script for HA maintenance mode and backup lists, with its SSH key.
 Before Ceph 19.2.6 and 20.2.4, a thief can do much more with any Ceph key: docs/reference/permissions.md#ceph";
 const MAINTENANCE_CONFIRMATION_TEXT: &str = "
 With --maintenance-api the token also gets Sys.Modify on /. pitlane uses it only for HA maintenance mode, but a thief could

@@ -26,6 +26,20 @@ async fn drain_offers_to_start_before_the_date() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn the_answer_at_a_terminal_approves_a_drain_with_a_date() {
+    let lab = Homelab::with_service(Equipment::Plain).await;
+    for (reply, is_approved) in [("n", false), ("y", true)] {
+        let mut drain = lab.start_at_terminal("drain pve3 --at +2d");
+        drain.answer("Drain pve3 at that date? [y/N]", reply).await;
+        let ended = drain.wait_for_end().await;
+        ended.assert_ends(0, &["301", "Planned for"]);
+        let case = &lab.read_json("show pve3").await["case"];
+        assert_eq!(case["wait"]["wait"] == "approval", !is_approved, "{case}");
+    }
+    assert_eq!(lab.count_actions(), 0);
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn a_script_keeps_the_date_unless_it_says_now() {
     let lab = plan_drain("drain pve3 --at +2d --yes").await;
     lab.run("drain pve3 --yes").await;

@@ -51,6 +51,17 @@ async fn status_fails_only_if_a_service_is_in_use_and_down() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
+async fn a_mistake_in_the_configuration_is_not_blamed_on_the_missing_service() {
+    let lab = Homelab::new(Equipment::Plain).await;
+    let path = lab.site.path("pitlane.yaml");
+    let config = fs::read_to_string(&path).expect("the configuration");
+    fs::write(&path, config + "\nbudgets.drains_per_day_max: 5\n").expect("writable");
+    let check = lab.run("check pve3").await;
+    assert!(check.code == 4 && check.err.contains("budgets.drains_per_day_max"), "{check:?}");
+    assert!(!check.err.contains("needs the service"), "{check:?}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
 async fn standalone_beside_the_service_is_refused_without_a_way_around_the_lock() {
     let lab = Homelab::with_service(Equipment::Plain).await;
     let drain = lab.run("drain pve3 --standalone --yes").await;
