@@ -10,6 +10,7 @@ pub(crate) mod pause;
 mod retry;
 mod revisions;
 
+use pitlane_model::case::schedule::find_requested_case;
 use pitlane_model::case::{Case, CaseOrigin, Phase};
 use pitlane_model::ids::{CaseId, NodeName, PolicyName};
 use pitlane_model::journal::{JournalEntry, JournalEvent, PersonEvent};
@@ -144,10 +145,8 @@ pub(super) fn apply_request<'a>(
     decision.replies.insert(request.id.clone(), reply);
 }
 
-/// The case that a request for this node means. If a round has overtaken the node's planned maintenance, that is the
-/// case of the maintenance, which is the older one.
 fn find_case_of_node<'t>(node: &NodeName, contexts: &'t [CaseContext]) -> Option<&'t Case> {
-    contexts.iter().map(|context| &context.case).filter(|case| &case.node == node).min_by_key(|case| case.id)
+    find_requested_case(contexts.iter().map(|context| &context.case), node)
 }
 
 fn find_context_of_node<'t, 'a>(

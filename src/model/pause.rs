@@ -4,7 +4,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::ids::Person;
 use crate::message::{JoinMessages, Message, message};
-use crate::revision::{Aspect, SubjectFacts};
+use crate::revision::{FactTopic, SubjectFacts};
 use crate::text::sanitize::join_into_one_line;
 use crate::text::words::format_reason_as_suffix;
 use crate::time::Time;
@@ -57,7 +57,7 @@ impl OperatorPause {
             Some(pause) => pause.list_reasons().iter().rev().map(PauseReason::describe).join_messages("; "),
             None => message!("pitlane was resumed"),
         };
-        SubjectFacts::new("the pause").with_fact(Aspect::Halts, &in_force, description)
+        SubjectFacts::new("the pause").with_fact(FactTopic::Halts, &in_force, description)
     }
 }
 

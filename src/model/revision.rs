@@ -26,7 +26,7 @@ pub struct Revision(String);
 
 /// The part of a subject that a fact is about. Each request depends on some of them.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub enum Aspect {
+pub enum FactTopic {
     /// Which one it is, or that there is none.
     Identity,
     Phase,
@@ -62,7 +62,7 @@ pub struct SubjectFacts {
 
 #[derive(Clone, Debug)]
 struct Fact {
-    aspect: Aspect,
+    topic: FactTopic,
     digest: String,
     description: Message,
 }
@@ -106,9 +106,9 @@ impl SubjectFacts {
     /// `description` says what is true now. A refusal shows it if `value` has changed. A fact that no longer holds must
     /// still be added, with a value such as `None`.
     #[must_use]
-    pub fn with_fact(mut self, aspect: Aspect, value: &dyn Debug, description: impl Into<Message>) -> Self {
-        let digest = compute_digest(&(self.subject.as_str(), &aspect, value));
-        self.facts.push(Fact { digest, aspect, description: description.into() });
+    pub fn with_fact(mut self, topic: FactTopic, value: &dyn Debug, description: impl Into<Message>) -> Self {
+        let digest = compute_digest(&(self.subject.as_str(), &topic, value));
+        self.facts.push(Fact { digest, topic, description: description.into() });
         self
     }
 
@@ -119,8 +119,8 @@ impl SubjectFacts {
 
     /// Keeps the facts that one request depends on.
     #[must_use]
-    pub fn only(mut self, aspects: &[Aspect]) -> Self {
-        self.facts.retain(|fact| aspects.contains(&fact.aspect));
+    pub fn limited_to(mut self, topics: &[FactTopic]) -> Self {
+        self.facts.retain(|fact| topics.contains(&fact.topic));
         self
     }
 
@@ -160,8 +160,8 @@ mod tests {
 
     fn facts(phase: &str, timing: &str, by: &str) -> SubjectFacts {
         SubjectFacts::new("case 1")
-            .with_fact(Aspect::Phase, &phase, format!("it is {phase}"))
-            .with_fact(Aspect::Timing, &timing, format!("it begins {timing}"))
+            .with_fact(FactTopic::Phase, &phase, format!("it is {phase}"))
+            .with_fact(FactTopic::Timing, &timing, format!("it begins {timing}"))
             .with_last_decision(Some(&LastDecision { by: by.into(), at: Time::UNIX_EPOCH }))
     }
 
@@ -188,7 +188,7 @@ mod tests {
         let shown = facts("preparing", "in May", "day").revision();
         let changed = facts("draining", "in May", "night");
         assert_eq!(changed.ensure_unchanged(None), Ok(()));
-        assert_eq!(changed.only(&[Aspect::Timing]).ensure_unchanged(Some(&shown)), Ok(()));
+        assert_eq!(changed.limited_to(&[FactTopic::Timing]).ensure_unchanged(Some(&shown)), Ok(()));
     }
 
     #[test]

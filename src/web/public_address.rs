@@ -80,7 +80,7 @@ impl PublicAddress {
 }
 
 /// In `route`, `{name}` stands for one segment and a final `{*name}` for all that follow.
-fn is_path_of_route(path: &str, route: &str) -> bool {
+pub(crate) fn is_path_of_route(path: &str, route: &str) -> bool {
     let mut segments = path.split('/');
     for wanted in route.split('/') {
         match segments.next() {

@@ -138,8 +138,8 @@ def repair_dead_node(walk: FormWalk) -> None:
     walk.skip_time_until("1m", lambda: walk.find_form(case, "/done"))
     walk.look(case)
     walk.decide(case, "/done")
-    walk.play("revive-node", node="pve3")
     walk.send_old_forms("/retire")
+    walk.play("revive-node", node="pve3")
     walk.skip_time_until("30m", lambda: not walk.call("status")["cases"])
 
 
@@ -160,7 +160,6 @@ def replace_disk(walk: FormWalk) -> None:
     walk.skip_time_until("1m", lambda: walk.find_form(case, "/heal"))
     walk.look(case)
     walk.decide(case, "/done")
-    wait_for(lambda: walk.call("status")["cases"][0]["phase"] != "handed-over")
     walk.send_old_forms("/done", "/accept", "/heal")
 
 

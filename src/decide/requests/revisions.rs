@@ -4,7 +4,7 @@ use pitlane_model::case::Case;
 use pitlane_model::message::Message;
 use pitlane_model::pause::OperatorPause;
 use pitlane_model::request::{OperatorRequest, RequestKind};
-use pitlane_model::revision::{Aspect, LastDecision, SubjectFacts};
+use pitlane_model::revision::{FactTopic, LastDecision, SubjectFacts};
 
 use super::find_case_of_node;
 use crate::recovery::{self, OutageTracker};
@@ -30,14 +30,18 @@ pub(super) fn ensure_subject_unchanged(request: &OperatorRequest, subjects: &Req
 
 /// `None` if the request only stops or adds something, or if its subject is gone, which refuses it anyway.
 fn facts_of_request(kind: &RequestKind, subjects: &RequestSubjects) -> Option<SubjectFacts> {
-    use Aspect::{Approval, Identity, Phase, Timing};
-    let facts_of_case = |id, aspects: &[Aspect]| {
-        subjects.cases.iter().find(|context| context.case.id == id).map(|context| context.case.facts().only(aspects))
+    use FactTopic::{Approval, Identity, Phase, Timing};
+    let facts_of_case = |id, topics: &[FactTopic]| {
+        subjects
+            .cases
+            .iter()
+            .find(|context| context.case.id == id)
+            .map(|context| context.case.facts().limited_to(topics))
     };
     match kind {
-        RequestKind::Drain { node, .. } | RequestKind::Schedule { node, .. } => {
-            Some(Case::facts_of_node(node, find_case_of_node(node, subjects.cases)).only(&[Identity, Phase, Timing]))
-        }
+        RequestKind::Drain { node, .. } | RequestKind::Schedule { node, .. } => Some(
+            Case::facts_of_node(node, find_case_of_node(node, subjects.cases)).limited_to(&[Identity, Phase, Timing]),
+        ),
         RequestKind::Proceed { case, .. } => facts_of_case(*case, &[Phase, Timing])
             .or_else(|| rounds::revisions::facts_of_waiver(*case, subjects))
             .map(|facts| facts.with_objections(*case, &subjects.view.state.answers)),

@@ -1,7 +1,7 @@
 //! The facts that each request about a round or a schedule depends on.
 
 use pitlane_model::ids::{CaseId, Person};
-use pitlane_model::revision::{Aspect, LastDecision, SubjectFacts};
+use pitlane_model::revision::{FactTopic, LastDecision, SubjectFacts};
 use pitlane_model::rounds::RoundRequest;
 
 use super::announcement::is_request_to_proceed_for_round;
@@ -10,10 +10,10 @@ use crate::requests::RequestSubjects;
 
 /// `None` if the request cannot undo another decision, or if its round is over, which refuses it anyway.
 pub(crate) fn facts_of_request(request: &RoundRequest, subjects: &RequestSubjects) -> Option<SubjectFacts> {
-    use Aspect::{Approval, Halts, Identity, Node, Phase, Timing};
-    let facts_of_round = |name: &str, aspects: &[Aspect]| {
+    use FactTopic::{Approval, Halts, Identity, Node, Phase, Timing};
+    let facts_of_round = |name: &str, topics: &[FactTopic]| {
         let turn = subjects.rounds.all().find(|turn| turn.round.has_name_or_key(name))?;
-        Some(turn.round.facts().only(aspects))
+        Some(turn.round.facts().limited_to(topics))
     };
     match request {
         // The request names the plan itself.
@@ -35,7 +35,7 @@ pub(crate) fn facts_of_request(request: &RoundRequest, subjects: &RequestSubject
 /// What going on without the customers' answers depends on, apart from those answers.
 pub(crate) fn facts_of_waiver(announcement: CaseId, subjects: &RequestSubjects) -> Option<SubjectFacts> {
     let turn = subjects.rounds.all().find(|turn| is_request_to_proceed_for_round(turn, announcement, false))?;
-    Some(turn.round.facts().only(&[Aspect::Identity, Aspect::Timing]))
+    Some(turn.round.facts().limited_to(&[FactTopic::Identity, FactTopic::Timing]))
 }
 
 /// Remembers who decided, so that the refusal of an older request can name them.

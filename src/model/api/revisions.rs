@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use crate::case::Case;
+use crate::case::schedule::find_requested_case;
 use crate::ids::NodeName;
 use crate::pause::OperatorPause;
 use crate::recovery::Outage;
@@ -13,7 +14,7 @@ use crate::state::StoredState;
 pub fn list_revisions(state: &StoredState, members: &[NodeName]) -> BTreeMap<String, Revision> {
     let mut subjects = vec![("pause".to_owned(), OperatorPause::facts_of(state.paused.as_ref()))];
     for node in members {
-        let case = state.cases.iter().filter(|case| &case.node == node).min_by_key(|case| case.id);
+        let case = find_requested_case(&state.cases, node);
         subjects.push((format!("node/{node}"), Case::facts_of_node(node, case)));
     }
     for case in &state.cases {

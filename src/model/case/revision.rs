@@ -3,7 +3,7 @@
 use super::{Case, Phase};
 use crate::ids::NodeName;
 use crate::message::{Message, message};
-use crate::revision::{Aspect, SubjectFacts};
+use crate::revision::{FactTopic, SubjectFacts};
 
 impl Case {
     pub fn facts(&self) -> SubjectFacts {
@@ -15,23 +15,33 @@ impl Case {
         let facts = SubjectFacts::new(message!("the work on {node}"));
         match case {
             Some(case) => case.add_facts_to(facts),
-            None => facts.with_fact(Aspect::Identity, &node, message!("{node} has no open case")),
+            None => facts.with_fact(FactTopic::Identity, &node, message!("{node} has no open case")),
         }
     }
 
     fn add_facts_to(&self, facts: SubjectFacts) -> SubjectFacts {
         let Self { id, node, .. } = self;
         let is_cancelled = self.pending_cancellation().is_some();
-        let phase = (self.phase.name(), self.phase.since(), is_cancelled);
+        let is_reported_done = matches!(self.phase, Phase::HandedOver { claim: Some(_), .. });
+        let phase = (self.phase.name(), self.phase.since(), is_cancelled, is_reported_done);
         let cancelled = if is_cancelled { ", and cancelled" } else { "" };
+        let done = if is_reported_done { ", and reported as done" } else { "" };
         let is_approved = self.has_approval();
         let approval = if is_approved { "its plan is approved" } else { "its plan is not approved" };
         facts
-            .with_fact(Aspect::Identity, id, message!("{node} has case {id}, see [pitlane show {id}]"))
-            .with_fact(Aspect::Phase, &phase, message!("it is {} since {}{cancelled}", phase.0.label(), phase.1))
-            .with_fact(Aspect::Timing, &(self.schedule.pending_date(), self.schedule.emergency), self.describe_timing())
-            .with_fact(Aspect::Phase, &self.schedule.undecided_faults, self.describe_undecided_faults())
-            .with_fact(Aspect::Approval, &is_approved, approval)
+            .with_fact(FactTopic::Identity, id, message!("{node} has case {id}, see [pitlane show {id}]"))
+            .with_fact(
+                FactTopic::Phase,
+                &phase,
+                message!("it is {} since {}{cancelled}{done}", phase.0.label(), phase.1),
+            )
+            .with_fact(
+                FactTopic::Timing,
+                &(self.schedule.pending_date(), self.schedule.emergency),
+                self.describe_timing(),
+            )
+            .with_fact(FactTopic::Phase, &self.schedule.undecided_faults, self.describe_undecided_faults())
+            .with_fact(FactTopic::Approval, &is_approved, approval)
             .with_last_decision(self.last_decision.as_ref())
     }
 

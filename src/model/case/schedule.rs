@@ -97,6 +97,12 @@ pub fn find_acting_case<'c>(open_cases: &'c [Case], node: &NodeName) -> Option<&
     open_cases.iter().filter(|case| &case.node == node).max_by_key(|case| (case.is_holding_node(), case.id))
 }
 
+/// The open case that a request for the node means. If a rolling update has overtaken the node's planned maintenance,
+/// that is the case of the maintenance.
+pub fn find_requested_case<'c>(open_cases: impl IntoIterator<Item = &'c Case>, node: &NodeName) -> Option<&'c Case> {
+    open_cases.into_iter().filter(|case| &case.node == node).min_by_key(|case| case.id)
+}
+
 /// Orders the open cases so that the first one of a node is the one that acts on it.
 pub fn put_overtaken_cases_last(cases: &mut [Case]) {
     let acting: BTreeSet<CaseId> =

@@ -3,7 +3,7 @@
 use super::{AnswerChoice, AnswerHistory, CustomerAnswer, CustomerLetter};
 use crate::ids::{CaseId, CustomerId};
 use crate::message::{Message, message};
-use crate::revision::{Aspect, SubjectFacts};
+use crate::revision::{FactTopic, SubjectFacts};
 
 impl SubjectFacts {
     /// Adds what customers have said against the work with this number. An agreement changes nothing for a decision
@@ -14,7 +14,7 @@ impl SubjectFacts {
         let mut against: Vec<_> = answers.filter(|answer| answer.choice != AnswerChoice::Read).collect();
         against.sort_by_key(|answer| answer.at);
         let times: Vec<_> = against.iter().map(|answer| answer.at).collect();
-        self.with_fact(Aspect::Answers, &times, describe_newest_answer(against.last().copied()))
+        self.with_fact(FactTopic::Answers, &times, describe_newest_answer(against.last().copied()))
     }
 
     /// What a customer was last asked, and has last answered.
@@ -31,8 +31,8 @@ impl SubjectFacts {
         let answers: Vec<_> = histories.into_iter().flat_map(|history| &history.all).collect();
         let newest = answers.iter().copied().max_by_key(|answer| answer.at);
         Self::new(message!("the correspondence with {customer}"))
-            .with_fact(Aspect::Timing, &letter.map(|letter| (letter.case, letter.question)), question)
-            .with_fact(Aspect::Answers, &(answers.len(), newest), describe_newest_answer(newest))
+            .with_fact(FactTopic::Timing, &letter.map(|letter| (letter.case, letter.question)), question)
+            .with_fact(FactTopic::Answers, &(answers.len(), newest), describe_newest_answer(newest))
     }
 }
 

@@ -3,7 +3,7 @@
 use super::{GuestRestore, Outage, RestoreResult};
 use crate::ids::{GuestId, NodeName};
 use crate::message::{Message, message};
-use crate::revision::{Aspect, SubjectFacts};
+use crate::revision::{FactTopic, SubjectFacts};
 use crate::text::words::format_guest_ids;
 use crate::time::Time;
 
@@ -17,7 +17,7 @@ impl Outage {
             Some((_, true)) => message!("the recovery of {node} is closed"),
             None => message!("{node} has no outage"),
         };
-        new_facts(outage).with_fact(Aspect::Identity, &(node, identity), description)
+        new_facts(outage).with_fact(FactTopic::Identity, &(node, identity), description)
     }
 
     /// What "I have seen it off" depends on. Without quorum, a missing node has no outage until that is said, so the
@@ -26,7 +26,7 @@ impl Outage {
         let facts = Self::facts_of_node(node, outages);
         match blind_since {
             Some(since) => {
-                facts.with_fact(Aspect::Timing, &since, message!("the cluster cannot be read since {since}"))
+                facts.with_fact(FactTopic::Timing, &since, message!("the cluster cannot be read since {since}"))
             }
             None => facts,
         }
@@ -75,14 +75,14 @@ fn newest_open_with_guest(guest: GuestId, outages: &[Outage]) -> Option<&Outage>
 fn add_guest(facts: SubjectFacts, guest: GuestId, outages: &[Outage]) -> SubjectFacts {
     let found = newest_open_with_guest(guest, outages).and_then(|outage| Some((outage, outage.find_restore(guest)?)));
     let Some((outage, restore)) = found else {
-        return facts.with_fact(Aspect::Guest(guest), &(), message!("guest {guest} is in no open recovery"));
+        return facts.with_fact(FactTopic::Guest(guest), &(), message!("guest {guest} is in no open recovery"));
     };
     // A guest may be skipped again, for another reason.
     let skipped_at = restore.progress.ended_at().filter(|_| restore.progress.result() == Some(RestoreResult::Skipped));
     let state = (restore.progress.result(), skipped_at, restore.execution.failure.as_ref().map(|failure| failure.at));
     let choice = restore.chosen_backup.as_ref().map(|choice| &choice.volume);
     let copy = (restore.restore_plan.attempt_id(), restore.failed.count(), choice);
-    facts.with_fact(Aspect::Guest(guest), &(&outage.node, outage.since, state, copy), describe_guest(restore))
+    facts.with_fact(FactTopic::Guest(guest), &(&outage.node, outage.since, state, copy), describe_guest(restore))
 }
 
 fn describe_guest(restore: &GuestRestore) -> Message {
@@ -111,7 +111,7 @@ fn add_guests_to_start(facts: SubjectFacts, node: &NodeName, outages: &[Outage])
     if skipped.clone().next().is_some() {
         description.push(message!(", including the skipped {}", name_guests(skipped)));
     }
-    facts.with_fact(Aspect::Node(node.clone()), &marks, description)
+    facts.with_fact(FactTopic::Node(node.clone()), &marks, description)
 }
 
 fn add_guests_to_move_back(facts: SubjectFacts, node: &NodeName, outages: &[Outage]) -> SubjectFacts {
@@ -122,7 +122,7 @@ fn add_guests_to_move_back(facts: SubjectFacts, node: &NodeName, outages: &[Outa
     }
     away.sort();
     let description = message!("the failback to {node} is left for {}", name_guests(away.iter().copied()));
-    facts.with_fact(Aspect::Guests, &(node, away), description)
+    facts.with_fact(FactTopic::Guests, &(node, away), description)
 }
 
 fn has_left_node(restore: &GuestRestore) -> bool {

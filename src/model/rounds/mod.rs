@@ -103,13 +103,12 @@ pub struct RoundNode {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub guest_outcome: Option<GuestOutcome>,
     /// How often an operator has asked for the node's work again.
-    #[serde(default, skip_serializing_if = "is_zero")]
+    #[serde(default, skip_serializing_if = "is_default")]
     pub retries: usize,
 }
 
-#[allow(clippy::trivially_copy_pass_by_ref, reason = "serde passes a reference")]
-fn is_zero(count: &usize) -> bool {
-    *count == 0
+fn is_default<T: Default + PartialEq>(value: &T) -> bool {
+    *value == T::default()
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

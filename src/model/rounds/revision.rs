@@ -3,7 +3,7 @@
 use super::{Round, RoundHalt, RoundNode, RoundNodeState};
 use crate::message::{Message, message};
 use crate::record::Record as _;
-use crate::revision::{Aspect, SubjectFacts};
+use crate::revision::{FactTopic, SubjectFacts};
 use crate::text::words::format_count;
 
 impl Round {
@@ -15,11 +15,11 @@ impl Round {
         let is_stopping = self.status.is_stopping();
         let phase = if is_stopping { "it is stopping" } else { "it is not stopping" };
         let facts = SubjectFacts::new(message!("rolling update {}", self.name()))
-            .with_fact(Aspect::Identity, &self.key(), message!("it is a new one, started at {}", self.started_at))
-            .with_fact(Aspect::Phase, &is_stopping, phase)
-            .with_fact(Aspect::Timing, &begins, timing)
-            .with_fact(Aspect::Approval, &is_approved, approval)
-            .with_fact(Aspect::Halts, &self.status.halts(), self.describe_halts())
+            .with_fact(FactTopic::Identity, &self.key(), message!("it is a new one, started at {}", self.started_at))
+            .with_fact(FactTopic::Phase, &is_stopping, phase)
+            .with_fact(FactTopic::Timing, &begins, timing)
+            .with_fact(FactTopic::Approval, &is_approved, approval)
+            .with_fact(FactTopic::Halts, &self.status.halts(), self.describe_halts())
             .with_last_decision(self.last_decision.as_ref());
         self.nodes.iter().fold(facts, |facts, entry| self.add_fact_of_node(facts, entry))
     }
@@ -46,6 +46,6 @@ impl Round {
         };
         let failure = halt.map(|halt| message!(": {}", halt.describe())).unwrap_or_default();
         let value = (node, std::mem::discriminant(&entry.state), entry.retries, halt);
-        facts.with_fact(Aspect::Node(node.clone()), &value, message!("{state}{retries}{failure}"))
+        facts.with_fact(FactTopic::Node(node.clone()), &value, message!("{state}{retries}{failure}"))
     }
 }

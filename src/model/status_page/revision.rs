@@ -3,7 +3,7 @@
 use super::{StatusIncident, StatusPageData};
 use crate::ids::Person;
 use crate::message::message;
-use crate::revision::{Aspect, SubjectFacts};
+use crate::revision::{FactTopic, SubjectFacts};
 
 impl StatusPageData {
     /// The incident that has this post, also if the post was corrected since. An incident has the ID of its first post.
@@ -24,6 +24,6 @@ impl StatusPageData {
             newest.impact.name()
         );
         let post_ids: Vec<&str> = incident.posts.iter().map(|post| post.id.as_str()).collect();
-        SubjectFacts::new("the incident").with_fact(Aspect::Posts, &post_ids, description)
+        SubjectFacts::new("the incident").with_fact(FactTopic::Posts, &post_ids, description)
     }
 }

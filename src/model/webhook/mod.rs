@@ -14,7 +14,7 @@ use crate::ids::{Fingerprint, Person};
 use crate::message::message;
 use crate::monitor::labels::{AlertOrigin, ORIGIN_LABEL};
 use crate::record::Record;
-use crate::revision::{Aspect, SubjectFacts};
+use crate::revision::{FactTopic, SubjectFacts};
 use crate::text::{address, hex};
 use crate::time::{Time, age_at, time_after};
 
@@ -173,7 +173,7 @@ impl WebhookAlert {
         let since = self.current_firing().map(|firing| firing.since);
         let description =
             since.map_or_else(|| message!("it has ended"), |since| message!("it fires anew since {since}"));
-        SubjectFacts::new(message!("alert {}", self.id)).with_fact(Aspect::Identity, &since, description)
+        SubjectFacts::new(message!("alert {}", self.id)).with_fact(FactTopic::Identity, &since, description)
     }
 
     fn last_sequence(&self) -> Option<ReportSequence> {

@@ -95,8 +95,8 @@ async fn render_case_page(
     let off = case.pending_cancellation().is_some();
     let planned = plan.is_some();
     let dated = case.schedule.date.is_some();
-    let shape = format!("case {} {approval} {planned} {dated} {off} {}", case.phase.name(), paused.is_some());
-    let shape = format!("{shape} {} {}", describe_plan_and_cards(case), conversation.form_set_id());
+    let form_set_id = format!("case {} {approval} {planned} {dated} {off} {}", case.phase.name(), paused.is_some());
+    let form_set_id = format!("{form_set_id} {} {}", describe_plan_and_cards(case), conversation.form_set_id());
     // A tab in the background shows only its title, so the title says when somebody is needed.
     let heading = words::truncate_line(&words::case_heading(case), 70);
     let title = match case_banner::banner_mark_title_and_text(caller, &case_view, plan, now) {
@@ -106,10 +106,15 @@ async fn render_case_page(
         }
         _ => heading,
     };
-    Ok(render_page(web_state, caller, &PageMeta { title: &title, tab: NavTab::Cases, shape: Some(shape) }, main))
+    Ok(render_page(
+        web_state,
+        caller,
+        &PageMeta { title: &title, tab: NavTab::Cases, form_set_id: Some(form_set_id) },
+        main,
+    ))
 }
 
-/// The part of the page's shape that changes with the plan to approve, and with the cards and forms that come and go
+/// The part of the page's form set ID that changes with the plan to approve, and with the cards and forms that come and go
 /// within one phase.
 fn describe_plan_and_cards(case: &Case) -> String {
     let plan = case.approvable_plan().map(|hash| hash.short_form().to_owned()).unwrap_or_default();

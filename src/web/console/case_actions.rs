@@ -12,9 +12,8 @@ use pitlane_model::roles::AccessRight;
 use pitlane_model::rules::SiteFeatures;
 use pitlane_model::text::words::format_count;
 use pitlane_model::wait::{Wait, WorkWait};
-use pitlane_ports::random_hex;
 
-use super::forms::render_revision_field;
+use super::forms::{render_idempotency_key_field, render_revision_field};
 use super::roles::render_who_must_act;
 use super::words;
 use crate::auth::Caller;
@@ -34,7 +33,7 @@ pub(crate) fn render_case_form(
 ) -> Markup {
     html! {
         form class=[(!css_class.is_empty()).then_some(css_class)] method="post" action={ (base_path) "/cases/" (case) "/" (request_name) } {
-            input type="hidden" name="key" value=(random_hex::<16>());
+            (render_idempotency_key_field())
             (fields)
         }
     }

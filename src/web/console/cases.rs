@@ -59,7 +59,7 @@ pub(crate) async fn show_case_list(
     Ok(render_page(
         &web_state,
         &caller,
-        &PageMeta { title: "Cases", tab: NavTab::Cases, shape: Some("cases".to_owned()) },
+        &PageMeta { title: "Cases", tab: NavTab::Cases, form_set_id: Some("cases".to_owned()) },
         main,
     ))
 }

@@ -7,11 +7,10 @@ use pitlane_model::case::{Case, Phase};
 use pitlane_model::roles::AccessRight;
 use pitlane_model::time::Time;
 use pitlane_model::turn_snapshot::TurnSnapshot;
-use pitlane_ports::random_hex;
 
 use super::case_actions::render_case_form;
 use super::formatting;
-use super::forms::{render_decision_form, render_revision_field};
+use super::forms::{render_decision_form, render_idempotency_key_field, render_revision_field};
 use crate::WebState;
 use crate::auth::Caller;
 
@@ -83,7 +82,7 @@ pub(crate) fn render_fault_choices(
             button.btn.main.wide { (drain.label) }
         })) }
         @if let Some(wait) = concern.choices.get(1) { form.card method="post" action={ (base_path) "/drain" } {
-            input type="hidden" name="key" value=(random_hex::<16>());
+            (render_idempotency_key_field())
             (render_revision_field(&Case::facts_of_node(&case.node, Some(case))))
             input type="hidden" name="node" value=(case.node);
             input type="hidden" name="at" value=(date.begins);

@@ -19,7 +19,7 @@ const MESSAGE_LINES_MAX: usize = 30;
 
 /// Renders a refusal inside the normal layout, for a logged-in user.
 pub(crate) fn render_refusal_page(web_state: &WebState, caller: &Caller, refusal: &HttpRefusal) -> Response {
-    let about = PageMeta { title: "Not possible", tab: NavTab::None, shape: None };
+    let about = PageMeta { title: "Not possible", tab: NavTab::None, form_set_id: None };
     let refusal = &match refusal {
         HttpRefusal::Outdated(why) => HttpRefusal::Outdated(format_phrase(web_state.clock.now(), why).into()),
         other => other.clone(),

@@ -142,7 +142,12 @@ pub(crate) fn non_empty_idempotency_key(text: &str) -> Option<&str> {
 
 /// Renders a form with a fresh idempotency key, so that sending it twice stores one request.
 pub(crate) fn render_form_with_idempotency_key(action: &str, fields: Markup) -> Markup {
-    html! { form method="post" action=(action) { input type="hidden" name="key" value=(random_hex::<16>()); (fields) } }
+    html! { form method="post" action=(action) { (render_idempotency_key_field()) (fields) } }
+}
+
+/// For a form that needs attributes of its own.
+pub(crate) fn render_idempotency_key_field() -> Markup {
+    html! { input type="hidden" name="key" value=(random_hex::<16>()); }
 }
 
 /// Renders a form that is refused if `facts` have changed by the time it arrives.

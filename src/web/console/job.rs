@@ -20,6 +20,7 @@ use super::marks::StatusMark;
 use super::{job_board, job_paper, layout, request_result, words};
 use crate::WebState;
 use crate::api::load_case_view;
+use crate::console::forms::render_idempotency_key_field;
 use crate::conversation::sheet::SheetConversation;
 use crate::conversation::{build_conversation, has_job_sheet};
 use crate::error::{DeadLink, HttpRefusal};
@@ -189,19 +190,19 @@ async fn render_job_sheet(web_state: &WebState, code: &str, case_view: &CaseView
     };
     let phase = case.phase.name();
     let task = failed.map(|failed| failed.task);
-    let shape = format!(
+    let form_set_id = format!(
         "job {phase} {task:?} {work_in_progress} {cancelled} {:?} {}",
         sheet.right_machine,
         conversation.form_set_id()
     );
-    layout::render_sheet_layout(web_state, &title, &shape, main)
+    layout::render_sheet_layout(web_state, &title, &form_set_id, main)
 }
 
 impl JobSheet<'_> {
     fn render_form(&self, action_name: &str, fields: Markup) -> Markup {
         html! {
             form method="post" action={ (self.address) "/" (action_name) } {
-                input type="hidden" name="key" value=(pitlane_ports::random_hex::<16>());
+                (render_idempotency_key_field())
                 (fields)
             }
         }

@@ -41,7 +41,7 @@ const TYPED_FIELDS: [(&str, &str); 12] = [
 const TIME_FIELDS: [&str; 4] = ["at", "opened_at", "promised_by", "next_at"];
 
 /// The fields of a form as pairs of name and value, in their order.
-#[derive(Default, Deserialize)]
+#[derive(Clone, Default, Deserialize)]
 #[serde(transparent)]
 pub(crate) struct TypedFields(pub Vec<(String, String)>);
 
@@ -89,7 +89,7 @@ pub(crate) async fn explain_refusals(State(web_state): State<WebState>, request:
             @else { section.card.narrow { h2 { "What you typed" } (render_form_again(&base, &path, &typed, &key)) } }
             p { a href={ (base) (page_of_form(&path, &typed)) } { "Back, without sending it" } }
         };
-        let about = PageMeta { title, tab: NavTab::None, shape: None };
+        let about = PageMeta { title, tab: NavTab::None, form_set_id: None };
         return (refused.status, render_page(&web_state, &caller, &about, main)).into_response();
     }
     match refusal {
@@ -98,20 +98,25 @@ pub(crate) async fn explain_refusals(State(web_state): State<WebState>, request:
     }
 }
 
-/// Reads the fields of a form, and returns the request with its body restored. Other requests have no fields.
+/// Reads the fields of a form, and returns the request with its body restored. Other requests have no fields. The request
+/// keeps the fields for the next middleware that asks.
 pub(crate) async fn copy_form_fields(request: Request) -> Result<(Request, TypedFields), HttpRefusal> {
+    if let Some(typed) = request.extensions().get::<TypedFields>().cloned() {
+        return Ok((request, typed));
+    }
     let content_type = request.headers().get(header::CONTENT_TYPE).and_then(|value| value.to_str().ok());
     let is_form = content_type.is_some_and(|kind| kind.starts_with("application/x-www-form-urlencoded"));
     // A form from another site is never shown again: a click would send it from this one.
     if request.method() != Method::POST || !is_form || super::require_same_site(request.headers()).is_err() {
         return Ok((request, TypedFields::default()));
     }
-    let (parts, body) = request.into_parts();
+    let (mut parts, body) = request.into_parts();
     let bytes = tokio::time::timeout(RESPONSE_TIMEOUT, to_bytes(body, BODY_MAX))
         .await
         .map_err(|_| HttpRefusal::Malformed("the form did not arrive whole; go back, and send it again".to_owned()))?
         .map_err(|_| HttpRefusal::TooLarge(BODY_MAX >> 10))?;
-    let typed = serde_urlencoded::from_bytes(&bytes).unwrap_or_default();
+    let typed: TypedFields = serde_urlencoded::from_bytes(&bytes).unwrap_or_default();
+    parts.extensions.insert(typed.clone());
     Ok((Request::from_parts(parts, Body::from(bytes)), typed))
 }
 

@@ -31,7 +31,7 @@ pub(crate) struct PageMeta<'a> {
     pub tab: NavTab,
     /// Identifies the set of forms on the page. When this value changes, live.js reloads the whole page, or shows a
     /// notice if the user has typed something. `None` turns live updates off.
-    pub shape: Option<String>,
+    pub form_set_id: Option<String>,
 }
 
 /// Renders a page of one cluster for a logged-in user.
@@ -89,8 +89,8 @@ pub(crate) fn render_page(web_state: &WebState, caller: &Caller, page: &PageMeta
         Some(name) => format!("{} · {name}", page.title),
         None => page.title.to_owned(),
     };
-    // An empty shape loads the script for its copy buttons, without live updates.
-    render_html_document(&base, &title, Some(page.shape.as_deref().unwrap_or_default()), body)
+    // An empty ID loads the script for its copy buttons, without live updates.
+    render_html_document(&base, &title, Some(page.form_set_id.as_deref().unwrap_or_default()), body)
 }
 
 /// The cluster's name from the configuration, or else as Proxmox reports it.
@@ -153,7 +153,7 @@ fn render_html_document(base_path: &str, title: &str, form_set_id: Option<&str>,
                 link rel="stylesheet" href={ (base_path) "/style.css" };
                 @if form_set_id.is_some() { script src={ (base_path) "/live.js" } defer {} }
             }
-            body data-shape=[form_set_id] { (body) }
+            body data-form-set=[form_set_id] { (body) }
         }
     };
     // Replace invisible and bidirectional control characters, so that untrusted text cannot reorder the text around it.

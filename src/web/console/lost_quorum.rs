@@ -32,7 +32,7 @@ impl<'a> LostQuorumPage<'a> {
     }
 
     /// Changes with the forms and commands, which live updates leave alone.
-    pub(crate) fn shape(&self) -> String {
+    pub(crate) fn form_set_id(&self) -> String {
         let states =
             self.lost.missing.iter().map(|one| format!(" {} {} {}", one.node, one.is_confirmed_off, one.answers));
         format!("quorum {}{}", self.lost.commands.len(), states.collect::<String>())
@@ -48,7 +48,7 @@ impl<'a> LostQuorumPage<'a> {
             p { a href={ (base) "/recovery/" (node) "?as=commands" } { "The plan for the guests of " (node) } ", once there is quorum." }
         };
         let title = self.lost.to_concern().headline;
-        let about = PageMeta { title: &title, tab: NavTab::Recovery, shape: Some(self.shape()) };
+        let about = PageMeta { title: &title, tab: NavTab::Recovery, form_set_id: Some(self.form_set_id()) };
         render_page(self.web_state, self.caller, &about, main)
     }
 

@@ -132,7 +132,7 @@ async fn render_node_page(web_state: &WebState, caller: &Caller, request: &PageR
     };
     let layout = (call.is_some(), paused::is_paused(&last_turn), page.asks_about_drain(), page.offers_drain());
     let title = call.map_or_else(|| node.to_string(), |call| call.title);
-    let about = PageMeta { title: &title, tab: NavTab::None, shape: Some(format!("node {layout:?}")) };
+    let about = PageMeta { title: &title, tab: NavTab::None, form_set_id: Some(format!("node {layout:?}")) };
     Ok(render_page(web_state, caller, &about, main))
 }
 
@@ -204,6 +204,6 @@ fn render_unknown_node(web_state: &WebState, caller: &Caller, name: &str, refusa
             p { a href={ (base_path) "/" } { "Back to the overview" } }
         }
     };
-    let about = PageMeta { title: "No such node", tab: NavTab::None, shape: None };
+    let about = PageMeta { title: "No such node", tab: NavTab::None, form_set_id: None };
     (refusal.status_code(), render_page(web_state, caller, &about, main)).into_response()
 }

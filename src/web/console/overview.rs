@@ -102,7 +102,11 @@ pub(crate) async fn show_overview(
     let about = PageMeta {
         title: &call.title,
         tab: NavTab::Overview,
-        shape: Some(format!("overview {} {:?} {shows_lane} {is_large}", call.shape, round.map(|round| round.id))),
+        form_set_id: Some(format!(
+            "overview {} {:?} {shows_lane} {is_large}",
+            call.form_set_id,
+            round.map(|round| round.id)
+        )),
     };
     Ok(render_page(&web_state, &caller, &about, main))
 }

@@ -22,7 +22,7 @@ use crate::rounds::cards::expected_return_of_node;
 pub(super) struct OverviewBanner {
     pub title: String,
     /// Identifies the forms in the banner, so that the page reloads when they change.
-    pub shape: String,
+    pub form_set_id: String,
     pub markup: Markup,
 }
 
@@ -48,7 +48,7 @@ fn new_banner(mark: StatusMark, title: String, text: Markup, link: Option<(Strin
             @if let Some((to, words)) = link { div.row { a class={ "btn" @if is_main { " main" } } href=(to) { (words) } } }
         }
     };
-    OverviewBanner { title, shape: String::new(), markup }
+    OverviewBanner { title, form_set_id: String::new(), markup }
 }
 
 pub(super) fn mark_of_concern(concern: &Concern) -> StatusMark {
@@ -141,18 +141,18 @@ impl OverviewFacts<'_> {
     fn lost_quorum_banner(&self, concern: &Concern) -> Option<OverviewBanner> {
         let page = LostQuorumPage::find(self.web_state, self.caller, self.snapshot)?;
         let markup = page.render_banner_and_cards();
-        Some(OverviewBanner { title: concern.headline.clone(), shape: page.shape(), markup })
+        Some(OverviewBanner { title: concern.headline.clone(), form_set_id: page.form_set_id(), markup })
     }
 
     fn paused_banner(&self, concern: &Concern) -> Option<OverviewBanner> {
         let markup = paused::render_paused_banner(&self.web_state.base_path(), self.caller, self.snapshot, self.now)?;
-        Some(OverviewBanner { title: concern.headline.clone(), shape: "paused".to_owned(), markup })
+        Some(OverviewBanner { title: concern.headline.clone(), form_set_id: "paused".to_owned(), markup })
     }
 
     fn failure_banner(&self, concern: &Concern) -> Option<OverviewBanner> {
         let situation = self.find_situation(concern).filter(|situation| situation.failure.is_some())?;
         let markup = failed_node::render_failure_banner(&self.web_state.base_path(), situation, self.now, true);
-        Some(OverviewBanner { title: concern.headline.clone(), shape: String::new(), markup })
+        Some(OverviewBanner { title: concern.headline.clone(), form_set_id: String::new(), markup })
     }
 
     fn fault_banner(&self, concern: &Concern, case: &Case) -> OverviewBanner {
@@ -166,8 +166,8 @@ impl OverviewFacts<'_> {
             }
             (date::render_fault_choices(&base, self.caller, concern, case, self.snapshot))
         } };
-        let shape = format!("fault {} {}", case.facts().revision().as_str(), concern.choices.len());
-        OverviewBanner { title: concern.headline.clone(), shape, markup }
+        let form_set_id = format!("fault {} {}", case.facts().revision().as_str(), concern.choices.len());
+        OverviewBanner { title: concern.headline.clone(), form_set_id, markup }
     }
 
     fn approval_banner(&self, case: &Case) -> OverviewBanner {

@@ -114,7 +114,7 @@ fn render_report_or_refusal<T>(
 ) -> Response {
     match report_result {
         Ok(report_result) => {
-            let about = PageMeta { title, tab: NavTab::Reports, shape: None };
+            let about = PageMeta { title, tab: NavTab::Reports, form_set_id: None };
             render_page(web_state, caller, &about, render_body(&report_result, web_state.clock.now())).into_response()
         }
         Err(refusal) => error_page::render_refusal_page(web_state, caller, &refusal),

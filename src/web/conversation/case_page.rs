@@ -7,12 +7,11 @@ use pitlane_model::conversation::ConversationSide;
 use pitlane_model::node_state::{NodeSituation, OperatorNeed};
 use pitlane_model::roles::AccessRight;
 use pitlane_model::time::Time;
-use pitlane_ports::random_hex;
 
 use super::messages::{render_messages, render_thumbnails};
 use super::{has_job_sheet, may_stay_off};
 use crate::auth::Caller;
-use crate::console::forms::render_revision_field;
+use crate::console::forms::{render_idempotency_key_field, render_revision_field};
 use crate::console::marks::StatusMark;
 use crate::console::{formatting, roles, words};
 
@@ -83,7 +82,7 @@ impl CaseConversation<'_> {
     fn render_drain_again_form(&self) -> Markup {
         html! {
             form.under method="post" action={ (self.base_path) "/drain" } {
-                input type="hidden" name="key" value=(random_hex::<16>());
+                (render_idempotency_key_field())
                 input type="hidden" name="node" value=(self.case.node);
                 (render_revision_field(&Case::facts_of_node(&self.case.node, Some(self.case))))
                 input type="hidden" name="text" value="the work was stopped during the return";
@@ -123,7 +122,7 @@ impl CaseConversation<'_> {
         let label = if self.view.open_messages().next().is_some() { "Your answer " } else { "Your message " };
         html! {
             form class=[(!css_class.is_empty()).then_some(css_class)] method="post" action={ (action) "/answer" } {
-                input type="hidden" name="key" value=(random_hex::<16>());
+                (render_idempotency_key_field())
                 input type="hidden" name="seen" value=(self.view.newest);
                 label { (label) small { "shown on top of the sheet" } textarea name="text" rows="2" required maxlength="4000" {} }
                 div.row {

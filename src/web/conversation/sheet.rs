@@ -9,6 +9,7 @@ use pitlane_model::time::Time;
 
 use super::may_stay_off;
 use super::messages::{TEXT_SHOWN, render_messages};
+use crate::console::forms::render_idempotency_key_field;
 use crate::console::marks::StatusMark;
 use crate::console::{formatting, words};
 use crate::photos;
@@ -145,7 +146,7 @@ impl SheetConversation<'_> {
     fn render_message_form(&self, form_name: &str, fields: Markup, button: Markup) -> Markup {
         html! {
             form method="post" enctype="multipart/form-data" action={ (self.address) "/message" @if !form_name.is_empty() { "?" (form_name) } } {
-                input type="hidden" name="key" value=(pitlane_ports::random_hex::<16>());
+                (render_idempotency_key_field())
                 (fields)
                 @if self.takes_photos {
                     label { "Add photos " small.dim { "at most " (photos::SIZE_MAX >> 20) " MB each" }

@@ -99,7 +99,7 @@ async fn show_customer_list(
     } else {
         format!("{} to call · {title}", format_count(to_call.len(), "customer"))
     };
-    let about = PageMeta { title: &title, tab: NavTab::Cases, shape: Some("customers".to_owned()) };
+    let about = PageMeta { title: &title, tab: NavTab::Cases, form_set_id: Some("customers".to_owned()) };
     Ok(render_page(&web_state, &caller, &about, main))
 }
 
@@ -308,5 +308,5 @@ fn render_confirmation_page(web_state: &WebState, caller: &Caller, title: &str, 
 }
 
 fn render_in_cases_tab(web_state: &WebState, caller: &Caller, title: &str, main: Markup) -> Markup {
-    render_page(web_state, caller, &PageMeta { title, tab: NavTab::Cases, shape: None }, main)
+    render_page(web_state, caller, &PageMeta { title, tab: NavTab::Cases, form_set_id: None }, main)
 }

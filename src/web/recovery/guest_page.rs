@@ -82,7 +82,7 @@ pub(super) async fn show_guest_page(
     Ok(render_page(
         &web_state,
         &caller,
-        &PageMeta { title: name, tab: NavTab::Recovery, shape: restore_tests::shape_while_testing(&view) },
+        &PageMeta { title: name, tab: NavTab::Recovery, form_set_id: restore_tests::form_set_id_while_testing(&view) },
         main,
     ))
 }

@@ -108,7 +108,8 @@ pub(super) async fn render_outage_page(
             div { (side) }
         }
     };
-    let about = PageMeta { title: &plan.headline, tab: NavTab::Recovery, shape: Some(page.hash_forms(step, &first)) };
+    let about =
+        PageMeta { title: &plan.headline, tab: NavTab::Recovery, form_set_id: Some(page.hash_forms(step, &first)) };
     render_page(web_state, caller, &about, main)
 }
 

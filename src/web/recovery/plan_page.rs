@@ -109,7 +109,7 @@ pub(crate) async fn show_restore_plan(
         &PageMeta {
             title: &plan.headline,
             tab: NavTab::Recovery,
-            shape: in_outage.then(|| hash_restore_plan_commands(plan)),
+            form_set_id: in_outage.then(|| hash_restore_plan_commands(plan)),
         },
         main,
     ))

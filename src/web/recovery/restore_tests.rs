@@ -21,9 +21,9 @@ pub(super) fn has_automatic_tests(view: &RecoveryView) -> bool {
     view.tests.as_ref().is_some_and(|schedule| schedule.enabled)
 }
 
-/// The page's shape for `live.js`. A page follows only a running test, because each update computes all cards. It is
+/// The page's form set ID for `live.js`. A page follows only a running test, because each update computes all cards. It is
 /// loaded again when that test has ended, and then shows the result.
-pub(super) fn shape_while_testing(view: &RecoveryView) -> Option<String> {
+pub(super) fn form_set_id_while_testing(view: &RecoveryView) -> Option<String> {
     let running = view.tests.iter().flat_map(|schedule| &schedule.running);
     let tests: Vec<String> = running.map(|test| format!("{}@{}", test.guest, test.started_at)).collect();
     (!tests.is_empty()).then(|| tests.join(" "))

@@ -69,7 +69,7 @@ pub(super) async fn submit_plan_only_form(
         (round_page::render_plan_preview(&web_state, &caller, &round))
         (render_new_round_form(&web_state, &caller, &typed))
     };
-    Ok(render_page(&web_state, &caller, &PageMeta { title, tab: NavTab::Rounds, shape: None }, main))
+    Ok(render_page(&web_state, &caller, &PageMeta { title, tab: NavTab::Rounds, form_set_id: None }, main))
 }
 
 /// Reads the round file and its date, and records their mistakes in `fields`.

@@ -113,6 +113,6 @@ async fn show_round_list(
             small { (round.file.describe_work()) ", " (formatting::render_short_date(now, round.end.as_ref().map_or(round.started_at, |end| end.at))) }
         } } } } }
     };
-    let shape = Some(format!("rounds {} {}", all.len(), unfinished.len()));
-    Ok(render_page(&web_state, &caller, &PageMeta { title: "Rolling updates", tab: NavTab::Rounds, shape }, main))
+    let form_set_id = Some(format!("rounds {} {}", all.len(), unfinished.len()));
+    Ok(render_page(&web_state, &caller, &PageMeta { title: "Rolling updates", tab: NavTab::Rounds, form_set_id }, main))
 }

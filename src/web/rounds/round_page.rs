@@ -96,11 +96,11 @@ pub(super) async fn show_round_page(
         // Whoever opens a halted update has a node to look after, often on a phone.
         @if let Some(schedule) = round.schedule.as_ref().filter(|_| !facts.view.halted) { (schedule_pages::render_schedule_card(&web_state, &caller, Some(&schedule.name)).await?) }
     };
-    let shape =
-        runs.then(|| format!("round {} {} {}", banner.shape, facts.describe_offered_actions(), paused.is_some()));
+    let form_set_id =
+        runs.then(|| format!("round {} {} {}", banner.form_set_id, facts.describe_offered_actions(), paused.is_some()));
     let waits = if runs && facts.view.needs_a_person { " waits for a person" } else { "" };
     let title = format!("Rolling update {}{waits}", round.name());
-    Ok(render_page(&web_state, &caller, &PageMeta { title: &title, tab: NavTab::Rounds, shape }, main))
+    Ok(render_page(&web_state, &caller, &PageMeta { title: &title, tab: NavTab::Rounds, form_set_id }, main))
 }
 
 /// The cards of a plan that is only shown.

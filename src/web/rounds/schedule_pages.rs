@@ -109,11 +109,16 @@ fn render_schedule_page(
     web_state: &WebState,
     caller: &Caller,
     title: &str,
-    shape: Option<&str>,
+    form_set_id: Option<&str>,
     main: Markup,
 ) -> Markup {
     let main = html! { p { a href={ (web_state.base_path()) "/rounds" } { "Rolling updates" } " " span.dim { "/ " (title) } } (main) };
-    render_page(web_state, caller, &PageMeta { title, tab: NavTab::Rounds, shape: shape.map(str::to_owned) }, main)
+    render_page(
+        web_state,
+        caller,
+        &PageMeta { title, tab: NavTab::Rounds, form_set_id: form_set_id.map(str::to_owned) },
+        main,
+    )
 }
 
 /// Renders the table of all schedules, or of the one that is named `only`.

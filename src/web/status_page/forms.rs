@@ -2,10 +2,9 @@
 
 use maud::{Markup, html};
 use pitlane_model::status_page::{Impact, NAME_MAX, PostDraft, Sentence, StatusPageData, StatusPost, TEXT_MAX};
-use pitlane_ports::random_hex;
 use serde::Deserialize;
 
-use crate::console::forms::render_revision_field;
+use crate::console::forms::{render_idempotency_key_field, render_revision_field};
 
 /// The form's fields as pairs of name and value. A map would not work, because the checkboxes of all services have the
 /// same field name.
@@ -81,7 +80,7 @@ fn render_extended_post_form(
     let sentences = if new { &[Sentence::Known, Sentence::Found] } else { Sentence::ALL };
     // A new incident is published only from its preview.
     html! { form method="post" action={ (base_path) (if new { "/news/preview" } else { "/news/post" }) } {
-        input type="hidden" name="key" value=(random_hex::<16>());
+        (render_idempotency_key_field())
         input type="hidden" name="incident" value=[&draft.incident];
         input type="hidden" name="corrects" value=[&draft.corrects];
         @if let Some(id) = draft.named_post() { (render_incident_revision(site, id)) }
@@ -145,7 +144,7 @@ fn render_title_impact_and_service_fields(site: &StatusPageData, draft: &PostDra
 
 pub(crate) fn render_correction_form(base_path: &str, site: &StatusPageData, post: &StatusPost) -> Markup {
     html! { form method="post" action={ (base_path) "/news/post" } {
-        input type="hidden" name="key" value=(random_hex::<16>());
+        (render_idempotency_key_field())
         input type="hidden" name="corrects" value=(post.id);
         (render_incident_revision(site, &post.id))
         label { "Your own words" textarea name="text" maxlength=(TEXT_MAX) { (post.text) } }
@@ -155,7 +154,7 @@ pub(crate) fn render_correction_form(base_path: &str, site: &StatusPageData, pos
 
 pub(crate) fn render_shift_form(base_path: &str) -> Markup {
     html! { form method="post" action={ (base_path) "/news/shift" } {
-        input type="hidden" name="key" value=(random_hex::<16>());
+        (render_idempotency_key_field())
         label { "Next shift lead " small { "Customers see this name." } input name="lead" required maxlength=(NAME_MAX); }
         label { "Hand-over note " small { "It is not published." } textarea name="note" rows="3" maxlength=(TEXT_MAX) {} }
         button.btn { "Hand the shift over" }

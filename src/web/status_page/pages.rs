@@ -56,7 +56,7 @@ pub(crate) async fn show_status_page_editor(
                 (super::transfer::render_transfer_card(&web_state.base_path(), base.is_some())) }
         }
     };
-    let shape = format!(
+    let form_set_id = format!(
         "news-{}-{}-{}",
         site.posts.len(),
         site.withdrawn.len(),
@@ -65,7 +65,7 @@ pub(crate) async fn show_status_page_editor(
     Ok(render_page(
         &web_state,
         &caller,
-        &PageMeta { title: "Status page", tab: NavTab::StatusPage, shape: Some(shape) },
+        &PageMeta { title: "Status page", tab: NavTab::StatusPage, form_set_id: Some(form_set_id) },
         main,
     ))
 }
@@ -116,7 +116,7 @@ pub(crate) async fn show_post_preview(
         details.fold.card { summary { "Change it" } (form) }
         p { a href={ (base) "/news" } { "Back, without publishing it" } }
     };
-    Ok(render_page(&web_state, &caller, &PageMeta { title, tab: NavTab::StatusPage, shape: None }, main)
+    Ok(render_page(&web_state, &caller, &PageMeta { title, tab: NavTab::StatusPage, form_set_id: None }, main)
         .into_response())
 }
 
@@ -168,7 +168,7 @@ async fn show_rejected_post(
         section.call.you { (StatusMark::ActionNeeded.render_icon()) div { h1 { "Nothing was published" } @for line in mistakes.lines() { p.whole { (line) } } } }
         section.card { (forms::render_rejected_post_form(&web_state.base_path(), &site, &draft)) }
     };
-    let about = PageMeta { title: "Nothing was published", tab: NavTab::StatusPage, shape: None };
+    let about = PageMeta { title: "Nothing was published", tab: NavTab::StatusPage, form_set_id: None };
     Ok((refusal.status_code(), render_page(web_state, caller, &about, main)).into_response())
 }
 

@@ -40,12 +40,12 @@ pub(crate) fn system_page_routes() -> Routes<WebState> {
         .with_limits(BODY_MAX, CHECK_TIMEOUT)
 }
 
-/// Renders `main` below the links to the other pages of this tab. `shape` is that of [`PageMeta`].
+/// Renders `main` below the links to the other pages of this tab. `form_set_id` is that of [`PageMeta`].
 fn render_system_page(
     web_state: &WebState,
     caller: &Caller,
     page: &SystemPage,
-    shape: Option<&str>,
+    form_set_id: Option<&str>,
     main: Markup,
 ) -> Markup {
     let main = html! {
@@ -54,6 +54,6 @@ fn render_system_page(
         } } }
         (main)
     };
-    let about = PageMeta { title: page.title, tab: NavTab::System, shape: shape.map(str::to_owned) };
+    let about = PageMeta { title: page.title, tab: NavTab::System, form_set_id: form_set_id.map(str::to_owned) };
     render_page(web_state, caller, &about, main)
 }

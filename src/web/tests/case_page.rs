@@ -10,7 +10,7 @@ use super::browser::{assert_says, open_page, submit_as, text_between};
 use super::fakes::web_fixture;
 
 #[tokio::test]
-async fn another_plan_gives_the_page_another_shape() {
+async fn another_plan_gives_the_page_another_form_set() {
     let mut fixture = web_fixture();
     let mut seen = Vec::new();
     for guest_name in ["web1", "web1", "db1"] {
@@ -19,7 +19,7 @@ async fn another_plan_gives_the_page_another_shape() {
             fixture.add_shutdown_to_plan(GuestId(103));
         }
         let page = open_page(&fixture, "/cases/7").await;
-        seen.push(text_between(&page, r#"data-shape=""#, "\"").to_owned());
+        seen.push(text_between(&page, r#"data-form-set=""#, "\"").to_owned());
         assert_says(text_between(&page, r#"data-live="plan""#, r#"data-live="run""#), &[guest_name]);
     }
     assert!(seen[0] == seen[1] && seen[1] != seen[2], "{seen:?}");

@@ -23,6 +23,7 @@ use super::body_text;
 use super::browser::{assert_says, open_as, open_page, send_as, submit_as};
 use super::fakes::{NOON, WebFixture, web_fixture};
 use crate::access_table::RouteAccess;
+use crate::public_address::is_path_of_route;
 use crate::tests_status_page::fixture_with_status_page;
 
 /// Lists every command that can be run, such as `update plan`.
@@ -38,13 +39,6 @@ fn list_commands(command: &clap::Command, prefix: &str) -> Vec<String> {
 
 pub(super) fn code_spans(cell: &str) -> Vec<&str> {
     cell.split('`').skip(1).step_by(2).collect()
-}
-
-pub(super) fn matches_route(route: &str, address: &str) -> bool {
-    let route: Vec<&str> = route.split('/').collect();
-    let address: Vec<&str> = address.split('/').collect();
-    route.len() == address.len()
-        && route.iter().zip(address).all(|(part, given)| part.starts_with('{') || *part == given)
 }
 
 /// A new command needs a row in `command_pages.md`.
@@ -68,7 +62,7 @@ async fn every_command_has_a_page_or_a_reason_why_it_has_none() {
             let is_page = |access| matches!(access, RouteAccess::Page(_));
             let found = routes
                 .iter()
-                .filter(|route| route.method == method && is_page(route.access) && matches_route(route.path, &path));
+                .filter(|route| route.method == method && is_page(route.access) && is_path_of_route(&path, route.path));
             let route = found
                 .min_by_key(|route| route.path.matches('{').count())
                 .unwrap_or_else(|| panic!("no page {address}"));

@@ -187,7 +187,7 @@ async fn the_approval_names_the_lost_data_and_carries_the_hash() {
 
 #[tokio::test]
 async fn progress_is_updated_in_place_and_a_failure_brings_its_buttons() {
-    let shape = |page: &str| text_between(page, "data-shape=\"", "\"").to_owned();
+    let form_set_id = |page: &str| text_between(page, "data-form-set=\"", "\"").to_owned();
     let page = show(running_plan(32), Role::Operate, "").await;
     assert_says(
         &page,
@@ -200,7 +200,7 @@ async fn progress_is_updated_in_place_and_a_failure_brings_its_buttons() {
     );
     assert_says(text_between(&page, r#"data-live="guests""#, "</section>"), &["32 %", r#"width="32%""#]);
     assert_says(&page, &["/recovery/pve3/stop", "That is later than promised."]);
-    assert_eq!(shape(&page), shape(&show(running_plan(33), Role::Operate, "").await));
+    assert_eq!(form_set_id(&page), form_set_id(&show(running_plan(33), Role::Operate, "").await));
 
     for has_next_copy in [true, false] {
         let mut plan = running_plan(32);
@@ -222,7 +222,7 @@ async fn progress_is_updated_in_place_and_a_failure_brings_its_buttons() {
         assert_eq!(failed.contains("Plan with the next backup"), has_next_copy);
         assert_eq!(failed.contains("It loses up to 28\u{a0}h."), has_next_copy);
         assert_eq!(failed.contains("Plan with another target"), !has_next_copy);
-        assert!(shape(&failed) != shape(&page) && !failed.contains("/stop"), "{failed}");
+        assert!(form_set_id(&failed) != form_set_id(&page) && !failed.contains("/stop"), "{failed}");
     }
 }
 

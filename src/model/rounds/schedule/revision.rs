@@ -4,7 +4,7 @@ use serde_json::Value;
 
 use super::ScheduleLedger;
 use crate::message::message;
-use crate::revision::{Aspect, LastDecision, SubjectFacts};
+use crate::revision::{FactTopic, LastDecision, SubjectFacts};
 use crate::rules::rounds::schedule::UpdateSchedule;
 use crate::text::sanitize::join_into_one_line;
 
@@ -39,16 +39,16 @@ const SETTINGS: [&str; 21] = [
 impl UpdateSchedule {
     pub fn facts(&self) -> SubjectFacts {
         let name = self.name();
-        let facts = SubjectFacts::new(SUBJECT).with_fact(Aspect::Identity, &name, message!("{name} exists"));
+        let facts = SubjectFacts::new(SUBJECT).with_fact(FactTopic::Identity, &name, message!("{name} exists"));
         self.describe_settings().into_iter().fold(facts, |facts, (key, value)| {
             let description = if key == STANDING_APPROVAL { value.clone() } else { format!("{key} is {value}") };
-            facts.with_fact(Aspect::Setting(key), &value, description)
+            facts.with_fact(FactTopic::Setting(key), &value, description)
         })
     }
 
     /// The facts of a name that no saved schedule has. They are the same for every name.
     pub fn facts_of_free_name() -> SubjectFacts {
-        SubjectFacts::new(SUBJECT).with_fact(Aspect::Identity, &None::<&str>, "it was removed")
+        SubjectFacts::new(SUBJECT).with_fact(FactTopic::Identity, &None::<&str>, "it was removed")
     }
 
     /// Each setting's key, with its value in words.

@@ -13,7 +13,7 @@ use pitlane_model::time::age_at;
 use pitlane_model::wait::{RoundWait, Wait};
 
 use super::RoundFacts;
-use crate::console::forms::render_decision_form;
+use crate::console::forms::{render_decision_form, render_idempotency_key_field};
 use crate::console::marks::StatusMark;
 use crate::console::messages;
 use crate::console::roles::render_who_must_act;
@@ -22,7 +22,7 @@ use crate::console::{formatting, words};
 pub(super) struct RoundBanner {
     pub markup: Markup,
     /// Identifies the forms in the banner, so that the page reloads when they change.
-    pub shape: String,
+    pub form_set_id: String,
 }
 
 impl RoundBanner {
@@ -30,12 +30,12 @@ impl RoundBanner {
         Self::with_forms(mark, title, text, html! {}, String::new())
     }
 
-    pub(super) fn with_forms(mark: StatusMark, title: &str, text: Markup, forms: Markup, shape: String) -> Self {
+    pub(super) fn with_forms(mark: StatusMark, title: &str, text: Markup, forms: Markup, form_set_id: String) -> Self {
         let is_calm = matches!(mark, StatusMark::Idle | StatusMark::Good);
         let markup = html! { section class={ "call " (mark.css_class()) @if is_calm { " calm" } } {
             (mark.render_icon()) div data-live="call" { h1 { (title) } (text) } (forms)
         } };
-        Self { markup, shape }
+        Self { markup, form_set_id }
     }
 }
 
@@ -145,8 +145,8 @@ impl RoundFacts<'_> {
         } };
         let choices = if self.view.halted { self.list_choices() } else { Vec::new() };
         let forms = html! { (form) @if !choices.is_empty() { div.under.side { @for choice in &choices { (self.render_choice(choice, false)) } } } };
-        let shape = format!("approve {hash} {letters} {choices:?}");
-        RoundBanner::with_forms(StatusMark::ActionNeeded, &title, text, forms, shape)
+        let form_set_id = format!("approve {hash} {letters} {choices:?}");
+        RoundBanner::with_forms(StatusMark::ActionNeeded, &title, text, forms, form_set_id)
     }
 
     /// The rolling update is not halted, and no node is stuck. Something else has to be done before the next node.
@@ -214,7 +214,7 @@ impl RoundFacts<'_> {
         let label = format!("Pause after {}", case.node);
         let form = html! { @if self.has_right(AccessRight::Operate) { details.kill { summary.btn { (label) }
             form.card method="post" action=(self.form_action("pause")) {
-                input type="hidden" name="key" value=(pitlane_ports::random_hex::<16>());
+                (render_idempotency_key_field())
                 p { (case.node) " is finished. No other node begins until you resume." }
                 label { "Reason" input name="text" required maxlength="400"; }
                 button.btn.wide { (label) }

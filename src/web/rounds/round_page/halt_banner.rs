@@ -35,7 +35,7 @@ impl RoundFacts<'_> {
             (render_who_must_act(self.caller, AccessRight::Operate))
         };
         let choices = self.list_choices();
-        let shape = format!("halted {} {choices:?}", self.view.halts.len());
+        let form_set_id = format!("halted {} {choices:?}", self.view.halts.len());
         let cards = html! { @if !choices.is_empty() { div.under.side {
             @for (position, choice) in choices.iter().enumerate() { (self.render_choice(choice, position == 0)) }
         } } };
@@ -44,7 +44,7 @@ impl RoundFacts<'_> {
             &messages::format_sentence(headline, self.cluster(), self.now),
             text,
             cards,
-            shape,
+            form_set_id,
         )
     }
 

@@ -7,10 +7,9 @@ use pitlane_model::roles::AccessRight;
 use pitlane_model::rules::rounds::RoundWork;
 use pitlane_model::text::words::format_list;
 use pitlane_model::wait::{AlarmWait, RepairWait, Wait, WorkWait};
-use pitlane_ports::random_hex;
 
 use super::RoundFacts;
-use crate::console::forms::render_revision_field;
+use crate::console::forms::{render_idempotency_key_field, render_revision_field};
 use crate::console::words;
 
 #[derive(Debug)]
@@ -92,7 +91,7 @@ impl RoundFacts<'_> {
 
     fn render_choice_form(&self, request: &str, fields: Markup) -> Markup {
         html! { form.card method="post" action=(self.form_action(request)) {
-            input type="hidden" name="key" value=(random_hex::<16>());
+            (render_idempotency_key_field())
             (render_revision_field(&self.round.facts()))
             (fields)
         } }
