@@ -20,9 +20,10 @@ pub(crate) fn facts_of_request(request: &RoundRequest, subjects: &RequestSubject
         RoundRequest::Approve { round, .. } => facts_of_round(round, &[Identity, Timing]),
         RoundRequest::Reschedule { round, .. } => facts_of_round(round, &[Identity, Timing, Approval]),
         RoundRequest::Resume { round, .. } => facts_of_round(round, &[Identity, Phase, Halts]),
-        // The job starts although the update is paused, so its sender must have seen every pause.
-        RoundRequest::Again { round, node } => facts_of_round(round, &[Identity, Phase, Halts, Node(node.clone())]),
-        RoundRequest::Skip { round, node, .. } => facts_of_round(round, &[Identity, Phase, Node(node.clone())]),
+        // The job starts, or the guests return, although the update is paused. So the sender must have seen every pause.
+        RoundRequest::Again { round, node } | RoundRequest::Skip { round, node, .. } => {
+            facts_of_round(round, &[Identity, Phase, Halts, Node(node.clone())])
+        }
         RoundRequest::SaveSchedule { schedule } => Some(subjects.rounds.schedules.facts_of_schedule(schedule.name())),
         RoundRequest::RemoveSchedule { name } => Some(subjects.rounds.schedules.facts_of_schedule(name)),
         // These only make a plan, which replaces no decision.
