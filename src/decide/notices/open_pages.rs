@@ -6,12 +6,13 @@ use pitlane_model::case::time_box::TimeBox;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::console_page::ConsolePage;
 use pitlane_model::ids::NodeName;
-use pitlane_model::journal::{CaseEvent, JournalEvent, RepairEvent};
+use pitlane_model::journal::{CaseEvent, DrainEvent, JournalEvent, RepairEvent};
 use pitlane_model::message::message;
 use pitlane_model::notice::NoticeUrgency::Page;
 use pitlane_model::rules::OnOverrun;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::join_into_one_line;
+use pitlane_model::wait::GuestWait;
 
 use super::case_texts::{NoticeText, notice_for_event};
 use super::{TITLE_MAX, cases, planned};
@@ -30,7 +31,7 @@ pub(crate) fn find_open_page(context: &CaseContext) -> Option<Concern> {
         return None;
     }
     let of_wait = case.wait.clone().map(|wait| JournalEvent::Case(CaseEvent::Waits { wait }));
-    let events = of_wait.into_iter().chain(find_unanswered_deadline(context));
+    let events = of_wait.into_iter().chain(find_failed_arrival(case)).chain(find_unanswered_deadline(context));
     let texts = events.filter_map(|event| notice_for_event(&event, case, context.view.rules.site_features()));
     let mut texts = texts.chain(cases::lasting_case_pages(context)).chain(planned::planned_date_notices(context));
     let concern = match texts.find(|text| text.urgency == Page) {
@@ -59,6 +60,15 @@ fn concern_of_page(kind: ConcernKind, text: &NoticeText) -> Concern {
     let headline: String = join_into_one_line(&text.title).chars().take(TITLE_MAX).collect();
     let detail = format!("pitlane {} What to do: {}.", text.does, text.todo.trim_end_matches('.'));
     Concern::new(kind, headline, message!("{detail:stored}"))
+}
+
+/// A failed arrival closes its node to the case's guests until a person retries. That matters only while guests move.
+fn find_failed_arrival(case: &Case) -> Option<JournalEvent> {
+    if !matches!(case.phase, Phase::Draining { .. } | Phase::GivingBack { .. }) {
+        return None;
+    }
+    let (guest, node) = case.owed.unanswered_failed_arrivals().next()?;
+    Some(DrainEvent::GuestUnhealthy { wait: GuestWait::ArrivalFailed { guest, node: node.clone() }.into() }.into())
 }
 
 /// The deadline that has passed, unless a person has decided something about the case since.
