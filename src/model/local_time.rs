@@ -78,6 +78,7 @@ mod tests {
             "grep -oF pbs:backup/vm/101/2027-01-12T21:00:00Z | tail",
             "bob: \"come at 2027-01-12T21:00:00Z please\"",
             "see 2027-01-12T21:00:00Z.log",
+            "if it can: pitlane drain pve2 --at 2027-01-12T21:00:00Z",
             "at 2027-13-12T21:00:00Z",
             "at 2027-01-12T21:00:0ü",
         ] {

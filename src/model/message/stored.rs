@@ -39,5 +39,7 @@ fn read_timestamp_word(line: &str, start: usize) -> Option<Time> {
     let begins_word = line[..start].chars().next_back().is_none_or(|c| c.is_whitespace() || c == '(');
     let after_punctuation = line[end..].trim_start_matches(['.', ',', ';', ':', ')']);
     let ends_word = after_punctuation.chars().next().is_none_or(char::is_whitespace);
-    (begins_word && ends_word).then(|| word.parse().ok()).flatten()
+    // A command needs its time as one word.
+    let is_value_of_option = line[..start].split_whitespace().next_back().is_some_and(|word| word.starts_with("--"));
+    (begins_word && ends_word && !is_value_of_option).then(|| word.parse().ok()).flatten()
 }
