@@ -58,7 +58,7 @@ def an_outdated_approval_is_withdrawn(page: Page, address: str) -> None:
     page.evaluate("document.querySelector('input[name=plan]').value = 'earlier'")
     look_now(page)
     expect(button).to_be_hidden()
-    assert plan[:12] in (page.get_attribute("body", "data-form-set") or "")
+    assert plan[:12] in (page.get_attribute("body", "data-shape") or "")
     with page.expect_navigation():
         page.evaluate("document.body.dataset.shape = 'earlier'; dispatchEvent(new Event('visibilitychange'))")
     expect(button).to_be_visible()

@@ -49,7 +49,6 @@ pub struct Concern {
 #[serde(rename_all = "kebab-case")]
 pub enum ConcernKind {
     LostQuorum,
-    Paused,
     /// No member answers, or the last turn failed.
     Unreadable,
     /// The loop has stopped, so everything else may be old.
@@ -59,13 +58,14 @@ pub enum ConcernKind {
     /// A node has failed, and an operator has to take the next step of its recovery.
     NodeFailed,
     DownDuringUpdate,
+    Paused,
     /// The technician waits for an answer.
     Question,
+    FaultBeforeDate,
     Approval,
     /// A case goes on only when an operator acts.
     Blocked,
     GuestDown,
-    FaultBeforeDate,
     /// A case does not wait for an operator, but one was paged about it, and the cause lasts.
     Overdue,
     /// The running rolling update needs a person.

@@ -341,6 +341,12 @@ impl Case {
         }
     }
 
+    /// Whether a person still has to approve the work. An approval for a date stands while the plan is made again, unless
+    /// the case asks for a new one.
+    pub fn lacks_approval(&self) -> bool {
+        self.needs_approval() || (self.approvable_plan().is_some() && self.schedule.approved.is_none())
+    }
+
     /// Whether a missing approval is what blocks the case. This is false for a case that waits for its date or for
     /// another node, although such a case can already be approved.
     pub fn needs_approval(&self) -> bool {

@@ -83,6 +83,8 @@ pub(super) fn collect_needs(
     let is_wait_listed = match &case.wait {
         Some(Wait::Customer(CustomerWait::CustomersObject { .. })) => !open.is_empty(),
         Some(Wait::Cluster(ClusterWait::NodeNeverOff { .. })) => needs.contains(&OperatorNeed::Reboot),
+        // The pause calls an operator by itself, and holds up nothing that waits for its date.
+        Some(Wait::Approval(ApprovalWait::Paused { .. })) if case.schedule.pending_date().is_some() => true,
         _ => matches!(case.phase, Phase::Stranded { .. }) && !needs.is_empty(),
     };
     let hold = case.conversation.hold();

@@ -50,7 +50,7 @@ async fn render_case_page(
     let now = web_state.clock.now();
     let base = web_state.base_path();
     let last = web_state.last_turn.borrow().clone();
-    let approval = case.approvable_plan().is_some() && case_banner::approval_can_start_work(case);
+    let approval = case.lacks_approval() && case_banner::approval_can_start_work(case);
     let plan = plan_awaiting_approval(case, &last);
     let one = std::slice::from_ref(case);
     let paused = paused::render_paused_banner(&base, caller, &last, now).filter(|_| case.is_open());

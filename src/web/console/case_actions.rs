@@ -173,11 +173,13 @@ fn may_retire_node(case: &Case, is_offline: bool) -> bool {
 fn render_rare_operator_forms(base_path: &str, case: &Case, observed: &Observed) -> Markup {
     let cluster = observed.pve.first.last_value();
     let is_offline = cluster.is_some_and(|cluster| !cluster.is_online(&case.node));
+    // A guest that is known to be in trouble has a button of its own. A step that Proxmox refuses shows only in the wait.
+    let is_stuck = case.wait.as_ref().is_some_and(Wait::needs_operator_action);
     let fold = |title: &str, request_name: &str, fields: Markup| {
         html! { details.fold { summary { (title) } (render_case_decision_form(base_path, case, request_name, "", fields)) } }
     };
     html! {
-        @if !case.owed.guests.is_empty() { (fold("Try a failed move or start again", "retry", html! {
+        @if !case.owed.guests.is_empty() && is_stuck { (fold("Try a failed move or start again", "retry", html! {
             label { "Guest" select name="guest" { option value="" { "All that have failed" }
                 @for guest in case.owed.guests.keys() { option value=(guest) { (words::guest_display_name(*guest, cluster)) } } } }
             button.btn { "Try it again now" }

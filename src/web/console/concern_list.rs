@@ -5,13 +5,14 @@ use pitlane_model::api::views::NodeSummary;
 use pitlane_model::assessment::{ClusterAssessment, Concern, ConcernKind};
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
+use pitlane_model::pause::OperatorPause;
 use pitlane_model::roles::AccessRight;
 use pitlane_model::time::Time;
 
 use super::marks::StatusMark;
 use super::overview_banner::mark_of_concern;
 use super::planned_work::{self, ObjectionsByCase};
-use super::{formatting, lane, messages, tiles, words};
+use super::{formatting, lane, messages, paused, tiles, words};
 use crate::auth::Caller;
 
 /// Further rows of each list are folded.
@@ -24,6 +25,8 @@ pub(super) struct ConcernList<'a> {
     pub assessment: &'a ClusterAssessment,
     pub open_cases: &'a [Case],
     pub objections: &'a ObjectionsByCase,
+    /// The pause, if the banner shows something worse and so has no resume button.
+    pub outranked_pause: Option<&'a OperatorPause>,
     pub now: Time,
 }
 
@@ -96,7 +99,10 @@ impl ConcernList<'_> {
                 @if let Some(since) = concern.since { "Since " (formatting::render_time_and_age(self.now, since)) ". " }
                 (messages::format_sentence(&concern.detail, None, self.now))
             } }
-            (render_choice_button(self.base_path, concern, self.caller, false))
+            @match self.outranked_pause {
+                Some(pause) if concern.kind == ConcernKind::Paused => (paused::render_resume_form(self.base_path, self.caller, pause, false)),
+                _ => (render_choice_button(self.base_path, concern, self.caller, false)),
+            }
         } }
     }
 

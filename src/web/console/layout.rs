@@ -153,7 +153,7 @@ fn render_html_document(base_path: &str, title: &str, form_set_id: Option<&str>,
                 link rel="stylesheet" href={ (base_path) "/style.css" };
                 @if form_set_id.is_some() { script src={ (base_path) "/live.js" } defer {} }
             }
-            body data-form-set=[form_set_id] { (body) }
+            body data-shape=[form_set_id] { (body) }
         }
     };
     // Replace invisible and bidirectional control characters, so that untrusted text cannot reorder the text around it.

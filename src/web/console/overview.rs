@@ -4,6 +4,7 @@ use axum::extract::State;
 use maud::{Markup, html};
 use pitlane_model::api::recovery::explain_red_count;
 use pitlane_model::api::views::ServiceStatus;
+use pitlane_model::assessment::ConcernKind;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::text::words::{format_count, format_list};
 use pitlane_model::time::Time;
@@ -63,8 +64,16 @@ pub(crate) async fn show_overview(
     };
     let call = facts.choose_banner();
     let assessment = &status.assessment;
-    let concerns =
-        ConcernList { base_path: &base, caller: &caller, assessment, open_cases: &open, objections: &objections, now };
+    let is_pause_in_banner = assessment.worst_concern().is_some_and(|worst| worst.kind == ConcernKind::Paused);
+    let concerns = ConcernList {
+        base_path: &base,
+        caller: &caller,
+        assessment,
+        open_cases: &open,
+        objections: &objections,
+        outranked_pause: if is_pause_in_banner { None } else { snapshot.state.paused.as_ref() },
+        now,
+    };
     let shows_lane = if is_large {
         open.iter().any(lane::is_past_preparing)
     } else {

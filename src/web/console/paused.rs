@@ -1,4 +1,4 @@
-//! The banner that says pitlane is paused, with the resume button. It takes priority over other banners.
+//! The banner that says pitlane is paused, and the resume button.
 
 use maud::{Markup, html};
 use pitlane_model::pause::OperatorPause;
@@ -46,11 +46,17 @@ pub(crate) fn render_paused_banner(
                 }
                 @if reasons.len() > 1 { p { (still) } }
             }
-            @if caller.role.has_right(AccessRight::Operate) {
-                (render_decision_form(&format!("{base_path}/resume"), &OperatorPause::facts_of(Some(pause)), html! {
-                    button.btn.main { "Resume" @if reasons.len() > 1 { ", and end all " (reasons.len()) " pauses" } }
-                }))
-            }
+            (render_resume_form(base_path, caller, pause, true))
         }
     })
+}
+
+/// Put it beside the reasons of the pause, because it ends them all.
+pub(super) fn render_resume_form(base_path: &str, caller: &Caller, pause: &OperatorPause, is_main: bool) -> Markup {
+    if !caller.role.has_right(AccessRight::Operate) {
+        return html! {};
+    }
+    let count = pause.list_reasons().len();
+    let button = html! { button.btn.main[is_main] { "Resume" @if count > 1 { ", and end all " (count) " pauses" } } };
+    render_decision_form(&format!("{base_path}/resume"), &OperatorPause::facts_of(Some(pause)), button)
 }

@@ -130,7 +130,7 @@ fn render_case_row(
         th scope="row" { (format_day(date.begins)) " " small { (format_hours(date)) } }
         td {
             a href=(address) { (words::case_heading(case)) }
-            @if case.approvable_plan().is_some() { " " small { "not approved yet" } }
+            @if case.lacks_approval() { " " small { "not approved yet" } }
         }
         @if site.customers { td { @match situation.customer_need() {
             Some(need) => {
@@ -145,7 +145,7 @@ fn render_case_row(
 /// Says how many customers have a letter about the case, and how many of them agree.
 fn describe_contacts(snapshot: &TurnSnapshot, case: &Case) -> String {
     match snapshot.count_letters_on_approval(case) {
-        Some(1..) => "not notified yet".to_owned(),
+        Some(1..) if case.lacks_approval() => "not notified yet".to_owned(),
         _ => describe_letters(snapshot, case.id, true),
     }
 }

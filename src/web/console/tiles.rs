@@ -160,11 +160,12 @@ fn render_failure_readings(failure: &NodeFailure, now: Time) -> Markup {
 
 fn render_whether_node_may_leave(base_path: &str, node_summary: &NodeSummary, paused: bool, now: Time) -> Markup {
     if node_summary.out {
+        let has_running_guests = node_summary.load.as_ref().is_some_and(|load| load.guests > load.stopped);
         return StatusMark::Working.render_inline(choose_text_by_case_phase(
             node_summary,
             "Being drained",
             "Returning",
-            "Drained",
+            if has_running_guests { "Out of service, but not empty" } else { "Drained" },
         ));
     }
     if node_summary.situation.condition == NodeCondition::DiskChange {

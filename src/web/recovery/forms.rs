@@ -13,6 +13,7 @@ use pitlane_model::recovery::{Outage, RecoveryRequest, power_state_name};
 use pitlane_model::request::RequestKind;
 use pitlane_model::revision::SubjectFacts;
 use pitlane_model::rules::SiteFeatures;
+use pitlane_model::text::words::format_count;
 use pitlane_model::time::Time;
 use pitlane_model::typed_time::read_duration;
 use serde::Deserialize;
@@ -256,7 +257,14 @@ pub(crate) fn render_rare_recovery_forms(forms: &RecoveryForms<'_>, plan: &Recov
         label { "Its name" input name="text" maxlength="400" required; }
         button.btn.danger { "Begin the recovery of its guests" }
     };
-    let close = html! { p { "The plan and its failback steps are no longer shown." } button.btn { "Close it now" } };
+    let guests_down = plan.guests_that_ran().filter(|line| line.state.is_open()).count();
+    let close = html! {
+        p {
+            @if guests_down > 0 { b { "Still down: " (format_count(guests_down, "guest")) "." } " Nobody is reminded of that again. " }
+            "The plan and its failback steps are no longer shown."
+        }
+        button.btn.danger[guests_down > 0] { "Close it now" }
+    };
     html! {
         (render_backup_choice_forms(forms, plan))
         @for (to, action) in &switches { @if would_switch(*to) && !is_instructed(action) {

@@ -19,7 +19,7 @@ async fn another_plan_gives_the_page_another_form_set() {
             fixture.add_shutdown_to_plan(GuestId(103));
         }
         let page = open_page(&fixture, "/cases/7").await;
-        seen.push(text_between(&page, r#"data-form-set=""#, "\"").to_owned());
+        seen.push(text_between(&page, r#"data-shape=""#, "\"").to_owned());
         assert_says(text_between(&page, r#"data-live="plan""#, r#"data-live="run""#), &[guest_name]);
     }
     assert!(seen[0] == seen[1] && seen[1] != seen[2], "{seen:?}");

@@ -157,7 +157,7 @@ async fn a_refresh_keeps_the_form_asks_for_no_verdict_and_says_when_the_shown_on
     let router = crate::cluster_router(fixture.app.clone(), Router::new());
     let page = fetch_page_of_pve1(&router, false).await;
     let refreshed = fetch_page_of_pve1(&router, true).await;
-    for start in [r#"name="revision" value=""#, r#"data-form-set=""#] {
+    for start in [r#"name="revision" value=""#, r#"data-shape=""#] {
         assert_eq!(text_between(&page, start, "\""), text_between(&refreshed, start, "\""));
     }
     for region in page.split("data-live=").skip(1).filter_map(|rest| rest.split('"').nth(1)) {

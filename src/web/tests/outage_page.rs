@@ -187,7 +187,7 @@ async fn the_approval_names_the_lost_data_and_carries_the_hash() {
 
 #[tokio::test]
 async fn progress_is_updated_in_place_and_a_failure_brings_its_buttons() {
-    let form_set_id = |page: &str| text_between(page, "data-form-set=\"", "\"").to_owned();
+    let form_set_id = |page: &str| text_between(page, "data-shape=\"", "\"").to_owned();
     let page = show(running_plan(32), Role::Operate, "").await;
     assert_says(
         &page,

@@ -175,7 +175,7 @@ async fn automatic_tests_show_their_progress_and_can_be_started() {
         text_between(&page, r#"data-live="tests""#, "</section>"),
         &["40 %", "vm1000", "pve2 is being drained"],
     );
-    assert_says(&page, &["/guests/1000/test", r#"data-form-set="1001@"#]);
+    assert_says(&page, &["/guests/1000/test", r#"data-shape="1001@"#]);
     assert_says(&open_page(&fixture, "/guests/1000").await, &["Test it now", "Test it by hand"]);
     assert!(!open_page(&fixture, "/guests/1001").await.contains("Test it now"), "its test runs");
     for path in ["/recovery", "/guests/1000"] {

@@ -9,7 +9,7 @@ use pitlane::model::turn_snapshot::TurnSnapshot;
 use serde_json::json;
 
 use super::served_turn::ServedTurn;
-use super::situations::{answered_while_another_node_is_out, noon, quiet, state_of};
+use super::situations::{answered_while_another_node_is_out, awaiting_approval, failed, noon, quiet, state_of};
 use super::{SERIAL, assert_says, banner_of};
 
 const NO_QUORUM: &str = "The cluster has no quorum: pve2 and pve3 are missing";
@@ -40,8 +40,7 @@ fn without_quorum() -> TurnSnapshot {
 #[tokio::test]
 async fn every_front_end_tells_of_lost_quorum_even_during_a_pause() {
     let mut turn = without_quorum();
-    let pause = json!({"by": "alice", "at": noon(), "reason": "lunch"});
-    state_of(&mut turn).paused = Some(serde_json::from_value::<OperatorPause>(pause).expect("a pause"));
+    pause(&mut turn);
     let served = ServedTurn::start(turn, SERIAL).await;
     for path in ["/", "/recovery/pve2"] {
         let page = served.page("operate", path).await;
@@ -56,6 +55,49 @@ async fn every_front_end_tells_of_lost_quorum_even_during_a_pause() {
     assert_eq!(status["nodes"][0]["actor"], "operator");
     let series = ["pitlane_concerns{kind=\"lost-quorum\"} 1", "pitlane_person_needed{node=\"pve2\"} 1"];
     assert_says(&served.api_text("read", "/metrics").await, &series, &[]);
+}
+
+fn pause(turn: &mut TurnSnapshot) {
+    let pause = json!({"by": "alice", "at": noon(), "reason": "lunch"});
+    state_of(turn).paused = Some(serde_json::from_value::<OperatorPause>(pause).expect("a pause"));
+}
+
+#[tokio::test]
+async fn a_failed_node_comes_before_a_pause_which_can_still_be_ended() {
+    let mut turn = failed();
+    pause(&mut turn);
+    let served = ServedTurn::start(turn, SERIAL).await;
+    let overview = served.page("operate", "/").await;
+    assert_says(banner_of(&overview), &["call no", "pve2 has failed"], &[]);
+    assert_says(&overview, &["paused it: lunch", "action=\"/resume\""], &[]);
+    assert_says(banner_of(&served.page("operate", "/nodes/pve2").await), &["pve2 has failed"], &[]);
+    assert_says(&served.page("operate", "/recovery/pve2").await, &["Still down: 2 guests", "Close it now"], &[]);
+}
+
+#[tokio::test]
+async fn a_pause_does_not_block_work_that_waits_for_its_date() {
+    let mut turn = answered_while_another_node_is_out(&[]);
+    pause(&mut turn);
+    let wait = json!({"wait": "paused", "by": "alice"});
+    state_of(&mut turn).cases[0].wait = Some(serde_json::from_value(wait).expect("a wait"));
+    let served = ServedTurn::start(turn, SERIAL).await;
+    assert_says(&served.command("status").await, &["lunch"], &["cannot go on"]);
+}
+
+#[tokio::test]
+async fn an_approval_for_a_date_is_shown_while_the_plan_is_made_again() {
+    let mut turn = awaiting_approval();
+    let approval = json!({"by": "alice", "at": noon(), "hash": "fedcba9876543210"});
+    let approved = json!({"approval": approval, "harm": {}, "warnings": []});
+    let case = &mut state_of(&mut turn).cases[0];
+    case.schedule.approved = Some(serde_json::from_value(approved).expect("an approval"));
+    let asks_again = ServedTurn::start(turn.clone(), SERIAL).await;
+    assert_says(&asks_again.page("operate", "/").await, &["not approved yet"], &[]);
+
+    state_of(&mut turn).cases[0].wait = None;
+    let served = ServedTurn::start(turn, SERIAL).await;
+    assert_says(&served.page("operate", "/").await, &[], &["not approved yet", "not notified yet"]);
+    assert_says(&served.page("operate", "/cases/1").await, &[], &["no plan to approve"]);
 }
 
 #[tokio::test]

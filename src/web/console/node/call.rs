@@ -26,7 +26,8 @@ impl NodePage<'_> {
             .filter(|concern| concern.node.as_ref() == Some(self.node) || tiles::is_blindness(concern.kind));
         let concern = concerns.next();
         let pause_banner = paused::render_paused_banner(self.base_path, self.caller, self.last_turn, self.now);
-        if let Some(markup) = pause_banner.filter(|_| self.assessment.lost_quorum.is_none()) {
+        let is_pause_worst = concern.is_none_or(|concern| concern.kind > ConcernKind::Paused);
+        if is_pause_worst && let Some(markup) = pause_banner {
             return Some(NodeCall { title: format!("{}: pitlane is paused", self.node), markup });
         }
         match (concern, part) {

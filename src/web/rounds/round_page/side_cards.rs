@@ -1,8 +1,10 @@
 //! The side column of a rolling update's page: the customer emails, the journal, and the forms that steer it.
 
 use maud::{Markup, html};
+use pitlane_model::ids::NodeName;
 use pitlane_model::message::Message;
 use pitlane_model::roles::AccessRight;
+use pitlane_model::rounds::RoundNodeState;
 use pitlane_model::text::words::{capitalize_first, format_count};
 
 use super::RoundFacts;
@@ -64,9 +66,15 @@ impl RoundFacts<'_> {
         let is_idle = self.node_under_way().is_none();
         let reason = html! { label { "Reason" input name="text" required maxlength="400"; } };
         let revision = render_revision_field(&round.facts());
-        let node = html! { (revision) label { "Node" select name="node" required {
-            option value="" { "Choose one" } @for entry in &round.nodes { option { (entry.node) } }
-        } } };
+        let choose_node = |nodes: &[&NodeName]| {
+            html! { (revision) label { "Node" select name="node" required {
+                option value="" { "Choose one" } @for node in nodes { option { (node) } }
+            } } }
+        };
+        let all_nodes: Vec<_> = round.nodes.iter().map(|entry| &entry.node).collect();
+        let stuck = round.stuck_case(&self.snapshot.state.cases).map(|case| &case.node);
+        let past = round.nodes.iter().filter(|entry| entry.state != RoundNodeState::Waiting).map(|entry| &entry.node);
+        let tried_nodes: Vec<_> = stuck.into_iter().chain(past).collect();
         let fold = |request: &str, summary: &str, about: &str, fields: Markup, button: &str| {
             let form = html! { p { (about) } (fields) button.btn.wide { (button) } };
             html! { details.fold { summary { (summary) } (render_form_with_idempotency_key(&self.form_action(request), form)) } }
@@ -87,8 +95,8 @@ impl RoundFacts<'_> {
                 @if round.is_upcoming() { (action("replan", "Make the plan again", "pitlane reads the nodes again. If the new plan does more, it needs an approval.", html! {})) }
                 @if self.headline.is_some() { (action("pause", "Add a reason to wait", "It is shown beside the others. No further node begins until somebody resumes.", reason.clone())) }
                 @else if is_idle { (action("pause", "Pause the rolling update", "No node begins until you resume.", reason.clone())) }
-                @if round.has_begun() { (action("again", "Try a node again", "Its update starts again. Fix the cause first.", node.clone())) }
-                (action("skip", "Skip a node", "A node that is already drained gets its guests back without the update.", html! { (node) (reason) }))
+                @if round.has_begun() && !tried_nodes.is_empty() { (action("again", "Try a node again", "Its update starts again. Fix the cause first.", choose_node(&tried_nodes))) }
+                (action("skip", "Skip a node", "A node that is already drained gets its guests back without the update.", html! { (choose_node(&all_nodes)) (reason) }))
                 @if !skips_date { (action("stop", "Stop the rolling update", "An installation, script or reboot that has begun is finished first. A node that is being drained, or is only drained, gets its guests back without the update. To let it finish, pause instead.", reason.clone())) }
             }
         }

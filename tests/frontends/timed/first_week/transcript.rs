@@ -75,7 +75,7 @@ async fn drain_and_return(start: ServiceStart) {
     let (_, progress) = drain.shown.split_once("Drain pve3?").expect("it was asked");
     assert!(["301", "302", "303"].iter().all(|guest| progress.contains(guest)), "{progress}");
     assert_eq!(progress.contains("No service"), start != ServiceStart::WhileGuestsMove, "{progress}");
-    assert!(!progress.contains("work order is not"), "{progress}");
+    assert!(!progress.contains("Waits: the work order"), "{progress}");
     assert!(lab.has_noout());
 
     // The simulation panics if the node may not be switched off.
