@@ -371,3 +371,9 @@ async fn each_form_stores_its_request_for_the_roles_that_may_send_it() {
     let (status, _) = submit_as(&web_fixture(), Role::Operate, "/recovery/pve3/power-off", "stop_guests=db").await;
     assert_eq!(status, StatusCode::BAD_REQUEST);
 }
+
+#[tokio::test]
+async fn closing_a_recovery_says_how_many_guests_are_still_down() {
+    let page = show(unproved_plan(), Role::Operate, "").await;
+    assert_says(text_between(&page, "/recovery/pve3/close", "</form>"), &["Still down: 3 guests", "btn danger"]);
+}

@@ -71,7 +71,6 @@ async fn a_failed_node_comes_before_a_pause_which_can_still_be_ended() {
     assert_says(banner_of(&overview), &["call no", "pve2 has failed"], &[]);
     assert_says(&overview, &["paused it: lunch", "action=\"/resume\""], &[]);
     assert_says(banner_of(&served.page("operate", "/nodes/pve2").await), &["pve2 has failed"], &[]);
-    assert_says(&served.page("operate", "/recovery/pve2").await, &["Still down: 2 guests", "Close it now"], &[]);
 }
 
 #[tokio::test]
