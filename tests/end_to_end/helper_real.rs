@@ -203,3 +203,19 @@ async fn unreachable_or_misidentified_members_are_not_used() {
     );
     assert_eq!(pair.set_maintenance(&"pve3".into(), OnOff::On).await, Ok(()));
 }
+
+#[tokio::test(flavor = "multi_thread")]
+async fn a_node_whose_login_hangs_is_alive_and_another_host_is_not_that_node() {
+    let tools = StubTools::new();
+    let sshd = tools.start_member_sshd("pve1");
+    let hosts = tools.dir.path().join("known_hosts");
+    let helper = new_ssh_helper(&[("pve1", &sshd)], &hosts);
+    let node = NodeName::from("pve1");
+    fs::write(sshd.work_dir().join("login-hangs"), "").expect("the lab's folder");
+
+    let address = format!("127.0.0.1 (SSH, port {})", sshd.get_fact("port"));
+    assert_eq!(helper.probe_node_ssh(&node).await, Some(address));
+
+    fs::write(&hosts, "").expect("our own directory");
+    assert_eq!(helper.probe_node_ssh(&node).await, None);
+}

@@ -207,9 +207,8 @@ impl HelperPort for SshHelper {
 
     async fn probe_node_ssh(&self, node: &NodeName) -> Option<String> {
         let member = self.config.members.iter().find(|member| &member.node == node)?;
-        let output =
-            self.config.run_over_ssh(member, &HelperVerb::Show.to_args(), self.config.call_timeout).await.ok()?;
-        ssh::has_server_answered(&output).then(|| format!("{} (SSH, port {})", member.address, member.port))
+        let is_alive = self.config.is_server_alive(member, &HelperVerb::Show.to_args()).await;
+        is_alive.then(|| format!("{} (SSH, port {})", member.address, member.port))
     }
 
     async fn list_backups(

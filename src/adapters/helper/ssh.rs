@@ -40,14 +40,13 @@ pub struct HelperMember {
     pub port: u16,
 }
 
-const SSH_OPTIONS: [&str; 15] = [
+const SSH_OPTIONS: [&str; 14] = [
     "BatchMode=yes",
     "StrictHostKeyChecking=yes",
     "GlobalKnownHostsFile=/dev/null",
     "UpdateHostKeys=no",
     "IdentitiesOnly=yes",
     "IdentityAgent=none",
-    "PreferredAuthentications=publickey",
     "ConnectTimeout=5",
     "ConnectionAttempts=1",
     // With these two options, a member that dies during a call is noticed after ten seconds.
@@ -78,6 +77,25 @@ impl HelperConfig {
         input: &str,
         limit: Duration,
     ) -> Result<ChildOutput, HelperError> {
+        self.run_ssh(member, "publickey", command, input, limit).await
+    }
+
+    /// Whether the member's sshd proves its host key. No key is offered, because checking one hangs together with
+    /// `/etc/pve`, which holds root's `authorized_keys`. Only a server that needs no login would run the command.
+    pub(super) async fn is_server_alive(&self, member: &HelperMember, command: &[&str]) -> bool {
+        let result = self.run_ssh(member, "none", command, "", self.call_timeout).await;
+        // ssh reserves the exit code 255 for its own errors.
+        result.is_ok_and(|output| (0..255).contains(&output.rc) || output.stderr.contains("Permission denied ("))
+    }
+
+    async fn run_ssh(
+        &self,
+        member: &HelperMember,
+        authentication: &str,
+        command: &[&str],
+        input: &str,
+        limit: Duration,
+    ) -> Result<ChildOutput, HelperError> {
         let mut args: Vec<OsString> = ["-F", "/dev/null", "-T"].map(Into::into).into();
         if input.is_empty() {
             args.push("-n".into());
@@ -86,6 +104,7 @@ impl HelperConfig {
         for option in SSH_OPTIONS {
             args.extend(["-o".into(), option.into()]);
         }
+        args.extend(["-o".into(), format!("PreferredAuthentications={authentication}").into()]);
         // Quoted, because ssh splits this value at spaces.
         args.extend(["-o".into(), format!("UserKnownHostsFile=\"{}\"", self.known_hosts.display()).into()]);
         args.extend(["-p".into(), member.port.to_string().into()]);
@@ -97,12 +116,6 @@ impl HelperConfig {
             source => HelperError::Ssh { member: member.node.clone(), source },
         })
     }
-}
-
-/// Whether the member ran the command or refused the key. Either happens only after its host key was verified. ssh
-/// reserves the exit code 255 for its own errors.
-pub(super) fn has_server_answered(output: &ChildOutput) -> bool {
-    (0..255).contains(&output.rc) || output.stderr.contains("Permission denied (")
 }
 
 /// Applies the helper's own rule for names before sending one, because a name with a space would become two arguments
