@@ -91,7 +91,12 @@ pub(crate) fn cases_closed_since_query(timestamp: &str) -> SqlQuery {
 
 /// Selects open cases before closed ones, newest first within each group.
 pub(crate) fn newest_cases_query(limit: usize) -> SqlQuery {
-    select!("ORDER BY closed_at IS NOT NULL, id DESC LIMIT ?2", limit)
+    // The IDs are chosen first, so that the documents of the other cases are neither read nor sorted.
+    select!(
+        "AND id IN (SELECT id FROM cases WHERE cluster = ?1 ORDER BY closed_at IS NOT NULL, id DESC LIMIT ?2) \
+         ORDER BY closed_at IS NOT NULL, id DESC",
+        limit
+    )
 }
 
 pub(crate) fn case_by_id_query(id: CaseId) -> SqlQuery {

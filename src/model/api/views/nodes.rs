@@ -1,5 +1,6 @@
 //! A summary of each member, for `GET /api/v1/nodes` and the overview.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
@@ -10,7 +11,7 @@ use crate::case::{Case, PhaseName};
 use crate::ids::{CaseId, NodeName};
 use crate::node_state::{NodeCondition, NodeSituation};
 use crate::observation::Observed;
-use crate::observed::{ClusterSnapshot, PowerState};
+use crate::observed::{ClusterSnapshot, NodeCapacity, PowerState};
 use crate::text::sanitize::join_into_one_line;
 use crate::text::words::format_list;
 use crate::time::Time;
@@ -179,6 +180,7 @@ impl TurnSnapshot {
             return Vec::new();
         };
         let parts = self.part_histories();
+        let loads = sum_node_loads(cluster);
         let changed = self.last_availability_change();
         let line = |name: &NodeName| {
             let case = find_acting_case(open_cases, name);
@@ -192,7 +194,7 @@ impl TurnSnapshot {
                 case: case.map(|case| case.id),
                 phase: case.map(|case| case.phase.name()),
                 updated_in_place: case.is_some_and(Case::is_updated_in_place),
-                load: node_load(cluster, name),
+                load: loads.get(name).cloned(),
                 osds: self.count_osds(name),
                 last_fault: find_last_fault(&parts, name),
                 verdict: self
@@ -240,17 +242,21 @@ impl NodeDisplayState {
     }
 }
 
-fn node_load(cluster: &ClusterSnapshot, node: &NodeName) -> Option<NodeLoad> {
-    let capacity = cluster.nodes.get(node)?.capacity?;
-    let guests: Vec<_> = cluster.guests_on(node).filter(|(_, guest)| !guest.template).collect();
-    let stopped = guests.iter().filter(|(_, guest)| guest.power == PowerState::Stopped).count();
-    Some(NodeLoad {
-        guests: guests.len(),
-        stopped,
-        memory: capacity.memory,
-        memory_used: capacity.memory_used,
-        uptime: capacity.uptime,
-    })
+/// Leaves out the nodes whose size is unknown.
+fn sum_node_loads(cluster: &ClusterSnapshot) -> BTreeMap<&NodeName, NodeLoad> {
+    let mut loads = BTreeMap::new();
+    for (name, row) in &cluster.nodes {
+        if let Some(NodeCapacity { memory, memory_used, uptime, .. }) = row.capacity {
+            loads.insert(name, NodeLoad { guests: 0, stopped: 0, memory, memory_used, uptime });
+        }
+    }
+    for guest in cluster.guests.values().filter(|guest| !guest.template) {
+        if let Some(load) = loads.get_mut(&guest.node) {
+            load.guests += 1;
+            load.stopped += usize::from(guest.power == PowerState::Stopped);
+        }
+    }
+    loads
 }
 
 fn find_last_fault(parts: &[PartHistory], node: &NodeName) -> Option<LastFault> {
