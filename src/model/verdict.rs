@@ -62,6 +62,7 @@ impl Verdict {
 
 /// The result of one check of a verdict.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
+#[serde(from = "PublishedCheck", into = "PublishedCheck")]
 pub struct VerdictCheck {
     pub name: CheckName,
     pub answer: CheckAnswer,
@@ -72,8 +73,40 @@ pub struct VerdictCheck {
     /// Why the check does not pass. Never empty if it warns, blocks or is unknown.
     pub reasons: Vec<Wait>,
     /// What follows from the design of the cluster or from the policy, and calls for no action.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub notes: Vec<Wait>,
+}
+
+/// The JSON form of a check. Scripts look for planned downtime among the `reasons` of a check that warns, so it stands
+/// there as well as in `notes`.
+#[derive(Serialize, Deserialize)]
+struct PublishedCheck {
+    name: CheckName,
+    answer: CheckAnswer,
+    reading: Message,
+    age: Option<Period>,
+    reasons: Vec<Wait>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    notes: Vec<Wait>,
+}
+
+impl From<VerdictCheck> for PublishedCheck {
+    fn from(VerdictCheck { name, mut answer, reading, age, mut reasons, notes }: VerdictCheck) -> Self {
+        for downtime in notes.iter().filter(|note| note.is_planned_downtime()) {
+            reasons.push(downtime.clone());
+            answer = CheckAnswer::Warn;
+        }
+        Self { name, answer, reading, age, reasons, notes }
+    }
+}
+
+impl From<PublishedCheck> for VerdictCheck {
+    fn from(PublishedCheck { name, mut answer, reading, age, mut reasons, notes }: PublishedCheck) -> Self {
+        reasons.retain(|reason| !notes.contains(reason));
+        if answer == CheckAnswer::Warn && reasons.is_empty() {
+            answer = CheckAnswer::Pass;
+        }
+        Self { name, answer, reading, age, reasons, notes }
+    }
 }
 
 impl VerdictCheck {
@@ -183,5 +216,27 @@ impl fmt::Display for CheckName {
             Self::Window => "window",
             Self::Itself => "self",
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn planned_downtime_is_published_among_the_reasons_and_read_back_as_a_note() {
+        let check = VerdictCheck {
+            name: CheckName::Guests,
+            answer: CheckAnswer::Pass,
+            reading: Message::from("1 to move"),
+            age: None,
+            reasons: Vec::new(),
+            notes: vec![crate::wait::GuestWait::ContainerRestarts { guest: crate::ids::GuestId(200) }.into()],
+        };
+        let json = serde_json::to_value(&check).expect("JSON");
+        assert_eq!(json["answer"], "warn");
+        assert_eq!(json["reasons"], serde_json::json!([{"wait": "container-restarts", "guest": 200}]));
+        assert_eq!(json["notes"], json["reasons"]);
+        assert_eq!(serde_json::from_value::<VerdictCheck>(json).expect("a check"), check);
     }
 }
