@@ -48,7 +48,7 @@ pub(super) fn add_update_script_findings(
     if !unpinned.is_empty() {
         findings.could_be_added.push(message!(
             "names of network cards are not pinned on {}, and may change with a kernel; pin them with \
-             pve-network-interface-pinning",
+             pve-network-interface-pinning, then drain and reboot the node, without applying or reverting the changes",
             format_list(unpinned)
         ));
     }

@@ -62,6 +62,15 @@ fn find_first_defect(
         let remedy = if network.staged_changes.is_some() { staged_network_remedy(node.name) } else { remedy() };
         return Some(UnmetRequirement::new_certain(format!("has no active bridge {name}"), remedy));
     }
+    // The listed ports are those of the next boot, and may not exist yet. Only the node's script knows the link.
+    if network.is_staged(StagedSetting::Uplinks) {
+        if node.machine?.links().is_some_and(|links| links.bridges.contains(name)) {
+            return None;
+        }
+        let reason = format!("has staged changes to its uplinks, so that of {name} is not checked");
+        let unchecked = UnmetRequirement::new_possible(reason, staged_network_remedy(node.name));
+        return Some(find_missing_link(name, guest, node).filter(|link| link.is_certain).unwrap_or(unchecked));
+    }
     if !network.is_working(name) {
         return Some(UnmetRequirement {
             reason: format!("has no working uplink on {name} ({})", format_list(&bridge.uplinks)),
@@ -74,11 +83,5 @@ fn find_first_defect(
     if !has_ports(bridge) && !guest.is_going_home && on_source().is_some_and(has_ports) {
         return Some(UnmetRequirement::new_certain(format!("has no port on {name}"), remedy()));
     }
-    if let Some(unmet) = find_missing_link(name, guest, node) {
-        return Some(unmet);
-    }
-    network.is_staged(StagedSetting::Uplinks).then(|| {
-        let reason = format!("has staged changes to its uplinks, so that of {name} is not checked");
-        UnmetRequirement::new_possible(reason, staged_network_remedy(node.name))
-    })
+    find_missing_link(name, guest, node)
 }

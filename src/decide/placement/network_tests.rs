@@ -44,6 +44,7 @@ fn a_target_must_offer_what_the_card_has_on_its_own_node() {
     let vlan_20 = json!({"uplinks": ["eno1.20"]});
     let vlan_30 = json!({"uplinks": ["eno1.30"]});
     let jumbo = json!({"mtu": 9000});
+    let pinned = json!({"uplinks": ["down0"], "staged": ["uplinks"]});
     let staged = json!({"mtu": 9000, "staged": ["vlans", "mtu"]});
     for (card, source, target, expected) in [
         (json!({"tag": 210}), &more, &plain, ""),
@@ -59,6 +60,7 @@ fn a_target_must_offer_what_the_card_has_on_its_own_node() {
         (json!({}), &portless, &portless, ""),
         (json!({}), &plain, &broken, "has no working uplink on vmbr1 (down0)"),
         (json!({}), &broken, &broken, ""),
+        (json!({}), &plain, &pinned, ""),
         (json!({"mtu": 1}), &jumbo, &plain, "has MTU 1500 on vmbr1, less than the guest's 9000"),
         (json!({"mtu": 1500}), &jumbo, &plain, ""),
     ] {

@@ -168,8 +168,12 @@ impl Reason for TargetWait {
     }
 }
 
+/// Pinned names exist only after a boot, and outlast a revert. So both buttons would leave the bridges without ports.
 pub fn staged_network_remedy(node: &NodeName) -> String {
-    format!("apply or revert the pending changes on the Network page of {node} in Proxmox")
+    format!(
+        "after pve-network-interface-pinning, only drain {node} and reboot it; for other changes, apply or revert them \
+         on its Network page in Proxmox"
+    )
 }
 
 /// Lists why each node cannot take a guest, like `pve1: vCPUs; pve3: memory: 12 MiB short`.
