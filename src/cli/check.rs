@@ -120,7 +120,7 @@ pub(crate) async fn compute_verdicts_without_service(
     backend: &dyn LocalBackend,
 ) -> Result<Vec<VerdictWithPlan>, CliError> {
     let usage = |text: String| CliError::new(CliExit::Usage, text);
-    let service = pitlane_config::load_service_config(&global.config)
+    let service = pitlane_config::load_usable_service_config(&global.config)
         .map_err(|mistakes| CliError::new(CliExit::Usage, describe_config_mistakes(global, &mistakes)))?;
     let config = service.find_cluster(global.cluster.as_deref()).map_err(usage)?;
     backend.compute_verdicts(config, super::store_location(global).ok().as_ref(), node).await

@@ -31,7 +31,7 @@ pub(crate) async fn save_capture(
     if file.symlink_metadata().is_ok() {
         return Err(usage(format!("{name} exists already; name a new file, or read this one with --from")));
     }
-    let service = pitlane_config::load_service_config(&global.config)
+    let service = pitlane_config::load_usable_service_config(&global.config)
         .map_err(|mistakes| CliError::new(CliExit::Usage, describe_config_mistakes(global, &mistakes)))?;
     let config = service.find_cluster(global.cluster.as_deref()).map_err(usage)?;
     printer.print_hint(format!("Reading the hardware of {node}. A slow BMC takes several minutes."));

@@ -148,18 +148,9 @@ pub(crate) fn check_config(global: &GlobalArgs, with_health_codes: bool, printer
         Err(mistakes) => report_mistakes(&mistakes, printer),
         Ok(service) => {
             report_valid_config(&service, &global.config, with_health_codes, printer);
-            Ok(if find_objection(&service).is_some() { CliExit::Failed } else { CliExit::Done })
+            Ok(if has_unreadable_table(&service) { CliExit::Failed } else { CliExit::Done })
         }
     }
-}
-
-/// What fails the check, although the service can start.
-fn find_objection(service: &ServiceConfig) -> Option<&'static str> {
-    if has_unreadable_table(service) {
-        return Some("names a table that cannot be read");
-    }
-    let has_doubled_bmc = |cluster: &ClusterConfig| !pitlane_config::find_doubled_bmcs(&cluster.bmc.nodes).is_empty();
-    service.clusters().iter().any(has_doubled_bmc).then_some("gives two nodes the same BMC")
 }
 
 fn has_unreadable_table(service: &ServiceConfig) -> bool {
@@ -193,7 +184,7 @@ fn report_valid_config(service: &ServiceConfig, path: &Path, with_health_codes: 
         }
     };
     printer.print_result(&json, || {
-        let verdict = find_objection(service).unwrap_or("is good");
+        let verdict = if has_unreadable_table(service) { "names a table that cannot be read" } else { "is good" };
         let mut out = match service {
             ServiceConfig::Single(_) => format!("{} {verdict}: ", path.display()),
             ServiceConfig::Fleet { .. } => format!("{} {verdict}: {} clusters.\n", path.display(), clusters.len()),

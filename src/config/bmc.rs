@@ -92,6 +92,7 @@ impl BmcSettings {
 
 /// Checks the rules that span several keys of `bmc`.
 pub(crate) fn report_bmc_section_mistakes(bmc: &mut SectionChecker) {
+    report_doubled_bmcs(bmc);
     for name in bmc.child_keys("nodes") {
         let Some(mut node) = bmc.subsection(&format!("nodes.{name}")) else { continue };
         node.report_unless_exactly_one_key_set(&["redfish", "ipmi"]);
@@ -117,26 +118,23 @@ pub(crate) fn report_bmc_section_mistakes(bmc: &mut SectionChecker) {
     }
 }
 
-/// The nodes that have another node's BMC and system, each with the reason why that BMC is not used. The
-/// configuration still loads, so that the service can finish its open cases.
-pub fn find_doubled_bmcs(nodes: &BTreeMap<NodeName, BmcNode>) -> BTreeMap<NodeName, String> {
-    let targets: Vec<_> = nodes.iter().map(|(node, bmc)| (node, (normalize_bmc_address(bmc), &bmc.system))).collect();
-    let mut doubled = BTreeMap::new();
-    for (node, target) in &targets {
-        if let Some((other, _)) = targets.iter().find(|(other, other_target)| other != node && other_target == target) {
-            let why = format!(
-                "bmc.nodes.{node} is not used: {other} has the same BMC and system; \
-                 give each node its own address or system"
-            );
-            doubled.insert(NodeName::clone(node), why);
+fn report_doubled_bmcs(bmc: &mut SectionChecker) {
+    let mut targets = Vec::new();
+    for name in bmc.child_keys("nodes") {
+        let read = |key: &str| bmc.get_str(&format!("nodes.{name}.{key}"));
+        let redfish = read("redfish").map(|url| normalize_bmc_address(url, ":443"));
+        let address = redfish.or_else(|| Some(normalize_bmc_address(read("ipmi")?, ":623")));
+        targets.extend(address.map(|address| (name, (address, read("system")))));
+    }
+    for (name, target) in &targets {
+        if let Some((other, _)) = targets.iter().find(|(other, other_target)| other != name && other_target == target) {
+            let text = format!("{other} has the same BMC and system; give each node its own address or system");
+            bmc.report_mistake(&format!("nodes.{name}"), text);
         }
     }
-    doubled
 }
 
-fn normalize_bmc_address(bmc: &BmcNode) -> String {
-    let text = bmc.redfish.as_deref().or(bmc.ipmi.as_deref()).unwrap_or_default();
+fn normalize_bmc_address(text: &str, default_port: &str) -> String {
     let target = text.split_once("://").map_or(text, |(_, rest)| rest).trim_end_matches('/');
-    let default_port = if bmc.redfish.is_some() { ":443" } else { ":623" };
     target.strip_suffix(default_port).unwrap_or(target).to_ascii_lowercase()
 }

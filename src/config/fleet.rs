@@ -24,6 +24,7 @@ use super::section::SectionChecker;
 use super::sign_in::report_unknown_sign_in_clusters;
 use super::store::StoreBackupSettings;
 use super::tables::load_tables;
+use super::unused_entries::UnusedEntries;
 use super::yaml_tree::YamlValue;
 
 /// Keys that apply to the whole process and are allowed only in the fleet's file.
@@ -97,7 +98,21 @@ pub fn cluster_state_dir(fleet_state_dir: &Path, cluster: &str) -> PathBuf {
 /// # Errors
 /// All mistakes in all files.
 pub fn load_service_config(path: &Path) -> Result<ServiceConfig, Mistakes> {
+    read_service_config(path, None)
+}
+
+/// Like [`load_service_config`], but leaves out single entries that have mistakes. The rules name them.
+///
+/// # Errors
+/// All mistakes in all files, if one of them is outside of such entries.
+pub fn load_usable_service_config(path: &Path) -> Result<ServiceConfig, Mistakes> {
+    load_service_config(path)
+        .or_else(|found| read_service_config(path, Some(UnusedEntries::from_mistakes(&found))).map_err(|_| found))
+}
+
+fn read_service_config(path: &Path, unused: Option<UnusedEntries>) -> Result<ServiceConfig, Mistakes> {
     let mut mistakes = Mistakes::for_file(path.display().to_string());
+    mistakes.unused = unused.map(Box::new);
     let service = read_config_document(path, SourcePosition::START, &mut mistakes).and_then(|document| {
         report_empty_file(&document, &mut mistakes);
         if document.json.get("clusters").is_some() {

@@ -6,7 +6,7 @@ use pitlane_model::alert::matcher::LabelMatcher;
 use pitlane_model::calendar::{CalendarDate, ClockTime, NamedTimeZone};
 use pitlane_model::certificate_pin::strip_fingerprint_label;
 use pitlane_model::rules::rounds::schedule::DayRule;
-use pitlane_model::text::address::ensure_unambiguous_host;
+use pitlane_model::text::address::{ensure_unambiguous_host, remove_harmless_leading_zeros};
 use pitlane_model::text_format;
 use pitlane_model::time::Period;
 use serde_json::Value;
@@ -82,6 +82,11 @@ pub(crate) fn convert_value_by_schema_format(schema: &Value, value: Value) -> Re
 pub(crate) fn correct_obvious_mistake_with_note(schema: &Value, value: &Value) -> Option<(Value, String)> {
     let text = value.as_str()?;
     let (corrected, why) = match schema["format"].as_str()? {
+        "url" | "https-url" | "host" | "ipmi-address" | "socket-address"
+            if let Some(unpadded) = remove_harmless_leading_zeros(text) =>
+        {
+            (unpadded, "its address has leading zeros, which are left out; write it without them".to_owned())
+        }
         // Read a small number without a unit as MiB, the unit that Proxmox uses. A size of 2048 cannot sensibly mean
         // bytes.
         "size" if text.parse().is_ok_and(|count: u64| (1..1 << 20).contains(&count)) => {

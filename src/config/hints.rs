@@ -56,6 +56,7 @@ pub fn config_hints_with_members(config: &ClusterConfig, discovered_members: &[N
     add_secret_file_hints(config, &mut hints);
     hints.extend(warn_if_directory_is_missing(config, |dir| dir != Path::new(RUNTIME_DIRECTORY)));
     hints.extend(super::tables::machine_table_hints(config, discovered_members));
+    hints.extend(config.rules.unused_entries.iter().cloned());
     hints.extend(config.notes.iter().map(ToString::to_string));
     hints
 }
@@ -63,9 +64,7 @@ pub fn config_hints_with_members(config: &ClusterConfig, discovered_members: &[N
 fn add_server_identity_hints(config: &ClusterConfig, hints: &mut Vec<String>) {
     let recovery = &config.rules.recovery;
     let mut without_serial = Vec::new();
-    let doubled = super::find_doubled_bmcs(&config.bmc.nodes);
-    hints.extend(doubled.values().cloned());
-    for node in config.bmc.nodes.keys().filter(|node| !doubled.contains_key(*node)) {
+    for node in config.bmc.nodes.keys() {
         match ExpectedServer::of_node(node, &recovery.machines).identifying_serial() {
             Ok(_) => {}
             Err(IdentityDoubt::NotConfigured) if recovery.power_nodes.contains(node) => hints.push(format!(

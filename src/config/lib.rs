@@ -62,6 +62,7 @@ mod sign_in;
 mod status_page;
 mod store;
 mod tickets;
+mod unused_entries;
 pub mod update_schedules;
 
 // The following modules load the configuration of a cluster or a fleet, give hints about it, and locate the service and
@@ -74,12 +75,12 @@ mod names;
 mod notify_hints;
 mod tables;
 
-pub use bmc::{BmcNode, find_doubled_bmcs};
+pub use bmc::BmcNode;
 pub use cluster::{HelperMemberSettings, ProxmoxSettings};
 pub use connection::{ClientCertificateSettings, LoginSettings};
 pub use file::{ConfigFile, LogFormat};
 pub use files::{Pem, ReadTextError, Secret, read_piped_text, read_secret, read_text_limited, read_text_or_report};
-pub use fleet::{ServiceConfig, cluster_state_dir, load_service_config};
+pub use fleet::{ServiceConfig, cluster_state_dir, load_service_config, load_usable_service_config};
 pub use formats::validate_cluster_name;
 pub use hints::{
     config_hints_for_all_clusters, config_hints_for_cluster, config_hints_with_members, hints_that_block_drains,

@@ -151,8 +151,9 @@ pub(crate) fn build_cluster_config(
         file.tickets = file.tickets.take().filter(|tickets| tickets.kind != TicketKind::Board);
     }
     let tokens = tokens.unwrap_or_default();
+    let unused_entries = mistakes.unused.as_mut().map(|unused| unused.take_messages()).unwrap_or_default();
     file.map(|file| ClusterConfig {
-        rules: build_rules(&file, &tokens, policies, calendars.to_list(), fleet),
+        rules: Rules { unused_entries, ..build_rules(&file, &tokens, policies, calendars.to_list(), fleet) },
         texts,
         tokens,
         calendars: calendars.to_list(),
@@ -198,6 +199,7 @@ fn build_rules(
         monitor: super::monitor::build_monitor_rules(file),
         public: file.public.is_some(),
         has_technicians: super::jobs::has_technicians(file, tokens),
+        unused_entries: Vec::new(),
         customers: file.customers.as_ref().map(|customers| customers.rules.clone()),
         recovery: RecoveryRules {
             machines: file.jobs.machines.clone().into(),

@@ -61,6 +61,8 @@ pub struct Mistakes {
     all: Vec<Mistake>,
     /// Warnings about settings that are valid but may be unintended.
     notes: Vec<Mistake>,
+    /// Set while the files are read a second time, without the entries that had mistakes.
+    pub(crate) unused: Option<Box<crate::unused_entries::UnusedEntries>>,
 }
 
 impl Mistakes {
@@ -114,6 +116,19 @@ impl Mistakes {
 
     pub(crate) fn add_note(&mut self, place: SourcePosition, text: impl Into<String>) {
         self.notes.push(Mistake::new(&self.current_file, place, text));
+    }
+
+    /// Whether the entry at this dotted path of the current file is left out because of a mistake.
+    pub(crate) fn is_left_out(&self, entry: &str) -> bool {
+        self.unused.as_ref().is_some_and(|unused| unused.is_left_out(&self.current_file, entry))
+    }
+
+    /// If entries may be left out, accepts all but the first `count` mistakes. Returns whether there were any.
+    pub(crate) fn tolerate_mistakes_after(&mut self, count: usize, consequence: &str) -> bool {
+        let (Some(unused), Some(first)) = (&mut self.unused, self.all.get(count)) else { return false };
+        unused.report(consequence, first);
+        self.all.truncate(count);
+        true
     }
 
     pub fn notes(&self) -> &[Mistake] {

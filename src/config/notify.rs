@@ -112,7 +112,9 @@ pub(crate) fn report_notify_section_mistakes(file: &mut SectionChecker) {
     }
     for list in ["page", "tell"] {
         for (i, name) in file.get_list(&format!("notify.{list}")).iter().enumerate() {
-            if let Some(name) = name.as_str().filter(|name| !channels.contains(name)) {
+            if let Some(name) = name.as_str().filter(|name| !channels.contains(name))
+                && !file.mistakes().is_left_out(&format!("notify.channels.{name}"))
+            {
                 file.report_mistake(&format!("notify.{list}.{i}"), unknown_channel_message(name, &channels));
             }
         }
@@ -188,9 +190,14 @@ pub(crate) fn report_unknown_channels_in_policies(
 ) {
     let channels = document.json["notify"]["channels"].as_object();
     let channels: Vec<&str> = channels.into_iter().flat_map(|all| all.keys().map(String::as_str)).collect();
+    let own_file = mistakes.current_file().to_owned();
     for policy in policies {
         let own = policy.notify.page.iter().chain(&policy.notify.tell).flatten();
         for ChannelName(name) in own {
+            mistakes.switch_to_file(&own_file);
+            if mistakes.is_left_out(&format!("notify.channels.{name}")) {
+                continue;
+            }
             let message = if !channels.contains(&name.as_str()) {
                 unknown_channel_message(name, &channels)
             } else if document.json["notify"]["channels"][name]["template"]["downtime"] == true {

@@ -147,6 +147,7 @@ pub fn minimal_rules(policies: Vec<Policy>) -> Rules {
         public: false,
         customers: None,
         has_technicians: true,
+        unused_entries: Vec::new(),
         rounds: Default::default(),
         recovery: Default::default(),
         people: Default::default(),

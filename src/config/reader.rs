@@ -102,7 +102,11 @@ fn parse_yaml_against_schema<T: JsonSchema>(
     directory: Option<&Path>,
     mistakes: &mut Mistakes,
 ) -> Option<CheckedDocument> {
-    let root = parse_yaml(text, mistakes)?;
+    let mut root = parse_yaml(text, mistakes)?;
+    let file = mistakes.current_file().to_owned();
+    if let Some(unused) = &mut mistakes.unused {
+        unused.remove_from_document(&file, &mut root);
+    }
     let schema = schema_of::<T>();
     let before = mistakes.as_slice().len();
     let mut checker =

@@ -88,6 +88,10 @@ impl<'a> SectionChecker<'a> {
         self.mistakes.add_key_mistake(&path, place, text);
     }
 
+    pub(crate) fn mistakes(&mut self) -> &mut Mistakes {
+        self.mistakes
+    }
+
     /// Appends an example to the mistakes that were reported for `key`.
     pub(crate) fn append_example(&mut self, key: &str, example: &str) {
         self.mistakes.append_example(&join_key_path(&self.path, key), example);

@@ -87,6 +87,7 @@ pub(crate) fn test_rules() -> Rules {
         shared: None,
         public: false,
         has_technicians: true,
+        unused_entries: Vec::new(),
         rounds: Default::default(),
         recovery: Default::default(),
         people: Default::default(),

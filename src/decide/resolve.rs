@@ -364,6 +364,7 @@ mod tests {
             shared: None,
             public: false,
             has_technicians: true,
+            unused_entries: Vec::new(),
             rounds: Default::default(),
             recovery: Default::default(),
             people: Default::default(),

@@ -91,7 +91,7 @@ pub(crate) fn command_failed_error(subject: &str, error: impl std::fmt::Display)
 }
 
 fn load_service_config(global: &GlobalArgs) -> Result<ServiceConfig, CliError> {
-    pitlane_config::load_service_config(&global.config).map_err(|mistakes| usage_error(mistakes.to_string()))
+    pitlane_config::load_usable_service_config(&global.config).map_err(|mistakes| usage_error(mistakes.to_string()))
 }
 
 /// Implements `pitlane run`: serves until SIGTERM or SIGINT. SIGHUP reloads the configuration.

@@ -46,6 +46,6 @@ fn find_state_dir(path: &Path) -> Option<PathBuf> {
 }
 
 fn list_endpoints(path: &Path) -> Option<Vec<String>> {
-    let ServiceConfig::Single(config) = pitlane_config::load_service_config(path).ok()? else { return None };
+    let ServiceConfig::Single(config) = pitlane_config::load_usable_service_config(path).ok()? else { return None };
     Some(config.file.proxmox.as_ref()?.endpoints.iter().map(|endpoint| endpoint.url.clone()).collect())
 }

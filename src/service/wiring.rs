@@ -207,7 +207,6 @@ fn build_bmc_adapter(
             .map_err(|e| command_failed_error("bmc", e))?
             .with_identity_checks(IdentitySettings {
                 machines: config.rules.recovery.machines.clone(),
-                excluded: pitlane_config::find_doubled_bmcs(&config.bmc.nodes),
                 serials_dir: Some(private_dir),
             });
     if let Some(previous) = previous {

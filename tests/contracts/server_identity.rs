@@ -317,19 +317,6 @@ async fn a_fault_is_not_taken_from_a_server_that_has_just_got_the_address() {
 }
 
 #[tokio::test]
-async fn a_doubled_bmc_counts_for_nothing_although_its_number_matches() {
-    let node = NodeName::from("pve1");
-    let server = serve_systems(&["SYS-1"], "RackMount").await;
-    let machines = machines_with_serials("SYS-1", "SYS-2");
-    let excluded = [(node.clone(), "doubled".to_owned())].into();
-    let settings = IdentitySettings { excluded, ..settings_for_machines(&machines) };
-    let adapter = adapter_with_settings(vec![redfish_config(&server, None)], settings);
-    assert!(!is_power_state_trusted(&adapter, ExpectedServer::of_node(&node, &machines)).await);
-    assert!(matches!(adapter.switch_power(&node, "SYS-1", OnOff::Off).await, PowerCallOutcome::Rejected { .. }));
-    assert!(matches!(adapter.read_summary(&node).await, Err(PortError::Refused(_))));
-}
-
-#[tokio::test]
 async fn a_sled_that_repeats_the_number_of_its_enclosure_is_not_proven() {
     let node = NodeName::from("pve1");
     let machines = machines_with_serials(ENCLOSURE, "SYS-2");

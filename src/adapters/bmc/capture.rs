@@ -1,6 +1,5 @@
 //! Builds the adapters that write and read a capture. Neither has a power account.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -49,6 +48,6 @@ impl BmcAdapter {
         let readings = Arc::new(BmcReadings::new(&clock));
         let identity = Arc::new(IdentityCheck::without_serials(node.clone()));
         let machine = MachineBmc { config, identity, controller: Arc::new(client), readings, power_account: None };
-        Self { machines: [(node.clone(), machine)].into(), excluded: BTreeMap::new(), clock }
+        Self { machines: [(node.clone(), machine)].into(), clock }
     }
 }

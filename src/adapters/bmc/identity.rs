@@ -1,6 +1,6 @@
 //! Keeps the readings and the locator LED of another server from being taken for a node's.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -29,8 +29,6 @@ const POSSIBLE_TWIN_ASKED_EVERY: Duration = Duration::from_secs(60);
 pub struct IdentitySettings {
     /// The serial numbers with which every BMC is compared.
     pub machines: MachineDirectory,
-    /// The nodes whose BMCs are never contacted, with the reason. Their cases go on as if they had none.
-    pub excluded: BTreeMap<NodeName, String>,
     /// Where the serial numbers that the BMCs report are kept over a restart.
     pub serials_dir: Option<PathBuf>,
 }
@@ -184,15 +182,12 @@ impl BmcClient {
 impl BmcAdapter {
     #[must_use]
     pub fn with_identity_checks(mut self, settings: IdentitySettings) -> Self {
-        self.excluded = settings.excluded;
         let machines = Arc::new(settings.machines);
         let nodes_with_bmc: Arc<BTreeSet<NodeName>> = Arc::new(self.machines.keys().cloned().collect());
         let mut survey = SerialSurvey::default();
         for (node, bmc) in &self.machines {
-            if !self.excluded.contains_key(node) {
-                let file = settings.serials_dir.as_deref().map(|dir| SerialFile::new(dir, node, &bmc.config));
-                survey.add_bmc(node, Arc::clone(&bmc.controller), file);
-            }
+            let file = settings.serials_dir.as_deref().map(|dir| SerialFile::new(dir, node, &bmc.config));
+            survey.add_bmc(node, Arc::clone(&bmc.controller), file);
         }
         let survey = Arc::new(survey);
         for (node, bmc) in &mut self.machines {
@@ -218,10 +213,6 @@ impl BmcAdapter {
     }
 
     pub(super) async fn checked_client(&self, node: &NodeName) -> Result<&BmcClient, PortError> {
-        // The monitor tells the operators of a refusal, but not of a BMC that is not configured.
-        if let Some(why) = self.excluded.get(node) {
-            return Err(PortError::Refused(why.clone()));
-        }
         let bmc = self.bmc_of_node(node)?;
         bmc.identity.refuse_other_server(&bmc.controller).await?;
         Ok(&*bmc.controller)

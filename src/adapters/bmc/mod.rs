@@ -119,8 +119,6 @@ impl BmcReadings {
 /// The BMCs of all configured machines.
 pub struct BmcAdapter {
     machines: BTreeMap<NodeName, MachineBmc>,
-    /// The nodes whose configured BMC is not used, with the reason.
-    excluded: BTreeMap<NodeName, String>,
     clock: Arc<dyn Clock>,
 }
 
@@ -169,7 +167,7 @@ impl BmcAdapter {
             Ok::<_, BmcError>((node, machine))
         };
         let machines = nodes.into_iter().map(machine).collect::<Result<_, _>>()?;
-        Ok(Self { machines, excluded: BTreeMap::new(), clock })
+        Ok(Self { machines, clock })
     }
 
     /// Takes over the readings of each BMC that `previous` reaches in the same way. They are shared, not copied, because
@@ -185,9 +183,6 @@ impl BmcAdapter {
     }
 
     fn bmc_of_node(&self, node: &NodeName) -> Result<&MachineBmc, PortError> {
-        if let Some(why) = self.excluded.get(node) {
-            return Err(PortError::NotConfigured(why.clone()));
-        }
         let none = || PortError::NotConfigured(format!("no BMC of {node} is configured"));
         self.machines.get(node).ok_or_else(none)
     }
@@ -284,9 +279,6 @@ impl BmcPort for BmcAdapter {
     }
 
     async fn switch_power(&self, node: &NodeName, serial: &str, to: OnOff) -> PowerCallOutcome {
-        if let Some(why) = self.excluded.get(node) {
-            return PowerCallOutcome::Rejected { why: why.clone() };
-        }
         let Some(machine @ MachineBmc { power_account: Some(account), .. }) = self.machines.get(node) else {
             return PowerCallOutcome::Rejected { why: describe_missing_power_account(node) };
         };

@@ -67,7 +67,7 @@ impl ServiceClient {
     async fn for_service_or_explain(global: &GlobalArgs, why_no_loop: &CliError) -> Result<Self, CliError> {
         let client = Self::new(global)?;
         let Err(unanswered) = client.fetch_status().await else { return Ok(client) };
-        let text = if pitlane_config::load_service_config(&global.config).is_err() {
+        let text = if pitlane_config::load_usable_service_config(&global.config).is_err() {
             // The service would not start with these mistakes either.
             message!("{why_no_loop}\nNo service runs that could answer instead.")
         } else {

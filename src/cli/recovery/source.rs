@@ -43,7 +43,7 @@ impl RecoverySource<'_> {
 
     async fn read_view_from_store(&self, query: &RecoveryQuery, printer: Printer) -> Result<RecoveryView, CliError> {
         let state = store_location(self.global)?;
-        let service = pitlane_config::load_service_config(&self.global.config);
+        let service = pitlane_config::load_usable_service_config(&self.global.config);
         let config = match &service {
             Ok(service) => Some(
                 service

@@ -48,8 +48,10 @@ pub(crate) fn is_icalendar_file(name: &str) -> bool {
     Path::new(name).extension().is_some_and(|ending| ending.eq_ignore_ascii_case("ics"))
 }
 
-/// Reads the file that `key` names. A file without usable events is reported as a mistake at that key.
+/// Reads the file that `key` names. A file without usable events is reported as a mistake at that key. If
+/// the service starts all the same, a file of closed days closes every day.
 pub(crate) fn load_events(path: &Path, key: &str, usage: EventUse, checker: &mut SectionChecker) -> Vec<AllDayEvent> {
+    let earlier_mistakes = checker.mistakes().as_slice().len();
     let events = crate::files::read_bytes(path, crate::files::MAX_FILE_BYTES).map_err(|why| why.to_string());
     let events = events.and_then(|bytes| {
         let events =
@@ -57,6 +59,16 @@ pub(crate) fn load_events(path: &Path, key: &str, usage: EventUse, checker: &mut
         events.map_err(|why| format!("{}: {why}", path.display()))
     });
     let events = events.map_err(|why| checker.report_mistake(key, why)).unwrap_or_default();
+    let (consequence, instead) = match usage {
+        EventUse::Holidays => (format!("the holidays of {} are not used", path.display()), Vec::new()),
+        EventUse::ClosedDays(_) => (
+            format!("the calendar that names {} is closed", path.display()),
+            vec![AllDayEvent::for_every_day("its file of closed days cannot be read")],
+        ),
+    };
+    if checker.mistakes().tolerate_mistakes_after(earlier_mistakes, &consequence) {
+        return instead;
+    }
     let last_days: Option<Vec<_>> = events.iter().map(AllDayEvent::last_day).collect();
     let today = TimeZone::UTC.to_datetime(Time::now()).date();
     if let Some(last) = last_days.into_iter().flatten().max().filter(|last| *last < today) {

@@ -12,6 +12,7 @@ mod sections;
 mod sign_in;
 mod small_site;
 mod tickets;
+mod unused_entries;
 mod update_schedules;
 
 use std::sync::LazyLock;

@@ -23,9 +23,8 @@ fn an_account_without_a_serial_number_gets_a_hint() {
 }
 
 #[test]
-fn a_doubled_or_unprovable_bmc_loads_with_a_hint() {
+fn an_unprovable_bmc_loads_with_a_hint() {
     for (address, machines, expected) in [
-        ("192.0.2.22:623", "", "pve2 has the same BMC and system"),
         ("192.0.2.23", "", "no serial number for pve3"),
         ("192.0.2.23", "pve3: {serial: Default string}", "is a placeholder"),
         ("192.0.2.23", "pve2: {serial: 5N81-4D2W}, pve3: {serial: 5n814d2w}", "does not tell it from pve2"),

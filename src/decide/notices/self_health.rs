@@ -94,6 +94,18 @@ pub(crate) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDe
         }
     }
     token_expiry::add_token_expiry_notice(view, decision);
+    for entry in &view.rules.unused_entries {
+        let text = notice_text(
+            Page,
+            "",
+            "a mistake in pitlane's configuration has switched off an entry".to_owned(),
+            &format!("goes on without it: {entry}."),
+            "correct it; pitlane config check lists all mistakes, and pitlane config reload applies the file"
+                .to_owned(),
+        );
+        let id = format!("configuration/{entry}");
+        add_notice(draft(id, text, NoticeRecipients::default()), false, view, decision);
+    }
     if let Some(StoreBackupFailure { since, why }) = &view.seen.backup_fails {
         let text = notice_text(
             Tell,

@@ -39,6 +39,10 @@ pub enum DayOfMonth {
 }
 
 impl AllDayEvent {
+    pub fn for_every_day(title: &str) -> Self {
+        Self { title: Some(title.to_owned()), begins: Date::ZERO, days: i32::MAX, repeats: None, except: Vec::new() }
+    }
+
     pub fn covers_day(&self, day: Date) -> bool {
         let covers = |begins: Date| begins <= day && (day - begins).get_days() < self.days;
         // An occurrence that began last year may reach into this one.

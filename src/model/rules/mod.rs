@@ -71,6 +71,9 @@ pub struct Rules {
     /// Read it through [`Self::site_features`].
     #[serde(default)]
     pub has_technicians: bool,
+    /// A message for each entry of the configuration that is left out because of a mistake.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unused_entries: Vec<String>,
     #[serde(default)]
     pub rounds: RoundRules,
     #[serde(default)]

@@ -36,10 +36,7 @@ pub fn canonical_address(text: &str) -> Cow<'_, str> {
 /// The host consists of numbers, but is not a plain IPv4 address. The message has no other part of the URL, which may be
 /// a secret.
 pub fn ensure_unambiguous_host(target: &str) -> Result<(), String> {
-    let without_scheme = target.split_once("://").map_or(target, |(_, rest)| rest);
-    let authority = without_scheme.split(['/', '?', '#']).next().unwrap_or_default();
-    let without_user = authority.rsplit('@').next().unwrap_or_default();
-    let host = host_without_port(without_user.trim()).trim_end_matches('.');
+    let host = host_of_target(target);
     let numbers: Option<Vec<u64>> = host.split('.').map(|part| part.parse().ok()).collect();
     let Some(numbers) = numbers else { return Ok(()) };
     let unpadded = numbers.iter().map(u64::to_string).collect::<Vec<_>>().join(".");
@@ -50,6 +47,22 @@ pub fn ensure_unambiguous_host(target: &str) -> Result<(), String> {
         return Err(format!("{host} has leading zeros, which would be read as octal; write {unpadded}"));
     }
     Ok(())
+}
+
+/// The target without the leading zeros of its IPv4 address, if they leave each number the same in octal and decimal.
+pub fn remove_harmless_leading_zeros(target: &str) -> Option<String> {
+    let host = host_of_target(target);
+    let unpad = |part: &str| part.parse::<u8>().ok().filter(|number| *number < 8 || !part.starts_with('0'));
+    let numbers: Vec<u8> = host.split('.').map(unpad).collect::<Option<_>>()?;
+    let unpadded = IpAddr::from(<[u8; 4]>::try_from(numbers).ok()?).to_string();
+    (unpadded != host).then(|| target.replacen(host, &unpadded, 1))
+}
+
+fn host_of_target(target: &str) -> &str {
+    let without_scheme = target.split_once("://").map_or(target, |(_, rest)| rest);
+    let authority = without_scheme.split(['/', '?', '#']).next().unwrap_or_default();
+    let without_user = authority.rsplit('@').next().unwrap_or_default();
+    host_without_port(without_user.trim()).trim_end_matches('.')
 }
 
 #[cfg(test)]

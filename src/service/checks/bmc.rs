@@ -96,8 +96,7 @@ pub(crate) fn build_temporary_adapter(
     let directory = TemporaryDir::create()?;
     let private = directory.path().to_owned();
     let bmcs = BmcAdapter::with_power_logins(configs, wiring::bmc_power_logins(settings), private, clock)?;
-    let excluded = pitlane_config::find_doubled_bmcs(settings);
-    let identities = IdentitySettings { machines: machines.clone(), excluded, serials_dir: None };
+    let identities = IdentitySettings { machines: machines.clone(), serials_dir: None };
     Ok((bmcs.with_identity_checks(identities), directory))
 }
 
