@@ -129,6 +129,9 @@ pub(crate) fn apply_external_event(world: &mut SimCluster, words: &[&str]) -> Re
             let via = call.target.clone();
             let _: Upid = world.request_migration(SimActor::Human, &via, &call).map_err(|r| format!("{r:?}"))?;
         }
+        ["human", "restores", original, "as", id, "on", node] => {
+            world.human_restores_under_other_id(guest(original)?, guest(id)?, &(*node).into());
+        }
         ["human", "deletes", id] => {
             let id = guest(id)?;
             if world.guests.get(&id).is_none_or(|guest| guest.lock.is_some()) {

@@ -6,8 +6,9 @@
 //! - `hardware pve2 fan FAN3 stopped 3 times`: the log has that many stops of five seconds, and the fan runs.
 //! - `hardware pve2 log has fan FAN3 critical`: only an entry; `hardware pve2 log is cleared`.
 //! - `hardware pve2 bay "Bay 2" holds sdb`: the BMC lists that disk.
-//! - `hardware pve2 disk sdb fails`; also `hangs`, `pending N`, `recovers`, `vanishes` and `worries-ceph`.
-//! - `hardware pve2 disk SERIAL arrives as /dev/sdx`.
+//! - `hardware pve2 disk sdb fails`; also `hangs`, `pending N`, `life N`, `recovers`, `vanishes` and `worries-ceph`.
+//! - `hardware pve2 disk SERIAL arrives as /dev/sdx`, `hardware pve2 usb-stick SERIAL arrives`.
+//! - `hardware pve2 log shifts by 3600`: the times of all entries change by so many seconds.
 //! - `hardware pve2 mirror rpool sda sdx`, `… zfs faults sdx`, `… zfs replaces sdx by sdy in SECS`.
 //! - `reports pve2 fan "Fan 3" bad`; also `good` and `unknown`: another monitoring system calls the webhook.
 //! - `faults` adds the current faults to the history, with the number of firings of each source.
@@ -46,6 +47,17 @@ pub(crate) fn apply_hardware_event(world: &mut SimCluster, node: &str, words: &[
         ["disk", serial, "arrives", "as", path] => {
             world.add_disk(node, serial, path);
             Some(())
+        }
+        ["usb-stick", serial, "arrives"] => {
+            world.plug_in_usb_stick(node, serial);
+            Some(())
+        }
+        ["disk", disk, "life", percent] => {
+            let percent = parse_number(percent)?;
+            world.change_smart_data(node, disk, |smart| smart.life_left_percent = percent)
+        }
+        ["log", "shifts", "by", secs] => {
+            world.shift_bmc_log(node, SignedDuration::from_secs(secs.parse().map_err(|_| "seconds?")?))
         }
         ["disk", disk, "fails"] => world.change_smart_data(node, disk, |smart| smart.has_failed = true),
         ["disk", disk, "hangs"] => world.change_smart_data(node, disk, |smart| smart.hangs = true),

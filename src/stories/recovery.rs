@@ -3,6 +3,7 @@
 //! - `recovery [first 105 | serves pbs 105 | promised acme 30m | rate pbs 100 | serial pve2 X]`
 //! - `disk 101 gib 8 [unreplicated]`; also `start-order 101 1`, `replica 101 on pve3`, `job off`, `job only pve1` and
 //!   `job to nas`.
+//! - `data 101 gib 150`: only so much of its disks holds data.
 //! - `replica 101 runs mon..fri */5`: the scheduler runs the job, which fails while its target is down.
 //! - `job nightly planned sat 02:00`; also `job 101-0 planned */1`: sets a job's schedule, and runs nothing.
 //! - `at 1m recovery cards`; also `plan pve2`, `commands pve2`, `proof pve2`, `home pve2`, `notice`, `posts`, `report`
@@ -77,6 +78,9 @@ pub(crate) fn apply_recovery_command(world: &mut SimCluster, words: &[&str]) -> 
             let volume = format!("local-lvm:vm-{guest}-disk-{}", row.local_disks.len());
             row.unreplicated.extend((rest == ["unreplicated"]).then(|| volume.clone()));
             row.local_disks.insert(volume, parse_number(gib)? * GIB);
+        }
+        ["data", guest, "gib", gib] => {
+            world.backups.thin_data_bytes.insert(parse_guest_id(guest)?, parse_number(gib)? * GIB);
         }
         ["start-order", guest, order] => {
             world.guests.get_mut(&parse_guest_id(guest)?).ok_or("no such guest")?.start_order =

@@ -13,7 +13,9 @@ use pitlane_model::seen::{PortError, Seen};
 use pitlane_model::time::Time;
 use tokio::time::Instant;
 
-use super::monitor::disk_list::{check_disk_count, identify_disk, known_text, name_disks, osds_on_disk};
+use super::monitor::disk_list::{
+    check_disk_count, identify_disk, is_own_hardware, known_text, name_disks, osds_on_disk,
+};
 use super::monitor::smart::SmartReport;
 use super::{calls, client::MemberRoute, proxmox::ProxmoxAdapter, views::is_flag_set, wire};
 
@@ -114,6 +116,7 @@ fn disk_part(row: &wire::DiskRow, rows: &[wire::DiskRow], smart: Option<&SmartRe
         size: row.size.and_then(|size| size.0).filter(|size| *size > 0.0).map(|size| size as u64),
         osds: osds_on_disk(row),
         path: Some(row.devpath.0.clone()),
+        is_foreign: !is_own_hardware(row),
     }
 }
 

@@ -7,7 +7,7 @@ use std::time::Duration;
 use async_trait::async_trait;
 use pitlane_model::certificate_pin::PinState;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
-use pitlane_model::monitor::reading::PartReading;
+use pitlane_model::monitor::reading::{PartReading, judge_zfs_pools};
 use pitlane_model::observation::ReadPlan;
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
@@ -21,7 +21,7 @@ use pitlane_model::patches::ListedPackages;
 use pitlane_model::recovery::BackupDescription;
 use pitlane_model::seen::{PortError, Seen};
 use pitlane_net::tls::TlsTrust;
-use pitlane_ports::{Clock, MaintenanceCallError, MigrationRequest, PvePort};
+use pitlane_ports::{Clock, DiskMonitorPort, MaintenanceCallError, MigrationRequest, PvePort};
 
 use super::calls::{self, TaskFilter};
 use super::client::{MemberRoute, PveCallLimits, PveClient};
@@ -248,7 +248,11 @@ impl PvePort for ProxmoxAdapter {
     ) -> Result<NodeCapabilities, PortError> {
         let reader = super::survey::SurveyReader::new(self, node, avoid);
         let migration_cidr = reader.read_migration_cidr().await;
-        reader.read_node_capabilities(node.as_str(), migration_cidr.as_deref()).await
+        let (capabilities, pools) = tokio::join!(
+            reader.read_node_capabilities(node.as_str(), migration_cidr.as_deref()),
+            tokio::time::timeout(self.observation_timeout / 2, DiskMonitorPort::read_zfs_pools(self, node)),
+        );
+        Ok(NodeCapabilities { zfs_pools: pools.ok().and_then(judge_zfs_pools), ..capabilities? })
     }
 
     async fn read_network_and_services(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NetworkAndServices {

@@ -214,7 +214,7 @@ pub(crate) async fn run_recovery_command(
         return show_plan_or_cards(source, args.node.as_deref(), false, printer).await;
     };
     let mut power_timeout = Period::secs(0);
-    let mut request = match command {
+    let request = match command {
         RecoveryCommand::PowerOff(power) => {
             power_timeout = power.common.timeout;
             power.to_request()?
@@ -274,11 +274,6 @@ pub(crate) async fn run_recovery_command(
     let client = ServiceClient::new(global)?;
     if let RecoveryRequest::PowerOff { node, .. } | RecoveryRequest::PowerOn { node } = &request {
         return power::order_and_await_result(&client, node, request.clone(), power_timeout, printer).await;
-    }
-    if let RecoveryRequest::Failed { guest, reason, source } = &mut request
-        && source.is_none()
-    {
-        *source = failure_report::confirm_untried_backup(&client, *guest, reason).await?;
     }
     // Closing removes the plan, so it is read first.
     let left_away = match &request {
@@ -362,7 +357,7 @@ pub(crate) async fn describe_recovery_after(
         RecoveryRequest::Choose { .. } => {
             message!(" Lost: {}.\nA changed plan needs a new approval, or its new commands.\n", line.lost)
         }
-        RecoveryRequest::Failed { .. } => message!("\n{}", failure_report::describe_given_up_backups(&line)),
+        RecoveryRequest::Failed { .. } => message!("\n{}", failure_report::describe_backups_after_report(&line)),
         _ => message!("\n"),
     };
     Ok(message!(

@@ -39,7 +39,7 @@ use pitlane_model::state::TurnDecision;
 use pitlane_model::step::Step;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::time_after;
-use pitlane_model::wait::{ApprovalWait, ClusterWait, StorageWait, TargetWait, Wait};
+use pitlane_model::wait::{ApprovalWait, ClusterWait, GuestWait, StorageWait, TargetWait, Wait};
 
 use crate::migratability::MigrationObstacle;
 use crate::view::DecisionView;
@@ -100,6 +100,7 @@ pub(crate) fn is_refusal_final(refusal: &Wait) -> bool {
             | Wait::Approval(ApprovalWait::OutsideApproval { .. })
             | Wait::Cluster(ClusterWait::NodeNeverOff { .. })
             | Wait::Storage(StorageWait::GuestServesStorage { .. })
+            | Wait::Guest(GuestWait::RestoredUnderOtherId { .. })
     )
 }
 

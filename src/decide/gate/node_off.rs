@@ -1,12 +1,13 @@
 //! A guest is taken from an offline node only with evidence that the node is off. It would run twice otherwise.
 //! The same holds for each node from which it was taken earlier, until that node has rebooted. Until then, no
-//! case starts the guest either.
+//! case starts the guest either. A guest that somebody has restored under another ID is not recovered again.
 
 use pitlane_model::wait::{ReadingSource, Wait};
 
 use super::{ActionDetail, ActionKind, Intent, RuleScope, ScriptPurpose};
 use crate::recovery::{
-    ensure_no_former_node_runs_guest, ensure_node_is_silent, may_run_recovery_commands, missing_evidence_wait,
+    ensure_no_former_node_runs_guest, ensure_node_is_silent, ensure_not_restored_under_other_id,
+    may_run_recovery_commands, missing_evidence_wait,
 };
 use crate::view::{DecisionView, unread_source_wait};
 
@@ -27,10 +28,11 @@ fn ensure_guests_run_nowhere_else(intent: &Intent, view: &DecisionView) -> Resul
 
 /// If only a storage has failed, the job itself stops the guest.
 fn ensure_guest_cannot_run_on_failed_node(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
-    let ActionDetail::Script(job, ScriptPurpose::Recover(outage, _)) = intent.detail else {
+    let ActionDetail::Script(job, ScriptPurpose::Recover(outage, restore)) = intent.detail else {
         return Err(unread_source_wait(ReadingSource::Node));
     };
     if may_run_recovery_commands(outage, view) {
+        ensure_not_restored_under_other_id(restore, outage, view)?;
         return ensure_no_former_node_runs_guest(job.guest, &outage.node, view);
     }
     // The node's own answer is the more useful reason.

@@ -15,9 +15,24 @@ pub(super) fn compare_with_baseline(baseline: &NodeDescription, current: &NodeDe
     let mut found = compare_capabilities(&baseline.capabilities, &current.capabilities);
     found.extend(network::compare_interfaces(baseline, current));
     found.extend(find_shrunk_directories(&baseline.capabilities, &current.capabilities));
+    found.extend(find_damaged_pools(&baseline.capabilities, &current.capabilities));
     found.extend(find_lost_instructions(&baseline.capabilities, &current.capabilities));
     if !baseline.has_hidden_settings() {
         found.extend(find_staged_settings(current));
+    }
+    found
+}
+
+fn find_damaged_pools(expected: &NodeCapabilities, current: &NodeCapabilities) -> Vec<NodeDifference> {
+    let mut found = Vec::new();
+    for (pool, _) in expected.zfs_pools.iter().flatten().filter(|(_, has_worked)| **has_worked) {
+        let (kind, state) = match current.zfs_pools.as_ref().map(|pools| pools.get(pool)) {
+            Some(Some(true)) => continue,
+            Some(Some(false)) => (DifferenceKind::Service, "is not healthy"),
+            Some(None) => (DifferenceKind::Service, "is missing"),
+            None => (DifferenceKind::Unreadable, "cannot be read"),
+        };
+        found.push(NodeDifference::new(kind, format!("zfs-{pool}"), format!("ZFS pool {pool} {state}")));
     }
     found
 }

@@ -52,6 +52,7 @@ pub(crate) fn find_open_differences(context: &CaseContext) -> Result<Vec<NodeDif
     found.extend(guest_links::find_unlinked_bridges(case, &current));
     found.extend(differences::find_full_root(&current));
     found.extend(find_lost_qdevice_vote(context)?);
+    found.extend(find_lost_ceph_daemons(context)?);
     for storage in lost_storages(context)? {
         let text = format!("storage {storage} not active on {}", case.node);
         found.push(NodeDifference::new(DifferenceKind::Storage, storage, text));
@@ -87,6 +88,14 @@ fn find_unreadable_links(context: &CaseContext) -> Option<NodeDifference> {
         return None;
     }
     Some(NodeDifference::new(DifferenceKind::Unreadable, "cables", format!("the cables cannot be checked ({why})")))
+}
+
+fn find_lost_ceph_daemons(context: &CaseContext) -> Result<Vec<NodeDifference>, Wait> {
+    let before = context.case.parts.comparison.baseline.as_ref().map(|baseline| &baseline.ceph_daemons);
+    let Some(before) = before.filter(|daemons| !daemons.is_empty()) else { return Ok(Vec::new()) };
+    let working = readings::list_working_ceph_daemons(&context.case.node, context.view)?;
+    let describe = |name| NodeDifference::new(DifferenceKind::Service, name, format!("Ceph's {name} is not running"));
+    Ok(before.difference(&working).map(describe).collect())
 }
 
 fn find_lost_qdevice_vote(context: &CaseContext) -> Result<Option<NodeDifference>, Wait> {

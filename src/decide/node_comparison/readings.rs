@@ -6,7 +6,7 @@ use std::time::Duration;
 use pitlane_model::case::comparison::NodeDescription;
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{CorosyncVotes, PowerState};
+use pitlane_model::observed::{CorosyncVotes, NodeCapabilities, PowerState};
 use pitlane_model::wait::{AccessWait, ReadingSource, Wait};
 
 use crate::placement::cpu_model::may_use_flag;
@@ -35,7 +35,8 @@ pub(crate) fn record_description(context: &mut CaseContext) -> Result<(), Wait> 
     // The survey's interfaces and services are read more often.
     let surveyed = view.node_capabilities(node, node).if_known("the other reading is a few minutes old at most");
     if let Some(surveyed) = surveyed.filter(|surveyed| surveyed.network.is_some()) {
-        description.capabilities = surveyed.clone();
+        let zfs_pools = description.capabilities.zfs_pools.take();
+        description.capabilities = NodeCapabilities { zfs_pools, ..surveyed.clone() };
     }
     description.capabilities.services.clone_from(&view.node_detail(node)?.services);
     // The rest of these long lists is compared for each guest, with the node on which it then runs.
@@ -47,6 +48,8 @@ pub(crate) fn record_description(context: &mut CaseContext) -> Result<(), Wait> 
     description.capabilities.link_reading = None;
     let votes = corosync_votes(view).if_known("a client that has failed after the work is still reported");
     description.qdevice_client = votes.and_then(|votes| votes.qdevice_clients.get(node).copied());
+    let daemons = list_working_ceph_daemons(node, view).if_known("the verdict waits for the same reading");
+    description.ceph_daemons = daemons.unwrap_or_default();
     let unlinked = find_bridges_unlinked_everywhere(node, view).if_known("every bridge of a guest then needs a link");
     let comparison = &mut context.case.parts.comparison;
     comparison.bridges_unlinked_everywhere = unlinked.unwrap_or_default();
@@ -124,7 +127,21 @@ pub(super) fn describe_node(node: &NodeName, view: &DecisionView) -> Result<Node
         .fresh_value(view.now, Duration::MAX)
         .map_err(|why| Wait::Access(AccessWait::CannotSee { source, why }))?;
     let links = reading.links.last_known("links that cannot be read are reported").cloned();
-    Ok(NodeDescription { capabilities: capabilities.clone(), links, qdevice_client: None })
+    Ok(NodeDescription { capabilities: capabilities.clone(), links, ..NodeDescription::default() })
+}
+
+pub(super) fn list_working_ceph_daemons(node: &NodeName, view: &DecisionView) -> Result<BTreeSet<String>, Wait> {
+    let ceph = view.ceph_status()?;
+    let monitors = ceph.quorum.iter().map(|name| format!("mon.{name}"));
+    let managers = ceph.active_mgr.iter().chain(&ceph.standby_mgrs).map(|name| format!("mgr.{name}"));
+    let metadata_servers = ceph.mds.iter().map(|server| format!("mds.{}", server.name));
+    let mut on_node = BTreeSet::new();
+    for daemon in monitors.chain(managers).chain(metadata_servers) {
+        if view.find_member_of_daemon(&daemon)? == Some(node) {
+            on_node.insert(daemon);
+        }
+    }
+    Ok(on_node)
 }
 
 pub(super) fn corosync_votes<'a>(view: &DecisionView<'a>) -> Result<&'a CorosyncVotes, Wait> {

@@ -21,7 +21,7 @@ fn node_with_bond(ports: [&str; 2]) -> NodeDescription {
     NodeDescription {
         capabilities: NodeCapabilities { network: Some(network), ..NodeCapabilities::default() },
         links: Some(links_of_ports(&ports)),
-        qdevice_client: None,
+        ..NodeDescription::default()
     }
 }
 

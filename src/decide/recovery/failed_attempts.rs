@@ -1,5 +1,5 @@
 //! An operator's report that a guest's recovery has failed. The next plan avoids the storage or the node if it lacked
-//! room, and otherwise the backup or replica.
+//! room, and otherwise the backup or replica. A backup that nobody has tried stays, unless the report blames it.
 
 use pitlane_model::ids::{CaseId, GuestId, NodeName, Person};
 use pitlane_model::journal::RecoveryEvent;
@@ -49,7 +49,7 @@ pub(super) fn record_failure_report(
     }
     match parse_disk_report(reason)? {
         Some(disks) => changed_disks::replan_from_reported_disks(&mut outage.lines[index], &disks, facts)?,
-        None => give_up_attempt(outage, index, reason, facts)?,
+        None => give_up_attempt(outage, index, report, facts)?,
     }
     let event = RecoveryEvent::RestoreMarked {
         guest,
@@ -81,7 +81,12 @@ fn renew_discarded_plan(outage: &mut Outage, index: usize, source: Option<&str>,
     }
 }
 
-fn give_up_attempt(outage: &mut Outage, index: usize, reason: &str, facts: &RecoveryFacts) -> Result<(), Message> {
+fn give_up_attempt(
+    outage: &mut Outage,
+    index: usize,
+    report: &FailureReport,
+    facts: &RecoveryFacts,
+) -> Result<(), Message> {
     // What a restore of pitlane has left is neither unlocked by hand nor taken for the guest's file.
     let is_cleared_away = execution::can_put_back(&outage.lines[index], outage, facts.view);
     let restore = &mut outage.lines[index];
@@ -103,7 +108,13 @@ fn give_up_attempt(outage: &mut Outage, index: usize, reason: &str, facts: &Reco
             outage.node
         ));
     }
-    let avoided_id = id_to_avoid_after_failure(restore, reason, facts);
+    let is_backup_blamed = report.source.is_some() || restore.execution.is_backup_reported_damaged(report.reason);
+    if !is_backup_blamed && find_untried_backup(restore, facts).is_some() {
+        // Fresh lists may have another backup, and the target may have filled up.
+        restore.reset_restore_plan();
+        return Ok(());
+    }
+    let avoided_id = id_to_avoid_after_failure(restore, report.reason, facts);
     restore.failed.record(avoided_id);
     changed_disks::adopt_moved_file(restore, facts);
     restore.folder = row.filter(|_| !is_cleared_away).map_or(&restore.folder, |row| &row.node).clone();
@@ -148,22 +159,16 @@ fn id_to_avoid_after_failure(restore: &GuestRestore, reason: &str, facts: &Recov
     restore.restore_plan.attempt_id().map(str::to_owned)
 }
 
-/// Whether a report of failure with this reason can give up a backup. The others report a lack of room or other disks.
-pub fn may_reason_give_up_backup(reason: &str) -> bool {
-    // If unknown, the list of disks is refused with the whole report.
-    matches!(parse_disk_report(reason), Ok(None)) && !OutsideCause::is_lack_of_room_quoted(reason)
-}
-
-/// The backup that a further report would give up, if nothing shows that it was tried since the last report. That is no
-/// proof of a repeat, because a pasted block that stops at a guard leaves no trace.
+/// The planned backup, if nothing shows that it was tried.
 pub(super) fn find_untried_backup(restore: &GuestRestore, facts: &RecoveryFacts) -> Option<String> {
-    if restore.failed.is_empty() || !restore.is_from_backup() || !restore.progress.is_open() {
+    if !restore.is_from_backup() || !restore.progress.is_open() {
         return None;
     }
     let execution = &restore.execution;
-    // A file that is parked, or that is being put back, has moved because of the earlier attempt.
+    // After a report, a file that is parked or being put back has moved because of the earlier attempt.
     let is_listed = last_listed_guest(restore.recovery_info.guest, facts.view).is_some();
-    let has_moved = is_listed && execution.parked.is_none() && restore.progress != RestoreProgress::Waiting;
+    let is_left_over = !restore.failed.is_empty() && (!is_listed || execution.parked.is_some());
+    let has_moved = !is_left_over && restore.progress != RestoreProgress::Waiting;
     let was_tried = has_moved || execution.has_arrived || execution.failure.is_some();
     if was_tried || find_full_target_id(restore, facts).is_some() {
         return None;

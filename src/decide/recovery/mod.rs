@@ -64,6 +64,7 @@ mod storage_loss;
 pub(super) mod vendor;
 pub(super) mod verdict;
 mod volume_origins;
+mod work_by_hand;
 
 use std::cmp::Reverse;
 
@@ -79,7 +80,6 @@ pub use descriptions::{
 };
 use facts::RecoveryFacts;
 pub(super) use failback::old_cloudinit_warnings;
-pub use failed_attempts::may_reason_give_up_backup;
 pub(crate) use never_off::{ensure_no_former_node_runs_guest, ensure_rebooted_since_takeover, missing_evidence_wait};
 pub(crate) use node_answers::ensure_node_is_silent;
 pub use node_answers::plan_node_probes;
@@ -95,6 +95,7 @@ pub use power::plan_power_reads;
 pub(crate) use power_off_evidence::may_run_recovery_commands;
 pub(super) use requests::apply_recovery_request;
 pub use script_versions::plan_script_version_reads;
+pub(crate) use work_by_hand::ensure_not_restored_under_other_id;
 
 use super::view::DecisionView;
 use crate::reading::LastReading;
@@ -113,6 +114,8 @@ pub fn plan_outage_reads(state: &StoredState, read_plan: &mut ReadPlan) {
     }
     for outage in &state.outages {
         failback::automatic::plan_failback_reads(outage, state, read_plan);
+        let unproven = outage.lines.iter().filter_map(|one| work_by_hand::find_node_with_unproven_restore(one, outage));
+        read_plan.nodes.extend(unproven.cloned());
         // Only a detailed read asks a second member whether the node is offline.
         if outage.power_order.as_ref().is_some_and(|order| order.state == PowerOrderState::Accepted) {
             read_plan.nodes.insert(outage.node.clone());

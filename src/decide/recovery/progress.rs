@@ -21,6 +21,7 @@ use super::facts::RecoveryFacts;
 use super::rates::restore_time_at_rate;
 use super::restore_planner::set_restore_time;
 use super::storage_loss::find_storages_declared_elsewhere;
+use super::work_by_hand::is_file_moved_without_data;
 use crate::capacity::memory_use_to_save;
 use crate::reading::Reading;
 
@@ -50,7 +51,14 @@ pub(crate) fn update_outage(
     }
     for n in 0..outage.lines.len() {
         let hit = outage.affects_guest(&outage.lines[n].recovery_info);
+        let listed = cluster.guests.get(&outage.lines[n].recovery_info.guest);
+        let only_moved =
+            listed.filter(|row| hit && is_file_moved_without_data(&outage.lines[n], row, outage, facts.view));
         let restore = &mut outage.lines[n];
+        if let Some(listed) = only_moved {
+            restore.folder = listed.node.clone();
+            restore.progress = RestoreProgress::Waiting;
+        }
         let was_off = !restore.recovery_info.runs;
         let is_skipped = !was_off && restore.progress.result() == Some(RestoreResult::Skipped);
         let recovered = if is_skipped {

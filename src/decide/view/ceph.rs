@@ -199,17 +199,22 @@ impl<'a> DecisionView<'a> {
     /// Ceph or the cluster cannot be observed.
     pub(crate) fn would_daemon_stop_with_node(&self, daemon: &str, node: &NodeName) -> Result<Option<bool>, Wait> {
         let host = self.ceph_status()?.machines.get(daemon);
-        let name = daemon.split_once('.').map_or(daemon, |(_, name)| name);
-        let machine = host.map_or(name, String::as_str);
-        let mut members = self.cluster()?.nodes.iter();
-        let member = members.find(|(name, row)| name.as_str() == machine || row.address.as_deref() == Some(machine));
-        Ok(match member {
-            Some((member, _)) => Some(member == node || self.nodes_off_for_other_cases(node).contains(member)),
+        Ok(match self.find_member_of_daemon(daemon)? {
+            Some(member) => Some(member == node || self.nodes_off_for_other_cases(node).contains(member)),
             // If the host name matches no member, the daemon runs on a separate machine. An unknown IP address proves
             // nothing, because it may be a member's address in another network.
-            None if host.is_some() && machine.parse::<IpAddr>().is_err() => Some(false),
+            None if host.is_some_and(|host| host.parse::<IpAddr>().is_err()) => Some(false),
             None => None,
         })
+    }
+
+    /// The member that runs a daemon such as `mon.a`; `None` if Ceph names no member's name or address.
+    pub(crate) fn find_member_of_daemon(&self, daemon: &str) -> Result<Option<&NodeName>, Wait> {
+        let name = daemon.split_once('.').map_or(daemon, |(_, name)| name);
+        let machine = self.ceph_status()?.machines.get(daemon).map_or(name, String::as_str);
+        let mut members = self.cluster()?.nodes.iter();
+        let member = members.find(|(name, row)| name.as_str() == machine || row.address.as_deref() == Some(machine));
+        Ok(member.map(|(name, _)| name))
     }
 }
 

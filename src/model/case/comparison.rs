@@ -43,6 +43,9 @@ pub struct NodeDescription {
     /// `None` if `pitlane-work` did not answer.
     pub links: Option<NodeLinks>,
     pub qdevice_client: Option<QdeviceClient>,
+    /// The node's Ceph monitors, managers and metadata servers that work, such as `mon.pve1`.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub ceph_daemons: BTreeSet<String>,
 }
 
 impl Case {

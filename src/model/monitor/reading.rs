@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 use super::disk::DiskProperties;
 use crate::ids::OsdId;
 use crate::part_identity::PartIdentity;
+use crate::seen::PortError;
 
 /// One kind of read that the monitor repeats for each node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -206,5 +207,15 @@ impl PartReading {
             faulty_subsystems: Vec::new(),
             is_explained: false,
         }
+    }
+}
+
+/// Whether each of a node's ZFS pools is healthy or resilvers; `None` if they could not be read.
+pub fn judge_zfs_pools(pools: Result<PartReadings, PortError>) -> Option<BTreeMap<String, bool>> {
+    let works = |pool: &PartReading| pool.health == PartHealth::Good || pool.is_rebuilding;
+    match pools {
+        Ok(pools) => Some(pools.parts.iter().map(|pool| (pool.name.clone(), works(pool))).collect()),
+        Err(PortError::NotFound(_)) => Some(BTreeMap::new()),
+        Err(_) => None,
     }
 }

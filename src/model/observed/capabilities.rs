@@ -59,6 +59,9 @@ pub struct NodeCapabilities {
     /// Whether each installed service runs; empty if unknown.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub services: BTreeMap<String, bool>,
+    /// Whether each ZFS pool is healthy or resilvers; `None` if unread. Only the health checks read it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub zfs_pools: Option<BTreeMap<String, bool>>,
     /// Whether hardware virtualization is switched on; `None` if Proxmox does not say.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub has_virtualization: Option<bool>,

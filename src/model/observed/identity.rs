@@ -36,6 +36,11 @@ impl GuestIdentity {
         }
     }
 
+    /// Whether two guests would collide if both ran.
+    pub fn shares_uuid_or_mac_with(&self, other: &Self) -> bool {
+        (self.uuid.is_some() && self.uuid == other.uuid) || !self.macs.is_disjoint(&other.macs)
+    }
+
     /// The guest's UUID or, without one, its MAC addresses. At least one of them appears in the configuration of each
     /// backup of this guest.
     pub fn uuid_or_macs(&self) -> Vec<&String> {

@@ -93,6 +93,9 @@ pub struct HardwarePart {
     /// The device path in the running system, such as `/dev/sdb`.
     #[serde(default)]
     pub path: Option<String>,
+    /// A removable medium, or a LUN of a storage array. It comes and goes without a fault in the machine.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_foreign: bool,
 }
 
 /// The machine's current state according to its BMC.

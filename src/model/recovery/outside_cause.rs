@@ -6,6 +6,7 @@ use serde::{Deserialize, Serialize};
 use super::{GuestExecution, RestoreJob, RestoreJobState, RestoreJobStatus, RestoreRefusal, RestoreStep};
 
 /// Parts of the errors of the backup client, vma, tar and the decompressors about a backup's data, in lower case.
+/// Operators are told to write "damaged".
 const BACKUP_DEFECTS: &[&str] = &[
     "bad decrypt",
     "blob too small",
@@ -13,6 +14,7 @@ const BACKUP_DEFECTS: &[&str] = &[
     "chunk is missing",
     "corrupt",
     "crc error",
+    "damaged",
     "decoding error",
     "invalid blob magic",
     "manifest does not contain",

@@ -52,6 +52,12 @@ pub enum GuestWait {
         guest: GuestId,
         node: NodeName,
     },
+    /// Somebody has restored the guest as `copy`, so a recovery would start a second server with its addresses.
+    RestoredUnderOtherId {
+        guest: GuestId,
+        copy: GuestId,
+        node: NodeName,
+    },
     BackupRunning {
         node: NodeName,
     },
@@ -98,6 +104,9 @@ impl ToMessage for GuestWait {
             Self::GuestDown { guest, node, why, .. } => {
                 message!("guest {guest} ran before and is off on {node}: {why}")
             }
+            Self::RestoredUnderOtherId { guest, copy, node } => {
+                message!("guest {copy} on {node} seems to be a restored copy of guest {guest}")
+            }
             Self::BackupRunning { node } => message!("a backup runs on {node}"),
             Self::ForeignMove { guest, by_case: Some(case) } => message!("case {case} is moving guest {guest}"),
             Self::ForeignMove { guest, by_case: None } => message!("somebody else is moving guest {guest}"),
@@ -137,6 +146,10 @@ impl Reason for GuestWait {
                 "fix the cause, then [$ {} start {guest}], as root on {node}; or [pitlane retry {case} {guest}]",
                 kind.cli_command()
             ),
+            Self::RestoredUnderOtherId { guest, copy, .. } => message!(
+                "if it takes over, [pitlane recovery done {guest}]; otherwise remove guest {copy}, or give it its own \
+                 name, UUID and MAC addresses"
+            ),
             Self::BackupRunning { .. } | Self::ForeignMove { .. } => message!("wait until it is done"),
             Self::ForeignMoves { .. } => {
                 message!("wait until they are done; if no task runs, a lock was left behind: qm unlock ID as root")
@@ -162,6 +175,7 @@ impl Reason for GuestWait {
             | Self::GuestFrozen { .. }
             | Self::GuestDown { .. }
             | Self::ArrivalFailed { .. }
+            | Self::RestoredUnderOtherId { .. }
             | Self::ForeignMoves { .. }
             | Self::MovedHere { .. }
             | Self::ContainerRestarts { .. }
@@ -180,6 +194,7 @@ impl Reason for GuestWait {
             | Self::GuestFrozen { guest, .. }
             | Self::GuestDown { guest, .. }
             | Self::ArrivalFailed { guest, .. }
+            | Self::RestoredUnderOtherId { guest, .. }
             | Self::MovedHere { guest, .. } => Some(guest.to_string()),
             Self::BackupRunning { node } => Some(node.to_string()),
             Self::ForeignMoves { .. } => None,

@@ -28,7 +28,7 @@ impl DiskMonitorPort for SimulatedPorts {
     async fn list_disks(&self, node: &NodeName) -> Result<PartReadings, PortError> {
         self.run_query(PortCall::DiskList, |world| {
             let parts = reach_machine(world, node)?.os_inventory.parts.iter();
-            let disks = parts.filter(|(key, _)| key.kind == PartKind::Disk);
+            let disks = parts.filter(|(key, part)| key.kind == PartKind::Disk && !part.is_foreign);
             Ok(disks.map(|(_, disk)| to_disk_reading(disk, PartHealth::Unknown, "listed")).collect())
         })
         .map(to_complete_readings)
@@ -55,14 +55,7 @@ impl DiskMonitorPort for SimulatedPorts {
     }
 
     async fn read_zfs_pools(&self, node: &NodeName) -> Result<PartReadings, PortError> {
-        self.run_query(PortCall::ZfsPools, |world| {
-            let pools = &reach_machine(world, node)?.disk_health.zfs_pools;
-            if pools.is_empty() {
-                return Err(PortError::NotFound(format!("ZFS is not installed on {node}")));
-            }
-            Ok(pools.iter().map(|(name, pool)| to_pool_reading(name, pool, world.now)).collect())
-        })
-        .map(to_complete_readings)
+        self.run_query(PortCall::ZfsPools, |world| read_pools_of(world, node))
     }
 
     async fn read_ceph_device_warnings(&self) -> Result<BTreeMap<NodeName, PartReadings>, PortError> {
@@ -109,6 +102,14 @@ impl BmcMonitorPort for SimulatedPorts {
     async fn read_event_log(&self, node: &NodeName, position: Option<&LogPosition>) -> Result<LogPage, PortError> {
         self.run_query(PortCall::BmcEventLog, |world| Ok(read_log_page(world.require_responsive_bmc(node)?, position)))
     }
+}
+
+pub(super) fn read_pools_of(world: &SimCluster, node: &NodeName) -> Result<PartReadings, PortError> {
+    let pools = &reach_machine(world, node)?.disk_health.zfs_pools;
+    if pools.is_empty() {
+        return Err(PortError::NotFound(format!("ZFS is not installed on {node}")));
+    }
+    Ok(to_complete_readings(pools.iter().map(|(name, pool)| to_pool_reading(name, pool, world.now)).collect()))
 }
 
 fn reach_machine<'a>(world: &'a SimCluster, node: &NodeName) -> Result<&'a SimMachine, PortError> {

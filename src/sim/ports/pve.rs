@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use async_trait::async_trait;
 use jiff::SignedDuration;
 use pitlane_model::ids::{GuestId, NodeName, Upid};
+use pitlane_model::monitor::reading::judge_zfs_pools;
 use pitlane_model::observed::layout::{AddressSet, ClusterLayout};
 use pitlane_model::observed::maintenance_api::{MaintenanceCallSupport, MaintenanceRequests};
 use pitlane_model::observed::token_expiry::TokenExpiry;
@@ -159,7 +160,8 @@ impl PvePort for SimulatedPorts {
     ) -> Result<NodeCapabilities, PortError> {
         let world = self.lock_cluster();
         world.proxy_to_node(pick_reachable_member(&world, |name| avoid.contains(name))?, node)?;
-        Ok(world.node_capabilities(node))
+        let zfs_pools = judge_zfs_pools(super::monitor::read_pools_of(&world, node));
+        Ok(NodeCapabilities { zfs_pools, ..world.node_capabilities(node) })
     }
 
     async fn read_network_and_services(&self, node: &NodeName, avoid: &BTreeSet<NodeName>) -> NetworkAndServices {

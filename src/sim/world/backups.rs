@@ -62,6 +62,9 @@ pub struct SimBackups {
     /// began.
     #[serde(default)]
     pub origins: BTreeMap<GuestId, SimGuestOrigin>,
+    /// The space that a restore takes for each guest whose disks are mostly empty.
+    #[serde(default)]
+    pub thin_data_bytes: BTreeMap<GuestId, u64>,
     /// Whether the installed helper is new enough to list backups.
     #[serde(default)]
     pub helper_lists: bool,
@@ -123,6 +126,7 @@ impl Default for SimBackups {
             notes_template: None,
             slow: BTreeSet::new(),
             origins: BTreeMap::new(),
+            thin_data_bytes: BTreeMap::new(),
             helper_lists: false,
             earlier_contents: BTreeMap::new(),
             found_by_shell: BTreeMap::new(),

@@ -67,6 +67,12 @@ impl SimCluster {
         Some(())
     }
 
+    /// Sets the BMC's time zone, which changes the time of every entry.
+    pub fn shift_bmc_log(&mut self, node: &NodeName, by: jiff::SignedDuration) -> Option<()> {
+        self.find_bmc_mut(node)?.event_log.entries.iter_mut().for_each(|entry| entry.created += by);
+        Some(())
+    }
+
     pub fn clear_bmc_log(&mut self, node: &NodeName) -> Option<()> {
         let log = &mut self.find_bmc_mut(node)?.event_log;
         log.entries.clear();

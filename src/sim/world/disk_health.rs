@@ -150,6 +150,12 @@ impl SimCluster {
         parts.insert(PartKey::new(PartKind::Disk, serial), healthy_ssd(serial.to_owned(), path.to_owned()));
     }
 
+    pub fn plug_in_usb_stick(&mut self, node: &NodeName, serial: &str) {
+        let stick = HardwarePart { is_foreign: true, ..healthy_ssd(serial.to_owned(), "/dev/sdu".to_owned()) };
+        let parts = &mut self.machines.entry(node.clone()).or_default().os_inventory.parts;
+        parts.insert(PartKey::new(PartKind::Disk, serial), stick);
+    }
+
     /// A disk drops off the bus, or is pulled. Its OSDs stop, and its ZFS pools lose it.
     pub fn disk_vanishes(&mut self, node: &NodeName, disk: &str) -> Option<()> {
         let part = self.find_disk(node, disk)?.clone();

@@ -4,7 +4,7 @@
 //! A new guest and a clone get a new UUID and MAC address, but a clone keeps its template's `ctime`. A restored guest
 //! keeps all three values. A container has neither `ctime` nor UUID.
 
-use pitlane_model::ids::GuestId;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{GuestIdentity, GuestKind};
 use pitlane_model::time::Time;
 use serde::{Deserialize, Serialize};
@@ -21,9 +21,18 @@ pub struct SimGuestOrigin {
     pub predecessors: u8,
     /// The guest's creation time. `None` means the same time as for the simulation's initial guests.
     pub ctime: Option<Time>,
+    /// The guest from whose backup a person has restored this one.
+    #[serde(default)]
+    pub restored_from: Option<GuestId>,
 }
 
 impl SimCluster {
+    /// A person restores a VM under a free ID, gives it a name, and starts it.
+    pub fn human_restores_under_other_id(&mut self, original: GuestId, id: GuestId, node: &NodeName) {
+        self.human_creates_guest(id, node, Vec::new());
+        self.backups.origins.insert(id, SimGuestOrigin { restored_from: Some(original), ..SimGuestOrigin::default() });
+    }
+
     pub fn guest_identity(&self, id: GuestId, guest: &SimGuest) -> GuestIdentity {
         if guest.is_empty_shell {
             return GuestIdentity::default();
@@ -35,10 +44,11 @@ impl SimCluster {
 
 impl SimGuestOrigin {
     /// The owner of a backup that is older than the guest with its ID.
-    pub(super) const UNKNOWN_PREDECESSOR: Self = Self { predecessors: u8::MAX, ctime: None };
+    pub(super) const UNKNOWN_PREDECESSOR: Self = Self { predecessors: u8::MAX, ctime: None, restored_from: None };
 
     pub(super) fn to_identity(self, id: GuestId, guest: &SimGuest) -> GuestIdentity {
-        let Self { predecessors, ctime } = self;
+        let Self { predecessors, ctime, restored_from } = self;
+        let id = restored_from.unwrap_or(id);
         let is_vm = guest.kind == GuestKind::Qemu;
         let address = guest_mac(id, guest.kind).replacen("11", &format!("{:02x}", predecessors.wrapping_add(0x11)), 1);
         GuestIdentity {

@@ -41,7 +41,7 @@ impl SimCluster {
         if guest.cloudinit_key_and_volume().is_some() && old_cloudinit_drive(&guest, node, storage).is_some() {
             return false;
         }
-        let bytes = content.setup.backup_bytes();
+        let bytes = self.backups.thin_data_bytes.get(&id).copied().unwrap_or_else(|| content.setup.backup_bytes());
         self.record_space_demand(id, node, storage, bytes);
         if self.free_bytes_on(node, storage).is_some_and(|free| free < bytes) {
             return false;
@@ -60,6 +60,7 @@ impl SimCluster {
         guest.volumes.missing.clear();
         guest.volumes.restored_from = Some(backup_at);
         guest.node = node.clone();
+        self.record_restore_task(node, id, if guest.kind == GuestKind::Lxc { "vzrestore" } else { "qmrestore" });
         self.guests.insert(id, guest);
         self.set_guest_disks(id, disks);
         true

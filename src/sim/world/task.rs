@@ -177,6 +177,23 @@ impl SimCluster {
         self.start_task(actor, node, timed_task.kind, guest, work)
     }
 
+    /// Lists the task of a restore that has just ended.
+    pub(super) fn record_restore_task(&mut self, node: &NodeName, guest: GuestId, kind: StaticStr) {
+        let start = self.now.as_second();
+        let status = "OK".to_owned();
+        self.tasks.push(SimTask {
+            upid: Upid(format!("UPID:{node}:00000400:00000000:{start:08X}:{kind}:{guest}:root@pam:")),
+            node: node.clone(),
+            kind,
+            guest: Some(guest),
+            by: SimActor::Human,
+            started: self.now,
+            state: SimTaskState::Ended { at: self.now, status: status.clone() },
+            log: Vec::new(),
+            work: SimTaskWork::Waiting { until: self.now, status, then: TaskEndAction::Nothing },
+        });
+    }
+
     fn drop_oldest_task(&mut self, node: &NodeName) {
         let on_node = self.tasks.iter().filter(|t| &t.node == node).count();
         if on_node > KEPT_PER_NODE_MAX

@@ -139,7 +139,7 @@ pub(in crate::pve) fn osds_on_disk(row: &DiskRow) -> BTreeSet<OsdId> {
 
 /// Removable media and the LUNs of a storage array come and go without a fault in the node. Whatever holds an OSD
 /// counts all the same.
-fn is_own_hardware(row: &DiskRow) -> bool {
+pub(in crate::pve) fn is_own_hardware(row: &DiskRow) -> bool {
     // udev writes `_` for a space.
     let normalize = |text: Option<&PerlString>| known_text(text).unwrap_or_default().to_lowercase().replace('_', " ");
     let vendor = normalize(row.vendor.as_ref());

@@ -15,11 +15,11 @@ use crate::gate::{Intent, ScriptPurpose, find_known_target_refusal};
 use crate::reading::{LastReading, Reading};
 use crate::recovery::backup_reading::is_waiting_for_backups;
 use crate::recovery::capacity::RecoveryCapacity;
-use crate::recovery::ensure_no_former_node_runs_guest;
 use crate::recovery::facts::RecoveryFacts;
 use crate::recovery::plan_warnings::faults_of_targets;
 use crate::recovery::power_off_evidence::name_of_source_proving_power_off;
 use crate::recovery::second_outage::describe_newer_disks;
+use crate::recovery::{ensure_no_former_node_runs_guest, ensure_not_restored_under_other_id};
 
 #[derive(Debug, PartialEq, Eq)]
 pub(super) enum RecoveredBy {
@@ -62,6 +62,8 @@ pub(super) fn who_recovers(restore: &GuestRestore, outage: &Outage, facts: &Reco
         "HA manages it, and pitlane never moves a guest of HA".to_owned()
     } else if let Some(wait) = former_node_wait {
         format!("an earlier node may still run it: {wait}")
+    } else if let Err(copy) = ensure_not_restored_under_other_id(restore, outage, facts.view) {
+        copy.to_string()
     } else if let Some(advice) = newer_disks.filter(|_| !is_ours) {
         advice
     } else if let RestoreMethod::None { why } = &plan.way {

@@ -5,11 +5,14 @@ use pitlane_model::message::{Message, message};
 use pitlane_model::observed::Guest;
 use pitlane_model::recovery::{GuardSettings, GuestRestore, RestoreMethod};
 use pitlane_model::text::words::capitalize_first;
+use pitlane_model::wait::Wait;
 
 use super::InstructionBuilder;
 use crate::reading::Reading;
 use crate::recovery::guard_settings::guard_settings_for_recovery;
-use crate::recovery::{commands, ensure_no_former_node_runs_guest, second_outage, steps};
+use crate::recovery::{
+    commands, ensure_no_former_node_runs_guest, ensure_not_restored_under_other_id, second_outage, steps,
+};
 
 impl InstructionBuilder<'_> {
     pub(super) fn next_action(&self, restore: &GuestRestore) -> (GuestRestoreState, RecoveryInstruction) {
@@ -21,6 +24,11 @@ impl InstructionBuilder<'_> {
         let unlisted = cluster.is_some() && row.is_none();
         if let Some(why) = self.why_start_is_withheld(restore, row) {
             return (GuestRestoreState::Waits, RecoveryInstruction::new(message!("Do not start it: {why}."), []));
+        }
+        if restore.progress.running_since().is_none()
+            && let Err(copy) = ensure_not_restored_under_other_id(restore, self.outage, self.facts.view)
+        {
+            return (GuestRestoreState::NoWay, self.advice_for_restored_copy(restore, row, &copy));
         }
         // Once the guest's own disks are back, they are newer than any backup or replica. A recovery from such a copy
         // then continues only if it is already running.
@@ -70,6 +78,26 @@ impl InstructionBuilder<'_> {
             return (GuestRestoreState::NoWay, RecoveryInstruction::new(text, comments));
         }
         self.comment_out_unsafe_commands(RecoveryInstruction::new(format!("{first}As root on {target}:"), block))
+    }
+
+    /// The guest's own file has to go before its node boots and starts it beside the copy.
+    fn advice_for_restored_copy(
+        &self,
+        restore: &GuestRestore,
+        listed: Option<&Guest>,
+        copy: &Wait,
+    ) -> RecoveryInstruction {
+        let text = message!("Do not start it: {copy}; {}.", copy.remedy());
+        let Some(listed) = listed else { return RecoveryInstruction::new(text, []) };
+        let park = steps::park_config(restore, &listed.node, self.outage);
+        let commands = commands::StepPrinter::for_guest(&restore.recovery_info, &listed.node).print_step(&park);
+        RecoveryInstruction::new(
+            text + message!(
+                " If it takes over, first park this file as root, or {} starts both at its boot:",
+                listed.node
+            ),
+            commands,
+        )
     }
 
     fn why_start_is_withheld(&self, restore: &GuestRestore, listed_guest: Option<&Guest>) -> Option<String> {

@@ -164,7 +164,7 @@ pub struct GuestRestoreView {
     /// The backups that `recovery failed` has given up, in the order of the reports.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub given_up_backups: Vec<String>,
-    /// The backup that a further `recovery failed` would give up, if nothing shows that it has been tried.
+    /// The planned backup, if nothing shows that it has been tried. `recovery failed` keeps it, unless told otherwise.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub untried_backup: Option<String>,
     /// When a later failure hit the guest; `None` if it has been down since the outage began.

@@ -107,6 +107,9 @@ pub struct SimPg {
     pub acting: Vec<OsdId>,
     /// The PG is backfilling until this time.
     pub(crate) moving_until: Time,
+    /// The backfill replaces a copy that is lost, instead of moving one.
+    #[serde(default)]
+    pub(crate) lacks_copy: bool,
 }
 
 /// A machine without power does not refuse connections, so its OSDs count as up for about half a minute.

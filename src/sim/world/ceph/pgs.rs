@@ -27,7 +27,7 @@ impl SimCeph {
             let pgs = (0..pgs_per_pool)
                 .map(|pg| {
                     let home = self.pick_osds(at, pg, size, by_host, &all);
-                    SimPg { acting: home.clone(), home, moving_until: Time::MIN }
+                    SimPg { acting: home.clone(), home, moving_until: Time::MIN, lacks_copy: false }
                 })
                 .collect();
             self.pools[at].pgs = pgs;
@@ -77,6 +77,7 @@ impl SimCeph {
                 let picked = self.pick_osds(at, pg, size, by_host, &usable);
                 let place = &mut self.pools[at].pgs[pg];
                 if picked.len() == size && picked != place.acting {
+                    place.lacks_copy = place.acting.iter().any(|id| self.osds.get(id).is_none_or(|osd| !osd.up));
                     place.acting = picked;
                     place.moving_until = time_after(now, std::time::Duration::from_secs(RECOVERY_SECS));
                 }
@@ -93,8 +94,18 @@ impl SimCeph {
                 moved = true;
             }
             if moved {
+                pg.lacks_copy = true;
                 pg.moving_until = time_after(now, std::time::Duration::from_secs(RECOVERY_SECS));
             }
+        }
+        self.changed = now;
+    }
+
+    /// Lets the balancer move the first PG of each pool until that time.
+    pub fn rebalance_until(&mut self, until: Time, now: Time) {
+        for pg in self.pools.iter_mut().filter_map(|pool| pool.pgs.first_mut()) {
+            pg.moving_until = until;
+            pg.lacks_copy = false;
         }
         self.changed = now;
     }
@@ -129,6 +140,7 @@ impl SimCeph {
         let returned = osds.iter().filter(|o| o.up && o.since > Time::UNIX_EPOCH).map(|o| secs(&o)).min();
         match returned {
             Some(secs) if (PEERING_FROM_SECS..PEERING_UNTIL_SECS).contains(&secs) => "peering",
+            _ if now < pg.moving_until && pg.lacks_copy => "active+undersized+degraded+remapped+backfilling",
             _ if now < pg.moving_until => "active+remapped+backfilling",
             _ => "active+clean",
         }
