@@ -45,6 +45,10 @@ impl GeneratedCluster {
         Self::draw(&RandomStream::from_seed(seed), FEATURES)
     }
 
+    pub(super) fn from_lines(header: String, lines: Vec<String>, subject: &str) -> Self {
+        Self { header, lines, subject: subject.into() }
+    }
+
     pub(crate) fn draw(seed_rng: &RandomStream, features: &[ClusterFeature]) -> Self {
         let (mut cluster, mut rng) = Self::draw_nodes_and_guests(seed_rng, &[2, 4, 8, 14]);
         // Use only a few features per cluster; with all of them, every verdict would be NO.

@@ -6,6 +6,7 @@
 //! - A NO verdict names an obstacle that really exists ([`obstacles`]).
 //! - A guest with a green card runs again after its node dies, through the printed plan or HA ([`node_failure`]).
 //! - The restore of a guest that has changed loses no more than was said, and fits ([`changed_guests`]).
+//! - On a healthy cluster, harmless events cause no NO, no drain and no lasting wait ([`healthy`]).
 //!
 //! `PITLANE_CLUSTERS=5000` sets the number of seeds and `PITLANE_CLUSTERS_FROM` the first one. A failure prints its
 //! seed and a minimized story script.
@@ -14,6 +15,7 @@ mod changed_guests;
 pub(crate) mod cluster;
 mod drain;
 pub(crate) mod features;
+mod healthy;
 mod node_failure;
 mod obstacles;
 mod trial;

@@ -22,6 +22,7 @@ pub(crate) enum TrialOutcome {
     Drained,
     Refused,
     Recovered,
+    Updated,
     NoGreenCard,
     /// Has an entry for each time that a property was judged.
     Judged(Vec<RestoreProperty>),
@@ -43,6 +44,9 @@ pub(crate) enum TrialFailureKind {
     NotHome,
     FalseNo,
     FalseGreen,
+    NeedlessWarning,
+    NeedlessDrain,
+    NeedlessCall,
     Restore(RestoreProperty),
 }
 

@@ -1,0 +1,44 @@
+//! Judges needless caution. Each seed is a healthy cluster with harmless events, on which one piece of work runs: a
+//! drain and return, a rolling update, or the recovery of a dead node. People only approve and repair.
+
+mod events;
+mod judge;
+mod site;
+
+use super::trial::{TrialFn, TrialOutcome};
+use super::{selected_seeds, try_seeds};
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Work {
+    Drain,
+    Update,
+    Recovery,
+}
+
+impl Work {
+    fn of_seed(seed: u64) -> Self {
+        [Self::Drain, Self::Update, Self::Recovery][(seed % 3) as usize]
+    }
+}
+
+fn assert_work_is_unhindered(work: Work, trial: TrialFn, outcome: &TrialOutcome) {
+    let mut seeds = selected_seeds();
+    seeds.retain(|seed| Work::of_seed(*seed) == work);
+    let outcomes = try_seeds(&seeds, site::draw_healthy_cluster, trial);
+    assert!(outcomes.iter().all(|found| found == outcome), "{outcomes:?}");
+}
+
+#[test]
+fn a_drain_and_return_go_unhindered() {
+    assert_work_is_unhindered(Work::Drain, judge::try_drain, &TrialOutcome::Drained);
+}
+
+#[test]
+fn a_rolling_update_goes_unhindered() {
+    assert_work_is_unhindered(Work::Update, judge::try_update, &TrialOutcome::Updated);
+}
+
+#[test]
+fn a_recovery_goes_unhindered() {
+    assert_work_is_unhindered(Work::Recovery, judge::try_recovery, &TrialOutcome::Recovered);
+}
