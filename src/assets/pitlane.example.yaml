@@ -179,7 +179,7 @@ recovery:                           # see docs/how-to/recovery-readiness.md
 #     - {name: monthly, every: second Tuesday, when: nights, standing_approval: {changes: [packages, kernel]}}
 
 packing:
-  # cpu_overcommit: 4               # vCPUs for each core
+  # cpu_overcommit: 4               # vCPUs for each thread; without it, no limit
   # memory_overcommit: 1            # configured memory of guests for each byte of a node; real use always has to fit
   # reclaimable_memory: 0           # of each node: listed as in use, but given up for guests (ZFS's cache)
   # node_reserve: 2GiB              # memory that each node keeps

@@ -22,7 +22,7 @@ fn describe_events(subject: &str, events: &[AllDayEvent]) -> Option<String> {
     let last_days: Option<Vec<Date>> = events.iter().map(AllDayEvent::last_day).collect();
     let end = match last_days.and_then(|days| days.into_iter().max()) {
         Some(last) => format!(" to {last}"),
-        None => ", with yearly ones that never end".to_owned(),
+        None => ", with series that never end".to_owned(),
     };
     Some(format!("{subject}: {} read from .ics, from {first}{end}", format_count(events.len(), "event")))
 }
@@ -30,18 +30,21 @@ fn describe_events(subject: &str, events: &[AllDayEvent]) -> Option<String> {
 #[cfg(test)]
 mod tests {
     use jiff::civil::date;
-    use pitlane_model::calendar::{DayOfMonth, YearlyRule};
+    use pitlane_model::calendar::{RepeatFrequency, RepeatRule};
 
     use super::*;
 
     #[test]
     fn the_line_counts_the_events_and_names_their_first_and_last_day() {
         let event = |begins, days, repeats| AllDayEvent { title: None, begins, days, repeats, except: Vec::new() };
-        let yearly = |until| Some(YearlyRule { month: 3, day: DayOfMonth::Fixed(17), interval: 1, until });
+        let yearly = |until| {
+            let each_year = RepeatRule::new(date(2026, 3, 17), RepeatFrequency::Yearly);
+            Some(RepeatRule { months: vec![3], days_of_month: vec![17], until, ..each_year })
+        };
         for (repeats, end) in [
             (None, " to 2027-01-01"),
             (yearly(Some(date(2030, 1, 1))), " to 2029-03-17"),
-            (yearly(None), ", with yearly ones that never end"),
+            (yearly(None), ", with series that never end"),
         ] {
             let events = [event(date(2026, 12, 24), 9, None), event(date(2026, 3, 17), 1, repeats)];
             let expected = format!("IE: 2 events read from .ics, from 2026-03-17{end}");

@@ -182,7 +182,12 @@ pub(crate) fn format_status(status: &ServiceStatus, node_table: &str) -> Message
         Some(at) => out.push(message!(", last poll {}", format_age(now, at))),
         None => out.push(", no poll has ended yet"),
     }
-    out.push(if status.turns { ".\n" } else { ". The service has stopped polling: nothing here is fresh.\n" });
+    let is_starting = status.turn_at.is_none() && status.led_by.is_none();
+    out.push(if status.turns || is_starting {
+        ".\n"
+    } else {
+        ". The service has stopped polling: nothing here is fresh.\n"
+    });
     if let Some(why) = &status.failing {
         match status.led_by {
             Some(_) => out.push(message!("What is shown may be old: {why:stored}.\n")),
@@ -461,6 +466,14 @@ mod tests {
         let text = format_status(&status, "");
         assert!(text.contains("rm /run/pitlane/stop\n"), "{text}");
         assert!(text.contains("6 guests have no good backup: pitlane recovery\n"), "{text}");
+    }
+
+    #[test]
+    fn a_service_has_stopped_polling_only_if_it_has_polled() {
+        let starting = format_status(&status_with(json!({"turns": false})), "");
+        assert!(starting.contains("no poll has ended yet") && !starting.contains("stopped"), "{starting}");
+        let stalled = format_status(&status_with(json!({"turns": false, "turn_at": "2026-01-01T11:00:00Z"})), "");
+        assert!(stalled.contains("stopped polling"), "{stalled}");
     }
 
     #[test]

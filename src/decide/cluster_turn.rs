@@ -13,6 +13,7 @@ use crate::approval::cases::withdraw_approval_from_trial;
 use crate::display_state::fill_display_state;
 use crate::gate::ClearedActions;
 use crate::part_places::record_part_places;
+use crate::recovery::is_test_waiting_for_backups;
 use crate::recovery::{self, OutageTracker};
 use crate::rounds::{self, RoundSet};
 use crate::stalled_waits::set_or_escalate_wait;
@@ -62,7 +63,7 @@ impl<'a> ClusterTurn<'a> {
     pub(crate) fn apply_requests(&mut self) {
         let Self { view, cases, next_case, rounds, outages, decision, .. } = self;
         cases.iter_mut().for_each(withdraw_approval_from_trial);
-        for request in &view.state.requests {
+        for request in view.state.requests.iter().filter(|request| !is_test_waiting_for_backups(request, view)) {
             requests::apply_request(request, cases, rounds, outages, next_case, view, decision);
             // A drain with `--yes` is accepted in mode observe, but its yes is never stored.
             cases.iter_mut().for_each(withdraw_approval_from_trial);
@@ -260,6 +261,9 @@ fn collect_case_changes(
 /// the busy or the quiet interval. Work that only waits for its date counts as quiet.
 fn next_turn_interval(decision: &TurnDecision, view: &DecisionView) -> Period {
     let rules = view.rules;
+    if view.state.requests.iter().any(|request| !decision.replies.contains_key(&request.id)) {
+        return Period::secs(2);
+    }
     let unchanged = view.state.cases.iter().filter(|old| decision.cases.iter().all(|case| case.id != old.id));
     let is_dormant = |case: &Case| {
         let judged = case.wait.as_ref().is_some_and(|wait| !wait.needs_detailed_read());

@@ -35,6 +35,8 @@ const MENTION_AGE_FROM: Duration = Duration::from_secs(120);
 /// By how many percent a part's size may shrink without counting as a difference. The kernel reserves a small and
 /// varying share of the memory; a missing memory module takes away more.
 const SHRINKS_PERCENT_MAX: u64 = 2;
+/// Disks of one class differ in size by maker: 480, 500 and 512 GB.
+const REPLACEMENT_PERCENT_MIN: u64 = 90;
 
 /// How long a list from this source stays valid.
 pub(super) fn max_age_of_parts_list(source: PartSource) -> Duration {
@@ -177,6 +179,10 @@ pub(super) fn compare_parts_with_baseline(case: &Case, view: &DecisionView) -> R
             match (difference, now.unseen.get(&key.kind)) {
                 (PartDifference::Replaced(_), _) => {}
                 _ if case.parts.accepted.contains_key(&key) => {}
+                // The node's comparison knows which ports are in use. Here only a port counts that was faulty.
+                _ if *source == PartSource::Proxmox
+                    && key.kind == PartKind::Nic
+                    && case.faults.iter().all(|fault| fault.component != key.slot) => {}
                 (PartDifference::Gone, Some(why)) => unseen = Some(unreadable_kind_wait(*source, key.kind, why)),
                 (PartDifference::Gone, None) if base.inventory.parts[&key].identity.is_ambiguous => {
                     gone.push(format!("{key} or a part that cannot be told from it is gone, says {source}"));
@@ -290,6 +296,7 @@ fn find_differences(
     let mut all = BTreeMap::new();
     for (key, was) in before {
         let difference = match current.parts.get(key) {
+            _ if was.is_foreign => None,
             Some(is) => part_difference(was, is),
             // Proxmox identifies disks by serial number, so a swap appears as one missing disk and one new disk.
             None if source == PartSource::Proxmox && key.kind == PartKind::Disk => {
@@ -329,8 +336,8 @@ fn part_difference(before: &HardwarePart, after: &HardwarePart) -> Option<PartDi
 /// Whether the part at `key` is a disk that is large enough to be the replacement for `old_disk`.
 fn is_replacement_disk(key: &PartKey, old_disk: &HardwarePart, current: &PartInventory) -> bool {
     let Some(is) = current.parts.get(key) else { return false };
-    let fits = old_disk.size.zip(is.size).is_none_or(|(old_disk, is)| !has_shrunk(old_disk, is));
-    key.kind == PartKind::Disk && is.serial.is_some() && is.good != Some(false) && fits
+    let fits = old_disk.size.zip(is.size).is_none_or(|(old_disk, is)| is >= old_disk / 100 * REPLACEMENT_PERCENT_MIN);
+    key.kind == PartKind::Disk && !is.is_foreign && is.serial.is_some() && is.good != Some(false) && fits
 }
 
 fn has_shrunk(size_before: u64, size_after: u64) -> bool {

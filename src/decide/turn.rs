@@ -201,9 +201,11 @@ impl<'a> CaseContext<'a> {
             self.record_event(CaseEvent::Waits { wait: wait.clone() });
         }
         // A wait's text may contain measurements. Keep the first text while the subject is the same, or every turn
-        // would write to the store. `Unconfirmed` is the exception: its failure count rarely changes, and operators
-        // watch it.
-        if !known || !names_same_causes || matches!(wait, Wait::Alarm(AlarmWait::Unconfirmed { .. })) {
+        // would write to the store. The exceptions are those that operators watch: a count of failures, and the reason
+        // why a health check fails, which changes as the node starts.
+        let is_watched =
+            matches!(wait, Wait::Alarm(AlarmWait::Unconfirmed { .. }) | Wait::Repair(RepairWait::Unproved { .. }));
+        if !known || !names_same_causes || is_watched {
             self.case.wait = Some(wait);
         }
     }

@@ -132,6 +132,10 @@ pub(crate) fn apply_external_event(world: &mut SimCluster, words: &[&str]) -> Re
         ["human", "restores", original, "as", id, "on", node] => {
             world.human_restores_under_other_id(guest(original)?, guest(id)?, &(*node).into());
         }
+        // `mv` in `/etc/pve`, which leaves the local disks behind.
+        ["human", "moves-file", id, "to", node] => {
+            pitlane_sim::world::guest_programs::move_config_file(world, guest(id)?, &(*node).into());
+        }
         ["human", "deletes", id] => {
             let id = guest(id)?;
             if world.guests.get(&id).is_none_or(|guest| guest.lock.is_some()) {

@@ -21,7 +21,7 @@ pub(crate) fn apply_ha_command(world: &mut SimCluster, words: &[&str]) -> Option
         }),
         // Root moves the configuration file of a stopped guest.
         ["human", "moves-config", id, "to", node] => {
-            crate::recovery::parse_guest_id(id).map(|id| world.move_guest_config(id, &(*node).into()))
+            parse_ha_guest(world, id).map(|id| world.move_guest_config(id, &(*node).into()))
         }
         ["qdevice", votes] => votes.parse().map(|votes| world.qdevice = votes).map_err(|_| "votes?".to_owned()),
         ["qdevice", "is", to @ ("away" | "back")] => {

@@ -19,7 +19,9 @@ pub(crate) fn assert_linked_and_explained(notice: &Notice) {
         ("fault" | "bmc-refused", _) => format!("/nodes/{node}"),
         ("outage" | "old-disks" | "never-off", _) => format!("/recovery/{node}"),
         ("red-cards" | "trial" | "restore-test" | "test-copy", _) => "/recovery".to_owned(),
-        ("storm" | "blind" | "quorum" | "clock" | "backup" | "token" | "channel", _) => "/".to_owned(),
+        ("storm" | "blind" | "quorum" | "clock" | "backup" | "token" | "channel" | "configuration", _) => {
+            "/".to_owned()
+        }
         _ => panic!("{id} is a new kind of notice; say here to which page it links"),
     };
     assert_eq!(link, expected, "the link of {id}");

@@ -86,8 +86,8 @@ pub(crate) fn apply_recovery_command(world: &mut SimCluster, words: &[&str]) -> 
             world.guests.get_mut(&parse_guest_id(guest)?).ok_or("no such guest")?.start_order =
                 Some(parse_number(order)? as u32)
         }
-        ["replica", guest, "on", node] => {
-            let job = format!("{guest}-0");
+        ["replica", guest, "on", node] | ["second-replica", guest, "on", node] => {
+            let job = format!("{guest}-{}", u8::from(words[0] == "second-replica"));
             let target = Some((*node).into());
             world.backups.jobs.retain(|old| old.job != job);
             world.backups.punctual.insert(job.clone());

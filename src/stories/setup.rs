@@ -168,6 +168,10 @@ fn apply_setup_line(
         ["schedule", keys @ ..] => {
             crate::update_schedules::configure_schedule(keys, &mut rules.rounds).map(|()| builder)?
         }
+        ["cpu-overcommit", times] => {
+            rules.packing.cpu_overcommit = Some(parse_number(times)? as f64);
+            builder
+        }
         ["memory-overcommit", times] => {
             rules.packing.memory_overcommit = parse_number(times)? as f64;
             builder
@@ -228,6 +232,10 @@ fn apply_setup_line(
         ["channels", page, tell] => {
             rules.notify.page = vec![(*page).into()];
             rules.notify.tell = vec![(*tell).into()];
+            builder
+        }
+        ["unused-entry", message] => {
+            rules.unused_entries.push((*message).to_owned());
             builder
         }
         ["channel", name, "in", guest] => {

@@ -183,7 +183,7 @@ fn rules_for_mode(mode: AutomationMode) -> Rules {
         mode,
         helper: HelperSetup::Installed,
         budgets: Budgets { drains_per_day_max: 100, ..Budgets::default() },
-        packing: PackingRules { cpu_overcommit: 16.0, ..PackingRules::default() },
+        packing: PackingRules::default(),
         ..policy::minimal_rules(policies)
     }
 }

@@ -6,7 +6,7 @@ use pitlane::model::rules::{AutomationMode, PackingRules, Rules};
 pub fn bench_rules() -> Rules {
     Rules {
         mode: AutomationMode::Approve,
-        packing: PackingRules { cpu_overcommit: 16.0, ..PackingRules::default() },
+        packing: PackingRules::default(),
         ..policy::minimal_rules(policy::load_policies(None, &mut Default::default()))
     }
 }

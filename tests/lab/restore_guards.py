@@ -151,6 +151,14 @@ def test_guard_against_blaming_the_backup(cluster):
     for output, refusal in (("Error: connection reset", "backup-storage-away"), ("write failed: No space left on device", "no-space")):
         run_both_ways(cluster, "test-vm", refusal, files={"faults/restore-fails": "", "faults/restore-output": output})
 
+    job = json.loads((BLOCKS / "test-vm.json").read_text())
+    cluster.reset(job["kind"], offline=["pve1"])
+    cluster.write(cluster.config_path("pve1"), CONFIGS[job["kind"]])
+    cluster.write("faults/restore-fails", "")
+    cluster.write("faults/restore-output", "Error: error extracting archive - No space left on device (os error 28)")
+    said = cluster.result(cluster.begin(job))
+    cluster.check("a full volume is not a full storage", said["refusal"] is None and "--rootfs" in said["reason"], said)
+
 
 def test_guard_settings_are_announced_and_validated(cluster):
     cluster.check("announced", json.loads(cluster.ask("restore-features").stdout) == {"guards": True})

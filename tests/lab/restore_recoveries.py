@@ -75,7 +75,9 @@ def test_guest_of_healthy_node(cluster):
     cluster.refuses("would-overwrite", "has the ID", RESTORE)
     cluster.refuses("not-ours", "was not taken", [step("restore", storage="local")], guest=102)
     cluster.refuses("guest-runs", "pve1", [step("assert-stopped", node="pve1")])
-    cluster.refuses("node-online", "pve9", [step("assert-node-offline", node="pve9")])
+    cluster.refuses("node-online", "pve1", [step("assert-node-offline", node="pve1")])
+    # A node that was removed from the cluster is not listed.
+    cluster.succeeds([step("assert-node-offline", node="pve9")])
     # Ceph's volumes have no device file.
     cluster.write(cluster.config_path("pve1"), VM.replace("local:", "shared:") + "ide0: local:iso/gone.iso,media=cdrom\n")
     cluster.write("volumes/shared/shared:vm-101-disk-0")

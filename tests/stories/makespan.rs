@@ -42,7 +42,6 @@ fn drain_scenario(nodes: u32, seed: u64, ha: u64, more: &str) -> StoryRunner {
     let script = script::parse_story_script(&text).expect("the script can be read");
     let mut runner = StoryRunner::new(&script, CrashInjector::never_crashing()).expect("the scene can be set");
     runner.rules.packing.nic = Some(TEN_GIGABIT);
-    runner.rules.packing.cpu_overcommit = 16.0;
     // Make a stream exactly as fast as the forecast's default, because this tests the model and not its rates.
     runner.ports.lock_cluster().stream_max = MigrationRates::default().stream.value;
     runner.restart_process();

@@ -89,7 +89,7 @@ async fn a_block_changes_no_file_when_its_plan_no_longer_holds() {
     let unproved = command_blocks("at 1m dies pve2\nuntil 3m").await;
     for (blocks, change, guest, says) in [
         (&dead, "HOST=pve1", 140, "STOPPED at: test \"$(hostname"),
-        (&dead, "members 1", 140, "STOPPED at: grep -q '\"pve2"),
+        (&dead, "members 1", 140, "STOPPED at: test \"$(grep -c '\"pve2"),
         (&dead, "TORN=vm-141-disk-0", 141, "STOPPED at: test \"$(copied"),
         (&dead, "zfs() { false; }", 141, "STOPPED at: test -n"),
         (&dead, "unset -f pvesr", 141, "STOPPED at: pvesr"),

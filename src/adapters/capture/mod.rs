@@ -84,8 +84,12 @@ impl HardwareCapture {
     pub fn read_from_file(path: &Path) -> Result<Self, String> {
         let bytes = pitlane_files::read_bytes(path, FILE_BYTES_MAX).map_err(|why| why.to_string())?;
         let text = decode_text(bytes).map_err(|why| format!("it is not a capture: {why}"))?;
-        let document: Value = serde_json::from_str(&text).map_err(|why| format!("it is not complete JSON: {why}"))?;
-        match document["pitlane_capture"].as_u64() {
+        let header: CaptureHeader = match serde_json::from_str(&text) {
+            Ok(header) => header,
+            Err(why) if why.is_data() => CaptureHeader::default(),
+            Err(why) => return Err(format!("it is not complete JSON: {why}")),
+        };
+        match header.pitlane_capture {
             Some(CAPTURE_FORMAT) => {}
             Some(other) => {
                 return Err(format!("it has format {other}, and this pitlane reads format {CAPTURE_FORMAT}"));
@@ -93,12 +97,19 @@ impl HardwareCapture {
             None => return Err("it was not written by `pitlane hardware NODE --capture FILE`".to_owned()),
         }
         // The name is printed, and becomes a part of requests.
-        let node = document["node"].as_str().unwrap_or_default();
-        if node.is_empty() || !node.chars().all(|c| c.is_ascii_graphic()) {
+        if header.node.is_empty() || !header.node.chars().all(|c| c.is_ascii_graphic()) {
             return Err("it is damaged: `node` is no node's name".to_owned());
         }
-        serde_json::from_value(document).map_err(|why| format!("it is damaged: {}", sanitize_name(&why.to_string())))
+        serde_json::from_str(&text).map_err(|why| format!("it is damaged: {}", sanitize_name(&why.to_string())))
     }
+}
+
+/// Read before the rest, so that other JSON is refused without being built up in memory.
+#[derive(Default, Deserialize)]
+#[serde(default)]
+struct CaptureHeader {
+    pitlane_capture: Option<u64>,
+    node: String,
 }
 
 /// A body that is not JSON becomes `null`, because nobody can tell what is private in it.

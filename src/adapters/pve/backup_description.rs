@@ -19,7 +19,7 @@ use super::wire::{PerlMap, PerlString, RawConfigValue, RawGuestConfig};
 /// Proxmox's default for VMs and containers.
 const DEFAULT_MEMORY_MIB: u64 = 512;
 /// Twice the largest file of the cluster file system, to allow for JSON's escapes.
-const RESPONSE_BYTES_MAX: usize = 2 << 20;
+const TEXT_BYTES_MAX: usize = 2 << 20;
 const READ_TIMEOUT: Duration = Duration::from_secs(20);
 
 pub(super) async fn read_backup_description(
@@ -30,15 +30,18 @@ pub(super) async fn read_backup_description(
 ) -> Result<BackupDescription, PortError> {
     let mut call = calls::backup_config(node.as_str(), volume);
     call.deadline = Some(READ_TIMEOUT);
-    let text = client.send_background_read(&call, &MemberRoute::default(), RESPONSE_BYTES_MAX).await?;
+    let text = client.send_background_read(&call, &MemberRoute::default(), TEXT_BYTES_MAX).await?;
     parse_backup_description(kind, &text)
 }
 
 /// Parses what `pvesm extractconfig` prints.
 ///
 /// # Errors
-/// The text is not the configuration of such a guest.
+/// The text is too long, or not the configuration of such a guest.
 pub fn parse_backup_description(kind: GuestKind, text: &str) -> Result<BackupDescription, PortError> {
+    if text.len() > TEXT_BYTES_MAX {
+        return Err(PortError::BadResponse("the configuration in the backup has more than 2 MiB".to_owned()));
+    }
     let invalid = |what: &str| PortError::BadResponse(format!("the configuration in the backup has no valid {what}"));
     let config = parse_config_file(text);
     let mut setup = parse_guest_setup(kind, &config);
@@ -134,5 +137,12 @@ mod tests {
         for text in ["", "Error: no such snapshot\n", "memory: much\n"] {
             assert!(parse_backup_description(GuestKind::Qemu, text).is_err(), "{text}");
         }
+    }
+
+    #[test]
+    fn a_description_that_no_cluster_could_hold_is_refused() {
+        let text = format!("memory: 512\nname: {}\n", "x".repeat(TEXT_BYTES_MAX));
+        let refusal = parse_backup_description(GuestKind::Qemu, &text).expect_err("too long");
+        assert!(refusal.to_string().contains("more than 2 MiB"), "{refusal}");
     }
 }

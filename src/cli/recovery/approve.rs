@@ -5,7 +5,7 @@ use std::time::{Duration, Instant};
 
 use clap::Args;
 use clap_complete::ArgValueCandidates;
-use pitlane_model::api::recovery::{GuestExecutionView, GuestRestoreView, RecoveryPlan, RecoveryView};
+use pitlane_model::api::recovery::{GuestExecutionView, GuestRestoreView, RecoveryAction, RecoveryPlan, RecoveryView};
 use pitlane_model::ids::{GuestId, NodeName, PlanHash};
 use pitlane_model::message::{Message, message};
 use pitlane_model::recovery::RecoveryRequest;
@@ -21,7 +21,7 @@ use crate::follow::{UNREACHABLE_MAX, WaitDeadline};
 use crate::request::request_and_await_reply;
 use crate::{Printer, complete};
 
-const POLL_INTERVAL: Duration = Duration::from_secs(1);
+pub(super) const POLL_INTERVAL: Duration = Duration::from_secs(1);
 /// A restore's progress is printed in steps of this many per cent.
 const PERCENT_STEP: u8 = 10;
 
@@ -64,7 +64,7 @@ pub(super) async fn approve_recovery(
     }
 }
 
-async fn fetch_plan(client: &ServiceClient, node: &NodeName) -> Result<Option<RecoveryPlan>, CliError> {
+pub(super) async fn fetch_plan(client: &ServiceClient, node: &NodeName) -> Result<Option<RecoveryPlan>, CliError> {
     client.get_json::<RecoveryView>(&format!("/api/v1/recovery?node={node}")).await.map(|view| view.plan)
 }
 
@@ -125,19 +125,24 @@ fn describe_what_needs_people(plan: &RecoveryPlan) -> Message {
     text
 }
 
-/// Removes the commands of guests that pitlane offers to bring back, and repeats the approval below the list.
+/// Removes the commands of guests that pitlane can bring back, and repeats the next command below the list.
 pub(super) fn format_plan_without_needless_commands(plan: &RecoveryPlan) -> Message {
-    let Some(offer) = plan.approval.as_ref().and_then(|approval| approval.offer.as_ref()) else {
+    let is_offered = |line: &GuestRestoreView| line.execution == Some(GuestExecutionView::Offered);
+    if !plan.lines.iter().any(is_offered) {
         return message!("{plan}");
-    };
+    }
     let mut short = plan.clone();
     let node = &plan.node;
-    short.lines.iter_mut().filter(|line| offer.guests.contains(&line.guest)).for_each(|line| line.todo = None);
-    message!(
-        "{short}\nTo approve: [pitlane recovery approve {node} --plan {} --wait]\n\
-         To run the commands yourself: [pitlane recovery plan {node}]\n",
-        offer.hash.short_form()
-    )
+    short.lines.iter_mut().filter(|line| is_offered(line)).for_each(|line| line.todo = None);
+    let by_hand = message!("To run the commands yourself: [pitlane recovery plan {node}]\n");
+    if let Some(offer) = plan.approval.as_ref().and_then(|approval| approval.offer.as_ref()) {
+        let hash = offer.hash.short_form();
+        return message!("{short}\nTo approve: [pitlane recovery approve {node} --plan {hash} --wait]\n{by_hand}");
+    }
+    let confirmation = Some(RecoveryAction::ConfirmPowerOff { node: node.clone() });
+    let next = plan.first.iter().filter(|step| step.action == confirmation).flat_map(|step| &step.commands);
+    let next: Message = next.map(|command| message!("When you have seen that {node} is off: {command}\n")).collect();
+    message!("{short}\n{by_hand}{next}")
 }
 
 async fn follow_recovery(
@@ -216,7 +221,31 @@ fn result_if_wait_is_over(plan: &RecoveryPlan, printed: &BTreeMap<GuestId, Strin
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
+
+    #[test]
+    fn before_the_node_is_confirmed_off_the_plan_is_short_and_ends_with_that_command() {
+        let line = |guest: u32, execution: Option<GuestExecutionView>| {
+            json!({
+                "guest": guest, "name": "web", "state": "waits", "way": "restore", "lost": "", "notes": [],
+                "todo": {"text": "As root:", "commands": [format!("qm start {guest}")]}, "execution": execution,
+            })
+        };
+        let confirmation = json!({
+            "text": "Confirm:", "commands": ["pitlane recovery off pve2 --serial SERIAL"],
+            "action": {"kind": "confirm-power-off", "node": "pve2"},
+        });
+        let plan = json!({
+            "node": "pve2", "at": "2026-01-01T12:00:00Z", "headline": "pve2 is offline", "offline": true, "begun": false,
+            "first": [confirmation], "witnesses": [], "home": [],
+            "lines": [line(101, Some(GuestExecutionView::Offered)), line(102, None)],
+        });
+        let text = format_plan_without_needless_commands(&serde_json::from_value(plan).expect("a plan")).to_string();
+        assert!(!text.contains("qm start 101") && text.contains("qm start 102"), "{text}");
+        assert!(text.ends_with("pitlane recovery off pve2 --serial SERIAL\n"), "{text}");
+    }
 
     #[test]
     fn the_answer_to_a_stop_promises_no_recovery() {

@@ -5,6 +5,7 @@ mod backup_options;
 mod begin_preview;
 mod cards;
 mod exports;
+mod failback;
 mod failure_report;
 mod power;
 mod restore_tests;
@@ -106,6 +107,9 @@ enum RecoveryCommand {
         /// Only this guest; may be repeated.
         #[arg(long, value_name = "ID")]
         guest: Vec<u32>,
+        /// Show the progress until the last guest has moved. Ctrl-C ends only the command.
+        #[arg(long)]
+        wait: bool,
     },
     /// Stop a recovery or failback before the guests that pitlane has not begun.
     Stop {
@@ -214,7 +218,7 @@ pub(crate) async fn run_recovery_command(
         return show_plan_or_cards(source, args.node.as_deref(), false, printer).await;
     };
     let mut power_timeout = Period::secs(0);
-    let request = match command {
+    let mut request = match command {
         RecoveryCommand::PowerOff(power) => {
             power_timeout = power.common.timeout;
             power.to_request()?
@@ -247,10 +251,14 @@ pub(crate) async fn run_recovery_command(
             return approve::approve_recovery(&ServiceClient::new(global)?, &args, printer).await;
         }
         RecoveryCommand::Retry { guest } => RecoveryRequest::Retry { guest: GuestId(guest) },
-        RecoveryCommand::Failback { node, guest } => RecoveryRequest::Failback {
-            node: super::parse_node_name(&node)?,
-            guests: guest.into_iter().map(GuestId).collect(),
-        },
+        RecoveryCommand::Failback { node, guest, wait } => {
+            let node = super::parse_node_name(&node)?;
+            let guests = guest.into_iter().map(GuestId).collect();
+            if wait && !offline {
+                return failback::order_and_follow_failback(&ServiceClient::new(global)?, node, guests, printer).await;
+            }
+            RecoveryRequest::Failback { node, guests }
+        }
         RecoveryCommand::Stop { node } => RecoveryRequest::Stop { node: super::parse_node_name(&node)? },
         RecoveryCommand::Done { guest } => RecoveryRequest::Done { guest: GuestId(guest) },
         RecoveryCommand::Failed { guest, reason, source } => {
@@ -274,6 +282,11 @@ pub(crate) async fn run_recovery_command(
     let client = ServiceClient::new(global)?;
     if let RecoveryRequest::PowerOff { node, .. } | RecoveryRequest::PowerOn { node } = &request {
         return power::order_and_await_result(&client, node, request.clone(), power_timeout, printer).await;
+    }
+    if let RecoveryRequest::Failed { guest, reason, source } = &mut request
+        && source.is_none()
+    {
+        *source = failure_report::confirm_untried_backup(&client, *guest, reason).await?;
     }
     // Closing removes the plan, so it is read first.
     let left_away = match &request {

@@ -1,17 +1,19 @@
 //! Reads the days of one iCalendar event.
 
-use jiff::SignedDuration;
 use jiff::civil::{Date, DateTime, Time};
 use jiff::tz::TimeZone;
+use jiff::{SignedDuration, ToSpan as _};
 use pitlane_model::calendar::AllDayEvent;
 
-use super::rule::{RecurrenceRule, UNSUPPORTED_RULE};
+use super::rule::{INVALID_RULE, parse_repeat_rule};
 use super::times::{BAD_DATE, WrittenTime, convert_zone, parse_duration};
 use super::{EventUse, Property, RawEvent};
 
 const HAS_TIME_OF_DAY: &str = "it has a time of day; make it an all-day event";
 /// The most dates that an event may add to or remove from its rule.
-const LISTED_DATES_MAX: usize = 200;
+const LISTED_DATES_MAX: usize = 2000;
+/// The occurrences of so many days have met every change of summer time.
+const SAMPLED_DAYS: usize = 366;
 
 /// When an event begins and how long it lasts, by its own wall clock. Its rule repeats by that clock too.
 struct EventTiming {
@@ -22,7 +24,7 @@ struct EventTiming {
     zones: Option<(TimeZone, TimeZone)>,
 }
 
-/// Returns the event's occurrences, of which a yearly series is one. `replaced` has the `RECURRENCE-ID` of each
+/// Returns the event's occurrences, of which a series is one. `replaced` has the `RECURRENCE-ID` of each
 /// occurrence that another event replaces.
 ///
 /// # Errors
@@ -36,31 +38,19 @@ pub(super) fn read_event(
         return Err("it is a list of free and busy times; export events");
     }
     if raw.value("EXRULE").is_some() || replaced.iter().any(|id| id.parameter("RANGE").is_some()) {
-        return Err(UNSUPPORTED_RULE);
+        return Err("its series is changed by EXRULE or RANGE; export single events");
     }
     let timing = EventTiming::from_event(raw, usage)?;
     let removed = timing.read_starts(raw.properties_named("EXDATE").chain(replaced.iter().copied()))?;
     let mut starts = timing.read_starts(raw.properties_named("RDATE"))?;
     if removed.len() + starts.len() > LISTED_DATES_MAX {
-        return Err("it lists more than 200 dates");
+        return Err("it lists more than 2,000 dates");
     }
-    let mut yearly = None;
-    match raw.properties_named("RRULE").collect::<Vec<_>>().as_slice() {
-        [] => starts.push(timing.start),
-        [property] => {
-            let rule = RecurrenceRule::parse(&property.value).ok_or(UNSUPPORTED_RULE)?;
-            let until = rule.part("UNTIL").map(|text| timing.last_day_until(text, property, usage)).transpose()?;
-            if rule.part("FREQ") == Some("YEARLY") {
-                yearly = Some(timing.yearly_series(&rule, until, &removed)?);
-            } else {
-                let days = rule.list_days(timing.start.date(), until).ok_or(UNSUPPORTED_RULE)?;
-                starts.extend(days.into_iter().map(|day| timing.start_on(day)));
-            }
-        }
-        _ => return Err(UNSUPPORTED_RULE),
-    }
+    let rules = raw.properties_named("RRULE").map(|rule| timing.read_series(rule, &removed, usage));
+    let series: Vec<_> = rules.collect();
+    starts.extend(series.is_empty().then_some(timing.start));
     starts.retain(|start| removed.iter().all(|other| other.date() != start.date()));
-    starts.into_iter().map(|start| timing.days_touched(start)).chain(yearly.map(Ok)).collect()
+    starts.into_iter().map(|start| timing.days_touched(start)).chain(series).collect()
 }
 
 impl EventTiming {
@@ -139,19 +129,31 @@ impl EventTiming {
         Ok(AllDayEvent { title: self.title.clone(), begins, days: days.max(1), repeats: None, except: Vec::new() })
     }
 
-    fn yearly_series(
+    /// Where summer time lets the occurrences touch different days, each one covers all of those.
+    fn read_series(
         &self,
-        rule: &RecurrenceRule,
-        until: Option<Date>,
+        property: &Property,
         removed: &[DateTime],
+        usage: EventUse,
     ) -> Result<AllDayEvent, &'static str> {
-        let mut first = self.days_touched(self.start)?;
-        let names_day_of_other_zone = rule.part("BYMONTH").is_some() && first.begins != self.start.date();
-        if first.days > 365 || names_day_of_other_zone {
-            return Err(UNSUPPORTED_RULE);
+        let (mut rule, until) = parse_repeat_rule(&property.value, self.start.date()).ok_or(INVALID_RULE)?;
+        if let Some(until) = until {
+            rule.until = Some(self.last_day_until(&until, property, usage)?.max(rule.first));
         }
-        first.except = removed.iter().map(|start| self.day_in_calendar(*start)).collect::<Result<_, _>>()?;
-        let until = until.map(|day| self.day_in_calendar(self.start_on(day))).transpose()?;
-        rule.repeat_yearly(first, until).ok_or(UNSUPPORTED_RULE)
+        let mut days_from_start = i32::MAX;
+        let mut days_to_end = i32::MIN;
+        for day in rule.first.series(1.day()).take(SAMPLED_DAYS).filter(|day| rule.includes(*day)) {
+            let touched = self.days_touched(self.start_on(day))?;
+            let shift = (touched.begins - day).get_days();
+            days_from_start = days_from_start.min(shift);
+            days_to_end = days_to_end.max(shift + touched.days);
+        }
+        let days = days_to_end - days_from_start;
+        if days > 366 {
+            return Err("it repeats, and lasts longer than a year");
+        }
+        let begins = rule.first.saturating_add(days_from_start.days());
+        let except = removed.iter().map(|start| start.date()).collect();
+        Ok(AllDayEvent { title: self.title.clone(), begins, days, repeats: Some(rule), except })
     }
 }

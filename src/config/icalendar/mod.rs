@@ -9,6 +9,7 @@ mod times;
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use jiff::civil::Date;
 use jiff::tz::TimeZone;
 use pitlane_model::calendar::AllDayEvent;
 use pitlane_model::time::Time;
@@ -70,8 +71,7 @@ pub(crate) fn load_events(path: &Path, key: &str, usage: EventUse, checker: &mut
         return instead;
     }
     let last_days: Option<Vec<_>> = events.iter().map(AllDayEvent::last_day).collect();
-    let today = TimeZone::UTC.to_datetime(Time::now()).date();
-    if let Some(last) = last_days.into_iter().flatten().max().filter(|last| *last < today) {
+    if let Some(last) = last_days.into_iter().flatten().max().filter(|last| *last < today()) {
         checker.add_note(
             key,
             format!("all events of {} have passed, the last on {last}; export it again", path.display()),
@@ -101,10 +101,10 @@ pub fn parse_icalendar(bytes: &[u8], usage: EventUse, mistakes: &mut Mistakes) -
         let title = quote_cell(&raw.title().unwrap_or_default());
         match (event::read_event(raw, &replaced, usage), usage) {
             (Ok(read), _) => events.extend(read),
-            (Err(why), EventUse::Holidays) => {
+            (Err(why), _) if matches!(usage, EventUse::Holidays) || raw.has_ended_before(today()) => {
                 notes.add(("event", why), raw.line, format!("the event {title} is not read: {why}"))
             }
-            (Err(why), EventUse::ClosedDays(_)) => {
+            (Err(why), _) => {
                 let place = SourcePosition::from_parser_position(raw.line, 0);
                 mistakes.add_mistake(place, format!("the event {title} cannot be read: {why}"));
             }
@@ -120,6 +120,10 @@ pub fn parse_icalendar(bytes: &[u8], usage: EventUse, mistakes: &mut Mistakes) -
     }
     notes.report(mistakes);
     if events.is_empty() { Err("it has no event that can be read".to_owned()) } else { Ok(events) }
+}
+
+fn today() -> Date {
+    TimeZone::UTC.to_datetime(Time::now()).date()
 }
 
 fn split_events(text: &str) -> Result<Vec<RawEvent>, String> {
@@ -214,6 +218,17 @@ impl RawEvent {
 
     fn value(&self, name: &'static str) -> Option<&str> {
         self.properties_named(name).next().map(|property| property.value.as_str())
+    }
+
+    /// Whether every date that the event names is earlier, and nothing else lets it last.
+    fn has_ended_before(&self, day: Date) -> bool {
+        let ends = self.properties_named("RRULE").map(|rule| Some(rule.value.split_once("UNTIL=")?.1));
+        let listed = ["DTEND", "RDATE"].into_iter().flat_map(|name| self.properties_named(name));
+        let listed = listed.flat_map(|list| list.value.split([',', '/']).map(Some));
+        let is_past =
+            |text: &str| text.get(..8).and_then(|date| date.parse::<Date>().ok()).is_some_and(|date| date < day);
+        let mut dates = [self.value("DTSTART")].into_iter().chain(ends).chain(listed);
+        self.value("DURATION").is_none() && dates.all(|date| date.is_some_and(is_past))
     }
 
     /// Outlook gives an all-day event the midnights of its author's zone.

@@ -1,16 +1,10 @@
-//! Reads recurrence rules (`RRULE`): those that name one day a year, and daily or weekly ones that end.
-
-use std::collections::BTreeMap;
+//! Reads a repeat rule (`RRULE`).
 
 use jiff::ToSpan as _;
 use jiff::civil::Date;
-use pitlane_model::calendar::{AllDayEvent, Day, DayOfMonth, YearlyRule};
+use pitlane_model::calendar::{Day, RepeatFrequency, RepeatRule};
 
-pub(super) const UNSUPPORTED_RULE: &str =
-    "its rule is neither one day a year, nor daily or weekly with an end; export single events";
-
-const KNOWN_PARTS: [&str; 9] =
-    ["FREQ", "INTERVAL", "UNTIL", "COUNT", "BYMONTH", "BYMONTHDAY", "BYDAY", "BYSETPOS", "WKST"];
+pub(super) const INVALID_RULE: &str = "its rule is not one of RFC 5545; export single events";
 const WEEKDAYS: [(&str, Day); 7] = [
     ("MO", Day::Mon),
     ("TU", Day::Tue),
@@ -20,92 +14,63 @@ const WEEKDAYS: [(&str, Day); 7] = [
     ("SA", Day::Sat),
     ("SU", Day::Sun),
 ];
-/// How many years are searched for the last of a counted number of occurrences.
-const COUNTED_YEARS_MAX: usize = 400;
-/// A daily or weekly rule is stored as single days, so it must end within ten years.
-const LISTED_DAYS_MAX: usize = 3660;
+/// A counted rule that lasts longer than a century has no end that matters.
+const COUNTED_DAYS_MAX: usize = 36_525;
 
-/// The parts of a rule by their names, in upper case.
-pub(super) struct RecurrenceRule(BTreeMap<String, String>);
-
-impl RecurrenceRule {
-    pub(super) fn parse(text: &str) -> Option<Self> {
-        let mut parts = BTreeMap::new();
-        for part in text.to_ascii_uppercase().split(';').filter(|part| !part.is_empty()) {
-            let (name, value) = part.split_once('=').filter(|(name, _)| KNOWN_PARTS.contains(name))?;
-            parts.insert(name.to_owned(), value.to_owned());
-        }
-        Some(Self(parts))
-    }
-
-    pub(super) fn part(&self, name: &str) -> Option<&str> {
-        self.0.get(name).map(String::as_str)
-    }
-
-    /// The days of a daily or weekly rule, or `None` if it is of another kind or does not end.
-    pub(super) fn list_days(&self, first: Date, until: Option<Date>) -> Option<Vec<Date>> {
-        if ["BYMONTH", "BYMONTHDAY", "BYSETPOS"].into_iter().any(|name| self.part(name).is_some()) {
-            return None;
-        }
-        let days_in_period: usize = match self.part("FREQ")? {
-            "DAILY" => 1,
-            "WEEKLY" => 7,
+/// Returns the rule, and the text of its `UNTIL`, whose day depends on the event's time zone.
+pub(super) fn parse_repeat_rule(text: &str, first: Date) -> Option<(RepeatRule, Option<String>)> {
+    let text = text.to_ascii_uppercase();
+    let parts = text.split(';').filter(|part| !part.is_empty()).map(|part| part.split_once('='));
+    let parts: Vec<(&str, &str)> = parts.collect::<Option<_>>()?;
+    let frequency = match parts.iter().find(|(name, _)| *name == "FREQ")?.1 {
+        // What repeats within a day is taken to touch every day.
+        "SECONDLY" | "MINUTELY" | "HOURLY" => None,
+        "DAILY" => Some(RepeatFrequency::Daily),
+        "WEEKLY" => Some(RepeatFrequency::Weekly),
+        "MONTHLY" => Some(RepeatFrequency::Monthly),
+        "YEARLY" => Some(RepeatFrequency::Yearly),
+        _ => return None,
+    };
+    let mut rule = RepeatRule::new(first, frequency.unwrap_or(RepeatFrequency::Daily));
+    let mut until = None;
+    let mut count = None;
+    for (name, value) in parts {
+        match name {
+            "INTERVAL" if frequency.is_some() => rule.interval = value.parse().ok().filter(|interval| *interval > 0)?,
+            "UNTIL" => until = Some(value.to_owned()),
+            "COUNT" => count = Some(value.parse::<usize>().ok()?),
+            "WKST" => rule.week_start = parse_weekday(value)?,
+            "BYMONTH" => rule.months = parse_numbers(value, 12)?,
+            "BYWEEKNO" => rule.weeks_of_year = parse_numbers(value, 53)?,
+            "BYYEARDAY" => rule.days_of_year = parse_numbers(value, 366)?,
+            "BYMONTHDAY" => rule.days_of_month = parse_numbers(value, 31)?,
+            "BYSETPOS" => rule.positions = parse_numbers(value, 366)?,
+            "BYDAY" => rule.weekdays = value.split(',').map(parse_numbered_weekday).collect::<Option<_>>()?,
+            "FREQ" | "INTERVAL" | "BYHOUR" | "BYMINUTE" | "BYSECOND" => {}
+            _ if name.starts_with("X-") => {}
             _ => return None,
-        };
-        let weekdays: Vec<Day> = match self.part("BYDAY") {
-            Some(list) => list.split(',').map(parse_weekday).collect::<Option<_>>()?,
-            None => first.series(1.day()).take(7).step_by(days_in_period).map(Day::from_date).collect(),
-        };
-        let interval = self.part("INTERVAL").unwrap_or("1").parse::<usize>().ok().filter(|interval| *interval > 0)?;
-        let count = self.part("COUNT").map(str::parse::<usize>).transpose().ok()?;
-        let week_start = parse_weekday(self.part("WKST").unwrap_or("MO"))?;
-        let days_into_period = (Day::from_date(first) as usize + 7 - week_start as usize) % days_in_period;
-        let mut days = vec![first];
-        for (elapsed, day) in first.series(1.day()).enumerate().skip(1).take(LISTED_DAYS_MAX) {
-            if count == Some(days.len()) || until.is_some_and(|until| day > until) {
-                return Some(days);
-            }
-            let periods_since_due = (elapsed + days_into_period) / days_in_period % interval;
-            if periods_since_due == 0 && weekdays.contains(&Day::from_date(day)) {
-                days.push(day);
-            }
         }
-        None
     }
+    take_missing_parts_from_first_day(&mut rule);
+    if let Some(count) = count {
+        let mut days = first.series(1.day()).take(COUNTED_DAYS_MAX).filter(|day| rule.includes(*day));
+        rule.until = days.nth(count.checked_sub(1)?);
+    }
+    Some((rule, until))
+}
 
-    /// Returns the event with this yearly rule, or `None` if that does not name one day a year.
-    pub(super) fn repeat_yearly(&self, mut event: AllDayEvent, until: Option<Date>) -> Option<AllDayEvent> {
-        let part = |name: &'static str| self.part(name);
-        let month = match part("BYMONTH") {
-            Some(month) => month.parse::<i8>().ok().filter(|month| (1..=12).contains(month))?,
-            // Without a month, these parts select days in the whole year.
-            None if part("BYDAY").is_some() || part("BYMONTHDAY").is_some() => return None,
-            None => event.begins.month(),
-        };
-        let day = match (part("BYDAY"), part("BYMONTHDAY"), part("BYSETPOS")) {
-            (None, None, None) => DayOfMonth::Fixed(event.begins.day()),
-            (None, Some(day), None) => DayOfMonth::Fixed(parse_day_of_month(day)?),
-            (Some(weekday), None, Some(nth)) => DayOfMonth::NthWeekday(parse_ordinal(nth)?, parse_weekday(weekday)?),
-            (Some(weekday), None, None) => {
-                let (nth, weekday) = weekday.split_at_checked(weekday.len().checked_sub(2)?)?;
-                DayOfMonth::NthWeekday(parse_ordinal(nth)?, parse_weekday(weekday)?)
-            }
-            (Some(weekday), Some(days), None) => {
-                DayOfMonth::WeekdayFrom(first_of_seven_days(days)?, parse_weekday(weekday)?)
-            }
-            _ => return None,
-        };
-        let interval = part("INTERVAL").unwrap_or("1").parse::<i16>().ok().filter(|interval| *interval > 0)?;
-        let rule = YearlyRule { month, day, interval, until };
-        event.repeats = Some(rule);
-        if let Some(count) = part("COUNT") {
-            let years = (event.begins.year()..).take(COUNTED_YEARS_MAX);
-            let mut occurrences =
-                [event.begins].into_iter().chain(years.filter_map(|year| event.repetition_in_year(year)));
-            let last = occurrences.nth(count.parse::<usize>().ok()?.checked_sub(1)?);
-            event.repeats = Some(YearlyRule { until: last.or(until), ..rule });
-        }
-        Some(event)
+fn take_missing_parts_from_first_day(rule: &mut RepeatRule) {
+    let names_days = !rule.weekdays.is_empty() || !rule.days_of_month.is_empty() || !rule.days_of_year.is_empty();
+    if names_days || rule.frequency == RepeatFrequency::Daily {
+        return;
+    }
+    if rule.frequency == RepeatFrequency::Weekly || !rule.weeks_of_year.is_empty() {
+        rule.weekdays.push((0, Day::from_date(rule.first)));
+        return;
+    }
+    rule.days_of_month.push(rule.first.day().into());
+    if rule.frequency == RepeatFrequency::Yearly && rule.months.is_empty() {
+        rule.months.push(rule.first.month().into());
     }
 }
 
@@ -113,17 +78,17 @@ fn parse_weekday(text: &str) -> Option<Day> {
     WEEKDAYS.iter().find(|(name, _)| *name == text).map(|(_, day)| *day)
 }
 
-fn parse_ordinal(text: &str) -> Option<i8> {
-    text.parse::<i8>().ok().filter(|nth| *nth != 0 && (-5..=5).contains(nth))
+/// Reads `FR` or `-1FR`.
+fn parse_numbered_weekday(text: &str) -> Option<(i16, Day)> {
+    let text = text.trim();
+    let (number, weekday) = text.split_at_checked(text.len().checked_sub(2)?)?;
+    Some((if number.is_empty() { 0 } else { parse_number(number, 53)? }, parse_weekday(weekday)?))
 }
 
-fn parse_day_of_month(text: &str) -> Option<i8> {
-    text.parse::<i8>().ok().filter(|day| (1..=31).contains(day))
+fn parse_numbers(list: &str, max: u16) -> Option<Vec<i16>> {
+    list.split(',').map(|text| parse_number(text, max)).collect()
 }
 
-/// Seven days in a row contain each weekday once. That is how "the Wednesday before 23 November" is written.
-fn first_of_seven_days(list: &str) -> Option<i8> {
-    let days: Vec<i8> = list.split(',').map(parse_day_of_month).collect::<Option<_>>()?;
-    let first = *days.first()?;
-    days.iter().copied().eq(first..first + 7).then_some(first)
+fn parse_number(text: &str, max: u16) -> Option<i16> {
+    text.trim().parse::<i16>().ok().filter(|number| (1..=max).contains(&number.unsigned_abs()))
 }

@@ -72,9 +72,38 @@ fn an_event_closes_every_day_that_it_touches_in_the_calendars_zone() {
 }
 
 #[test]
+fn every_repeat_rule_closes_its_days() {
+    for (first, rule, expected) in [
+        ("20281208", "WEEKLY", "281208 281215 281222 281229"),
+        ("20281027", "MONTHLY;BYDAY=-1FR", "281027 281124 281229"),
+        ("20270125", "MONTHLY;UNTIL=20270324T230000Z;BYMONTHDAY=25", "270125 270225"),
+        ("20270129", "MONTHLY;COUNT=3;BYDAY=MO,TU,WE,TH,FR;BYSETPOS=-1", "270129 270226 270331"),
+        ("20280331", "MONTHLY;INTERVAL=3;BYMONTHDAY=-1", "280331 280630 280930 281231"),
+        ("20280831", "MONTHLY", "280831 281031 281231"),
+        ("20240105", "MONTHLY;UNTIL=20240630;BYDAY=1FR", ""),
+        ("20260518", "YEARLY;BYDAY=20MO", "260518 270517 280515"),
+        ("20261228", "YEARLY;BYWEEKNO=-1", "261228 271227 281225"),
+        ("20270410", "YEARLY;BYYEARDAY=100,-1", "270410 271231 280409 281231"),
+        ("20281205", "WEEKLY;INTERVAL=2;COUNT=4;BYDAY=TU,SU;WKST=SU", "281205 281217 281219 281231"),
+        ("20281229", "HOURLY;INTERVAL=6", "281229 281230 281231"),
+    ] {
+        let event = format!("DTSTART;VALUE=DATE:{first}|RRULE:FREQ={rule}");
+        assert_eq!(covered_days(&[&event], EventUse::ClosedDays(&TimeZone::UTC)), expected, "{event}");
+    }
+}
+
+#[test]
+fn an_event_that_is_over_is_no_mistake() {
+    let file = calendar_file(&["DTSTART:20261224", "DTSTART:20200101|RRULE:FREQ=OFTEN;UNTIL=20210101"]);
+    let mut mistakes = Mistakes::default();
+    parse_icalendar(file.as_bytes(), EventUse::ClosedDays(&TimeZone::UTC), &mut mistakes).expect("one event");
+    assert!(mistakes.is_empty() && mistakes.notes().len() == 1, "{mistakes:?}");
+}
+
+#[test]
 fn closed_days_that_are_unreadable_are_a_mistake_and_doubtful_ones_are_noted() {
     let dir = tempfile::tempdir().expect("a directory");
-    let events = ["DTSTART;TZID=Office:20201224T080000", "SUMMARY:Freeze|DTSTART:20261218|RRULE:FREQ=WEEKLY"];
+    let events = ["DTSTART;TZID=Office:20201224T080000", "SUMMARY:Freeze|DTSTART:20261218|RRULE:FREQ=OFTEN"];
     std::fs::write(dir.path().join("a.ics"), calendar_file(&events)).expect("writable");
     let calendar = "calendar: a\nzone: UTC\nopen: [{days: [wed], from: 00:00, to: 24:00}]\nclosed: [{file: a.ics}]\n";
     let files = [("a.calendar.yaml".to_owned(), Some(calendar.to_owned()))];
@@ -90,8 +119,8 @@ fn what_is_not_understood_is_said() {
     let file = calendar_file(&[
         "DTSTART:20261224",
         "SUMMARY:Party\\, upstairs|DTSTART:20261218T180000Z",
-        "SUMMARY:Fridays|DTSTART:20261218|RRULE:FREQ=WEEKLY",
-        "DTSTART:20261218|RRULE:FREQ=YEARLY;BYDAY=20MO",
+        "SUMMARY:Fridays|DTSTART:20261218|RRULE:FREQ=OFTEN",
+        "DTSTART:20261218|RRULE:FREQ=YEARLY;BYDAY=60MO",
         "DTSTART:20260230",
     ]);
     let mut mistakes = Mistakes::for_file("h.ics");
@@ -100,8 +129,7 @@ fn what_is_not_understood_is_said() {
         mistakes.notes().iter().map(ToString::to_string).collect::<Vec<_>>(),
         [
             "h.ics:6:1: the event \"Party, upstairs\" is not read: it has a time of day; make it an all-day event",
-            "h.ics:10:1: the event \"Fridays\" is not read: its rule is neither one day a year, nor daily or weekly with \
-             an end; export single events (likewise in 1 other line: 15)",
+            "h.ics:10:1: the event \"Fridays\" is not read: its rule is not one of RFC 5545; export single events (likewise in 1 other line: 15)",
             "h.ics:19:1: the event \"\" is not read: one of its dates is missing or does not exist",
         ]
     );

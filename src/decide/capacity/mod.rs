@@ -16,7 +16,7 @@ pub(crate) use needs::{
     resources_needed_at_home, resources_needed_by_restore_plan, resources_needed_on_target,
     resources_still_needed_by_recovery, space_with_reserve, test_copy_memory_demand,
 };
-pub(crate) use node_room::NodeRoom;
+pub(crate) use node_room::{NodeRoom, describe_vcpu_shortage};
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{ClusterSnapshot, Guest, NodeStatus, PowerState};
 use pitlane_model::owed::GuestDebt;

@@ -113,7 +113,10 @@ pub(crate) fn resources_needed_by_restore_plan(
     if guest.runs && plan.obstacle.is_none() {
         need.memory = recovery_memory_demand(guest, &planned, view);
     }
-    if let RestoreMethod::Restore { to, .. } = &plan.way {
+    // An overbooked restore would leave no room for the guests that certainly fit.
+    if let RestoreMethod::Restore { to, .. } = &plan.way
+        && !plan.is_overbooked
+    {
         need.disks.insert(to.clone(), planned.space);
     }
     need

@@ -29,7 +29,7 @@ impl NodeRoom {
     pub(super) fn without_guests(node: &NodeName, row: &NodeStatus, view: &DecisionView) -> Option<Self> {
         let capacity = row.capacity?;
         let packing = &view.rules.packing;
-        let cpus = (f64::from(capacity.cores) * packing.cpu_overcommit * 100.0) as i128;
+        let cpus = (f64::from(capacity.cores) * packing.vcpus_per_thread() * 100.0) as i128;
         Some(Self {
             memory: MemoryRoom::new(capacity, view.seen.memory_use.get(node), packing)
                 .with_huge_page_pool(packing.hugepages.get(node).copied()),
@@ -78,7 +78,7 @@ impl NodeRoom {
             return Ok(Some(self.memory.describe_shortfall(short.div_ceil(1 << 20).into())));
         }
         if need.cpus > 0 && i128::from(need.cpus) * 100 > self.cpus {
-            return Ok(Some("vCPUs".to_owned()));
+            return Ok(Some(describe_vcpu_shortage(need.cpus.into(), (self.cpus_max / 100) as u64)));
         }
         for (storage, bytes) in &need.disks {
             let Some(StorageStatus { free: Some(free), shared, .. }) = self.storages.get(storage) else {
@@ -107,4 +107,8 @@ impl NodeRoom {
             *free = free.saturating_sub(bytes);
         }
     }
+}
+
+pub(crate) fn describe_vcpu_shortage(needed: u64, limit: u64) -> String {
+    format!("vCPUs: {needed} more would exceed the {limit} that packing.cpu_overcommit allows")
 }

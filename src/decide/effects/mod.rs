@@ -31,6 +31,7 @@ pub(super) use holds::work_order_warning::warn_on_work_order;
 pub(super) use moves::arrivals::{observe_arrivals, track_migrations};
 pub(super) use moves::guest::{CANCEL_SETTLE_TIME, guest_locked_wait, migration_tasks, migration_time_limit_by_size};
 pub(super) use return_home::cpu_compatibility::ensure_ha_failback_is_compatible;
+pub(super) use return_home::failed_returns::{ensure_no_return_has_failed, try_accept_failed_returns};
 pub(super) use return_home::first_vm::send_first_vm_home;
 pub(super) use return_home::ha_failback::find_ha_guest_on_offline_node;
 pub(super) use return_home::home_storages::wait_for_ha_storages;

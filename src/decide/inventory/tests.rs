@@ -63,6 +63,20 @@ fn a_disk_that_went_and_one_that_came_are_a_swap_unless_the_new_one_is_smaller()
 }
 
 #[test]
+fn a_disk_of_the_same_class_is_a_replacement_and_a_usb_stick_is_none() {
+    let disk = |serial, gb: u64, is_foreign| {
+        inventory_of(&[(
+            PartKind::Disk,
+            serial,
+            HardwarePart { is_foreign, ..good_part(Some(serial), Some(gb << 30)) },
+        )])
+    };
+    let compare = |after| differences_text(PartSource::Proxmox, &disk("A", 500, false), &after);
+    assert_eq!(compare(disk("B", 480, false)), ["disk A was replaced by B"]);
+    assert_eq!(compare(disk("B", 512, true)), ["disk A is gone, says Proxmox"]);
+}
+
+#[test]
 fn one_new_disk_does_not_stand_for_two() {
     let disk = |serial| (PartKind::Disk, serial, good_part(Some(serial), None));
     let before = inventory_of(&[disk("S1"), disk("S2")]);

@@ -31,10 +31,8 @@ impl NodeMonitor {
 
     fn judge_class_without_parts(&mut self, source: MonitorSource, class: PartClass, readings: &mut PartReadings) {
         let of_class = || readings.parts.iter().filter(|one| one.class == class);
-        let is_redundancy = |id: &PartId| of_class().any(|one| one.is_redundancy && one.name == id.name);
         let remembered = self.record.parts.iter().filter(|(_, part)| part.listed_by == Some(source));
-        let lost: Vec<&PartId> =
-            remembered.map(|(id, _)| id).filter(|id| id.class == class && !is_redundancy(id)).collect();
+        let lost: Vec<&PartId> = remembered.map(|(id, _)| id).filter(|id| id.class == class).collect();
         let lost_count = lost.len();
         let is_accepted = lost_count > 0 && lost.iter().all(|id| self.may_be_missing(id));
         let is_class_ignored = self.rules.is_part_ignored(&self.record.node, class, "");

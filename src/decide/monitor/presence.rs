@@ -36,8 +36,8 @@ impl NodeMonitor {
                 continue;
             }
             part.is_assumed_empty = false;
-            if id.class == PartClass::ZfsPool {
-                // A pool is remembered only while it is missing.
+            if id.class == PartClass::ZfsPool || reading.is_redundancy {
+                // A pool is remembered only while it is missing. A redundancy is a setting, which may be taken away.
                 part.listed_by = None;
             }
             // A disk that has recovered is in use beside the new one, so its loss is a fault again.
@@ -46,7 +46,10 @@ impl NodeMonitor {
             if source.is_from_bmc() {
                 track_rating(source, part, reading);
             }
-            if (part.listed_by.is_none() || has_first_rating) && is_remembered(source, id.class) {
+            if (part.listed_by.is_none() || has_first_rating)
+                && is_remembered(source, id.class)
+                && !reading.is_redundancy
+            {
                 part.listed_by = Some(source);
                 arrivals.push(id);
             }

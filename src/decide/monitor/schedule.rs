@@ -143,6 +143,8 @@ impl NodeMonitor {
         let is_awaited = self.waiting_phase.is_some();
         match source {
             MonitorSource::BmcDetails if timer.failure == Some(ReadFailure::NoSuchSource) => rules.details_every.0,
+            // A fault is steady only if readings show it for that long, and not one that was taken as the BMC started.
+            MonitorSource::BmcDetails if is_awaited && self.has_fault_in_details => rules.poll_every.0 / 2,
             MonitorSource::BmcDetails if is_awaited || self.has_fault_in_details || timer.has_failed() => {
                 rules.details_every.0 / CLOSE_WATCH_FACTOR
             }

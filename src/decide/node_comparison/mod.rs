@@ -160,9 +160,12 @@ fn journal_limits_once(context: &mut CaseContext) {
 pub(crate) fn have_differences_settled(context: &CaseContext) -> Result<bool, Wait> {
     let case = &context.case;
     let Some(since) = case.parts.comparison.differs_since else { return Ok(false) };
-    let uptime_secs = context.view.cluster()?.nodes.get(&case.node).and_then(|row| row.uptime_secs());
-    let is_starting = uptime_secs.is_some_and(|secs| secs < SETTLES_WITHIN.as_secs());
-    Ok(!is_starting && age_at(context.view.now, since.max(case.phase.since())) >= SETTLES_WITHIN)
+    Ok(!is_node_starting(context)? && age_at(context.view.now, since.max(case.phase.since())) >= SETTLES_WITHIN)
+}
+
+pub(crate) fn is_node_starting(context: &CaseContext) -> Result<bool, Wait> {
+    let uptime_secs = context.view.cluster()?.nodes.get(&context.case.node).and_then(|row| row.uptime_secs());
+    Ok(uptime_secs.is_some_and(|secs| secs < SETTLES_WITHIN.as_secs()))
 }
 
 /// Returns `false` if no difference of this name was found.

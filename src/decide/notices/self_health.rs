@@ -100,11 +100,15 @@ pub(crate) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDe
             "",
             "a mistake in pitlane's configuration has switched off an entry".to_owned(),
             &format!("goes on without it: {entry}."),
-            "correct it; pitlane config check lists all mistakes, and pitlane config reload applies the file"
-                .to_owned(),
+            "correct it; pitlane config check lists all mistakes, and pitlane reload applies the file".to_owned(),
         );
         let id = format!("configuration/{entry}");
-        add_notice(draft(id, text, NoticeRecipients::default()), false, view, decision);
+        // The entry may be the paging channel itself.
+        let notify = &view.rules.notify;
+        let others = notify.tell.iter().filter(|name| !notify.page.contains(name));
+        let everybody =
+            NoticeRecipients { page: Some(notify.page.iter().chain(others).cloned().collect()), tell: None };
+        add_notice(draft(id, text, everybody), false, view, decision);
     }
     if let Some(StoreBackupFailure { since, why }) = &view.seen.backup_fails {
         let text = notice_text(

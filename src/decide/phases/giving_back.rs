@@ -14,6 +14,7 @@ use pitlane_model::wait::{AccessWait, CephWait, FlagWait, MaintenanceWait, Readi
 use super::proving::return_to_technician;
 use super::{fault_after_abort, presence, recheck, work_hold};
 use crate::capacity::{ArrivalCause, RoomUser, expected_arrivals};
+use crate::effects::ensure_no_return_has_failed;
 use crate::effects::{
     close_work_order, ensure_ha_failback_is_compatible, find_ha_guest_on_offline_node, release_maintenance,
     release_noout, release_silence, return_guests, send_first_vm_home, start_stopped_guests_at_home,
@@ -247,6 +248,7 @@ fn close_case(context: &mut CaseContext) -> Result<Phase, Wait> {
     };
     let Phase::GivingBack { why, .. } = &context.case.phase else { return Err(RepairWait::WorkOrderPending.into()) };
     let ending = why.clone();
+    ensure_no_return_has_failed(context)?;
     let took = crate::faults::whole_seconds(age_at(context.view.now, context.case.opened_at));
     context.record_event(CaseEvent::Closed {
         ending: ending.clone(),

@@ -9,7 +9,9 @@ use pitlane_model::ids::OsdId;
 use pitlane_model::journal::{DiskEvent, RepairEvent, ReturnEvent};
 use pitlane_model::rules::ProofCheck;
 use pitlane_model::time::{Period, Time, age_at, time_after};
-use pitlane_model::wait::{ApprovalWait, ClusterWait, DifferenceKind, NodeDifference, RepairWait, Wait};
+use pitlane_model::wait::{
+    AccessWait, ApprovalWait, ClusterWait, DifferenceKind, NodeDifference, ReadingSource, RepairWait, Wait,
+};
 
 use super::health_checks::{ProofFailure, required_proof_checks, run_proof_check};
 use super::presence::{self, detect_node_death};
@@ -211,6 +213,12 @@ fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: Pr
     let (text, goes_back) = match failure {
         // The data for the check has not been read yet; the next turn reads it.
         ProofFailure::Unseen(wait) if wait.needs_detailed_read() => return Err(wait),
+        // A node that has just started answers late. No part is missing for that, and nobody is needed.
+        ProofFailure::Unseen(wait @ Wait::Access(AccessWait::CannotSee { source: ReadingSource::Inventory, .. }))
+            if node_comparison::is_node_starting(context)? =>
+        {
+            return Err(RepairWait::Unproved { check: ProofCheck::NodeServices, why: wait.to_string() }.into());
+        }
         ProofFailure::Unseen(wait) => (wait.to_string(), false),
         ProofFailure::Elsewhere(text) | ProofFailure::Settling(text) => (text, false),
         ProofFailure::Differs(differences) => {

@@ -3,7 +3,7 @@
 
 use pitlane_model::observed::GuestRequirements;
 
-use super::host_processor::{describe_cpu_features, is_host_cpu_passed_through, missing_visible_flags};
+use super::host_processor::{describe_cpu_features, missing_visible_flags};
 use super::{GuestNeeds, NodeOffer, UnmetRequirement};
 
 // Each of the next four constants is one of Proxmox's generic CPU levels. It lists the flags that the level adds to the
@@ -80,11 +80,11 @@ pub(super) fn find_cpu_model_mismatch(guest: &GuestNeeds, node: &NodeOffer) -> O
         let remedy = format!("remove the flag nested-virt from guest {}, and restart it", guest.id);
         return Some(UnmetRequirement::new_possible(reason, remedy));
     }
-    // Only QEMU knows the full feature list of a vendor or custom model, but it is a subset of what the guest's current
-    // node has.
-    let source = source.filter(|_| generic.is_none() && !is_host_cpu_passed_through(guest.requirements))?;
-    let mut missing = missing_visible_flags(source, offered);
-    missing.retain(|flag| known.is_none() || !NESTING_FLAGS.contains(flag));
+    // The features of a custom model are unknown, but the guest's current node has them all.
+    if !model.starts_with("custom-") {
+        return None;
+    }
+    let missing = missing_visible_flags(source?, offered);
     (!missing.is_empty()).then(|| {
         let reason = format!("lacks {}, which the guest's model {model} may need", describe_cpu_features(&missing));
         UnmetRequirement::new_possible(reason, remedy())

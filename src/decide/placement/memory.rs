@@ -32,6 +32,8 @@ pub(crate) struct MemoryRoom {
     rounding: i128,
     /// The most that the guests' configured sizes may add up to.
     limit: i128,
+    /// The ratio by which the guests' sizes are divided before they count against `limit`.
+    overcommit: f64,
     total: u64,
     in_use: u64,
     /// What is left of the declared pool of huge pages.
@@ -103,6 +105,7 @@ impl MemoryRoom {
             by_use: i128::from(capacity.memory - headroom) - i128::from(held),
             rounding: i128::from(steady) - i128::from(bytes),
             limit,
+            overcommit: packing.memory_overcommit,
             total: capacity.memory,
             in_use: bytes,
             huge_pages: None,
@@ -208,8 +211,13 @@ impl MemoryRoom {
     /// use`.
     pub(crate) fn describe_shortfall(&self, missing_mib: i128) -> String {
         let bytes = |amount: i128| format_size(u64::try_from(amount).or_fallback(0));
+        let scale = if self.overcommit > 1.0 {
+            format!(" (their sizes divided by packing.memory_overcommit, {})", self.overcommit)
+        } else {
+            String::new()
+        };
         format!(
-            "memory: {missing_mib} MiB short, with {} of {} assigned to guests and {} of {} in use",
+            "memory: {missing_mib} MiB short, with {} of {} assigned to guests{scale} and {} of {} in use",
             bytes(self.limit - self.by_size),
             bytes(self.limit),
             format_size(self.in_use),

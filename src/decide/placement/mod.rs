@@ -102,7 +102,7 @@ impl UnmetRequirement {
         Self { reason, remedy: remedy.into(), is_certain: true }
     }
 
-    fn new_possible(reason: String, remedy: impl Into<String>) -> Self {
+    pub(crate) fn new_possible(reason: String, remedy: impl Into<String>) -> Self {
         Self { reason, remedy: remedy.into(), is_certain: false }
     }
 

@@ -57,7 +57,7 @@ fn a_named_model_needs_its_level_and_its_added_features() {
         ("x86-64-v2", &["pdpe1gb"], &plain, Some(true)),
         ("x86-64-v2", &["hv_evmcs"], &plain, None),
         ("Broadwell-noTSX", &[], &old, Some(true)),
-        ("EPYC-Rome", &[], &plain, Some(false)),
+        ("EPYC-Rome", &[], &plain, None),
         ("custom-mine", &[], &plain, Some(false)),
         ("custom-mine", &[], &new, None),
     ] {

@@ -133,7 +133,7 @@ impl LivePlanInput {
             (Some(room), None) => room.memory.configured_memory_limit_bytes(),
         };
         let cores = row.capacity.map_or(0.0, |c| f64::from(c.cores));
-        let cores_at_home = room.map_or(0.0, |room| room.cpus_max as f64 / 100.0 / packing.cpu_overcommit);
+        let cores_at_home = room.map_or(0.0, |room| room.cpus_max as f64 / 100.0 / packing.vcpus_per_thread());
         let storages: Vec<(String, i64)> = row
             .storages
             .iter()
@@ -446,7 +446,7 @@ fn empty_planner_input(request: &PlacementRequest, view: &DecisionView) -> Plann
         id: "live".to_owned(),
         kind: plan_kind_of_request(request),
         params: PlannerParams {
-            cpu_overcommit: packing.cpu_overcommit,
+            cpu_overcommit: packing.vcpus_per_thread(),
             n_plus_one: match (packing.n_plus_one, plan_kind_of_request(request)) {
                 (_, PlanKind::Return) | (NPlusOne::Off, _) => PlannerNPlusOne::Off,
                 (NPlusOne::Required, _) => PlannerNPlusOne::Required,

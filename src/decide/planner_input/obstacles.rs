@@ -8,6 +8,7 @@ use pitlane_planner::instance::{GuestIndex, NodeIndex, PlannerMoveMethod};
 use pitlane_planner::{PlannerResult, UnplacedReason};
 
 use super::LivePlanInput;
+use crate::capacity::describe_vcpu_shortage;
 use crate::migratability::MigrationObstacle;
 use crate::placement::memory::RESERVE_HUGE_PAGES;
 
@@ -64,7 +65,10 @@ impl LivePlanInput {
             UnplacedReason::Memory => {
                 return self.memory_obstacle(guest_index, name, guest.memory - free_mib_by_node[node]);
             }
-            UnplacedReason::Cpu => "vCPUs".to_owned(),
+            UnplacedReason::Cpu => {
+                let limit = self.placing.nodes[node].cores * self.placing.params.cpu_overcommit;
+                describe_vcpu_shortage(guest.cpus as u64, limit as u64)
+            }
             UnplacedReason::Storage => self.describe_storage_obstacle(guest_index, node),
             UnplacedReason::Device => {
                 return MigrationObstacle::new("too few free huge pages", RESERVE_HUGE_PAGES);

@@ -4,10 +4,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use pitlane_model::alert::AlertEpisode;
 use pitlane_model::case::Case;
 use pitlane_model::ids::NodeName;
-use pitlane_model::monitor::labels::is_about_silent_bmc;
+use pitlane_model::rules::{FaultResponse, Policy};
 use pitlane_model::text::words::format_count;
 use pitlane_model::time::{Time, age_at};
 use pitlane_model::verdict::{CheckName, VerdictCheck};
@@ -94,10 +93,11 @@ fn count_drains_in_last_day(case: Option<&Case>, view: &DecisionView) -> u32 {
     u32::try_from(closed + open).or_fallback(u32::MAX)
 }
 
-/// Silent BMCs do not count: one switch of the management network silences them all, and no server is the worse for it.
+/// Faults that are only recorded or repaired in place do not count. Worn disks and silent BMCs last for days on many
+/// nodes, and say nothing of the room or the power.
 fn nodes_with_firing_faults(view: &DecisionView) -> Result<BTreeSet<NodeName>, Wait> {
-    let is_counted = |episode: &AlertEpisode| episode.is_firing() && !is_about_silent_bmc(&episode.labels);
-    let faults = view.firing_faults()?.filter(|fault| fault.episodes.iter().any(is_counted));
+    let is_serious = |policy: &Policy| matches!(policy.respond.action, FaultResponse::Drain | FaultResponse::Page);
+    let faults = view.firing_faults()?.filter(|fault| view.rules.find_policy(&fault.policy).is_none_or(is_serious));
     Ok(faults.map(|fault| fault.key.node.clone()).collect())
 }
 

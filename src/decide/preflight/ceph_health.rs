@@ -37,6 +37,9 @@ pub(super) fn evaluate_ceph_health_with_all_nodes(context: &CheckContext) -> Res
     if let Err(unclean) = context.view.ensure_pgs_clean() {
         result.add_blocker(unclean);
     }
+    if let count @ 1.. = ceph.count_misplaced_pgs() {
+        result.add_warning(CephWait::PgsMisplaced { count });
+    }
     // Include the node's own OSDs: if its host is already down, every other Ceph check would pass.
     let missing = ceph.missing_osds();
     let dead = ceph.harmless_down_osds();

@@ -10,6 +10,7 @@ use pitlane_model::verdict::{CheckName, VerdictCheck};
 use pitlane_model::wait::{GuestWait, HaWait, Wait};
 
 use super::context::{CheckContext, CheckResult};
+use crate::capacity::{ArrivalCause, RoomUser, expected_arrivals};
 
 pub(super) fn check_migrations_started_by_others(context: &CheckContext) -> VerdictCheck {
     context.finish_check(
@@ -42,6 +43,12 @@ fn evaluate_migrations_started_by_others(context: &CheckContext) -> Result<Check
     let ours_to_come = context.case.is_some_and(|case| !case.owed.is_settled());
     for guest in here.into_iter().filter(|_| !ours_to_come) {
         result.add_blocker(GuestWait::MovedHere { guest, node: context.node.clone() });
+    }
+    // This includes a recovery whose job is sent in the same turn.
+    for arrival in expected_arrivals(RoomUser::Case, context.view) {
+        if &arrival.to == context.node && matches!(arrival.cause, ArrivalCause::RunningRecovery) {
+            result.add_blocker(GuestWait::MovedHere { guest: arrival.guest, node: arrival.to });
+        }
     }
     if ha.is_in_use() && context.view.ha_rules()?.auto_rebalance {
         // Maintenance keeps HA's balancer off this node, but it keeps moving guests among the others.

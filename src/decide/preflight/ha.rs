@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 
 use pitlane_model::ids::{GuestId, NodeName};
-use pitlane_model::observed::{HA_WORKER_SERVICE, HaNodeState, PowerState, ReplicationJob};
+use pitlane_model::observed::{GuestDetail, HA_WORKER_SERVICE, HaNodeState, PowerState, ReplicationJob};
 use pitlane_model::on_off::OnOff;
 use pitlane_model::rules::HelperSetup;
 use pitlane_model::text::words::format_count;
@@ -230,6 +230,6 @@ fn has_unreplicated_disks(context: &CheckContext, guest: GuestId) -> bool {
     context
         .view
         .guest_detail(guest)
-        .is_known_and("the plan waits for a guest that is unread", |detail| !detail.local_disks.is_empty())
+        .is_known_and("the plan waits for a guest that is unread", GuestDetail::has_attached_local_disk)
         && !copies.is_some_and(|jobs| jobs.iter().any(copied))
 }

@@ -6,9 +6,10 @@ use pitlane_model::observed::AffinityKind;
 use pitlane_model::rules::NPlusOne;
 use pitlane_model::text::words::format_count;
 use pitlane_model::verdict::{CheckName, VerdictCheck};
-use pitlane_model::wait::{DrainWait, Wait};
+use pitlane_model::wait::{DrainWait, ReadingSource, Wait};
 
 use super::context::{CheckContext, CheckResult};
+use crate::cluster_needs::quorum::VoteCount;
 use crate::cluster_needs::spare_nodes::is_off_on_purpose;
 
 pub(super) fn check_n_plus_one(context: &CheckContext) -> VerdictCheck {
@@ -35,7 +36,7 @@ fn evaluate_n_plus_one(context: &CheckContext) -> Result<CheckResult, Wait> {
     Ok(result)
 }
 
-/// Whether no amount of room would help these guests, because the cluster has no further node, or HA's rules allow none.
+/// Whether no amount of room would help these guests, because the remaining nodes have no quorum, or HA's rules allow none.
 fn is_without_place_by_design(guests: &[GuestId], lost: &NodeName, context: &CheckContext) -> Result<bool, Wait> {
     let cluster = context.view.cluster()?;
     let rules = context.view.ha_rules()?;
@@ -49,5 +50,7 @@ fn is_without_place_by_design(guests: &[GuestId], lost: &NodeName, context: &Che
         let mut apart = rules.guests.iter().filter(|rule| rule.kind == AffinityKind::Apart);
         apart.any(|rule| rule.guests.contains(guest) && rule.guests.len() > remaining.len())
     };
-    Ok(remaining.is_empty() || guests.iter().all(|guest| is_confined(guest) || is_kept_apart(guest)))
+    let votes = context.view.fresh_value_or_wait(ReadingSource::Votes, &context.view.seen.pve.votes)?;
+    let has_quorum = VoteCount::from_votes(votes, |node| remaining.contains(&node)).has_majority();
+    Ok(!has_quorum || guests.iter().all(|guest| is_confined(guest) || is_kept_apart(guest)))
 }

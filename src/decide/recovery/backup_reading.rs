@@ -6,24 +6,42 @@ use std::time::Duration;
 use pitlane_model::api::recovery::{GuestRestoreState, GuestRestoreView, RecoveryInstruction};
 use pitlane_model::message::{Message, message};
 use pitlane_model::observed::storage_name_of_volume;
-use pitlane_model::recovery::{DataState, GuestRestore, Outage, RestoreMethod};
+use pitlane_model::recovery::{DataState, GuestRestore, Outage, RecoveryRequest, RestoreMethod};
+use pitlane_model::request::{OperatorRequest, RequestKind};
 use pitlane_model::seen::Seen;
 use pitlane_model::state::StoredState;
 use pitlane_model::time::{Period, Time, age_at, is_within_last};
 
+use super::automatic_tests::test_rules_if_enabled;
 use super::facts::RecoveryFacts;
 use super::failed_attempts;
+use crate::view::DecisionView;
 
 /// The longest wait for fresh backup lists. Proxmox itself waits two minutes for a backup server. When this time is up,
 /// the last list is used, and the plan says how old it is.
 const WAIT_MAX: Period = Period::mins(3);
+/// A command waits a minute for its reply.
+const TEST_WAIT_MAX: Duration = Duration::from_secs(40);
 /// How often the lists are read while guests wait for a restore: a running backup may finish, or a backup server may be
 /// repaired.
 const REREAD_EVERY: Duration = Duration::from_secs(3 * 60);
 
-/// The latest time at which any outage asked for the backup lists to be read again.
+/// The latest time at which an outage or a requested restore test asked for the backup lists to be read again.
 pub fn backup_lists_requested_at(state: &StoredState) -> Option<Time> {
-    state.outages.iter().filter_map(|outage| outage.backups_requested_at).max()
+    let of_tests = state.requests.iter().filter(|request| is_restore_test(request)).map(|request| request.at);
+    state.outages.iter().filter_map(|outage| outage.backups_requested_at).chain(of_tests).max()
+}
+
+/// People back a guest up and then test it, so the reply waits a little for new lists.
+pub(crate) fn is_test_waiting_for_backups(request: &OperatorRequest, view: &DecisionView) -> bool {
+    is_restore_test(request)
+        && test_rules_if_enabled(view.rules).is_some()
+        && is_within_last(view.now, request.at, TEST_WAIT_MAX)
+        && !are_backups_read_since_request(request.at, view.state.card_counts.read_at, view.now)
+}
+
+fn is_restore_test(request: &OperatorRequest) -> bool {
+    matches!(request.ask, RequestKind::Recovery(RecoveryRequest::Test { .. }))
 }
 
 pub(crate) fn is_backup_reading_due(state: &StoredState, read_at: Option<Time>, now: Time) -> bool {

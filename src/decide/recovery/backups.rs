@@ -187,11 +187,14 @@ impl BackupStores<'_> {
         // A plan may use a backup from an earlier list, but that list is no evidence that the backup still exists.
         let has_failed =
             |name: &&String| self.stores.get(*name).is_some_and(|it| matches!(it.backups, Seen::Unknown { .. }));
+        let schedule = GuestBackupSchedule::new(guest, pool, loss, self);
         if let Some(unseen) = choice.best.map(|copy| &copy.store).filter(has_failed).and_then(unseen_on) {
-            return unseen;
+            let listed = choice.usable.iter().find(|copy| !has_failed(&&copy.store));
+            let good =
+                listed.filter(|copy| choice.doubt.is_none() && schedule.find_overdue(copy.backup.at, now).is_none());
+            return good.map_or(unseen, |copy| LastBackup::Good { found: to_found_backup(copy, now) });
         }
         let best = choice.best.map(|copy| to_found_backup(copy, now));
-        let schedule = GuestBackupSchedule::new(guest, pool, loss, self);
         let is_recent = choice.newest_usable_at().is_some_and(|at| schedule.find_overdue(at, now).is_none());
         if is_recent && let Some(found) = best.clone() {
             return match choice.doubt.clone() {

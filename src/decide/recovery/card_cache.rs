@@ -201,6 +201,7 @@ fn has_same_findings(plan: &RestorePlan, other: &RestorePlan) -> bool {
         data,
         target: _,
         notes: _,
+        is_overbooked: _,
     } = plan;
     (way, takes, basis, without, data) == (&other.way, &other.takes, &other.basis, &other.without, &other.data)
         && (backups_of_lost_disks, unattached_disks) == (&other.backups_of_lost_disks, &other.unattached_disks)

@@ -68,8 +68,10 @@ pub(super) fn command_to_start_guest(recovery_info: &GuestRecoveryInfo) -> Strin
     format!("{} start {}", recovery_info.kind.cli_command(), recovery_info.guest)
 }
 
+/// A node that was removed from the cluster is not listed at all. If the list cannot be read, grep prints no count.
 pub(crate) fn command_to_assert_offline(node: &NodeName) -> String {
-    format!("grep -q {} /etc/pve/.members", quote_for_shell(&format!("\"{node}\": .*\"online\": 0")))
+    let online = quote_for_shell(&format!("\"{node}\": .*\"online\": 1"));
+    format!("test \"$(grep -c {online} /etc/pve/.members)\" = 0")
 }
 
 pub(crate) fn command_to_set_ha_state(recovery_info: &GuestRecoveryInfo, state: &str) -> String {

@@ -19,10 +19,10 @@ pub(crate) use old_volumes::old_cloudinit_warnings;
 use pitlane_model::api::recovery::{RecoveryAction, RecoveryInstruction};
 use pitlane_model::case::Phase;
 use pitlane_model::fault::Fault;
-use pitlane_model::ids::GuestId;
+use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::message::message;
-use pitlane_model::observed::{ClusterSnapshot, Guest};
-use pitlane_model::recovery::{DataState, GuestRestore, Outage, RestoreMethod, RestoreResult};
+use pitlane_model::observed::{ClusterSnapshot, Guest, ReplicationJob};
+use pitlane_model::recovery::{DataState, GuestRecoveryInfo, GuestRestore, Outage, RestoreMethod, RestoreResult};
 use pitlane_model::text::sanitize::quote_for_shell;
 use pitlane_model::text::words::format_list;
 
@@ -88,13 +88,26 @@ pub(crate) fn is_delaying_drain(outage: &Outage, context: &CaseContext) -> bool 
 pub(crate) fn has_active_replication(restore: &GuestRestore, facts: &RecoveryFacts) -> bool {
     let moved = facts.guests.get(&restore.recovery_info.guest).filter(|now| now.node != restore.recovery_info.node);
     // The catalog may still name the node that the guest left just before the outage.
-    has_left_home_node(restore) && moved.is_some_and(|now| now.replicas.iter().any(|job| !job.disabled))
+    has_left_home_node(restore) && moved.is_some_and(|now| list_reversed_jobs(restore, now).any(|job| !job.disabled))
+}
+
+/// The jobs that write to the failed node. Until its next run, a reversed job names the guest's present node.
+fn list_reversed_jobs<'a>(
+    restore: &GuestRestore,
+    now: &'a GuestRecoveryInfo,
+) -> impl Iterator<Item = &'a ReplicationJob> {
+    let failed_node = &restore.recovery_info.node;
+    // Where HA has yet to choose a node, each job may become that one.
+    let may_write_there =
+        move |target: &NodeName| &now.node == failed_node || [failed_node, &now.node].contains(&target);
+    now.replicas.iter().filter(move |job| job.target.as_ref().is_none_or(may_write_there))
 }
 
 /// The outage's guests that are on another node than their original one, in the order of their IDs.
 pub(crate) fn guests_not_moved_back(outage: &Outage, cluster: &ClusterSnapshot) -> Vec<GuestId> {
     let is_away = |guest: &GuestId| cluster.guests.get(guest).is_some_and(|row| row.node != outage.node);
-    let mut away: Vec<_> = outage.lines.iter().map(|restore| restore.recovery_info.guest).filter(is_away).collect();
+    let own = outage.lines.iter().filter(|restore| !restore.is_visitor);
+    let mut away: Vec<_> = own.map(|restore| restore.recovery_info.guest).filter(is_away).collect();
     away.sort();
     away
 }
@@ -124,13 +137,14 @@ pub(crate) fn failback_advice(
     }
     let listed =
         outage.lines.iter().filter_map(|restore| Some((restore, cluster.guests.get(&restore.recovery_info.guest)?)));
-    let (on_node, away): (Vec<_>, Vec<_>) = listed.partition(|(_, row)| row.node == outage.node);
+    let (on_node, mut away): (Vec<_>, Vec<_>) = listed.partition(|(_, row)| row.node == outage.node);
     let mut all = if outage.is_node_offline() { advice_before_node_boots(outage, &on_node) } else { Vec::new() };
     all.extend(replication_advice(outage, facts));
     all.extend(
         away.iter().chain(&on_node).flat_map(|(restore, row)| old_volumes::old_volume_advice(restore, row, facts)),
     );
     all.extend(advice_to_return_to_ha(away.iter().chain(&on_node).copied(), facts));
+    away.retain(|(restore, _)| !restore.is_visitor);
     if !outage.is_cause_present() || !outage.declared.is_empty() {
         let case = facts.view.state.cases.iter().find(|case| case.node == outage.node);
         match case.and_then(|case| Some((case.id, case.conversation.hold()?))) {
@@ -185,6 +199,11 @@ fn advice_to_return_to_ha<'g>(
     all
 }
 
+pub(super) fn command_to_park_file(restore: &GuestRestore, outage: &Outage) -> String {
+    let printer = StepPrinter::for_guest(&restore.recovery_info, &outage.node);
+    printer.print_step(&steps::park_config(restore, &outage.node, outage)).join(" && ")
+}
+
 fn advice_before_node_boots(outage: &Outage, guests_on_node: &[(&GuestRestore, &Guest)]) -> Vec<RecoveryInstruction> {
     let node = &outage.node;
     let own = guests_on_node.iter().filter(|(_, row)| !row.ha).map(|(restore, _)| *restore);
@@ -204,12 +223,7 @@ fn advice_before_node_boots(outage: &Outage, guests_on_node: &[(&GuestRestore, &
              twice:",
             restore.recovery_info.id_and_name()
         );
-        all.push(RecoveryInstruction::new(
-            text,
-            [StepPrinter::for_guest(&restore.recovery_info, node)
-                .print_step(&steps::park_config(restore, node, outage))
-                .join(" && ")],
-        ));
+        all.push(RecoveryInstruction::new(text, [command_to_park_file(restore, outage)]));
     }
     all
 }
@@ -224,8 +238,9 @@ fn replication_advice(outage: &Outage, facts: &RecoveryFacts) -> Vec<RecoveryIns
             && (has_active_replication(restore, facts)
                 || (restore.restore_plan.way == RestoreMethod::Ha && &now.node == node))
         {
-            let printer = StepPrinter::for_guest(&restore.recovery_info, node);
-            hold.extend(steps::disable_replication(&restore.recovery_info).flat_map(|step| printer.print_step(&step)));
+            hold.extend(
+                list_reversed_jobs(restore, now).map(|job| format!("pvesr disable {}", quote_for_shell(&job.job))),
+            );
         }
         let held = now
             .replicas

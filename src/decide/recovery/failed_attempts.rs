@@ -201,7 +201,9 @@ pub(super) fn find_full_target_id(restore: &GuestRestore, facts: &RecoveryFacts)
 fn is_storage_seen_too_full(restore: &GuestRestore, node: &NodeName, storage: &str, facts: &RecoveryFacts) -> bool {
     let has_arrived = last_listed_guest(restore.recovery_info.guest, facts.view).is_some_and(|row| &row.node == node);
     let free = facts.nodes.get(node).and_then(|row| row.storages.get(storage)?.free);
-    !has_arrived && free.is_some_and(|free| free < space_with_reserve(restore.planned_needs().space))
+    !has_arrived
+        && !restore.restore_plan.is_overbooked
+        && free.is_some_and(|free| free < space_with_reserve(restore.planned_needs().space))
 }
 
 /// Whether the memory guard of the pasted commands refuses with the node's present figures.

@@ -18,6 +18,7 @@ pub(crate) fn guard_settings_for_recovery(
         keep_free_space_mib: RECOVERY_SPACE_RESERVE >> 20,
         memory_margin_mib: recovery_memory_margin_mib(restore, facts),
         movable_disks: find_movable_disks(restore, loss, facts),
+        is_storage_overbooked: restore.restore_plan.is_overbooked,
     }
 }
 
@@ -28,7 +29,7 @@ pub(crate) fn guard_settings_for_test(facts: &RecoveryFacts) -> GuardSettings {
     GuardSettings {
         keep_free_space_mib: tests.map_or(0, |tests| tests.keep_free_space >> 20),
         memory_margin_mib: Some(to_mib(keep_free_memory) - to_mib(rules.packing.reclaimable_memory)),
-        movable_disks: None,
+        ..GuardSettings::default()
     }
 }
 

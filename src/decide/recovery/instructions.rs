@@ -74,6 +74,7 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
                     .flatten(),
             )
             .collect(),
+        moving_back: outage.failback.ordered_guests().collect(),
         staying: view
             .cluster()
             .for_display()
@@ -125,6 +126,7 @@ fn plan_for_hypothetical_outage(node: &NodeName, is_offline: bool, facts: &Recov
         lines: outage.lines.iter().map(|restore| reader.guest_instructions(restore)).collect(),
         home: Vec::new(),
         away: Vec::new(),
+        moving_back: Vec::new(),
         staying: Vec::new(),
     }
 }

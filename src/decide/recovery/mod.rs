@@ -71,6 +71,7 @@ use std::cmp::Reverse;
 pub(super) use automatic_tests::{advance_restore_tests, plan_test_reads, test_copies_on};
 pub use automatic_tests::{hide_test_copies, needs_catalog_for_tests};
 pub use backup_reading::backup_lists_requested_at;
+pub(crate) use backup_reading::is_test_waiting_for_backups;
 pub(crate) use card_cache::CardSummary;
 pub use card_cache::{CardCache, CardWork};
 pub use catalog::{CatalogReadPlan, CatalogReadings};

@@ -170,7 +170,9 @@ fn add_affected_guests(outage: &mut Outage, joined_at: Option<Time>, cluster: &C
             let outcome = earlier.map(|restore| restore.to_outcome(outage.since, promised));
             outage.earlier_outcomes.extend(outcome);
             outage.lines.retain(|restore| restore.recovery_info.guest != *id);
-            outage.lines.push(GuestRestore { joined_at, ..GuestRestore::new(recovery_info) });
+            let mut debts = facts.view.state.cases.iter().filter_map(|case| case.owed.guests.get(id));
+            let is_visitor = debts.any(|debt| debt.home != node);
+            outage.lines.push(GuestRestore { is_visitor, joined_at, ..GuestRestore::new(recovery_info) });
         }
     }
 }

@@ -42,7 +42,7 @@ fn is_improvement(plan: &RestorePlan, restore: &GuestRestore) -> bool {
     if has_unused_replica(restore) && matches!(plan.way, RestoreMethod::Replica { .. }) {
         return can_start || restore.execution.approved.is_none();
     }
-    is_blocked(restore) && can_start
+    is_blocked(restore) && can_start && !(plan.is_overbooked && restore.restore_plan.is_overbooked)
 }
 
 fn may_improve(restore: &GuestRestore) -> bool {
@@ -50,7 +50,7 @@ fn may_improve(restore: &GuestRestore) -> bool {
 }
 
 fn is_blocked(restore: &GuestRestore) -> bool {
-    has_replaceable_plan(restore) && restore.restore_plan.obstacle.is_some()
+    has_replaceable_plan(restore) && (restore.restore_plan.obstacle.is_some() || restore.restore_plan.is_overbooked)
 }
 
 fn has_unused_replica(restore: &GuestRestore) -> bool {

@@ -18,6 +18,7 @@ use super::failed_attempts::{FailureReport, record_failure_report};
 use super::outages::{OutageTracker, record_outage_event};
 use super::power::{PowerRequest, accept_power_request};
 use super::skipped_guests::{is_skipped, reopen_guest};
+use super::work_by_hand::ensure_no_second_instance_at_boot;
 use super::{execution, failback, lost_quorum, power_off_evidence, progress};
 use crate::reading::LastReading;
 use crate::requests::{MANUAL_POLICY, new_case};
@@ -347,6 +348,9 @@ impl RecoveryRequestHandler<'_> {
         let view = self.facts.view;
         let (at, outage) = find_guest_in_open_outage(self.outages, guest)?;
         execution::requests::ensure_no_job_runs(&outage.lines[at], outage, Some(result), view)?;
+        if result == RestoreResult::Marked {
+            ensure_no_second_instance_at_boot(&outage.lines[at], outage, view)?;
+        }
         let restore = &mut outage.lines[at];
         if result == RestoreResult::Marked && restore.recovered_at().is_some() {
             return Ok(outage.case);
@@ -372,6 +376,7 @@ impl RecoveryRequestHandler<'_> {
         let cluster = view.cluster().map_err(|wait| wait.message())?;
         let outage = find_newest_open_outage(self.outages, node)?;
         execution::requests::ensure_nothing_is_unfinished(outage)?;
+        outage.lines.iter().try_for_each(|restore| ensure_no_second_instance_at_boot(restore, outage, view))?;
         let before = outage.clone();
         outage.declared.clear();
         if !outage.only_failback_remains() {

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 pub(crate) use lost_disks::firmware_state_finding;
 use pitlane_model::ids::NodeName;
-use pitlane_model::observed::storage_name_of_volume;
+use pitlane_model::observed::{GuestKind, storage_name_of_volume};
 use pitlane_model::recovery::{
     DataState, GuestRecoveryInfo, RecoveryNeeds, RestoreMethod, RestorePlan, RestoreTestResult, RestoreTime, StartDoubt,
 };
@@ -179,7 +179,9 @@ impl RestorePlanner<'_> {
     pub(super) fn plan_restore_from(&self, store: &str, volume: Option<&String>, data: DataState) -> RestorePlan {
         let from = storage_name_of_volume(store);
         let backup = self.recovery_info.needs_of_backup(volume.map(String::as_str));
-        let Some((node, to)) = self.find_target_node_and_storage(store, &backup) else {
+        let fitting = self.find_target_node_and_storage(store, &backup);
+        let overbooked = if fitting.is_none() { self.find_storage_to_overbook(store, &backup) } else { None };
+        let Some((node, to)) = fitting.or(overbooked.map(|(node, to, _)| (node, to))) else {
             return RestorePlan::unrecoverable(format!(
                 "no other node that reaches {from} has {} free on one storage",
                 format_size(space_with_reserve(backup.space))
@@ -201,8 +203,24 @@ impl RestorePlanner<'_> {
             ));
         }
         self.add_restore_losses(&mut plan, node, to);
-        let doubt = self.find_stopping_restore_storage(to);
-        self.with_restore_target(node, &backup, with_obstacles(plan, Vec::from_iter(doubt)))
+        plan.is_overbooked = overbooked.is_some();
+        let mut doubts = Vec::from_iter(self.find_stopping_restore_storage(to));
+        doubts.extend(overbooked.map(|(.., free)| describe_overbooking(to, backup.space, free)));
+        doubts.extend(self.find_overfull_container_volume(&backup, to));
+        self.with_restore_target(node, &backup, with_obstacles(plan, doubts))
+    }
+
+    /// A restore makes volumes of the configured size, which may have held the files only because ZFS compressed them.
+    fn find_overfull_container_volume(&self, backup: &RecoveryNeeds<'_>, to: &str) -> Option<UnmetRequirement> {
+        let files = backup.data_bytes?;
+        let compresses = self.facts.cluster.stores.get(to)?.kind == "zfspool";
+        (self.recovery_info.kind == GuestKind::Lxc && files > backup.space && !compresses).then(|| {
+            let sizes = format!("{}, and its volumes only {}", format_size(files), format_size(backup.space));
+            UnmetRequirement::new_possible(
+                format!("its files have {sizes}, so the restore may need a larger --rootfs {to}:GIB"),
+                "enlarge its volume with pct resize, and back it up".to_owned(),
+            )
+        })
     }
 
     /// Ceph can stop with the failed node. A guest that has disks there already gets a finding of its own.
@@ -216,6 +234,16 @@ impl RestorePlanner<'_> {
             is_certain: false,
         })
     }
+}
+
+fn describe_overbooking(storage: &str, size: u64, free: u64) -> UnmetRequirement {
+    let sizes = format!("{}, and {storage} has only {} free", format_size(size), format_size(free));
+    UnmetRequirement::new_possible(
+        format!(
+            "its disks have {sizes}; they fit only if they hold less data than that, and otherwise fill the storage"
+        ),
+        format!("make room on {storage}, or be ready to paste its commands"),
+    )
 }
 
 fn with_obstacles(mut plan: RestorePlan, obstacles: Vec<UnmetRequirement>) -> RestorePlan {

@@ -3,11 +3,14 @@
 use std::time::Duration;
 
 use pitlane_model::ids::NodeName;
+use pitlane_model::message::{Message, message};
 use pitlane_model::observed::{Guest, PowerState, is_task_time_at_or_after};
 use pitlane_model::recovery::{GuestRestore, Outage, RestoreMethod, RestoreProgress};
 use pitlane_model::time::age_at;
 use pitlane_model::wait::{GuestWait, Wait};
 
+use super::failback::command_to_park_file;
+use crate::capacity::last_listed_guest;
 use crate::reading::{LastReading, Reading};
 use crate::view::DecisionView;
 
@@ -34,13 +37,33 @@ pub(crate) fn ensure_not_restored_under_other_id(
         let was_started =
             listed.power == PowerState::Running && listed.uptime < age_at(view.now, outage.since).as_secs();
         let is_copy = (is_new && (has_identity || listed.name == own.name)) || (was_started && has_identity);
-        if is_copy && outage.find_restore(*id).is_none() {
+        if is_copy && *id != own.guest && outage.find_restore(*id).is_none() {
             return Err(
                 GuestWait::RestoredUnderOtherId { guest: own.guest, copy: *id, node: listed.node.clone() }.into()
             );
         }
     }
     Ok(())
+}
+
+/// A guest that lives on under another ID is not done while the returning node would start it beside that copy.
+pub(super) fn ensure_no_second_instance_at_boot(
+    restore: &GuestRestore,
+    outage: &Outage,
+    view: &DecisionView,
+) -> Result<(), Message> {
+    let node = &outage.node;
+    let is_on_node = last_listed_guest(restore.recovery_info.guest, view).is_some_and(|listed| &listed.node == node);
+    if !outage.is_node_offline() || !is_on_node || !restore.recovery_info.setup.onboot {
+        return Ok(());
+    }
+    ensure_not_restored_under_other_id(restore, outage, view).map_err(|copy| {
+        let park = command_to_park_file(restore, outage);
+        message!(
+            "{}, and {node} would start the original too. First run `{park}` on any node, to park its file",
+            copy.message()
+        )
+    })
 }
 
 /// Whether the guest's file has only been moved, to a node that lacks its data. The plan then goes on from there.

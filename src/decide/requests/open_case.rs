@@ -12,6 +12,7 @@ use pitlane_model::wait::{RepairWait, Wait};
 
 use super::{abort_case, conversation, dates, retry};
 use crate::effects::try_abandon_locate_leds;
+use crate::effects::try_accept_failed_returns;
 use crate::reading::Reading;
 use crate::turn::CaseContext;
 use crate::view::DecisionView;
@@ -100,7 +101,11 @@ pub(super) fn apply_request_to_case(
             Err(message!("case {id} waits for no LED; [pitlane show {id}] tells what it waits for"))
         }
         RequestKind::Accept { part, reason, .. } => {
-            inventory::accept_parts_difference(context, part, AcceptedDifference { by, at, reason: reason.clone() })
+            let accepted = AcceptedDifference { by, at, reason: reason.clone() };
+            if try_accept_failed_returns(context, part, &accepted) {
+                return Ok(());
+            }
+            inventory::accept_parts_difference(context, part, accepted)
         }
         RequestKind::Heal { .. } => match (&context.case.owed.noout, &context.case.phase) {
             (Some((host, _)), _) if is_node_out_of_service(context.view, &context.case) => {

@@ -5,6 +5,7 @@
 
 mod day_windows;
 mod events;
+mod repeat_rule;
 #[cfg(test)]
 mod tests;
 mod text;
@@ -14,8 +15,9 @@ use std::fmt;
 use std::time::Duration;
 
 pub use day_windows::DayWindow;
-pub use events::{AllDayEvent, DayOfMonth, YearlyRule};
+pub use events::AllDayEvent;
 use jiff::civil;
+pub use repeat_rule::{RepeatFrequency, RepeatRule};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 pub use text::{CalendarDate, ClockTime, NamedTimeZone};

@@ -119,7 +119,12 @@ impl Case {
 
     /// Whether the case may need its node at `time` or earlier. A case without a date may need it at any moment.
     pub fn is_due_by(&self, time: Time) -> bool {
-        let date = self.schedule.pending_date().filter(|_| matches!(self.phase, Phase::Preparing { .. }));
+        let is_preparing = matches!(self.phase, Phase::Preparing { .. });
+        // A worn disk can wait for weeks until a person decides about it.
+        if is_preparing && self.in_place.is_some() && self.needs_a_person() {
+            return false;
+        }
+        let date = self.schedule.pending_date().filter(|_| is_preparing);
         !self.has_missed_date() && date.is_none_or(|date| date.begins <= time)
     }
 

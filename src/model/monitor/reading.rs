@@ -210,9 +210,11 @@ impl PartReading {
     }
 }
 
-/// Whether each of a node's ZFS pools is healthy or resilvers; `None` if they could not be read.
+/// Whether each of a node's ZFS pools is healthy or resilvers; `None` if they could not be listed. A pool that is online
+/// has an unknown health if only its error counters are unread.
 pub fn judge_zfs_pools(pools: Result<PartReadings, PortError>) -> Option<BTreeMap<String, bool>> {
-    let works = |pool: &PartReading| pool.health == PartHealth::Good || pool.is_rebuilding;
+    let works =
+        |pool: &PartReading| matches!(pool.health, PartHealth::Good | PartHealth::Unknown) || pool.is_rebuilding;
     match pools {
         Ok(pools) => Some(pools.parts.iter().map(|pool| (pool.name.clone(), works(pool))).collect()),
         Err(PortError::NotFound(_)) => Some(BTreeMap::new()),

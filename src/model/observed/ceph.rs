@@ -96,18 +96,28 @@ impl CephView {
         self.osds.values().map(|osd| &osd.host).filter(|host| !matched.contains(host)).collect()
     }
 
-    /// The PG states that are not active and clean. Scrubbing and snapshot trimming count as clean; `laggy` and `stale`
-    /// do not. `active+clean+remapped` is also clean: it has all its copies, and small clusters may stay in it
-    /// permanently.
+    /// The PG states in which a copy may be missing. Scrubbing, snapshot trimming and misplaced data lack none; `laggy`
+    /// and `stale` may.
     pub fn unclean_pg_counts_by_state(&self) -> BTreeMap<&str, u64> {
-        const CLEAN_STATES: [&str; 7] =
-            ["active", "clean", "remapped", "scrubbing", "deep", "snaptrim", "snaptrim_wait"];
-        let fine = |state: &str| {
-            let words: BTreeSet<&str> = state.split('+').collect();
-            words.contains("active") && words.contains("clean") && words.iter().all(|word| CLEAN_STATES.contains(word))
-        };
-        self.pgs.iter().filter(|(state, n)| **n > 0 && !fine(state)).map(|(state, n)| (state.as_str(), *n)).collect()
+        let unclean = self.pgs.iter().filter(|(state, n)| **n > 0 && !has_every_copy(state));
+        unclean.map(|(state, n)| (state.as_str(), *n)).collect()
     }
+
+    /// The placement groups that have every copy, and are being moved or wait for that.
+    pub fn count_misplaced_pgs(&self) -> u64 {
+        self.pgs.iter().filter(|(state, _)| has_every_copy(state) && state.contains("backfill")).map(|(_, n)| n).sum()
+    }
+}
+
+/// A backfill that replaces a lost copy also has the word `degraded` or `undersized`.
+fn has_every_copy(pg_state: &str) -> bool {
+    const WHOLE: [&str; 3] = ["clean", "backfill_wait", "backfilling"];
+    const HARMLESS: [&str; 7] =
+        ["active", "remapped", "scrubbing", "deep", "snaptrim", "snaptrim_wait", "forced_backfill"];
+    let words: Vec<&str> = pg_state.split('+').collect();
+    words.contains(&"active")
+        && words.iter().any(|word| WHOLE.contains(word))
+        && words.iter().all(|word| WHOLE.contains(word) || HARMLESS.contains(word))
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -47,8 +47,19 @@ pub struct GuestExecution {
     pub finished_at: Option<Time>,
     /// Nothing is begun for the guest until an operator has dealt with this.
     pub failure: Option<JobFailure>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub storage_wait: Option<BackupStorageWait>,
     /// Stored before the job that parks the file is sent, and kept until the guest runs or has its file again.
     pub parked: Option<ParkedConfig>,
+}
+
+/// The backup's storage did not answer the guest's last job, so the guest is queued again.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct BackupStorageWait {
+    /// `None` once a job has found the backup again.
+    pub retry_at: Option<Time>,
+    /// Each restore that broke off has left its volumes on the target.
+    pub broken_restores: u32,
 }
 
 /// Jobs that run one after the other, possibly on different nodes.
@@ -132,6 +143,12 @@ impl GuestExecution {
         self.approved = None;
         self.failure = None;
         self.finished_at = None;
+        self.storage_wait = None;
+    }
+
+    /// When the next job asks the backup's storage, if that has not answered.
+    pub fn next_storage_retry(&self) -> Option<Time> {
+        self.storage_wait.as_ref()?.retry_at
     }
 }
 

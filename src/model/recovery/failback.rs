@@ -42,6 +42,8 @@ pub struct FailbackOrder {
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FailbackMigration {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub planned_at: Option<Time>,
     /// Describes the migration, even if the API carries it out.
     pub job: RestoreJob,
     /// Since when the job's node has not answered.

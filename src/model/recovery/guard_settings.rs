@@ -18,6 +18,9 @@ pub struct GuardSettings {
     pub memory_margin_mib: Option<i64>,
     /// `None`: the disks are not checked before the guest's file is moved or parked.
     pub movable_disks: Option<MovableDisks>,
+    /// Only the reserve is checked. The script restores no such guest.
+    #[serde(skip)]
+    pub is_storage_overbooked: bool,
 }
 
 /// The disks with which a guest's file may be moved to another node, or parked for a restore.

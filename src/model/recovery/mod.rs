@@ -43,8 +43,8 @@ pub use backup_choice::{
 pub use backup_description::{BackupContent, BackupDescription, DescriptionFailure};
 pub use card::{FoundBackup, LastBackup, RecoverabilityCard, ReplicaState, ReplicaSummary, RestoreTime};
 pub use execution::{
-    AutomaticRecoveryStage, GuestExecution, JobFailure, JobPurpose, JobRun, OutageExecution, ParkedConfig,
-    RecoveryApproval,
+    AutomaticRecoveryStage, BackupStorageWait, GuestExecution, JobFailure, JobPurpose, JobRun, OutageExecution,
+    ParkedConfig, RecoveryApproval,
 };
 pub use execution_event::ExecutionEvent;
 pub use failback::{Failback, FailbackEvent, FailbackMigration, FailbackOrder, FailbackRequests};

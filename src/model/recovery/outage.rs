@@ -80,6 +80,8 @@ pub struct GuestRestore {
     /// True if HA managed the guest at the time of the failure. `recovery_info.ha` cannot tell this, because it is
     /// cleared when HA gives the guest up.
     pub was_ha: bool,
+    /// A case had only parked the guest on the failed node, so it is no part of the failback.
+    pub is_visitor: bool,
     /// When a further failure hit the guest, if it could still write data after the outage began.
     pub joined_at: Option<Time>,
     /// The node whose directory held the guest's configuration file when the restore was planned.
@@ -284,6 +286,7 @@ impl GuestRestore {
         Self {
             folder: recovery_info.node.clone(),
             was_ha: recovery_info.ha,
+            is_visitor: false,
             joined_at: None,
             recovery_info,
             restore_plan: RestorePlan::unrecoverable("it is not planned yet".to_owned()),

@@ -47,6 +47,8 @@ const START_DEFECTS: &[&str] = &["qemu exited with code", "startup for container
 /// Parts of the errors of the kernel, ZFS and LVM, in lower case.
 const NO_SPACE_ERRORS: &[&str] =
     &["no space left on device", "out of space", "insufficient free space", "free space in thin pool"];
+/// Beside these, it is a container's own volume that lacks space, and not its storage.
+const EXTRACTION_ERRORS: &[&str] = &["tar: ", "error extracting archive"];
 const NO_MEMORY_ERRORS: &[&str] = &["cannot allocate memory", "out of memory", "hugepage allocation failed"];
 /// The documented reasons with which `recovery failed` keeps the backup. A pasted block prints the first.
 const NO_ROOM_REASONS: &[&str] = &["no room", "no space", "no memory"];
@@ -135,7 +137,7 @@ impl RestoreJobStatus {
         let is_restore = failed_step.restore_storage().is_some();
         let is_start = failed_step.is_start();
         if (is_restore || is_start) && self.reports_any(NO_SPACE_ERRORS) {
-            Some(OutsideCause::NoSpace)
+            (!self.reports_any(EXTRACTION_ERRORS)).then_some(OutsideCause::NoSpace)
         } else if (is_restore || is_start) && self.reports_any(NO_MEMORY_ERRORS) {
             Some(OutsideCause::NoMemory)
         } else if (is_search || is_restore) && self.reports_any(STORAGE_AWAY_ERRORS) {

@@ -15,6 +15,8 @@ pub struct RecoveryNeeds<'a> {
     pub space: u64,
     /// The part of `space` that is read from the backup, which decides how long the restore takes.
     pub copied_bytes: u64,
+    /// The least that the disks hold. A Backup Server lists a VM's backup with its full size, so there it is unknown.
+    pub data_bytes: Option<u64>,
 }
 
 impl GuestRecoveryInfo {
@@ -26,7 +28,13 @@ impl GuestRecoveryInfo {
     }
 
     pub fn needs_on_existing_disks(&self) -> RecoveryNeeds<'_> {
-        RecoveryNeeds { setup: Cow::Borrowed(&self.setup), memory: self.memory, space: 0, copied_bytes: 0 }
+        RecoveryNeeds {
+            setup: Cow::Borrowed(&self.setup),
+            memory: self.memory,
+            space: 0,
+            copied_bytes: 0,
+            data_bytes: None,
+        }
     }
 
     /// `volume` is `None` if backups cannot be listed.
@@ -42,7 +50,9 @@ impl GuestRecoveryInfo {
             self.add_nodes_of_mappings(&mut setup);
             self.drop_ejected_images(&mut setup);
         }
-        RecoveryNeeds { setup, memory: content.memory, space, copied_bytes }
+        let is_size_of_data = volume.is_some_and(|volume| !volume.contains(":backup/vm/"));
+        let data_bytes = is_size_of_data.then(|| self.listed_backup_bytes(volume));
+        RecoveryNeeds { setup, memory: content.memory, space, copied_bytes, data_bytes }
     }
 
     /// Rounded down, because a Backup Server adds the few bytes of the configuration and the log.

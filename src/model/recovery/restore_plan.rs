@@ -43,6 +43,10 @@ pub struct RestorePlan {
     pub remedy: Option<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub doubts: Vec<StartDoubt>,
+    /// The disks are larger than the free space of their thin storage, and fit only if they are partly empty. A full
+    /// storage stops all its guests, so only a person may take that risk.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_overbooked: bool,
 }
 
 /// A precondition for starting the guest that pitlane cannot observe or predict.
@@ -101,6 +105,7 @@ impl RestorePlan {
             notes: Vec::new(),
             remedy: None,
             doubts: Vec::new(),
+            is_overbooked: false,
         }
     }
 
@@ -149,6 +154,7 @@ impl DataState {
 impl fmt::Display for RestorePlan {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match &self.way {
+            RestoreMethod::Ha if self.obstacle.is_some() => f.write_str("cannot start elsewhere"),
             RestoreMethod::Ha => f.write_str("HA starts it"),
             RestoreMethod::Move => f.write_str("use its shared disks"),
             RestoreMethod::Replica { .. } => f.write_str("start its replica"),

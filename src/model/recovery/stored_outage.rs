@@ -57,6 +57,8 @@ struct StoredGuestRestore {
     will: GuestRecoveryInfo,
     way: RestorePlan,
     was_ha: bool,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    is_visitor: bool,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     joined_at: Option<Time>,
     folder: NodeName,
@@ -157,6 +159,7 @@ impl From<StoredGuestRestore> for GuestRestore {
             recovery_info: stored.will,
             restore_plan: stored.way,
             was_ha: stored.was_ha,
+            is_visitor: stored.is_visitor,
             joined_at: stored.joined_at,
             folder: stored.folder,
             failed: stored.failed,
@@ -175,6 +178,7 @@ impl From<GuestRestore> for StoredGuestRestore {
             will: restore.recovery_info,
             way: restore.restore_plan,
             was_ha: restore.was_ha,
+            is_visitor: restore.is_visitor,
             joined_at: restore.joined_at,
             folder: restore.folder,
             failed: restore.failed,

@@ -202,7 +202,7 @@ pub struct Budgets {
     pub nodes_out_max: u32,
     /// How many drains may start within 24 hours.
     pub drains_per_day_max: u32,
-    /// How many nodes may have alerts at once. More point to a shared cause (power, cooling, a bad alert rule), and
+    /// How many nodes may have alerts that drain or page at once. More point to a shared cause (power, cooling, a bad alert rule), and
     /// block drains.
     #[schemars(range(min = 1))]
     pub nodes_alarming_max: u32,
@@ -388,9 +388,9 @@ impl Default for LoopLimits {
 #[schemars(deny_unknown_fields)]
 #[schemars(rename = "Packing")]
 pub struct PackingRules {
-    /// vCPUs allowed per core.
+    /// vCPUs allowed per thread of a node. Default: no limit, as in Proxmox.
     #[schemars(range(min = 0.1, max = 100))]
-    pub cpu_overcommit: f64,
+    pub cpu_overcommit: Option<f64>,
     /// The allowed ratio of the guests' configured memory to a node's memory. The memory that is really in use must
     /// always fit.
     #[schemars(range(min = 1, max = 20))]
@@ -470,10 +470,17 @@ pub enum NPlusOne {
     Off,
 }
 
+impl PackingRules {
+    /// Without `cpu_overcommit`, a figure that no node reaches.
+    pub fn vcpus_per_thread(&self) -> f64 {
+        self.cpu_overcommit.unwrap_or(10_000.0)
+    }
+}
+
 impl Default for PackingRules {
     fn default() -> Self {
         Self {
-            cpu_overcommit: 4.0,
+            cpu_overcommit: None,
             memory_overcommit: 1.0,
             reclaimable_memory: 0,
             node_reserve: 2 << 30,

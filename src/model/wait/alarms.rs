@@ -81,8 +81,9 @@ impl ToMessage for AlarmWait {
             }
             Self::TooManyAlarms { nodes, max } => {
                 message!(
-                    "{} have alerts at once (more than {max}): probably cooling, power or a faulty alert rule",
-                    format_list(nodes)
+                    "{} have alerts at once ({}, more than {max}): probably cooling, power or a faulty alert rule",
+                    format_list(nodes),
+                    nodes.len()
                 )
             }
             Self::CorrelatedAlarms { class, nodes } => {
@@ -112,9 +113,13 @@ impl Reason for AlarmWait {
             Self::QuietButUnproved { .. } => {
                 message!("check the part; [pitlane cancel {case}] if it is healthy")
             }
-            Self::TooManyAlarms { .. } => message!("check cooling, power and the alert rule"),
+            Self::TooManyAlarms { .. } => {
+                message!("check cooling, power and the alert rule, or raise budgets.nodes_alarming_max")
+            }
             Self::CorrelatedAlarms { .. } => {
-                message!("check cooling, power and the alert rule; a person may still drain")
+                message!(
+                    "check cooling, power and the alert rule, or the policy's correlate; to drain all the same: [pitlane drain NODE]"
+                )
             }
             Self::SecondFailure { .. } => message!(
                 "look at the other node first; if it was switched off by mistake, switch it on again; [pitlane cancel {case}] undoes all changes"

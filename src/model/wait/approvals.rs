@@ -73,7 +73,7 @@ impl Reason for ApprovalWait {
                 format_list(besides),
                 hash.short_form()
             ),
-            Self::OutsideApproval { .. } => message!("look at the new plan and approve it"),
+            Self::OutsideApproval { .. } => message!("look at the new plan, then [pitlane approve {case}]"),
             Self::NotApproved => message!("ask for it again, and have it approved"),
         }
     }

@@ -137,8 +137,10 @@ impl BackupProblem {
 
     fn advice(self) -> &'static str {
         match self {
-            Self::Missing | Self::Old => "back them up now (vzdump), or accept the risk",
-            Self::AtRisk => "back them up to a storage elsewhere (vzdump --storage), or accept the risk",
+            Self::Missing | Self::Old => "back them up now (vzdump), or accept the risk (limits.require_backup)",
+            Self::AtRisk => {
+                "back them up to a storage elsewhere (vzdump --storage), or accept the risk (limits.require_backup)"
+            }
             Self::ForeignKey => "give the storage that key, or back them up again",
             Self::Doubtful => "back them up now (vzdump); give each cluster its own namespace or directory",
             Self::Broken => "back them up again, and look at the backup server's disks",

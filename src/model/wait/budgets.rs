@@ -109,22 +109,21 @@ impl Reason for BudgetWait {
             Self::NodesOut { maintenances, .. } if !maintenances.is_empty() => {
                 maintenances.iter().map(OtherMaintenance::remedy).join_messages("; or ")
             }
-            Self::NodesOut { .. } => {
-                message!(
-                    "wait until it is back, or raise the budget; list nodes that are meant to be off in \
+            Self::NodesOut { .. } => message!(
+                "wait until it is back, or raise budgets.nodes_out_max; list nodes that are meant to be off in \
                  budgets.spare_nodes"
-                )
+            ),
+            Self::SharedBudgetSpent { budget, .. } => {
+                message!("wait until it is back, or raise {budget} in shared_budgets")
             }
-            Self::SharedBudgetSpent { .. } | Self::DomainOut { .. } => {
-                message!("wait until it is back, or raise the budget")
-            }
+            Self::DomainOut { .. } => message!("wait until it is back, or change budgets.domains"),
             Self::OtherDrainFirst { .. } => message!("nothing; it is decided at the next poll"),
             Self::Queued { .. } => {
                 message!("nothing; it is checked when it is next in the queue; [pitlane check NODE] checks it now")
             }
             Self::DailyDrainLimit { .. } => message!("wait, or raise budgets.drains_per_day_max"),
             Self::NodeDrainLimit { node, .. } => message!(
-                "have the part replaced, or [pitlane drain {node} --reason …]: a person may take it out once more"
+                "have the part replaced, or [pitlane drain {node} --reason …]: budgets.attempts_per_node limits only alerts"
             ),
             Self::TimeBoxTooShort { .. } => message!("raise respond.time_box, or set on_overrun: tell in the policy"),
             Self::OutsideWindow { shut } => calendar_remedy(shut),

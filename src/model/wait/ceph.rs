@@ -56,6 +56,9 @@ pub enum CephWait {
         osds: Vec<OsdId>,
     },
     /// The OSDs are down and out, and every placement group is clean without them.
+    PgsMisplaced {
+        count: u64,
+    },
     OsdsDead {
         osds: Vec<OsdId>,
     },
@@ -87,6 +90,7 @@ impl ToMessage for CephWait {
             Self::CephMixedVersions { versions } => {
                 message!("Ceph's OSDs run {}: an upgrade is under way", format_list(versions))
             }
+            Self::PgsMisplaced { count } => message!("Ceph is moving placement groups that lack no copy: {count}"),
             Self::PgsUnclean { states } => message!("placement groups are not clean: {states}"),
             Self::MonQuorumAtRisk { left, monitors } => {
                 message!("without the node {left} of {monitors} monitors stay, which is no majority")
@@ -134,6 +138,9 @@ impl Reason for CephWait {
             }
             Self::CephHealth { code, .. } => mark_leading_program(&health_code_advice(code)),
             Self::CephMixedVersions { .. } => message!("finish the upgrade first: [$ ceph versions]"),
+            Self::PgsMisplaced { .. } => {
+                message!("if the work can wait, let Ceph finish; the drain need not wait for that")
+            }
             Self::PgsUnclean { .. } => message!("wait until Ceph is clean"),
             Self::NoStandbyMgr => message!("add a manager on another node"),
             Self::NoStandbyMds { .. } => message!("add a metadata server on another node (pveceph mds create)"),
@@ -158,7 +165,7 @@ impl Reason for CephWait {
     fn resolved_by(&self) -> ResolvedBy {
         match self {
             Self::MgrOnNode { .. } | Self::OsdsDead { .. } => ResolvedBy::Itself,
-            Self::PgsUnclean { .. } => ResolvedBy::Time,
+            Self::PgsUnclean { .. } | Self::PgsMisplaced { .. } => ResolvedBy::Time,
             Self::CephNoQuorum { .. }
             | Self::CephUnexpected { .. }
             | Self::CephHealth { .. }
@@ -186,6 +193,7 @@ impl Reason for CephWait {
             | Self::CephUnexpected { .. }
             | Self::CephMixedVersions { .. }
             | Self::PgsUnclean { .. }
+            | Self::PgsMisplaced { .. }
             | Self::MonQuorumAtRisk { .. }
             | Self::NoStandbyMgr
             | Self::MgrOnNode { .. }

@@ -72,6 +72,10 @@ pub enum DrainWait {
     GuestsNotHome {
         guests: Vec<GuestId>,
     },
+    /// Their migrations home have failed too often. The case stays open until a person decides.
+    ReturnsFailed {
+        guests: Vec<GuestId>,
+    },
     /// The guest moved to another node while the observation was being made. The next observation will find it.
     GuestMoving {
         guest: GuestId,
@@ -117,6 +121,7 @@ impl ToMessage for DrainWait {
                  until it is freed"
             ),
             Self::GuestsNotHome { guests } => message!("not yet moved back: {}", name_guests(guests)),
+            Self::ReturnsFailed { guests } => message!("{} could not migrate back", name_guests(guests)),
             Self::GuestMoving { guest } => message!("guest {guest} is changing nodes"),
             Self::GuestMissing { guest } => {
                 message!("guest {guest} is not listed on any node; pitlane checks again before skipping it")
@@ -130,11 +135,16 @@ display_as_message!(DrainWait);
 impl Reason for DrainWait {
     fn remedy(&self, case: CaseArgument) -> Message {
         match self {
-            Self::NoSpareCapacity { .. } => message!("accept the risk, or add capacity or a node first"),
+            Self::ReturnsFailed { .. } => message!(
+                "fix the cause, then [pitlane retry {case}]; to leave them there: [pitlane accept {case} guests --reason …]"
+            ),
+            Self::NoSpareCapacity { .. } => {
+                message!("add capacity or a node first, or accept the risk (packing.n_plus_one)")
+            }
             Self::NoPlan { .. } => {
                 message!("report it, with the file of `[pitlane explain]`; move guests by hand meanwhile")
             }
-            Self::NoCanary => message!("accept this when you approve the drain, or set canary: false in the policy"),
+            Self::NoCanary => message!("accept this with [pitlane approve {case}], or set canary: false in the policy"),
             Self::MoveFails { guest, .. } => message!("fix the cause; [pitlane retry {case} {guest}] tries at once"),
             Self::GuestsStartedOnNode { .. } => {
                 message!("move them away or shut them down; pitlane moves only what was planned")
@@ -171,6 +181,7 @@ impl Reason for DrainWait {
             | Self::GuestMoving { .. }
             | Self::GuestMissing { .. } => ResolvedBy::Itself,
             Self::NoSpareCapacity { .. }
+            | Self::ReturnsFailed { .. }
             | Self::NoPlan { .. }
             | Self::NoCanary
             | Self::MoveFails { .. }
@@ -193,6 +204,7 @@ impl Reason for DrainWait {
             | Self::FirstMoves { guests }
             | Self::GuestsStartedOnNode { guests }
             | Self::StrandedGuests { guests }
+            | Self::ReturnsFailed { guests }
             | Self::GuestsNotHome { guests } => Some(format!("{guests:?}")),
             Self::NoSpareCapacity { lost, .. } => Some(lost.to_string()),
             Self::NoPlan { .. }

@@ -3,7 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::reason::{CaseArgument, Reason};
-use super::{GuestDownCause, ResolvedBy, Wait};
+use super::{CephWait, GuestDownCause, ResolvedBy, Wait};
 use crate::ids::{CaseId, GuestId, NodeName};
 use crate::message::{Message, ToMessage, display_as_message, message, name_guests};
 use crate::observed::GuestKind;
@@ -158,10 +158,10 @@ impl Reason for GuestWait {
                 message!("wait until it has arrived, and ask whoever moves it to leave this node alone")
             }
             Self::ContainerRestarts { .. } => {
-                message!("accept this when you approve the drain, or set containers: restart in the policy")
+                message!("accept this with [pitlane approve {case}], or set containers: restart in the policy")
             }
             Self::ShutsDown { .. } => {
-                message!("accept this when you approve the drain, or set immovable: block in the policy")
+                message!("accept this with [pitlane approve {case}], or set immovable: block in the policy")
             }
         }
     }
@@ -225,10 +225,10 @@ impl Wait {
         if self.is_planned_downtime() { "Downtime" } else { "Warning" }
     }
 
-    /// Whether this warning is caused by somebody else and ends within minutes. Such a warning is in the verdict but
+    /// Whether this warning is caused by somebody else and ends by itself. Such a warning is in the verdict but
     /// not in the approved plan. Otherwise every migration by somebody else would invalidate the approval.
     pub fn is_transient_warning(&self) -> bool {
-        matches!(self, Wait::Guest(GuestWait::ForeignMoves { .. }))
+        matches!(self, Wait::Guest(GuestWait::ForeignMoves { .. }) | Wait::Ceph(CephWait::PgsMisplaced { .. }))
     }
 }
 

@@ -179,7 +179,10 @@ impl Reason for RepairWait {
 fn unproved_check_remedy(check: ProofCheck, case: CaseArgument) -> Message {
     match check {
         ProofCheck::AlertsClear => {
-            message!("check that no alert of the node fires, and that Alertmanager answers if one is configured")
+            message!(
+                "check that no alert of the node fires, and that Alertmanager answers if one is configured; to return the \
+                 node with its fault: [pitlane cancel {case}]"
+            )
         }
         ProofCheck::SensorsOk => message!(
             "check the part and its sensor; to continue without the BMC: [pitlane accept {case} bmc --reason …]; \

@@ -35,6 +35,57 @@ fn the_table_names_every_wait() {
 }
 
 #[test]
+fn a_refusal_names_its_setting_and_both_figures() {
+    let expected = [
+        ("nodes-out", "budgets.nodes_out_max", vec!["pve3", "at most 1"]),
+        ("shared-budget-spent", "shared_budgets", vec!["pve3", "at most 1"]),
+        ("domain-out", "budgets.domains", vec![]),
+        ("drains-today", "budgets.drains_per_day_max", vec!["2 drains", "at most 2"]),
+        ("attempts-spent", "budgets.attempts_per_node", vec!["3 times", "at most 3"]),
+        ("many-alarm", "budgets.nodes_alarming_max", vec!["(2, more than 1)"]),
+        ("helper-limit", "pitlane-nodes-max", vec!["pve2", "1"]),
+        ("time-box-too-short", "respond.time_box", vec!["5h", "4h"]),
+        ("correlated", "correlate", vec![]),
+        ("no-spare-for", "packing.n_plus_one", vec![]),
+        ("container-restarts", "containers: restart", vec![]),
+        ("shuts-down", "immovable: block", vec![]),
+    ];
+    for TableRow { wait, stored, .. } in parse_wait_table() {
+        let Some((_, setting, figures)) = expected.iter().find(|(name, ..)| *name == wait.name()) else {
+            assert!(!stored.contains(r#""max":"#), "a reason with a limit belongs in this list: {stored}");
+            continue;
+        };
+        if matches!(&wait, Wait::Budget(BudgetWait::NodesOut { maintenances, .. }) if !maintenances.is_empty()) {
+            continue;
+        }
+        assert!(wait.remedy().contains(setting), "{stored}: {}", wait.remedy());
+        assert!(figures.iter().all(|figure| wait.to_string().contains(figure)), "{stored}: {wait}");
+    }
+}
+
+#[test]
+fn a_wait_that_a_person_may_overrule_names_the_command() {
+    let expected = [
+        ("container-restarts", "approve"),
+        ("shuts-down", "approve"),
+        ("no-canary", "approve"),
+        ("outside-approval", "approve"),
+        ("attempts-spent", "drain"),
+        ("correlated", "drain"),
+        ("node-differs", "accept"),
+        ("returns-failed", "accept"),
+        ("owner-unknown", "proceed"),
+        ("restored-under-other-id", "recovery done"),
+    ];
+    for (name, command) in expected {
+        let remedies: Vec<_> =
+            parse_wait_table().filter(|row| row.wait.name() == name).map(|row| row.wait.remedy()).collect();
+        let is_named = remedies.iter().all(|remedy| remedy.contains(&format!("pitlane {command} ")));
+        assert!(is_named && !remedies.is_empty(), "{name}: {remedies:?}");
+    }
+}
+
+#[test]
 fn no_two_waits_have_the_same_name() {
     let mut seen = BTreeSet::new();
     for name in Wait::all_names() {

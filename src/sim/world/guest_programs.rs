@@ -153,7 +153,7 @@ fn orphan_cloudinit_drive(guest: &mut SimGuest) {
 
 /// Moves the guest's configuration file to another node. Local volumes go missing, unless they are replicated to that
 /// node.
-pub(super) fn move_config_file(world: &mut SimCluster, id: GuestId, to: &NodeName) {
+pub fn move_config_file(world: &mut SimCluster, id: GuestId, to: &NodeName) {
     world.preserve_backup_content(id, world.now);
     world.safety.recovered_guests.insert(id);
     let reversed = world.replication_jobs(id);

@@ -15,7 +15,7 @@ pub mod disk_health;
 pub mod effects;
 pub mod guest;
 pub mod guest_disks;
-mod guest_programs;
+pub mod guest_programs;
 pub mod guest_settings;
 pub mod hardware;
 pub mod identity;

@@ -74,8 +74,11 @@ pub(super) fn run_guard_command(line: &str, id: GuestId, host: &NodeName, world:
         ["test", "-z", "\"$ha_resource\"", ..] => {
             world.ha.resources.get(&id).is_none_or(|resource| resource.requested == "ignored")
         }
-        ["space_mib=$(pvesm", "status", "--storage", storage, .., reserve, "test", _, "-ge", _] => {
-            let reserve_mib = reserve.strip_suffix("}');")?.parse().ok()?;
+        ["space_mib=$(pvesm", "status", "--storage", storage, .., reserve, "test", _, "-ge", needed] => {
+            let reserve_mib: u64 = reserve.strip_suffix("}');")?.parse().ok()?;
+            if needed == "0" {
+                return Some(world.free_bytes_on(host, storage).is_none_or(|free| free >= reserve_mib << 20));
+            }
             backup().is_none_or(|backup| world.has_space_for_backup(host, storage, &backup, reserve_mib))
         }
         ["test", .., "backup_mib", "+", margin, "))"] => {

@@ -27,7 +27,7 @@ pub fn run_shell_command(
     let at = |path: &str| world.guests.get(&guest).filter(|row| row.node == node_in(path));
     match words[..] {
         ["test", "\"$(hostname", .., node] => *host = node.into(),
-        ["grep", "-q", node, ..] => {
+        ["test", "\"$(grep", "-c", node, ..] => {
             return Ok(!world.is_seen_online(host, &node.trim_matches(['\'', '"', ':']).into()));
         }
         ["grep", "-m1", key, file, "|", "grep", "-qF", volume, ..] => {

@@ -74,6 +74,7 @@ fn unproved_plan() -> RecoveryPlan {
         ],
         home: Vec::new(),
         away: Vec::new(),
+        moving_back: Vec::new(),
         staying: Vec::new(),
         unowned: Vec::new(),
         approval: Some(RecoveryApprovalView { why_no_offer: Some("pve3 may run".into()), ..Default::default() }),

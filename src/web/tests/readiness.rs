@@ -270,6 +270,7 @@ async fn a_command_does_not_stand_beside_its_button() {
         lines: Vec::new(),
         home: Vec::new(),
         away: Vec::new(),
+        moving_back: Vec::new(),
         staying: Vec::new(),
         unowned: Default::default(),
     };

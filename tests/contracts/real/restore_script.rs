@@ -145,8 +145,12 @@ fn every_test_step() -> Vec<RestoreStep> {
 
 fn guarded_recovery_job() -> RestoreJob {
     let movable = MovableDisks { volumes: ["tank:vm-101-disk-0".into()].into(), storages: ["nas".into()].into() };
-    let guards =
-        GuardSettings { keep_free_space_mib: 20_480, memory_margin_mib: Some(-512), movable_disks: Some(movable) };
+    let guards = GuardSettings {
+        keep_free_space_mib: 20_480,
+        memory_margin_mib: Some(-512),
+        movable_disks: Some(movable),
+        is_storage_overbooked: false,
+    };
     RestoreJob { guards: Some(guards), ..job_on_pve1("recovery", None, every_recovery_step()) }
 }
 

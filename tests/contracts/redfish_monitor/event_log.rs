@@ -99,6 +99,21 @@ async fn a_log_that_is_empty_or_short_for_a_while_does_not_repeat_its_entries() 
 }
 
 #[tokio::test]
+async fn old_entries_stay_old_in_another_time_zone_and_in_other_words() {
+    for shift_mins in [0, 60, -330] {
+        let mut bmc = start_with_old_entries(Dell, 10).await;
+        for entry in &mut bmc.server.lock_state().log {
+            let created: jiff::Timestamp = entry["Created"].as_str().expect("a time").parse().expect("a time");
+            entry["Created"] = (created + jiff::SignedDuration::from_mins(shift_mins)).to_string().into();
+            entry["Message"] = format!("{} ", entry["Message"].as_str().expect("a text")).replacen(' ', "  ", 1).into();
+        }
+        assert_eq!(bmc.read_ended_faults().await, NONE, "{shift_mins}");
+        bmc.stop_fan_briefly(3, 1);
+        assert_eq!(bmc.read_ended_faults().await, [Dell.fan_name(3)], "{shift_mins}");
+    }
+}
+
+#[tokio::test]
 async fn a_wrapped_log_is_followed_even_if_its_entries_are_numbered_again() {
     for (vendor, is_renumbered) in [(Dell, false), (Lenovo, false), (Supermicro, true)] {
         let mut bmc = start_with_old_entries(vendor, 10).await;

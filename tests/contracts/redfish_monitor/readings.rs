@@ -239,18 +239,24 @@ async fn a_part_that_does_not_work_is_not_good_although_the_bmc_rates_it_ok() {
 }
 
 #[tokio::test]
-async fn no_life_left_counts_only_for_an_ssd() {
+async fn no_life_left_counts_only_for_an_ssd_that_is_rated_bad() {
     let bmc = MonitoredBmc::start(Dell).await;
-    for (media, life_left) in [(json!("SSD"), Some(0)), (json!("SMR"), None), (json!(null), None)] {
+    for (media, health, life_left) in [
+        (json!("SSD"), "Warning", Some(0)),
+        (json!("SSD"), "OK", None),
+        (json!("SMR"), "Warning", None),
+        (json!(null), "OK", None),
+    ] {
         {
             let mut state = bmc.server.lock_state();
             let drive = state.resource_mut("Systems", "/Storage/1/Drives/1");
             drive["MediaType"] = media.clone();
             drive["PredictedMediaLifeLeftPercent"] = json!(0);
+            drive["Status"]["Health"] = json!(health);
         }
         let details = bmc.read_details().await;
         let counters = &find_part(&details, "Solid State Disk 0:1:1").counters;
-        assert_eq!(counters.get(&PartCounter::LifeLeftPercent).copied(), life_left, "{media}");
+        assert_eq!(counters.get(&PartCounter::LifeLeftPercent).copied(), life_left, "{media} {health}");
     }
 }
 

@@ -11,9 +11,9 @@ fuzz_target!(|bytes: &[u8]| {
     let read = |usage| parse_icalendar(bytes, usage, &mut Mistakes::default()).unwrap_or_default();
     for event in [EventUse::Holidays, EventUse::ClosedDays(zone.time_zone())].into_iter().flat_map(read) {
         assert!(event.begins.yesterday().is_ok_and(|day| !event.covers_day(day)), "{event:?}");
-        let repetitions = [0, 2027, 9999].into_iter().filter_map(|year| event.repetition_in_year(year));
-        for begins in repetitions.chain([event.begins]) {
-            assert!(event.covers_day(begins) || event.except.contains(&begins), "{event:?}");
+        assert!(event.covers_day(event.begins) || !event.except.is_empty(), "{event:?}");
+        if let Some(after) = event.last_day().and_then(|last| last.tomorrow().ok()) {
+            assert!(!event.covers_day(after), "{event:?}");
         }
     }
 });

@@ -151,7 +151,7 @@ impl DrainOracle<'_> {
         let vcpus: u32 = residents.iter().chain(&arrivals).map(|guest| guest.max_cpus()).sum();
         in_use + sizes(&arrivals) <= usable
             && (sizes(&residents) + sizes(&arrivals)) as f64 <= assignable as f64 * self.packing.memory_overcommit
-            && f64::from(vcpus) <= f64::from(node.cores) * self.packing.cpu_overcommit
+            && f64::from(vcpus) <= f64::from(node.cores) * self.packing.vcpus_per_thread()
     }
 
     /// Whether the node lacks room for HA's guests, alone or together with other guests that fit nowhere else.

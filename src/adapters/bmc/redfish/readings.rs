@@ -284,21 +284,31 @@ fn format_measurement(class: PartClass, resource: &Value) -> Option<String> {
     }
 }
 
-/// For spinning disks some BMCs report 0 or 255 instead of nothing, so 0 counts only for a disk that is known to be an SSD.
+/// A BMC that cannot read the wear reports 0 % left or 255 % used, so that counts only for a drive that it rates as bad.
 fn life_left_percent(drive: &Value) -> Option<u64> {
     let from_use = || drive["SSDEnduranceUtilizationPercentage"].as_f64().map(|used| (100.0 - used).max(0.0));
     let left = drive["PredictedMediaLifeLeftPercent"].as_f64().or_else(from_use)?;
-    let wears_out = match drive["MediaType"].as_str() {
-        Some("SSD") => true,
-        Some("HDD" | "SMR") => false,
-        _ => left > 0.0,
-    };
+    let is_rated_bad = matches!(drive["Status"]["Health"].as_str(), Some("Warning" | "Critical"));
+    let wears_out = !matches!(drive["MediaType"].as_str(), Some("HDD" | "SMR")) && (left > 0.0 || is_rated_bad);
     (wears_out && (0.0..=100.0).contains(&left)).then_some(left as u64)
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn no_life_left_counts_only_if_the_bmc_rates_the_drive_as_bad() {
+        for (health, key, figure, left) in [
+            ("OK", "PredictedMediaLifeLeftPercent", 0, None),
+            ("OK", "SSDEnduranceUtilizationPercentage", 255, None),
+            ("OK", "PredictedMediaLifeLeftPercent", 9, Some(9)),
+            ("Warning", "PredictedMediaLifeLeftPercent", 0, Some(0)),
+        ] {
+            let drive = serde_json::json!({"MediaType": "SSD", "Status": {"Health": health}, key: figure});
+            assert_eq!(life_left_percent(&drive), left, "{drive}");
+        }
+    }
 
     #[test]
     fn only_memory_is_offline_when_it_is_disabled_and_rated_ok() {

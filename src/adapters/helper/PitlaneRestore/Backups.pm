@@ -14,8 +14,9 @@ our @EXPORT_OK = qw(chosen_backup has_worker_output read_restore_percent run_res
 
 my $SIZE_OF_UNFINISHED_BACKUP = 1;
 my $CONNECTION_ERROR = qr/connection (?:refused|reset|closed|failed|timed out)|error trying to connect|client error \(Connect\)|can't connect|no route to host/i;
-# If tar runs out of space, the container's files do not fit into its own volume, and no other storage would help.
-my $SPACE_ERROR = qr/^(?!tar: ).*(?:no space left on device|out of space|insufficient free space|not enough space)/im;
+my $SPACE_ERROR = qr/no space left on device|out of space|insufficient free space|not enough space/i;
+# If the extraction runs out of space, the container's files do not fit into its own volume, and no other storage would help.
+my $FULL_VOLUME_ERROR = qr/(?:^tar: |error extracting archive).*$SPACE_ERROR/m;
 
 sub find_backup($job, $search) {
     my $storage = $search->{storage};
@@ -87,6 +88,8 @@ sub run_restore($job, $id, $storage, @overrides) {
         my $is_id_refused = !has_worker_output($job->read_task_output) && $error =~ /\b(?:VM|CT|ID) '?$id\b|\bvmid\b/i;
         refuse_job('would-overwrite', describe_error($error)) if $is_id_refused;
         die $error if $job->should_stop;
+        die "the container's files do not fit into its own volume; restore it by hand with a larger --rootfs $storage:GIB\n"
+            if $job->read_task_output =~ $FULL_VOLUME_ERROR;
         refuse_job('no-space', "$storage ran out of space: " . describe_error($error)) if $job->read_task_output =~ $SPACE_ERROR;
         assert_backup_storage_answers($job, chosen_backup($job)->{storage}, $job->read_task_output);
         die $error;

@@ -18,14 +18,14 @@ sub assert_quorum() {
     return $cluster->{quorate} || refuse_job('no-quorum', this_node() . ' has no quorum');
 }
 
-# A node that is not listed is neither online nor offline. Without quorum the list describes only this node's side of a split.
-sub read_online_flag($node) {
+# Without quorum the list describes only this node's side of a split.
+sub is_node_online($node) {
     assert_quorum();
-    return read_members()->{nodelist}{$node}{online} // '';
+    return read_members()->{nodelist}{$node}{online};
 }
 
-sub is_node_offline($node) { return read_online_flag($node) eq '0' }
-sub is_node_online($node) { return read_online_flag($node) eq '1' }
+# `pvecm delnode` takes a node off the list, and leaves the files of its guests.
+sub is_node_offline($node) { return !is_node_online($node) && $node ne this_node() }
 
 sub read_ha_resource($id) { return (grep { $_->{name} eq $id } read_sections('ha/resources.cfg'))[0] }
 

@@ -44,6 +44,13 @@ impl SmartReport {
         for line in response.text.as_deref().unwrap_or_default().lines() {
             report.add_text_line(line);
         }
+        // NVMe fails its assessment for every critical warning, also one that ends when the drive has cooled.
+        if report.health == PartHealth::Critical
+            && matches!(&report.findings[..], [only] if only.starts_with("temperature is"))
+        {
+            report.health = PartHealth::Warning;
+            report.assessment = "temperature warning".to_owned();
+        }
         report
     }
 
@@ -133,6 +140,17 @@ mod tests {
             let report = SmartReport::from_response(&response, None);
             assert_eq!(report.health, health, "{reason}");
             assert_eq!(report.describe(), reason);
+        }
+    }
+
+    #[test]
+    fn an_nvme_drive_that_is_only_too_hot_has_not_failed() {
+        let hot = "- temperature is above or below threshold";
+        let worn = format!("{hot}\n- media has been placed in read only mode");
+        for (text, health) in [(hot, PartHealth::Warning), (&worn, PartHealth::Critical)] {
+            let answer = serde_json::json!({"health": "FAILED!", "type": "text", "text": text});
+            let response = serde_json::from_value(answer).expect("an answer");
+            assert_eq!(SmartReport::from_response(&response, None).health, health);
         }
     }
 }

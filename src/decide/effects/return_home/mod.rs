@@ -4,6 +4,7 @@
 pub(super) mod cpu_compatibility;
 mod deadlocks;
 mod failback_plan;
+pub(super) mod failed_returns;
 pub(super) mod first_vm;
 pub(super) mod ha_failback;
 pub(super) mod home_storages;

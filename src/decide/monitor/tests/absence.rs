@@ -31,6 +31,17 @@ fn only_a_list_that_became_empty_is_unknown_also_after_a_restart() {
 }
 
 #[test]
+fn a_redundancy_that_is_taken_off_the_list_is_no_lost_part() {
+    let mut server = TestServer::watched();
+    let redundancy = PartReading { is_redundancy: true, ..good_part(PartClass::PowerSupply, "Redundancy") };
+    server.readings_mut(BmcSummary).parts.push(redundancy);
+    server.run_for(120);
+    server.unlist_part("Redundancy");
+    server.run_for(300);
+    server.assert_no_alert();
+}
+
+#[test]
 fn a_part_without_a_health_is_missed_if_it_has_a_serial_number() {
     for (first_health, serial, alerts) in [
         (Unknown, "PSU77A", &["psu PS2 critical ended"][..]),

@@ -98,6 +98,7 @@ impl StepPrinter<'_> {
     fn assert_backup_fits(&self, storage: &str, settings: &GuardSettings) -> Vec<String> {
         let size = if self.recovery_info.kind == GuestKind::Lxc { CONTAINER_DISK_SIZE } else { VM_DISK_SIZE };
         let reserve = settings.keep_free_space_mib;
+        let needed = if settings.is_storage_overbooked { "0" } else { r#""$disks_mib""# };
         let mut commands = vec![
             "# The disks must fit on the storage.".to_owned(),
             format!(r#"config=$(pvesm extractconfig "$backup" | {CURRENT_SECTION})"#),
@@ -105,7 +106,7 @@ impl StepPrinter<'_> {
             r"disks_mib=$(LC_ALL=C numfmt --from=iec --to-unit=Mi $sizes | awk '{sum += $1} END {print sum}')"
                 .to_owned(),
             format!(
-                r#"space_mib=$(pvesm status --storage {storage} | awk '$4 + 0 {{print int($6 / 1024) - {reserve}}}'); test "${{space_mib:-$disks_mib}}" -ge "$disks_mib" {OR_REPORT_NO_ROOM}"#
+                r#"space_mib=$(pvesm status --storage {storage} | awk '$4 + 0 {{print int($6 / 1024) - {reserve}}}'); test "${{space_mib:-$disks_mib}}" -ge {needed} {OR_REPORT_NO_ROOM}"#
             ),
         ];
         commands.extend(self.assert_memory_fits("echo \"$config\"", "backup_mib", settings));

@@ -43,7 +43,7 @@ fn a_disk_is_attached_only_if_the_parked_file_has_it() {
         RestoreStep::AttachDisks { disks: vec![disk], protected: false },
         RestoreStep::ShowChanges { outage: "202608110300".into(), parked_on: Some("pve1".into()) },
     ];
-    let settings = GuardSettings { keep_free_space_mib: 0, memory_margin_mib: None, movable_disks: None };
+    let settings = GuardSettings::default();
     let commands = StepPrinter::for_copy(&guest, &guest.node, guest.guest).print_guarded_steps(&steps, &settings);
     let first_use = commands.iter().find(|command| command.contains("nas:vm-101-disk-1")).expect("printed");
     assert!(first_use.contains(".parked-202608110300-0 | grep ^scsi1:"), "{first_use}");

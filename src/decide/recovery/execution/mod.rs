@@ -106,7 +106,11 @@ fn find_stage(outage: &Outage, may_act: bool, facts: &RecoveryFacts) -> Option<A
         Some(AutomaticRecoveryStage::AwaitsApproval)
     } else if outage.execution.approvals.is_empty() || !outage.is_cause_present() {
         None
-    } else if has_failed_target || is_any_down(|restore| restore.execution.failure.is_some()) {
+    } else if has_failed_target
+        || is_any_down(|restore| {
+            restore.execution.failure.is_some() || restore.execution.next_storage_retry().is_some()
+        })
+    {
         Some(AutomaticRecoveryStage::NeedsOperator)
     } else if !may_act && is_any_down(|restore| restore.execution.is_queued()) {
         Some(AutomaticRecoveryStage::HeldBack)
@@ -123,6 +127,9 @@ fn begin_recovery_of_guest(outage: &mut Outage, index: usize, facts: &RecoveryFa
     let guards = guard_settings_for_recovery(&outage.lines[index], &facts.loss_in_outage(outage), facts);
     jobs::store_run(outage, index, JobPurpose::Recover, stages, Some(&guards), facts.view.now);
     let restore = &outage.lines[index];
+    if restore.execution.next_storage_retry().is_some() {
+        return;
+    }
     let guest = restore.recovery_info.guest;
     let name = restore.recovery_info.name.clone();
     let event = ExecutionEvent::Begun { guest, name, way: restore.restore_plan.to_string() };

@@ -51,6 +51,16 @@ fn add_execution_notice(outage: &Outage, event: &ExecutionEvent, facts: &Recover
             "moves, restores and starts these guests, and pages you if one fails.",
             format!("watch the progress, and see whether other guests need you: {plan}"),
         ),
+        ExecutionEvent::Failed { guest, .. }
+            if outage.find_restore(*guest).is_some_and(|restore| restore.execution.next_storage_retry().is_some()) =>
+        {
+            (
+                Page,
+                format!("storage-{guest}"),
+                "keeps asking the storage of the backup, and goes on with all guests when it answers.",
+                format!("bring that storage back, or use a backup elsewhere: pitlane recovery choose {guest}"),
+            )
+        }
         ExecutionEvent::Failed { guest, .. } => {
             let mut todo = format!("read the job's log with {plan}. To try again: pitlane recovery retry {guest}");
             if outage.find_restore(*guest).is_some_and(|restore| has_next_copy(restore, outage, facts)) {

@@ -70,6 +70,8 @@ pub(super) fn who_recovers(restore: &GuestRestore, outage: &Outage, facts: &Reco
         why.clone()
     } else if let Some(obstacle) = &plan.obstacle {
         obstacle.clone()
+    } else if plan.is_overbooked {
+        "its disks are larger than the free space; paste its commands if you know that its data fit".to_owned()
     } else if plan.target.is_none() {
         "it has no target".to_owned()
     } else if let Some(row) = on_offline_node {

@@ -35,7 +35,8 @@ pub(super) fn find_waits(outages: &[Outage], facts: &RecoveryFacts) -> BTreeMap<
     }
     for (outage_index, outage) in outages.iter().enumerate() {
         for (index, restore) in outage.lines.iter().enumerate().filter(|(_, restore)| restore.execution.is_queued()) {
-            let wait = queue.find_lasting_wait(restore, outage).or_else(|| {
+            let wait = queue.wait_for_backup_storage(restore).or_else(|| queue.find_lasting_wait(restore, outage));
+            let wait = wait.or_else(|| {
                 // The guest keeps its place, so that a later restore does not delay it.
                 let wait = queue.find_brief_wait(restore, outage);
                 queue.occupy_lanes(restore);
@@ -81,6 +82,18 @@ impl RecoveryQueue<'_> {
     fn occupy_lanes(&mut self, restore: &GuestRestore) {
         let lanes = self.lanes_needed_by(restore);
         self.lanes.extend(lanes.into_iter().map(|lane| (lane, restore.recovery_info.guest)));
+    }
+
+    /// The guest keeps the lane of its backup server, so that the others do not fail one after the other.
+    fn wait_for_backup_storage(&mut self, restore: &GuestRestore) -> Option<String> {
+        let retry_at = restore.execution.next_storage_retry()?;
+        if self.facts.view.now >= retry_at && restore.execution.parked.is_none() {
+            return None;
+        }
+        let server =
+            self.lanes_needed_by(restore).into_iter().find(|lane| matches!(lane, RestoreLane::BackupServer(_)))?;
+        self.lanes.insert(server, restore.recovery_info.guest);
+        Some("the storage of its backup to answer".to_owned())
     }
 
     /// A wait that may never end. Other guests go ahead meanwhile.

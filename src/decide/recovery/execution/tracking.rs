@@ -5,8 +5,8 @@ use std::time::Duration;
 use pitlane_model::ids::NodeName;
 use pitlane_model::observed::ClusterSnapshot;
 use pitlane_model::recovery::{
-    ExecutionEvent, GuestRestore, JobFailure, JobPurpose, JobRun, Outage, RestoreJobState, RestoreJobStatus,
-    RestoreRefusal, RestoreStep,
+    BackupStorageWait, ExecutionEvent, GuestRestore, JobFailure, JobPurpose, JobRun, Outage, OutsideCause,
+    RestoreJobState, RestoreJobStatus, RestoreRefusal, RestoreStep,
 };
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::join_into_one_line;
@@ -26,6 +26,9 @@ use crate::view::DecisionView;
 const RUNS_WITHIN: Duration = Duration::from_secs(120);
 /// The most lines of a failed job's log that are stored.
 const FAILURE_LINES_MAX: usize = 10;
+const STORAGE_RETRY_AFTER: Duration = Duration::from_secs(30);
+/// A connection that breaks again and again would fill the target with the volumes of unfinished restores.
+const BROKEN_RESTORES_MAX: u32 = 2;
 
 pub(super) fn track_guest(
     outage: &mut Outage,
@@ -185,6 +188,9 @@ fn record_effects(restore: &mut GuestRestore, run: &JobRun, status: &RestoreJobS
         let is_done = index < status.steps_done;
         let may_be_done = is_done || status.state == RestoreJobState::Lost;
         match step {
+            RestoreStep::FindBackup(_) if is_done => {
+                execution.storage_wait.iter_mut().for_each(|wait| wait.retry_at = None)
+            }
             RestoreStep::MoveConfig { .. } => execution.has_arrived |= may_be_done,
             RestoreStep::Start => execution.was_started |= may_be_done,
             RestoreStep::Restore { .. } => {
@@ -244,7 +250,26 @@ fn end_recovery(
         lines: lines.map(|line| join_into_one_line(line)).collect(),
         outside_cause: status.find_outside_cause(&run.current),
     };
+    if failure.outside_cause == Some(OutsideCause::StorageAway) {
+        return wait_for_backup_storage(restore, run, failure);
+    }
     Some(record_failure(restore, failure))
+}
+
+/// Queues the guest again under its approval. Only the first of several failures in a row is reported.
+fn wait_for_backup_storage(restore: &mut GuestRestore, run: &JobRun, failure: JobFailure) -> Option<ExecutionEvent> {
+    let is_repeated = restore.execution.next_storage_retry().is_some();
+    let has_broken_off = matches!(run.remaining_steps().next(), Some(RestoreStep::Restore { .. }));
+    let earlier = restore.execution.storage_wait.take().map_or(0, |wait| wait.broken_restores);
+    let broken_restores = earlier + u32::from(has_broken_off);
+    let retry_at = Some(time_after(failure.at, STORAGE_RETRY_AFTER));
+    let event = record_failure(restore, failure);
+    if broken_restores > BROKEN_RESTORES_MAX {
+        return Some(event);
+    }
+    restore.execution.failure = None;
+    restore.execution.storage_wait = Some(BackupStorageWait { retry_at, broken_restores });
+    (!is_repeated).then_some(event)
 }
 
 pub(super) fn describe_cause(status: &RestoreJobStatus) -> String {

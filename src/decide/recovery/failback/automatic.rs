@@ -156,10 +156,11 @@ fn store_next_migration(
     facts: &RecoveryFacts,
     decision: &mut TurnDecision,
 ) {
-    // A locked guest, as during its backup, lets the others go first.
-    let is_unlocked = |guest: &GuestId| cluster.guests.get(guest).is_none_or(|row| row.lock.is_none());
-    let index = outage.failback.waiting.iter().position(is_unlocked).unwrap_or_default();
-    let Some(guest) = outage.failback.waiting.get(index).copied() else { return };
+    // A guest whose backup runs lets the others go first, and then waits for its end.
+    let is_backed_up =
+        |guest: &GuestId| cluster.guests.get(guest).is_some_and(|row| row.lock.as_deref() == Some("backup"));
+    let Some(index) = outage.failback.waiting.iter().position(|guest| !is_backed_up(guest)) else { return };
+    let guest = outage.failback.waiting[index];
     let planned = plan_migration(guest, outage, cluster, facts);
     outage.failback.waiting.remove(index);
     match planned {
@@ -192,6 +193,7 @@ fn plan_migration(
     }
     let old_drive = returning.old_cloudinit_volume();
     Ok(FailbackMigration {
+        planned_at: Some(facts.view.now),
         cleanup: old_drive.map(|volume| cloudinit_cleanup::cleanup_job(&job, volume, &outage.node)),
         has_cleanup_failed: false,
         via_api: (!returning.is_moved_by_script()).then(FailbackRequests::default),

@@ -31,7 +31,12 @@ pub(super) fn automatic_failback_advice(
     let mut guests = movable_guests(outage, cluster, facts);
     if failback.is_running() {
         let ordered: Vec<_> = failback.ordered_guests().collect();
-        let text = format!("pitlane is moving {} back to {node}, one at a time.", format_guest_ids(&ordered));
+        let mut text = message!("pitlane is moving {} back to {node}, one at a time.", format_guest_ids(&ordered));
+        match failback.current.as_ref().map(|migration| (migration.job.guest, migration.planned_at)) {
+            Some((guest, Some(since))) => text.push(message!(" Guest {guest} is under way since {since}.")),
+            Some((_, None)) => {}
+            None => text.push(" A guest that a backup has locked waits for its end."),
+        }
         advice.push(RecoveryInstruction::new(text, []));
         guests.extend(ordered);
     } else if !guests.is_empty() {
@@ -182,6 +187,8 @@ pub(super) fn find_movable_guest<'a>(
     let (restore, listed) = restore.zip(cluster.guests.get(&guest)).ok_or("it was not recovered in this outage")?;
     if listed.node == outage.node {
         return Err(format!("it is on {} already", outage.node));
+    } else if restore.is_visitor {
+        return Err(format!("it was on {} only during the maintenance of its own node", outage.node));
     } else if has_failed_again(guest, &listed.node, facts.view) {
         return Err(format!("it has failed again on {}", listed.node));
     } else if is_ordered_to_another_node(guest, outage, facts) {

@@ -58,6 +58,7 @@ impl InstructionBuilder<'_> {
                 .collect();
             notes.extend((!needed.is_empty()).then(|| message!("wait for {}", format_list(needed))));
             notes.extend(way.obstacle.iter().map(|why| message!("before it can start, fix this: {why}")));
+            notes.extend(way.remedy.iter().map(|remedy| message!("to fix it: {remedy:stored}")));
             if self.outage.is_node_offline() && !self.may_run_commands {
                 notes.extend(start_at_boot::describe_start_at_boot_risk(restore).map(Message::from));
             }

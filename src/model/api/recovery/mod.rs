@@ -100,6 +100,9 @@ pub struct RecoveryPlan {
     /// The guests that are on other nodes and have not moved back.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub away: Vec<GuestId>,
+    /// Those of them that a running failback has yet to move, beginning with the one that is under way.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub moving_back: Vec<GuestId>,
     /// Those of them that pitlane does not move back.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub staying: Vec<GuestLeftByFailback>,

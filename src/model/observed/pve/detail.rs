@@ -95,6 +95,17 @@ impl GuestDetail {
         }
     }
 
+    /// The guest starts without its unused volumes.
+    pub fn has_attached_local_disk(&self) -> bool {
+        let mut disks: BTreeSet<&String> = self.local_disks.keys().collect();
+        for need in &self.requirements.settings {
+            if let SettingNeedKind::UnusedVolume(volume) = &need.kind {
+                disks.remove(volume);
+            }
+        }
+        !disks.is_empty()
+    }
+
     pub fn bytes_to_copy(&self) -> u64 {
         self.volumes_to_copy_with_bytes().map(|(_, bytes)| bytes).sum()
     }

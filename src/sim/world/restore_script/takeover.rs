@@ -138,7 +138,8 @@ impl SimCluster {
 
     fn has_unreadable_disk(&self, guest: &SimGuest) -> bool {
         let down = self.node_capabilities(&guest.node).storages_down;
-        self.guest_storages(guest).iter().any(|storage| down.contains(storage))
+        let lacks_disk = guest.local_disks.keys().any(|volume| guest.volumes.missing.contains(volume));
+        lacks_disk || self.guest_storages(guest).iter().any(|storage| down.contains(storage))
     }
 
     pub(super) fn stop_guest_for_job(&mut self, job: &mut RunningJob, node: &NodeName) -> StepResult<()> {

@@ -14,6 +14,7 @@ pub(super) const HARMLESS_EVENTS: &[(&str, HarmlessEvent)] = &[
     ("unused port", unused_port),
     ("BMC restart", bmc_restart),
     ("part listed late", part_listed_late),
+    ("passing warning", passing_warning),
     ("BMC clock", bmc_clock),
     ("worn disks", worn_disks),
     ("Backup Server away", backup_server_away),
@@ -55,13 +56,19 @@ fn bmc_restart(site: &HealthySite, rng: &mut RandomStream) -> Option<String> {
     Some(format!("{} bmc {node} hangs\n{} bmc {node} answers", at(0), at(rng.pick_one(&[30, 120]))))
 }
 
-/// A BMC that discovers its devices after a boot rates one as not quite healthy for a while.
+/// A BMC discovers its devices anew after a boot.
 fn part_listed_late(site: &HealthySite, rng: &mut RandomStream) -> Option<String> {
     let node = &site.subject;
-    let part = rng.pick_one(&["controller RAID", "memory DIMM1"]);
-    let at = pick_moment(site, rng);
-    let set = |secs, health| format!("{} hardware {node} {part} {health}", at(secs));
-    Some(format!("at 0s hardware {node} {part} good\n{}\n{}", set(0, "warning"), set(40, "good")))
+    let listed = format!("after proving {}s put-in {node} memory DIMM1 DIMM-1", 20 + rng.next_below(60));
+    (site.work != Work::Recovery).then(|| format!("after handed-over 40s pulled {node} memory DIMM1\n{listed}"))
+}
+
+/// A controller rates its cache as degraded while it charges it.
+fn passing_warning(site: &HealthySite, rng: &mut RandomStream) -> Option<String> {
+    let node = rng.pick_one(&site.nodes);
+    let start = 10 + rng.next_below(30);
+    let set = |secs, health| format!("at {secs}s hardware {node} controller RAID {health}\n");
+    (site.work == Work::Recovery).then(|| set(0, "good") + &set(start, "warning") + &set(start + 70, "good"))
 }
 
 fn bmc_clock(site: &HealthySite, rng: &mut RandomStream) -> Option<String> {
@@ -70,8 +77,9 @@ fn bmc_clock(site: &HealthySite, rng: &mut RandomStream) -> Option<String> {
     Some(format!("at 0s hardware {node} log has memory DIMM2 critical\n{shift}"))
 }
 
+/// Work on a node whose own disk is worn is taken for its repair, so the subject has none.
 fn worn_disks(site: &HealthySite, rng: &mut RandomStream) -> Option<String> {
-    let worn = site.nodes.iter().filter(|_| rng.roll_percent(80));
+    let worn = site.nodes.iter().filter(|node| **node != site.subject && rng.roll_percent(90));
     Some(worn.map(|node| format!("at 0s hardware {node} disk sda life 9\n")).collect())
 }
 

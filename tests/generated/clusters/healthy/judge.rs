@@ -7,7 +7,7 @@ use pitlane_model::api::recovery::{GuestExecutionView, GuestRestoreState};
 use pitlane_model::case::{CaseOrigin, Phase};
 use pitlane_model::ids::NodeName;
 use pitlane_model::rules::FaultResponse::Drain;
-use pitlane_model::wait::{DrainWait, Wait};
+use pitlane_model::wait::{CephWait, ClusterWait, DrainWait, Wait};
 use pitlane_ports::LiveQueries as _;
 
 use super::super::cluster::GeneratedCluster;
@@ -39,7 +39,13 @@ pub(super) fn try_update(cluster: &GeneratedCluster) -> Result<TrialOutcome, Tri
     let node = &cluster.subject;
     run_trial(cluster.to_script(), async |story| {
         judge_verdict(story, node).await?;
-        story.add_events(&format!("at {SETTLING_SECS}s round begin \"nodes: [{node}]\" \"first: {{soak: 0s}}\""))?;
+        // An update halts for an alert that is confirmed while it runs.
+        while story.teller.store.cached_cases().await?.iter().any(|case| matches!(case.phase, Phase::Confirming { .. }))
+        {
+            run_one_step(story, || "an alert stays unconfirmed".to_owned()).await?;
+        }
+        let now = story.elapsed_time().as_secs();
+        story.add_events(&format!("at {now}s round begin \"nodes: [{node}]\" \"first: {{soak: 0s}}\""))?;
         run_until_guests_are_home(story).await.map(|()| TrialOutcome::Updated)
     })
 }
@@ -85,7 +91,8 @@ async fn judge_verdict(story: &mut TrialStory, node: &NodeName) -> Result<(), Pr
     let is_justified = |warning: &Wait| match warning {
         // Three nodes have no quorum after a second loss, however much room they have.
         Wait::Drain(DrainWait::NoSpareCapacity { .. }) => node_count > 3,
-        _ => warning.name() == "pgs-misplaced",
+        Wait::Ceph(CephWait::PgsMisplaced { .. }) | Wait::Cluster(ClusterWait::OtherNodeHasFault { .. }) => true,
+        _ => false,
     };
     let needless = verdict.warnings().find(|warning| !is_justified(warning));
     needless.map_or(Ok(()), |warning| Err(PropertyViolation(TrialFailureKind::NeedlessWarning, warning.to_string())))

@@ -72,7 +72,12 @@ impl LogMark {
     }
 
     /// Returns the index of the first entry that was not read yet.
-    async fn find_first_new(&self, batch: &RequestBatch<'_>, listing: &mut LogListing) -> Result<usize, BmcError> {
+    async fn find_first_new(
+        &self,
+        batch: &RequestBatch<'_>,
+        listing: &mut LogListing,
+        last_created: Option<Time>,
+    ) -> Result<usize, BmcError> {
         let entries = &mut listing.entries;
         for (id, fingerprint) in self.last.iter().rev() {
             if let Some(index) = entries.iter().rposition(|listed| listed.id == *id)
@@ -87,6 +92,14 @@ impl LogMark {
             if let Some(index) = entries.iter().rposition(is_renumbered) {
                 return Ok(index + 1);
             }
+        }
+        // A new time zone or a firmware's new wording changes every fingerprint.
+        if let Some((last_id, _)) = self.last.last()
+            && let Some(index) = entries.iter().rposition(|listed| listed.id == *last_id)
+            && let Some((before, after)) = last_created.zip(entries[index].load(batch).await?.created)
+            && is_same_time_in_any_zone(before, after)
+        {
+            return Ok(index + 1);
         }
         let Some(oldest) = entries.first_mut() else { return Ok(0) };
         let oldest = oldest.load(batch).await?;
@@ -121,6 +134,12 @@ impl LogMark {
     }
 }
 
+/// Time zones differ by whole quarters of an hour, and by 26 hours at most.
+fn is_same_time_in_any_zone(one: Time, other: Time) -> bool {
+    let secs = one.as_second().abs_diff(other.as_second());
+    secs.is_multiple_of(15 * 60) && secs <= 26 * 3600
+}
+
 fn watch_key(id: &str, entry: &LogEntry) -> String {
     format!("{id} {}", entry.fingerprint)
 }
@@ -135,7 +154,7 @@ pub(super) async fn take_new_entries(
     let is_first_read = known.is_none();
     let (mut position, mut mark, first_new) = match known {
         Some((position, mark)) => {
-            let first_new = mark.find_first_new(batch, &mut listing).await?;
+            let first_new = mark.find_first_new(batch, &mut listing, position.last_created).await?;
             (position.clone(), mark, first_new)
         }
         None => {
