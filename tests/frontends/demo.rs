@@ -156,18 +156,18 @@ async fn a_recovery_lists_the_backups_to_choose_and_the_guests_that_a_failback_l
     for command in suggestions.take_while(|command| !command.contains("fail-back")) {
         demo.try_command(command.trim_start_matches("pitlane "));
     }
-    let answer = demo.run_command("recovery failback pve3 --guest 304");
-    assert!(answer.contains("back to pve3, one at a time.\npitlane leaves 30"), "{answer}");
-    let followed = std::thread::scope(|scope| {
-        let following = scope.spawn(|| demo.run_command("recovery failback pve3 --wait"));
+    let answer = std::thread::scope(|scope| {
+        let following = scope.spawn(|| demo.run_command("recovery failback pve3 --guest 304 --wait"));
         wait_until("the failback ends", || {
             demo.try_command("demo skip 20s");
             following.is_finished()
         });
         following.join().expect("it succeeds")
     });
-    assert!(followed.contains("No guest is on its way back"), "{followed}");
-    assert!(demo.read_json("recovery pve3")["plan"]["moving_back"][0].is_null());
+    assert!(answer.contains("back to pve3, one at a time.\npitlane leaves 30"), "{answer}");
+    assert!(answer.contains("No guest is on its way back"), "{answer}");
+    let away = demo.read_json("recovery pve3")["plan"]["away"].take();
+    assert!(!away.as_array().expect("the other guests").contains(&json!(304)), "{away}");
 }
 
 #[tokio::test]

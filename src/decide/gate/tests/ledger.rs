@@ -10,7 +10,7 @@ const OTHER: GuestId = GuestId(102);
 const KINDS_THAT_NEED_ROOM: [ActionKind; 5] = [Evacuate, Return, Recover, Failback, RestoreTest];
 
 fn guest_as_large_as_a_node(node: &str) -> Guest {
-    Guest { memory: 100 << 30, ..running_vm_on(node) }
+    Guest { name: "large".into(), memory: 100 << 30, ..running_vm_on(node) }
 }
 
 fn detail_with_60_gib_on_tank() -> GuestDetail {
