@@ -63,9 +63,11 @@ fn part_listed_late(site: &HealthySite, rng: &mut RandomStream) -> Option<String
     (site.work != Work::Recovery).then(|| format!("after handed-over 40s pulled {node} memory DIMM1\n{listed}"))
 }
 
-/// A controller rates its cache as degraded while it charges it.
+/// A controller rates its cache as degraded while it charges it. A recovery takes over the dead node's open case, so that
+/// node has no such warning.
 fn passing_warning(site: &HealthySite, rng: &mut RandomStream) -> Option<String> {
-    let node = rng.pick_one(&site.nodes);
+    let others: Vec<_> = site.nodes.iter().filter(|node| **node != site.subject).collect();
+    let node = rng.pick_one(&others);
     let start = 10 + rng.next_below(30);
     let set = |secs, health| format!("at {secs}s hardware {node} controller RAID {health}\n");
     (site.work == Work::Recovery).then(|| set(0, "good") + &set(start, "warning") + &set(start + 70, "good"))
