@@ -39,11 +39,14 @@ def a_late_update_calls_the_operator(lab: Lab) -> None:
 
 
 def killed_in_a_push_the_old_site_is_whole(lab: Lab) -> None:
-    old, copy = files(lab.web), lab.config["public"]["copy"]
+    names, copy = files(lab.web).keys(), lab.config["public"]["copy"]
     lab.config["public"]["copy"] = {**copy, "push": f"echo $$ >../pid; {copy['push']} --bwlimit=8"}
     lab.save()
     lab.shell("pitlane reload; pitlane post --say found 'We switch off.'")
     until("a part has arrived", lambda: list(lab.web.glob(".~tmp~/index.html")))
+    # An earlier push can still change the copy until this one begins.
+    old = files(lab.web)
+    assert old.keys() == names and not any(b"We switch off" in content for content in old.values())
     lab.kill()
     os.killpg(os.getpgid(int((lab.root / "state/public/pid").read_text())), signal.SIGKILL)
     lab.config["public"]["copy"] = copy
