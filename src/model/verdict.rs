@@ -76,8 +76,8 @@ pub struct VerdictCheck {
     pub notes: Vec<Wait>,
 }
 
-/// The JSON form of a check. Scripts look for planned downtime among the `reasons` of a check that warns, so it stands
-/// there as well as in `notes`.
+/// The JSON form of a check. Scripts look for planned downtime among a check's `reasons`, so it stands there as well as
+/// in `notes`. It does not change the check's answer.
 #[derive(Serialize, Deserialize)]
 struct PublishedCheck {
     name: CheckName,
@@ -90,21 +90,16 @@ struct PublishedCheck {
 }
 
 impl From<VerdictCheck> for PublishedCheck {
-    fn from(VerdictCheck { name, mut answer, reading, age, mut reasons, notes }: VerdictCheck) -> Self {
-        for downtime in notes.iter().filter(|note| note.is_planned_downtime()) {
-            reasons.push(downtime.clone());
-            answer = CheckAnswer::Warn;
-        }
+    fn from(VerdictCheck { name, answer, reading, age, mut reasons, notes }: VerdictCheck) -> Self {
+        reasons.extend(notes.iter().filter(|note| note.is_planned_downtime()).cloned());
         Self { name, answer, reading, age, reasons, notes }
     }
 }
 
 impl From<PublishedCheck> for VerdictCheck {
-    fn from(PublishedCheck { name, mut answer, reading, age, mut reasons, notes }: PublishedCheck) -> Self {
+    fn from(PublishedCheck { name, answer, reading, age, mut reasons, notes }: PublishedCheck) -> Self {
         reasons.retain(|reason| !notes.contains(reason));
-        if answer == CheckAnswer::Warn && reasons.is_empty() {
-            answer = CheckAnswer::Pass;
-        }
+
         Self { name, answer, reading, age, reasons, notes }
     }
 }
@@ -148,7 +143,7 @@ impl fmt::Display for CheckAnswer {
     }
 }
 
-/// The checks of a verdict. Each has its own file in `decide/preflight/`.
+/// The checks of a verdict. Each has its own file in `decide/features/preflight/`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum CheckName {
@@ -234,7 +229,7 @@ mod tests {
             notes: vec![crate::wait::GuestWait::ContainerRestarts { guest: crate::ids::GuestId(200) }.into()],
         };
         let json = serde_json::to_value(&check).expect("JSON");
-        assert_eq!(json["answer"], "warn");
+        assert_eq!(json["answer"], "pass");
         assert_eq!(json["reasons"], serde_json::json!([{"wait": "container-restarts", "guest": 200}]));
         assert_eq!(json["notes"], json["reasons"]);
         assert_eq!(serde_json::from_value::<VerdictCheck>(json).expect("a check"), check);
