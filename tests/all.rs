@@ -9,5 +9,6 @@ mod frontends;
 mod fuzz;
 mod kept_logs;
 mod leases;
+mod minimal_ports;
 mod stories;
 mod tidy;

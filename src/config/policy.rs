@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 
 use pitlane_model::calendar::Calendar;
 use pitlane_model::ids::CalendarName;
+use pitlane_model::rules::MANUAL_POLICY;
 use pitlane_model::rules::{AutomationMode, CephSetup, HelperSetup, OwnLocation, Policy, Rules};
 use serde_json::{Value, json};
 
@@ -16,9 +17,6 @@ use super::mistakes::{Mistakes, SourcePosition};
 use super::reader::parse_document;
 use super::section::SectionChecker;
 use super::{exporters, files, shipped};
-
-/// The name of the policy for drains that an operator requests. It always exists.
-pub const MANUAL_POLICY: &str = "manual";
 
 /// Parses a policy file with no calendars available. Returns `None` after reporting its mistakes.
 pub fn parse_policy(text: &str, mistakes: &mut Mistakes) -> Option<Policy> {

@@ -23,6 +23,8 @@ use pitlane_model::seen::Seen;
 use pitlane_model::time::{Period, Time, time_after};
 use pitlane_model::verdict::{CheckAnswer, CheckName, Verdict, VerdictCheck};
 
+use crate::rules::drain_plan::empty_plan;
+
 pub(crate) fn secs_after_noon(secs: u64) -> Time {
     let noon: Time = "2026-03-01T12:00:00Z".parse().expect("an instant");
     time_after(noon, std::time::Duration::from_secs(secs))
@@ -193,33 +195,12 @@ pub(crate) fn running_vm_on(node: &str) -> Guest {
 /// Case 1, for `pve2`, opened at noon.
 pub(crate) fn case_in_phase(phase: Phase) -> Case {
     let origin = CaseOrigin::Person { by: "alice".into(), reason: "fan".into(), yes: true };
-    Case {
-        id: CaseId(1),
-        node: "pve2".into(),
-        policy: "psu".into(),
-        origin,
-        opened_at: secs_after_noon(0),
-        faults: Default::default(),
-        phase,
-        in_place: None,
-        owed: Default::default(),
-        wait: None,
-        overran: false,
-        conversation: Default::default(),
-        schedule: Default::default(),
-        work: None,
-        late: false,
-        heal: false,
-        took: None,
-        parts: Default::default(),
-        last_decision: None,
-        revision: 0,
-    }
+    Case::new(CaseId(1), "pve2".into(), "psu".into(), origin, phase, secs_after_noon(0))
 }
 
 /// A plan for `pve2` without any moves.
 pub(crate) fn empty_test_plan() -> Plan {
-    super::plan::empty_plan(&"pve2".into())
+    empty_plan(&"pve2".into())
 }
 
 /// The phase of a drain that began `start_secs` after noon with this plan.

@@ -5,100 +5,46 @@
 
 #![cfg_attr(test, allow(clippy::disallowed_methods))]
 
-mod approval;
-mod assessment;
-mod capacity;
-mod case_history;
-mod clock;
-pub mod cluster_needs;
-mod cluster_turn;
-mod command_turn;
-mod correlate;
-mod customers;
-mod disks;
-mod display_state;
-mod effects;
-mod emptiness;
-mod faults;
+mod features;
 #[cfg(test)]
 mod fixture;
 mod gate;
-mod ha;
-mod in_place;
-mod inventory;
-pub mod learning;
-mod maintenance_route;
-mod migratability;
-pub mod monitor;
-mod node_comparison;
-mod node_jobs;
-mod nodes_out;
-mod notices;
-mod on_request;
-mod own_guest;
-mod part_health;
-mod part_matching;
-mod part_names;
-mod part_places;
-pub mod patches;
-mod pending_moves;
-mod phases;
-mod placement;
-mod plan;
-mod planner_input;
-mod preflight;
-mod queue;
-mod read_plan;
-mod reading;
-pub mod recovery;
-mod replication;
-mod requests;
-mod residents;
-mod resolve;
-mod rounds;
-mod schedule;
-mod shared_budgets;
-mod stalled_waits;
-mod status_page;
-mod time_box;
+mod rules;
 mod turn;
 mod view;
 
 use std::time::Duration;
 
-pub use assessment::assess_cluster;
-pub use capacity::guests_to_read_for_huge_pages;
-use cluster_turn::ClusterTurn;
-pub use command_turn::{CommandScope, decide_for_command};
-pub use faults::{fault_confirmation, map_alert_to_fault};
+use features::cases::plan_guest_reads;
+use features::preflight::find_open_window;
+pub use features::preflight::{REQUIRED_PRIVILEGES, guests_that_might_make_room, verdict_and_plan_for_node};
+use features::recovery::{plan_outage_reads, plan_test_reads};
+pub use features::rounds::{continue_planning, draft_round};
+use features::rounds::{plan_owner_reads, plan_round_reads};
+pub use features::status_page::decide_reminders;
+pub use features::{learning, monitor, patches, recovery};
 pub use gate::{Cleared, ClearedActions};
-pub use on_request::{guests_that_might_make_room, verdict_and_plan_for_node};
 use pitlane_model::case::Case;
 use pitlane_model::observation::{Observed, ReadPlan};
 use pitlane_model::rules::Rules;
-use pitlane_model::state::{StoredState, TurnDecision};
+use pitlane_model::state::StoredState;
 use pitlane_model::wait::Wait;
-pub use preflight::REQUIRED_PRIVILEGES;
-pub use resolve::{ResolveStep, ResolverCluster, resolve_node_with_explanation};
-pub use rounds::{continue_planning, draft_round};
-pub use status_page::reminders::decide_reminders;
+pub use rules::capacity::guests_to_read_for_huge_pages;
+pub use rules::cluster_needs;
+use turn::ClusterTurn;
+pub use turn::{CommandScope, DecidedTurn, assess_cluster, decide_for_command};
 use view::DecisionView;
+pub use view::{ResolveStep, ResolverCluster, fault_confirmation, map_alert_to_fault, resolve_node_with_explanation};
 
 /// What the next turn has to read.
 pub fn plan_reads(state: &StoredState) -> ReadPlan {
-    let mut reads = read_plan::plan_reads(state);
-    effects::plan_guest_reads(state, &mut reads);
-    rounds::plan_round_reads(state, &mut reads);
-    rounds::plan_owner_reads(state, &mut reads);
-    recovery::plan_outage_reads(state, &mut reads);
-    recovery::plan_test_reads(state, &mut reads);
+    let mut reads = turn::plan_reads(state);
+    plan_guest_reads(state, &mut reads);
+    plan_round_reads(state, &mut reads);
+    plan_owner_reads(state, &mut reads);
+    plan_outage_reads(state, &mut reads);
+    plan_test_reads(state, &mut reads);
     reads
-}
-
-/// What is to be stored and shown, and what is to be done once it is stored.
-pub struct DecidedTurn {
-    pub decision: TurnDecision,
-    pub actions: ClearedActions,
 }
 
 /// Decides what to do next, from the stored state, the observation and the rules.
@@ -125,7 +71,7 @@ pub fn ensure_calendar_allows_work(
     rules: &Rules,
 ) -> Result<(), Wait> {
     let view = DecisionView::new(state, observed, rules);
-    preflight::find_open_window(Some(case), view.case_policy(case)?, Duration::ZERO, &view)
+    find_open_window(Some(case), view.case_policy(case)?, Duration::ZERO, &view)
         .map(drop)
         .map_err(|closed| *closed.wait)
 }

@@ -2,128 +2,102 @@
 
 use serde_json::Value;
 
-use crate::alert::labels::Labels;
 use crate::api::call_catalog::ExternalCall;
-use crate::api::conversation::{ConversationView, StoredPhoto};
-use crate::api::customers::{CustomerData, CustomerLedger, CustomerLedgerRow, LetterPreview, RecordedAnswer};
-use crate::api::hardware::HardwareReport;
-use crate::api::patches::PatchReport;
-use crate::api::recovery::{BackupOption, MonthlyRecoveryReport, RecoveryView, RestoreTestPlan};
-use crate::api::rounds::{RoundView, ScheduleView};
-use crate::api::status_page::StatusPageView;
-use crate::api::views::{
-    ActiveConfig, CaseListEntry, CaseView, ClusterSummary, JournalLine, NodeSummary, OwedView, PartHistory,
-    RecordedTurn, RequestReceipt, RequestStatus, ServiceStatus, UnreadableDeliveries, VerdictWithPlan,
-};
-use crate::case::Case;
-use crate::customers::{AnswerHistory, AnswerLink, CustomerLetter, CustomerRoute, LinkOpened, RoundOwnerHints};
+use crate::api::customers::CustomerLedgerRow;
+use crate::api::recovery::{BackupOption, RestoreTestPlan};
+use crate::api::rounds::ScheduleView;
+use crate::api::views::{CaseListEntry, ClusterSummary, JournalLine, NodeSummary, OwedView, PartHistory};
 use crate::impl_to_json;
-use crate::journal::{JournalEntry, JournalEvent};
-use crate::monitor::record::{LogReadTimes, MonitorRecord};
-use crate::notice::Notice;
-use crate::patches::{ClusterPatchState, NodePackages};
-use crate::pause::OperatorPause;
-use crate::rates::MeasuredMigration;
-use crate::recovery::{
-    CardCounts, ClusterSetup, GuestRecoveryInfo, GuestTakeover, Outage, PastRestoreTest, RestoreTest,
-    RestoreTestLedger, VendorCase,
-};
-use crate::report::{CaseReport, CaseReportList, RoundReport};
-use crate::request::{OperatorRequest, RequestKind, RequestReply};
-use crate::rounds::Round;
-use crate::rounds::schedule::ScheduleLedger;
+use crate::journal::JournalEvent;
 use crate::rules::Policy;
-use crate::rules::rounds::RoundFile;
 use crate::state::TurnDecision;
-use crate::status_page::maintenance::PublicMaintenance;
-use crate::status_page::{
-    ObservedDays, OperatorShift, PostDraft, SentReminder, ShiftDraft, StatusPageData, StatusPost, StatusWithdrawal,
-    WithdrawalDraft,
-};
-use crate::step::{StepOutcome, WorkOrder};
 use crate::verdict::Verdict;
-use crate::webhook::{WebhookAlert, WebhookAlertList};
 
 impl_to_json!(Value, usize);
 
-// Types that the store keeps in database tables of their own.
-impl_to_json!(
-    Case,
-    Labels,
-    MeasuredMigration,
-    JournalEntry,
-    Notice,
-    OperatorPause,
-    OperatorRequest,
-    RequestReply,
-    StepOutcome,
-    WorkOrder,
-);
+/// Calls `$implement!` with every type that is both written and read as JSON. `pitlane-readers` has the readers.
+#[macro_export]
+macro_rules! with_json_documents {
+    ($implement:ident) => {
+        $implement!(
+            // Types that the store keeps in database tables of their own.
+            $crate::case::Case,
+            $crate::alert::labels::Labels,
+            $crate::rates::MeasuredMigration,
+            $crate::journal::JournalEntry,
+            $crate::notice::Notice,
+            $crate::pause::OperatorPause,
+            $crate::request::OperatorRequest,
+            $crate::request::RequestReply,
+            $crate::step::StepOutcome,
+            $crate::step::WorkOrder,
+            // Types that the store keeps as generic records, by kind and key.
+            $crate::customers::AnswerHistory,
+            $crate::customers::AnswerLink,
+            $crate::recovery::CardCounts,
+            $crate::patches::ClusterPatchState,
+            $crate::recovery::ClusterSetup,
+            $crate::customers::CustomerLetter,
+            $crate::recovery::GuestRecoveryInfo,
+            $crate::recovery::GuestTakeover,
+            $crate::customers::LinkOpened,
+            $crate::monitor::record::LogReadTimes,
+            $crate::monitor::record::MonitorRecord,
+            $crate::patches::NodePackages,
+            $crate::status_page::ObservedDays,
+            $crate::status_page::OperatorShift,
+            $crate::recovery::Outage,
+            $crate::recovery::PastRestoreTest,
+            $crate::status_page::maintenance::PublicMaintenance,
+            $crate::recovery::RestoreTest,
+            $crate::recovery::RestoreTestLedger,
+            $crate::rounds::Round,
+            $crate::customers::RoundOwnerHints,
+            $crate::rounds::schedule::ScheduleLedger,
+            $crate::status_page::SentReminder,
+            $crate::status_page::StatusPost,
+            $crate::status_page::StatusWithdrawal,
+            $crate::recovery::VendorCase,
+            $crate::webhook::WebhookAlert,
+            // The static copy of the status page stores this type in its state file.
+            $crate::status_page::StatusPageData,
+            // Bodies of API requests.
+            $crate::status_page::PostDraft,
+            $crate::api::customers::RecordedAnswer,
+            $crate::request::RequestKind,
+            $crate::rules::rounds::RoundFile,
+            $crate::status_page::ShiftDraft,
+            $crate::status_page::WithdrawalDraft,
+            // Bodies of API responses.
+            $crate::api::conversation::ConversationView,
+            $crate::api::conversation::StoredPhoto,
+            $crate::api::views::ActiveConfig,
+            $crate::webhook::WebhookAlertList,
+            $crate::report::CaseReport,
+            $crate::report::CaseReportList,
+            $crate::api::views::CaseView,
+            $crate::api::customers::CustomerData,
+            $crate::api::customers::CustomerLedger,
+            $crate::customers::CustomerRoute,
+            $crate::api::hardware::HardwareReport,
+            $crate::api::customers::LetterPreview,
+            $crate::api::recovery::MonthlyRecoveryReport,
+            $crate::api::patches::PatchReport,
+            $crate::api::views::RecordedTurn,
+            $crate::api::recovery::RecoveryView,
+            $crate::api::views::RequestReceipt,
+            $crate::api::views::RequestStatus,
+            $crate::report::RoundReport,
+            $crate::api::rounds::RoundView,
+            $crate::api::views::ServiceStatus,
+            $crate::api::status_page::StatusPageView,
+            $crate::api::views::UnreadableDeliveries,
+            $crate::api::views::VerdictWithPlan,
+        );
+    };
+}
 
-// Types that the store keeps as generic records, by kind and key.
-impl_to_json!(
-    AnswerHistory,
-    AnswerLink,
-    CardCounts,
-    ClusterPatchState,
-    ClusterSetup,
-    CustomerLetter,
-    GuestRecoveryInfo,
-    GuestTakeover,
-    LinkOpened,
-    LogReadTimes,
-    MonitorRecord,
-    NodePackages,
-    ObservedDays,
-    OperatorShift,
-    Outage,
-    PastRestoreTest,
-    PublicMaintenance,
-    RestoreTest,
-    RestoreTestLedger,
-    Round,
-    RoundOwnerHints,
-    ScheduleLedger,
-    SentReminder,
-    StatusPost,
-    StatusWithdrawal,
-    VendorCase,
-    WebhookAlert,
-);
-
-// The static copy of the status page stores this type in its state file.
-impl_to_json!(StatusPageData);
-
-// Bodies of API requests.
-impl_to_json!(PostDraft, RecordedAnswer, RequestKind, RoundFile, ShiftDraft, WithdrawalDraft);
-
-// Bodies of API responses.
-impl_to_json!(
-    ConversationView,
-    StoredPhoto,
-    ActiveConfig,
-    WebhookAlertList,
-    CaseReport,
-    CaseReportList,
-    CaseView,
-    CustomerData,
-    CustomerLedger,
-    CustomerRoute,
-    HardwareReport,
-    LetterPreview,
-    MonthlyRecoveryReport,
-    PatchReport,
-    RecordedTurn,
-    RecoveryView,
-    RequestReceipt,
-    RequestStatus,
-    RoundReport,
-    RoundView,
-    ServiceStatus,
-    StatusPageView,
-    UnreadableDeliveries,
-    VerdictWithPlan,
-);
+with_json_documents!(impl_to_json);
 
 // Items of lists in API responses.
 impl_to_json!(CaseListEntry, ClusterSummary, JournalLine, NodeSummary, OwedView, PartHistory);

@@ -9,6 +9,8 @@ mod alerts;
 #[allow(dead_code)]
 #[path = "intake/load.rs"]
 mod load;
+#[path = "../minimal_ports.rs"]
+mod minimal_ports;
 mod own_cpu_time;
 
 use std::collections::BTreeMap;
@@ -151,26 +153,10 @@ impl AlarmBench {
 
 fn build_loop_ports(ports: &SimulatedPorts, store: &SqlStore, watch: &Arc<LoopEventLog>) -> reconcile::Ports {
     reconcile::Ports {
-        pve: Arc::new(ports.clone()),
         helper: Some(Arc::new(ports.clone())),
-        ceph: None,
-        sensors: None,
-        alarms: None,
-        alerts_missed: Arc::default(),
-        lease: Arc::new(pitlane::ports::FileLock),
-        bmc: None,
-        restore: None,
-        backup_server: None,
-        disk_monitor: None,
-        bmc_monitor: None,
         tickets: Arc::new(ports.clone()),
-        store: Arc::new(store.clone()),
-        fleet: None,
-        clock: Arc::new(ports.clone()),
         meter: watch.clone(),
-        records: Arc::new(store.clone()),
-        mailing: None,
-        kill_files: Vec::new(),
+        ..minimal_ports::minimal_ports(ports, store)
     }
 }
 

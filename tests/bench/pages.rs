@@ -5,6 +5,7 @@
 //!
 //! `--serve` keeps serving the pages for a browser. `--blind` shows them as they are when no member responds.
 
+#[path = "../minimal_ports.rs"]
 mod minimal_ports;
 mod rules;
 
@@ -50,32 +51,13 @@ fn closed_case(number: u32, nodes: u32, now: Time) -> Case {
     let node = NodeName::from(format!("pve{}", number % nodes + 1).as_str());
     let at = now - jiff::SignedDuration::from_hours(i64::from(number));
     let fault = FaultKey { node: node.clone(), class: "fan".into(), component: "FAN1".into() };
-    Case {
-        id: CaseId(u64::from(number)),
-        node,
-        policy: "fan".into(),
-        origin: CaseOrigin::Alarm { fault: fault.clone() },
-        opened_at: at,
-        faults: [fault].into(),
-        phase: Phase::Closed {
-            at: time_after(at, Duration::from_secs(1800)),
-            ending: CaseEnding::Returned,
-            paid: SettledProof::from_owed(&Default::default()).expect("nothing is owed"),
-        },
-        owed: Default::default(),
-        wait: None,
-        overran: false,
-        conversation: Default::default(),
-        schedule: Default::default(),
-        work: None,
-        late: false,
-        heal: false,
-        in_place: None,
-        took: None,
-        parts: Default::default(),
-        last_decision: None,
-        revision: 0,
-    }
+    let origin = CaseOrigin::Alarm { fault: fault.clone() };
+    let phase = Phase::Closed {
+        at: time_after(at, Duration::from_secs(1800)),
+        ending: CaseEnding::Returned,
+        paid: SettledProof::from_owed(&Default::default()).expect("nothing is owed"),
+    };
+    Case { faults: [fault].into(), ..Case::new(CaseId(u64::from(number)), node, "fan".into(), origin, phase, at) }
 }
 
 fn build_app(store: &SqlStore, reconciler: Arc<Reconciler>, clock: Arc<dyn Clock>) -> WebContext {

@@ -30,6 +30,8 @@ use pitlane::sim::world::SimActor;
 use pitlane::sim::{SimCluster, SimulatedPorts};
 use serde_json::Value;
 
+use crate::minimal_ports::minimal_ports;
+
 /// For recordings in which no delivery ends an episode: when the API stopped listing it, in seconds after the start,
 /// taken from the recording's timeline.
 const UNLISTED_AFTER_SECS: [(&str, f64); 2] = [("restart-nobody-resends", 5.03), ("send-resolved-false", 4.001)];
@@ -175,26 +177,11 @@ async fn describe_decisions(recording: &AlarmRecording, how: AlarmsSetup) -> Str
     let rules = scaled_rules(how);
     let api = RecordedAlarmApi { ports: ports.clone(), listed: recording.listed_episodes() };
     let outside = Ports {
-        pve: Arc::new(ports.clone()),
-        helper: None,
-        ceph: None,
         sensors: Some(Arc::new(NoSensorSamples)),
         alarms: (how == AlarmsSetup::Polled).then(|| Arc::new(api) as Arc<dyn AlarmPort>),
-        alerts_missed: Arc::default(),
-        lease: Arc::new(pitlane::ports::FileLock),
-        bmc: None,
-        restore: None,
-        backup_server: None,
-        disk_monitor: None,
-        bmc_monitor: None,
         tickets: Arc::new(ports.clone()),
-        store: store.clone(),
-        clock: Arc::new(ports.clone()),
         meter: Arc::new(NoMetrics),
-        fleet: None,
-        records: store.clone(),
-        mailing: None,
-        kill_files: Vec::new(),
+        ..minimal_ports(&ports, &store)
     };
     let reconciler = Reconciler::new(outside, rules.clone(), Arc::default());
     let snapshot = reconciler.subscribe_snapshots();

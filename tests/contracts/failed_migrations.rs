@@ -25,6 +25,7 @@ use pitlane::sim::world::{GIB, PartitionKind, SimRunState};
 use pitlane::sim::{SimCluster, SimulatedPorts};
 
 use crate::contracts::sim_world::{SECRET, data_folder};
+use crate::minimal_ports::minimal_ports;
 
 struct NoMetrics;
 
@@ -55,24 +56,9 @@ impl HttpLoopFixture {
         let outside = Ports {
             pve: Arc::new(pve_client(&api, Arc::new(ports.clone()))),
             helper: Some(Arc::new(ports.clone())),
-            ceph: None,
-            sensors: None,
-            alarms: None,
-            alerts_missed: Arc::default(),
-            lease: Arc::new(pitlane::ports::FileLock),
-            bmc: None,
-            restore: None,
-            backup_server: None,
-            disk_monitor: None,
-            bmc_monitor: None,
             tickets: Arc::new(ports.clone()),
-            store: store.clone(),
-            clock: Arc::new(ports.clone()),
             meter: Arc::new(NoMetrics),
-            fleet: None,
-            records: store.clone(),
-            mailing: None,
-            kill_files: Vec::new(),
+            ..minimal_ports(&ports, &store)
         };
         let reconciler = Reconciler::new(outside, acting_rules(), Arc::default());
         Self { ports, api, store, reconciler }

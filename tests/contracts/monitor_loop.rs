@@ -18,12 +18,13 @@ use pitlane::model::record::{Record, RecordFilter, RecordWrite};
 use pitlane::model::rules::Rules;
 use pitlane::model::seen::PortError;
 use pitlane::model::time::{Period, Time};
-use pitlane::ports::{BmcMonitorPort, FileLock, NoLease, RecordPort, StorePort};
+use pitlane::ports::{BmcMonitorPort, NoLease, RecordPort, StorePort};
 use pitlane::reconcile::{Ports, Reconciler};
-use pitlane::service::telemetry::ServiceMetrics;
 use pitlane::sim::world::SimBmc;
 use pitlane::sim::{SimCluster, SimulatedPorts};
 use tokio_util::sync::CancellationToken;
+
+use crate::minimal_ports::minimal_ports;
 
 /// FAN3 stops three times for five seconds. FAN4 stops once, for longer than a poll.
 const FAN_EVENTS: [(u64, &str, PartHealth); 8] = [
@@ -52,26 +53,9 @@ impl MonitoredCluster {
         let world = SimulatedPorts::new(SimCluster::builder(3).with_bmcs().build());
         let store = Arc::new(SqlStore::in_memory(Arc::new(world.clone())));
         let ports = Ports {
-            pve: Arc::new(world.clone()),
-            helper: None,
-            ceph: None,
-            sensors: None,
-            alarms: None,
-            alerts_missed: Arc::default(),
-            lease: Arc::new(FileLock),
-            bmc: None,
-            restore: None,
-            backup_server: None,
-            disk_monitor: None,
             bmc_monitor: Some(Arc::new(world.clone())),
             tickets: Arc::new(world.clone()),
-            store: store.clone(),
-            clock: Arc::new(world.clone()),
-            meter: Arc::new(ServiceMetrics::new().expect("metrics")),
-            fleet: None,
-            records: store.clone(),
-            mailing: None,
-            kill_files: Vec::new(),
+            ..minimal_ports(&world, &store)
         };
         let bmc_endpoints = SimBmc::endpoints_of_nodes(nodes.iter().map(|node| NodeName::from(*node)));
         let monitor = MonitorRules { bmc: true, bmc_endpoints, ..MonitorRules::default() };

@@ -16,13 +16,14 @@ use pitlane::model::rounds::{Round, RoundRequest};
 use pitlane::model::rules::rounds::{FleetPeer, FleetPeers, RoundFile};
 use pitlane::model::rules::{AutomationMode, DeclaredLocation, HelperSetup, Rules};
 use pitlane::model::time::{Period, Time, format_timestamp, time_after};
-use pitlane::ports::{Clock, FileLock, LiveQueries, NoLease, RecordPort, StorePort};
+use pitlane::ports::{Clock, LiveQueries, NoLease, RecordPort, StorePort};
 use pitlane::reconcile::{FleetRecords, Ports, Reconciler};
-use pitlane::service::telemetry::ServiceMetrics;
 use pitlane::sim::world::SimActor;
 use pitlane::sim::world::software::SimOperatingSystem;
 use pitlane::sim::{SimCluster, SimulatedPorts};
 use tokio_util::sync::CancellationToken;
+
+use crate::minimal_ports::minimal_ports;
 
 const KERNEL: &str = "7.0.14-2-pve";
 const UPGRADE: &str = "round: march\nwork: upgrade\nsoak: 1m\nfirst: {soak: 1m}\n";
@@ -41,26 +42,10 @@ impl ManagedCluster {
         let world = SimulatedPorts::new(SimCluster::builder(3).with_bmcs().with_vm(101, "pve1").build());
         let store = Arc::new(SqlStore::in_memory(Arc::new(world.clone())));
         let ports = Ports {
-            pve: Arc::new(world.clone()),
             helper: Some(Arc::new(world.clone())),
-            ceph: None,
-            sensors: None,
-            alarms: None,
-            alerts_missed: Arc::default(),
-            lease: Arc::new(FileLock),
-            bmc: None,
-            restore: None,
-            backup_server: None,
-            disk_monitor: None,
             bmc_monitor: Some(Arc::new(world.clone())),
             tickets: Arc::new(world.clone()),
-            store: store.clone(),
-            clock: Arc::new(world.clone()),
-            meter: Arc::new(ServiceMetrics::new().expect("metrics")),
-            fleet: None,
-            records: store.clone(),
-            mailing: None,
-            kill_files: Vec::new(),
+            ..minimal_ports(&world, &store)
         };
         let mut rules = minimal_rules(load_policies(None, &mut Default::default()));
         rules.mode = AutomationMode::Approve;

@@ -10,6 +10,7 @@ use axum::body::Body;
 use axum::http::{Request, StatusCode, header};
 use http_body_util::BodyExt as _;
 use pitlane::adapters::store;
+use pitlane::adapters::store::SqlStore;
 use pitlane::config::customers::CustomerListReader;
 use pitlane::config::{self, ClusterConfig, Mistakes};
 use pitlane::model::api::access::KnownToken;
@@ -29,10 +30,9 @@ use pitlane::model::status_page::{ObservedDays, OperatorShift, StatusPost, Statu
 use pitlane::model::time::Time;
 use pitlane::model::turn_snapshot::TurnSnapshot;
 use pitlane::model::webhook::WebhookAlert;
-use pitlane::ports::{ArchivePort, FileLock, LetterPorts, RecordPort, StorePort};
+use pitlane::ports::{ArchivePort, LetterPorts, RecordPort, StorePort};
 use pitlane::readers::FromJson;
 use pitlane::reconcile::{self, Reconciler};
-use pitlane::service::telemetry::ServiceMetrics;
 use pitlane::sim::world::{InjectedFailure, PortCall};
 use pitlane::sim::{SimCluster, SimulatedPorts};
 use pitlane::web::{self, AcceptedTokens, WebContext};
@@ -44,6 +44,8 @@ use tower::ServiceExt as _;
 use super::released::{released_data_path, restore_dump, unpack_released_states};
 use crate::end_to_end::lab::RealClock;
 use pitlane_stories::postgres::open_store_as_leader;
+
+use crate::minimal_ports::minimal_ports;
 
 const TOKEN: &str = "operator";
 
@@ -253,27 +255,13 @@ where
 {
     let cluster = Arc::new(cluster.clone());
     let mailing = build_mailing(config, store.clone());
+    let unused = SqlStore::in_memory(cluster.clone());
     let world = reconcile::Ports {
-        pve: cluster.clone(),
-        helper: None,
-        ceph: None,
-        sensors: None,
-        alarms: None,
-        alerts_missed: Arc::default(),
-        lease: Arc::new(FileLock),
-        bmc: None,
-        restore: None,
-        backup_server: None,
-        disk_monitor: None,
-        bmc_monitor: None,
         tickets: cluster.clone(),
         store: store.clone(),
-        fleet: None,
-        clock: cluster.clone(),
-        meter: Arc::new(ServiceMetrics::new().expect("metrics")),
         records: store.clone(),
         mailing: mailing.clone(),
-        kill_files: Vec::new(),
+        ..minimal_ports(&cluster, &unused)
     };
     let state = Arc::new(store.load_state().await.expect("the state"));
     let sha256 = Sha256::digest(TOKEN).into();

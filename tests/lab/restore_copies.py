@@ -93,7 +93,8 @@ def test_boot_not_seen(cluster):
 def test_choice_of_backup(cluster):
     older, stranger = cluster.add_backup(VM, day=5), cluster.add_backup("name: other\n", day=11)
     unusable = [cluster.add_backup(VM, day=12, size=1), cluster.add_backup(VM, day=13, subtype="lxc"), cluster.add_backup(VM, day=14, vmid=102)]
-    cluster.refuses("backup-unusable", "another guest", [find_backup(identifiers=[UUID], not_before="2026-08-10T00:00:01Z")])
+    said = cluster.refuses("backup-unusable", "another guest", [find_backup(identifiers=[UUID], not_before="2026-08-10T00:00:01Z")])
+    cluster.check("the other guest's backup is reported", said["reason"].startswith(said["backup_of_other_guest"] + " "), said)
     unreadable = cluster.add_backup("", day=15)
     for search, expected in (({}, stranger), ({"identifiers": [UUID.upper()]}, cluster.backup), ({"volume": older}, older)):
         cluster.check(search, cluster.succeeds([find_backup(**search)])["backup"] == expected)

@@ -140,7 +140,8 @@ def test_replica_and_adjustments(cluster):
     cluster.write("pve/replication.cfg", REPLICATION)
     same_age = step("assert-replica-consistent", job="101-0", datasets=["tank/a", "tank/b"])
     cluster.write("snapshots/tank/a", "tank/a@__replicate_101-0_100__\ntank/a@__replicate_101-0_200__")
-    cluster.refuses("replica-unusable", "cannot be read", [same_age])
+    said = cluster.refuses("replica-unusable", "cannot be read", [same_age])
+    cluster.check("the missing replica is reported", said["missing_replica"] == "tank/b", said)
     for snapshot, words in (("101-1_200", "has no snapshot"), ("101-0_100", "different times")):
         cluster.write("snapshots/tank/b", "tank/b@__replicate_%s__" % snapshot)
         cluster.refuses("replica-unusable", words, [same_age])

@@ -1,8 +1,10 @@
 //! Enforces the project's conventions: layering, purity, file sizes, and that documents refer only to things that
 //! exist.
 
+mod decide_floors;
 mod manual;
 mod model_floors;
+mod module_graph;
 mod readings;
 mod statements;
 mod suggested_commands;

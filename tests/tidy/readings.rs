@@ -18,6 +18,8 @@ const DROPPING_PATTERNS: [&str; 5] = [
 #[test]
 fn a_pattern_that_drops_a_reading_says_why_and_the_gate_drops_none() {
     let patterns = dropping_patterns();
+    let exits = format!(r"\b(Reading|LastReading|ConversionResult|disallowed_methods)\b|{REASON}");
+    let exits = Regex::new(&exits).expect("a valid pattern");
     let mut violations = Vec::new();
     for path in find_files(&repo_root().join("src/decide"), &[".rs"]) {
         let name = relative_path(&path);
@@ -29,8 +31,8 @@ fn a_pattern_that_drops_a_reading_says_why_and_the_gate_drops_none() {
         for line in find_unexplained_lines(code, &patterns) {
             violations.push(format!("{name}:{line}: use `?`, or write `{REASON}…` above it"));
         }
-        let exits = ["reading::", REASON, "disallowed_methods"];
-        if name.starts_with("src/decide/gate/") && exits.iter().any(|exit| code.contains(exit)) {
+        let is_gate = name.starts_with("src/decide/gate/") || name.starts_with("src/decide/rules/targets/");
+        if is_gate && exits.is_match(code) {
             violations.push(format!("{name}: the gate refuses what is unknown, and assumes nothing"));
         }
     }

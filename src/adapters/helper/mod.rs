@@ -9,6 +9,7 @@
 
 mod backups;
 mod error;
+mod released_reports;
 mod restore;
 mod rounds;
 mod ssh;

@@ -10,6 +10,7 @@ use pitlane_model::seen::PortError;
 use pitlane_ports::RestorePort;
 use serde::Deserialize;
 
+use super::released_reports::complete_status;
 use super::{HelperConfig, HelperError, validate_name_as_argument};
 
 const LOOK_VERB: &str = "restore-look";
@@ -90,10 +91,11 @@ impl RestorePort for SshRestoreScript {
     async fn read_restore_jobs(&self, node: &NodeName) -> Result<NodeRestoreJobs, PortError> {
         let garbled = |why: String| HelperError::BadResponse { member: node.clone(), why };
         let printed = self.send_request(node, &[LOOK_VERB], "").await?;
-        let answer: NodeRestoreJobs = serde_json::from_str(&printed).map_err(|why| garbled(why.to_string()))?;
+        let mut answer: NodeRestoreJobs = serde_json::from_str(&printed).map_err(|why| garbled(why.to_string()))?;
         if answer.node != node.as_str() {
             return Err(garbled(format!("it calls itself {}; are the addresses mixed up?", answer.node)).into());
         }
+        answer.jobs.values_mut().for_each(complete_status);
         Ok(answer)
     }
 

@@ -1,4 +1,5 @@
-//! Nothing is sent that its approval does not cover. `crate::approval` decides whose yes counts, and when it lapses.
+//! Nothing is sent that its approval does not cover. `crate::rules::approval` decides whose yes counts, and when it
+//! lapses.
 
 use pitlane_model::case::{Case, Phase};
 use pitlane_model::helper_job::HelperJob;
@@ -8,8 +9,9 @@ use pitlane_model::recovery::PowerOrderState;
 use pitlane_model::rules::rounds::{RebootMode, RoundWork};
 use pitlane_model::wait::{ApprovalWait, Wait};
 
-use super::{ActionDetail, ActionKind, Intent, RuleScope, ScriptPurpose};
-use crate::approval::ApprovalRule;
+use super::RuleScope;
+use super::intent::{ActionDetail, ActionKind, Intent, ScriptPurpose};
+use crate::rules::approval::ApprovalRule;
 use crate::view::DecisionView;
 
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
@@ -99,7 +101,7 @@ fn ensure_failback_is_ordered(intent: &Intent, _: &DecisionView) -> Result<(), W
         Some(migration) => migration.job.guest == job.guest && !migration.is_called_off,
         None => outage.failback.waiting.contains(&job.guest),
     };
-    ensure_guest_is_covered(job.guest, is_ordered)
+    ensure_guest_is_covered(job.guest, is_ordered && !outage.response.is_closed())
 }
 
 fn ensure_power_order_is_complete(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {

@@ -10,7 +10,7 @@ use pitlane_model::step::StepAction;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::wait::{HaWait, Wait};
 
-use crate::ha;
+use crate::rules::ha::{candidate_nodes, forecast_ha_moves, is_failback_disabled, is_moved_by_ha};
 use crate::view::DecisionView;
 
 /// Declares [`ActionKind`] together with the list of its variants, so that the manual's table cannot miss one.
@@ -109,6 +109,12 @@ impl<'a> Intent<'a> {
         Self { guests: vec![(guest, node.clone())], ..Self::new(kind) }
     }
 
+    /// The recovery of the guest, if this action is its failback.
+    pub(super) fn recovery_before_failback(&self, guest: GuestId) -> Option<&'a GuestRestore> {
+        let ActionDetail::Script(_, ScriptPurpose::Failback(outage)) = self.detail else { return None };
+        outage.find_restore(guest)
+    }
+
     pub(crate) fn in_case(self, case: &'a Case) -> Self {
         Self { case: Some(case), ..self }
     }
@@ -200,7 +206,7 @@ fn guests_that_ha_moves_away(case: &Case, view: &DecisionView) -> Result<Vec<(Gu
             clearance.plan().ha.contains_key(id)
         } else {
             // Guests come back to a node that is out if somebody ends its maintenance.
-            guest.ha && cluster.is_online(&case.node) && ha::is_moved_by_ha(*id, view.ha_status()?, view.ha_rules()?)
+            guest.ha && cluster.is_online(&case.node) && is_moved_by_ha(*id, view.ha_status()?, view.ha_rules()?)
         };
         if is_leaving {
             leaving.push(id);
@@ -212,11 +218,11 @@ fn guests_that_ha_moves_away(case: &Case, view: &DecisionView) -> Result<Vec<(Gu
     let mut guests = Vec::new();
     let status = view.ha_status()?;
     let rules = view.ha_rules()?;
-    let forecast = ha::forecast_ha_moves(&case.node, cluster, status, rules);
+    let forecast = forecast_ha_moves(&case.node, cluster, status, rules);
     for id in leaving {
         match &forecast {
             Some(forecast) => guests.extend(forecast.to.get(id).map(|node| (*id, node.clone()))),
-            None => match ha::candidate_nodes(*id, &case.node, cluster, status, rules) {
+            None => match candidate_nodes(*id, &case.node, cluster, status, rules) {
                 // HA leaves this guest where it is, and maintenance still keeps others off the node.
                 Err(Wait::Ha(HaWait::HaNoCandidate { .. })) if !matches!(case.phase, Phase::Draining { .. }) => {}
                 candidates => guests.extend(candidates?.into_iter().map(|node| (*id, node))),
@@ -232,7 +238,7 @@ fn guests_that_ha_moves_home(case: &Case, view: &DecisionView) -> Result<Vec<(Gu
     for (id, debt) in case.owed.guests_to_return() {
         let Some(guest) = cluster.guests.get(&id) else { continue };
         let is_away = debt.home == case.node && guest.node != case.node && cluster.is_online(&guest.node);
-        if guest.ha && is_away && !ha::is_failback_disabled(id, view.ha_rules()?) {
+        if guest.ha && is_away && !is_failback_disabled(id, view.ha_rules()?) {
             guests.push((id, case.node.clone()));
         }
     }

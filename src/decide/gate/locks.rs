@@ -1,11 +1,12 @@
 //! A guest that another task has locked, or that a recovery is still working on, is left alone.
 
 use pitlane_model::ids::GuestId;
-use pitlane_model::wait::{DrainWait, Wait};
+use pitlane_model::observed::Guest;
+use pitlane_model::wait::{DrainWait, GuestWait, Wait};
 
-use super::{ActionKind, Intent, RuleScope};
-use crate::effects::guest_locked_wait;
-use crate::migratability::MigrationObstacle;
+use super::RuleScope;
+use super::intent::{ActionKind, Intent};
+use crate::rules::targets::MigrationObstacle;
 use crate::view::DecisionView;
 
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
@@ -49,4 +50,11 @@ fn ensure_no_recovery_holds_guest(id: GuestId, kind: ActionKind, view: &Decision
     }
     let remedy = format!("finish it first: pitlane recovery {}", outage.node);
     Err(MigrationObstacle::new("its recovery is unfinished", remedy).into_wait(id))
+}
+
+/// The wait for a guest that is locked without a running task, which a person has to investigate.
+pub(crate) fn guest_locked_wait(id: GuestId, guest: &Guest, lock: &str) -> Wait {
+    let kind = Some(guest.kind);
+    let node = Some(guest.node.clone());
+    GuestWait::GuestLocked { guest: id, lock: lock.to_owned(), kind, node }.into()
 }

@@ -4,13 +4,14 @@
 
 use std::collections::BTreeSet;
 
-use pitlane_model::ids::NodeName;
-use pitlane_model::observed::{GuestDetail, storage_name_of_volume};
-use pitlane_model::recovery::{GuestRestore, Outage, RestoreMethod, RestoreStep};
+use pitlane_model::recovery::RestoreStep;
 use pitlane_model::wait::Wait;
 
-use super::{ActionDetail, ActionKind, Intent, RuleScope, ScriptPurpose, refuse_target};
-use crate::migratability::MigrationObstacle;
+use super::intent::{ActionDetail, ActionKind, Intent, ScriptPurpose};
+use super::{RuleScope, refuse_target};
+use crate::rules::targets::{
+    describe_lost_storage, find_lost_storage_of_guest, find_node_with_declared_loss, storages_used_after_recovery,
+};
 use crate::view::DecisionView;
 
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
@@ -68,45 +69,4 @@ fn ensure_job_avoids_lost_storages(intent: &Intent, view: &DecisionView) -> Resu
         refuse_target(*guest, target, lost_on.map(|node| describe_lost_storage(storage, node)))?;
     }
     Ok(())
-}
-
-/// The node on which an operator has given up the storage that `node` has under this name. A shared storage is lost for
-/// all nodes.
-pub(crate) fn find_node_with_declared_loss<'o>(
-    storage: &str,
-    node: &NodeName,
-    is_shared: bool,
-    outages: &'o [Outage],
-) -> Option<&'o NodeName> {
-    let declaring = outages.iter().filter(|outage| outage.declared.contains(storage));
-    declaring.map(|outage| &outage.node).find(|lost_on| is_shared || *lost_on == node)
-}
-
-pub(crate) fn storages_used_after_recovery(restore: &GuestRestore) -> BTreeSet<String> {
-    let plan = &restore.restore_plan;
-    if let RestoreMethod::Restore { to, .. } = &plan.way {
-        return BTreeSet::from([to.clone()]);
-    }
-    restore.recovery_info.without_disks(&plan.without).setup.disk_storages()
-}
-
-/// Finds a storage of the guest's disks that was declared lost on `node`, the source or target of a migration.
-pub(crate) fn find_lost_storage_of_guest(
-    node: &NodeName,
-    detail: &GuestDetail,
-    outages: &[Outage],
-) -> Option<MigrationObstacle> {
-    let holds_disk = |storage: &str| {
-        detail.storages.contains(storage)
-            || detail.local_disks.keys().any(|volume| storage_name_of_volume(volume) == storage)
-    };
-    let mut declared = outages.iter().filter(|outage| &outage.node == node).flat_map(|outage| &outage.declared);
-    declared.find(|storage| holds_disk(storage.as_str())).map(|storage| describe_lost_storage(storage, node))
-}
-
-fn describe_lost_storage(storage: &str, node: &NodeName) -> MigrationObstacle {
-    MigrationObstacle::new(
-        format!("storage {storage} on {node} was declared lost"),
-        format!("follow pitlane recovery {node}; if the storage works again: pitlane recovery close {node}"),
-    )
 }

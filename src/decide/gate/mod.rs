@@ -6,29 +6,32 @@
 
 #![deny(clippy::wildcard_enum_match_arm)]
 
-pub(crate) mod approval;
+mod approval;
 mod intent;
 mod locks;
-pub(crate) mod lost_storage;
-pub(crate) mod mode;
+mod lost_storage;
+mod mode;
 mod node_off;
-pub(crate) mod old_disks;
-pub(crate) mod pause;
+mod old_disks;
+mod pause;
 mod quorum;
 mod requirements;
-pub(crate) mod room;
-pub(crate) mod second_failure;
+mod room;
+mod second_failure;
 mod served_storage;
-pub(crate) mod target_fault;
-pub(crate) mod target_in_service;
+mod target_fault;
+mod target_in_service;
 mod target_rebooted;
 #[cfg(test)]
 mod tests;
 
 use std::ops::Deref;
 
-use intent::ActionDetail;
+pub(crate) use approval::ensure_move_is_in_plan;
 pub(crate) use intent::{ActionKind, Intent, ScriptPurpose};
+pub(crate) use locks::guest_locked_wait;
+pub(crate) use mode::{ensure_orders_act, ensure_policy_acts};
+pub(crate) use old_disks::{are_old_disks_given_up, describe_risk_to_old_disks};
 use pitlane_model::case::Case;
 use pitlane_model::helper_job::WorkCall;
 use pitlane_model::ids::{GuestId, NodeName};
@@ -40,8 +43,14 @@ use pitlane_model::step::Step;
 use pitlane_model::step_key::StepKey;
 use pitlane_model::time::time_after;
 use pitlane_model::wait::{ApprovalWait, ClusterWait, GuestWait, StorageWait, TargetWait, Wait};
+pub(crate) use requirements::why_snapshots_block_failback;
+pub(crate) use room::{find_shortage_for_evacuation, find_shortage_for_return};
+pub(crate) use second_failure::{find_second_failure, why_failback_gives_way};
+pub(crate) use served_storage::{describe_restart_of_server, restarts_to_migrate};
+pub(crate) use target_fault::{ensure_no_fault_since_abort, find_faults_since_abort};
+pub(crate) use target_in_service::find_case_against_failback;
 
-use crate::migratability::MigrationObstacle;
+use crate::rules::targets::MigrationObstacle;
 use crate::view::DecisionView;
 
 /// The rules with their names, in the order in which they are asked.

@@ -1,11 +1,11 @@
 //! In mode `observe` pitlane changes nothing, except to undo its own changes.
 
 use pitlane_model::ids::PolicyName;
-use pitlane_model::rules::{AutomationMode, Rules};
+use pitlane_model::rules::{AutomationMode, MANUAL_POLICY, Rules};
 use pitlane_model::wait::{ApprovalWait, Wait};
 
-use super::{ActionKind, Intent, RuleScope};
-use crate::requests::MANUAL_POLICY;
+use super::RuleScope;
+use super::intent::{ActionKind, Intent};
 use crate::view::DecisionView;
 
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {

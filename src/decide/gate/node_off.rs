@@ -4,8 +4,9 @@
 
 use pitlane_model::wait::{ReadingSource, Wait};
 
-use super::{ActionDetail, ActionKind, Intent, RuleScope, ScriptPurpose};
-use crate::recovery::{
+use super::RuleScope;
+use super::intent::{ActionDetail, ActionKind, Intent, ScriptPurpose};
+use crate::rules::node_off::{
     ensure_no_former_node_runs_guest, ensure_node_is_silent, ensure_not_restored_under_other_id,
     may_run_recovery_commands, missing_evidence_wait,
 };

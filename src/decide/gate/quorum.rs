@@ -2,7 +2,8 @@
 
 use pitlane_model::wait::Wait;
 
-use super::{ActionKind, Intent, RuleScope};
+use super::RuleScope;
+use super::intent::{ActionKind, Intent};
 use crate::view::DecisionView;
 
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {

@@ -2,10 +2,14 @@
 
 use pitlane_model::ids::{GuestId, NodeName};
 use pitlane_model::observed::{GuestKind, PowerState};
+use pitlane_model::recovery::GuestRestore;
+use pitlane_model::text::words::format_list;
 use pitlane_model::wait::Wait;
 
-use super::{ActionKind, Intent, RuleScope, refuse_target};
-use crate::migratability::{MigrationObstacle, MigrationTargets};
+use super::intent::{ActionKind, Intent};
+use super::{RuleScope, refuse_target};
+use crate::rules::migratability::MigrationTargets;
+use crate::rules::targets::MigrationObstacle;
 use crate::view::DecisionView;
 
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
@@ -52,9 +56,23 @@ fn find_obstacle(
     Ok(if intent.kind == ActionKind::HaEvacuate {
         targets.with_ha_migration().why_node_is_unfit(node)
     } else if intent.kind == ActionKind::Failback {
+        let restore = intent.recovery_before_failback(id);
+        let snapshots = restore
+            .and_then(|restore| why_snapshots_block_failback(restore, !detail.snapshots.is_empty(), &guest.node));
         // The job maps the storages that the node lacks to others.
-        targets.without_storages().unmet_requirement_of(node)
+        targets.without_storages().unmet_requirement_of(node).or(snapshots.map(|why| MigrationObstacle::new(why, "")))
     } else {
         targets.why_node_is_unfit(node)
     })
+}
+
+/// Proxmox migrates the disks of a guest's snapshots too, and the recovery has left some of them on the failed node.
+pub(crate) fn why_snapshots_block_failback(
+    restore: &GuestRestore,
+    has_snapshots: bool,
+    node: &NodeName,
+) -> Option<String> {
+    let left_out = &restore.restore_plan.without;
+    let is_blocked = has_snapshots && !restore.is_from_backup() && !left_out.is_empty();
+    is_blocked.then(|| format!("its snapshots include {}, which {node} lacks", format_list(left_out)))
 }

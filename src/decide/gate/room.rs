@@ -1,5 +1,5 @@
-//! A guest goes only to a node that has room for it in the ledger of `crate::capacity`. A cleared action takes its room
-//! at once, so the actions of one turn cannot count on the same bytes.
+//! A guest goes only to a node that has room for it in the ledger of `crate::rules::capacity`. A cleared action takes
+//! its room at once, so the actions of one turn cannot count on the same bytes.
 
 use pitlane_model::case::Phase;
 use pitlane_model::ids::{GuestId, NodeName};
@@ -8,14 +8,14 @@ use pitlane_model::plan::MoveMethod;
 use pitlane_model::text::words::format_size;
 use pitlane_model::wait::{ReadingSource, Wait};
 
-use super::{ActionDetail, ActionKind, Intent, RuleScope, ScriptPurpose, refuse_target};
-use crate::capacity::{
-    CapacityLedger, GuestArrival, MemorySource, NodeRoom, RoomUser, resources_needed_at_home,
-    resources_needed_on_target, space_with_reserve, targets_of_moving_guests,
+use super::intent::{ActionDetail, ActionKind, Intent, ScriptPurpose};
+use super::{RuleScope, refuse_target};
+use crate::rules::capacity::{
+    CapacityLedger, MemorySource, NodeRoom, RoomUser, resources_needed_at_home, resources_needed_on_target,
+    space_with_reserve, targets_of_moving_guests,
 };
-use crate::migratability::MigrationObstacle;
-use crate::placement::memory::MemoryDemand;
-use crate::view::{DecisionView, unread_source_wait};
+use crate::rules::targets::MigrationObstacle;
+use crate::view::{DecisionView, GuestArrival, MemoryDemand, unread_source_wait};
 
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
     use ActionKind::*;

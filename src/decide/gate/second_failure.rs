@@ -4,13 +4,15 @@ use std::collections::BTreeSet;
 
 use pitlane_model::case::{Case, Handover, Phase};
 use pitlane_model::ids::OsdId;
+use pitlane_model::message::{Message, message};
 use pitlane_model::observed::Osd;
 use pitlane_model::text::words::{format_list, format_osds_with_is_or_are};
 use pitlane_model::wait::{AlarmWait, FailedNodes, ReadingSource, Wait};
 
-use super::{ActionKind, Intent, RuleScope};
-use crate::cluster_needs::spare_nodes::is_off_on_purpose;
-use crate::in_place;
+use super::RuleScope;
+use super::intent::{ActionKind, Intent};
+use crate::rules::cluster_needs::is_off_on_purpose;
+use crate::rules::disk_service::is_in_place_repair_under_way;
 use crate::view::{DecisionView, unread_source_wait};
 
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
@@ -20,7 +22,8 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
         HaEvacuate | Hold => {
             RuleScope::Exempt("a node that is out must stay protected; a drain stops before it gets this far")
         }
-        MoveBack | Restart | Return | HaReturn | UndoStop | Recover | PutBack | Failback | Power => {
+        Failback => RuleScope::Checked(ensure_no_node_is_worked_on),
+        MoveBack | Restart | Return | HaReturn | UndoStop | Recover | PutBack | Power => {
             RuleScope::Exempt("it brings guests or nodes back")
         }
         RestoreTest => RuleScope::Exempt("tests give way to the first failure already"),
@@ -32,6 +35,19 @@ fn ensure_no_second_failure(intent: &Intent, view: &DecisionView) -> Result<(), 
     // Only a case has a verdict that lets a node be emptied or restarted.
     let case = intent.case.ok_or_else(|| unread_source_wait(ReadingSource::Node))?;
     find_second_failure(case, view)?.map_or(Ok(()), Err)
+}
+
+fn ensure_no_node_is_worked_on(_: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    let Some(why) = why_failback_gives_way(view) else { return Ok(()) };
+    Err(AlarmWait::SecondFailure { what: why.to_string(), of: None }.into())
+}
+
+/// A failback can wait, so it gives way to any case that holds a node, and to a rolling update.
+pub(crate) fn why_failback_gives_way(view: &DecisionView) -> Option<Message> {
+    if let Some(case) = view.state.cases.iter().find(|case| case.is_holding_node()) {
+        return Some(message!("{} is out of service for case {}", case.node, case.id));
+    }
+    view.state.round.is_some().then(|| message!("a rolling update is unfinished, so the nodes' versions may differ"))
 }
 
 /// Whether the node of `other` has died, and the verdict of `case` did not count on that.
@@ -83,8 +99,7 @@ pub(crate) fn find_second_failure(case: &Case, view: &DecisionView) -> Result<Op
         let worked_on: BTreeSet<_> =
             held_nodes.iter().copied().chain([&case.node]).flat_map(|node| ceph.crush_buckets_of_node(node)).collect();
         // In a service in place only the serviced disks may be down; the rest of the host keeps running.
-        let served =
-            case.in_place.as_ref().filter(|_| in_place::is_in_place_repair_under_way(case)).map(|parts| &parts.osds);
+        let served = case.in_place.as_ref().filter(|_| is_in_place_repair_under_way(case)).map(|parts| &parts.osds);
         let expected = |id: &OsdId, osd: &Osd| match served {
             Some(osds) if Some(&osd.host) == host => osds.contains(id),
             _ => worked_on.contains(&osd.host),

@@ -1,10 +1,13 @@
-//! A guest is not stopped or restarted while running guests use a storage that it serves.
+//! A guest is not stopped or restarted while running guests use a storage that it serves. A failback
+//! restarts no guest that serves a storage, used or not.
 
-use pitlane_model::observed::{GuestKind, PowerState};
+use pitlane_model::observed::{Guest, GuestKind, PowerState};
 use pitlane_model::wait::Wait;
 
-use super::{ActionKind, Intent, RuleScope};
-use crate::cluster_needs::served_storage::obstacle_to_restart;
+use super::intent::{ActionKind, Intent};
+use super::{RuleScope, refuse_target};
+use crate::rules::cluster_needs::{obstacle_to_restart, storages_served_by_node_or_guests};
+use crate::rules::targets::MigrationObstacle;
 use crate::view::DecisionView;
 
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
@@ -21,13 +24,27 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
 }
 
 fn ensure_no_storage_is_interrupted(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
-    for (id, _) in &intent.guests {
+    for (id, target) in &intent.guests {
         let guest = view.listed_guest(*id)?;
-        // A container restarts whenever it migrates.
-        let is_interrupted = intent.kind == ActionKind::Shutdown || guest.kind == GuestKind::Lxc;
-        if is_interrupted && guest.power != PowerState::Stopped {
-            obstacle_to_restart(*id, &guest.node, view)?.map_or(Ok(()), Err)?;
+        let is_shut_down = intent.kind == ActionKind::Shutdown && guest.power != PowerState::Stopped;
+        if !is_shut_down && !restarts_to_migrate(guest) {
+            continue;
+        }
+        obstacle_to_restart(*id, &guest.node, view)?.map_or(Ok(()), Err)?;
+        if intent.kind == ActionKind::Failback
+            && let Some(served) =
+                storages_served_by_node_or_guests(&guest.node, view)?.iter().find(|served| served.guest == Some(*id))
+        {
+            refuse_target(*id, target, Some(MigrationObstacle::new(describe_restart_of_server(served.name), "")))?;
         }
     }
     Ok(())
+}
+
+pub(crate) fn restarts_to_migrate(guest: &Guest) -> bool {
+    guest.kind == GuestKind::Lxc && guest.power != PowerState::Stopped
+}
+
+pub(crate) fn describe_restart_of_server(storage: &str) -> String {
+    format!("it serves storage {storage}, and has to restart to move")
 }

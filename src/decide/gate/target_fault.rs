@@ -1,18 +1,16 @@
 //! A node with a firing fault whose policy drains is no target, whatever became of its case. Neither is a node whose
 //! update in place has begun and has not passed its health checks.
 
-use std::collections::BTreeMap;
-
 use pitlane_model::case::{Case, CaseEnding, Phase};
 use pitlane_model::fault::Fault;
-use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::ids::GuestId;
 use pitlane_model::time::Time;
 use pitlane_model::wait::Wait;
 
-use super::{ActionKind, Intent, RuleScope, refuse_target};
-use crate::correlate::latest_period_start;
-use crate::migratability::MigrationObstacle;
-use crate::view::DecisionView;
+use super::intent::{ActionKind, Intent};
+use super::{RuleScope, refuse_target};
+use crate::rules::targets::{MigrationObstacle, find_faulty_targets};
+use crate::view::{DecisionView, latest_period_start};
 
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
     use ActionKind::*;
@@ -78,46 +76,4 @@ fn has_begun_after(aborted_at: Time, fault: &Fault, case: &Case, view: &Decision
     let had_ended = fault.episodes.iter().any(|episode| episode.ends_at.is_some_and(|end| end <= aborted_at));
     let policy = view.rules.find_policy(&fault.policy);
     had_ended && policy.is_some_and(|policy| latest_period_start(fault, policy, view.now) > aborted_at)
-}
-
-/// The nodes that a fault or an update rules out. A case's own node is left out: it gets its guests back after its
-/// health checks have passed, or a person has aborted the case.
-pub(crate) fn find_faulty_targets(
-    case_node: Option<&NodeName>,
-    view: &DecisionView,
-) -> Result<BTreeMap<NodeName, MigrationObstacle>, Wait> {
-    let firing = view.firing_faults()?;
-    let mut faulty = view.faulty_nodes.get_or_init(|| first_draining_fault_by_node(firing, view)).clone();
-    for case in view.state.cases.iter().filter(|case| has_unverified_update_in_place(case)) {
-        faulty.entry(case.node.clone()).or_insert_with(|| {
-            MigrationObstacle::new(
-                "its update in place is not finished",
-                format!("finish the update of {} first (pitlane update show), or make room on another node", case.node),
-            )
-        });
-    }
-    faulty.retain(|node, _| Some(node) != case_node);
-    Ok(faulty)
-}
-
-/// Running guests survive half-installed packages, but an arriving guest is started with them.
-fn has_unverified_update_in_place(case: &Case) -> bool {
-    case.is_updated_in_place() && matches!(case.phase, Phase::HandedOver { .. } | Phase::Proving { .. })
-}
-
-fn first_draining_fault_by_node<'a>(
-    firing: impl Iterator<Item = &'a Fault>,
-    view: &DecisionView,
-) -> BTreeMap<NodeName, MigrationObstacle> {
-    let mut faulty = BTreeMap::new();
-    for fault in firing.filter(|fault| view.does_fault_drain(fault)) {
-        let node = &fault.key.node;
-        faulty.entry(node.clone()).or_insert_with(|| {
-            MigrationObstacle::new(
-                format!("{} fails", fault.key),
-                format!("repair {node} first, or make room on another node"),
-            )
-        });
-    }
-    faulty
 }

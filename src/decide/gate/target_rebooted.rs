@@ -2,8 +2,9 @@
 
 use pitlane_model::wait::Wait;
 
-use super::{ActionKind, Intent, RuleScope};
-use crate::recovery::ensure_rebooted_since_takeover;
+use super::RuleScope;
+use super::intent::{ActionKind, Intent};
+use crate::rules::node_off::ensure_rebooted_since_takeover;
 use crate::view::DecisionView;
 
 pub(super) fn rule_for(kind: ActionKind) -> RuleScope {

@@ -268,6 +268,39 @@ pub enum CaseEnding {
 }
 
 impl Case {
+    /// A case that has no fault yet, and owes nothing.
+    pub fn new(
+        id: CaseId,
+        node: NodeName,
+        policy: PolicyName,
+        origin: CaseOrigin,
+        phase: Phase,
+        opened_at: Time,
+    ) -> Self {
+        Self {
+            id,
+            node,
+            policy,
+            origin,
+            opened_at,
+            faults: Default::default(),
+            phase,
+            owed: Owed::default(),
+            wait: None,
+            overran: false,
+            conversation: Default::default(),
+            schedule: Default::default(),
+            work: None,
+            late: false,
+            heal: false,
+            in_place: None,
+            took: None,
+            parts: Default::default(),
+            last_decision: None,
+            revision: 0,
+        }
+    }
+
     pub fn is_open(&self) -> bool {
         !matches!(self.phase, Phase::Closed { .. })
     }

@@ -48,7 +48,7 @@ pub use execution::{
 };
 pub use execution_event::ExecutionEvent;
 pub use failback::{Failback, FailbackEvent, FailbackMigration, FailbackOrder, FailbackRequests};
-pub use failed_attempts::FailedAttempts;
+pub use failed_attempts::{FailedAttempt, FailedAttempts};
 pub use finding::{CardColour, CardCounts, FindingKind, ReadinessCounts, RecoveryFinding, RedCause};
 pub use guard_settings::{GuardSettings, MovableDisks, RECOVERY_SPACE_RESERVE};
 pub use history::{GuestHistory, KnownGuest, VolumeOrigin};

@@ -112,14 +112,35 @@ pub struct RestoreJobStatus {
     /// After a refusal because of a changed disk: all disks that the guest's file has on storages.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub found_disks: Vec<DiskEntry>,
+    /// The backup that `FindBackup` refused as another guest's.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub backup_of_other_guest: Option<String>,
+    /// The dataset for which `AssertReplicaConsistent` found no replica.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub missing_replica: Option<String>,
+    /// The disks that the parked file has and the restored one lacks. The adapter takes them from the log.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub dropped_disks: Vec<DiskEntry>,
 }
 
 impl RestoreJobStatus {
-    /// The backup that `FindBackup` refused as another guest's. Released scripts have no field for it, so this sentence
-    /// is a fixed part of their answer.
-    pub fn backup_of_other_guest(&self) -> Option<&str> {
-        let (volume, _) = self.reason.as_deref()?.split_once(" is the backup of another guest")?;
-        (self.refusal == Some(RestoreRefusal::BackupUnusable)).then_some(volume)
+    /// A status that says nothing but the state.
+    pub fn new(state: RestoreJobState) -> Self {
+        Self {
+            state,
+            steps_done: 0,
+            percent: None,
+            backup: None,
+            restore_millis: None,
+            boot_millis: None,
+            refusal: None,
+            reason: None,
+            lines: Vec::new(),
+            found_disks: Vec::new(),
+            backup_of_other_guest: None,
+            missing_replica: None,
+            dropped_disks: Vec::new(),
+        }
     }
 }
 

@@ -148,6 +148,18 @@ pub struct DiskEntry {
     pub options: Option<String>,
 }
 
+impl DiskEntry {
+    /// `value` is what follows the key: `volume,options`.
+    pub fn from_config_value(key: &str, value: &str) -> Self {
+        let (volume, options) = value.split_once(',').map_or((value, None), |(volume, rest)| (volume, Some(rest)));
+        Self { key: key.to_owned(), volume: volume.to_owned(), options: options.map(str::to_owned) }
+    }
+
+    pub fn to_config_value(&self) -> String {
+        format!("{},{}", self.volume, self.options.as_deref().unwrap_or_default())
+    }
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum MigrationMode {

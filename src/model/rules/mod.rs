@@ -13,9 +13,9 @@ use std::fmt;
 
 use customers::CustomerRules;
 pub use policy::{
-    ConfirmRule, ContainerPolicy, CorrelationRule, CorrelationScope, FaultResponse, ImmovablePolicy, OnOverrun, Policy,
-    ProofCheck, ProofRule, RecurrenceRule, ResponseRule, SensorQuery, WorkOrderText, is_datasource_error,
-    is_serial_number_step,
+    ConfirmRule, ContainerPolicy, CorrelationRule, CorrelationScope, FaultResponse, ImmovablePolicy, MANUAL_POLICY,
+    OnOverrun, Policy, ProofCheck, ProofRule, RecurrenceRule, ResponseRule, SensorQuery, WorkOrderText,
+    is_datasource_error, is_serial_number_step,
 };
 use recovery::RecoveryRules;
 use rounds::RoundRules;

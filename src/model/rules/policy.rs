@@ -15,6 +15,9 @@ use crate::ids::{CalendarName, PolicyName};
 use crate::notice::NoticeRecipients;
 use crate::time::Period;
 
+/// The name of the policy for drains that an operator requests. It always exists.
+pub const MANUAL_POLICY: &str = "manual";
+
 /// A policy file: which alerts it matches, when they are confirmed, what pitlane does, and how the repair is verified.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize, JsonSchema)]
 #[schemars(title = "pitlane policy", deny_unknown_fields)]

@@ -14,14 +14,14 @@ use pitlane::adapters::pve::{
 };
 use pitlane::adapters::store::{self, SqlStore};
 use pitlane::model::time::Time;
-use pitlane::ports::{Clock, RecordPort, StorePort, TicketPort};
+use pitlane::ports::Clock;
 use pitlane::reconcile::{Ports, Reconciler};
-use pitlane::service::telemetry::ServiceMetrics;
 use pitlane::sim::SimulatedPorts;
 use tokio::sync::Notify;
 
 use super::bodies::GeneratedCluster;
 use super::cost::run_unmeasured;
+use crate::minimal_ports::minimal_ports;
 use crate::rules::bench_rules;
 
 /// A clock in Unix seconds that the benchmark advances.
@@ -105,40 +105,20 @@ pub fn build_reconciler(
     let settings = ProxmoxOptions::new(members.collect(), ApiToken::new("pitlane@pve!ctl", "secret"));
     let answers = GeneratedTransport { cluster, clock: clock.clone(), counters: counters.clone() };
     let pve = ProxmoxAdapter::with_transport(Arc::new(answers), settings, clock.clone());
-    let (store, records, tickets): (Arc<dyn StorePort>, Arc<dyn RecordPort>, Arc<dyn TicketPort>) = match state {
+    let store = match state {
         Some(dir) => {
             std::fs::create_dir_all(dir).expect("a directory for the state");
-            let store = store::open_store(dir, clock.clone()).expect("a store");
-            let board = store.ticket_board();
-            (Arc::new(store.clone()), Arc::new(store), Arc::new(board))
+            store::open_store(dir, clock.clone()).expect("a store")
         }
-        None => {
-            let store = Arc::new(SqlStore::in_memory(clock.clone()));
-            (store.clone(), store, Arc::new(SimulatedPorts::new(pitlane::sim::SimCluster::builder(1).build())))
-        }
+        None => SqlStore::in_memory(clock.clone()),
     };
+    let unused = SimulatedPorts::new(pitlane::sim::SimCluster::builder(1).build());
     let world = Ports {
         pve: Arc::new(pve),
-        helper: None,
-        ceph: None,
-        sensors: None,
-        alarms: None,
-        alerts_missed: Arc::default(),
-        lease: Arc::new(pitlane::ports::FileLock),
-        bmc: None,
-        restore: None,
-        backup_server: None,
-        disk_monitor: None,
-        bmc_monitor: None,
-        tickets,
-        store,
-        fleet: None,
         clock: clock.clone(),
-        meter: Arc::new(ServiceMetrics::new().expect("metrics")),
-        // As in a real installation, `kill_files` below has one file for this cluster and one for all clusters.
-        records,
-        mailing: None,
+        // As in a real installation, there is one file for this cluster and one for all clusters.
         kill_files: vec!["/run/pitlane/turns-bench-cluster".into(), "/run/pitlane/turns-bench".into()],
+        ..minimal_ports(&unused, &store)
     };
     Reconciler::new(world, bench_rules(), Arc::new(Notify::new()))
 }

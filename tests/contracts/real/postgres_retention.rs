@@ -54,26 +54,7 @@ async fn old_entries_are_pruned_if_configured_and_the_hash_chain_stays_valid() {
 }
 
 fn open_case(id: u64) -> Case {
-    Case {
-        id: CaseId(id),
-        node: "pve1".into(),
-        policy: "fan".into(),
-        origin: CaseOrigin::Person { by: "anna".into(), reason: "dust".into(), yes: false },
-        opened_at: FixedStoreClock.now(),
-        faults: Default::default(),
-        phase: Phase::Confirming { since: FixedStoreClock.now() },
-        owed: Default::default(),
-        wait: None,
-        overran: false,
-        conversation: Default::default(),
-        schedule: Default::default(),
-        work: None,
-        late: false,
-        heal: false,
-        in_place: None,
-        took: None,
-        parts: Default::default(),
-        last_decision: None,
-        revision: 0,
-    }
+    let origin = CaseOrigin::Person { by: "anna".into(), reason: "dust".into(), yes: false };
+    let phase = Phase::Confirming { since: FixedStoreClock.now() };
+    Case::new(CaseId(id), "pve1".into(), "fan".into(), origin, phase, FixedStoreClock.now())
 }

@@ -1,7 +1,6 @@
 //! The SQLite and PostgreSQL stores must behave alike: after the same operations, both return the same results and hold
 //! the same data.
 
-use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
@@ -252,28 +251,8 @@ fn sample_case(id: u64, revision: u64, phase: u8) -> Case {
             Phase::Closed { at: time_at(2), ending: CaseEnding::Returned, paid }
         }
     };
-    Case {
-        id: CaseId(id),
-        node: "pve1".into(),
-        policy: "fan".into(),
-        origin: CaseOrigin::Person { by: "anna".into(), reason: "dust".into(), yes: false },
-        opened_at: time_at(0),
-        faults: BTreeSet::new(),
-        phase,
-        owed: Owed::default(),
-        wait: None,
-        overran: false,
-        conversation: Default::default(),
-        schedule: Default::default(),
-        work: None,
-        late: false,
-        heal: false,
-        in_place: None,
-        took: None,
-        parts: Default::default(),
-        last_decision: None,
-        revision,
-    }
+    let origin = CaseOrigin::Person { by: "anna".into(), reason: "dust".into(), yes: false };
+    Case { revision, ..Case::new(CaseId(id), "pve1".into(), "fan".into(), origin, phase, time_at(0)) }
 }
 
 /// A notice for one or two channels. The same id can recur with a different title.

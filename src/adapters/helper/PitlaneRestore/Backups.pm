@@ -34,7 +34,7 @@ sub find_backup($job, $search) {
     my @preferred = grep { !$is_avoided{ $_->{volid} } } @newest_first;
     my @avoided = grep { $is_avoided{ $_->{volid} } } @newest_first;
     my $problem = "storage $storage does not list " . ($search->{volume} // 'a finished backup') . " for guest $job->{guest}";
-    my ($unreadable, $why_unreadable);
+    my ($unreadable, $why_unreadable, $foreign);
     for my $backup (@preferred, @avoided) {
         $job->assert_not_stopped;
         my $text = eval { query_command(qw(pvesm extractconfig), $backup->{volid}) };
@@ -43,15 +43,17 @@ sub find_backup($job, $search) {
             log_line("Backup: $backup->{volid}");
             return $job->update_status(backup => $backup->{volid}, backup_bytes => $backup->{size});
         }
-        # pitlane recognises the words "is the backup of another guest".
+        # Released versions of pitlane recognise the words "is the backup of another guest".
         $problem = defined $text ? "$backup->{volid} is the backup of another guest that had the ID $job->{guest}"
             : "the configuration in $backup->{volid} cannot be read: " . describe_error($@);
         log_line($problem);
+        $foreign = $backup->{volid} if defined $text;
         assert_backup_storage_answers($job, $storage, $problem) if !defined $text;
         ($unreadable, $why_unreadable) = ($backup->{volid}, $problem) if !defined $text && !defined $unreadable;
     }
     # Naming the backup tells pitlane that it exists and is at fault, as opposed to one that was pruned meanwhile.
     $job->update_status(backup => $unreadable) if defined $unreadable;
+    $job->update_status(backup_of_other_guest => $foreign) if defined $foreign && !defined $unreadable;
     return refuse_job('backup-unusable', $why_unreadable // $problem);
 }
 

@@ -50,6 +50,7 @@ sub report_job($id) {
         percent => $status->{percent} // scalar read_restore_percent($task_output, $status->{backup_bytes}),
         (map { $_ => $status->{$_} } qw(restore_millis boot_millis refusal)),
         (map { $_ => defined $status->{$_} ? printable_line($status->{$_}) : undef } qw(backup reason)),
+        (map { $_ => printable_line($status->{$_}) } grep { defined $status->{$_} } qw(backup_of_other_guest missing_replica)),
         lines => [map { printable_line($_) } tail $LOG_LINES_REPORTED, @lines],
         $status->{found_disks} ? (found_disks => [map { printable_fields($_) } @{ $status->{found_disks} }]) : (),
     };

@@ -51,16 +51,21 @@ sub assert_guest_stopped($job, $step) {
 }
 
 # Replication sends the disks one after another, so a failure in between leaves them with data from different times.
-# pitlane recognises the words "cannot be read" and "has no snapshot".
+# Released versions of pitlane recognise the words "cannot be read" and "has no snapshot".
 sub assert_replica_consistent($job, $step) {
     my @newest;
     for my $dataset (@{ $step->{datasets} }) {
         my $listed = eval { query_command(qw(zfs list -H -t snapshot -o name), $dataset) }
-            // refuse_job('replica-unusable', "the replica $dataset cannot be read: " . describe_error($@));
+            // refuse_missing_replica($job, $dataset, "the replica $dataset cannot be read: " . describe_error($@));
         push @newest, maxstr($listed =~ /\@(__replicate_\Q$step->{job}\E_.*)$/mg)
-            // refuse_job('replica-unusable', "$dataset has no snapshot of replication job $step->{job}");
+            // refuse_missing_replica($job, $dataset, "$dataset has no snapshot of replication job $step->{job}");
     }
     return 1 < uniq(@newest) && refuse_job('replica-unusable', "the replicas of guest $job->{guest} are from different times: @newest");
+}
+
+sub refuse_missing_replica($job, $dataset, $reason) {
+    $job->update_status(missing_replica => $dataset);
+    return refuse_job('replica-unusable', $reason);
 }
 
 sub assert_no_cloudinit_drive($job, $step) {

@@ -10,12 +10,11 @@ use pitlane_model::recovery::{
     CopyMaker, DataState, GuestRecoveryInfo, GuestRestore, MigrationMode, NodeAvailability, Outage, RestoreMethod,
     RestorePlan, RestoreStep, TestCopy, TestCopyPhase,
 };
-use pitlane_model::rules::Policy;
 use pitlane_model::rules::rounds::{RebootMode, RoundWork};
+use pitlane_model::rules::{MANUAL_POLICY, Policy};
 use pitlane_model::time::Period;
 
 use super::*;
-use crate::requests::MANUAL_POLICY;
 
 /// Each guest is 1 GiB large and goes from pve1 to pve2, whose local storage `tank` has 100 GiB free.
 pub(super) struct ApprovedWork {

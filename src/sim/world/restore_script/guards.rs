@@ -47,7 +47,9 @@ impl SimCluster {
         let restored = self.disks_of_guest(id);
         for disk in self.guest_setup(id, parked).disks {
             if restored.iter().all(|new| new.config.key != disk.key) {
-                job.log_change(format!("< {}: {}", disk.key, disk_config_value(&disk)));
+                let value = disk_config_value(&disk);
+                job.log_change(format!("< {}: {value}", disk.key));
+                job.status.dropped_disks.push(DiskEntry::from_config_value(&disk.key, &value));
             }
         }
     }

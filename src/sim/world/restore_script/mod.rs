@@ -94,21 +94,6 @@ fn refuse<T>(refusal: RestoreRefusal, reason: String) -> StepResult<T> {
     Err(StepFailure { refusal: Some(refusal), reason })
 }
 
-fn new_status(state: RestoreJobState) -> RestoreJobStatus {
-    RestoreJobStatus {
-        state,
-        steps_done: 0,
-        percent: None,
-        backup: None,
-        restore_millis: None,
-        boot_millis: None,
-        refusal: None,
-        reason: None,
-        lines: Vec::new(),
-        found_disks: Vec::new(),
-    }
-}
-
 impl RunningJob {
     fn log_change(&mut self, line: String) {
         self.status.lines.push(line);
@@ -179,7 +164,7 @@ impl SimCluster {
         });
         let job = RunningJob {
             request: request.clone(),
-            status: new_status(RestoreJobState::Running),
+            status: RestoreJobStatus::new(RestoreJobState::Running),
             step_began: self.now,
             backup: None,
             transfer: None,
@@ -210,7 +195,7 @@ impl SimCluster {
         let is_test =
             |job: &RunningJob| &job.request.node == node && job.request.id == id && job.request.copy.is_some();
         if !script.knows_job(node, id) {
-            let status = new_status(RestoreJobState::Cancelled);
+            let status = RestoreJobStatus::new(RestoreJobState::Cancelled);
             script.ended.push(EndedJob { node: node.clone(), id: id.to_owned(), status });
         } else if let Some(index) = script.running.iter().position(is_test) {
             let mut job = script.running.remove(index);

@@ -68,15 +68,19 @@ impl SimCluster {
         };
         let mut listed = self.all_backups_on(storage, &job.request.node);
         listed.retain(|backup| backup.guest == id && is_wanted(backup));
-        let reason = match listed.first() {
-            Some(other) => format!("{} is the backup of another guest that had the ID {id}", other.volume),
+        let other = listed.first().map(|backup| backup.volume.clone());
+        let reason = match &other {
+            Some(other) => format!("{other} is the backup of another guest that had the ID {id}"),
             None => format!("{storage} has no such backup of guest {id}"),
         };
         let found = listed
             .into_iter()
             .filter(|backup| self.has_identifier(backup, search))
-            .max_by_key(|backup| (is_outdated || !search.avoided.contains(&backup.volume), backup.at))
-            .ok_or(StepFailure { refusal: Some(RestoreRefusal::BackupUnusable), reason })?;
+            .max_by_key(|backup| (is_outdated || !search.avoided.contains(&backup.volume), backup.at));
+        let Some(found) = found else {
+            job.status.backup_of_other_guest = other;
+            return Err(StepFailure { refusal: Some(RestoreRefusal::BackupUnusable), reason });
+        };
         let defect = if found.key.is_some() {
             Some((0, "missing key".to_owned()))
         } else if found.verified == Some(false) || found.bytes == UNFINISHED_BYTES {

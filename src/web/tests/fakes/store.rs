@@ -129,37 +129,25 @@ pub(super) fn handed_over_case() -> Case {
         names: Default::default(),
         why: Default::default(),
     };
+    let origin = CaseOrigin::Person { by: "alice".into(), reason: "fan".into(), yes: false };
+    let phase = Phase::HandedOver {
+        since: time_after_noon(0),
+        handover: Handover::Died { at: time_after_noon(0) },
+        claim: None,
+        cancelled: None,
+    };
     Case {
-        id: CaseId(7),
-        node: "pve2".into(),
-        policy: "manual".into(),
-        origin: CaseOrigin::Person { by: "alice".into(), reason: "fan".into(), yes: false },
-        opened_at: time_after_noon(0),
         faults: [FaultKey { node: "pve2".into(), class: "fan".into(), component: "FAN3".into() }].into(),
-        phase: Phase::HandedOver {
-            since: time_after_noon(0),
-            handover: Handover::Died { at: time_after_noon(0) },
-            claim: None,
-            cancelled: None,
-        },
         owed: Owed { maintenance: Some(debt), work_order: Some(order), ..Owed::default() },
         wait: Some(RepairWait::Technician.into()),
-        overran: false,
-        conversation: Default::default(),
-        schedule: Default::default(),
-        work: None,
-        late: false,
-        heal: false,
-        in_place: None,
         took: Some(DrainTimes {
             since: time_after_noon(0),
             until: Some(time_after_noon(905)),
             total_secs: None,
             planned: Some(DrainForecast { secs: 840, stream: 1 << 30, basis: ForecastBasis::Default }),
         }),
-        parts: Default::default(),
-        last_decision: None,
         revision: 3,
+        ..Case::new(CaseId(7), "pve2".into(), "manual".into(), origin, phase, time_after_noon(0))
     }
 }
 

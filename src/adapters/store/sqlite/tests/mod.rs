@@ -102,27 +102,10 @@ impl StoreFixture {
 
 fn case_with_fan_fault(id: u64, phase: Phase) -> Case {
     let fault = FaultKey { node: "pve1".into(), class: "fan".into(), component: "FAN3".into() };
+    let origin = CaseOrigin::Alarm { fault: fault.clone() };
     Case {
-        id: CaseId(id),
-        node: "pve1".into(),
-        policy: "fan".into(),
-        origin: CaseOrigin::Alarm { fault: fault.clone() },
-        opened_at: test_time_after_secs(0),
         faults: BTreeSet::from([fault]),
-        phase,
-        owed: Owed::default(),
-        wait: None,
-        overran: false,
-        conversation: Default::default(),
-        schedule: Default::default(),
-        work: None,
-        late: false,
-        heal: false,
-        in_place: None,
-        took: None,
-        parts: Default::default(),
-        last_decision: None,
-        revision: 0,
+        ..Case::new(CaseId(id), "pve1".into(), "fan".into(), origin, phase, test_time_after_secs(0))
     }
 }
 

@@ -8,6 +8,7 @@ use super::super::super::Rules;
 use super::super::{ChangeKind, RebootMode, RoundFile, RoundRules, RoundWork};
 use super::UpdateSchedule;
 use crate::calendar::Calendar;
+use crate::rules::MANUAL_POLICY;
 use crate::text::words::format_list;
 use crate::time::{Period, format_in_days};
 
@@ -35,7 +36,7 @@ impl Rules {
     /// Whether a saved schedule may have a standing approval. If two people must approve a plan, one of them alone
     /// must not approve all future plans.
     pub fn may_save_standing_approval(&self) -> bool {
-        !self.find_policy(&"manual".into()).is_some_and(|policy| policy.respond.second_person)
+        !self.find_policy(&MANUAL_POLICY.into()).is_some_and(|policy| policy.respond.second_person)
     }
 }
 

@@ -8,12 +8,13 @@ use super::super::super::{AutomationMode, Rules};
 use super::super::ApprovedDowntime;
 use super::UpdateSchedule;
 use crate::harm::GuestHarm;
+use crate::rules::MANUAL_POLICY;
 use crate::time::Period;
 
 impl UpdateSchedule {
     /// What its operator should know although it is no mistake, each with a remedy.
     pub fn notes_with_remedies(&self, rules: &Rules) -> Vec<String> {
-        let policy = rules.find_policy(&"manual".into());
+        let policy = rules.find_policy(&MANUAL_POLICY.into());
         let mut notes = Vec::new();
         for (key, period) in [("reboot_due", self.reboot_due), ("plan_ahead", self.plan_ahead)] {
             let warning = period.and_then(Period::warn_if_only_minutes);

@@ -1,0 +1,212 @@
+//! The working state of one case during one turn: its changes, journal entries and steps. Phases and effects write to
+//! it.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use pitlane_model::case::{Case, CaseCancellation, CaseEnding, Handover, Phase};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::journal::{CaseEvent, JournalEntry, JournalEvent};
+use pitlane_model::notice::next_retry_time;
+use pitlane_model::plan::Plan;
+use pitlane_model::step::{Step, StepAction, StepAttempt, StepId, StepOutcome};
+use pitlane_model::step_key::StepKey;
+use pitlane_model::time::{age_at, time_after};
+use pitlane_model::verdict::Verdict;
+use pitlane_model::wait::{AlarmWait, GuestWait, RepairWait, Wait};
+
+use crate::gate::{Cleared, clear_step, ensure_policy_acts};
+use crate::view::DecisionView;
+
+pub(crate) struct CaseContext<'a> {
+    pub view: &'a DecisionView<'a>,
+    pub case: Case,
+    pub journal: Vec<JournalEntry>,
+    pub steps: Vec<Cleared<Step>>,
+    /// The steps that the gate has refused in this turn.
+    pub refusals: Vec<(StepKey, Wait)>,
+    /// A node whose drain begins in this turn. The observations do not show that yet, so no other drain may begin.
+    pub starting_node: Option<NodeName>,
+    /// The number of cases opened by alarms that have been waiting to begin for longer than this one.
+    pub queue_position: usize,
+    /// This turn's verdict and plan, if a verdict was computed.
+    pub verdict_with_plan: Option<(Verdict, Option<Plan>)>,
+    /// Whether this turn's plan has all the approvals that it needs.
+    pub approved: bool,
+    /// Why the case's round, or the recovery of its node, keeps it from beginning in this turn.
+    pub held_back: Option<Wait>,
+    /// The guests that have not recovered yet, while the node or one of its storages is down.
+    pub down_guests: Option<BTreeSet<GuestId>>,
+}
+
+impl<'a> CaseContext<'a> {
+    pub(crate) fn new(view: &'a DecisionView<'a>, case: Case) -> Self {
+        let journal = Vec::new();
+        let steps = Vec::new();
+        Self {
+            view,
+            case,
+            journal,
+            steps,
+            refusals: Vec::new(),
+            starting_node: None,
+            queue_position: 0,
+            verdict_with_plan: None,
+            approved: false,
+            held_back: None,
+            down_guests: None,
+        }
+    }
+
+    /// Returns a `GivingBack` phase that begins in this turn.
+    pub(crate) fn giving_back_phase(&self, ending: CaseEnding, handover: Option<Handover>) -> Phase {
+        Phase::GivingBack { since: self.view.now, why: ending, clean_since: None, handover, course: Vec::new() }
+    }
+
+    /// Returns a `HandedOver` phase that begins in this turn.
+    pub(crate) fn handed_over_phase(&self, handover: Handover, cancelled: Option<CaseCancellation>) -> Phase {
+        Phase::HandedOver { since: self.view.now, handover, claim: None, cancelled }
+    }
+
+    pub(crate) fn record_event(&mut self, event: impl Into<JournalEvent>) {
+        self.journal.push(JournalEntry { at: self.view.now, case: Some(self.case.id), what: event.into() });
+    }
+
+    /// Plans a step, unless it was done or tried a moment ago or the gate refuses it, and returns whether it was
+    /// planned. `settle_time` is how long its effect takes to become visible.
+    pub(crate) fn plan_step_if_due(&mut self, key: &StepKey, action: StepAction, settle_time: Duration) -> bool {
+        let id = StepId::new(self.case.id, key);
+        if !self.is_step_due(&id, settle_time) {
+            return false;
+        }
+        let not_after = time_after(self.view.now, self.view.rules.limits.step_for.0);
+        let step = Step { id, case: self.case.id, node: self.case.node.clone(), action, not_after };
+        match clear_step(step, key, &self.case, self.view) {
+            Ok(step) => {
+                self.steps.push(step);
+                true
+            }
+            Err(refusal) => {
+                self.refusals.push((key.clone(), refusal));
+                false
+            }
+        }
+    }
+
+    /// Fails with the gate's reason if it has refused the step in this turn.
+    pub(crate) fn ensure_not_refused(&self, key: &StepKey) -> Result<(), Wait> {
+        let refused = self.refusals.iter().find(|(refused, _)| refused == key);
+        refused.map_or(Ok(()), |(_, refusal)| Err(refusal.clone()))
+    }
+
+    fn is_step_due(&self, id: &StepId, settle_time: Duration) -> bool {
+        let Some(last) = self.view.state.ledger.get(id) else { return true };
+        let passed = age_at(self.view.now, last.at);
+        // The last attempt lies in the future, so our clock was set back and the attempt's age is unknown. Repeat the
+        // step, unless it is a message that was already sent.
+        if last.at > self.view.now {
+            return settle_time != Duration::MAX || !matches!(last.outcome, StepOutcome::Done { .. });
+        }
+        match &last.outcome {
+            // It is unknown whether the step happened. Repeating it is safe, because this turn has observed the cluster
+            // after that attempt.
+            StepOutcome::Owed | StepOutcome::Expired => true,
+            StepOutcome::Done { .. } => passed >= settle_time,
+            StepOutcome::Failed { .. } => {
+                let tries = self.attempts_since_retry(id, last);
+                tries == 0 || self.view.now >= next_retry_time(last.at, tries)
+            }
+        }
+    }
+
+    /// Fails if the mode was changed to `observe` while the case is open. The case may then take on no new debts.
+    /// Undoing its earlier changes is always allowed.
+    pub(crate) fn ensure_not_observe_only(&self) -> Result<(), Wait> {
+        ensure_policy_acts(&self.case.policy, self.view.rules)
+    }
+
+    pub(crate) fn last_attempt(&self, key: &StepKey) -> Option<&'a StepAttempt> {
+        self.view.state.ledger.get(&StepId::new(self.case.id, key))
+    }
+
+    /// Whether the step was tried since the phase began. Callers use it to journal a repeated step only once.
+    pub(crate) fn was_tried_in_phase(&self, key: &StepKey) -> bool {
+        self.last_attempt(key).is_some_and(|attempt| attempt.at >= self.case.phase.since())
+    }
+
+    /// Returns how often a step was tried since an operator last requested a retry.
+    pub(crate) fn attempt_count(&self, key: &StepKey) -> u32 {
+        let id = StepId::new(self.case.id, key);
+        self.view.state.ledger.get(&id).map_or(0, |last| self.attempts_since_retry(&id, last))
+    }
+
+    fn attempts_since_retry(&self, id: &StepId, last_attempt: &StepAttempt) -> u32 {
+        last_attempt.tries.saturating_sub(self.case.owed.disregarded_attempts.get(id).copied().unwrap_or(0))
+    }
+
+    /// Returns the number of attempts if the last one failed, and otherwise zero.
+    pub(crate) fn failed_attempt_count(&self, key: &StepKey) -> u32 {
+        let failed = |attempt: &&StepAttempt| matches!(attempt.outcome, StepOutcome::Failed { .. });
+        self.last_attempt(key).filter(failed).map_or(0, |_| self.attempt_count(key))
+    }
+
+    /// Returns the outcome of a completed one-time step, or `None` if the step is not known to have happened.
+    pub(crate) fn completed_outcome(&self, key: &StepKey) -> Option<&'a StepOutcome> {
+        let attempt = self.last_attempt(key)?;
+        matches!(attempt.outcome, StepOutcome::Done { .. }).then_some(&attempt.outcome)
+    }
+
+    /// Returns a wait for the status line if the gate has refused the step, or its last attempt failed.
+    pub(crate) fn step_failure(&self, key: &StepKey) -> Option<Wait> {
+        if let Err(refusal) = self.ensure_not_refused(key) {
+            return Some(refusal);
+        }
+        match &self.last_attempt(key)?.outcome {
+            StepOutcome::Failed { trouble: error } => {
+                Some(RepairWait::StepFails { effect: key.clone(), error: error.to_string() }.into())
+            }
+            _ => None,
+        }
+    }
+
+    /// Stores what the case waits for, and writes a journal entry if the reason is new.
+    pub(crate) fn set_wait(&mut self, wait: Wait) {
+        let old = self.case.wait.as_ref();
+        // A wait that only asks for a detailed read is never written to the journal. It is replaced by the wait that
+        // results from that read.
+        let same_depth = |old: &&Wait| old.needs_detailed_read() == wait.needs_detailed_read();
+        let old = old.filter(same_depth);
+        let known = old.is_some_and(|old| old.deduplication_key() == wait.deduplication_key());
+        let names_same_causes = old.is_some_and(|old| {
+            old.reasons_naming_other_nodes() == wait.reasons_naming_other_nodes()
+                && old.kill_files() == wait.kill_files()
+        });
+        let known_to_people = old.is_some_and(|old| {
+            old.notification_key() == wait.notification_key() || wait.is_later_stage_of_same_failure(old)
+        });
+        // Each guest that is not running gets its own journal entry, whatever else the case waits for.
+        let apart = |wait: &Wait| {
+            matches!(
+                wait,
+                Wait::Guest(
+                    GuestWait::GuestFrozen { .. } | GuestWait::GuestDown { .. } | GuestWait::ArrivalFailed { .. }
+                )
+            )
+        };
+        // The journal must show when a recorded wait ends. If this turn has written no other entry, record the new wait
+        // even if waits of its kind are normally omitted.
+        let ends = self.journal.is_empty() && old.is_some_and(|old| !old.is_omitted_from_journal() && !apart(old));
+        if !known_to_people && !apart(&wait) && !wait.needs_detailed_read() && (!wait.is_omitted_from_journal() || ends)
+        {
+            self.record_event(CaseEvent::Waits { wait: wait.clone() });
+        }
+        // A wait's text may contain measurements. Keep the first text while the subject is the same, or every turn
+        // would write to the store. The exceptions are those that operators watch: a count of failures, and the reason
+        // why a health check fails, which changes as the node starts.
+        let is_watched =
+            matches!(wait, Wait::Alarm(AlarmWait::Unconfirmed { .. }) | Wait::Repair(RepairWait::Unproved { .. }));
+        if !known || !names_same_causes || is_watched {
+            self.case.wait = Some(wait);
+        }
+    }
+}

@@ -1,0 +1,105 @@
+//! Guests that pitlane does not migrate itself: HA's guests are watched, and guests that cannot move are shut down.
+
+use std::time::Duration;
+
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::journal::DrainEvent;
+use pitlane_model::observed::{Guest, PowerState};
+use pitlane_model::owed::GuestLocation;
+use pitlane_model::plan::Plan;
+use pitlane_model::step::StepAction;
+use pitlane_model::step_key::StepKey;
+use pitlane_model::time::age_at;
+use pitlane_model::wait::{DrainWait, GuestWait, HaWait, Wait, retry_command_with_case_placeholder};
+
+use crate::features::case_context::CaseContext;
+use crate::features::cases::effects::guest_health::owner_stops::last_shutdown_error;
+use crate::features::cases::effects::moves::guest::{record_guest_debt, set_guest_location};
+use crate::rules::migration_tasks::migration_tasks;
+use crate::view::Reading;
+
+/// Journals when HA moves the guest. Returns a wait if HA silently does nothing or keeps retrying.
+pub(super) fn track_guest_move_by_ha(context: &mut CaseContext, id: GuestId, home: &NodeName) -> Option<Wait> {
+    let ha = context.view.ha_status().if_known("the drain still waits for the guest")?;
+    let service = ha.services.get(&id)?;
+    let now = context.view.now;
+    let debt = context.case.owed.guests.get(&id)?.clone();
+    let on_its_way = service.target.is_some() || matches!(service.state.as_str(), "migrate" | "relocate");
+    if on_its_way && debt.at == GuestLocation::OnNode {
+        context.record_event(DrainEvent::HaMoves { guest: id, name: debt.name, to: service.target.clone() });
+        set_guest_location(context, id, GuestLocation::Leaving { to: service.target.clone(), since: now });
+        return None;
+    }
+    if matches!(service.state.as_str(), "error" | "fence") {
+        return Some(HaWait::HaGuestInError { guest: id, state: service.state.clone() }.into());
+    }
+    let since = match debt.at {
+        GuestLocation::Leaving { since, .. } => since,
+        // Start HA's time-out no earlier than this phase. HA maintenance may have been set long before, while the guest
+        // has only just come back to the node.
+        _ => {
+            let since = context.case.phase.since();
+            context.case.owed.maintenance.as_ref().map_or(since, |debt| debt.since.max(since))
+        }
+    };
+    // A frozen guest cannot be moved, so HA's time-out starts again when the guest is resumed.
+    let woken = context.last_attempt(&StepKey::Resume(id)).map(|attempt| attempt.at);
+    let since = woken.map_or(since, |at| at.max(since));
+    // HA retries a stuck guest again and again, so another try does not end the wait.
+    let known = matches!(&context.case.wait, Some(Wait::Ha(HaWait::HaStuck { guest, .. })) if *guest == id);
+    let still = !on_its_way && !service.command;
+    // Failed tasks show a stuck guest sooner than the time-out does, and give the reason.
+    let begun = woken.map_or(context.case.phase.since(), |at| at.max(context.case.phase.since()));
+    let moving = migration_tasks(id, home, begun, context.view).if_known("the time-out still finds a stuck guest");
+    let failed = moving.as_ref().and_then(|moving| Some((moving.failed, moving.last_failure?.1)));
+    let often = failed.is_some_and(|(times, _)| times >= context.view.rules.limits.migration_tries_max);
+    let stuck = often || (still || known) && age_at(now, since) > context.view.rules.limits.ha_stuck_after.0;
+    let why = failed.map(|(times, error)| {
+        let tries = if times == 1 { "one try".to_owned() } else { format!("{times} tries") };
+        format!("{tries} failed, the last one with: {error}")
+    });
+    stuck.then_some(HaWait::HaStuck { guest: id, why }.into())
+}
+
+/// Shuts down a guest that cannot move and that the plan allows to stop.
+pub(super) fn shut_down_guest(context: &mut CaseContext, plan: &Plan, id: GuestId, guest: &Guest) -> Result<(), Wait> {
+    let detail = context.view.guest_detail(id)?;
+    let power = detail.live.as_ref().map_or(guest.power, |live| live.power);
+    if power == PowerState::Stopped {
+        if context.case.owed.guests.get(&id).is_some_and(|debt| debt.at != GuestLocation::ShutDown) {
+            context.record_event(DrainEvent::GuestShutDown { guest: id, name: guest.name.clone() });
+            set_guest_location(context, id, GuestLocation::ShutDown);
+        }
+        return Ok(());
+    }
+    let node = context.case.node.clone();
+    let key = StepKey::Shutdown(id);
+    let tries = context.attempt_count(&key);
+    if tries >= context.view.rules.limits.migration_tries_max
+        && let Some(error) = last_shutdown_error(context, id, &node)
+    {
+        let program = guest.kind.cli_command();
+        let help = format!(
+            "shut it down from inside, or with {program} stop {id} as root on {node}; {} asks it again",
+            retry_command_with_case_placeholder(id)
+        );
+        let why = format!("it did not shut down when asked {tries} times: {error}");
+        return Err(GuestWait::Unmovable { guest: id, why, help: Some(help) }.into());
+    }
+    record_guest_debt(context, id, guest, &node);
+    // Proxmox gives a guest 180 s to shut down, and would refuse a second request within that time.
+    let planned = context.plan_step_if_due(
+        &key,
+        StepAction::Shutdown { guest: id, kind: guest.kind, on: node },
+        Duration::from_secs(200),
+    );
+    if planned && tries == 0 {
+        let why = plan.stops.get(&id).cloned().unwrap_or_default();
+        context.record_event(DrainEvent::ShutsDown { guest: id, name: guest.name.clone(), why });
+    }
+    if planned {
+        let since = context.view.now;
+        set_guest_location(context, id, GuestLocation::Leaving { to: None, since });
+    }
+    Err(context.step_failure(&key).unwrap_or(DrainWait::GuestsStillOnNode { guests: vec![id] }.into()))
+}

@@ -1,0 +1,362 @@
+//! The cluster settings that a case changes: the active Ceph manager, HA maintenance and noout. They are changed in
+//! that order and restored in reverse. A setting that was there before the case is left alone.
+//!
+//! If a person clears one of these flags while the node is out, it is set again and journaled; otherwise HA would move
+//! guests onto a machine under repair. To clear it permanently, cancel the case (`pitlane cancel`) or let Ceph heal
+//! (`pitlane heal`).
+
+use std::time::Duration;
+
+use pitlane_model::case::{Handover, Phase};
+use pitlane_model::ids::HostName;
+use pitlane_model::journal::{DrainEvent, HoldEvent, JournalEvent};
+use pitlane_model::observed::maintenance_api::MaintenanceCallObstacle;
+use pitlane_model::on_off::OnOff;
+use pitlane_model::owed::Debt;
+use pitlane_model::seen::PortError;
+use pitlane_model::step::{StepAction, StepOutcome};
+use pitlane_model::step_key::StepKey;
+use pitlane_model::time::{Time, age_at, time_after};
+use pitlane_model::wait::{CephWait, FlagWait, HaWait, MaintenanceWait, Wait};
+
+use crate::features::case_context::CaseContext;
+use crate::gate::is_refusal_final;
+use crate::rules::drain_plan::needs_ha_maintenance;
+use crate::rules::ha::DEAD_AFTER_SECS;
+use crate::rules::maintenance_route::{check_no_request_is_under_way, is_request_queued, maintenance_step};
+use crate::rules::nodes_out::check_nodes_out_budget;
+use crate::view::Reading;
+
+/// How long to wait for the effect of an HA command. HA's manager writes its status every 10 s.
+const HA_SETTLE_TIME: Duration = Duration::from_secs(25);
+const CEPH_SETTLE_TIME: Duration = Duration::from_secs(5);
+
+const SET_MAINTENANCE: StepKey = StepKey::Maintenance(OnOff::On);
+const END_MAINTENANCE: StepKey = StepKey::Maintenance(OnOff::Off);
+const SET_NOOUT: StepKey = StepKey::Noout(OnOff::On);
+const CLEAR_NOOUT: StepKey = StepKey::Noout(OnOff::Off);
+
+pub(super) fn new_debt(context: &CaseContext, reason: &str) -> Debt {
+    let now = context.view.now;
+    let time_box = context
+        .view
+        .case_policy(&context.case)
+        .if_known("the debt still gets a deadline")
+        .map_or(Duration::from_secs(4 * 3600), |p| p.respond.time_box.0);
+    Debt { since: now, reason: reason.to_owned(), alarm_at: time_after(now, time_box), seen: false, unsure: false }
+}
+
+/// Hands Ceph's active manager role to another node before this one goes down. If the manager went down with the node,
+/// PG states would still show "clean" for most of a minute.
+pub(crate) fn fail_over_mgr(context: &mut CaseContext) -> Result<(), Wait> {
+    if !context.view.has_ceph() {
+        return Ok(());
+    }
+    let Some(mgr) = context.view.ceph_status()?.active_mgr.clone() else { return Err(CephWait::NoStandbyMgr.into()) };
+    match context.view.would_daemon_stop_with_node(&format!("mgr.{mgr}"), &context.case.node)? {
+        Some(false) => return Ok(()),
+        // If the manager's host is unknown, fail over only once, or two managers would take turns forever.
+        None if context.was_tried_in_phase(&StepKey::FailMgr) => return Ok(()),
+        Some(true) | None => {}
+    }
+    let planned =
+        context.plan_step_if_due(&StepKey::FailMgr, StepAction::FailMgr { mgr: mgr.clone() }, CEPH_SETTLE_TIME);
+    if planned {
+        context.record_event(DrainEvent::MgrFailover { mgr: mgr.clone() });
+    }
+    Err(context.step_failure(&StepKey::FailMgr).unwrap_or(CephWait::MgrOnNode { mgr }.into()))
+}
+
+/// Checks that the budget still allows this node out, before a drain sets a flag for the first time. Flags that are
+/// already owed stay set.
+fn check_budget_for_new_flag(context: &CaseContext) -> Result<(), Wait> {
+    if matches!(context.case.phase, Phase::Draining { .. }) {
+        return check_nodes_out_budget(&context.case.node, context.view);
+    }
+    Ok(())
+}
+
+/// Keeps the node in HA maintenance. Does nothing if HA manages no guests, or if a person has already set it.
+pub(crate) fn keep_node_in_ha_maintenance(context: &mut CaseContext) -> Result<(), Wait> {
+    let ha = context.view.ha_status()?;
+    let node = context.case.node.clone();
+    let wanted = match &context.case.phase {
+        Phase::Draining { clearance, .. } => clearance.plan().maintenance,
+        _ => context.case.owed.maintenance.is_some() || needs_ha_maintenance(context.view)?,
+    };
+    if !wanted {
+        return Ok(());
+    }
+    if !ha.is_maintenance_requested(&node) && !ha.is_in_maintenance(&node) {
+        context.ensure_not_observe_only()?;
+        // A disarmed HA manager takes no commands and moves no guests, so repeating the request would change nothing.
+        if !ha.armed {
+            return Err(HaWait::HaDisarmed.into());
+        }
+    }
+    if context.case.owed.maintenance.is_none() {
+        if ha.is_maintenance_requested(&node) {
+            return if ha.is_in_maintenance(&node) { Ok(()) } else { Err(MaintenanceWait::MaintenancePending.into()) };
+        }
+        check_no_request_is_under_way(context.view, &node)?;
+        check_budget_for_new_flag(context)?;
+        // No debt is taken on for a step that cannot be made.
+        maintenance_step(context.view, &node, OnOff::On)?;
+        context.case.owed.maintenance = Some(new_debt(context, "the node is being drained"));
+        context.record_event(HoldEvent::MaintenanceAsked { node: node.clone() });
+    }
+    let ours = context
+        .case
+        .owed
+        .maintenance
+        .clone()
+        .is_some_and(|debt| may_flag_be_set_by_pitlane(context, &debt, &SET_MAINTENANCE));
+    if ha.is_maintenance_requested(&node) {
+        if !ours {
+            context.case.owed.maintenance = None;
+            context.record_event(HoldEvent::MaintenanceSetByOthers { node: node.clone() });
+        } else if let Some(debt) = &mut context.case.owed.maintenance {
+            debt.seen = true;
+        }
+    } else if context.case.owed.maintenance.as_mut().is_some_and(|debt| std::mem::take(&mut debt.seen))
+        && !was_flag_cleared_by_pitlane(context, StepKey::Maintenance)
+    {
+        context.record_event(HoldEvent::MaintenanceEndedByOthers { node: node.clone() });
+    }
+    if let Some(debt) = &mut context.case.owed.maintenance {
+        debt.unsure |= ours;
+    }
+    if !ha.is_maintenance_requested(&node) && !ha.is_in_maintenance(&node) && !is_request_queued(context.view, &node) {
+        let step = maintenance_step(context.view, &node, OnOff::On)?;
+        context.plan_step_if_due(&SET_MAINTENANCE, step, HA_SETTLE_TIME);
+    }
+    // For an offline node the request is enough; only an online node must show that maintenance is in effect.
+    if ha.is_in_maintenance(&node) || (ha.is_maintenance_requested(&node) && !context.view.cluster()?.is_online(&node))
+    {
+        Ok(())
+    } else {
+        let pending = if ha.armed {
+            Wait::Maintenance(MaintenanceWait::MaintenancePending)
+        } else {
+            Wait::Ha(HaWait::HaDisarmed)
+        };
+        Err(context.step_failure(&SET_MAINTENANCE).unwrap_or(pending))
+    }
+}
+
+/// Keeps noout set on the host, so that Ceph waits for its OSDs instead of rebalancing.
+pub(crate) fn hold_noout(context: &mut CaseContext) -> Result<(), Wait> {
+    let Some(host) = context.view.crush_host(&context.case.node)?.cloned() else { return Ok(()) };
+    let set = context.view.ceph_status()?.has_noout(&host);
+    let ours =
+        context.case.owed.noout.clone().is_some_and(|(_, debt)| may_flag_be_set_by_pitlane(context, &debt, &SET_NOOUT));
+    match &mut context.case.owed.noout {
+        Some(_) if set && !ours => {
+            context.case.owed.noout = None;
+            context.record_event(HoldEvent::NooutSetByOthers { host });
+            return Ok(());
+        }
+        Some((_, debt)) if set => {
+            debt.seen = true;
+            return Ok(());
+        }
+        None if set => return Ok(()),
+        Some((_, debt)) => debt.unsure |= ours,
+        None => {}
+    }
+    context.ensure_not_observe_only()?;
+    if context.case.owed.noout.as_mut().is_some_and(|(_, debt)| std::mem::take(&mut debt.seen))
+        && !was_flag_cleared_by_pitlane(context, StepKey::Noout)
+    {
+        context.record_event(HoldEvent::NooutClearedByOthers { host: host.clone() });
+    }
+    if context.case.owed.noout.is_none() {
+        check_budget_for_new_flag(context)?;
+        context.case.owed.noout = Some((host.clone(), new_debt(context, "the node's OSDs will be down for the work")));
+        context.record_event(HoldEvent::NooutAsked { host: host.clone() });
+    }
+    context.plan_step_if_due(&SET_NOOUT, StepAction::Noout { host: host.clone(), to: OnOff::On }, CEPH_SETTLE_TIME);
+    Err(context.step_failure(&SET_NOOUT).unwrap_or(FlagWait::NooutPending { host }.into()))
+}
+
+/// Whether pitlane's last step on this flag was to clear it. That happens when giving the node back is interrupted. The
+/// missing flag is then not a person's doing.
+fn was_flag_cleared_by_pitlane(context: &CaseContext, flag_step: fn(OnOff) -> StepKey) -> bool {
+    let at = |to| context.last_attempt(&flag_step(to)).map(|attempt| attempt.at);
+    at(OnOff::Off).is_some_and(|off| at(OnOff::On).is_none_or(|on| off >= on))
+}
+
+/// After the hand-over, keeps set the flags that were set when the node left, even if a person clears them. Nothing new
+/// is set for a node that died.
+pub(crate) fn keep_flags_set_after_handover(context: &mut CaseContext) -> Result<(), Wait> {
+    let handover = match &context.case.phase {
+        Phase::HandedOver { handover, .. } | Phase::Proving { handover, .. } => Some(handover),
+        _ => None,
+    };
+    let drained = matches!(handover, Some(Handover::Drained { .. }))
+        || matches!(context.case.phase, Phase::HandedOver { handover: Handover::Died { .. }, .. });
+    let in_place = matches!(handover, Some(Handover::InPlace { .. }));
+    if drained || (context.case.owed.maintenance.is_some() && !is_failed_node_proved_without_maintenance(context)) {
+        match keep_node_in_ha_maintenance(context) {
+            // HA gives an offline node no guests, and the request is made when it is back. noout must not wait for that.
+            Err(Wait::Maintenance(MaintenanceWait::NoMaintenanceCall {
+                obstacle: MaintenanceCallObstacle::Offline,
+                ..
+            })) => {}
+            // Neither must it wait for the gate, whose refusal is returned below.
+            refused if refused == context.ensure_not_refused(&SET_MAINTENANCE) => {}
+            kept => kept?,
+        }
+    }
+    if !context.case.heal && (drained || in_place || context.case.owed.noout.is_some()) {
+        hold_noout(context)?;
+    }
+    match context.ensure_not_refused(&SET_MAINTENANCE) {
+        // The repair of HA's target may be waiting for this node, so its health checks go on.
+        Err(refusal) if is_refusal_final(&refusal) && matches!(context.case.phase, Phase::Proving { .. }) => Ok(()),
+        other => other,
+    }
+}
+
+/// The helper refuses a second node's maintenance while a drain has its own, and that drain waits for this node.
+fn is_failed_node_proved_without_maintenance(context: &CaseContext) -> bool {
+    matches!(context.case.phase, Phase::Proving { handover: Handover::Died { .. }, .. })
+        && context.case.owed.maintenance.as_ref().is_some_and(|debt| !debt.seen)
+        && context.step_failure(&SET_MAINTENANCE).is_some()
+}
+
+/// Clears pitlane's noout, and drops the debt once the flag is observed to be gone.
+pub(crate) fn release_noout(context: &mut CaseContext) -> Result<(), Wait> {
+    let Some((host, debt)) = context.case.owed.noout.clone() else { return Ok(()) };
+    if !context.view.ceph_status()?.has_noout(&host) {
+        if may_step_still_take_effect(context, &debt, &SET_NOOUT) {
+            return Err(FlagWait::NooutStillSet { host }.into());
+        }
+        context.case.owed.noout = None;
+        context.record_event(HoldEvent::NooutGone { host });
+        return Ok(());
+    }
+    if let Some(theirs) = foreign_noout_event(context, &debt, &host) {
+        context.case.owed.noout = None;
+        context.record_event(theirs);
+        return Ok(());
+    }
+    let planned = context.plan_step_if_due(
+        &CLEAR_NOOUT,
+        StepAction::Noout { host: host.clone(), to: OnOff::Off },
+        CEPH_SETTLE_TIME,
+    );
+    if planned && !context.was_tried_in_phase(&CLEAR_NOOUT) {
+        context.record_event(HoldEvent::NooutReturned { host: host.clone() });
+    }
+    Err(context.step_failure(&CLEAR_NOOUT).unwrap_or(FlagWait::NooutStillSet { host }.into()))
+}
+
+/// Ends pitlane's HA maintenance, and drops the debt once it is observed to be over.
+pub(crate) fn release_maintenance(context: &mut CaseContext) -> Result<(), Wait> {
+    let Some(debt) = context.case.owed.maintenance.clone() else { return Ok(()) };
+    let node = context.case.node.clone();
+    let ha = context.view.ha_status()?;
+    if ha.is_maintenance_requested(&node) && !may_flag_be_set_by_pitlane(context, &debt, &SET_MAINTENANCE) {
+        context.case.owed.maintenance = None;
+        context.record_event(HoldEvent::MaintenanceSetByOthers { node });
+        return Ok(());
+    }
+    // What is queued decides what remains to be done. It may be pitlane's own request to begin maintenance.
+    if ha.armed && is_request_queued(context.view, &node) {
+        return Err(MaintenanceWait::MaintenanceStillOn.into());
+    }
+    // An offline node cannot show that maintenance is over, so it is enough that the request is gone.
+    let in_effect = ha.is_in_maintenance(&node) && context.view.cluster()?.is_online(&node);
+    if !ha.is_maintenance_requested(&node) && !in_effect {
+        if may_step_still_take_effect(context, &debt, &SET_MAINTENANCE) {
+            return Err(MaintenanceWait::MaintenanceStillOn.into());
+        }
+        // The request stays in HA's queue until the next manager takes over.
+        let may_be_queued = !debt.seen && may_flag_be_set_by_pitlane(context, &debt, &SET_MAINTENANCE);
+        let is_manager_dead = ha.crm_at.is_some_and(|at| age_at(context.view.now, at).as_secs() > DEAD_AFTER_SECS);
+        if may_be_queued && is_manager_dead && ha.armed && ha.is_in_use() {
+            return Err(HaWait::HaDead { who: "HA's manager (CRM)".to_owned() }.into());
+        }
+        context.case.owed.maintenance = None;
+        context.record_event(HoldEvent::MaintenanceGone { node });
+        return Ok(());
+    }
+    // A disarmed HA manager processes no commands, so send the step once, and again when HA is armed.
+    if ha.is_maintenance_requested(&node) && (ha.armed || !context.was_tried_in_phase(&END_MAINTENANCE)) {
+        let step = maintenance_step(context.view, &node, OnOff::Off)?;
+        let planned = context.plan_step_if_due(&END_MAINTENANCE, step, HA_SETTLE_TIME);
+        if planned && !context.was_tried_in_phase(&END_MAINTENANCE) {
+            context.record_event(HoldEvent::MaintenanceReturned { node });
+        }
+    }
+    let still =
+        if ha.armed { Wait::Maintenance(MaintenanceWait::MaintenanceStillOn) } else { Wait::Ha(HaWait::HaDisarmed) };
+    Err(context.step_failure(&END_MAINTENANCE).unwrap_or(still))
+}
+
+/// Takes what the case holds over for new work, whose time limit counts from now.
+pub(crate) fn restart_time_box(context: &mut CaseContext, time_box: Duration) {
+    let now = context.view.now;
+    let renew = |debt: &Debt, set_step: &StepKey| Debt {
+        since: now,
+        alarm_at: time_after(now, time_box),
+        // Attempts before `since` are disregarded, so their possible effect is recorded here.
+        unsure: may_flag_be_set_by_pitlane(context, debt, set_step),
+        ..debt.clone()
+    };
+    let maintenance = context.case.owed.maintenance.as_ref().map(|debt| renew(debt, &SET_MAINTENANCE));
+    let noout = context.case.owed.noout.as_ref().map(|(host, debt)| (host.clone(), renew(debt, &SET_NOOUT)));
+    context.case.owed.maintenance = maintenance;
+    context.case.owed.noout = noout;
+    if let Some(order) = &mut context.case.owed.work_order {
+        order.since = now;
+    }
+    context.case.late = false;
+    context.case.overran = false;
+}
+
+/// Whether pitlane may have set the flag. `false` only if every attempt certainly had no effect.
+fn may_flag_be_set_by_pitlane(context: &CaseContext, debt: &Debt, set_step: &StepKey) -> bool {
+    let without_effect = |outcome: &StepOutcome| {
+        matches!(
+            outcome,
+            StepOutcome::Expired | StepOutcome::Failed { trouble: PortError::Refused(_) | PortError::NotConfigured(_) }
+        )
+    };
+    let last = context.last_attempt(set_step).filter(|attempt| attempt.at >= debt.since);
+    debt.seen || debt.unsure || last.is_some_and(|attempt| !without_effect(&attempt.outcome))
+}
+
+/// The journal event to record if somebody else has set the host's noout. That is certain if none of pitlane's attempts
+/// to set it had an effect, or if Ceph has confirmed that pitlane cleared it.
+///
+/// The same reasoning does not work for HA maintenance. HA takes commands through a queue, so an old request may stay
+/// visible for a while.
+fn foreign_noout_event(context: &CaseContext, debt: &Debt, host: &HostName) -> Option<JournalEvent> {
+    if !may_flag_be_set_by_pitlane(context, debt, &SET_NOOUT) {
+        return Some(HoldEvent::NooutSetByOthers { host: host.clone() }.into());
+    }
+    let cleared = debt.seen
+        && context.completed_outcome(&CLEAR_NOOUT).is_some()
+        && context.was_tried_in_phase(&CLEAR_NOOUT)
+        && was_flag_cleared_by_pitlane(context, StepKey::Noout);
+    cleared.then(|| JournalEvent::Hold(HoldEvent::NooutSetAgain { host: host.clone() }))
+}
+
+/// Whether a recent step may still take effect although no effect has been observed. For example, the command of a
+/// crashed process may still be running. The step's debt is kept as long as this is `true`.
+pub(super) fn may_step_still_take_effect(context: &CaseContext, debt: &Debt, key: &StepKey) -> bool {
+    may_step_take_effect_after(context, debt, key, context.view.now)
+}
+
+/// Like [`may_step_still_take_effect`], for an observation that was made before this turn.
+pub(super) fn may_step_take_effect_after(context: &CaseContext, debt: &Debt, key: &StepKey, observed_at: Time) -> bool {
+    let tried_at = context.last_attempt(key).map_or(debt.since, |attempt| attempt.at.max(debt.since));
+    // The time of the attempt is unreliable if the process has crashed or the clock has changed since. Then assume the
+    // latest possible time, which is when continuous observation began. The command of such an attempt may take effect
+    // even after the flag was seen set and cleared.
+    let ours = context.view.is_cluster_watched_continuously_since(tried_at);
+    let tried_at = if ours { tried_at } else { context.view.seen.watching_since };
+    !(ours && debt.seen) && age_at(observed_at, tried_at) <= context.view.rules.limits.step_for.0
+}

@@ -1,0 +1,139 @@
+//! Sends one VM home before HA maintenance ends, if HA would then stop a container to move it. A VM goes on running if
+//! its migration fails. Maintenance then stays on until a retry. A VM that cannot move at once is waited for only
+//! while Proxmox has yet to retry its interrupted replication.
+
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::{GuestKind, PowerState};
+use pitlane_model::owed::{GuestDebt, GuestLocation};
+use pitlane_model::step_key::StepKey;
+use pitlane_model::time::age_at;
+use pitlane_model::wait::{BackupWait, DrainWait, Wait};
+
+use super::cpu_compatibility::why_home_node_is_incompatible;
+use super::failback_plan::try_start_return_migration;
+use super::starts::would_be_first_restart_at_home;
+use super::{complete_return, start_stopped_guests_at_home};
+use crate::features::case_context::CaseContext;
+use crate::features::cases::effects::guest_health::failed_arrivals::{ensure_no_arrival_failed, record_failed_arrival};
+use crate::features::cases::effects::guest_health::resume_if_frozen;
+use crate::features::cases::effects::moves::guest::{HOME_NODE_TIMEOUT, is_guest_recorded_away_on, set_guest_location};
+use crate::features::cases::effects::moves::move_retries::{MoveResult, assess_move_and_record_failure};
+use crate::features::cases::effects::moves::reused_ids::give_up_replaced_guests;
+use crate::gate::find_shortage_for_return;
+use crate::rules::ha::{is_failback_disabled, is_waiting_for_recovery_node};
+use crate::rules::migratability::failback_method;
+use crate::rules::migration_tasks::{MOVE_SETTLE_TIME, migration_tasks};
+
+/// # Errors
+/// The VM awaits its replication, is on its way, or did not arrive running and nobody has asked for a retry.
+pub(crate) fn send_first_vm_home(context: &mut CaseContext) -> Result<(), Wait> {
+    give_up_replaced_guests(context);
+    if !is_first_vm_needed(context)? {
+        return Ok(());
+    }
+    let mut vms = context.case.owed.guests.clone();
+    vms.retain(|_, debt| {
+        !debt.ha && debt.kind == GuestKind::Qemu && debt.was == PowerState::Running && debt.home == context.case.node
+    });
+    if let Some((id, debt)) = vms.iter().find(|(id, debt)| has_had_its_try(context, **id, debt)) {
+        return wait_for_arrival(context, *id, debt);
+    }
+    let mut replication_wait = None;
+    for (id, debt) in vms.iter().filter(|(_, debt)| matches!(debt.at, GuestLocation::Away { .. })) {
+        match try_send_vm(context, *id, debt) {
+            Ok(true) => return Err(DrainWait::GuestsNotHome { guests: vec![*id] }.into()),
+            Err(wait) if wait.needs_detailed_read() => return Err(wait),
+            // This wait has a time limit. One for a node that is still out could depend on this case.
+            Err(wait @ Wait::Backup(BackupWait::ReplicationInterrupted { is_node_back: true, .. })) => {
+                replication_wait = replication_wait.or(Some(wait));
+            }
+            // If unknown, this VM returns with the others.
+            Ok(false) | Err(_) => {}
+        }
+    }
+    let Some(wait) = replication_wait else { return Ok(()) };
+    start_stopped_guests_at_home(context)?;
+    Err(wait)
+}
+
+fn is_first_vm_needed(context: &CaseContext) -> Result<bool, Wait> {
+    let case = &context.case;
+    if case.owed.maintenance.is_none() || !case.is_returning_after_health_checks() {
+        return Ok(false);
+    }
+    let ha = context.view.ha_status()?;
+    // A guest that is down may be waiting for this node.
+    if !ha.is_maintenance_requested(&case.node) || ha.services.keys().any(|id| is_waiting_for_recovery_node(*id, ha)) {
+        return Ok(false);
+    }
+    let rules = context.view.ha_rules()?;
+    let mut own = case.owed.guests_to_return().filter(|(_, debt)| debt.ha && debt.home == case.node);
+    Ok(own.any(|(id, debt)| would_be_first_restart_at_home(context, debt) && !is_failback_disabled(id, rules)))
+}
+
+/// A retry gives a VM that is still away another try.
+fn has_had_its_try(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
+    let key = StepKey::Return(id);
+    let is_retried = matches!(debt.at, GuestLocation::Away { .. })
+        && context.attempt_count(&key) == 0
+        && !context.case.owed.failed_arrivals.contains_key(&id);
+    context.was_tried_in_phase(&key) && !is_retried
+}
+
+fn try_send_vm(context: &mut CaseContext, id: GuestId, debt: &GuestDebt) -> Result<bool, Wait> {
+    let view = context.view;
+    let cluster = view.cluster()?;
+    let Some(guest) = cluster.guests.get(&id) else { return Ok(false) };
+    let is_away = guest.node != debt.home && is_guest_recorded_away_on(debt, &guest.node);
+    if !is_away || guest.ha || guest.lock.is_some() || !cluster.is_online(&guest.node) {
+        return Ok(false);
+    }
+    let detail = view.guest_detail(id)?;
+    if detail.current_power(guest.power) != PowerState::Running
+        || why_home_node_is_incompatible(context, id, guest, debt)?.is_some()
+    {
+        return Ok(false);
+    }
+    let outcome = failback_method(id, guest, detail, &debt.home, &context.case.node, view)?;
+    // If unknown, the error has been passed on. An obstacle is reported by the VM's ordinary return.
+    let Ok(method) = outcome else { return Ok(false) };
+    Ok(find_shortage_for_return(id, &debt.home, method, view)?.is_none()
+        && try_start_return_migration(context, id, guest, debt, method, MOVE_SETTLE_TIME))
+}
+
+/// A migration that never began or takes too long is left to the ordinary return.
+fn wait_for_arrival(context: &mut CaseContext, id: GuestId, debt: &GuestDebt) -> Result<(), Wait> {
+    let view = context.view;
+    let GuestLocation::Returning { from, since } = &debt.at else { return wait_for_retry_if_failed(context, id, debt) };
+    let Some(guest) = view.cluster()?.guests.get(&id) else { return Ok(()) };
+    let elapsed = age_at(view.now, *since);
+    let is_pending = if guest.node == debt.home {
+        complete_return(context, id, guest, debt)?;
+        ensure_no_arrival_failed(context, &debt.home)?;
+        elapsed < HOME_NODE_TIMEOUT
+    } else if elapsed >= HOME_NODE_TIMEOUT || !view.cluster()?.is_online(from) {
+        false
+    } else if elapsed < MOVE_SETTLE_TIME {
+        true
+    } else {
+        let tasks = migration_tasks(id, from, context.case.phase.since(), view)?;
+        let result = assess_move_and_record_failure(context, id, &StepKey::Return(id), &tasks, *since);
+        if matches!(result, MoveResult::Failed | MoveResult::ClearedLeftover) {
+            set_guest_location(context, id, GuestLocation::Away { node: guest.node.clone() });
+            record_failed_arrival(context, id, &debt.home);
+            return wait_for_retry_if_failed(context, id, debt);
+        }
+        tasks.running.is_some()
+    };
+    if is_pending { Err(DrainWait::GuestsNotHome { guests: vec![id] }.into()) } else { Ok(()) }
+}
+
+/// Guests that are frozen, or were left stopped on the node, do not wait for the retry.
+fn wait_for_retry_if_failed(context: &mut CaseContext, id: GuestId, debt: &GuestDebt) -> Result<(), Wait> {
+    let Err(wait) = ensure_no_arrival_failed(context, &debt.home) else { return Ok(()) };
+    start_stopped_guests_at_home(context)?;
+    if let Some(guest) = context.view.cluster()?.guests.get(&id) {
+        resume_if_frozen(context, id, guest)?;
+    }
+    Err(wait)
+}

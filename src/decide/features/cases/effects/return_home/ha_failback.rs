@@ -1,0 +1,202 @@
+//! Returns HA guests to their home nodes. HA does this itself when maintenance ends, but after two successive
+//! maintenances it remembers only the last node. So pitlane records the home nodes, and requests the migration of a
+//! guest that is not back after a while.
+//!
+//! HA's settings are respected: a guest without failback stays where HA put it, as the plan warned.
+
+use std::time::Duration;
+
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::journal::ReturnEvent;
+use pitlane_model::observed::{Guest, HA_WORKER_SERVICE, HaNodeState};
+use pitlane_model::owed::{GuestDebt, GuestLocation, NodeRecheck};
+use pitlane_model::step_key::StepKey;
+use pitlane_model::time::age_at;
+use pitlane_model::wait::{GuestWait, HaWait, Wait};
+
+use super::cpu_compatibility::why_home_node_is_incompatible;
+use super::failback_plan::{FailbackProgress, MANUAL_MAINTENANCE, try_start_return_migration};
+use super::home_storages::wait_for_storages;
+use super::starts::{must_wait_for_first_of_kind, must_wait_for_first_vm};
+use crate::features::case_context::CaseContext;
+use crate::features::cases::effects::guest_health::failed_arrivals::ensure_no_arrival_failed;
+use crate::features::cases::effects::guest_health::resume_if_frozen;
+use crate::features::cases::effects::moves::guest::{
+    give_up_return, is_unlocked, leave_guest_on_node, set_guest_location,
+};
+use crate::features::preflight::wait_reason_for_locked_guest;
+use crate::rules::ha::{
+    commands_to_clear_ha_error, ha_lets_guest_stay, is_failback_disabled, is_moved_by_ha, is_waiting_for_recovery_node,
+};
+use crate::rules::migratability::failback_method;
+use crate::view::Reading;
+
+/// The duration of two cycles of the HA manager. If HA has not begun a move within this time, it does not intend to.
+const TWO_HA_CYCLES: Duration = Duration::from_secs(20);
+const NO_FAILBACK: &str = "its failback is off, so HA leaves it there";
+
+/// Why HA will not move this guest: a person has stopped it, or it is in the error state.
+pub(super) fn why_ha_refuses_to_move_guest(
+    context: &CaseContext,
+    id: GuestId,
+    guest: &Guest,
+) -> Result<Option<String>, Wait> {
+    let requested = context.view.ha_rules()?.resources.get(&id).map(|resource| resource.requested.clone());
+    Ok(match requested {
+        Some(requested) if requested != "started" => Some(format!("HA has it as {requested}")),
+        _ => commands_to_clear_ha_error(id, guest.kind, context.view.ha_status()?)
+            .map(|how| format!("HA has it in state error, which an operator has to clear: {how}")),
+    })
+}
+
+/// A guest on an offline node keeps maintenance on until HA has fenced that node. HA may restart it on a third node
+/// and migrate it home from there, and that migration can be checked only once the guest can be read.
+pub(crate) fn find_ha_guest_on_offline_node(context: &CaseContext) -> Result<Option<Wait>, Wait> {
+    let view = context.view;
+    let home = &context.case.node;
+    if context.case.owed.maintenance.is_none() || !view.ha_status()?.is_maintenance_requested(home) {
+        return Ok(None);
+    }
+    let cluster = view.cluster()?;
+    let ha = view.ha_status()?;
+    for (id, _) in context.case.owed.guests_to_return().filter(|(_, debt)| debt.ha && &debt.home == home) {
+        let Some(guest) = cluster.guests.get(&id).filter(|guest| !cluster.is_online(&guest.node)) else { continue };
+        let rules = view.ha_rules()?;
+        if is_moved_by_ha(id, ha, rules) && !is_failback_disabled(id, rules) && !is_waiting_for_recovery_node(id, ha) {
+            let why = format!("{} is offline and not fenced yet, so {home} stays in maintenance", guest.node);
+            return Ok(Some(HaWait::HaStuck { guest: id, why: Some(why) }.into()));
+        }
+    }
+    Ok(None)
+}
+
+/// Advances the return of one HA guest.
+pub(super) fn return_ha_guest(
+    context: &mut CaseContext,
+    id: GuestId,
+    guest: &Guest,
+    debt: &GuestDebt,
+    progress: &FailbackProgress,
+) -> Result<(), Wait> {
+    let now = context.view.now;
+    let ha = context.view.ha_status()?;
+    if context.view.nodes_held_by_other_cases(&context.case.node).contains(&debt.home) {
+        // Another case holds the home node, and will release it.
+        return Ok(());
+    }
+    if context.case.owed.maintenance.is_none() && ha.is_maintenance_requested(&debt.home) {
+        give_up_return(context, id, debt, &guest.node, MANUAL_MAINTENANCE);
+        return Ok(());
+    }
+    // HA reports a frozen guest as started, and would leave it frozen.
+    resume_if_frozen(context, id, guest)?;
+    let service = ha.services.get(&id);
+    let moving_now = service.is_some_and(|s| s.target.is_some() || s.command || s.state != "started");
+    let refusal = why_ha_refuses_to_move_guest(context, id, guest)?;
+    if refusal.is_none() {
+        ensure_no_lock_is_left_behind(context, id, guest)?;
+    }
+    if refusal.is_none() && is_failback_disabled(id, context.view.ha_rules()?) {
+        if !moving_now && is_unlocked(guest) {
+            leave_guest_on_node(context, id, debt, &guest.node, NO_FAILBACK);
+        }
+        return Ok(());
+    }
+    // HA keeps the home node in `maintenance_node` until it starts the move, and then in `target`.
+    let brings = service.is_some_and(|s| [&s.maintenance_node, &s.target].contains(&&Some(debt.home.clone())));
+    let GuestLocation::Returning { since, .. } = debt.at else {
+        if brings {
+            context.record_event(ReturnEvent::HaBringsHome { guest: id, name: debt.name.clone() });
+        }
+        set_guest_location(context, id, GuestLocation::Returning { from: guest.node.clone(), since: now });
+        return Ok(());
+    };
+    if let Some(why) = refusal {
+        give_up_return(context, id, debt, &guest.node, &why);
+        return Ok(());
+    }
+    let within = context.view.rules.limits.ha_return_within.0;
+    if age_at(now, since) >= within {
+        ensure_ha_worker_runs(context, &guest.node)?;
+    }
+    let patience = if brings || will_ha_move_guest_back(context, id, &guest.node)? { within } else { TWO_HA_CYCLES };
+    if moving_now || !is_unlocked(guest) || age_at(now, since) < patience || is_home_being_rechecked(context, debt) {
+        return Ok(());
+    }
+    if context.attempt_count(&StepKey::Return(id)) >= context.view.rules.limits.migration_tries_max {
+        give_up_return(context, id, debt, &guest.node, "HA does not move it back");
+        return Ok(());
+    }
+    ensure_no_arrival_failed(context, &debt.home)?;
+    if must_wait_for_first_vm(context, debt, progress) || must_wait_for_first_of_kind(context, id, debt) {
+        return Ok(());
+    }
+    wait_for_storages(context, id, guest, debt)?;
+    let how =
+        match failback_method(id, guest, context.view.guest_detail(id)?, &debt.home, &context.case.node, context.view)?
+        {
+            Ok(how) => how,
+            Err(no) => {
+                give_up_return(context, id, debt, &guest.node, &no.why);
+                return Ok(());
+            }
+        };
+    if let Some(why) = why_home_node_is_incompatible(context, id, guest, debt)? {
+        give_up_return(context, id, debt, &guest.node, &why);
+        return Ok(());
+    }
+    let online = ha.nodes.get(&debt.home).is_some_and(|node| node.state == HaNodeState::Online);
+    if online && !ha_lets_guest_stay(id, &debt.home, context.view.cluster()?, ha, context.view.ha_rules()?) {
+        // HA's rules do not allow the guest on its home node at the moment. The cause may be another guest that is
+        // about to leave that node, so wait before giving up.
+        if age_at(now, since) >= within {
+            give_up_return(context, id, debt, &guest.node, "HA's rules want it elsewhere");
+        }
+        return Ok(());
+    }
+    try_start_return_migration(context, id, guest, debt, how, within);
+    context.ensure_not_refused(&StepKey::Return(id))
+}
+
+/// The worker on a guest's node carries out its migration. Without it, HA lists the guest as migrating for ever.
+fn ensure_ha_worker_runs(context: &CaseContext, node: &NodeName) -> Result<(), Wait> {
+    let machine = context.view.node_capabilities(node, &context.case.node);
+    let Some(machine) = machine.if_known("the return goes on, and a later turn asks again") else { return Ok(()) };
+    let services: Vec<String> = machine.stopped_ha_services().map(str::to_owned).collect();
+    if services.iter().any(|service| service == HA_WORKER_SERVICE) {
+        return Err(HaWait::HaServicesStopped { node: node.clone(), services }.into());
+    }
+    Ok(())
+}
+
+/// HA moves no locked guest, and Proxmox never clears the lock of a task that was killed.
+fn ensure_no_lock_is_left_behind(context: &CaseContext, id: GuestId, guest: &Guest) -> Result<(), Wait> {
+    let view = context.view;
+    let is_overdue = age_at(view.now, context.case.phase.since()) >= view.rules.limits.ha_return_within.0;
+    let Some(lock) = guest.lock.as_ref().filter(|_| is_overdue) else { return Ok(()) };
+    match wait_reason_for_locked_guest(view.now, id, guest, lock, view.node_detail(&guest.node)?) {
+        wait @ Wait::Guest(GuestWait::LockLeftBehind { .. }) => Err(wait),
+        _ => Ok(()),
+    }
+}
+
+/// Whether HA will move the guest away from `current_node` in its next cycle. HA does so if the guest once left another
+/// node for maintenance and that node is back, even if it is not the guest's home.
+pub(super) fn will_ha_move_guest_back(
+    context: &CaseContext,
+    id: GuestId,
+    current_node: &NodeName,
+) -> Result<bool, Wait> {
+    let ha = context.view.ha_status()?;
+    let back = ha.services.get(&id).and_then(|service| service.maintenance_node.as_ref());
+    let Some((name, node)) = back.and_then(|name| Some((name, ha.nodes.get(name)?))) else {
+        return Ok(false);
+    };
+    let open = node.state == HaNodeState::Online && !node.maintenance_requested;
+    Ok(open && name != current_node && !is_failback_disabled(id, context.view.ha_rules()?))
+}
+
+pub(crate) fn is_home_being_rechecked(context: &CaseContext, debt: &GuestDebt) -> bool {
+    debt.home == context.case.node
+        && matches!(context.case.owed.recheck, Some(NodeRecheck::DueSince(_) | NodeRecheck::PassingSince(_)))
+}

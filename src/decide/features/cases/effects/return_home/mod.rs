@@ -1,0 +1,402 @@
+//! Returns guests to their home nodes: HA returns its own, and pitlane migrates the rest. A guest that cannot return is
+//! reported and does not hold up the others.
+
+pub(super) mod cpu_compatibility;
+mod deadlocks;
+mod failback_plan;
+pub(super) mod failed_returns;
+pub(super) mod first_vm;
+pub(super) mod ha_failback;
+pub(super) mod home_storages;
+mod starts;
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use failback_plan::{FailbackProgress, MANUAL_MAINTENANCE, guests_yet_to_leave, try_start_return_migration};
+use ha_failback::is_home_being_rechecked;
+use home_storages::wait_for_storages;
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::journal::ReturnEvent;
+use pitlane_model::observed::{Guest, GuestKind, PowerState};
+use pitlane_model::owed::{GuestDebt, GuestLocation};
+use pitlane_model::step_key::StepKey;
+use pitlane_model::time::{age_at, is_within_last};
+use pitlane_model::wait::{DrainWait, Wait};
+
+use super::guest_health::failed_arrivals::{
+    ensure_no_arrival_failed, record_arrival_in_ha_error, record_failed_arrival,
+};
+use super::guest_health::hung_guests::ensure_guest_is_not_hung;
+use super::guest_health::owner_stops::{
+    record_owner_stop, record_owner_stop_on_previous_node, was_shut_down_and_started_since,
+};
+use super::guest_health::{is_guest_healthy_or_originally_stopped, resume_if_frozen};
+use super::moves::first_home::other_case_returning_guest;
+use super::moves::guest::{
+    HOME_NODE_TIMEOUT, cancel_migration_if_overdue, give_up_return, is_guest_recorded_away_on, leave_guest_on_node,
+    set_guest_location,
+};
+use super::moves::missing_guests::{reset_missing_count, track_missing_guest};
+use super::moves::move_retries::{MoveResult, assess_move_and_record_failure, failed_moves, may_start_move};
+use super::moves::reused_ids::give_up_replaced_guests;
+use crate::features::case_context::CaseContext;
+use crate::gate::{find_shortage_for_return, guest_locked_wait};
+use crate::rules::migratability::failback_method;
+use crate::rules::migration_tasks::{MOVE_SETTLE_TIME, migration_tasks};
+use crate::view::whole_seconds;
+
+/// How long a requested shutdown may still take effect. Proxmox gives a guest three minutes to shut down.
+const SHUTDOWN_MAX: Duration = Duration::from_secs(200);
+
+/// Returns every owed guest to its home node, in the planner's order. `Ok` means that each guest is back, or the
+/// journal says why not.
+pub(crate) fn return_guests(context: &mut CaseContext) -> Result<(), Wait> {
+    give_up_replaced_guests(context);
+    let mut owed: Vec<(GuestId, GuestDebt)> =
+        context.case.owed.guests_to_return().map(|(id, debt)| (id, debt.clone())).collect();
+    if owed.is_empty() {
+        return Ok(());
+    }
+    let cluster = context.view.cluster()?;
+    context.view.ensure_guests_visible()?;
+    track_offline_nodes(context, &owed);
+    let mut first_wait: Option<Wait> = None;
+    // Handle the guests that are back first, so that their migration slots are reused in the same turn.
+    for (id, debt) in &owed {
+        let here =
+            cluster.guests.get(id).filter(|guest| guest.node == debt.home && !is_node_lost(context, &guest.node));
+        if let Some(guest) = here {
+            first_wait = first_wait.or(complete_return(context, *id, guest, debt).err());
+        }
+    }
+    let mut progress = FailbackProgress::from_turn(context)?;
+    // Collect the owed guests again, because the new plan may leave some where they are. Those must not be journaled a
+    // second time.
+    owed = context.case.owed.guests_to_return().map(|(id, debt)| (id, debt.clone())).collect();
+    owed.sort_by_cached_key(|(id, debt)| {
+        (starts::would_be_first_restart_at_home(context, debt), progress.position_in_plan(*id), *id)
+    });
+    for (id, debt) in owed {
+        let Some(guest) = cluster.guests.get(&id) else {
+            first_wait = first_wait.or(track_missing_guest(context, id).err());
+            continue;
+        };
+        reset_missing_count(context, id);
+        cpu_compatibility::record_return_conditions(context, id);
+        let gone = [&debt.home, &guest.node].into_iter().find(|node| is_node_lost(context, node));
+        let done =
+            if guest.node != debt.home && !is_node_lost(context, &guest.node) && starts::is_taken_back(context, id) {
+                starts::start_guest_that_was_taken_back(context, id, guest, &debt)
+            } else if let Some(gone) = gone.filter(|_| !debt.ha) {
+                let why = format!("{gone} is not a cluster node that answers");
+                give_up_return(context, id, &debt, &guest.node, &why);
+                Ok(())
+            } else if guest.node == debt.home {
+                Ok(())
+            } else if let Some(case) = other_case_returning_guest(context, id, &debt) {
+                leave_guest_on_node(context, id, &debt, &guest.node, &format!("case {case} moves it back"));
+                Ok(())
+            } else if !is_guest_recorded_away_on(&debt, &guest.node) {
+                record_new_node(context, id, guest, &debt)
+            } else if debt.ha && guest.ha {
+                ha_failback::return_ha_guest(context, id, guest, &debt, &progress)
+            } else {
+                record_owner_stop(context, id, guest, &debt)
+                    .and_then(|()| return_non_ha_guest(context, id, guest, &debt, &mut progress))
+            };
+        if done.is_err() {
+            progress.not_ready.insert(id);
+        }
+        // A guest that cannot be observed does not hold up the others.
+        first_wait = first_wait.or(done.err());
+    }
+    if let Some((id, other)) = deadlocks::find_deadlocked_guest_and_blocker(&progress.blocked)
+        && let (Some(debt), Some(guest)) = (context.case.owed.guests.get(&id).cloned(), cluster.guests.get(&id))
+    {
+        let why = format!(
+            "{} has room for it only when guest {other} has left, which waits in turn for another to make room; move one of \
+             them to a third node",
+            debt.home
+        );
+        give_up_return(context, id, &debt, &guest.node, &why);
+    }
+    let away: Vec<GuestId> = context.case.owed.guests_to_return().map(|(id, _)| id).collect();
+    match first_wait {
+        Some(wait) => Err(wait),
+        None if away.is_empty() => Ok(()),
+        None => Err(DrainWait::GuestsNotHome { guests: away }.into()),
+    }
+}
+
+/// Records where somebody else has moved the guest, which makes the next turn read that node in detail. The previous
+/// node is not read again, so its tasks are judged first.
+fn record_new_node(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> Result<(), Wait> {
+    record_owner_stop_on_previous_node(context, id, guest, debt)?;
+    set_guest_location(context, id, GuestLocation::Away { node: guest.node.clone() });
+    Ok(())
+}
+
+/// Starts the guests that the case has left stopped on its node, and waits until they run or no try is left.
+pub(crate) fn start_stopped_guests_at_home(context: &mut CaseContext) -> Result<(), Wait> {
+    let cluster = context.view.cluster()?;
+    give_up_replaced_guests(context);
+    let mut guests = Vec::new();
+    for (id, debt) in context.case.owed.guests.clone() {
+        let Some(guest) = cluster.guests.get(&id) else { continue };
+        let is_home = guest.node == debt.home && debt.home == context.case.node;
+        let should_run = debt.was == PowerState::Running && !debt.is_settled();
+        let may_be_down = guest.power == PowerState::Stopped || may_be_shutting_down(context, id);
+        if is_home && should_run && may_be_down && !guest.ha {
+            complete_return(context, id, guest, &debt)?;
+            guests.push(id);
+        }
+    }
+    if guests.is_empty() { Ok(()) } else { Err(DrainWait::GuestsNotHome { guests }.into()) }
+}
+
+/// Whether pitlane has stopped waiting for a node, because it has been offline or out of the cluster for too long. This
+/// is never true for the case's own node, or for a node whose state is unknown.
+fn is_node_lost(context: &CaseContext, node: &NodeName) -> bool {
+    context.case.owed.unreachable_nodes.get(node).is_some_and(|since| {
+        // Time offline before the return began does not count.
+        age_at(context.view.now, (*since).max(context.case.phase.since())) >= HOME_NODE_TIMEOUT
+    })
+}
+
+/// Records since when each node is offline, for the nodes that hold this case's guests or are their homes. The case's
+/// own node and nodes held by other cases are skipped.
+fn track_offline_nodes(context: &mut CaseContext, owed_guests: &[(GuestId, GuestDebt)]) {
+    // If unknown, what is recorded stays.
+    let Ok(cluster) = context.view.cluster() else { return };
+    let held_by_others = context.view.nodes_held_by_other_cases(&context.case.node);
+    let on = |(id, _): &(GuestId, GuestDebt)| cluster.guests.get(id).map(|guest| guest.node.clone());
+    let nodes = owed_guests.iter().filter_map(on).chain(owed_guests.iter().map(|(_, debt)| debt.home.clone()));
+    let offline: BTreeSet<NodeName> = nodes
+        .filter(|node| *node != context.case.node && !cluster.is_online(node) && !held_by_others.contains(node))
+        .collect();
+    let now = context.view.now;
+    let before = &mut context.case.owed.unreachable_nodes;
+    before.retain(|node, _| offline.contains(node));
+    for node in offline {
+        before.entry(node).or_insert(now);
+    }
+}
+
+/// Journals that a guest is back on its home node, if it needs neither to be resumed nor to be started.
+pub(super) fn complete_return_if_guest_ready(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) {
+    if context.case.owed.maintenance.is_none() && is_guest_healthy_or_originally_stopped(context, id, guest, debt) {
+        // If something cannot be observed, the next turn checks again.
+        let _ = complete_return(context, id, guest, debt);
+    }
+}
+
+/// For a guest that is on its home node again: restores its earlier power state, and then marks it as returned.
+fn complete_return(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: &GuestDebt) -> Result<(), Wait> {
+    // Another case brought the guest here, but HA still intends to move it to this case's node.
+    if debt.ha && guest.ha && ha_failback::will_ha_move_guest_back(context, id, &guest.node)? {
+        let within = context.view.rules.limits.ha_return_within.0;
+        let GuestLocation::Returning { since, .. } = &debt.at else {
+            set_guest_location(
+                context,
+                id,
+                GuestLocation::Returning { from: guest.node.clone(), since: context.view.now },
+            );
+            return Ok(());
+        };
+        if age_at(context.view.now, *since) < within {
+            return Ok(());
+        }
+    }
+    let coming = match &debt.at {
+        GuestLocation::Returning { from, .. } if *from != guest.node => {
+            migration_tasks(id, from, context.case.phase.since(), context.view)?.running.is_some()
+        }
+        _ => false,
+    };
+    if coming || may_guest_still_leave_home(context, id, &debt.home)? {
+        // An outgoing migration that never ends would hold up the whole return.
+        let moves_away = migration_tasks(id, &debt.home, context.case.phase.since(), context.view)?;
+        if let Some(task) = moves_away.running.filter(|_| !debt.ha) {
+            cancel_migration_if_overdue(context, id, guest, task);
+        }
+        return Ok(());
+    }
+    resume_if_frozen(context, id, guest)?;
+    // The guest is locked although nothing moves it, so a person has to investigate.
+    if let Some(lock) = &guest.lock {
+        return Err(guest_locked_wait(id, guest, lock));
+    }
+    let detail = context.view.guest_detail(id)?;
+    ensure_guest_is_not_hung(context, id, guest)?;
+    let power = detail.live.as_ref().map_or(guest.power, |live| live.power);
+    if power == PowerState::Running && may_be_shutting_down(context, id) {
+        return Ok(());
+    }
+    if debt.was == PowerState::Running && power != PowerState::Running {
+        match (debt.ha && guest.ha, ha_failback::why_ha_refuses_to_move_guest(context, id, guest)?) {
+            // The guest is on its home node, and HA will not start it until a person intervenes.
+            (true, Some(why)) => {
+                record_arrival_in_ha_error(context, id, guest, debt)?;
+                context.record_event(ReturnEvent::StaysDown { guest: id, name: debt.name.clone(), why });
+                set_guest_location(context, id, GuestLocation::Home);
+            }
+            // HA starts its own guests.
+            (true, None) => {}
+            (false, _) => {
+                record_owner_stop_on_previous_node(context, id, guest, debt)?;
+                if context.case.owed.guests.get(&id).is_some_and(|owed| owed.was == PowerState::Running) {
+                    starts::start_returned_guest(context, id, guest, debt)?;
+                }
+            }
+        }
+        return Ok(());
+    }
+    let journal_duration = match debt.at {
+        GuestLocation::Returning { since, .. } => Some(Some(whole_seconds(age_at(context.view.now, since)))),
+        // The guest never left.
+        GuestLocation::OnNode => None,
+        _ => Some(None),
+    };
+    if let Some(took) = journal_duration {
+        context.record_event(ReturnEvent::GuestHome { guest: id, name: debt.name.clone(), took });
+    }
+    set_guest_location(context, id, GuestLocation::Home);
+    Ok(())
+}
+
+/// Whether a shutdown was requested shortly before an abort. The guest may still go down, and must then be started
+/// again.
+fn may_be_shutting_down(context: &CaseContext, id: GuestId) -> bool {
+    let last = context.last_attempt(&StepKey::Shutdown(id));
+    last.is_some_and(|attempt| {
+        is_within_last(context.view.now, attempt.at, SHUTDOWN_MAX)
+            && !was_shut_down_and_started_since(context, id, attempt.at)
+    })
+}
+
+/// Whether a move from before an abort may still take the guest away: its task is running, HA is moving it, or it was
+/// just requested.
+fn may_guest_still_leave_home(context: &CaseContext, id: GuestId, home: &NodeName) -> Result<bool, Wait> {
+    let last = context.last_attempt(&StepKey::Evacuate(id));
+    let just_tried = last.is_some_and(|attempt| is_within_last(context.view.now, attempt.at, MOVE_SETTLE_TIME));
+    let runs = migration_tasks(id, home, context.case.phase.since(), context.view)?.running.is_some();
+    let service = context.view.ha_status()?.services.get(&id);
+    let ha_moves =
+        service.is_some_and(|s| s.target.is_some() || s.command || matches!(s.state.as_str(), "migrate" | "relocate"));
+    Ok(just_tried || runs || ha_moves)
+}
+
+/// Advances the return of a guest that pitlane migrates itself.
+fn return_non_ha_guest(
+    context: &mut CaseContext,
+    id: GuestId,
+    guest: &Guest,
+    debt: &GuestDebt,
+    progress: &mut FailbackProgress,
+) -> Result<(), Wait> {
+    let node = debt.home.clone();
+    let begun = match debt.at {
+        GuestLocation::Returning { since, .. } => Some(since),
+        _ => None,
+    };
+    let since = begun.unwrap_or(context.case.phase.since());
+    // Migrations are listed by their source node. That node is read because it holds an owed guest.
+    let moving = migration_tasks(id, &guest.node, context.case.phase.since(), context.view)?;
+    if let Some(task) = moving.running {
+        cancel_migration_if_overdue(context, id, guest, task);
+        return Ok(());
+    }
+    let key = StepKey::Return(id);
+    if begun.is_some() {
+        if assess_move_and_record_failure(context, id, &key, &moving, since) == MoveResult::InProgress {
+            return Ok(());
+        }
+        set_guest_location(context, id, GuestLocation::Away { node: guest.node.clone() });
+    }
+    resume_if_frozen(context, id, guest)?;
+    let failed = failed_moves(context, id).map(|tries| (tries.failed, tries.why.clone()));
+    if let Some((times, why)) = failed
+        && times >= context.view.rules.limits.migration_tries_max
+    {
+        give_up_return(context, id, debt, &guest.node, &why);
+        return Ok(());
+    }
+    if let Some(lock) = &guest.lock {
+        return Err(guest_locked_wait(id, guest, lock));
+    }
+    if context.failed_attempt_count(&key) >= context.view.rules.limits.migration_tries_max * 2 {
+        let why = context.step_failure(&key).map_or_else(String::new, |wait| wait.to_string());
+        give_up_return(context, id, debt, &guest.node, &why);
+        return Ok(());
+    }
+    // A guest that is off has nothing to lose, and is started only at home.
+    let is_off = context.view.guest_detail(id)?.current_power(guest.power) == PowerState::Stopped;
+    if !is_off {
+        if guest.kind == GuestKind::Lxc
+            && let Some(tries) = failed_moves(context, id)
+        {
+            let why = format!("its move failed, and another try would stop it again: {}", tries.why);
+            record_failed_arrival(context, id, &node);
+            give_up_return(context, id, debt, &guest.node, &why);
+            return Ok(());
+        }
+        ensure_no_arrival_failed(context, &node)?;
+    }
+    if is_home_being_rechecked(context, debt)
+        || !may_start_move(context, id, false)?
+        || starts::must_wait_for_first_vm(context, debt, progress)
+        || (!is_off && starts::must_wait_for_first_of_kind(context, id, debt))
+    {
+        progress.not_ready.insert(id);
+        return Ok(());
+    }
+    if starts::has_every_vm_failed_to_return(context, debt) {
+        let why = format!("no VM could migrate to {node}, and a container would be stopped to try it");
+        give_up_return(context, id, debt, &guest.node, &why);
+        return Ok(());
+    }
+    if progress.must_wait_for_earlier_move(context, id) {
+        return Ok(());
+    }
+    let detail = context.view.guest_detail(id)?;
+    wait_for_storages(context, id, guest, debt)?;
+    if let Some(why) = cpu_compatibility::why_home_node_is_incompatible(context, id, guest, debt)? {
+        give_up_return(context, id, debt, &guest.node, &why);
+        return Ok(());
+    }
+    let how = match failback_method(id, guest, detail, &node, &context.case.node, context.view)? {
+        Ok(how) => how,
+        Err(no) => {
+            give_up_return(context, id, debt, &guest.node, &no.why);
+            return Ok(());
+        }
+    };
+    let refusal = if progress.open_homes.contains(&node) {
+        find_shortage_for_return(id, &node, how, context.view)?
+    } else if context.view.nodes_held_by_other_cases(&context.case.node).contains(&node) {
+        // Another case holds the home node, and will release it.
+        return Ok(());
+    } else if context.view.ha_status()?.is_maintenance_requested(&node) {
+        Some(MANUAL_MAINTENANCE.to_owned())
+    } else {
+        // After maintenance ends, HA takes half a minute to show the node as online. Wait for that.
+        return Ok(());
+    };
+    if let Some(why) = refusal {
+        // A running move to or from the node may be the reason for the refusal, so wait for it to end.
+        if !progress.slots.has_migration_to_or_from(&node) {
+            match guests_yet_to_leave(context, &node) {
+                others if others.is_empty() => give_up_return(context, id, debt, &guest.node, &why),
+                others => drop(progress.blocked.insert(id, others)),
+            }
+        }
+        return Ok(());
+    }
+    if progress.slots.has_free_slot(context, &guest.node, &node)
+        && try_start_return_migration(context, id, guest, debt, how, MOVE_SETTLE_TIME)
+    {
+        progress.slots.record_started_move(&guest.node, &node);
+    }
+    context.ensure_not_refused(&key)
+}

@@ -1,0 +1,156 @@
+//! Starts guests that are home and stopped. One that does not start there is taken back to where it ran.
+
+use pitlane_model::ids::GuestId;
+use pitlane_model::journal::ReturnEvent;
+use pitlane_model::observed::{Guest, GuestKind, PowerState};
+use pitlane_model::owed::{GuestDebt, GuestLocation};
+use pitlane_model::step::StepAction;
+use pitlane_model::step_key::StepKey;
+use pitlane_model::time::is_within_last;
+use pitlane_model::wait::{DrainWait, Wait};
+
+use super::failback_plan::FailbackProgress;
+use crate::features::case_context::CaseContext;
+use crate::features::cases::effects::guest_health::restart::{
+    START_SETTLE_TIME, may_move_back, try_move_back, try_request_guest_start,
+};
+use crate::features::cases::effects::moves::guest::{give_up_return, set_guest_location};
+use crate::features::cases::effects::moves::move_retries::failed_moves;
+
+const DOES_NOT_START: &str = "it does not start; read its task log";
+
+pub(super) fn start_returned_guest(
+    context: &mut CaseContext,
+    id: GuestId,
+    guest: &Guest,
+    debt: &GuestDebt,
+) -> Result<(), Wait> {
+    if is_recovery_unfinished(context, id) {
+        return Err(DrainWait::GuestsNotHome { guests: vec![id] }.into());
+    }
+    let key = StepKey::Start(id);
+    let now = context.view.now;
+    if context.last_attempt(&key).is_some_and(|last| is_within_last(now, last.at, START_SETTLE_TIME))
+        && context.completed_outcome(&key).is_some()
+    {
+        return Ok(());
+    }
+    let from = match &debt.at {
+        GuestLocation::Returning { from, .. } => from,
+        _ => &guest.node,
+    };
+    let tries = context.attempt_count(&key);
+    let tries_max = context.view.rules.limits.migration_tries_max;
+    if tries >= tries_max && from != &guest.node && may_move_back(context, id, from) {
+        try_move_back(context, id, guest, from);
+        return context.ensure_not_refused(&StepKey::MoveBack(id));
+    }
+    if tries >= tries_max * 2 {
+        give_up_return(context, id, debt, &guest.node, DOES_NOT_START);
+        return Ok(());
+    }
+    let action = StepAction::Start { guest: id, kind: guest.kind, on: guest.node.clone() };
+    if context.plan_step_if_due(&key, action, START_SETTLE_TIME) {
+        if tries == 0 {
+            context.record_event(ReturnEvent::StartedAgain { guest: id, name: debt.name.clone() });
+        }
+        set_guest_location(context, id, GuestLocation::Returning { from: from.clone(), since: now });
+    }
+    context.ensure_not_refused(&key)
+}
+
+/// A recovery that brings the guest home starts it itself, after it has adjusted the configuration.
+fn is_recovery_unfinished(context: &CaseContext, id: GuestId) -> bool {
+    let outages = context.view.state.outages.iter().filter(|outage| outage.is_cause_present());
+    outages
+        .filter_map(|outage| outage.find_restore(id))
+        .any(|restore| restore.recovery_info.runs && restore.progress.is_open())
+}
+
+/// Whether this return has sent the guest back because it does not start at home, and nobody has retried it since.
+pub(super) fn is_taken_back(context: &CaseContext, id: GuestId) -> bool {
+    let key = StepKey::MoveBack(id);
+    context.was_tried_in_phase(&key) && context.attempt_count(&key) > 0
+}
+
+/// The guest stays owed until it runs, or no start is left to try.
+pub(super) fn start_guest_that_was_taken_back(
+    context: &mut CaseContext,
+    id: GuestId,
+    guest: &Guest,
+    debt: &GuestDebt,
+) -> Result<(), Wait> {
+    if context.view.guest_detail(id)?.current_power(guest.power) == PowerState::Running {
+        let why = failed_moves(context, id).map(|tries| tries.why.clone());
+        let why = why.unwrap_or_else(|| format!("it does not start on {}", debt.home));
+        give_up_return(context, id, debt, &guest.node, &why);
+    } else if guest.lock.is_none() && !try_request_guest_start(context, id, guest) {
+        give_up_return(context, id, debt, &guest.node, DOES_NOT_START);
+    }
+    Ok(())
+}
+
+/// Whether this is a running container, and no VM has shown yet that guests run on its home node.
+pub(super) fn would_be_first_restart_at_home(context: &CaseContext, debt: &GuestDebt) -> bool {
+    debt.kind == GuestKind::Lxc
+        && debt.was == PowerState::Running
+        && !running_vms_of_same_home(context, debt).any(|(id, vm)| has_returned_unharmed(context, *id, vm))
+}
+
+/// Whether the first guest of this kind is on its way to the case's node. It goes alone, so that damage which the
+/// health checks cannot see hits only one guest.
+pub(super) fn must_wait_for_first_of_kind(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
+    if debt.home != context.case.node || debt.was != PowerState::Running || is_being_sent_home(context, id, debt) {
+        return false;
+    }
+    let is_alike = |other: &GuestDebt| other.kind == debt.kind && other.home == debt.home && other.was == debt.was;
+    let alike = || context.case.owed.guests.iter().filter(|(_, other)| is_alike(other));
+    alike().any(|(id, other)| is_being_sent_home(context, *id, other))
+        && !alike().any(|(id, other)| has_returned_unharmed(context, *id, other))
+}
+
+fn is_being_sent_home(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
+    let GuestLocation::Returning { since, .. } = debt.at else { return false };
+    // A step of this turn is not among the attempts yet.
+    since == context.view.now || context.was_tried_in_phase(&StepKey::Return(id))
+}
+
+/// Whether the guest has migrated to its home node and was seen running there.
+fn has_returned_unharmed(context: &CaseContext, id: GuestId, debt: &GuestDebt) -> bool {
+    let owed = &context.case.owed;
+    debt.at == GuestLocation::Home
+        && (debt.ha || context.was_tried_in_phase(&StepKey::Return(id)))
+        && !owed.failed_arrivals.contains_key(&id)
+        && !owed.paused_before_return.contains(&id)
+}
+
+/// A VM goes home before any container, because it goes on running if its migration fails.
+pub(super) fn must_wait_for_first_vm(context: &CaseContext, debt: &GuestDebt, progress: &FailbackProgress) -> bool {
+    // A VM that cannot move, or that needs room first, holds up no container.
+    let is_about_to_move = |id: &GuestId| {
+        let is_unread = context.view.guest_detail(*id).is_err_and(|wait| wait.needs_detailed_read());
+        is_unread || !(progress.not_ready.contains(id) || progress.blocked.contains_key(id))
+    };
+    let is_being_tried = |(id, vm): (&GuestId, &GuestDebt)| match vm.at {
+        GuestLocation::Returning { .. } => true,
+        GuestLocation::Away { .. } => is_about_to_move(id) || failed_moves(context, *id).is_some(),
+        _ => false,
+    };
+    would_be_first_restart_at_home(context, debt) && running_vms_of_same_home(context, debt).any(is_being_tried)
+}
+
+/// Whether this is a running container, and every VM that was sent to its home node has failed to get there.
+pub(super) fn has_every_vm_failed_to_return(context: &CaseContext, debt: &GuestDebt) -> bool {
+    let has_failed = |(id, vm): (&GuestId, &GuestDebt)| {
+        matches!(vm.at, GuestLocation::Stays { .. }) && context.was_tried_in_phase(&StepKey::Return(*id))
+    };
+    would_be_first_restart_at_home(context, debt) && running_vms_of_same_home(context, debt).any(has_failed)
+}
+
+fn running_vms_of_same_home<'a>(
+    context: &'a CaseContext,
+    debt: &'a GuestDebt,
+) -> impl Iterator<Item = (&'a GuestId, &'a GuestDebt)> {
+    let guests = context.case.owed.guests.iter();
+    guests.filter(|(_, vm)| vm.kind == GuestKind::Qemu && vm.was == PowerState::Running && vm.home == debt.home)
+}

@@ -1,0 +1,41 @@
+//! Takes a case from its first alarm until nothing is owed. `phases` says what each phase wants and when it ends, and
+//! `effects` turns that into debts and steps. The verdict comes from `crate::features::preflight`.
+
+mod abort;
+mod approval;
+mod deadlines;
+mod effects;
+mod in_place;
+mod inventory;
+mod node_comparison;
+mod notices;
+mod phases;
+mod queue;
+mod schedule;
+mod stalled_waits;
+mod vendor;
+
+pub(crate) use abort::abort_case;
+pub(crate) use approval::{approve_plan, withdraw_approval_from_trial, withdraw_approval_of_old_date};
+pub(crate) use deadlines::{abort_if_late, report_passed_deadlines};
+pub(super) use effects::{hold_silence, keep_flags_set_after_handover, release_noout, release_silence};
+pub(crate) use effects::{
+    leaked_silences, newest_owed_silence_step_time, observe_arrivals, observe_guests, observe_silence,
+    plan_guest_reads, try_abandon_locate_leds, try_accept_failed_returns,
+};
+pub(crate) use in_place::{escalate_to_drain, escalate_to_drain_if_required, initial_in_place_state};
+pub(crate) use inventory::accept_parts_difference;
+pub(super) use inventory::record_parts_baseline;
+pub(super) use node_comparison::try_accept_difference;
+pub(crate) use notices::{add_case_notices, find_open_page};
+pub(super) use phases::handed_over::unexpected_guests_wait;
+pub(crate) use phases::handed_over::{confirm_disks_safe_to_pull_now, confirm_safe_to_power_off_now};
+pub(super) use phases::presence::check_still_member;
+pub(crate) use phases::work_hold::withdraw_done_claim;
+pub(super) use phases::{failing_health_checks, record_health_baseline, return_to_technician, run_proving_phase};
+pub(crate) use phases::{prepare_new_drain, prepare_phase, proof_check_results, reset_soak_timer, run_phase};
+pub(crate) use queue::{is_queueable, is_queued};
+pub(crate) use schedule::confirming_policy;
+pub(super) use schedule::{ensure_date_reached, escalate_faults_and_ensure_date_holds};
+pub(crate) use stalled_waits::set_or_escalate_wait;
+pub(crate) use vendor::{add_vendor_notices, current_vendor_entry, update_vendor_entry};

@@ -1,0 +1,65 @@
+//! Checks that every storage that was active before the work is active after it. A driver may be missing for the new
+//! kernel, or a cable may not have been reconnected, and the node could not run the guests on that storage.
+
+use pitlane_model::observed::PowerState;
+use pitlane_model::wait::Wait;
+
+use crate::features::case_context::CaseContext;
+use crate::rules::cluster_needs::storages_served_by_node_or_guests;
+use crate::rules::placement::storages::{active_storages, is_node_reporting};
+use crate::view::{LastReading, Reading};
+
+/// Records the node's active storages when the drain begins. If the case starts a second drain, the storages from the
+/// first are kept.
+pub(crate) fn record_active_storages(context: &mut CaseContext) -> Result<(), Wait> {
+    let row = context.view.cluster()?.nodes.get(&context.case.node);
+    let active = row.into_iter().flat_map(active_storages).filter(|name| !node_reports_storage_down(context, name));
+    let active: Vec<String> = active.map(str::to_owned).collect();
+    context.case.parts.storages.extend(active);
+    let served = storages_served_by_node_or_guests(&context.case.node, context.view).if_known("no storage is exempt");
+    let servers = served.into_iter().flatten().filter_map(|storage| Some((storage.name.to_owned(), storage.guest?)));
+    context.case.parts.comparison.storage_servers.extend(servers);
+    Ok(())
+}
+
+/// The storages that were active on the node before the work and are inactive. Storages that were removed or disabled,
+/// or have failed on all other nodes too, are not counted.
+pub(crate) fn lost_storages<'t>(context: &'t CaseContext) -> Result<Vec<&'t String>, Wait> {
+    let cluster = context.view.cluster()?;
+    let node = &context.case.node;
+    let Some(own) = cluster.nodes.get(node) else { return Ok(Vec::new()) };
+    let has_failed_everywhere = |name: &String| {
+        let others = cluster.nodes.iter().filter(|(other, row)| *other != node && is_node_reporting(row));
+        let mut listed = others.filter_map(|(_, row)| row.storages.get(name)).filter(|one| one.shared).peekable();
+        listed.peek().is_some() && listed.all(|one| one.inactive)
+    };
+    let is_inactive = |name: &String| {
+        own.storages.get(name).is_some_and(|one| one.inactive || node_reports_storage_down(context, name))
+    };
+    // The case starts such a guest only after the health checks.
+    let awaits_its_server = |name: &String| {
+        context.case.parts.comparison.storage_servers.get(name).is_some_and(|id| {
+            context.case.owed.guests.get(id).is_some_and(|debt| !debt.is_settled())
+                && cluster.guests.get(id).is_some_and(|guest| guest.power != PowerState::Running)
+        })
+    };
+    Ok(context
+        .case
+        .parts
+        .storages
+        .iter()
+        .filter(|name| is_inactive(name) && !awaits_its_server(name) && !has_failed_everywhere(name))
+        .collect())
+}
+
+/// Whether the node itself reports the storage as down. The cluster's list is not used, because after a quick reboot it
+/// still shows the state from before the reboot.
+fn node_reports_storage_down(context: &CaseContext, storage: &str) -> bool {
+    let inventory = context
+        .view
+        .seen
+        .inventory
+        .get(&context.case.node)
+        .and_then(|seen| seen.proxmox.last_known("the return checks the storages again"));
+    inventory.is_some_and(|inventory| inventory.storages_down.contains(storage))
+}

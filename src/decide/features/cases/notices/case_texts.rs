@@ -1,0 +1,300 @@
+//! Which entries of a case's journal become notices, how urgent they are, and what advice they give.
+//!
+//! This module decides nothing: the journal records what has already happened.
+
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::ids::HostName;
+use pitlane_model::journal::{
+    CaseEvent, DiskEvent, DrainEvent, HoldEvent, JournalEvent, PersonEvent, RepairEvent, ReturnEvent,
+};
+use pitlane_model::notice::NoticeUrgency::{Page, Tell};
+use pitlane_model::owed::undo_commands;
+use pitlane_model::rules::SiteFeatures;
+use pitlane_model::text::words::format_count;
+use pitlane_model::time::format_timestamp;
+use pitlane_model::wait::{GuestDownCause, GuestWait, Wait};
+
+use super::conversation::conversation_notice;
+use super::wait_texts::notice_for_wait;
+use crate::features::notices::{NoticeText, notice_text, short_hash};
+
+/// Notices reach chats and mailing lists, where anybody who saw the sheet's link could report the work as done.
+const WHERE_THE_SHEET_IS: &str = "\nThe job sheet's link is secret; it is in the work order and on the case's page.";
+
+/// The notice for a journal entry, if it has one.
+pub(super) fn notice_for_event(event: &JournalEvent, case: &Case, site: SiteFeatures) -> Option<NoticeText> {
+    let id = case.id;
+    let node = &case.node;
+    let show = format!("pitlane show {id}");
+    let sheet = if site.technicians { WHERE_THE_SHEET_IS } else { "" };
+    let text = match event {
+        JournalEvent::Case(CaseEvent::NodeDied { aboard: on_node, .. }) => notice_text(
+            Page,
+            "died",
+            format!("{node} failed with {} on it", format_count(*on_node, "guest")),
+            &match noout_host(case) {
+                Some(host) => format!(
+                    "starts nothing new and waits for HA to recover the guests. noout is set on {host}, so Ceph does \
+                     not heal."
+                ),
+                None => "starts nothing new and waits for HA to recover the guests. noout is not set, so Ceph heals."
+                    .to_owned(),
+            },
+            match noout_host(case) {
+                Some(_) => format!(
+                    "see that HA recovers its guests, start the others by hand, or bring {node} back; if it stays down, \
+                     pitlane heal {id} lets Ceph heal. {show}"
+                ),
+                None => {
+                    format!("see that HA recovers its guests, start the others by hand, or bring {node} back. {show}")
+                }
+            },
+        ),
+        JournalEvent::Person(PersonEvent::Conversation { entry, .. }) => {
+            return conversation_notice(entry, case);
+        }
+        JournalEvent::Person(PersonEvent::HelpRequested { by, text, repeated, .. }) => notice_text(
+            if *repeated { Tell } else { Page },
+            &format!("calls-{}", short_hash(text)),
+            format!("{node}: {by} needs an answer: {text}"),
+            "waits. Somebody is at the server.",
+            format!("call {by}, or write back on the work order. {show}"),
+        ),
+        JournalEvent::Drain(DrainEvent::GuestUnhealthy {
+            wait: wait @ Wait::Guest(GuestWait::GuestFrozen { guest, .. }),
+        }) => notice_text(
+            Page,
+            &format!("frozen-{guest}"),
+            format!("{node}: {wait}"),
+            "can only wait: Proxmox lets no token unlock a guest. When it is unlocked, pitlane resumes it and \
+             continues.",
+            wait.remedy_for_case(id).into(),
+        ),
+        JournalEvent::Drain(DrainEvent::GuestUnhealthy {
+            wait: wait @ Wait::Guest(GuestWait::GuestDown { guest, why, .. }),
+        }) => notice_text(
+            Page,
+            &format!("down-{guest}"),
+            format!("{node}: {wait}"),
+            match why {
+                GuestDownCause::Locked { .. } => "starts it when it is unlocked.",
+                GuestDownCause::Hung(_) => "does not reset it, because that would discard its memory.",
+                GuestDownCause::StartFailed(_) | GuestDownCause::NotStarted => "has tried to start it a few times.",
+            },
+            wait.remedy_for_case(id).into(),
+        ),
+        JournalEvent::Drain(DrainEvent::GuestUnhealthy {
+            wait: wait @ Wait::Guest(GuestWait::ArrivalFailed { guest, .. }),
+        }) => notice_text(
+            Page,
+            &format!("arrival-failed-{guest}"),
+            format!("{node}: {wait}"),
+            "starts that guest if it is off. Guests that were to follow it stay where they run.",
+            wait.remedy_for_case(id).into(),
+        ),
+        // In a return, the notice that the guest stays follows in a moment, and says what to do.
+        JournalEvent::Drain(DrainEvent::BroughtBack { .. }) if matches!(case.phase, Phase::GivingBack { .. }) => {
+            return None;
+        }
+        JournalEvent::Drain(DrainEvent::BroughtBack { guest, from, to, why, .. }) => notice_text(
+            Page,
+            &format!("brought-back-{guest}"),
+            format!("{node}: guest {guest} goes back to {to}, it does not start on {from}: {why}"),
+            "starts it there, does not retry automatically, and keeps its changes in place.",
+            format!("fix the cause, then pitlane retry {id} {guest}; or pitlane cancel {id}"),
+        ),
+        JournalEvent::Drain(DrainEvent::MoveGivenUp { guest, tries, error, .. }) => notice_text(
+            Page,
+            &format!("given-up-{guest}"),
+            format!("{node}: guest {guest} did not move in {tries} tries: {error}"),
+            "does not retry that guest automatically, and keeps its changes in place.",
+            format!("fix the cause, then pitlane retry {id} {guest}; or pitlane cancel {id}"),
+        ),
+        JournalEvent::Return(ReturnEvent::ReturnStopped { fault }) => notice_text(
+            Page,
+            "return-stopped",
+            format!("{node}: the return to service stops, {fault} fails again"),
+            "moves no guest back. The node is handed over for repair again.",
+            format!("have {node} repaired again. {show}"),
+        ),
+        JournalEvent::Repair(RepairEvent::ProofBroken { why, .. }) => notice_text(
+            Page,
+            "proof-broken",
+            format!("{node}: not repaired, {why}"),
+            "keeps the node out and reopens the work order.",
+            format!("have {node} repaired again. {show}"),
+        ),
+        JournalEvent::Repair(RepairEvent::TimeBoxOverrun { time_box }) => notice_text(
+            Page,
+            "overrun",
+            format!("{node} is out for longer than {time_box}"),
+            "keeps its changes in place and continues.",
+            format!("find out how long the work still takes; pitlane cancel {id} returns the node to service"),
+        ),
+        JournalEvent::Repair(RepairEvent::LastSafeAbort { within, ends, choose: true, .. }) => notice_text(
+            Page,
+            "late",
+            format!("{node}: this is the last chance to cancel within the time limit of {within}"),
+            "keeps its changes in place: somebody may be working on the server, so nothing is undone automatically.",
+            format!(
+                "choose: pitlane cancel {id} --hands-off when nobody works on it; or let \
+                 the work go on and tell who must know that it ends after {}",
+                format_timestamp(*ends)
+            ),
+        ),
+        JournalEvent::Repair(RepairEvent::LastSafeAbort { within, choose: false, .. }) => notice_text(
+            Tell,
+            "late",
+            format!("{node}: now is the latest time to cancel within the time limit of {within}"),
+            "continues; if you cancel later, the guests are not back within the time limit.",
+            format!("ask how long it still takes; pitlane cancel {id} returns the node to service. {show}"),
+        ),
+        JournalEvent::Hold(HoldEvent::MaintenanceEndedByOthers { .. }) => notice_text(
+            Tell,
+            "maintenance-taken",
+            format!("{node}: somebody ended the HA maintenance that pitlane holds"),
+            "asks for it again if HA has safe targets: the node is out, and HA must not fill it.",
+            format!("whoever it was: pitlane cancel {id} undoes all changes in order"),
+        ),
+        JournalEvent::Hold(HoldEvent::NooutClearedByOthers { .. }) => notice_text(
+            Tell,
+            "noout-taken",
+            format!("{node}: somebody cleared the noout that pitlane holds"),
+            "sets it again: the host's OSDs are, or will be, down for the work.",
+            format!("whoever it was: pitlane heal {id} lets Ceph copy, pitlane cancel {id} undoes all changes"),
+        ),
+        JournalEvent::Repair(RepairEvent::CalledOffProving { .. }) => notice_text(
+            Tell,
+            "cancelled",
+            format!("{node}: aborted during the health checks"),
+            "monitors the node for some minutes, then returns it to service.",
+            format!("nothing; {show}"),
+        ),
+        JournalEvent::Repair(RepairEvent::WorkOrderLeftOpen { ticket, why }) => notice_text(
+            Tell,
+            "order-left",
+            format!("{node}: the work order could not be closed"),
+            &format!("has undone all other changes, and closes the case: {why}."),
+            match ticket {
+                Some(ticket) => format!("close {ticket} in the ticket system"),
+                None => "close it in the ticket system".to_owned(),
+            },
+        ),
+        JournalEvent::Return(ReturnEvent::StaysAway { guest, name, why }) => notice_text(
+            Page,
+            &format!("stays-away-{guest}"),
+            format!("{node}: guest {guest} ({name}) cannot be moved back"),
+            &format!("leaves it where it is and goes on: {why}."),
+            match case.owed.guests.get(guest) {
+                Some(debt) => {
+                    format!("when the reason is gone: {}", undo_commands::command_to_return_guest(*guest, debt))
+                }
+                None => "move it by hand when the reason is gone".to_owned(),
+            },
+        ),
+        JournalEvent::Repair(RepairEvent::Cancelled { by, .. }) => notice_text(
+            Page,
+            "cancelled",
+            format!("{node}: the work is aborted by {by}"),
+            "keeps guests away until nobody works on the server.",
+            format!("when nobody works on the server: pitlane cancel {id} --hands-off"),
+        ),
+        JournalEvent::Repair(RepairEvent::CalledOffHalfway { by, .. }) => notice_text(
+            Page,
+            "cancelled",
+            format!("{node}: aborted by {by} while a work order is open"),
+            "changes nothing and undoes nothing until nobody works on the server.",
+            format!("when nobody works on the server: pitlane cancel {id} --hands-off"),
+        ),
+        JournalEvent::Drain(DrainEvent::DrainBegins { .. }) => notice_text(
+            Tell,
+            "drain-begins",
+            format!("{node} is being drained"),
+            "moves its guests to the other nodes.",
+            format!("nothing; {show}"),
+        ),
+        JournalEvent::Repair(RepairEvent::HandedOver { .. }) => notice_text(
+            Tell,
+            "handed-over",
+            format!("{node} is handed over for the work"),
+            "keeps the node out until the work is done and the health checks pass.",
+            format!("before switching it off, ask: {show}. When done: pitlane done {id}{sheet}"),
+        ),
+        JournalEvent::Disk(DiskEvent::HandedOverInPlace { .. }) => notice_text(
+            Tell,
+            "handed-over",
+            format!("{node}: a disk is handed over for the work, the node stays in service"),
+            "keeps noout set until the disk is back and the health checks pass.",
+            format!("before pulling the disk, ask: {show}. When done: pitlane done {id}{sheet}"),
+        ),
+        JournalEvent::Repair(RepairEvent::Proved { soak }) => notice_text(
+            Tell,
+            "proved",
+            format!("{node} is verified: all health checks passed for {soak}"),
+            "returns the node to service.",
+            "nothing".to_owned(),
+        ),
+        JournalEvent::Case(CaseEvent::Closed { ending, stay, .. }) => notice_text(
+            Tell,
+            "closed",
+            format!("{node}: closed, {ending}"),
+            "has nothing left to undo.",
+            match stay {
+                0 => "nothing".to_owned(),
+                n => format!("{n} guests are not on their original node; {show} names them"),
+            },
+        ),
+        JournalEvent::Case(CaseEvent::Waits { wait }) => return notice_for_wait(wait, case),
+        _ => return None,
+    };
+    Some(text)
+}
+
+/// The host on which the case holds noout, so that Ceph waits for the node instead of rebalancing.
+fn noout_host(case: &Case) -> Option<&HostName> {
+    case.owed.noout.as_ref().filter(|_| !case.heal).map(|(host, _)| host)
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::case::Phase;
+    use pitlane_model::owed::Debt;
+
+    use super::*;
+    use crate::fixture::{NOW, case_in_phase, secs_after_noon};
+
+    #[test]
+    fn the_page_for_a_dead_node_says_whether_ceph_heals() {
+        let mut dead = case_in_phase(Phase::Stranded { since: secs_after_noon(NOW), cancelled: None });
+        let died = JournalEvent::Case(CaseEvent::NodeDied { node: "pve2".into(), aboard: 3 });
+        let page = |case: &Case| {
+            notice_for_event(&died, case, SiteFeatures::NONE).map(|text| (text.does, text.todo)).expect("a page")
+        };
+        let (does, todo) = page(&dead);
+        assert!(does.contains("noout is not set") && !todo.contains("pitlane heal"), "{does} {todo}");
+        let debt = Debt {
+            since: secs_after_noon(0),
+            reason: String::new(),
+            alarm_at: secs_after_noon(NOW),
+            seen: true,
+            unsure: false,
+        };
+        dead.owed.noout = Some(("pve2".into(), debt));
+        let (does, todo) = page(&dead);
+        assert!(does.contains("noout is set on pve2, so Ceph does not heal"), "{does}");
+        assert!(todo.contains("pitlane heal 1"), "{todo}");
+        dead.heal = true;
+        assert!(page(&dead).0.contains("noout is not set"));
+    }
+
+    #[test]
+    fn the_job_sheet_is_mentioned_only_to_a_site_with_technicians() {
+        let case = case_in_phase(Phase::new_preparing(secs_after_noon(NOW)));
+        let handed_over = JournalEvent::Repair(RepairEvent::HandedOver { node: "pve2".into() });
+        for site in [SiteFeatures::NONE, SiteFeatures::default()] {
+            let NoticeText { title, todo, .. } = notice_for_event(&handed_over, &case, site).expect("a notice");
+            assert_eq!(todo.contains("job sheet"), site.technicians, "{todo}");
+            assert!(!title.contains("technician"), "{title}");
+        }
+    }
+}

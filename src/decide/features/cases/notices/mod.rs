@@ -1,0 +1,195 @@
+//! Notices about a case: its journal entries, steps that keep failing, and a `noout` that cannot be cleared.
+
+mod case_texts;
+mod conversation;
+mod downtime;
+mod facts;
+mod open_pages;
+mod planned;
+mod unread_warnings;
+mod updates;
+mod updates_in_place;
+mod wait_texts;
+
+use std::time::Duration;
+
+use case_texts::notice_for_event;
+pub(crate) use open_pages::find_open_page;
+use pitlane_model::case::{Phase, Worker};
+use pitlane_model::ids::GuestId;
+use pitlane_model::journal::{CaseEvent, JournalEvent};
+use pitlane_model::notice::NoticeId;
+use pitlane_model::notice::NoticeUrgency::Page;
+use pitlane_model::observed::PowerState;
+use pitlane_model::recovery::Outage;
+use pitlane_model::rules::AutomationMode;
+use pitlane_model::state::TurnDecision;
+use pitlane_model::step::{StepOutcome, attempts_of_case};
+use pitlane_model::text::words::format_guest_ids;
+use pitlane_model::time::age_at;
+use pitlane_model::wait::{ApprovalWait, CheckWait, DrainWait, Wait};
+use updates_in_place::notice_for_round_case;
+
+use crate::features::case_context::CaseContext;
+use crate::features::notices::{NoticeDraft, NoticeText, add_notice, notice_text};
+use crate::view::Reading;
+
+/// A step that has failed this often has been retried for ten minutes, and causes a page.
+const PAGE_AFTER_TRIES: u32 = 8;
+
+/// A noout that cannot be cleared for this long causes a page.
+const NOOUT_HELD_MAX: Duration = Duration::from_secs(3600);
+
+pub(crate) fn add_case_notices(context: &CaseContext, decision: &mut TurnDecision) {
+    let case = &context.case;
+    downtime::add_downtime_notice(context, decision);
+    for entry in &context.journal {
+        // Send a notice only the first time that a guest's failed moves are reported. A separate notice is sent if
+        // pitlane gives the move up.
+        let tries = context.view.rules.limits.migration_tries_max;
+        if matches!(&entry.what, JournalEvent::Case(CaseEvent::Waits { wait: Wait::Drain(DrainWait::MoveFails { tries: n, .. }) }) if *n > tries)
+        {
+            continue;
+        }
+        let usual = planned::planned_work_notice(&entry.what, case)
+            .or_else(|| notice_for_event(&entry.what, case, context.view.rules.site_features()));
+        let text = match case.worker() {
+            Worker::Technician => usual,
+            Worker::Helper(work) => notice_for_round_case(&entry.what, context, work, usual),
+        };
+        if let Some(text) = unread_warnings::staged_network_notice(&entry.what, context).or(text) {
+            // The first reason in a verdict changes every few minutes. So do not repeat the notice that the node may
+            // not leave.
+            let again = !matches!(
+                entry.what,
+                JournalEvent::Case(CaseEvent::Waits {
+                    wait: Wait::Check(
+                        CheckWait::Verdict { .. }
+                            | CheckWait::NotInPlaceNow { .. }
+                            | CheckWait::UpdateInPlaceBlocked { .. }
+                    ) | Wait::Approval(ApprovalWait::Approval { .. } | ApprovalWait::SecondPerson { .. })
+                })
+            );
+            let is_closing = matches!(entry.what, JournalEvent::Case(CaseEvent::Closed { .. }));
+            let text = if is_closing { with_guests_still_down(text, context) } else { text };
+            let mut draft = draft_case_notice(context, text);
+            draft.over = is_closing;
+            add_notice(draft, again, context.view, decision);
+        }
+    }
+    for text in planned::planned_date_notices(context) {
+        add_notice(draft_case_notice(context, text), false, context.view, decision);
+    }
+    if let Some(text) = unread_warnings::unchecked_needs_notice(context) {
+        add_notice(draft_case_notice(context, text), false, context.view, decision);
+    }
+    for text in lasting_case_pages(context) {
+        add_notice(draft_case_notice(context, text), false, context.view, decision);
+    }
+}
+
+/// The pages that do not come from the journal, which records a first failure but not that it lasts.
+pub(super) fn lasting_case_pages(context: &CaseContext) -> Vec<NoticeText> {
+    let case = &context.case;
+    let mut pages = Vec::new();
+    for (step, attempt) in attempts_of_case(&context.view.state.ledger, case.id) {
+        let StepOutcome::Failed { trouble: error } = &attempt.outcome else { continue };
+        if attempt.tries >= PAGE_AFTER_TRIES
+            && case.is_open()
+            && let Some(key) = step.step_key_if_in_case(case.id)
+        {
+            let text = notice_text(
+                Page,
+                &format!("effect/{key}"),
+                format!("{}: {key} keeps failing", case.node),
+                &format!("retries every five minutes. The last answer: {error}."),
+                format!("fix the cause; pitlane owed prints the commands to do it manually. pitlane show {}", case.id),
+            );
+            pages.push(text);
+        }
+    }
+    if let (Phase::GivingBack { since, .. }, Some((host, _))) = (&case.phase, &case.owed.noout)
+        && age_at(context.view.now, *since) >= NOOUT_HELD_MAX
+    {
+        let text = notice_text(
+            Page,
+            "noout-held",
+            format!("{}: noout on {host} cannot be cleared", case.node),
+            "keeps noout, because OSDs are down or placement groups are not clean.",
+            format!("look at ceph health detail; pitlane heal {} lets Ceph copy without this host", case.id),
+        );
+        pages.push(text);
+    }
+    pages
+}
+
+/// A node's outage can outlast its case. The closing notice must then not say that there is nothing to do.
+fn with_guests_still_down(text: NoticeText, context: &CaseContext) -> NoticeText {
+    let node = &context.case.node;
+    let is_running = |id: GuestId| {
+        let listed = context.view.listed_guest(id);
+        listed.is_known_and("the guest is named as down", |guest| guest.power == PowerState::Running)
+    };
+    let outages = context.view.state.outages.iter().filter(|outage| &outage.node == node);
+    let open = outages.flat_map(Outage::guests_still_down).map(|restore| restore.recovery_info.guest);
+    let down: Vec<GuestId> = open.filter(|id| !is_running(*id)).collect();
+    if down.is_empty() {
+        return text;
+    }
+    NoticeText {
+        title: format!("{}; {} still down", text.title, format_guest_ids(&down)),
+        todo: format!("pitlane recovery {node} shows the next step for each guest that is down"),
+        ..text
+    }
+}
+
+pub(crate) fn draft_case_notice(context: &CaseContext, text: NoticeText) -> NoticeDraft {
+    let policy = context.view.case_policy(&context.case).if_known("the notice goes to the default channels");
+    let mode = policy.map_or(context.view.rules.mode, |policy| context.view.rules.effective_mode(policy));
+    // A case that still owes something must send its notices, even if the mode has changed to `observe`.
+    let mode = if context.case.owed.is_settled() { mode } else { mode.max(AutomationMode::Approve) };
+    NoticeDraft {
+        id: NoticeId::for_case(context.case.id, &text.subject),
+        text: NoticeText { facts: facts::describe_case(context), ..text },
+        node: Some(context.case.node.clone()),
+        case: Some(context.case.id),
+        recipients: policy.map(|policy| policy.notify.clone()).unwrap_or_default(),
+        mode,
+        over: false,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::case::CaseEnding;
+    use pitlane_model::state::StoredState;
+    use pitlane_model::time::Period;
+
+    use super::*;
+    use crate::fixture::{case_in_phase, observed_cluster, secs_after_noon, test_rules};
+    use crate::view::DecisionView;
+
+    #[test]
+    fn a_channel_whose_incident_is_open_learns_that_the_case_is_closed() {
+        let mut rules = test_rules();
+        let seen = observed_cluster();
+        rules.notify.page = vec!["pager".into(), "phone".into()];
+        rules.notify.tell = vec!["chat".into()];
+        rules.notify.incidents = ["pager".into()].into();
+        let told = ["case-1/died", "case-1/overrun", "case-10/died", "case-2/died"];
+        let told = told.map(|id| NoticeId(id.to_owned())).into();
+        let state = StoredState { told, ..StoredState::default() };
+        let view = DecisionView::new(&state, &seen, &rules);
+        let mut context =
+            CaseContext::new(&view, case_in_phase(Phase::Stranded { since: secs_after_noon(0), cancelled: None }));
+        context.record_event(CaseEvent::Closed { ending: CaseEnding::Returned, took: Period::mins(5), stay: 0 });
+        let mut decision = TurnDecision::default();
+        add_case_notices(&context, &mut decision);
+        let [closed] = decision.notices.as_slice() else { panic!("{:?}", decision.notices) };
+        assert_eq!(closed.to, ["chat".into(), "pager".into()]);
+        assert_eq!(
+            closed.ends.iter().map(|id| id.0.as_str()).collect::<Vec<_>>(),
+            ["case-1/died", "case-1/overrun", "case-1/closed"]
+        );
+    }
+}

@@ -1,0 +1,180 @@
+//! The phase in which the node is emptied: the Ceph manager fails over, HA maintenance and noout are set, and the
+//! guests leave. It ends when the node has been observed empty twice.
+
+use pitlane_model::case::{Handover, Phase};
+use pitlane_model::journal::{DiskEvent, DrainEvent, JournalEvent, PlanEvent, RepairEvent, WorkEvent};
+use pitlane_model::proof::{DrainedProof, EmptyObservation};
+use pitlane_model::rates::DrainTimes;
+use pitlane_model::time::age_at;
+use pitlane_model::wait::{AlarmWait, ApprovalWait, CephWait, DiskWait, DrainWait, HaWait, RepairWait, Wait};
+
+use super::presence::detect_node_death;
+use crate::features::case_context::CaseContext;
+use crate::features::cases::effects::{
+    check_ha_guests_still_fit, evacuate_guests, fail_over_mgr, hold_noout, hold_silence, keep_node_in_ha_maintenance,
+    migrate_canary_and_make_room, record_guest_homes, restart_guests_on_home_node, track_migrations,
+    wait_until_down_guests_reported, warn_on_work_order,
+};
+use crate::features::preflight::find_staged_network_changes;
+use crate::gate::find_second_failure;
+use crate::rules::cluster_needs::{check_drain_keeps_storages, obstacle_to_power_off};
+use crate::rules::emptiness::confirm_node_is_empty;
+use crate::view::Reading;
+
+pub(super) fn run_draining_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
+    let next = advance_drain(context);
+    // A guest outside the approved plan needs a new verdict and a new approval. The flags stay set meanwhile.
+    if let Err(Wait::Approval(ApprovalWait::OutsideApproval { guest })) = &next {
+        context.record_event(DrainEvent::PlanOutdated { guest: *guest });
+        return Ok(Phase::new_preparing(context.view.now));
+    }
+    if let (Phase::Draining { empty, .. }, Err(wait)) = (&mut context.case.phase, &next)
+        && !matches!(wait, Wait::Drain(DrainWait::EmptyNotConfirmed { .. }))
+    {
+        // The node must be observed empty twice, and stay empty in between. So any other wait discards the first
+        // observation.
+        *empty = None;
+    }
+    // The silence comes last, so that an unresponsive Alertmanager delays nothing else. A disk repair on the running
+    // node gets no silence, because "node down" would then be a real alarm.
+    if let (Phase::Draining { clearance, .. }, Err(wait)) = (&context.case.phase, &next)
+        && clearance.plan().in_place.is_empty()
+        && !matches!(wait, Wait::Alarm(AlarmWait::SecondFailure { .. }))
+        // A node that is not observed online may be down, and its alerts must then be heard, so let the silence expire.
+        && context.view.cluster().is_known_and("the silence expires", |cluster| cluster.is_online(&context.case.node))
+    {
+        hold_silence(context);
+    }
+    next
+}
+
+fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
+    if let Some(died) = detect_node_death(context)? {
+        return Ok(died);
+    }
+    let second = find_second_failure(&context.case, context.view)?;
+    warn_on_work_order(context, second.as_ref());
+    if let Some(wait) = second {
+        // Running migrations finish despite the second failure, and their arrival is journaled.
+        if context.ensure_not_observe_only().is_ok() {
+            track_migrations(context)?;
+            // The failed node may have been a container's target. The second failure is the more important wait.
+            let _ = restart_guests_on_home_node(context);
+        }
+        return Err(wait);
+    }
+    context.ensure_not_observe_only()?;
+    if matches!(&context.case.phase, Phase::Draining { clearance, .. } if !clearance.plan().in_place.is_empty()) {
+        return hand_over_disks_without_drain(context);
+    }
+    record_guest_homes(context)?;
+    track_migrations(context)?;
+    if let Phase::Draining { clearance, .. } = &context.case.phase {
+        let stopping = clearance.plan().stops.keys().copied().collect();
+        check_drain_keeps_storages(&context.case.node, &stopping, context.view)?;
+    }
+    if has_moves_before_setting_flags(context) {
+        start_drain_timer(context);
+    }
+    migrate_canary_and_make_room(context)?;
+    check_ha_guests_still_fit(context)?;
+    fail_over_mgr(context)?;
+    keep_node_in_ha_maintenance(context)?;
+    hold_noout(context)?;
+    start_drain_timer(context);
+    evacuate_guests(context)?;
+    if let Some(wait) = obstacle_to_power_off(&context.case.node, context.view)? {
+        return Err(wait);
+    }
+    wait_until_down_guests_reported(context)?;
+    ensure_no_ha_guest_is_in_error(context)?;
+    let second = confirm_node_is_empty(&context.case.node, context.view)?;
+    let first = wait_until_node_stays_empty(context, &second)?;
+    let emptied = first.at;
+    let proof = DrainedProof::from_observations(first, second)
+        .ok_or(DrainWait::EmptyNotConfirmed { since: context.view.now })?;
+    let node = context.case.node.clone();
+    context.record_event(DrainEvent::NodeEmpty { node: node.clone() });
+    if let Some(took) = context.case.took.as_mut() {
+        took.until = Some(emptied);
+        took.total_secs = Some(age_at(context.view.now, context.case.phase.since()).as_secs());
+        let took = *took;
+        // Journal the drain's duration only if it had a forecast. A plan without guests to move has none.
+        if took.planned.is_some() {
+            context.record_event(DrainEvent::DrainTimed { node: node.clone(), took });
+        }
+    }
+    context.case.phase = context.handed_over_phase(Handover::Drained { proof }, None);
+    if let Some(wait) = find_staged_network_changes(&node, context.view) {
+        context.record_event(PlanEvent::Warned { wait });
+    }
+    context.record_event(if context.case.active_helper_work().is_some() {
+        JournalEvent::Work(WorkEvent::HandedToHelper { node })
+    } else {
+        JournalEvent::Repair(RepairEvent::HandedOver { node })
+    });
+    Ok(context.case.phase.clone())
+}
+
+/// A guest in HA's state `error` keeps the node from counting as empty even if it is off, and only a person ends that
+/// state.
+fn ensure_no_ha_guest_is_in_error(context: &CaseContext) -> Result<(), Wait> {
+    let mut services = context.view.ha_status()?.services.iter();
+    match services.find(|(_, service)| service.node == context.case.node && service.state == "error") {
+        Some((guest, service)) => Err(HaWait::HaGuestInError { guest: *guest, state: service.state.clone() }.into()),
+        None => Ok(()),
+    }
+}
+
+/// Whether some guests move before any flag is set: the trial guest (canary), or guests that make room.
+fn has_moves_before_setting_flags(context: &CaseContext) -> bool {
+    let Phase::Draining { clearance, .. } = &context.case.phase else { return false };
+    let plan = clearance.plan();
+    plan.canary.is_some() || plan.moves.iter().any(|m| m.from.is_some())
+}
+
+/// Starts timing the drain when guests begin to leave, so that planned and actual time have the same start. A new plan
+/// restarts the timer.
+fn start_drain_timer(context: &mut CaseContext) {
+    let Phase::Draining { since, clearance, .. } = &context.case.phase else { return };
+    if context.case.took.is_none_or(|took| took.since < *since) {
+        let planned = clearance.plan().forecast;
+        context.case.took = Some(DrainTimes { since: context.view.now, until: None, planned, total_secs: None });
+    }
+}
+
+/// Hands disks over without moving guests: sets noout, and asks Ceph once more whether their OSDs may stop.
+fn hand_over_disks_without_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
+    hold_noout(context)?;
+    let node = context.case.node.clone();
+    let Phase::Draining { clearance, .. } = &context.case.phase else { return Err(RepairWait::Technician.into()) };
+    let osds = clearance.plan().in_place.clone();
+    let answer = context.view.osds_ok_to_stop(&node, &osds)?;
+    if !answer.ok {
+        return Err(DiskWait::DisksNeeded { osds: osds.into_iter().collect(), bad_pgs: answer.bad_pgs }.into());
+    }
+    let host = context.view.crush_host(&node)?.ok_or_else(|| CephWait::HostUnknown { node: node.clone() })?;
+    let beside = context.view.ceph_status()?.osds_on_host(host).map(|(id, _)| *id).collect();
+    context.record_event(DiskEvent::HandedOverInPlace { node, osds: osds.iter().copied().collect() });
+    Ok(context.handed_over_phase(Handover::InPlace { osds, beside }, None))
+}
+
+/// Returns the first observation of the empty node, once enough time has passed since then. If there is no first
+/// observation yet, `current` is recorded as the first. It is stored in the case, so even a process that restarts every
+/// few seconds makes progress.
+fn wait_until_node_stays_empty(
+    context: &mut CaseContext,
+    current: &EmptyObservation,
+) -> Result<EmptyObservation, Wait> {
+    let apart = context.view.rules.limits.empty_apart.0;
+    let Phase::Draining { empty, .. } = &mut context.case.phase else { return Ok(current.clone()) };
+    match empty {
+        Some(first) if age_at(current.at, first.at) >= apart => Ok(first.clone()),
+        // An observation dated in the future predates a clock correction, and is replaced below.
+        Some(first) if first.at <= current.at => Err(DrainWait::EmptyNotConfirmed { since: first.at }.into()),
+        _ => {
+            *empty = Some(current.clone());
+            Err(DrainWait::EmptyNotConfirmed { since: current.at }.into())
+        }
+    }
+}

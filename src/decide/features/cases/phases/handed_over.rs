@@ -1,0 +1,356 @@
+//! The phase in which the technician has the node. The flags stay set and the work order is open. The technician's
+//! "done" is a claim that starts the proof.
+//!
+//! After an abort the guests stay away until a technician confirms "hands off", because somebody may still be working
+//! in the machine. The node is then proved without the checks of the part, since nothing was repaired.
+
+use std::collections::BTreeSet;
+
+use pitlane_model::case::{Case, ClaimSource, DoneClaim, Handover, Phase};
+use pitlane_model::ids::{OsdId, Person, TicketRef};
+use pitlane_model::journal::{DiskEvent, RepairEvent};
+use pitlane_model::observed::WorkOrderStatus;
+use pitlane_model::on_off::OnOff;
+use pitlane_model::step_key::StepKey;
+use pitlane_model::time::Time;
+use pitlane_model::wait::{
+    AccessWait, ApprovalWait, CephWait, DiskWait, DrainWait, FlagWait, MaintenanceWait, RepairWait, TargetWait, Wait,
+    WorkWait,
+};
+
+use super::presence::{check_is_member, check_node_back, check_still_member, detect_node_death};
+use super::undone_by_hand::record_if_undone_by_hand;
+use super::work_hold::ensure_work_may_finish;
+use crate::features::case_context::CaseContext;
+use crate::features::cases::effects::{
+    hold_silence, keep_flags_set_after_handover, light_locate_leds, note_cancellation_on_work_order, open_work_order,
+    release_noout, release_silence, warn_on_work_order, work_order_status,
+};
+use crate::gate::find_second_failure;
+use crate::rules::cluster_needs::obstacle_to_power_off;
+use crate::rules::disk_service::find_disks_to_service;
+use crate::rules::drain_plan::needs_ha_maintenance;
+use crate::rules::emptiness::{active_guests_on, confirm_node_is_empty};
+use crate::view::{DecisionView, Reading};
+
+pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
+    let in_place = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::InPlace { .. }, .. });
+    let halfway = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::Halfway, .. });
+    // During a service in place, or after an unfinished drain, the node still has guests. If it dies, they are
+    // stranded, and any service in place ends.
+    // If unknown, the node is not declared dead.
+    if (in_place || halfway)
+        && let Ok(Some(died)) = detect_node_death(context)
+    {
+        return Ok(died);
+    }
+    if in_place {
+        add_newly_failed_disks(context);
+    }
+    let drained = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::Drained { .. }, .. });
+    // A node that died may be switched on for a test. No guest may move to it then, and Ceph must not rebalance when it
+    // is switched off again.
+    let on_again = matches!(&context.case.phase, Phase::HandedOver { handover: Handover::Died { .. }, .. })
+        && context
+            .view
+            .cluster()
+            .is_known_and("no flag is set for a node that may be off", |cluster| cluster.is_online(&context.case.node));
+    // If the node has left the cluster, no flag can be set for it and it is unknown whether it is empty.
+    let membership = check_still_member(context);
+    let is_undone = record_if_undone_by_hand(context);
+    // A request to let Ceph heal takes priority over noout, also for a node that died.
+    let flags_held = if context.case.heal {
+        release_noout(context)
+    } else if membership.is_err() {
+        membership
+    } else if is_undone.is_err() || context.case.owed.was_undone_by_hand {
+        is_undone.clone().map(drop)
+    } else if drained || in_place || halfway || on_again {
+        keep_flags_set_after_handover(context)
+    } else {
+        Ok(())
+    };
+    // A work order error is reported later: `pitlane done` must work even while the ticket system is down.
+    let work_order_result = if halfway {
+        // The work is cancelled, so the work order is not reopened.
+        note_cancellation_on_work_order(context)
+    } else {
+        open_work_order(context).and_then(|()| note_cancellation_on_work_order(context))
+    };
+    let led_result = light_locate_leds(context);
+    // Only a drained node is silenced. Alerts of a node that died or keeps running must reach people.
+    if drained && !context.case.owed.was_undone_by_hand {
+        hold_silence(context);
+    } else {
+        // The work does not wait for the silence to end. It stays owed, and the next turn tries again.
+        drop(release_silence(context));
+    }
+    let claim = match read_technician_done_report(context) {
+        // Report dangers only until the technician says "done". After that, a second failure must not keep the repaired
+        // node from returning.
+        Err(wait) => {
+            // A danger takes priority over a failure to set a flag, because a technician is at the machine.
+            let danger = match find_second_failure(&context.case, context.view) {
+                Ok(None) if !(in_place || halfway) => match obstacle_to_power_off(&context.case.node, context.view) {
+                    Ok(None) if is_undone == Ok(true) => {
+                        Ok(Some(DrainWait::UndoneByHand { node: context.case.node.clone() }.into()))
+                    }
+                    Ok(None) => unexpected_guests_wait(context),
+                    alone => alone,
+                },
+                second => second,
+            };
+            let earlier_warning = context.case.owed.work_order.as_ref().and_then(|order| order.warning.clone());
+            // If unknown, the warning on the work order stays as it is.
+            if let Ok(danger) = &danger {
+                warn_on_work_order(context, danger.as_ref());
+            }
+            // If unknown, the wait is returned below.
+            if let Ok(Some(danger)) = danger {
+                let was_reported = earlier_warning == Some(danger.to_string());
+                return Err(if was_reported { explain_why_guests_stay(danger, context) } else { danger });
+            }
+            flags_held?;
+            danger?;
+            // An error of the ticket system is reported only after the dangers. It may last for days, and would
+            // otherwise hide them.
+            // A report or a stop is not hidden for the moment that it takes to reopen the work order.
+            let is_held = context.case.conversation.hold().is_some();
+            if !(is_held && matches!(work_order_result, Err(Wait::Repair(RepairWait::WorkOrderPending)))) {
+                work_order_result?;
+            }
+            return Err(match (&context.case.in_place, wait) {
+                (Some(parts), Wait::Repair(RepairWait::Technician)) if in_place => {
+                    RepairWait::DisksWithTechnician { osds: parts.osds.iter().copied().collect() }.into()
+                }
+                (_, wait) => choose_wait_or_led_error(wait, led_result),
+            });
+        }
+        Ok(claim) => claim,
+    };
+    let node = context.case.node.clone();
+    check_node_back(context)?;
+    let Phase::HandedOver { handover, cancelled, .. } = &context.case.phase else {
+        return Err(RepairWait::Technician.into());
+    };
+    let handover = handover.clone();
+    let cancelled = cancelled.clone();
+    if !handover.is_node_in_service() {
+        context.record_event(RepairEvent::NodeBack { node });
+    }
+    Ok(Phase::Proving { since: context.view.now, handover, claim, good_since: None, cancelled })
+}
+
+/// Adds the node's newly failed disks to the service in progress, since the technician is already there. Ceph is then
+/// asked whether all of the disks may stop together.
+fn add_newly_failed_disks(context: &mut CaseContext) {
+    // If unknown, no more disks may be pulled.
+    let Ok(found) = find_disks_to_service(&context.case, context.view) else { return };
+    let known = context.case.in_place.clone().unwrap_or_default();
+    if found.osds == known.osds {
+        // A disk may have changed bays. An additional description is that of a spare.
+        if found.disks.len() == known.disks.len()
+            && let Some(repair) = &mut context.case.in_place
+        {
+            repair.disks = found.disks;
+        }
+        return;
+    }
+    let disks: Vec<String> = found.disks.difference(&known.disks).cloned().collect();
+    context.record_event(DiskEvent::DisksAdded { disks });
+    if let Phase::HandedOver { handover: Handover::InPlace { osds, .. }, .. } = &mut context.case.phase {
+        osds.extend(&found.osds);
+    }
+    context.case.in_place = Some(found);
+}
+
+/// Replaces the wait for guests on the node with the gate's refusal to let HA move them away, if there is one.
+fn explain_why_guests_stay(danger: Wait, context: &CaseContext) -> Wait {
+    let refusal = context.ensure_not_refused(&StepKey::Maintenance(OnOff::On));
+    let has_guests = matches!(danger, Wait::Drain(DrainWait::GuestsStartedOnNode { .. }));
+    match refusal {
+        Err(Wait::Target(TargetWait::NoTarget { guest, blockers, help })) if has_guests => {
+            let remedy = help.unwrap_or_else(|| danger.remedy().into());
+            let node = &context.case.node;
+            let help = Some(format!("keep {node} switched on: it runs guests and is not in HA maintenance; {remedy}"));
+            TargetWait::NoTarget { guest, blockers, help }.into()
+        }
+        _ => danger,
+    }
+}
+
+/// Reports that the LED could not be lit, but only if the case otherwise just waits for the technician.
+fn choose_wait_or_led_error(wait: Wait, led_result: Result<(), Wait>) -> Wait {
+    match led_result {
+        Err(Wait::Access(AccessWait::CannotSee { why, .. })) if why.is_first_read_pending() => wait,
+        Err(led_result)
+            if wait == Wait::Repair(RepairWait::Technician)
+                && !led_result.needs_detailed_read()
+                && led_result != Wait::Approval(ApprovalWait::ObserveOnly) =>
+        {
+            led_result
+        }
+        _ => wait,
+    }
+}
+
+/// The wait for guests that arrived on the node while the technician has it. pitlane reports them but does not move
+/// them.
+pub(crate) fn unexpected_guests_wait(context: &CaseContext) -> Result<Option<Wait>, Wait> {
+    let cluster = context.view.cluster()?;
+    if !cluster.is_online(&context.case.node) {
+        return Ok(None);
+    }
+    let guests: Vec<_> = active_guests_on(cluster, &context.case.node).into_iter().collect();
+    Ok((!guests.is_empty()).then_some(DrainWait::GuestsStartedOnNode { guests }.into()))
+}
+
+/// The technician's claim that the work is done, from a request or from the ticket system.
+fn read_technician_done_report(context: &mut CaseContext) -> Result<DoneClaim, Wait> {
+    ensure_work_may_finish(context)?;
+    let now = context.view.now;
+    let ticket_status = work_order_status(context);
+    let Phase::HandedOver { claim, cancelled, .. } = &mut context.case.phase else {
+        return Err(RepairWait::Technician.into());
+    };
+    if let Some(claim) = claim {
+        return Ok(claim.clone());
+    }
+    if cancelled.is_some() {
+        return Err(RepairWait::HandsOffPending.into());
+    }
+    match ticket_status? {
+        Some(WorkOrderStatus::Done) => {
+            let by = Person::from("the ticket system");
+            let new = DoneClaim { by: by.clone(), at: now, note: String::new(), source: ClaimSource::InTheTicket };
+            *claim = Some(new.clone());
+            context.record_event(RepairEvent::ClaimedDone { by, note: String::new() });
+            Ok(new)
+        }
+        // A cancelled ticket does not prove that nobody is working on the machine.
+        Some(WorkOrderStatus::Cancelled) => {
+            let ticket = context.case.owed.work_order.as_ref().and_then(|debt| debt.ticket.clone());
+            Err(RepairWait::WorkOrderCancelled { ticket: ticket.unwrap_or_else(|| TicketRef::from("")) }.into())
+        }
+        Some(WorkOrderStatus::Open | WorkOrderStatus::InProgress) | None => Err(RepairWait::Technician.into()),
+    }
+}
+
+/// Checks whether the machine may be switched off at this moment. The result is never stored, and is valid for 15
+/// seconds.
+///
+/// # Errors
+/// Why it must not be switched off.
+pub(crate) fn confirm_safe_to_power_off_now(case: &Case, view: &DecisionView) -> Result<Time, Wait> {
+    if let Phase::HandedOver { handover: Handover::InPlace { .. }, .. } = &case.phase {
+        return Err(DiskWait::ServedInPlace { node: case.node.clone() }.into());
+    }
+    if let Phase::HandedOver { handover: Handover::Halfway, .. } = &case.phase {
+        return Err(RepairWait::HandsOffPending.into());
+    }
+    if case.is_updated_in_place() {
+        let doing = "is updated in place, and was not drained".to_owned();
+        return Err(WorkWait::HelperWorking { node: case.node.clone(), doing }.into());
+    }
+    check_is_member(&case.node, view)?;
+    confirm_node_is_empty(&case.node, view)?;
+    if let Some(wait) = find_second_failure(case, view)? {
+        return Err(wait);
+    }
+    if let Some(wait) = obstacle_to_power_off(&case.node, view)? {
+        return Err(wait);
+    }
+    // Ceph is asked about the host only while the node is on.
+    if let Some(host) = view.crush_host(&case.node)?
+        && view.cluster()?.is_online(&case.node)
+    {
+        let stop = view.host_ok_to_stop(host)?;
+        if !stop.ok {
+            return Err(CephWait::NotOkToStop { host: host.clone(), bad_pgs: stop.bad_pgs }.into());
+        }
+        // A person who let Ceph heal has chosen to do without noout.
+        if !case.heal && !view.ceph_status()?.has_noout(host) {
+            return Err(FlagWait::NooutPending { host: host.clone() }.into());
+        }
+    }
+    if needs_ha_maintenance(view)?
+        && view.cluster()?.is_online(&case.node)
+        && !view.ha_status()?.is_in_maintenance(&case.node)
+    {
+        return Err(MaintenanceWait::MaintenancePending.into());
+    }
+    Ok(view.now)
+}
+
+/// Checks whether the serviced disks may be pulled at this moment. The result is never stored, and is valid for 15
+/// seconds. `None` if no disk is being serviced.
+pub(crate) fn confirm_disks_safe_to_pull_now(case: &Case, view: &DecisionView) -> Option<Result<Time, Wait>> {
+    let (osds, claim, cancelled) = match &case.phase {
+        Phase::HandedOver { handover: Handover::InPlace { osds, .. }, claim, cancelled, .. } => {
+            (osds, claim, cancelled)
+        }
+        // A disk may have been serviced earlier, but the work has been cancelled.
+        Phase::HandedOver { handover: Handover::Halfway, .. } => return Some(Err(RepairWait::HandsOffPending.into())),
+        _ => return None,
+    };
+    if claim.is_some() || cancelled.is_some() {
+        return Some(Err(RepairWait::HandsOffPending.into()));
+    }
+    if let Some(hold) = case.conversation.hold() {
+        return Some(Err(hold));
+    }
+    Some(confirm_osds_may_stop_now(case, osds, view))
+}
+
+fn confirm_osds_may_stop_now(case: &Case, osds: &BTreeSet<OsdId>, view: &DecisionView) -> Result<Time, Wait> {
+    let host = view.crush_host(&case.node)?.ok_or_else(|| CephWait::HostUnknown { node: case.node.clone() })?;
+    if !case.heal && !view.ceph_status()?.has_noout(host) {
+        return Err(FlagWait::NooutPending { host: host.clone() }.into());
+    }
+    if let Some(wait) = find_second_failure(case, view)? {
+        return Err(wait);
+    }
+    let ok_to_stop = view.osds_ok_to_stop(&case.node, osds)?;
+    if !ok_to_stop.ok {
+        return Err(DiskWait::DisksNeeded { osds: osds.iter().copied().collect(), bad_pgs: ok_to_stop.bad_pgs }.into());
+    }
+    Ok(view.now)
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::seen::UnseenReason;
+    use pitlane_model::wait::ReadingSource;
+
+    use super::*;
+
+    #[test]
+    fn an_led_error_is_shown_only_while_waiting_for_the_technician() {
+        let fails =
+            || Wait::Repair(RepairWait::StepFails { effect: "locate-on/the chassis".into(), error: "no".into() });
+        let unseen = Wait::Access(AccessWait::CannotSee { source: ReadingSource::Bmc, why: UnseenReason::NotAsked });
+        assert_eq!(choose_wait_or_led_error(Wait::Repair(RepairWait::Technician), Err(fails())), fails());
+        assert_eq!(
+            choose_wait_or_led_error(Wait::Repair(RepairWait::HandsOffPending), Err(fails())),
+            Wait::Repair(RepairWait::HandsOffPending),
+            "somebody may have a hand in it"
+        );
+        assert_eq!(
+            choose_wait_or_led_error(Wait::Repair(RepairWait::Technician), Err(unseen)),
+            Wait::Repair(RepairWait::Technician),
+            "the next look will look there"
+        );
+        assert_eq!(
+            choose_wait_or_led_error(
+                Wait::Repair(RepairWait::Technician),
+                Err(Wait::Approval(ApprovalWait::ObserveOnly))
+            ),
+            Wait::Repair(RepairWait::Technician),
+            "nobody wanted it lit"
+        );
+        assert_eq!(
+            choose_wait_or_led_error(Wait::Repair(RepairWait::Technician), Ok(())),
+            Wait::Repair(RepairWait::Technician)
+        );
+    }
+}

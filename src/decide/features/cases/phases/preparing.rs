@@ -1,0 +1,314 @@
+//! The phase in which a confirmed case gets its verdict and its approval. An approval is bound to the plan's hash, and
+//! becomes void when a change in the cluster changes the plan.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use pitlane_model::case::{Case, CaseOrigin, Phase};
+use pitlane_model::fault::Fault;
+use pitlane_model::fault::recurring::RecurringFault;
+use pitlane_model::journal::{CaseEvent, DiskEvent, DrainEvent, JournalEvent, PlanEvent};
+use pitlane_model::plan::{Plan, PlanApproval};
+use pitlane_model::proof::DrainClearance;
+use pitlane_model::rules::{AutomationMode, Policy};
+use pitlane_model::seen::UnseenReason;
+use pitlane_model::verdict::Verdict;
+use pitlane_model::wait::{AccessWait, AlarmWait, ApprovalWait, BudgetWait, CheckWait, ReadingSource, Wait};
+
+use super::confirming::dismiss_false_alarm;
+use super::presence::detect_node_death;
+use crate::features::case_context::CaseContext;
+use crate::features::cases::approval::{approval_given_in_advance, compare_plan_with_approval, ensure_fully_approved};
+use crate::features::cases::deadlines::ensure_time_box_fits;
+use crate::features::cases::effects::restart_guests_on_home_node;
+use crate::features::cases::inventory::{journal_parts_baseline, record_parts_baseline, wait_for_first_parts_reading};
+use crate::features::cases::node_comparison::{record_active_storages, record_description, record_guest_bridges};
+use crate::features::cases::queue::ensure_not_held_in_queue;
+use crate::features::cases::schedule::{
+    carry_over_approval, ensure_date_reached, escalate_faults_and_ensure_date_holds, record_drain_start,
+    store_approved_effects, tolerate_refusal_before_scheduled_date,
+};
+use crate::features::customers::check_customer_consent;
+use crate::features::preflight::{
+    WindowOpen, find_open_window, is_only_window_closed, verdict_and_plan, verdict_for_disk_service,
+};
+use crate::rules::approval::approval_from_round;
+use crate::rules::case_history::recurring_faults;
+use crate::rules::drain_plan::PlanWithProblems;
+use crate::rules::unknown_domain::needs_approval;
+use crate::view::{DecisionView, Reading};
+
+pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
+    // If unknown, the case stays open.
+    if matches!(context.case.origin, CaseOrigin::Alarm { .. })
+        && context.case.owed.is_settled()
+        && let Ok(Some(phase)) = dismiss_false_alarm(context)
+    {
+        return Ok(phase);
+    }
+    // A case that has already changed the cluster must notice here if its node dies.
+    // If unknown, the node is not declared dead.
+    if !context.case.owed.is_settled()
+        && let Ok(Some(died)) = detect_node_death(context)
+    {
+        return Ok(died);
+    }
+    escalate_faults_and_ensure_date_holds(context)?;
+    // The operator's own check runs when nothing else is in the way, so its wait comes last.
+    let held_back = context.held_back.clone().filter(|wait| wait.own_check_progress().is_none());
+    // A case with a scheduled date is planned even while it may not start, because its letters need the plan.
+    held_back.clone().filter(|_| context.case.schedule.date.is_none()).map_or(Ok(()), Err)?;
+    restart_guests_on_home_node(context)?;
+    record_parts_baseline(context);
+    check_not_in_storm(&context.case, context.view)?;
+    ensure_not_held_in_queue(context)?;
+    let policy = context.view.case_policy(&context.case)?;
+    let (verdict, plan) = match context.case.in_place {
+        Some(_) => prepare_in_place_disk_repair(context)?,
+        None => {
+            let (verdict, mut planned) =
+                verdict_and_plan(&context.case.node, Some(&context.case), policy, context.view);
+            let plan = planned.as_ref().if_known("the wait is returned below").map(|planned| planned.plan.clone());
+            context.verdict_with_plan = Some((verdict.clone(), plan));
+            request_details_of_displaceable_guests(context, &planned)?;
+            // If unknown, the wait is returned below.
+            if let Ok(planned) = &mut planned {
+                compare_plan_with_approval(context, &mut planned.plan);
+            }
+            if !verdict.is_clear() && !may_approve_early(context, policy, &verdict) {
+                tolerate_refusal_before_scheduled_date(
+                    Wait::Check(CheckWait::Verdict { reasons: verdict.blocking_reasons() }),
+                    &planned,
+                    context,
+                )?;
+            }
+            (verdict, planned?.plan)
+        }
+    };
+    ensure_time_box_fits(&context.case, &plan, context.view)?;
+    carry_over_approval(context, &plan);
+    let approval = resolve_approval(context, &plan);
+    journal_new_plan(context, &plan);
+
+    let mode = context.view.rules.effective_mode(policy);
+    let is_automatic = mode == AutomationMode::Act && matches!(context.case.origin, CaseOrigin::Alarm { .. });
+    // The configuration does not allow act mode together with the requirement that a second person approves. Check it
+    // here as well, so that a plan that needs two approvals can never start without them.
+    let needs_no_approval =
+        is_automatic && !policy.respond.second_person && !needs_approval(&context.case, context.view);
+    if mode == AutomationMode::Observe {
+        return Err(ApprovalWait::ObserveOnly.into());
+    }
+    if !needs_no_approval {
+        ensure_fully_approved(context, approval.as_ref(), &plan)?;
+    }
+    context.approved = true;
+    store_approved_effects(context, &plan, approval.as_ref());
+    check_customer_consent(context, &plan)?;
+    ensure_date_reached(&context.case, context.view)?;
+    held_back.map_or(Ok(()), Err)?;
+    if !verdict.is_clear() {
+        let reasons = verdict.blocking_reasons();
+        return Err(match context.case.in_place {
+            Some(_) => CheckWait::NotInPlaceNow { reasons }.into(),
+            None => CheckWait::Verdict { reasons }.into(),
+        });
+    }
+    context.held_back.clone().map_or(Ok(()), Err)?;
+    begin_drain(context, &verdict, plan, approval)
+}
+
+/// Keeps a case from starting while its fault is part of an alarm storm (the same fault on many nodes at once). A case
+/// that has already changed the cluster goes on.
+///
+/// # Errors
+/// The fault belongs to a storm.
+fn check_not_in_storm(case: &Case, view: &DecisionView) -> Result<(), Wait> {
+    // A person's request for this node overrides the storm.
+    if !case.owed.is_settled() || matches!(case.origin, CaseOrigin::Person { .. }) {
+        return Ok(());
+    }
+    if let Some(storm) = view.storms.iter().find(|storm| !storm.faults.is_disjoint(&case.faults)) {
+        return Err(AlarmWait::CorrelatedAlarms { class: storm.class.clone(), nodes: storm.nodes.clone() }.into());
+    }
+    // A storm can end because all its other cases were dismissed as false alarms. The remaining case starts only if its
+    // alert still fires. Otherwise it is about to be dismissed too.
+    let held_up = matches!(
+        case.wait,
+        Some(Wait::Alarm(AlarmWait::CorrelatedAlarms { .. }) | Wait::Approval(ApprovalWait::Paused { .. }))
+    );
+    let correlates = view.case_policy(case)?.correlate.is_some();
+    let mut fires = false;
+    for key in &case.faults {
+        fires |= view.find_fault(key)?.is_some_and(Fault::is_firing);
+    }
+    match case.faults.first() {
+        Some(fault) if held_up && correlates && !fires => {
+            Err(AlarmWait::CorrelatedAlarms { class: fault.class.clone(), nodes: [case.node.clone()].into() }.into())
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Whether only the calendar blocks the plan, so that people can already approve it. It then starts when the window
+/// opens, if it is unchanged. In `observe` mode the journal shows the plan only when it would start.
+fn may_approve_early(context: &CaseContext, policy: &Policy, verdict: &Verdict) -> bool {
+    context.view.rules.effective_mode(policy) != AutomationMode::Observe
+        && is_only_window_closed(&verdict.blocking_reasons())
+}
+
+/// If a guest has no target, moving other guests might make room for it. Requests the details of those guests for the
+/// next turn.
+fn request_details_of_displaceable_guests(
+    context: &mut CaseContext,
+    planned: &Result<PlanWithProblems, Wait>,
+) -> Result<(), Wait> {
+    // If unknown, the caller returns the wait.
+    let (Ok(planned), Phase::Preparing { room, .. }) = (planned, &mut context.case.phase) else { return Ok(()) };
+    let before = room.len();
+    room.extend(planned.guests_to_read.iter().copied());
+    if room.len() == before {
+        return Ok(());
+    }
+    Err(AccessWait::CannotSee { source: ReadingSource::Guest, why: UnseenReason::NotAsked }.into())
+}
+
+/// The verdict and plan for a service in place. The disks are stored in the case, so that the next turn asks Ceph about
+/// exactly these.
+fn prepare_in_place_disk_repair(context: &mut CaseContext) -> Result<(Verdict, Plan), Wait> {
+    let (verdict, planned) = verdict_for_disk_service(&context.case, context.view);
+    context.verdict_with_plan =
+        Some((verdict.clone(), planned.as_ref().if_known("the wait is returned below").map(|(plan, _)| plan.clone())));
+    // If unknown, the wait is returned below.
+    if let Ok((_, disks)) = &planned {
+        context.case.in_place = Some(disks.clone());
+    }
+    if !verdict.is_clear() && !may_approve_early(context, context.view.case_policy(&context.case)?, &verdict) {
+        return Err(CheckWait::NotInPlaceNow { reasons: verdict.blocking_reasons() }.into());
+    }
+    Ok((verdict, planned?.0))
+}
+
+/// Journals the plan if it differs from the last one journaled.
+fn journal_new_plan(context: &mut CaseContext, plan: &Plan) {
+    let hash = plan.approval_hash();
+    let Phase::Preparing { shown, .. } = &mut context.case.phase else { return };
+    if shown.as_ref() == Some(&hash) {
+        return;
+    }
+    let first = shown.replace(hash.clone()).is_none();
+    if first {
+        journal_recurring_faults(context);
+    }
+    let moves = plan.moves.len();
+    let ha = plan.ha.len();
+    let osds: Vec<_> = plan.in_place.iter().copied().collect();
+    context.record_event(if osds.is_empty() {
+        let stays = plan.stays.len();
+        let stops = Some(plan.stops.len());
+        JournalEvent::Plan(PlanEvent::Planned { moves, ha, stays, stops, hash })
+    } else {
+        JournalEvent::Disk(DiskEvent::PlannedInPlace { node: plan.node.clone(), osds: osds.clone(), hash })
+    });
+    for wait in &plan.warnings {
+        context.record_event(PlanEvent::Warned { wait: wait.clone() });
+    }
+    let observe = context.view.case_policy(&context.case).is_known_and("only a journal entry is missing", |policy| {
+        context.view.rules.effective_mode(policy) == AutomationMode::Observe
+    });
+    if observe {
+        context.record_event(if osds.is_empty() {
+            JournalEvent::Plan(PlanEvent::WouldDrain { moves, ha })
+        } else {
+            JournalEvent::Disk(DiskEvent::WouldServe { osds })
+        });
+    }
+}
+
+/// Journals the history of each part that was repaired before.
+fn journal_recurring_faults(context: &mut CaseContext) {
+    for RecurringFault { fault, times, within, cases, needs_replacement } in
+        recurring_faults(&context.case, context.view)
+    {
+        context.record_event(CaseEvent::FaultRecurred { fault, times, within, cases, enough: needs_replacement });
+    }
+}
+
+/// The approval for exactly this plan. An approval of another plan is discarded, and that is journaled.
+fn resolve_approval(context: &mut CaseContext, plan: &Plan) -> Option<PlanApproval> {
+    let now = context.view.now;
+    let Phase::Preparing { approval, .. } = &mut context.case.phase else { return None };
+    let given = approval.clone();
+    if let Some(given) = given {
+        if given.hash == plan.approval_hash() {
+            return Some(given);
+        }
+        *approval = None;
+        context.record_event(PlanEvent::ApprovalVoid { hash: given.hash });
+    }
+    approval_given_in_advance(&context.case, now, &plan.approval_hash())
+        .or_else(|| approval_from_round(&context.case, plan, context.view))
+}
+
+/// Records the OSDs that must be there when the node is back. If the case starts a second drain, the first list is
+/// kept.
+fn record_expected_osds(context: &mut CaseContext) -> Result<(), Wait> {
+    if !context.view.has_ceph() || !(context.case.owed.is_settled() || context.case.parts.osds.is_empty()) {
+        return Ok(());
+    }
+    let ceph = context.view.ceph_status()?;
+    if let Some(host) = context.view.crush_host(&context.case.node)? {
+        context.case.parts.osds = ceph.osds_on_host(host).map(|(id, _)| *id).collect();
+    }
+    context.case.parts.osds_out = ceph.osds.iter().filter(|(_, osd)| !osd.r#in).map(|(id, _)| *id).collect();
+    Ok(())
+}
+
+/// Journals which other policy's calendar lets the case start before its own policy's window opens.
+fn journal_early_start(context: &mut CaseContext, expected_duration: Duration) {
+    // If unknown, only a journal entry is missing.
+    let Ok(own) = context.view.case_policy(&context.case) else { return };
+    // If unknown, only a journal entry is missing.
+    if let Ok(WindowOpen { policy, .. }) = find_open_window(Some(&context.case), own, expected_duration, context.view)
+        && policy != own.name
+    {
+        context.record_event(DrainEvent::BeginsSooner { policy });
+    }
+}
+
+/// Records the parts, description, OSDs and storages that the health checks expect to find after the work.
+pub(crate) fn record_health_baseline(context: &mut CaseContext) -> Result<(), Wait> {
+    wait_for_first_parts_reading(context)?;
+    record_description(context)?;
+    record_guest_bridges(context)?;
+    journal_parts_baseline(context);
+    record_expected_osds(context)?;
+    record_active_storages(context)
+}
+
+fn begin_drain(
+    context: &mut CaseContext,
+    verdict: &Verdict,
+    plan: Plan,
+    approval: Option<PlanApproval>,
+) -> Result<Phase, Wait> {
+    if let Some(first) = context.starting_node.clone() {
+        return Err(BudgetWait::OtherDrainFirst { first }.into());
+    }
+    record_health_baseline(context)?;
+    let hash = plan.approval_hash();
+    let expected_duration = Duration::from_secs(plan.forecast.map_or(0, |forecast| forecast.secs));
+    let osds: Vec<_> = plan.in_place.iter().copied().collect();
+    let clearance = DrainClearance::from_verdict(verdict, plan, approval).ok_or(ApprovalWait::Approval { hash })?;
+    record_drain_start(context, clearance.plan());
+    journal_early_start(context, expected_duration);
+    let node = context.case.node.clone();
+    context.record_event(if osds.is_empty() {
+        JournalEvent::Drain(DrainEvent::DrainBegins { node })
+    } else {
+        JournalEvent::Disk(DiskEvent::ServiceBegins { node, osds })
+    });
+    let course = Vec::new();
+    let failed_at = BTreeMap::new();
+    Ok(Phase::Draining { since: context.view.now, clearance, empty: None, course, failed_at })
+}

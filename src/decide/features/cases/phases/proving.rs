@@ -1,0 +1,280 @@
+//! The phase that verifies the technician's "done". Nothing is released until all checks have passed for the whole
+//! soak. The absence of alarms is necessary but never sufficient.
+
+use std::collections::BTreeSet;
+
+use pitlane_model::case::rounds::WorkStage;
+use pitlane_model::case::{Case, CaseEnding, ClaimSource, Handover, Phase};
+use pitlane_model::ids::OsdId;
+use pitlane_model::journal::{DiskEvent, RepairEvent, ReturnEvent};
+use pitlane_model::rules::ProofCheck;
+use pitlane_model::time::{Period, Time, age_at, time_after};
+use pitlane_model::wait::{
+    AccessWait, ApprovalWait, ClusterWait, DifferenceKind, NodeDifference, ReadingSource, RepairWait, Wait,
+};
+
+use super::health_checks::{ProofFailure, required_proof_checks, run_proof_check};
+use super::presence::{check_still_member, detect_node_death};
+use super::undone_by_hand::record_if_undone_by_hand;
+use crate::features::case_context::CaseContext;
+use crate::features::cases::effects::{
+    is_ticket_open_again, keep_flags_set_after_handover, release_noout, release_silence,
+};
+use crate::features::cases::in_place::ensure_osds_back_and_list_new;
+use crate::features::cases::inventory::journal_replaced_parts;
+use crate::features::cases::node_comparison::{is_node_starting, track_differences};
+use crate::rules::node_off::ensure_rebooted_since_takeover;
+use crate::rules::time_box::MAX_SOAK_AFTER_ABORT;
+
+pub(crate) fn run_proving_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
+    let next = advance_proof(context);
+    if let Err(wait) = &next
+        && !matches!(wait, Wait::Repair(RepairWait::Soaking { .. }))
+    {
+        // The checks must be observed to pass without a gap, so any other wait restarts the soak.
+        reset_soak_timer(&mut context.case);
+    }
+    next
+}
+
+/// Restarts the soak, or the wait for a clean Ceph, after a gap in observation.
+pub(crate) fn reset_soak_timer(case: &mut Case) {
+    if let Phase::Proving { good_since: since, .. } | Phase::GivingBack { clean_since: since, .. } = &mut case.phase {
+        *since = None;
+    }
+}
+
+fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
+    if let Some(back) = handle_withdrawn_claim(context) {
+        return Ok(back);
+    }
+    let silence = release_silence(context);
+    let node = context.case.node.clone();
+    let in_place = matches!(&context.case.phase, Phase::Proving { handover: Handover::InPlace { .. }, .. });
+    let works_on = matches!(&context.case.phase, Phase::Proving { handover, .. } if handover.is_node_in_service());
+    // If unknown, the node is not declared dead.
+    if works_on && let Ok(Some(died)) = detect_node_death(context) {
+        return Ok(died);
+    }
+    if !context.view.cluster()?.is_online(&node) {
+        if context.case.heal {
+            release_noout(context)?;
+        }
+        check_still_member(context)?;
+        return Err(ClusterWait::NodeNotBack.into());
+    }
+    let is_undone = record_if_undone_by_hand(context)?;
+    if !context.case.owed.was_undone_by_hand {
+        match keep_flags_set_after_handover(context) {
+            // In `observe` mode pitlane sets no flags, but still releases those that it has set.
+            Ok(()) | Err(Wait::Approval(ApprovalWait::ObserveOnly)) => {}
+            Err(wait) => return Err(wait),
+        }
+    }
+    ensure_rebooted_since_takeover(&node, context.view)?;
+    let policy = context.view.case_policy(&context.case)?;
+    let Phase::Proving { cancelled, good_since, .. } = &context.case.phase else {
+        return Err(ClusterWait::NodeNotBack.into());
+    };
+    let cancelled = cancelled.clone();
+    let good_since = good_since.filter(|since| context.view.is_cluster_watched_continuously_since(*since));
+    if policy.prove.checks.contains(&ProofCheck::Inventory) {
+        journal_replaced_parts(context);
+    }
+    let checks = required_proof_checks(policy, context);
+    if checks.contains(&ProofCheck::NodeServices) {
+        track_differences(context);
+    }
+    for check in &checks {
+        let about_the_part = matches!(check, ProofCheck::AlertsClear | ProofCheck::SensorsOk);
+        if cancelled.is_some() && about_the_part {
+            continue;
+        }
+        if let Err(why) = run_proof_check(*check, context) {
+            return handle_failed_check(context, *check, why);
+        }
+    }
+    if is_undone || (cancelled.is_some() && has_stayed_up_since_drain(context)?) {
+        context.record_event(RepairEvent::ProvedWithoutSoak);
+    } else {
+        let soak = context.case.soak_period(policy);
+        let soak = if cancelled.is_some() { Period(soak.0.min(MAX_SOAK_AFTER_ABORT)) } else { soak };
+        wait_for_soak(context, soak, good_since, silence)?;
+    }
+    journal_replaced_osds(context);
+    context.case.owed.aborted_at = cancelled.as_ref().map(|cancellation| cancellation.at);
+    let why = match cancelled {
+        Some(c) => CaseEnding::Aborted { by: c.by, reason: c.reason },
+        // Nothing was changed that would have to be undone.
+        None if context.case.is_updated_in_place() => {
+            return Ok(context.giving_back_phase(CaseEnding::UpdatedInPlace, None));
+        }
+        None if in_place => CaseEnding::RepairedInPlace,
+        None => CaseEnding::Returned,
+    };
+    Ok(begin_giving_back(context, why))
+}
+
+/// Waits until the checks have passed for `soak`. `silence` is the result of ending the silence in Alertmanager.
+fn wait_for_soak(
+    context: &mut CaseContext,
+    soak: Period,
+    good_since: Option<Time>,
+    silence: Result<(), Wait>,
+) -> Result<(), Wait> {
+    let Some(since) = good_since else {
+        // The soak starts only after the silence has ended, so that alerts during it reach people.
+        silence?;
+        context.record_event(RepairEvent::ProofBegins { soak });
+        set_soak_start(context, Some(context.view.now));
+        return Err(RepairWait::Soaking { until: time_after(context.view.now, soak.0) }.into());
+    };
+    if age_at(context.view.now, since) < soak.0 {
+        return Err(RepairWait::Soaking { until: time_after(since, soak.0) }.into());
+    }
+    context.record_event(RepairEvent::Proved { soak });
+    Ok(())
+}
+
+/// Whether the node has run without a reboot since before its drain. A changed disk and installed packages need no
+/// reboot, so such work never counts.
+fn has_stayed_up_since_drain(context: &CaseContext) -> Result<bool, Wait> {
+    let case = &context.case;
+    let was_drained = matches!(case.phase, Phase::Proving { handover: Handover::Drained { .. }, .. });
+    let uptime = context.view.cluster()?.nodes.get(&case.node).and_then(|row| row.uptime_secs());
+    let case_age = age_at(context.view.now, case.active_since()).as_secs();
+    Ok(was_drained && !case.belongs_to_round() && uptime.is_some_and(|secs| secs > case_age))
+}
+
+/// Journals that a new disk came with a new OSD, because Ceph's lists have changed.
+fn journal_replaced_osds(context: &mut CaseContext) {
+    let Phase::Proving { handover: Handover::InPlace { osds, beside }, .. } = &context.case.phase else {
+        return journal_replaced_host_osds(context);
+    };
+    // If unknown, only a journal entry is missing.
+    let Ok(new) = ensure_osds_back_and_list_new(&context.case, osds, beside, context.view) else { return };
+    // If unknown, only a journal entry is missing.
+    let Ok(ceph) = context.view.ceph_status() else { return };
+    let gone: Vec<_> = osds.iter().filter(|id| !ceph.osds.contains_key(id)).copied().collect();
+    if !new.is_empty() && !gone.is_empty() {
+        context.record_event(DiskEvent::OsdReplaced { gone, new: new.into_iter().collect() });
+    }
+}
+
+/// Journals the changed OSDs of a drained node that was reinstalled or got new disks.
+fn journal_replaced_host_osds(context: &mut CaseContext) {
+    let before = &context.case.parts.osds;
+    // If unknown, only a journal entry is missing.
+    let (Ok(Some(host)), Ok(ceph)) = (context.view.crush_host(&context.case.node), context.view.ceph_status()) else {
+        return;
+    };
+    let now: BTreeSet<OsdId> = ceph.osds_on_host(host).map(|(id, _)| *id).collect();
+    let gone: Vec<OsdId> = before.difference(&now).copied().collect();
+    let new: Vec<OsdId> = now.difference(before).copied().collect();
+    if !new.is_empty() && !gone.is_empty() {
+        context.record_event(DiskEvent::OsdReplaced { gone, new });
+    }
+}
+
+/// Returns to the hand-over if the technician closed the ticket and then reopened it, and may be working on the
+/// machine. This is no new repair attempt: the ticket is already open and nothing failed.
+fn handle_withdrawn_claim(context: &mut CaseContext) -> Option<Phase> {
+    let Phase::Proving { claim, handover, cancelled, .. } = &context.case.phase else { return None };
+    if claim.source != ClaimSource::InTheTicket || !is_ticket_open_again(context, claim.at) {
+        return None;
+    }
+    let handover = handover.clone();
+    let cancelled = cancelled.clone();
+    context.record_event(RepairEvent::WorkResumed);
+    Some(context.handed_over_phase(handover, cancelled))
+}
+
+fn begin_giving_back(context: &mut CaseContext, ending: CaseEnding) -> Phase {
+    let handover = match &context.case.phase {
+        Phase::Proving { handover, .. } => Some(handover.clone()),
+        _ => None,
+    };
+    context.case.owed.recheck = None;
+    context.record_event(ReturnEvent::ReturnBegins { why: ending.clone() });
+    context.giving_back_phase(ending, handover)
+}
+
+fn set_soak_start(context: &mut CaseContext, since: Option<Time>) {
+    if let Phase::Proving { good_since, .. } = &mut context.case.phase {
+        *good_since = since;
+    }
+}
+
+/// Handles a check that does not pass. The node goes back to the technician if the check fails after having passed, or
+/// has not passed for too long.
+fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: ProofFailure) -> Result<Phase, Wait> {
+    let now = context.view.now;
+    let Phase::Proving { good_since, since, .. } = &context.case.phase else {
+        return Err(ClusterWait::NodeNotBack.into());
+    };
+    // Measure the time limit from the node's return, because a booting machine needs time. The technician may have said
+    // "done" hours earlier.
+    let patience_over = age_at(now, *since) >= context.view.rules.limits.proof_patience.0;
+    let (text, goes_back) = match failure {
+        // The data for the check has not been read yet; the next turn reads it.
+        ProofFailure::Unseen(wait) if wait.needs_detailed_read() => return Err(wait),
+        // A node that has just started answers late. No part is missing for that, and nobody is needed.
+        ProofFailure::Unseen(wait @ Wait::Access(AccessWait::CannotSee { source: ReadingSource::Inventory, .. }))
+            if is_node_starting(context)? =>
+        {
+            return Err(RepairWait::Unproved { check: ProofCheck::NodeServices, why: wait.to_string() }.into());
+        }
+        ProofFailure::Unseen(wait) => (wait.to_string(), false),
+        ProofFailure::Elsewhere(text) | ProofFailure::Settling(text) => (text, false),
+        ProofFailure::Differs(differences) => {
+            if !differences.iter().any(|difference| has_work_failed(&context.case, difference, patience_over)) {
+                return Err(RepairWait::NodeDiffers { node: context.case.node.clone(), differences }.into());
+            }
+            (NodeDifference::describe_all(&differences), true)
+        }
+        ProofFailure::NotYet(text) => (text, patience_over),
+        ProofFailure::Bad(text) => (text, patience_over || good_since.is_some()),
+    };
+    let wait = Wait::Repair(RepairWait::Unproved { check, why: text.clone() });
+    if !goes_back {
+        return Err(wait);
+    }
+    context.record_event(RepairEvent::ProofBroken { check, why: text.clone() });
+    return_to_technician(context, &text).ok_or(wait)
+}
+
+/// Whether the difference ends the health checks. Otherwise they go on while an operator fixes or accepts it.
+fn has_work_failed(case: &Case, difference: &NodeDifference, is_patience_over: bool) -> bool {
+    match difference.kind {
+        _ if case.is_updated_in_place() => true,
+        DifferenceKind::Virtualization => true,
+        DifferenceKind::Storage => is_patience_over,
+        // In a rolling update nobody has touched a card or a cable.
+        DifferenceKind::Link | DifferenceKind::Interface => is_patience_over && case.owed.work_order.is_some(),
+        DifferenceKind::Processor
+        | DifferenceKind::NetworkSetting
+        | DifferenceKind::Service
+        | DifferenceKind::RootSpace
+        | DifferenceKind::Unreadable => false,
+    }
+}
+
+/// Returns the hand-over phase, and reopens the work order for another repair attempt. An update in place has no
+/// technician, so it fails and waits for an operator.
+pub(crate) fn return_to_technician(context: &mut CaseContext, reason: &str) -> Option<Phase> {
+    let (handover, cancelled) = match &context.case.phase {
+        Phase::Proving { handover, cancelled, .. } => (handover.clone(), cancelled.clone()),
+        Phase::GivingBack { handover: Some(handover), .. } => (handover.clone(), None),
+        _ => return None,
+    };
+    if let Some(order) = &mut context.case.owed.work_order {
+        order.record_reopening(reason);
+    }
+    if let Some(work) = &mut context.case.work {
+        work.result.failure = Some(reason.to_owned());
+        if work.in_place.is_some() {
+            work.stage = WorkStage::Failed { why: reason.to_owned(), at_reboot: false };
+        }
+    }
+    Some(context.handed_over_phase(handover, cancelled))
+}

@@ -1,0 +1,178 @@
+//! Notices about faults that open no case, and about alarms on many nodes at once.
+
+use pitlane_model::alert::AlertEpisode;
+use pitlane_model::case::Worker;
+use pitlane_model::case::rounds::WorkStage;
+use pitlane_model::fault::FaultKey;
+use pitlane_model::ids::NodeName;
+use pitlane_model::journal::NoticeEvent;
+use pitlane_model::monitor::labels::{AlertOrigin, BMC_REFUSAL_LABEL, is_about_silent_bmc};
+use pitlane_model::notice::NoticeUrgency::{Page, Tell};
+use pitlane_model::notice::{NoticeId, NoticeRecipients};
+use pitlane_model::rules::FaultResponse;
+use pitlane_model::state::TurnDecision;
+use pitlane_model::text::sanitize::join_into_one_line;
+use pitlane_model::text::words::format_list;
+use pitlane_model::time::age_at;
+
+use super::alert_pages::add_open_alert_page;
+use super::text::notice_text;
+use super::{NoticeDraft, NoticeOutcome, add_journal_entry, add_notice};
+use crate::rules::part_places::find_part_place;
+use crate::view::{AlarmStorm, DecisionView, Reading, fault_confirmation, latest_period_start};
+
+/// The fault class of the built-in policy for nodes that are down.
+const NODE_DOWN: &str = "node-down";
+
+/// Adds notices for faults that open no case. Each fault is paged or recorded once, and again only if it clears and
+/// comes back.
+pub(crate) fn add_fault_notices(view: &DecisionView, decision: &mut TurnDecision) {
+    // Known faults are reported even while Ceph is down and some alerts cannot be mapped to a node.
+    let faults = view.derived.faults.as_slice();
+    for storm in view.storms.iter().filter(|storm| storm.confirmed) {
+        add_storm_notice(storm, view, decision);
+    }
+    for episode in view.seen.episodes.iter().filter(|episode| episode.is_firing()) {
+        add_refused_bmc_notice(episode, view, decision);
+    }
+    for fault in faults {
+        let Some(policy) = view.rules.find_policy(&fault.policy) else { continue };
+        let node = &fault.key.node;
+        if policy.class == NODE_DOWN && (is_rebooting_in_round(node, view) || is_with_the_technician(node, view)) {
+            continue;
+        }
+        let action = policy.respond.action;
+        if action.needs_case() || fault_confirmation(fault, policy, view.now).is_none() {
+            continue;
+        }
+        if action == FaultResponse::Page && view.storms.iter().any(|storm| storm.faults.contains(&fault.key)) {
+            continue;
+        }
+        let FaultKey { node, class, component } = &fault.key;
+        let part = find_part_place(&fault.key, None, view.seen).describe_part(component);
+        let since = latest_period_start(fault, policy, view.now);
+        let text = notice_text(
+            if action == FaultResponse::Page { Page } else { Tell },
+            "",
+            format!("{node}: {class} {part}").trim_end().to_owned(),
+            "moves nothing: the policy pages the on-call person for this.",
+            format!("look at {node}; it fires since {since}"),
+        );
+        // A node that is offline has a concern of its own.
+        let is_offline = view.cluster().is_known_and("the alert is listed", |cluster| !cluster.is_online(node));
+        if fault.is_firing() && !(policy.class == NODE_DOWN && is_offline) {
+            add_open_alert_page(&text, Some(node), decision);
+        }
+        let id = NoticeId(format!("fault/{node}/{class}/{component}/{since}"));
+        let recipients = match action {
+            // A fault that is only recorded gets a notice without recipients. The stored id of that notice prevents a
+            // second record.
+            FaultResponse::Record => NoticeRecipients { page: Some(Vec::new()), tell: Some(Vec::new()) },
+            _ => policy.notify.clone(),
+        };
+        let mode = view.rules.effective_mode(policy);
+        let draft = NoticeDraft { id, text, node: Some(node.clone()), case: None, recipients, mode, over: false };
+        let fault = fault.key.clone();
+        match add_notice(draft, false, view, decision) {
+            NoticeOutcome::SentBefore | NoticeOutcome::Observed => {}
+            _ if action == FaultResponse::Record => {
+                add_journal_entry(view, decision, NoticeEvent::FaultRecorded { fault })
+            }
+            added => add_journal_entry(
+                view,
+                decision,
+                NoticeEvent::Paged { fault, nobody: added == NoticeOutcome::NoRecipient },
+            ),
+        }
+    }
+}
+
+/// A silent BMC may recover by itself. One that is another server's, or refuses the account, needs a person.
+/// That holds without a policy for BMCs, too.
+fn add_refused_bmc_notice(refused: &AlertEpisode, view: &DecisionView, decision: &mut TurnDecision) {
+    let Some(why) = refused.labels.get(BMC_REFUSAL_LABEL) else { return };
+    if !is_about_silent_bmc(&refused.labels) || AlertOrigin::of_labels(&refused.labels) != AlertOrigin::Monitor {
+        return;
+    }
+    let Some(node) = refused.labels.get("node").map(NodeName::from) else { return };
+    let fault = view
+        .derived
+        .faults
+        .iter()
+        .find(|fault| fault.episodes.iter().any(|one| one.fingerprint == refused.fingerprint));
+    let policy = fault.and_then(|fault| view.rules.find_policy(&fault.policy));
+    let text = notice_text(
+        Tell,
+        "",
+        format!("{node}: The BMC of {node} is not read: {}", join_into_one_line(why)),
+        "takes no readings from this BMC.",
+        format!("check bmc.nodes.{node} with pitlane doctor"),
+    );
+    let draft = NoticeDraft {
+        id: NoticeId(format!("bmc-refused/{node}/{}", refused.starts_at)),
+        text,
+        node: Some(node),
+        case: None,
+        recipients: policy.map(|policy| policy.notify.clone()).unwrap_or_default(),
+        mode: policy.map_or(view.rules.mode, |policy| view.rules.effective_mode(policy)),
+        over: false,
+    };
+    add_notice(draft, false, view, decision);
+}
+
+fn add_storm_notice(storm: &AlarmStorm, view: &DecisionView, decision: &mut TurnDecision) {
+    let AlarmStorm { class, domain, nodes, since, .. } = storm;
+    let policy = view.rules.find_policy(&storm.policy);
+    let place = domain.as_deref().unwrap_or("the cluster");
+    let text = notice_text(
+        Page,
+        "",
+        format!("{class} on {} nodes of {place} at once: {}", nodes.len(), format_list(nodes)),
+        "drains none of them: this is probably a cooling or power problem. Nodes that are already out still return \
+         to service.",
+        "check cooling, power and the alert rule; pitlane drain NODE takes one out all the same".to_owned(),
+    );
+    add_open_alert_page(&text, None, decision);
+    let draft = NoticeDraft {
+        id: NoticeId(format!("storm/{class}/{place}/{since}")),
+        text,
+        node: None,
+        case: None,
+        recipients: policy.map(|policy| policy.notify.clone()).unwrap_or_default(),
+        mode: policy.map_or(view.rules.mode, |policy| view.rules.effective_mode(policy)),
+        over: false,
+    };
+    let added = add_notice(draft, false, view, decision);
+    if matches!(added, NoticeOutcome::Sent | NoticeOutcome::NoRecipient) {
+        let class = class.clone();
+        let nodes = nodes.clone();
+        add_journal_entry(
+            view,
+            decision,
+            NoticeEvent::CorrelatedAlarms { class, nodes, nobody: added == NoticeOutcome::NoRecipient },
+        );
+    }
+}
+
+/// Whether a round is rebooting the node, so that its being down pages nobody. If it stays down, its case calls a
+/// person.
+fn is_rebooting_in_round(node: &NodeName, view: &DecisionView) -> bool {
+    let mut works = view.state.cases.iter().filter(|case| &case.node == node).filter_map(|case| case.work.as_ref());
+    // The alert keeps firing for a few minutes after the node is back.
+    let online = view.cluster().is_known_and("somebody is paged", |cluster| cluster.is_online(node));
+    works.any(|work| {
+        // While pitlane is paused, the case does not report a node that stays down. So suppress the page only for the
+        // expected duration of the reboot.
+        let watched =
+            view.name_of_pausing_person_or_file().is_none() || age_at(view.now, work.since) < work.back_within.0;
+        (matches!(work.stage, WorkStage::Rebooting { .. }) && watched) || (online && work.result.back_after.is_some())
+    })
+}
+
+/// Whether the node was handed over to be switched off, so that its being down pages nobody. If it stays down, a person
+/// is called when the case's time limit passes.
+fn is_with_the_technician(node: &NodeName, view: &DecisionView) -> bool {
+    use pitlane_model::case::Phase::{HandedOver, Proving};
+    let mut cases = view.state.cases.iter().filter(|case| &case.node == node && case.worker() == Worker::Technician);
+    cases.any(|case| matches!(&case.phase, HandedOver { handover, .. } | Proving { handover, .. } if !handover.is_node_in_service()))
+}

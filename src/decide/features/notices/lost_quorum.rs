@@ -1,0 +1,100 @@
+//! The page for a cluster that has lost quorum, and the notice that takes it back.
+
+use pitlane_model::assessment::LostQuorum;
+use pitlane_model::journal::NoticeEvent;
+use pitlane_model::notice::NoticeUrgency::{Page, Tell};
+use pitlane_model::notice::{NoticeId, NoticeRecipients};
+use pitlane_model::state::{StoredState, TurnDecision};
+use pitlane_model::time::{Period, age_at};
+
+use super::text::{NoticeText, notice_text};
+use super::{NoticeDraft, NoticeOutcome, add_journal_entry, add_notice};
+use crate::view::DecisionView;
+
+/// The pause before the second turn without quorum. One turn pages nobody: it may have asked the only member that is
+/// cut off.
+const CONFIRM_AFTER: Period = Period::secs(2);
+/// How long a member may report no quorum, while it lists enough nodes as online, before that pages all the same.
+const UNEXPLAINED_MAX: Period = Period::secs(20);
+const ID_PREFIX: &str = "quorum/";
+const LOST: &str = "lost";
+const BACK: &str = "back";
+
+/// Adds the notices. Returns the longest pause before the next turn while quorum is lost.
+pub(crate) fn add_quorum_notices(view: &DecisionView, decision: &mut TurnDecision) -> Option<Period> {
+    let open_page = find_open_page(view.state);
+    let Some(lost) = decision.display.lost_quorum.clone() else {
+        if let Some(stem) = open_page.filter(|_| view.cluster().is_ok()) {
+            take_page_back(stem, view, decision);
+        }
+        return None;
+    };
+    if open_page.is_none() {
+        if !is_confirmed(&lost, view) {
+            return Some(CONFIRM_AFTER);
+        }
+        page_operator(&lost, view, decision);
+    }
+    Some(view.rules.limits.turn_busy)
+}
+
+/// The list of members can lag by some seconds. The page waits for it, so that it names the missing nodes.
+fn is_confirmed(lost: &LostQuorum, view: &DecisionView) -> bool {
+    let age = age_at(view.now, lost.since);
+    let is_explained = lost.votes_left * 2 <= lost.votes_total;
+    !age.is_zero() && (is_explained || age >= UNEXPLAINED_MAX.0)
+}
+
+/// Whether operators were paged for lost quorum, and it has not been seen back.
+pub(crate) fn has_open_quorum_page(state: &StoredState) -> bool {
+    find_open_page(state).is_some()
+}
+
+/// The ID, without its last segment, of the page that was not taken back. It outlasts a restart of the process.
+fn find_open_page(state: &StoredState) -> Option<&str> {
+    let told = &state.told;
+    let about_quorum = told.range(NoticeId(ID_PREFIX.to_owned())..).take_while(|id| id.0.starts_with(ID_PREFIX));
+    let mut stems = about_quorum.filter_map(|id| id.0.strip_suffix(LOST));
+    stems.find(|stem| !told.contains(&NoticeId(format!("{stem}{BACK}"))))
+}
+
+fn page_operator(lost: &LostQuorum, view: &DecisionView, decision: &mut TurnDecision) {
+    let concern = lost.to_concern();
+    let command = concern.main_choice().and_then(|choice| choice.command.as_ref());
+    let steps = command.map(|command| format!(" The steps: {command}")).unwrap_or_default();
+    let text = notice_text(
+        Page,
+        "",
+        concern.headline.clone(),
+        "changes nothing until quorum is back.",
+        format!(
+            "bring a node back: check its power and the cluster network. Do not run pvecm expected before you have \
+             seen every missing node off.{steps}"
+        ),
+    );
+    let text = NoticeText { facts: vec![concern.detail.to_string()], ..text };
+    let id = format!("{ID_PREFIX}{}/{LOST}", lost.since);
+    let added = add_notice(draft_notice(id, text, view), false, view, decision);
+    if matches!(added, NoticeOutcome::Sent | NoticeOutcome::NoRecipient) {
+        let missing = lost.missing.iter().map(|missing| missing.node.clone()).collect();
+        let nobody = added == NoticeOutcome::NoRecipient;
+        add_journal_entry(view, decision, NoticeEvent::QuorumLost { missing, nobody });
+    }
+}
+
+fn take_page_back(stem: &str, view: &DecisionView, decision: &mut TurnDecision) {
+    let text = notice_text(
+        Tell,
+        "",
+        "The cluster has quorum again".to_owned(),
+        "goes on, and reports a node that stays down separately.",
+        "check that the guests run; pitlane status lists what is left".to_owned(),
+    );
+    let draft = NoticeDraft { over: true, ..draft_notice(format!("{stem}{BACK}"), text, view) };
+    add_notice(draft, false, view, decision);
+}
+
+fn draft_notice(id: String, text: NoticeText, view: &DecisionView) -> NoticeDraft {
+    let recipients = NoticeRecipients::default();
+    NoticeDraft { id: NoticeId(id), text, node: None, case: None, recipients, mode: view.rules.mode, over: false }
+}

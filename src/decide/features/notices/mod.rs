@@ -1,0 +1,125 @@
+//! Notices to operators, and how urgent each is. They are written for a person who is woken at night: which node, what
+//! happened, what pitlane does, and what to do.
+//!
+//! Each event causes one notice. An event that repeats within a case is sent again, up to [`REPEATS_MAX`] times in all.
+
+mod alert_pages;
+mod faults;
+mod lost_quorum;
+mod self_health;
+mod text;
+mod token_expiry;
+
+pub(super) use alert_pages::concern_of_page;
+pub(crate) use faults::add_fault_notices;
+pub(crate) use lost_quorum::{add_quorum_notices, has_open_quorum_page};
+use pitlane_model::ids::{CaseId, NodeName};
+use pitlane_model::journal::{JournalEntry, JournalEvent, NoticeEvent};
+use pitlane_model::notice::NoticeUrgency::Page;
+use pitlane_model::notice::{Notice, NoticeId, NoticeRecipients};
+use pitlane_model::rules::AutomationMode;
+use pitlane_model::state::TurnDecision;
+pub(crate) use self_health::add_self_health_notices;
+pub(super) use text::{NoticeText, format_line, format_warnings, notice_text, short_hash};
+
+use crate::view::DecisionView;
+
+/// The most notices of the same kind in one case.
+const REPEATS_MAX: usize = 5;
+
+/// The maximum length of a notice's title. An alert's label may be 5,000 characters long, which is too much for a
+/// subject line.
+const TITLE_MAX: usize = 160;
+
+/// A notice without its recipients.
+pub(crate) struct NoticeDraft {
+    pub id: NoticeId,
+    pub text: NoticeText,
+    pub node: Option<NodeName>,
+    pub case: Option<CaseId>,
+    pub recipients: NoticeRecipients,
+    pub mode: AutomationMode,
+    /// Whether the notice announces the end of its case or outage.
+    pub over: bool,
+}
+
+/// Addresses the notice and adds it to the decision, unless it was sent before. With `may_repeat`, a repeated event is
+/// sent again with a number in its id.
+pub(crate) fn add_notice(
+    draft: NoticeDraft,
+    may_repeat: bool,
+    view: &DecisionView,
+    decision: &mut TurnDecision,
+) -> NoticeOutcome {
+    let NoticeDraft { id, text, node, case, recipients, mode, over } = draft;
+    let mut ends = if over { related_notice_ids(&id, view, decision) } else { Vec::new() };
+    let is_sent = |id: &NoticeId| view.state.told.contains(id) || decision.notices.iter().any(|n| &n.id == id);
+    let numbered = (2..=REPEATS_MAX).map(|n| NoticeId(format!("{id}/{n}")));
+    let Some(id) = std::iter::once(id.clone()).chain(numbered.filter(|_| may_repeat)).find(|id| !is_sent(id)) else {
+        return NoticeOutcome::SentBefore;
+    };
+    let title: String = text.title.chars().map(|c| if c.is_control() { ' ' } else { c }).take(TITLE_MAX).collect();
+    let mut to = view.rules.notify.channels_for(text.urgency, Some(&recipients));
+    if over {
+        // Mark this notice itself as ended too; otherwise the paging service would open a new incident for it.
+        ends.push(id.clone());
+        // Paging channels normally get only urgent notices. Those that track incidents also get this one, so that they
+        // learn that the incident is over.
+        let pages = view.rules.notify.channels_for(Page, Some(&recipients));
+        let open = pages.into_iter().filter(|name| view.rules.notify.incidents.contains(name));
+        to.extend(open.filter(|name| !to.contains(name)).collect::<Vec<_>>());
+    }
+    let mut added = if to.is_empty() { NoticeOutcome::NoRecipient } else { NoticeOutcome::Sent };
+    if mode == AutomationMode::Observe && added == NoticeOutcome::Sent {
+        added = NoticeOutcome::Observed;
+        to.clear();
+        let urgency = text.urgency;
+        decision.notes.push(JournalEntry {
+            at: view.now,
+            case,
+            what: NoticeEvent::WouldNotify { urgency, title: title.clone() }.into(),
+        });
+    }
+    let NoticeText { urgency, does, todo, facts, links_to, .. } = text;
+    let facts = if facts.is_empty() { String::new() } else { facts.join("\n") + "\n\n" };
+    let body = format!("{title}\n\n{facts}What pitlane does: {does}\n\nWhat to do: {todo}\n");
+    decision.notices.push(Notice {
+        id,
+        at: view.now,
+        urgency,
+        title,
+        body,
+        node,
+        case,
+        to,
+        ends,
+        links_to,
+        downtime: None,
+    });
+    added
+}
+
+/// What [`add_notice`] did with a draft.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum NoticeOutcome {
+    /// Nothing was added, because the notice was sent before.
+    SentBefore,
+    Sent,
+    /// The notice is stored, but no channel is configured for it.
+    NoRecipient,
+    /// The notice is stored and journaled, but observe mode sends nothing.
+    Observed,
+}
+
+/// The ids of all notices sent about the same case or outage. They differ only in their last segment.
+fn related_notice_ids(id: &NoticeId, view: &DecisionView, decision: &TurnDecision) -> Vec<NoticeId> {
+    let all = NoticeId(id.0.trim_end_matches(|c| c != '/').to_owned());
+    let told = view.state.told.range(all.clone()..).take_while(|id| id.0.starts_with(&all.0));
+    told.chain(decision.notices.iter().map(|notice| &notice.id).filter(|id| id.0.starts_with(&all.0)))
+        .cloned()
+        .collect()
+}
+
+pub(crate) fn add_journal_entry(view: &DecisionView, decision: &mut TurnDecision, event: impl Into<JournalEvent>) {
+    decision.notes.push(JournalEntry { at: view.now, case: None, what: event.into() });
+}

@@ -1,0 +1,70 @@
+//! The words of a notice, and its urgency.
+
+use pitlane_model::console_page::ConsolePage;
+use pitlane_model::notice::NoticeUrgency;
+use pitlane_model::text::hex;
+use pitlane_model::text::sanitize::join_into_one_line;
+use sha2::{Digest as _, Sha256};
+
+/// What a notice says, before it has an id and recipients.
+pub(crate) struct NoticeText {
+    pub urgency: NoticeUrgency,
+    pub subject: String,
+    pub title: String,
+    pub does: String,
+    pub todo: String,
+    /// Lines that say what the work is about, such as its reason and its date.
+    pub facts: Vec<String>,
+    /// The page on which the reader acts, unless that is the page of the notice's case or node.
+    pub links_to: Option<ConsolePage>,
+}
+
+impl NoticeText {
+    pub(crate) fn linking_to(self, page: ConsolePage) -> Self {
+        Self { links_to: Some(page), ..self }
+    }
+}
+
+pub(crate) fn notice_text(
+    urgency: NoticeUrgency,
+    subject: &str,
+    title: String,
+    pitlane_action: &str,
+    operator_action: String,
+) -> NoticeText {
+    NoticeText {
+        urgency,
+        subject: subject.to_owned(),
+        title,
+        does: pitlane_action.to_owned(),
+        todo: operator_action,
+        facts: Vec::new(),
+        links_to: None,
+    }
+}
+
+/// A short hash for a notice's id, so that different texts get separate notices and a repeated text does not.
+pub(crate) fn short_hash(text: &str) -> String {
+    hex::encode(&Sha256::digest(text)[..4])
+}
+
+/// The most characters of one line. Chats cut a long notice, and what to do stands at its end.
+const LINE_MAX: usize = 400;
+
+/// The most warnings in one notice; the rest are counted.
+const WARNINGS_MAX: usize = 4;
+
+pub(crate) fn format_warnings(warnings: &[String]) -> Vec<String> {
+    let mut lines: Vec<String> = warnings.iter().take(WARNINGS_MAX).map(|text| format_line("Warning", text)).collect();
+    if warnings.len() > WARNINGS_MAX {
+        lines.push(format_line("Warning", &format!("{} more in the web UI", warnings.len() - WARNINGS_MAX)));
+    }
+    lines
+}
+
+/// Keeps the text on one line, so that a typed reason or a guest's name cannot imitate another line of the notice.
+pub(crate) fn format_line(label: &str, text: &str) -> String {
+    let text = join_into_one_line(text);
+    let cut = if text.chars().count() > LINE_MAX { "..." } else { "" };
+    format!("{label}: {}{cut}", text.chars().take(LINE_MAX).collect::<String>())
+}

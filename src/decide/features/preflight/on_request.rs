@@ -1,0 +1,110 @@
+//! The verdict and the plan that `check`, `plan`, `drain` and the web pages ask for.
+//!
+//! If the loop is evaluating a case for the node, the result is that case's verdict and plan. Otherwise it is what a
+//! manual drain would get.
+
+use std::collections::BTreeSet;
+
+use pitlane_model::api::views::VerdictWithPlan;
+use pitlane_model::case::{Case, CaseOrigin, Phase};
+use pitlane_model::fault::Fault;
+use pitlane_model::ids::{GuestId, NodeName, PolicyName};
+use pitlane_model::observation::Observed;
+use pitlane_model::rules::{MANUAL_POLICY, Policy, Rules};
+use pitlane_model::state::StoredState;
+use pitlane_model::wait::{ApprovalWait, Wait};
+
+use super::in_place::verdict_for_disk_service;
+use super::verdict_and_plan;
+use crate::rules::drain_plan::plan_drain;
+use crate::view::{DecisionView, Reading};
+
+/// Whether the node may leave service, the reasons, and the plan that would be carried out.
+///
+/// # Errors
+/// The policy that applies is not configured.
+pub fn verdict_and_plan_for_node(
+    node: &NodeName,
+    state: &StoredState,
+    observed: &Observed,
+    rules: &Rules,
+) -> Result<VerdictWithPlan, Wait> {
+    let view = DecisionView::new(state, observed, rules);
+    let case = state.cases.iter().find(|case| &case.node == node);
+    let manual = verdict_and_plan_for_case(node, case.map(|case| as_manual_drain(case, &view)).as_ref(), &view)?;
+    let Some(case) = case else { return Ok(manual) };
+    Ok(match &case.phase {
+        Phase::Preparing { .. } if case.in_place.is_some() => {
+            let (verdict, planned) = verdict_for_disk_service(case, &view);
+            let disks = VerdictWithPlan::new(verdict, planned.for_display().map(|(plan, _)| plan));
+            VerdictWithPlan { in_place: Some(Box::new(disks)), ..manual }
+        }
+        Phase::Preparing { .. } if matches!(case.origin, CaseOrigin::Alarm { .. }) => {
+            let own = verdict_and_plan_for_case(node, Some(case), &view)?;
+            let differs =
+                own.verdict.blocking_reasons() != manual.verdict.blocking_reasons() || own.plan != manual.plan;
+            VerdictWithPlan { manual_drain: differs.then(|| Box::new(manual)), ..own }
+        }
+        Phase::Draining { clearance, .. } if case.in_place.is_none() => {
+            VerdictWithPlan { plan: Some(clearance.plan().clone()), ..manual }
+        }
+        _ => manual,
+    })
+}
+
+/// Guests on other nodes that might make room. They should be read before a guest is reported to have no target.
+pub fn guests_that_might_make_room(
+    node: &NodeName,
+    state: &StoredState,
+    observed: &Observed,
+    rules: &Rules,
+) -> BTreeSet<GuestId> {
+    let view = DecisionView::new(state, observed, rules);
+    let case = state.cases.iter().find(|case| &case.node == node).map(|case| as_manual_drain(case, &view));
+    let planned = case_policy_or_manual_policy(case.as_ref(), &view)
+        .and_then(|policy| plan_drain(node, case.as_ref(), policy, &view));
+    planned.map(|planned| planned.guests_to_read).or_assume(BTreeSet::new(), "the verdict refuses without a plan")
+}
+
+/// The policy that the case gets when a person requests a drain of its node. If the case's alarm ended before it was
+/// confirmed, the manual policy applies. The calendar and the sensor of the alarm's policy then play no part in the
+/// drain.
+pub(crate) fn policy_of_manual_drain(case: &Case, view: &DecisionView) -> PolicyName {
+    let is_quiet = |key| {
+        view.find_fault(key).is_known_and("the alarm's own policy stays", |fault| !fault.is_some_and(Fault::is_firing))
+    };
+    let unconfirmed = matches!(case.phase, Phase::Confirming { .. }) && case.owed.is_settled();
+    if case.in_place.is_some() || (unconfirmed && case.faults.iter().all(is_quiet)) {
+        return MANUAL_POLICY.into();
+    }
+    case.policy.clone()
+}
+
+/// The case as it would be after a request to drain its node. A case that has already taken the node out would refuse
+/// the request, and is returned unchanged.
+fn as_manual_drain(case: &Case, view: &DecisionView) -> Case {
+    let origin = CaseOrigin::Person { by: "".into(), reason: String::new(), yes: false };
+    if matches!(case.phase, Phase::GivingBack { .. }) && case.owed.is_settled() {
+        // It is about to close, unless pitlane is paused, and the drain will be a case of its own.
+        return Case { origin, policy: MANUAL_POLICY.into(), in_place: None, ..case.clone() };
+    }
+    let waits = matches!(case.phase, Phase::Confirming { .. } | Phase::Preparing { .. });
+    if !waits && case.in_place.is_none() {
+        return case.clone();
+    }
+    Case { origin, policy: policy_of_manual_drain(case, view), in_place: None, ..case.clone() }
+}
+
+fn verdict_and_plan_for_case(
+    node: &NodeName,
+    case: Option<&Case>,
+    view: &DecisionView,
+) -> Result<VerdictWithPlan, Wait> {
+    let (verdict, planned) = verdict_and_plan(node, case, case_policy_or_manual_policy(case, view)?, view);
+    Ok(VerdictWithPlan::new(verdict, planned.for_display().map(|planned| planned.plan)))
+}
+
+fn case_policy_or_manual_policy<'a>(case: Option<&Case>, view: &DecisionView<'a>) -> Result<&'a Policy, Wait> {
+    let name = case.map_or_else(|| PolicyName::from(MANUAL_POLICY), |case| case.policy.clone());
+    view.rules.find_policy(&name).ok_or(ApprovalWait::PolicyGone { policy: name }.into())
+}

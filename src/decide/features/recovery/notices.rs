@@ -1,0 +1,256 @@
+//! Journals the events of an outage, and words their notices.
+
+use pitlane_model::console_page::ConsolePage;
+use pitlane_model::ids::NodeName;
+use pitlane_model::journal::{JournalEntry, JournalEvent, RecoveryEvent};
+use pitlane_model::notice::NoticeUrgency::{Page, Tell};
+use pitlane_model::notice::{NoticeId, NoticeRecipients};
+use pitlane_model::record::Record as _;
+use pitlane_model::recovery::{GuestRestore, Outage, PowerOrderState, RestoreMethod};
+use pitlane_model::state::TurnDecision;
+use pitlane_model::text::words::{format_count, format_list};
+use sha2::Digest as _;
+
+use super::plan::why_script_is_not_used;
+use super::steps::describe_start_at_boot_risk;
+use crate::features::notices::{NoticeDraft, NoticeText, add_notice, notice_text};
+use crate::rules::node_off::{ensure_no_former_node_runs_guest, ensure_node_is_silent};
+use crate::view::{DecisionView, Reading};
+
+/// A notice whose subject ends with this word reports the end of an outage. It resolves the outage's alerts in the
+/// paging service.
+pub(super) const OVER_SUBJECT: &str = "over";
+
+pub(super) fn add_recovery_notice(
+    text: NoticeText,
+    node: Option<&NodeName>,
+    may_repeat: bool,
+    view: &DecisionView,
+    decision: &mut TurnDecision,
+) {
+    let text = text.linking_to(node.cloned().map_or(ConsolePage::Recovery, ConsolePage::RestorePlan));
+    let id = NoticeId(text.subject.clone());
+    let recipients = NoticeRecipients::default();
+    let over = text.subject.rsplit('/').next() == Some(OVER_SUBJECT);
+    add_notice(
+        NoticeDraft { id, text, node: node.cloned(), case: None, recipients, mode: view.rules.mode, over },
+        may_repeat,
+        view,
+        decision,
+    );
+}
+
+pub(crate) fn add_outage_notice(
+    outage: &Outage,
+    event: &JournalEvent,
+    view: &DecisionView,
+    decision: &mut TurnDecision,
+) {
+    let node = &outage.node;
+    let plan = format!("pitlane recovery {node}");
+    let at_work = outage.guests_still_down().next().is_some()
+        && (outage.response.was_begun() || outage.lines.iter().any(|restore| restore.progress.started_at().is_some()));
+    let is_approved = !outage.execution.approvals.is_empty();
+    let with_boot_risks = |todo: String| {
+        let risks = outage.lines.iter().filter_map(describe_start_at_boot_risk);
+        risks.fold(todo, |text, risk| format!("{text}; {risk}"))
+    };
+    let (urgency, subject, does, todo) = match event {
+        JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }) if outage.response.is_closed() => return,
+        JournalEvent::Recovery(RecoveryEvent::OutageSeen { .. }) if !outage.is_cause_present() => {
+            let guests = format_list(outage.guests_still_down().map(|restore| restore.recovery_info.id_and_name()));
+            let does = format!("starts nothing. Not started again: {guests}.");
+            let checked = outage
+                .guests_still_down()
+                .try_for_each(|restore| ensure_no_former_node_runs_guest(restore.recovery_info.guest, node, view));
+            let todo = match checked {
+                Ok(()) => format!("read the task log of {node}, and start them; see {plan}"),
+                Err(wait) => format!("start only those that {plan} allows, because {wait}"),
+            };
+            (Page, "seen", does, todo)
+        }
+        JournalEvent::Recovery(RecoveryEvent::OutageSeen { .. }) => {
+            (Page, "seen", describe_down_guests(outage, view), format!("follow the plan: {plan}"))
+        }
+        JournalEvent::Recovery(RecoveryEvent::OffProofLost { .. }) if at_work && is_approved => (
+            Page,
+            "unproved",
+            "begins no further guest, and withholds the recovery commands. A restore that has begun goes on, but its \
+             guest is not started."
+                .to_owned(),
+            with_boot_risks(format!("make sure that {node} is off; see {plan}")),
+        ),
+        JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }) if at_work && is_approved => (
+            Page,
+            "back",
+            format!("begins no further guest. A guest that is still being restored gets its own disks on {node} back."),
+            format!("paste nothing from an older plan; {plan} shows what is left"),
+        ),
+        JournalEvent::Recovery(RecoveryEvent::OffProofLost { .. }) if at_work => (
+            Page,
+            "unproved",
+            "withholds the recovery commands.".to_owned(),
+            with_boot_risks(format!("paste nothing more; see {plan}")),
+        ),
+        JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }) => (
+            if at_work { Page } else { Tell },
+            "back",
+            "starts nothing.".to_owned(),
+            format!("paste nothing from an older plan; {plan} shows what is left"),
+        ),
+        JournalEvent::Recovery(RecoveryEvent::PowerOrderChanged { order }) => match order.state {
+            PowerOrderState::Accepted | PowerOrderState::Sent { .. } => return,
+            PowerOrderState::NeedsSecondPerson => (
+                Tell,
+                "power-waits",
+                "switches nothing yet.".to_owned(),
+                format!("if you agree: {}", order.cli_command()),
+            ),
+            PowerOrderState::Confirmed { .. } => (
+                Tell,
+                "power-switched",
+                "switches it again only on a new order.".to_owned(),
+                format!("go on with {plan}"),
+            ),
+            PowerOrderState::Failed { .. } => (
+                if outage.is_cause_present() && outage.guests_still_down().next().is_some() { Page } else { Tell },
+                "power-failed",
+                "does not try again.".to_owned(),
+                format!("give the order again, or use the server's BMC or button; see {plan}"),
+            ),
+        },
+        JournalEvent::Recovery(RecoveryEvent::OutageOver { .. })
+            if !outage.posted.is_empty() && has_skipped_guest_down(outage, view) =>
+        {
+            (
+                Tell,
+                OVER_SUBJECT,
+                "does not resolve the incident on the status page while a skipped guest is down.".to_owned(),
+                format!("resolve it yourself if nobody waits for that guest, and read the failback steps: {plan}"),
+            )
+        }
+        JournalEvent::Recovery(RecoveryEvent::OutageOver { .. }) => (
+            Tell,
+            OVER_SUBJECT,
+            "moves none of these guests.".to_owned(),
+            format!("read the failback steps before {node} or its storage returns: {plan}"),
+        ),
+        _ => return,
+    };
+    let title = match (event, ensure_node_is_silent(node, view)) {
+        (JournalEvent::Recovery(RecoveryEvent::OffProofLost { .. }), Err(answer)) => answer.to_string(),
+        (JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }), _) if outage.over_at.is_some() => {
+            format!("{node} works again")
+        }
+        _ => event.to_string().trim_end_matches('.').to_owned(),
+    };
+    add_recovery_notice(
+        notice_text(urgency, &format!("outage/{}/{subject}", outage.key()), title, &does, todo),
+        Some(node),
+        true,
+        view,
+        decision,
+    );
+}
+
+fn describe_down_guests(outage: &Outage, view: &DecisionView) -> String {
+    let guests = |by_ha: bool| {
+        format_list(
+            outage
+                .guests_still_down()
+                .filter(|restore| (restore.restore_plan.way == RestoreMethod::Ha) == by_ha)
+                .map(|restore| restore.recovery_info.id_and_name()),
+        )
+    };
+    let owners: std::collections::BTreeSet<_> =
+        outage.guests_still_down().filter_map(|restore| restore.recovery_info.owner.as_ref()).collect();
+    let customers = if owners.is_empty() {
+        String::new()
+    } else {
+        format!(" They belong to {}.", format_count(owners.len(), "customer"))
+    };
+    let until = if why_script_is_not_used(view).is_none() { " until you approve its plan" } else { "" };
+    format!("starts nothing{until}. Left to HA: {}. Waiting for you: {}.{customers}", guests(true), guests(false))
+}
+
+/// Warns that replication will overwrite a guest's old disks. It is sent once per outage, because the recovery plan
+/// lists all such replication jobs.
+pub(crate) fn notify_replication_reversal(
+    outage: &Outage,
+    restore: &GuestRestore,
+    view: &DecisionView,
+    decision: &mut TurnDecision,
+) {
+    let node = &outage.node;
+    let title = format!("{node}: replication will overwrite the old disks of {}", restore.recovery_info.id_and_name());
+    let todo = format!(
+        "if you need their last changes, disable the replication jobs before {node} returns: pitlane recovery {node}"
+    );
+    add_recovery_notice(
+        notice_text(
+            Page,
+            &format!("old-disks/{}", outage.key()),
+            title,
+            "has no permission to disable a replication job.",
+            todo,
+        ),
+        Some(node),
+        false,
+        view,
+        decision,
+    );
+}
+
+pub(super) fn has_skipped_guest_down(outage: &Outage, view: &DecisionView) -> bool {
+    let cluster = view.ensure_guests_visible().and(view.cluster()).if_known("no guest counts as deleted");
+    !outage.existing_skipped_guests(cluster).is_empty()
+}
+
+pub(super) fn record_outage_event(
+    outage: &Outage,
+    event: JournalEvent,
+    view: &DecisionView,
+    decision: &mut TurnDecision,
+) {
+    add_outage_notice(outage, &event, view, decision);
+    decision.notes.push(JournalEntry { at: view.now, case: outage.case, what: event });
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::state::StoredState;
+
+    use super::*;
+    use crate::fixture::{observed_cluster, secs_after_noon, test_rules};
+
+    #[test]
+    fn the_end_of_an_outage_ends_the_incident_of_its_page() {
+        let state = StoredState::default();
+        let seen = observed_cluster();
+        let mut rules = test_rules();
+        rules.notify.page = vec!["pager".into()];
+        rules.notify.incidents = ["pager".into()].into();
+        let view = DecisionView::new(&state, &seen, &rules);
+        let mut decision = TurnDecision::default();
+        let [first, second] = ["pve1", "pve2"].map(|node| Outage::new(node.into(), secs_after_noon(0)));
+        for outage in [&first, &second] {
+            add_outage_notice(
+                outage,
+                &JournalEvent::Recovery(RecoveryEvent::OutageSeen {
+                    node: outage.node.clone(),
+                    headline: outage.headline(),
+                }),
+                &view,
+                &mut decision,
+            );
+        }
+        add_outage_notice(
+            &second,
+            &JournalEvent::Recovery(RecoveryEvent::OutageOver { node: second.node.clone(), guests: Vec::new() }),
+            &view,
+            &mut decision,
+        );
+        let [_, page, over] = &decision.notices[..] else { panic!("{:?}", decision.notices) };
+        assert_eq!((&over.to, &over.ends), (&page.to, &vec![page.id.clone(), over.id.clone()]));
+    }
+}

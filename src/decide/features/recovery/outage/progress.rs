@@ -1,0 +1,331 @@
+//! Tracks an outage through the cluster's resource list: what is broken, which guests are affected, and how far each
+//! recovery has come.
+
+use std::collections::BTreeSet;
+use std::time::Duration;
+
+use pitlane_model::ids::GuestId;
+use pitlane_model::journal::{JournalEntry, JournalEvent, RecoveryEvent};
+use pitlane_model::observed::{ClusterSnapshot, Guest, PowerState};
+use pitlane_model::recovery::{
+    DataState, GuestRestore, NodeAvailability, Outage, RestoreMethod, RestoreProgress, RestoreResult,
+};
+use pitlane_model::state::TurnDecision;
+use pitlane_model::text::sanitize::sanitize_name;
+use pitlane_model::time::{Period, Time, age_at};
+
+use super::deviations::{record_actual_disks, record_actual_target};
+use super::work_by_hand::is_file_moved_without_data;
+use crate::features::recovery::execution::{is_leftover_of_other_outage, record_further_lost_disks};
+use crate::features::recovery::plan::{
+    RecoveryFacts, add_description_of_restored_backup, find_storages_declared_elsewhere, guest_info_at_outage_start,
+    is_being_restored_to_working_storage, replan_with_new_descriptions, restore_time_at_rate, set_restore_time,
+};
+use crate::rules::placement::storages::inactive_storages;
+use crate::view::Reading;
+
+/// How long a guest must be listed as running to count as recovered. A moved guest keeps its last status from the dead
+/// node until its new node reports, and nodes report every 10 s.
+const MIN_RUNNING_TIME: Duration = Duration::from_secs(20);
+/// The shortest restore whose duration is measured. Turns are 10 s apart, which is too coarse to time a shorter one.
+const MIN_MEASURED_RESTORE: Duration = Duration::from_secs(60);
+/// If the node was not observed for longer than this, it may have been back in between.
+pub(crate) const MAX_OBSERVATION_GAP: Duration = Duration::from_secs(600);
+
+pub(crate) fn update_outage(
+    outage: &mut Outage,
+    cluster: &ClusterSnapshot,
+    facts: &RecoveryFacts,
+    decision: &mut TurnDecision,
+) {
+    let now = facts.view.now;
+    let is_current = !outage.only_failback_remains();
+    if is_current {
+        record_observation_time(outage, now);
+        if !outage.is_node_offline() {
+            let shared = find_storages_declared_elsewhere(outage, facts);
+            outage.declared.extend(shared);
+        }
+        update_outage_cause(outage, cluster, facts);
+    }
+    for n in 0..outage.lines.len() {
+        let hit = outage.affects_guest(&outage.lines[n].recovery_info);
+        let listed = cluster.guests.get(&outage.lines[n].recovery_info.guest);
+        let only_moved =
+            listed.filter(|row| hit && is_file_moved_without_data(&outage.lines[n], row, outage, facts.view));
+        let restore = &mut outage.lines[n];
+        if let Some(listed) = only_moved {
+            restore.folder = listed.node.clone();
+            restore.progress = RestoreProgress::Waiting;
+        }
+        let was_off = !restore.recovery_info.runs;
+        let is_skipped = !was_off && restore.progress.result() == Some(RestoreResult::Skipped);
+        let recovered = if is_skipped {
+            track_skipped_guest(restore, hit, cluster, facts)
+        } else if is_current {
+            update_progress_returning_recovered_guest(restore, hit, cluster, facts)
+        } else {
+            None
+        };
+        let Some(row) = recovered else { continue };
+        let guest = restore.recovery_info.guest;
+        let name = restore.recovery_info.name.clone();
+        let failed_at = restore.failure_time(outage.since);
+        let down = Period::rounded_up_to_minutes(age_at(restore.recovered_at().unwrap_or(now), failed_at));
+        let what = JournalEvent::Recovery(RecoveryEvent::GuestRecovered {
+            guest,
+            name,
+            node: row.node.clone(),
+            down,
+            was_off,
+        });
+        decision.notes.extend(outage.response.is_reported().then_some(JournalEntry {
+            at: now,
+            case: outage.case,
+            what,
+        }));
+        update_restore_estimates(outage, n, facts);
+    }
+    for restore in &mut outage.lines {
+        record_actual_disks(restore, outage.since, facts);
+        record_further_lost_disks(restore, facts);
+    }
+}
+
+fn record_observation_time(outage: &mut Outage, now: Time) {
+    let unseen = age_at(now, outage.seen_at);
+    if unseen > MAX_OBSERVATION_GAP {
+        outage.availability.restart_offline_period(now);
+    }
+    if unseen > MAX_OBSERVATION_GAP / 5 {
+        outage.seen_at = now;
+    }
+}
+
+pub(crate) fn update_outage_cause(outage: &mut Outage, cluster: &ClusterSnapshot, facts: &RecoveryFacts) {
+    let node = outage.node.clone();
+    let before = (outage.is_node_offline(), outage.storages.clone());
+    if cluster.is_online(&node) {
+        // The node is back after being offline, so a storage that an operator declared lost may have been repaired.
+        // Only the declarations on other nodes still count.
+        if outage.is_node_offline() {
+            outage.declared = find_storages_declared_elsewhere(outage, facts);
+        }
+        outage.availability = NodeAvailability::Online;
+        if cluster.nodes.get(&node).is_some_and(|row| row.capacity.is_some()) {
+            let on_node = cluster.guests_on(&node).filter_map(|(id, _)| facts.guests.get(id));
+            let used: BTreeSet<_> = on_node
+                .chain(outage.lines.iter().map(|restore| &restore.recovery_info))
+                .flat_map(|recovery_info| recovery_info.setup.disk_storages())
+                .collect();
+            outage.storages = &inactive_storages(&node, cluster) & &used;
+        } else if !outage.response.is_reported() {
+            // The node reports no status at all, so its status daemon hangs. Its storages only looked inactive because
+            // their status expired before the node's did.
+            outage.storages.clear();
+        }
+    } else if !outage.is_node_offline() {
+        outage.availability = NodeAvailability::newly_offline(facts.view.now);
+    }
+    outage.storages.extend(outage.declared.clone());
+    let has_new_failure = !before.0 && (outage.is_node_offline() || !outage.storages.is_subset(&before.1));
+    if before != (outage.is_node_offline(), outage.storages.clone()) && outage.is_cause_present() {
+        reset_unstarted_plans(outage);
+        outage.backups_requested_at = Some(facts.view.now);
+        if has_new_failure {
+            outage.unpaged_since.get_or_insert(facts.view.now);
+        }
+    }
+    // Once the outage is over, add no guests because of a storage that only an operator declared lost. That storage may
+    // have been repaired since.
+    if outage.over_at.is_none()
+        || outage.is_node_offline()
+        || outage.storages != before.1
+        || outage.storages != outage.declared
+    {
+        let joined_at = (has_new_failure && !outage.lines.is_empty()).then_some(facts.view.now);
+        add_affected_guests(outage, joined_at, cluster, facts);
+    }
+}
+
+/// Adds a `GuestRestore` for each affected guest. A guest that had recovered and is affected again gets a new one.
+fn add_affected_guests(outage: &mut Outage, joined_at: Option<Time>, cluster: &ClusterSnapshot, facts: &RecoveryFacts) {
+    let node = outage.node.clone();
+    for (id, row) in cluster.guests_on(&node) {
+        let recovery_info = guest_info_at_outage_start(*id, row, facts);
+        let known = outage.find_restore(*id).is_some_and(|restore| {
+            restore.execution.has_unfinished_changes()
+                || !matches!(restore.progress.result(), Some(RestoreResult::AtHome | RestoreResult::Elsewhere))
+        });
+        let belongs_to_other_outage = is_leftover_of_other_outage(*id, row, facts.view)
+            || is_being_restored_to_working_storage(*id, outage, facts.view);
+        if !known && !belongs_to_other_outage && !recovery_info.template && outage.affects_guest(&recovery_info) {
+            if recovery_info.runs {
+                outage.response.reopen();
+            }
+            // Without a new failure, the downtime counts from the start of the outage, and includes the earlier one.
+            let earlier = outage.find_restore(*id).filter(|restore| joined_at.is_some() && restore.recovery_info.runs);
+            let promised = facts.rules.promised_recovery_time(&recovery_info);
+            let outcome = earlier.map(|restore| restore.to_outcome(outage.since, promised));
+            outage.earlier_outcomes.extend(outcome);
+            outage.lines.retain(|restore| restore.recovery_info.guest != *id);
+            let mut debts = facts.view.state.cases.iter().filter_map(|case| case.owed.guests.get(id));
+            let is_visitor = debts.any(|debt| debt.home != node);
+            outage.lines.push(GuestRestore { is_visitor, joined_at, ..GuestRestore::new(recovery_info) });
+        }
+    }
+}
+
+pub(crate) fn reset_unstarted_plans(outage: &mut Outage) {
+    outage.lines.iter_mut().filter(|restore| restore.may_be_replanned()).for_each(GuestRestore::reset_restore_plan);
+}
+
+/// A skipped guest stays skipped until it counts as recovered by the same rule as any other. In that turn, this returns
+/// the guest as Proxmox lists it.
+fn track_skipped_guest<'c>(
+    restore: &mut GuestRestore,
+    is_affected: bool,
+    cluster: &'c ClusterSnapshot,
+    facts: &RecoveryFacts,
+) -> Option<&'c Guest> {
+    let mut reopened = restore.clone();
+    reopened.progress.reopen_if_skipped();
+    let recovered = update_progress_returning_recovered_guest(&mut reopened, is_affected, cluster, facts);
+    if let RestoreProgress::Ended { running_since, .. } = &mut restore.progress {
+        *running_since = reopened.progress.running_since();
+    }
+    // The ID of a guest that was given up may have gone to a new guest.
+    let listed = recovered.filter(|listed| sanitize_name(&listed.name) == restore.recovery_info.name)?;
+    let has_moved_since = restore.progress.started_at().is_none() && reopened.progress.started_at().is_some();
+    if has_moved_since && reopened.is_from_backup() {
+        // A skipped guest has no commands, so the operator may have taken any backup.
+        reopened.restore_plan.data = DataState::Unknown;
+    }
+    *restore = reopened;
+    Some(listed)
+}
+
+/// Updates one guest's progress. In the turn that confirms the guest's recovery, it returns the guest as Proxmox lists
+/// it; in other turns it returns `None`.
+fn update_progress_returning_recovered_guest<'c>(
+    restore: &mut GuestRestore,
+    is_affected: bool,
+    cluster: &'c ClusterSnapshot,
+    facts: &RecoveryFacts,
+) -> Option<&'c Guest> {
+    let id = restore.recovery_info.guest;
+    let now = facts.view.now;
+    let row = cluster.guests.get(&id);
+    if !restore.progress.may_be_replanned() {
+        add_description_of_restored_backup(restore, facts);
+    }
+    if let RestoreProgress::Ended { result, started_at, .. } = &mut restore.progress {
+        let runs_at_home = !is_affected
+            && row.is_some_and(|row| row.node == restore.recovery_info.node && row.power == PowerState::Running);
+        if runs_at_home && started_at.is_none() && *result != RestoreResult::Elsewhere {
+            *result = RestoreResult::AtHome;
+        }
+        return None;
+    }
+    let restoring = row.is_some_and(|row| row.lock.as_deref() == Some("create"));
+    if restoring && !restore.is_from_backup() {
+        restore.restore_plan.data = DataState::Unknown;
+    }
+    if let Some(row) = row.filter(|row| row.ha || row.node == restore.recovery_info.node) {
+        restore.folder = row.node.clone();
+    }
+    let moved = restoring || row.is_none_or(|row| row.node != restore.folder);
+    let started_at = moved.then(|| restore.progress.started_at().unwrap_or(now));
+    if !moved && !restore.execution.has_unfinished_changes() {
+        reset_plan_if_stale(restore, row.is_some_and(|row| row.ha), facts);
+    }
+    let at_home = row.is_some_and(|row| row.node == restore.recovery_info.node);
+    let works = |row: &&Guest| {
+        if restore.recovery_info.runs {
+            row.power == PowerState::Running
+                && !(at_home && is_affected)
+                && (!row.ha || guest_ha_state(id, facts) == Some("started"))
+        } else {
+            // A failed restore also leaves a stopped guest, so an operator has to mark a pasted restore as done.
+            !at_home && (!restore.is_from_backup() || restore.execution.finished_at.is_some())
+        }
+    };
+    let row = row.filter(|row| cluster.is_online(&row.node) && !restoring).filter(works);
+    let running_since = row.map(|_| restore.progress.running_since().unwrap_or(now));
+    restore.progress = RestoreProgress::unfinished_from_times(started_at, running_since);
+    let since = running_since.filter(|since| age_at(now, *since) >= MIN_RUNNING_TIME)?;
+    restore.progress.end_with(if at_home { RestoreResult::AtHome } else { RestoreResult::Elsewhere }, since);
+    record_actual_target(restore, &row?.node);
+    row
+}
+
+/// Discards the plan of a recovery that has not begun if HA gives up on the guest or its backups change.
+fn reset_plan_if_stale(restore: &mut GuestRestore, is_ha_managed: bool, facts: &RecoveryFacts) {
+    if restore.recovery_info.ha
+        && (!is_ha_managed || guest_ha_state(restore.recovery_info.guest, facts) == Some("error"))
+    {
+        restore.recovery_info.ha = false;
+        restore.reset_restore_plan();
+    }
+    if let Some(newer) =
+        facts.guests.get(&restore.recovery_info.guest).filter(|newer| newer.backups != restore.recovery_info.backups)
+    {
+        restore.recovery_info.backups.clone_from(&newer.backups);
+        if restore.is_from_backup() {
+            restore.reset_restore_plan();
+        }
+    }
+    replan_with_new_descriptions(restore, facts);
+}
+
+pub(crate) fn guest_ha_state<'a>(guest: GuestId, facts: &RecoveryFacts<'a>) -> Option<&'a str> {
+    facts
+        .view
+        .ha_status()
+        .if_known("the guest does not count as recovered")?
+        .services
+        .get(&guest)
+        .map(|service| service.state.as_str())
+}
+
+/// Re-estimates the open restores from the measured rate of finished ones between the same storages. Time in which
+/// several restores ran counts once.
+pub(crate) fn update_restore_estimates(outage: &mut Outage, ended_index: usize, facts: &RecoveryFacts) {
+    let pair = |restore: &GuestRestore| match &restore.restore_plan.way {
+        RestoreMethod::Restore { from, to, .. } => Some((from.clone(), to.clone())),
+        _ => None,
+    };
+    let Some(storages) = pair(&outage.lines[ended_index]) else { return };
+    let (over, open): (Vec<_>, Vec<_>) = outage
+        .lines
+        .iter_mut()
+        .filter(|restore| pair(restore).as_ref() == Some(&storages))
+        .partition(|restore| !restore.progress.is_open());
+    let spans = over.iter().filter_map(|restore| {
+        Some((
+            restore.progress.started_at().filter(|at| facts.view.is_cluster_watched_continuously_since(*at))?,
+            restore.recovered_at()?,
+            restore.planned_needs().copied_bytes,
+        ))
+    });
+    let mut until = Time::MIN;
+    let mut took = Duration::ZERO;
+    let mut bytes = 0_u64;
+    let mut spans: Vec<_> = spans.collect();
+    spans.sort();
+    for (began, ended_index, size) in spans {
+        took += age_at(ended_index, began.max(until));
+        until = until.max(ended_index);
+        bytes = bytes.saturating_add(size);
+    }
+    if took >= MIN_MEASURED_RESTORE && bytes > 0 {
+        for restore in open {
+            let copied_bytes = restore.planned_needs().copied_bytes;
+            set_restore_time(
+                &mut restore.restore_plan,
+                restore_time_at_rate(copied_bytes, bytes / took.as_secs(), "as measured in this outage"),
+                facts.rules,
+            );
+        }
+    }
+}

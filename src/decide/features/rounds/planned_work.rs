@@ -1,0 +1,148 @@
+//! A round and the planned maintenance of its nodes. The other nodes go first. A node with planned maintenance is
+//! updated before its date if there is time, and otherwise afterwards.
+
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::ids::NodeName;
+use pitlane_model::rounds::{Round, RoundNode, RoundPlan};
+use pitlane_model::time::format_timestamp;
+use pitlane_model::wait::{ApprovalWait, CustomerWait, RoundWait, Wait};
+
+use super::round_turn::RoundContext;
+use crate::features::case_context::CaseContext;
+use crate::features::cases::escalate_faults_and_ensure_date_holds;
+use crate::rules::planned_work::time_until_scheduled_date;
+use crate::view::{DecisionView, Reading};
+
+/// Puts the node that can begin first at the head of the remaining nodes.
+pub(super) fn choose_next_node(turn: &mut RoundContext, cases: &[CaseContext]) {
+    let view = turn.view;
+    let calendar = view
+        .rules
+        .rounds
+        .calendar_for(&turn.round.file)
+        .if_known("a round without its calendar does not begin")
+        .flatten();
+    turn.round.go_around_planned_work(calendar, cases.iter().map(|context| &context.case), view.now);
+}
+
+/// Checks that the node, which has work to do, has no case that must come before its update.
+pub(super) fn ensure_own_maintenance_leaves_time(
+    turn: &mut RoundContext,
+    node: &NodeName,
+    cases: &[CaseContext],
+) -> Result<(), Wait> {
+    let Some(case) = find_case_in_the_way(turn, node, cases) else { return Ok(()) };
+    // New packages may have appeared since the plan. The round goes only around nodes that are known to have work.
+    if let Some(plan) = turn.round.node_mut(node).and_then(|entry| entry.plan.as_mut()) {
+        plan.idle = false;
+    }
+    let id = case.id;
+    let node = node.clone();
+    Err(match case.schedule.pending_date().filter(|date| date.begins > turn.view.now) {
+        Some(date) => {
+            Wait::Round(RoundWait::PlannedWorkFirst { round: turn.round_name(), case: id, node, begins: date.begins })
+        }
+        None => RoundWait::OtherCaseFirst { case: id, node }.into(),
+    })
+}
+
+/// The node's other case, if the round may not overtake it.
+pub(super) fn find_case_in_the_way<'c>(
+    turn: &RoundContext,
+    node: &NodeName,
+    cases: &'c [CaseContext],
+) -> Option<&'c Case> {
+    let entry = turn.round.nodes.iter().find(|entry| &entry.node == node)?;
+    let mut others =
+        cases.iter().map(|other| &other.case).filter(|case| &case.node == node && !case.belongs_to_round());
+    others.find(|case| !turn.round.may_overtake_case(entry, case, turn.view.now))
+}
+
+/// If a newer case is working on this case's node, returns what this case waits for meanwhile. It must not be
+/// planned again then: the empty node would void its approval, and tell customers that they are not affected.
+pub(crate) fn wait_if_overtaken(context: &mut CaseContext) -> Option<Wait> {
+    let view = context.view;
+    let case = &context.case;
+    let mut others = view.state.cases.iter().filter(|_| matches!(case.phase, Phase::Preparing { .. }));
+    let newer = others.find(|other| other.node == case.node && other.id > case.id && other.is_working_on_node())?;
+    let earlier = case.wait.clone().filter(|wait| {
+        matches!(wait, Wait::Approval(ApprovalWait::Approval { .. } | ApprovalWait::SecondPerson { .. }))
+    });
+    let wait = match case.schedule.pending_date() {
+        Some(date) if !time_until_scheduled_date(case, view.now).is_zero() => {
+            earlier.unwrap_or(CustomerWait::Scheduled { begins: date.begins }.into())
+        }
+        _ => Wait::Round(RoundWait::OtherCaseFirst { case: newer.id, node: newer.node.clone() }),
+    };
+    Some(escalate_faults_and_ensure_date_holds(context).err().unwrap_or(wait))
+}
+
+/// Says in the plan how the round goes around each node's planned maintenance. `is_new_proxmox_release` means that
+/// running VMs cannot move from an updated node to another one.
+pub(super) fn add_planned_work_warnings(
+    plan: &mut RoundPlan,
+    round: &Round,
+    is_new_proxmox_release: bool,
+    view: &DecisionView,
+) {
+    let calendar = view.rules.rounds.calendar_for(&round.file).for_display().flatten();
+    let timeline = round.expected_timeline(calendar, &view.state.cases, view.now).unwrap_or_default();
+    let start = round.earliest_start(view.now);
+    let has_work = |entry: &&RoundNode| entry.plan.as_ref().is_some_and(|plan| !plan.idle);
+    for case in view.state.cases.iter().filter(|case| !case.belongs_to_round()) {
+        let Some(date) = case.schedule.pending_date().filter(|date| date.ends > start || case.has_missed_date()) else {
+            continue;
+        };
+        let Some(entry) = round.remaining_nodes().filter(has_work).find(|entry| entry.node == case.node) else {
+            continue;
+        };
+        let id = case.id;
+        let node = &case.node;
+        let planned = format_timestamp(date.begins);
+        let begins = timeline.iter().find(|slot| &slot.node == node).map_or(start, |slot| slot.begins);
+        let comes_before = round.may_overtake_case(entry, case, begins);
+        let is_passed = timeline.iter().all(|slot| &slot.node == node || slot.begins < begins);
+        let text = match (case.has_missed_date(), comes_before) {
+            (true, true) => "has missed its date; the node is updated all the same".to_owned(),
+            (true, false) => "has missed its date; the node is not updated until that case is closed".to_owned(),
+            (false, true) => format!("is planned for {planned}; the node is updated before that date"),
+            (false, false) => format!(
+                "is planned for {planned}; the node is updated after that maintenance{}. To end sooner, move the \
+                 date, or write except: [{node}]",
+                match (timeline.is_empty(), is_passed) {
+                    (true, _) => "",
+                    (false, true) => ", and the other nodes go first",
+                    (false, false) => ", and so are the nodes that follow it",
+                }
+            ),
+        };
+        plan.warnings.push(format!("{node}: case {id} {text}"));
+        if !comes_before && is_new_proxmox_release && timeline.first().is_none_or(|slot| slot.begins < date.begins) {
+            plan.warnings.push(format!(
+                "{node}: VMs that leave it for case {id} cannot return from the newer Proxmox while they run; update \
+                 the cluster after that maintenance, or move them back later"
+            ));
+            plan.needs_person.insert(format!("a new Proxmox release around the maintenance of {node}"));
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::ids::CaseId;
+    use pitlane_model::turn_snapshot::TurnSnapshot;
+
+    use super::*;
+    use crate::fixture::{case_in_phase, secs_after_noon};
+
+    #[test]
+    fn a_node_with_two_cases_is_shown_with_the_one_that_holds_it() {
+        let since = secs_after_noon(0);
+        for (holder, other) in [(2, 1), (1, 2)] {
+            let holds = Case { id: CaseId(holder), ..case_in_phase(Phase::Stranded { since, cancelled: None }) };
+            let waits = Case { id: CaseId(other), ..case_in_phase(Phase::new_preparing(since)) };
+            let situations = TurnSnapshot::before_first_turn().node_situations_with_cases(&[waits, holds]);
+            assert_eq!(Vec::from_iter(situations.iter().map(|node| node.case)), [Some(CaseId(holder))]);
+        }
+    }
+}

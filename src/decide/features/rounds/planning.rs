@@ -1,0 +1,387 @@
+//! Builds the plan of a round. That takes several observations, each of which reads the guests and the software of a
+//! few nodes.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pitlane_model::case::rounds::WorkResult;
+use pitlane_model::ids::{GuestId, NodeName, Person};
+use pitlane_model::observation::Observed;
+use pitlane_model::observed::software::{NodeSoftware, PROXMOX_PACKAGE};
+use pitlane_model::plan::PlanEffect;
+use pitlane_model::rounds::{
+    PlannedDowntime, Round, RoundEnding, RoundNode, RoundNodePlan, RoundNodeState, RoundPlan, RoundPlanState,
+    RoundStatus,
+};
+use pitlane_model::rules::rounds::{RebootMode, RoundFile, RoundWork};
+use pitlane_model::rules::{DeclaredLocation, MANUAL_POLICY, Rules};
+use pitlane_model::state::StoredState;
+use pitlane_model::text::words::{format_guest_ids, format_list};
+use pitlane_model::wait::{ApprovalWait, BudgetWait, ClusterWait, HaWait, Wait};
+
+use super::ceph_order::{
+    add_multi_mds_filesystems, ceph_order_warnings, ceph_rank_of_node, changes_ceph_version, position_in_order,
+};
+use super::drain_obstacles::{DrainObstacles, judge_missing_targets};
+use super::in_place_update::plan_node_in_place;
+use super::kept_back::{describe_unmet_dependencies, kept_back_packages, why_node_stays_behind};
+use super::obstacles::obstacle_warnings;
+use super::own_check::{describe_drain_warning, reason_to_refuse_check};
+use super::planned_work::add_planned_work_warnings;
+use super::precedent::add_precedent_warnings;
+use super::repositories::repository_warnings;
+use super::round_turn::RoundContext;
+use super::software_checks::{
+    adjusted_plan_and_package_differences, describe_script_mismatch, has_work_on_node, pending_upgrade,
+    reasons_to_refuse_work, reboot_reason, software_warnings,
+};
+use super::versions::{
+    example_host_by_running_version, proxmox_and_ceph_versions, refusal_if_three_ceph_versions_coexist,
+};
+use crate::features::preflight::{find_staged_network_changes, verdict_and_plan};
+use crate::rules::cluster_needs::is_off_on_purpose;
+use crate::rules::own_guest::{can_move_guest_running_pitlane, find_guest_running_pitlane};
+use crate::rules::placement::proxmox_version::is_older_release;
+use crate::view::{DecisionView, Reading};
+
+/// The number of nodes whose guests are read in one observation. Each node costs several hundred API calls.
+pub(crate) const NODES_PER_READ: usize = 4;
+
+/// Validates the round file and returns a round that is not planned yet.
+///
+/// # Errors
+/// Everything that is wrong with the file for this cluster.
+pub fn draft_round(
+    file: &RoundFile,
+    operator: Person,
+    state: &StoredState,
+    observed: &Observed,
+    rules: &Rules,
+) -> Result<Round, String> {
+    let view = DecisionView::new(state, observed, rules);
+    let cluster = view.cluster().map_err(|wait| format!("{wait}; try again when the cluster answers"))?;
+    let mut wrong: Vec<String> =
+        file.invalid_keys_with_remedies().into_iter().map(|(key, text)| format!("{key}: {text}")).collect();
+    if !rules.rounds.allowed {
+        wrong.push(
+            "rolling updates need their own SSH key, hand.work_key; pitlane init root@NODE --update-key makes it"
+                .to_owned(),
+        );
+    }
+    wrong.extend(rules.rounds.calendar_for(file).err());
+    wrong.extend(rules.rounds.find_precedent_mistake(file).map(|remedy| format!("after: {remedy}")));
+    wrong.extend(file.describe_unknown_nodes(cluster.nodes.keys()));
+    let is_left_out = |node: &NodeName| file.listed_nodes().is_empty() && is_off_on_purpose(node, cluster, &view);
+    let nodes: Vec<&NodeName> =
+        cluster.nodes.keys().filter(|node| file.includes_node(node) && !is_left_out(node)).collect();
+    for node in &nodes {
+        if !cluster.is_online(node) {
+            wrong.push(format!("{node} is offline; bring it back, or write except: [{node}]"));
+        } else if !file.in_place && rules.own.declared == DeclaredLocation::Node((*node).clone()) {
+            wrong.push(format!("pitlane runs on {node} and cannot watch its reboot; write except: [{node}]"));
+        }
+    }
+    if nodes.is_empty() {
+        wrong.push("no node takes part; look at nodes and except".to_owned());
+    }
+    if !wrong.is_empty() {
+        return Err(wrong.join(". Also: "));
+    }
+    let entry = |node: &NodeName| RoundNode {
+        node: node.clone(),
+        state: RoundNodeState::Waiting,
+        plan: None,
+        cases: Vec::new(),
+        left_at: None,
+        uptimes_when_done: Default::default(),
+        boot: Default::default(),
+        result: WorkResult::default(),
+        check: Default::default(),
+        guest_outcome: None,
+        retries: 0,
+    };
+    Ok(Round {
+        file: file.clone(),
+        by: operator,
+        started_at: view.now,
+        yes: false,
+        nodes: nodes.into_iter().map(entry).collect(),
+        plan: RoundPlanState::Planning,
+        status: RoundStatus::Running,
+        wait: None,
+        known_faults: BTreeSet::new(),
+        journal: Vec::new(),
+        date: None,
+        preparation: Default::default(),
+        schedule: None,
+        announcement: None,
+        last_decision: None,
+    })
+}
+
+/// Adds one observation to a draft. Also returns what is still missing, if the plan remains incomplete.
+pub fn continue_planning(
+    round: Round,
+    state: &StoredState,
+    observed: &Observed,
+    rules: &Rules,
+) -> (Round, Result<(), Wait>) {
+    let view = DecisionView::new(state, observed, rules);
+    let mut turn = RoundContext::new(&view, round);
+    let result = plan_round(&mut turn);
+    (turn.round, result)
+}
+
+/// Builds the plan and offers it for approval. A round whose plan has refusals is ended.
+///
+/// # Errors
+/// Some of the required facts have not been observed yet.
+pub(super) fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
+    let view = turn.view;
+    let round = &mut turn.round;
+    for entry in round.nodes.iter_mut().filter(|entry| entry.state == RoundNodeState::Waiting && entry.plan.is_none()) {
+        entry.plan = Some(plan_node_drain(&entry.node, &round.file, view)?);
+    }
+    sort_nodes(round, view)?;
+    let read = round.remaining_nodes().map(|entry| Ok((entry.node.clone(), view.node_software(&entry.node)?)));
+    let all: Vec<(NodeName, &NodeSoftware)> = read.collect::<Result<_, Wait>>()?;
+
+    let mut plan = plan_work_common_to_all_nodes(&round.file, &all, view)?;
+    let file = round.file.clone();
+    let mut warnings = NodesByMessage::default();
+    let mut refusals = NodesByMessage::default();
+    for (node, software) in &all {
+        let Some(RoundNode { plan: Some(own), result, .. }) = round.node_mut(node) else { continue };
+        let upgrade = pending_upgrade(&file, software);
+        own.packages = upgrade.map_or(0, |upgrade| upgrade.installs.len() + upgrade.removals.len());
+        own.has_kept_back = kept_back_packages(&file, software).is_some();
+        result.hypervisor = software.hypervisor_versions().unwrap_or_default();
+        own.reboot = reboot_reason(&file, software, view);
+        own.idle = !has_work_on_node(&file, software, result, view);
+        judge_missing_targets(&file, software, &all, own);
+        plan_node_in_place(&file, node, software, own, view);
+        plan.in_place.extend(own.in_place.then(|| node.clone()));
+        refusals.add_messages(node, reasons_to_refuse_work(&file, software));
+        refusals.add_messages(node, Vec::from_iter(reason_to_refuse_check(&file, &plan, software)));
+        refusals.add_messages(node, differences_from_first_node(&file, &plan, software, &all[0]));
+        warnings.add_messages(node, software_warnings(&file, software, own.reboot.is_some()));
+        if own.reboot.is_some() && !own.start_at_boot.is_empty() {
+            warnings.add_messages(
+                node,
+                vec![format!(
+                    "the reboot starts the stopped {}; switch onboot off to keep that from happening",
+                    format_guest_ids(&own.start_at_boot)
+                )],
+            );
+        }
+        let of_verdict = std::mem::take(&mut own.warnings);
+        if !own.idle {
+            warnings.add_messages(node, of_verdict);
+            refusals.add_messages(node, std::mem::take(&mut own.refusals));
+            plan.downtime.0.extend(&own.downtime.0);
+            plan.reboots |= own.reboot.is_some();
+        }
+    }
+    if round.remaining_nodes().all(|entry| entry.plan.as_ref().is_some_and(|own| own.idle)) {
+        for (node, software) in &all {
+            refusals.add_messages(node, Vec::from_iter(describe_unmet_dependencies(&file, software)));
+        }
+    }
+    if file.work == RoundWork::Upgrade {
+        let channel_refusals = super::repositories::channel_refusals(&all);
+        if channel_refusals.is_empty() {
+            warnings.extend(repository_warnings(&all));
+        }
+        refusals.extend(channel_refusals);
+    }
+    let changing = all.iter().filter(|(_, software)| changes_ceph_version(&file, software, view));
+    let changing: Vec<&NodeName> = changing.map(|(node, _)| node).collect();
+    if !changing.is_empty() {
+        add_multi_mds_filesystems(&mut plan, view)?;
+        plan.warnings.extend(ceph_order_warnings(round, &changing, view)?);
+    }
+    let is_new_release = find_new_proxmox_release(&plan, &all).is_some();
+    add_planned_work_warnings(&mut plan, round, is_new_release, view);
+    add_precedent_warnings(&mut plan, round, view)?;
+    if file.refresh && round.preparation.pass.is_none() {
+        plan.warnings
+            .push("a preview does not refresh the package lists, so the real plan may have other packages".to_owned());
+    }
+    plan.warnings.extend(obstacle_warnings(round, view));
+    warnings.0.retain(|text, nodes| refusals.0.get(text) != Some(&*nodes));
+    plan.warnings.extend(warnings.into_lines(all.len()));
+    plan.refusals.extend(refusals.into_lines(all.len()));
+    let refused = !plan.refusals.is_empty();
+    round.plan.offer_plan_for_approval(plan);
+    if refused {
+        turn.end_round(RoundEnding::Refused);
+    }
+    Ok(())
+}
+
+/// Orders the nodes: those that the file names, then by Ceph's order. Within that, the emptiest come first, then
+/// nodes with planned maintenance, pitlane's own node, and nodes whose guests cannot leave yet.
+fn sort_nodes(round: &mut Round, view: &DecisionView) -> Result<(), Wait> {
+    for entry in round.nodes.iter_mut().filter(|entry| entry.state == RoundNodeState::Waiting) {
+        let changes_ceph = changes_ceph_version(&round.file, view.node_software(&entry.node)?, view);
+        if let Some(plan) = entry.plan.as_mut().filter(|_| changes_ceph) {
+            plan.ceph_rank = ceph_rank_of_node(&entry.node, view)?;
+        }
+    }
+    let start = round.earliest_start(view.now);
+    let has_planned_work =
+        |node: &NodeName| view.state.cases.iter().any(|case| &case.node == node && case.planned_end(start).is_some());
+    round.nodes.sort_by_key(|entry| {
+        let named = position_in_order(&round.file, entry);
+        let (runs_pitlane, guests) = entry.plan.as_ref().map(|plan| (plan.runs_pitlane, plan.guests)).unzip();
+        let goes_last = entry.plan.as_ref().is_some_and(|plan| plan.goes_last);
+        (named, entry.ceph_rank(), goes_last, runs_pitlane, has_planned_work(&entry.node), guests)
+    });
+    Ok(())
+}
+
+fn plan_node_drain(node: &NodeName, file: &RoundFile, view: &DecisionView) -> Result<RoundNodePlan, Wait> {
+    let policy = view
+        .rules
+        .find_policy(&MANUAL_POLICY.into())
+        .ok_or_else(|| ApprovalWait::PolicyGone { policy: MANUAL_POLICY.into() })?;
+    view.node_detail(node)?;
+    view.node_survey(node)?;
+    let (verdict, planned) = verdict_and_plan(node, None, policy, view);
+    let planned = planned?;
+    let plan = planned.plan;
+    let cluster = view.cluster()?;
+    let own = find_guest_running_pitlane(node, view)?;
+    let counts = |reason: &Wait| match reason {
+        Wait::Cluster(ClusterWait::PitlaneOnNode { .. }) => {
+            !own.is_some_and(|(id, guest)| can_move_guest_running_pitlane(id, guest, &plan))
+        }
+        Wait::Budget(BudgetWait::DailyDrainLimit { .. } | BudgetWait::OutsideWindow { .. })
+        | Wait::Ha(HaWait::HaDisarmed) => false,
+        _ => true,
+    };
+    let mut reasons: Vec<Wait> = verdict.blocking_reasons().into_iter().filter(counts).collect();
+    if file.reboot_mode() != RebootMode::Never {
+        reasons.extend(find_staged_network_changes(node, view));
+    }
+    let found = DrainObstacles::from_reasons(node, &reasons, !planned.guests_to_read.is_empty(), view);
+    // The plan's downtime already names these guests.
+    let warnings = plan.warnings.iter().filter(|wait| !reasons.contains(wait) && !wait.is_planned_downtime());
+    let starts = |id: &GuestId| {
+        cluster.guests.get(id).is_some_and(|guest| !guest.ha && !guest.template)
+            && view.guest_detail(*id).is_known_and("the plan waits for a guest that is unread", |detail| detail.onboot)
+    };
+    Ok(RoundNodePlan {
+        guests: plan.moves.len() + plan.ha.len(),
+        has_blocked_guests: !planned.stuck.is_empty() || !planned.unplaced.is_empty(),
+        move_secs: plan.forecast.map_or(0, |forecast| forecast.secs),
+        downtime: PlannedDowntime::from_plan(&plan, Some(cluster)),
+        effect: Some(PlanEffect::from_plan(&plan, Some(cluster))),
+        restart_pauses: super::obstacles::restart_pauses(&plan, view),
+        runs_pitlane: own.is_some(),
+        needs_announcement: super::obstacles::needs_announcement(&plan, view),
+        start_at_boot: plan.stays.keys().copied().filter(starts).collect(),
+        warnings: found
+            .warnings
+            .into_iter()
+            .chain(warnings.map(|warning| describe_drain_warning(warning, file)))
+            .collect(),
+        refusals: found.refusals,
+        missing_targets: found.missing_targets,
+        goes_last: found.goes_last,
+        ..RoundNodePlan::default()
+    })
+}
+
+/// Plans the work that all nodes share. `software_by_node` is in the order of the work; the first node's packages and
+/// script become the plan for all.
+fn plan_work_common_to_all_nodes(
+    file: &RoundFile,
+    software_by_node: &[(NodeName, &NodeSoftware)],
+    view: &DecisionView,
+) -> Result<RoundPlan, Wait> {
+    let mut plan =
+        RoundPlan { versions: example_host_by_running_version(view)?.into_keys().collect(), ..RoundPlan::default() };
+    for (_, software) in software_by_node.iter().rev() {
+        plan.versions.extend(proxmox_and_ceph_versions(|package| software.packages.get(package)));
+        plan.check = file.check.as_ref().and_then(|name| software.checks.get(name).cloned()).or(plan.check);
+        plan.script = file.script.as_ref().and_then(|name| software.scripts.get(name).cloned()).or(plan.script);
+        if let Some(upgrade) = pending_upgrade(file, software) {
+            plan.packages.extend(upgrade.installs.clone());
+            let replaced = software.packages.iter().filter(|(name, _)| upgrade.installs.contains_key(*name));
+            plan.installed.extend(replaced.map(|(name, version)| (name.clone(), version.clone())));
+            plan.removals.extend(upgrade.removals.clone());
+        }
+    }
+    plan.refusals.extend(refusal_if_three_ceph_versions_coexist(
+        file,
+        software_by_node.iter().map(|(node, software)| (node, *software)),
+        view,
+    )?);
+    let needs_drain =
+        |(_, software): &(NodeName, &NodeSoftware)| super::in_place_update::needs_drain(file, software, view);
+    if software_by_node.iter().any(needs_drain) && view.ha_status()?.is_in_use() && !view.ha_status()?.armed {
+        plan.refusals.push(format!("{}; {}", Wait::Ha(HaWait::HaDisarmed), Wait::Ha(HaWait::HaDisarmed).remedy()));
+    }
+    if let Some(new) = find_new_proxmox_release(&plan, software_by_node) {
+        plan.warnings.push(format!("running VMs cannot go back from Proxmox {new}, so the first node can be drained only when a second one is done"));
+    }
+    Ok(plan)
+}
+
+/// The version of Proxmox that the plan installs, if some node has an older major or minor release.
+fn find_new_proxmox_release(plan: &RoundPlan, software_by_node: &[(NodeName, &NodeSoftware)]) -> Option<String> {
+    let mut installed = software_by_node.iter().filter_map(|(_, software)| software.packages.get(PROXMOX_PACKAGE));
+    plan.packages.get(PROXMOX_PACKAGE).filter(|new| installed.any(|old| is_older_release(old, new))).cloned()
+}
+
+/// Describes how a node's software differs from that of the first node.
+fn differences_from_first_node(
+    file: &RoundFile,
+    plan: &RoundPlan,
+    software: &NodeSoftware,
+    (first, first_software): &(NodeName, &NodeSoftware),
+) -> Vec<String> {
+    if file.work != RoundWork::Upgrade {
+        return Vec::from_iter(
+            describe_script_mismatch(file, plan, software).map(|why| format!("{why}, which {first} has")),
+        );
+    }
+    if software.suite != first_software.suite {
+        vec![format!(
+            "it runs Debian {}, and {first} runs {}; finish that upgrade by hand",
+            software.suite, first_software.suite
+        )]
+    } else if let Some(why) = why_node_stays_behind(file, plan, software) {
+        vec![why]
+    } else {
+        let other = adjusted_plan_and_package_differences(file, plan, software);
+        Vec::from_iter(
+            other.map(|(_, mismatch)| format!("it would end with {mismatch}; run apt-get update on every node")),
+        )
+    }
+}
+
+/// Groups nodes by message, so that a message that applies to many nodes appears once.
+#[derive(Default)]
+struct NodesByMessage(BTreeMap<String, BTreeSet<NodeName>>);
+
+impl NodesByMessage {
+    fn add_messages(&mut self, node: &NodeName, texts: Vec<String>) {
+        for text in texts {
+            self.0.entry(text).or_default().insert(node.clone());
+        }
+    }
+
+    fn extend(&mut self, messages: Vec<(NodeName, String)>) {
+        for (node, text) in messages {
+            self.0.entry(text).or_default().insert(node);
+        }
+    }
+
+    fn into_lines(self, node_count: usize) -> impl Iterator<Item = String> {
+        self.0.into_iter().map(move |(text, nodes)| match nodes.len() {
+            n if n == node_count && n > 1 => format!("each node: {text}"),
+            _ => format!("{}: {text}", format_list(nodes)),
+        })
+    }
+}

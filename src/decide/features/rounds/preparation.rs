@@ -1,0 +1,156 @@
+//! Plans a round in passes, each of which refreshes the package lists and then plans all nodes. A round with a date gets
+//! one pass when it is started and one shortly before that date, because packages and guests change meanwhile.
+
+use std::collections::BTreeMap;
+use std::time::Duration;
+
+use pitlane_model::rounds::{PlanningPass, Round, RoundEnding, RoundEvent, RoundNode, RoundPlan, RoundPlanState};
+use pitlane_model::rules::rounds::RoundWork;
+use pitlane_model::time::{Time, age_at, time_after};
+use pitlane_model::wait::{RoundWaitReason, Wait};
+
+use super::planning::plan_round;
+use super::refresh::{describe_refresh_failures, refresh_package_lists};
+use super::round_turn::RoundContext;
+
+/// How long before its date a round is planned again. For a night window this is after Proxmox's own nightly refresh of
+/// the lists, and early enough for a person to approve a changed plan during working hours.
+const LAST_PASS_LEAD: Duration = Duration::from_secs(8 * 3600);
+const PASS_INTERVAL_WHILE_REFUSED: Duration = Duration::from_secs(3600);
+
+/// Begins or continues a pass if one is due.
+///
+/// # Errors
+/// A pass is under way, or the last one refused the plan.
+pub(super) fn keep_plan_current(turn: &mut RoundContext) -> Result<(), Wait> {
+    if turn.round.preparation.pass.is_none() && is_pass_due(&turn.round, turn.view.now) {
+        begin_pass(turn);
+    }
+    let progress = advance_pass(turn);
+    // A refusal stands until a pass ends without it. So the hourly passes do not fill the journal.
+    match turn.round.preparation.refusals.as_slice() {
+        [] => progress,
+        refusals => Err(turn.waiting_for(RoundWaitReason::PlanRefused { why: refusals.join(". Also: ") })),
+    }
+}
+
+fn advance_pass(turn: &mut RoundContext) -> Result<(), Wait> {
+    if turn.round.preparation.pass.is_none() {
+        return Ok(());
+    }
+    ensure_no_other_round_is_working(turn)?;
+    refresh_package_lists(turn)?;
+    plan_nodes_of_pass(turn)
+}
+
+fn is_pass_due(round: &Round, now: Time) -> bool {
+    let Some(planned_at) = round.preparation.planned_at else { return true };
+    let is_near = |at: Time| round.date.is_some_and(|date| time_after(at, LAST_PASS_LEAD) >= date.begins);
+    let is_retry_due = !round.preparation.refusals.is_empty() && age_at(now, planned_at) >= PASS_INTERVAL_WHILE_REFUSED;
+    is_retry_due || (is_near(now) && !is_near(planned_at))
+}
+
+pub(super) fn begin_pass(turn: &mut RoundContext) {
+    let round = &mut turn.round;
+    let now = turn.view.now;
+    let refreshes = round.file.refresh && round.file.work == RoundWork::Upgrade;
+    round.preparation.pass = Some(PlanningPass {
+        since: now,
+        nodes: round.nodes.iter().map(|node| RoundNode { plan: None, ..node.clone() }).collect(),
+        to_refresh: round.remaining_nodes().filter(|_| refreshes).map(|entry| entry.node.clone()).collect(),
+        progress_at: now,
+        stalled_at: None,
+        refresh_failures: BTreeMap::new(),
+    });
+}
+
+/// Drops a pass that cannot go on, so that it asks for no readings. It begins afresh afterwards.
+pub(super) fn abandon_pass(round: &mut Round) {
+    if round.preparation.pass.take().is_some() {
+        round.preparation.planned_at = None;
+    }
+}
+
+/// Makes a new pass due if an operator has skipped a node or put one back, and that matters to the planning: a pass or a
+/// refusal may be held up by the skipped node, and a node that was skipped has no plan.
+pub(super) fn plan_again_for_changed_nodes(round: &mut Round) {
+    let lacks_node_plan = round.is_upcoming() && round.remaining_nodes().any(|entry| entry.plan.is_none());
+    let preparation = &mut round.preparation;
+    if lacks_node_plan || preparation.pass.is_some() || !preparation.refusals.is_empty() {
+        preparation.pass = None;
+        preparation.planned_at = None;
+    }
+}
+
+/// Waits while another round works on a node. The nodes differ at such a time, and their guests are elsewhere.
+fn ensure_no_other_round_is_working(turn: &mut RoundContext) -> Result<(), Wait> {
+    let state = turn.view.state;
+    let is_working = |other: &&Round| {
+        turn.round.is_upcoming()
+            && (other.wait.is_none() || other.current_case(&state.cases).is_some_and(|case| case.is_working_on_node()))
+    };
+    let Some(other) = state.round.as_ref().filter(is_working) else { return Ok(()) };
+    abandon_pass(&mut turn.round);
+    Err(turn.waiting_for(RoundWaitReason::OtherRound { name: other.name().to_owned() }))
+}
+
+fn plan_nodes_of_pass(turn: &mut RoundContext) -> Result<(), Wait> {
+    let Some(draft) = turn.round.draft_being_planned() else { return Ok(()) };
+    let mut draft = RoundContext::new(turn.view, draft);
+    let Some(pass) = &mut turn.round.preparation.pass else { return Ok(()) };
+    let mut refusals = describe_refresh_failures(&pass.refresh_failures);
+    if refusals.is_empty() {
+        let result = plan_round(&mut draft);
+        pass.nodes.clone_from(&draft.round.nodes);
+        result?;
+    }
+    let mut plan = draft.round.latest_plan().cloned().unwrap_or_default();
+    refusals.append(&mut plan.refusals);
+    plan.timing_changes = turn.round.latest_plan().map(|earlier| earlier.timing_changes).unwrap_or_default();
+    let was_planned = turn.round.latest_plan().is_some();
+    // The round of a schedule has its date in its name, which the hash covers.
+    if let Some(date) = turn.round.date
+        && !was_planned
+        && turn.round.schedule.is_none()
+    {
+        plan.timing_changes.count_first_date(date.begins);
+    }
+    turn.round.preparation.pass = None;
+    turn.round.preparation.planned_at = Some(turn.view.now);
+    if !turn.round.is_upcoming() && !refusals.is_empty() {
+        turn.round.plan.offer_plan_for_approval(RoundPlan { refusals, ..plan });
+        turn.end_round(RoundEnding::Refused);
+        return Ok(());
+    }
+    turn.round.preparation.refusals = refusals;
+    if turn.round.preparation.refusals.is_empty() {
+        turn.round.nodes = draft.round.nodes;
+        offer_unless_approved(turn, plan, was_planned);
+    }
+    Ok(())
+}
+
+fn offer_unless_approved(turn: &mut RoundContext, plan: RoundPlan, was_planned: bool) {
+    let round = &mut turn.round;
+    let is_covered = round.plan.approved_plan().is_some_and(|approved| approved.plan.covers_plan(&plan, &round.file));
+    let was_offered = round.plan.pending_offer().map(|offer| offer.plan.approval_hash(&round.file));
+    let is_reminder = was_offered == Some(plan.approval_hash(&round.file));
+    // A first of two approvals stays valid as long as the hash does, even if a warning has changed.
+    let first_approver = round.plan.pending_offer().and_then(|offer| offer.first_approver.clone());
+    round.plan.offer_plan_for_approval(plan);
+    if let Some(approver) = first_approver.filter(|_| is_reminder) {
+        round.plan.record_first_approver(approver);
+    }
+    let begins = round.date.map(|date| date.begins);
+    if is_covered {
+        round.plan.adopt_changed_plan();
+    } else if let Some(begins) = begins.filter(|_| round.has_nothing_to_do()) {
+        if !was_planned {
+            turn.note_event(RoundEvent::NothingToDo { begins });
+        }
+    } else if round.yes && !was_planned && matches!(round.plan, RoundPlanState::Offered(_)) {
+        turn.record_approval_given_in_advance();
+    } else if let Some(begins) = begins.filter(|_| is_reminder) {
+        turn.note_event(RoundEvent::StillUnapproved { begins });
+    }
+}

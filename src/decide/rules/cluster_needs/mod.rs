@@ -1,0 +1,46 @@
+//! What the cluster needs from a node, with one file for each need. Each need is checked in two situations:
+//!
+//! - *The node leaves*: in the verdict (and so in a round's plan), again before guests move, and until the node is
+//!   switched off.
+//! - *The node fails*: in the recovery cards and the recovery plan, in `decide/features/recovery/plan/node_loss.rs`.
+
+pub(super) mod ceph;
+mod design;
+pub(super) mod quorum;
+pub(super) mod quorum_device;
+pub(super) mod replicated_storage;
+pub(super) mod served_storage;
+pub(super) mod spare_nodes;
+pub(super) mod storage_servers;
+
+pub(crate) use ceph::{
+    CephStoppage, CopyMargin, copies_left_without_host, count_pool_osds, max_copies_on_host, stoppages_by_failed_node,
+};
+pub use design::ClusterDesign;
+use pitlane_model::ids::NodeName;
+use pitlane_model::wait::Wait;
+pub(crate) use quorum::{VoteCount, find_quorum_server_on, votes_left_without_node};
+pub(crate) use quorum_device::{QuorumServer, find_qdevice_problems};
+pub(crate) use replicated_storage::may_store_data_on_members;
+pub use served_storage::{READING_AGE_MAX, needs_member_addresses, running_guests, serves_storage_to_guests};
+pub(crate) use served_storage::{
+    ServedStorage, check_drain_keeps_storages, obstacle_to_restart, storage_layout, storage_names_served_by_node,
+    storages_served_by_node_or_guests,
+};
+pub(crate) use spare_nodes::is_off_on_purpose;
+pub(crate) use storage_servers::{ServerCandidate, ServerFinder, ServerHost, StorageServer};
+
+use crate::view::DecisionView;
+
+/// Why the node must stay on; `None` if it is already off. Hours may pass between the verdict and switching off, in
+/// which a monitor or the quorum device may fail, or a guest may start on a storage that the node serves.
+///
+/// # Errors
+/// The facts needed are not observed.
+pub(crate) fn obstacle_to_power_off(node: &NodeName, view: &DecisionView) -> Result<Option<Wait>, Wait> {
+    if !view.cluster()?.is_online(node) {
+        return Ok(None);
+    }
+    let needs = [ceph::obstacle_to_power_off, quorum::obstacle_to_power_off, served_storage::obstacle_to_power_off];
+    needs.into_iter().find_map(|need| need(node, view).transpose()).transpose()
+}

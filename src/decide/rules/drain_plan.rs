@@ -1,0 +1,482 @@
+//! The plan for one node: the one that is shown, approved and carried out.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use pitlane_model::case::{Case, CaseOrigin, Worker};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::observed::{ClusterSnapshot, Guest, GuestKind, PowerState};
+use pitlane_model::owed::GuestLocation;
+use pitlane_model::plan::{MoveMethod, MoveTiming, Plan, PlannedMigration};
+use pitlane_model::rates::{DrainForecast, MigrationRates};
+use pitlane_model::rules::{AutomationMode, HelperSetup, Policy, Rules};
+use pitlane_model::seen::{PortError, UnseenReason};
+use pitlane_model::wait::{AccessWait, DrainWait, GuestWait, HaWait, ReadingSource, TargetWait, Wait};
+
+use crate::rules::ha::{HaForecast, candidate_nodes, forecast_ha_moves};
+use crate::rules::migratability::{Migratability, MigrationTargets, guest_migratability};
+use crate::rules::own_guest::move_guest_running_pitlane_first;
+use crate::rules::pending_moves::targets_planned_by_other_cases;
+use crate::rules::planner_input::{GuestDeparture, PlacedMove, PlacementRequest, place_guests};
+use crate::rules::residents::{guests_movable_to_make_room, room_making_guests_needing_details};
+use crate::rules::targets::MigrationObstacle;
+use crate::view::{DecisionView, Reading};
+
+/// A plan, together with the guests that it cannot move or place.
+#[derive(Clone, Debug, PartialEq)]
+pub(crate) struct PlanWithProblems {
+    pub plan: Plan,
+    /// Guests that cannot leave the node by any method.
+    pub stuck: Vec<Wait>,
+    /// Guests that could move but have no target.
+    pub unplaced: Vec<Wait>,
+    /// Nodes whose loss could not be absorbed afterwards, with the guests that would find no place.
+    pub fragile: Vec<(NodeName, Vec<GuestId>)>,
+    /// Guests on other nodes that might make room, and whose details have not been read yet.
+    pub guests_to_read: BTreeSet<GuestId>,
+    /// Warnings for the person who approves the plan.
+    pub warnings: Vec<Wait>,
+}
+
+/// Whether a person reads this case's plan before it is carried out.
+pub(crate) fn is_reviewed_by_person(case: Option<&Case>, policy: &Policy, rules: &Rules) -> bool {
+    let person = case.is_none_or(|case| matches!(case.origin, CaseOrigin::Person { .. }));
+    person || rules.effective_mode(policy) != AutomationMode::Act
+}
+
+/// A plan that does nothing.
+pub(crate) fn empty_plan(node: &NodeName) -> Plan {
+    Plan {
+        node: node.clone(),
+        maintenance: false,
+        noout: None,
+        moves: Vec::new(),
+        ha: BTreeMap::new(),
+        ha_expected: BTreeMap::new(),
+        timing_changes: Default::default(),
+        stops: BTreeMap::new(),
+        stays: BTreeMap::new(),
+        in_place: BTreeSet::new(),
+        disks: BTreeSet::new(),
+        canary: None,
+        warnings: Vec::new(),
+        design_limits: Vec::new(),
+        forecast: None,
+    }
+}
+
+/// Makes the plan for `node` from the current observation.
+///
+/// # Errors
+/// Something that the plan needs is not observed.
+pub(crate) fn plan_drain(
+    node: &NodeName,
+    case: Option<&Case>,
+    policy: &Policy,
+    view: &DecisionView,
+) -> Result<PlanWithProblems, Wait> {
+    if let Some(case) = case.filter(|case| !case.owed.failed_targets.is_empty())
+        && let Some(planned) = plan_drain_without_targets(case, &case.owed.failed_targets, policy, view)?
+    {
+        return Ok(planned);
+    }
+    build_plan(node, case, policy, view, None, None)
+}
+
+/// Makes a plan in which pitlane sends no guest to the `avoided` nodes. Returns `None` if a guest has no place then.
+///
+/// # Errors
+/// Something that the plan needs is not observed.
+pub(crate) fn plan_drain_without_targets(
+    case: &Case,
+    avoided: &BTreeSet<NodeName>,
+    policy: &Policy,
+    view: &DecisionView,
+) -> Result<Option<PlanWithProblems>, Wait> {
+    let targets = view.cluster()?.nodes.keys().filter(|node| !avoided.contains(*node)).cloned().collect();
+    let planned = build_plan(&case.node, Some(case), policy, view, None, Some(targets))?;
+    Ok((planned.unplaced.is_empty() && planned.stuck.is_empty()).then_some(planned))
+}
+
+/// The reason given when a guest gets a new target after a failed move.
+pub(crate) const MOVE_FAILED: &str = "its move there failed";
+
+/// What replanning during a drain keeps from the previous plan.
+pub(crate) struct PriorPlan<'a> {
+    pub approved: &'a Plan,
+    /// The moves of the most recent plan.
+    pub moves: &'a [PlannedMigration],
+    /// Guests whose target has stopped accepting them, with the reason.
+    pub lost: &'a BTreeMap<GuestId, String>,
+    /// For each guest, the target nodes to which its moves have failed. Replanning may keep such a node as the guest's
+    /// target, but never chooses it anew.
+    pub failed_at: &'a BTreeMap<GuestId, BTreeSet<NodeName>>,
+    pub within: TargetScope,
+}
+
+impl PriorPlan<'_> {
+    fn is_move_approved(&self, guest: GuestId, method: MoveMethod) -> bool {
+        self.approved.moves.iter().any(|m| m.guest == guest && m.how == method)
+    }
+}
+
+/// The nodes from which replanning may choose a new target.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum TargetScope {
+    /// Any target of the approved plan, which a person has already agreed to.
+    Approved,
+    Anywhere,
+}
+
+/// Replans a running drain. Finished moves stay, running ones are waited for, and the others keep their targets if
+/// those still work. Guests that were not approved are not planned.
+///
+/// # Errors
+/// Something that the plan needs is not observed.
+pub(crate) fn replan_drain(
+    case: &Case,
+    policy: &Policy,
+    view: &DecisionView,
+    prior: &PriorPlan,
+) -> Result<PlanWithProblems, Wait> {
+    build_plan(&case.node, Some(case), policy, view, Some(prior), None)
+}
+
+fn build_plan(
+    node: &NodeName,
+    case: Option<&Case>,
+    policy: &Policy,
+    view: &DecisionView,
+    prior: Option<&PriorPlan>,
+    targets: Option<BTreeSet<NodeName>>,
+) -> Result<PlanWithProblems, Wait> {
+    let is_reviewed = is_reviewed_by_person(case, policy, view.rules);
+    let cluster = view.cluster()?;
+    let mut request = PlacementRequest { leaving: Some(node.clone()), targets, ..PlacementRequest::default() };
+    // A canary is needed only if no guest has moved yet; after that, migration is known to work.
+    request.canary = policy.respond.canary && case.is_none_or(|case| case.owed.guests.is_empty());
+    apply_prior_plan(&mut request, case, prior, cluster);
+    let mut plan = empty_plan(node);
+    plan.maintenance = needs_ha_maintenance(view)?;
+    plan.noout = view.crush_host_unless_split(node)?.cloned();
+    let predicted = forecast_ha_moves(node, cluster, view.ha_status()?, view.ha_rules()?);
+    let mut departures = DeparturePlanner { view, predicted, plan, stuck: Vec::new(), warnings: Vec::new() };
+    let mut scripts: BTreeMap<&String, Vec<GuestId>> = BTreeMap::new();
+    for (id, guest) in cluster.guests_on(node) {
+        check_memory_size_known(*id, guest)?;
+        let migratability = guest_migratability(*id, guest, policy, is_reviewed, view)?;
+        if matches!(migratability, Migratability::Move(how) if prior.is_some_and(|prior| !prior.is_move_approved(*id, how)))
+        {
+            continue;
+        }
+        let Some(departure) = departures.plan_departure(*id, guest, migratability)? else { continue };
+        if matches!(departure, GuestDeparture::Ours(_) | GuestDeparture::Ha(_))
+            && let Some(script) = view
+                .guest_detail(*id)
+                .if_known("only a guest that HA already moves may be unread")
+                .and_then(|detail| detail.hookscript.as_ref())
+        {
+            scripts.entry(script).or_default().push(*id);
+        }
+        request.going.insert(*id, departure);
+    }
+    let DeparturePlanner { predicted, mut plan, stuck, mut warnings, .. } = departures;
+    if !policy.respond.hookscripts_everywhere {
+        let needed = scripts.into_iter();
+        warnings.extend(
+            needed
+                .map(|(script, guests)| Wait::Target(TargetWait::HookscriptNeeded { script: script.clone(), guests })),
+        );
+    }
+    if prior.is_none() {
+        request.promised = targets_planned_by_other_cases(node, view);
+        request.residents = guests_movable_to_make_room(node, policy, is_reviewed, view)?;
+    }
+    let placement = place_guests(&request, view)?;
+    let guests_to_read = room_making_guests_needing_details(node, &placement, view)?;
+    let mut unplaced = Vec::new();
+    for (guest, blockers) in placement.left {
+        let overfilled = predicted.as_ref().and_then(|predicted| ha_overfill_wait(guest, predicted, &blockers));
+        unplaced.push(overfilled.unwrap_or_else(|| no_target_wait(guest, blockers)));
+    }
+    plan.moves = migrations_made_by_pitlane(&placement.hops, &request, cluster, view.migration_rates());
+    warnings.extend(target_warnings(&placement.hops, node, policy, view)?);
+    let by_ha = placement.hops.iter().filter(|hop| plan.ha.contains_key(&hop.guest));
+    plan.ha_expected = by_ha.map(|hop| (hop.guest, expected_move_timing(hop, view.migration_rates()))).collect();
+    plan.canary = placement.canary;
+    match case.map(Case::worker) {
+        Some(Worker::Helper(_)) => move_guest_running_pitlane_first(&mut plan, view)?,
+        Some(Worker::Technician) | None => {}
+    }
+    if request.canary && plan.canary.is_none() {
+        warnings.push(DrainWait::NoCanary.into());
+    }
+    plan.forecast = (!placement.hops.is_empty()).then(|| DrainForecast {
+        secs: view.migration_rates().padded_forecast_secs(placement.secs),
+        stream: view.migration_rates().stream.value.min(
+            view.migration_rates()
+                .network_bytes_per_sec(node, view.rules.packing.configured_network_bytes_per_sec(node)),
+        ),
+        basis: view.migration_rates().forecast_basis(),
+    });
+    Ok(PlanWithProblems { plan, stuck, unplaced, fragile: placement.fragile, guests_to_read, warnings })
+}
+
+/// Adds the case's finished moves and the prior plan's targets to the request.
+fn apply_prior_plan(
+    request: &mut PlacementRequest,
+    case: Option<&Case>,
+    prior: Option<&PriorPlan>,
+    cluster: &ClusterSnapshot,
+) {
+    let owed = case.into_iter().flat_map(|case| &case.owed.guests);
+    request.done = owed.filter(|(_, d)| matches!(d.at, GuestLocation::Away { .. })).map(|(id, _)| *id).collect();
+    let Some(prior) = prior else { return };
+    let home = |m: &PlannedMigration| m.from.clone().unwrap_or_else(|| prior.approved.node.clone());
+    for m in prior.moves.iter().filter(|m| cluster.guests.get(&m.guest).is_some_and(|g| g.node == home(m))) {
+        if m.from.is_some() {
+            request.residents.insert(m.guest, m.how);
+        }
+        let failed = prior.failed_at.get(&m.guest).into_iter().flatten().filter(|node| **node != m.to);
+        let mut never: BTreeMap<NodeName, String> = failed.map(|node| (node.clone(), MOVE_FAILED.to_owned())).collect();
+        match prior.lost.get(&m.guest) {
+            Some(why) => drop(never.insert(m.to.clone(), why.clone())),
+            None => drop(request.keep.insert(m.guest, m.to.clone())),
+        }
+        if !never.is_empty() {
+            request.lost.insert(m.guest, never);
+        }
+    }
+    if prior.within == TargetScope::Approved {
+        request.targets = Some(prior.approved.target_nodes().into_iter().cloned().collect());
+    }
+}
+
+/// Decides how each guest leaves the node, and collects what that means for the plan.
+struct DeparturePlanner<'a> {
+    view: &'a DecisionView<'a>,
+    /// Where HA will put its guests; `None` where that cannot be predicted.
+    predicted: Option<HaForecast>,
+    plan: Plan,
+    stuck: Vec<Wait>,
+    warnings: Vec<Wait>,
+}
+
+impl DeparturePlanner<'_> {
+    /// Returns `None` if the guest stays on the node.
+    fn plan_departure(
+        &mut self,
+        id: GuestId,
+        guest: &Guest,
+        migratability: Migratability,
+    ) -> Result<Option<GuestDeparture>, Wait> {
+        Ok(Some(match migratability {
+            Migratability::Ha => self.plan_ha_departure(id, guest)?,
+            Migratability::Move(how) => {
+                if how.is_restart() {
+                    self.warnings.push(GuestWait::ContainerRestarts { guest: id }.into());
+                }
+                GuestDeparture::Ours(how)
+            }
+            Migratability::ShutDown(why) => {
+                self.warnings.push(GuestWait::ShutsDown { guest: id }.into());
+                self.plan.stops.insert(id, why);
+                GuestDeparture::Down
+            }
+            Migratability::Stays(why) => {
+                self.plan.stays.insert(id, why);
+                return Ok(None);
+            }
+            Migratability::Stuck(obstacle) => self.record_stuck_guest(obstacle.into_wait(id)),
+        }))
+    }
+
+    /// HA moves its guests without asking, so there must be room where it will put them.
+    fn plan_ha_departure(&mut self, id: GuestId, guest: &Guest) -> Result<GuestDeparture, Wait> {
+        if guest.kind == GuestKind::Lxc && guest.power != PowerState::Stopped {
+            self.warnings.push(GuestWait::ContainerRestarts { guest: id }.into());
+        }
+        let view = self.view;
+        let leaving = self.plan.node.clone();
+        let mut nodes = match candidate_nodes(id, &leaving, view.cluster()?, view.ha_status()?, view.ha_rules()?) {
+            Ok(nodes) => nodes,
+            Err(no_place) => return Ok(self.record_stuck_guest(no_place)),
+        };
+        self.plan.ha.insert(id, nodes.clone());
+        if let Some(predicted) = &self.predicted {
+            let Some(to) = predicted.to.get(&id) else {
+                let why = predicted.stalls.get(&id).cloned();
+                let why = why.unwrap_or_else(|| "its manager does not move it".to_owned());
+                return Ok(self.record_stuck_guest(HaWait::HaNoCandidate { guest: id, why, help: None }.into()));
+            };
+            nodes = [to.clone()].into();
+        }
+        // HA does not check whether the node can run the guest, and would retry forever.
+        // If unknown, HA already moves the guest; otherwise the plan has waited for it.
+        if let Ok(detail) = view.guest_detail(id) {
+            let targets = MigrationTargets::for_drain(id, guest, detail, &leaving, view)?.with_ha_migration();
+            // Once HA is at work, the free space may already lack this guest's own copy.
+            let may_be_copying = view.ha_status()?.is_maintenance_requested(&leaving);
+            let refusal = |node: &NodeName| match targets.refusal_by_node(node) {
+                None if !may_be_copying => targets.find_full_storage_on(node),
+                refusal => refusal,
+            };
+            if let Some((node, obstacle)) = nodes.iter().find_map(|node| Some((node, refusal(node)?))) {
+                let why = format!("it may choose {node}, which is unfit ({})", obstacle.why);
+                let help =
+                    obstacle.specific_remedy().map(|help| format!("{help}; or keep it off {node} with an HA rule"));
+                return Ok(self.record_stuck_guest(HaWait::HaNoCandidate { guest: id, why, help }.into()));
+            }
+        }
+        Ok(GuestDeparture::Ha(nodes))
+    }
+
+    fn record_stuck_guest(&mut self, wait: Wait) -> GuestDeparture {
+        self.stuck.push(wait);
+        GuestDeparture::Stuck
+    }
+}
+
+/// The wait if HA will put the guest on a node that has no room for it.
+fn ha_overfill_wait(
+    guest: GuestId,
+    predicted: &HaForecast,
+    blockers: &[(NodeName, MigrationObstacle)],
+) -> Option<Wait> {
+    let node = predicted.to.get(&guest)?;
+    let (_, obstacle) = blockers.iter().find(|(name, _)| name == node)?;
+    Some(Wait::Ha(HaWait::HaOverfills {
+        guest,
+        node: node.clone(),
+        why: obstacle.why.clone(),
+        help: obstacle.specific_remedy(),
+    }))
+}
+
+/// The wait for a guest that no node can take. It shows the first specific remedy among the nodes, because fixing one
+/// node is enough.
+fn no_target_wait(guest: GuestId, blockers: Vec<(NodeName, MigrationObstacle)>) -> Wait {
+    let help = blockers.iter().find_map(|(_, obstacle)| obstacle.specific_remedy());
+    Wait::Target(TargetWait::NoTarget {
+        guest,
+        blockers: blockers.into_iter().map(|(node, obstacle)| (node, obstacle.why)).collect(),
+        help,
+    })
+}
+
+/// Warnings about requirements that the planned targets may not meet.
+fn target_warnings(
+    moves_placed: &[PlacedMove],
+    leaving: &NodeName,
+    policy: &Policy,
+    view: &DecisionView,
+) -> Result<Vec<Wait>, Wait> {
+    let mut all = Vec::new();
+    for PlacedMove { guest, to, .. } in moves_placed {
+        // If unknown, the plan has waited for the guest, unless HA already moves it.
+        let (Some(row), Ok(detail)) = (view.cluster()?.guests.get(guest), view.guest_detail(*guest)) else {
+            continue;
+        };
+        let targets = MigrationTargets::for_drain(*guest, row, detail, leaving, view)?;
+        for doubt in targets.unverified_needs(to, policy.respond.hookscripts_everywhere) {
+            all.push(Wait::Target(TargetWait::TargetInDoubt {
+                guest: *guest,
+                node: to.clone(),
+                why: doubt.reason,
+                help: doubt.remedy,
+            }));
+        }
+    }
+    Ok(all)
+}
+
+/// The moves that pitlane makes itself. HA moves its guests in its own order.
+fn migrations_made_by_pitlane(
+    moves_placed: &[PlacedMove],
+    request: &PlacementRequest,
+    cluster: &ClusterSnapshot,
+    rates: &MigrationRates,
+) -> Vec<PlannedMigration> {
+    let how = |id: &GuestId| match (request.going.get(id), request.residents.get(id)) {
+        (Some(GuestDeparture::Ours(how)), _) | (None, Some(how)) => Some(*how),
+        _ => None,
+    };
+    let ours = moves_placed.iter().filter_map(|hop| {
+        let guest = cluster.guests.get(&hop.guest)?;
+        Some(PlannedMigration {
+            guest: hop.guest,
+            name: guest.name.clone(),
+            kind: guest.kind,
+            to: hop.to.clone(),
+            how: how(&hop.guest)?,
+            from: hop.resident.then(|| guest.node.clone()),
+            after: hop.after.iter().copied().filter(|other| how(other).is_some()).collect(),
+            expected: Some(expected_move_timing(hop, rates)),
+        })
+    });
+    ours.collect()
+}
+
+fn expected_move_timing(placed_move: &PlacedMove, rates: &MigrationRates) -> MoveTiming {
+    MoveTiming {
+        begins: rates.padded_forecast_secs(placed_move.starts),
+        ends: rates.padded_forecast_secs(placed_move.ends),
+    }
+}
+
+/// Checks that the guest's memory size is known. Proxmox's guest list loses it when the node has not reported for long,
+/// and a size of zero would give a wrong plan.
+///
+/// # Errors
+/// The size is not known.
+fn check_memory_size_known(id: GuestId, guest: &Guest) -> Result<(), Wait> {
+    if guest.template || guest.power == PowerState::Stopped || guest.memory > 0 {
+        return Ok(());
+    }
+    let why = PortError::BadResponse(format!("the list shows no size for guest {id}"));
+    Err(AccessWait::CannotSee { source: ReadingSource::Guest, why: UnseenReason::Unknown(why) }.into())
+}
+
+/// HA maintenance keeps HA from moving guests back onto the node. It is needed only if HA is in use, and possible only
+/// with the helper or through the API.
+pub(crate) fn needs_ha_maintenance(view: &DecisionView) -> Result<bool, Wait> {
+    let can_switch = view.rules.helper == HelperSetup::Installed || view.rules.maintenance_api;
+    Ok(can_switch && view.ha_status()?.is_in_use())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::fixture::{empty_test_plan, observed_cluster, running_vm_on};
+
+    #[test]
+    fn replanning_keeps_to_the_approved_targets_if_asked_to() {
+        let go = |guest, to: &str| PlannedMigration {
+            guest: GuestId(guest),
+            name: "c".into(),
+            kind: GuestKind::Qemu,
+            to: to.into(),
+            how: MoveMethod::Live,
+            from: None,
+            after: Vec::new(),
+            expected: None,
+        };
+        let approved = Plan { moves: vec![go(7, "pve3"), go(8, "pve4"), go(9, "pve4")], ..empty_test_plan() };
+        let mut cluster = observed_cluster().pve.first.last_value().expect("it is seen").clone();
+        cluster.guests =
+            [(7, "pve2"), (8, "pve2"), (9, "pve4")].map(|(id, on)| (GuestId(id), running_vm_on(on))).into();
+        let lost = [(GuestId(8), "too full".to_owned())].into();
+        let request_of = |within| {
+            let moves = &approved.moves;
+            let failed_at = BTreeMap::new();
+            let mut request = PlacementRequest::default();
+            let prior = PriorPlan { approved: &approved, moves, lost: &lost, failed_at: &failed_at, within };
+            apply_prior_plan(&mut request, None, Some(&prior), &cluster);
+            request
+        };
+        let within = request_of(TargetScope::Approved);
+        assert_eq!(within.targets, Some(["pve3".into(), "pve4".into()].into()));
+        assert_eq!(within.keep, [(GuestId(7), "pve3".into())].into(), "a guest that has not arrived goes on");
+        assert_eq!(within.lost.keys().copied().collect::<Vec<_>>(), [GuestId(8)]);
+        assert_eq!(request_of(TargetScope::Anywhere).targets, None);
+    }
+}

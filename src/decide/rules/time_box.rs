@@ -1,0 +1,210 @@
+//! The time box: how long a node may be out of service, and the last moment at which an abort still restores everything
+//! in time.
+
+use std::time::Duration;
+
+use pitlane_model::case::time_box::TimeBox;
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::ids::GuestId;
+use pitlane_model::observed::{GuestKind, PowerState};
+use pitlane_model::owed::GuestLocation;
+use pitlane_model::time::{Period, Time, age_at, time_after, time_before};
+
+use crate::view::{ConversionResult, DecisionView, Reading};
+
+/// The longest soak after an abort. Nothing was repaired, so the soak only has to cover the machine's return.
+pub(crate) const MAX_SOAK_AFTER_ABORT: Duration = Duration::from_secs(300);
+/// A server needs a few minutes from power-on until it is a member again; one with much memory needs ten.
+const BOOT_TIME: Duration = Duration::from_secs(600);
+/// The time to leave maintenance mode: two ten-second cycles of HA's manager and its workers, and one observation by
+/// pitlane.
+const MAINTENANCE_EXIT_TIME: Duration = Duration::from_secs(40);
+/// The time to clear noout: one observation, the command, and the observation that confirms it.
+const NOOUT_CLEAR_TIME: Duration = Duration::from_secs(30);
+/// The case's deadlines for returning its node to service. `None` if the case has not changed the cluster yet, or its
+/// policy is unknown.
+pub(crate) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeBox> {
+    let policy = view.case_policy(case).if_known("nothing is aborted without a policy")?;
+    let since = oldest_node_debt_time(case)?;
+    let now = view.now;
+    // A round may have a longer soak than the policy. The time box then grows by the difference.
+    let usual = Period(policy.respond.time_box.0 + case.soak_period(policy).0.saturating_sub(policy.prove.soak.0));
+    // For scheduled work, the time box lasts until the announced end.
+    let within = case.schedule.date.map_or(usual, |date| Period::secs(age_at(date.ends, since).as_secs()));
+    let ends = time_after(since, within.0);
+    let guests = estimate_migration_time(
+        view,
+        case,
+        |at| !matches!(at, GuestLocation::OnNode | GuestLocation::Home | GuestLocation::Stays { .. }),
+        MoveDirection::Home,
+    );
+    let mut fixed = Duration::ZERO;
+    if case.owed.noout.is_some() {
+        fixed += NOOUT_CLEAR_TIME + view.rules.limits.clean_for.0;
+    }
+    if case.owed.maintenance.is_some() {
+        fixed += MAINTENANCE_EXIT_TIME;
+    }
+    let online =
+        view.cluster().is_known_and("the time for a boot is allowed for", |cluster| cluster.is_online(&case.node));
+    let boot = if online { Duration::ZERO } else { BOOT_TIME };
+    let soak = case.soak_period(policy).0;
+    let home = fixed + guests;
+    // No end is forecast while the case needs a person, because nobody knows when one will come.
+    let stuck = case.wait.as_ref().is_some_and(|wait| wait.is_open_ended());
+    let with_technician = matches!(&case.phase, Phase::HandedOver { .. } | Phase::Stranded { .. });
+    let back = match &case.phase {
+        Phase::HandedOver { .. } | Phase::Stranded { .. } | Phase::Proving { .. } => {
+            boot + soak.min(MAX_SOAK_AFTER_ABORT) + home
+        }
+        _ => home,
+    };
+    Some(TimeBox {
+        within,
+        since,
+        ends,
+        way_back: Period::secs(back.as_secs()),
+        abort_by: time_before(ends, back),
+        done_by: with_technician.then(|| time_before(ends, boot + soak + home)),
+        home: match &case.phase {
+            _ if stuck => None,
+            Phase::GivingBack { .. } => Some(time_after(now, home)),
+            Phase::Proving { good_since, cancelled, .. } => {
+                let soak = if cancelled.is_some() { soak.min(MAX_SOAK_AFTER_ABORT) } else { soak };
+                Some(time_after(time_after(good_since.unwrap_or(now), soak).max(now), boot + home))
+            }
+            _ => None,
+        },
+        empty: match &case.phase {
+            Phase::Draining { .. } if !stuck => {
+                let on_node = |at: &GuestLocation| matches!(at, GuestLocation::OnNode | GuestLocation::Leaving { .. });
+                expected_drain_end_time(case, now).or_else(|| {
+                    Some(time_after(now, estimate_migration_time(view, case, on_node, MoveDirection::Away)))
+                })
+            }
+            _ => None,
+        },
+        basis: view.migration_rates().forecast_basis(),
+    })
+}
+
+/// Returns when the node is expected to be empty. This is the approved plan's forecast, plus the longest delay among
+/// the guests that have not started to move. Returns `None` if there is no forecast or that time has passed.
+fn expected_drain_end_time(case: &Case, now: Time) -> Option<Time> {
+    let Phase::Draining { since, clearance, .. } = &case.phase else { return None };
+    let plan = clearance.plan();
+    let began = case.took.map(|took| took.since).filter(|began| began >= since).unwrap_or(now);
+    let at = |secs| time_after(began, Duration::from_secs(secs));
+    let on_node = case.owed.guests.iter().filter(|(_, debt)| debt.at == GuestLocation::OnNode);
+    let late = on_node.filter_map(|(id, _)| Some(age_at(now, at(plan.expected_timing(*id)?.begins)))).max();
+    Some(time_after(at(plan.forecast?.secs), late.unwrap_or_default())).filter(|empty| *empty > now)
+}
+
+/// Returns the time of the case's oldest open debt among noout, HA maintenance and the work order.
+fn oldest_node_debt_time(case: &Case) -> Option<Time> {
+    let owed = &case.owed;
+    let noout = owed.noout.as_ref().map(|(_, debt)| debt.since);
+    let maintenance = owed.maintenance.as_ref().map(|debt| debt.since);
+    let work_order = owed.work_order.as_ref().map(|debt| debt.since);
+    [noout, maintenance, work_order].into_iter().flatten().min()
+}
+
+#[derive(Clone, Copy)]
+enum MoveDirection {
+    Away,
+    Home,
+}
+
+/// Estimates how long these guests take to migrate: as many at a time as there are slots, and never less than the
+/// slowest guest.
+fn estimate_migration_time(
+    view: &DecisionView,
+    case: &Case,
+    location_filter: impl Fn(&GuestLocation) -> bool,
+    direction: MoveDirection,
+) -> Duration {
+    // If unknown, no drain is aborted, so only the forecast is too early.
+    let Ok(cluster) = view.cluster() else { return Duration::ZERO };
+    let packing = &view.rules.packing;
+    let rates = view.migration_rates();
+    let slots = match direction {
+        MoveDirection::Away => packing.slots_out,
+        MoveDirection::Home => packing.slots_in,
+    };
+    let slots = u64::from(slots.max(1));
+    let rate = rates
+        .stream
+        .value
+        .min(rates.network_bytes_per_sec(&case.node, packing.configured_network_bytes_per_sec(&case.node)) / slots)
+        .max(1);
+    let needs = |id: GuestId| {
+        let guest = cluster.guests.get(&id)?;
+        let disks: u64 = view
+            .guest_detail(id)
+            .if_known("a short estimate only delays an abort")
+            .map_or(0, |detail| detail.bytes_to_copy());
+        let millis = match (guest.power, guest.kind) {
+            (PowerState::Stopped, _) => rates.offline_ms.value,
+            (_, GuestKind::Lxc) => {
+                rates.restart_ms.value.saturating_add((disks / rate.min(rates.disk.value).max(1)).saturating_mul(1000))
+            }
+            _ => rates
+                .setup_ms
+                .value
+                .saturating_add((guest.memory_used / rate).saturating_mul(1000))
+                .saturating_add((disks / rate.min(rates.disk.value).max(1)).saturating_mul(1000)),
+        };
+        Some(Duration::from_millis(millis))
+    };
+    let all: Vec<Duration> = case
+        .owed
+        .guests
+        .iter()
+        .filter(|(_, debt)| location_filter(&debt.at))
+        .filter_map(|(id, _)| needs(*id))
+        .collect();
+    let longest = all.iter().max().copied().unwrap_or_default();
+    let sum: Duration = all.iter().sum();
+    longest.max(sum / u32::try_from(slots).or_fallback(1))
+}
+
+#[cfg(test)]
+mod tests {
+    use pitlane_model::owed::GuestDebt;
+    use pitlane_model::plan::MoveTiming;
+    use pitlane_model::plan::Plan;
+    use pitlane_model::rates::{DrainForecast, DrainTimes, ForecastBasis};
+
+    use super::*;
+    use crate::fixture::{case_in_phase, draining_phase, empty_test_plan, secs_after_noon};
+
+    #[test]
+    fn the_node_is_empty_when_the_plan_said_unless_a_guest_is_late() {
+        let forecast = Some(DrainForecast { secs: 300, stream: 1, basis: ForecastBasis::Default });
+        let ha_expected = [(GuestId(7), MoveTiming { begins: 100, ends: 300 })].into();
+        let mut case = case_in_phase(draining_phase(0, Plan { forecast, ha_expected, ..empty_test_plan() }));
+        case.took = Some(DrainTimes { since: secs_after_noon(20), until: None, planned: forecast, total_secs: None });
+        let leaving = GuestLocation::Leaving { to: None, since: secs_after_noon(120) };
+        for (whereabouts, now, empty) in [
+            (GuestLocation::OnNode, 60, Some(320)),
+            (GuestLocation::OnNode, 180, Some(380)),
+            (leaving.clone(), 310, Some(320)),
+            (leaving, 330, None),
+        ] {
+            let debt = GuestDebt {
+                name: "shop".into(),
+                kind: GuestKind::Qemu,
+                home: "pve2".into(),
+                was: PowerState::Running,
+                ha: true,
+                native: false,
+                no_failback: false,
+                first_home: None,
+                at: whereabouts,
+                missing: None,
+            };
+            case.owed.guests.insert(GuestId(7), debt);
+            assert_eq!(expected_drain_end_time(&case, secs_after_noon(now)), empty.map(secs_after_noon), "at {now}");
+        }
+    }
+}

@@ -1,0 +1,70 @@
+//! Makes the one assessment of the cluster from what a turn has observed, decided and stored.
+
+mod fault_before_date;
+mod nodes;
+mod rounds;
+
+use pitlane_model::assessment::{ClusterAssessment, Concern, ConcernKind, LostQuorum, NextActor};
+use pitlane_model::message::{JoinMessages, message};
+use pitlane_model::recovery::Outage;
+use pitlane_model::text::words::format_count;
+use pitlane_model::turn_snapshot::TurnSnapshot;
+use pitlane_model::wait::kill_file_remedy;
+
+use crate::features::notices::has_open_quorum_page;
+
+/// Assesses the cluster after a turn. It needs the stored state with that turn's decision in it.
+pub fn assess_cluster(turn: &TurnSnapshot) -> ClusterAssessment {
+    let lost_quorum = turn.display.lost_quorum.clone();
+    let mut concerns = Vec::from_iter(lost_quorum.as_ref().map(LostQuorum::to_concern));
+    if let Some(why) = turn.cluster_read_error().filter(|_| lost_quorum.is_none()) {
+        let mut concern = Concern::for_unreadable_cluster(&message!("{why}"));
+        if has_open_quorum_page(&turn.state) {
+            concern.detail.push(
+                " The cluster had no quorum when it last answered. Do not run pvecm expected before you have seen \
+                 every missing node off.",
+            );
+        }
+        concerns.push(Concern { since: turn.observed.blind_since, ..concern });
+    }
+    concerns.extend(assess_pause(turn));
+    concerns.extend(turn.display.open_pages.iter().cloned());
+    for situation in turn.node_situations() {
+        concerns.extend(nodes::assess_node(&situation, turn));
+    }
+    concerns.extend(turn.state.outages.iter().filter_map(assess_unreported_outage));
+    rounds::add_round_concerns(&turn.state, &mut concerns);
+    for (channel, failing) in &turn.state.silent {
+        let detail = message!("The last answer: {}. pitlane keeps trying.", failing.trouble);
+        concerns.push(Concern::new(ConcernKind::ChannelFails, format!("Notifications do not reach {channel}"), detail));
+    }
+    ClusterAssessment::from_concerns(concerns, lost_quorum)
+}
+
+/// Guests get some minutes to start after a reboot before anybody is paged. The cluster is not calm meanwhile.
+fn assess_unreported_outage(outage: &Outage) -> Option<Concern> {
+    let guests_down = outage.guests_still_down().count();
+    if guests_down == 0
+        || outage.is_node_offline()
+        || outage.is_reported_or_in_recovery()
+        || outage.response.is_closed()
+    {
+        return None;
+    }
+    let headline = format!("{} of {} may be down", format_count(guests_down, "guest"), outage.node);
+    let concern = Concern::new(ConcernKind::GuestDown, headline, "If that lasts a few minutes, you are paged.");
+    Some(Concern { actor: NextActor::Pitlane, guests_down, ..concern })
+}
+
+fn assess_pause(turn: &TurnSnapshot) -> Option<Concern> {
+    let Some(pause) = &turn.state.paused else {
+        return turn.observed.kill_file.then(|| {
+            let detail = message!("It starts nothing new. To resume: {}", kill_file_remedy(&turn.observed.kill_files));
+            Concern::new(ConcernKind::Paused, "pitlane is stopped by its kill file", detail)
+        });
+    };
+    let reasons = pause.list_reasons();
+    let reasons: Vec<_> = reasons.iter().map(|one| message!("{} paused it: {}.", one.by, one.reason)).collect();
+    let detail = message!("{} It starts nothing new.", reasons.iter().join_messages(" "));
+    Some(Concern { since: Some(pause.at), ..Concern::new(ConcernKind::Paused, "pitlane is paused", detail) })
+}

@@ -1,0 +1,172 @@
+//! The concerns about one node: one for each thing that it needs of an operator, or else what its case is doing.
+
+use pitlane_model::assessment::{Concern, ConcernKind, NextActor};
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::console_page::ConsolePage;
+use pitlane_model::ids::GuestId;
+use pitlane_model::message::{Message, message};
+use pitlane_model::node_state::{NodeCondition, NodeFailure, NodeSituation, OperatorNeed};
+use pitlane_model::observed::PowerState;
+use pitlane_model::owed::GuestLocation;
+use pitlane_model::text::sanitize::join_into_one_line;
+use pitlane_model::text::words::{capitalize_first, format_guest_ids};
+use pitlane_model::turn_snapshot::TurnSnapshot;
+
+use super::fault_before_date::assess_fault_before_date;
+use crate::view::LastReading;
+
+pub(super) fn assess_node(situation: &NodeSituation, turn: &TurnSnapshot) -> Vec<Concern> {
+    let case = turn.state.cases.iter().find(|case| Some(case.id) == situation.case);
+    let needs = situation.needs.iter().filter_map(|need| assess_need(*need, situation, case, turn));
+    let mut concerns: Vec<Concern> = needs.collect();
+    if let Some(failure) = situation.failure.as_ref().filter(|_| !situation.needs.contains(&OperatorNeed::Recovery)) {
+        let actor = if situation.needs_operator() { NextActor::Technician } else { situation.actor };
+        concerns.push(Concern { kind: ConcernKind::NodeInRepair, actor, ..assess_failure(failure, situation) });
+    }
+    let is_listed = turn.observed.pve.first.last_for_display().is_some_and(|cluster| cluster.quorate);
+    if situation.condition == NodeCondition::NotSeen && is_listed {
+        let headline = format!("The state of {} is unknown", situation.node);
+        let detail =
+            "Proxmox says that it is offline. pitlane did not drain it. If guests ran on it, they may be down.";
+        concerns.push(Concern { actor: NextActor::Nobody, ..Concern::new(ConcernKind::NodeOffline, headline, detail) });
+    }
+    if situation.needs.is_empty() && situation.failure.is_none() {
+        concerns.extend(case.map(|case| assess_routine(case, situation.actor)));
+    }
+    for concern in &mut concerns {
+        concern.node = Some(situation.node.clone());
+        concern.case = situation.case;
+    }
+    concerns
+}
+
+fn assess_need(
+    need: OperatorNeed,
+    situation: &NodeSituation,
+    case: Option<&Case>,
+    turn: &TurnSnapshot,
+) -> Option<Concern> {
+    let node = &situation.node;
+    let sentence = || format!("{}.", capitalize_first(&need.to_string()));
+    Some(match need {
+        // The turn itself has made their concerns.
+        OperatorNeed::Quorum { .. } | OperatorNeed::Paged => return None,
+        OperatorNeed::Reboot => Concern::new(ConcernKind::MayRunTwice, format!("{node} must be rebooted"), sentence()),
+        OperatorNeed::Recovery => assess_failure(situation.failure.as_ref()?, situation),
+        OperatorNeed::Answer => assess_question(case?),
+        OperatorNeed::Approval => {
+            let case = case?;
+            let concern = Concern::new(ConcernKind::Approval, format!("{node} waits for an approval"), Message::new());
+            let command = message!("[pitlane check {node}]");
+            Concern { since: Some(case.phase.since()), ..concern }.with_link(
+                "Look at the plan",
+                ConsolePage::Case(case.id),
+                Some(command),
+            )
+        }
+        OperatorNeed::Blocked => assess_blocked_case(case?),
+        OperatorNeed::GuestDown { .. } => {
+            let concern = Concern::new(ConcernKind::GuestDown, format!("A guest of {node} is down"), sentence());
+            let concern = Concern { guests_down: 1, ..concern };
+            match case {
+                Some(case) => link_to_case(concern, case),
+                None => concern,
+            }
+        }
+        OperatorNeed::FaultBeforeDate => assess_fault_before_date(case?, turn.observed.at)?,
+        OperatorNeed::Customers { .. } => {
+            let id = case?.id;
+            let command = message!("[pitlane customers calls {id}]");
+            let detail = message!("They were promised a call about the work on {node}.");
+            Concern::new(ConcernKind::CustomersObject, need.to_string(), detail).with_link(
+                "Open the case",
+                ConsolePage::Case(id),
+                Some(command),
+            )
+        }
+    })
+}
+
+fn assess_failure(failure: &NodeFailure, situation: &NodeSituation) -> Concern {
+    let node = &situation.node;
+    let detail = format!("{}.", failure.describe_next_step());
+    let concern = Concern::new(ConcernKind::NodeFailed, failure.headline(node), detail);
+    let concern = Concern { since: Some(failure.since), guests_down: failure.guests_down, ..concern };
+    match situation.case_with_next_step() {
+        Some(id) => concern.with_link("Open its case", ConsolePage::Case(id), Some(message!("[pitlane show {id}]"))),
+        None => {
+            let command = message!("[pitlane recovery {node}]");
+            concern.with_link("Open the recovery plan", ConsolePage::RestorePlan(node.clone()), Some(command))
+        }
+    }
+}
+
+fn assess_question(case: &Case) -> Concern {
+    let Case { id, node, conversation, .. } = case;
+    let (headline, detail) = match (conversation.awaited_text(), &conversation.stopped_by) {
+        (None, Some(by)) => (
+            format!("The work on {node} is stopped"),
+            format!("{by} stopped it. The technician waits until it may go on."),
+        ),
+        (text, _) => {
+            let quote = text.filter(|text| !text.is_empty()).map(|text| format!("“{}”", join_into_one_line(text)));
+            (format!("The technician at {node} needs an answer"), quote.unwrap_or_default())
+        }
+    };
+    let command = message!("[pitlane conversation {id}]");
+    Concern::new(ConcernKind::Question, headline, detail).with_link(
+        "Open the case",
+        ConsolePage::Case(*id),
+        Some(command),
+    )
+}
+
+fn assess_blocked_case(case: &Case) -> Concern {
+    let detail = match case.pending_cancellation() {
+        Some(_) => message!("It was aborted. The changes are undone as soon as nobody works on the server."),
+        None => describe_wait(case),
+    };
+    let concern = Concern::new(ConcernKind::Blocked, format!("The work on {} cannot go on", case.node), detail);
+    link_to_case(with_guests_off(concern, case), case)
+}
+
+/// A case for which no operator has to act.
+fn assess_routine(case: &Case, actor: NextActor) -> Concern {
+    let node = &case.node;
+    let concern = match &case.phase {
+        _ if case.is_holding_node() => {
+            with_guests_off(Concern::new(ConcernKind::Work, case.describe_current_work(), Message::new()), case)
+        }
+        Phase::Confirming { .. } => {
+            Concern::new(ConcernKind::Waiting, format!("pitlane confirms an alert of {node}"), Message::new())
+        }
+        _ => Concern::new(ConcernKind::Waiting, format!("The work on {node} waits"), describe_wait(case)),
+    };
+    let command = message!("[pitlane show {}]", case.id);
+    Concern { actor, since: Some(case.phase.since()), ..concern }.with_link(
+        "Watch the case",
+        ConsolePage::Case(case.id),
+        Some(command),
+    )
+}
+
+fn describe_wait(case: &Case) -> Message {
+    case.wait.as_ref().map(|wait| wait.message().capitalized() + ".").unwrap_or_default()
+}
+
+/// Adds the guests that are shut down until the node is back.
+fn with_guests_off(mut concern: Concern, case: &Case) -> Concern {
+    let debts = case.owed.guests.iter();
+    let off = debts.filter(|(_, debt)| debt.was == PowerState::Running && matches!(debt.at, GuestLocation::ShutDown));
+    let off: Vec<GuestId> = off.map(|(id, _)| *id).collect();
+    if !off.is_empty() {
+        let separator = if concern.detail.is_empty() { "" } else { " " };
+        concern.detail.push(format!("{separator}Off until {} is back: {}.", case.node, format_guest_ids(&off)));
+        concern.guests_down = off.len();
+    }
+    concern
+}
+
+fn link_to_case(concern: Concern, case: &Case) -> Concern {
+    concern.with_link("Open the case", ConsolePage::Case(case.id), Some(message!("[pitlane show {}]", case.id)))
+}

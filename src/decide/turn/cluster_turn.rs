@@ -1,0 +1,294 @@
+//! The steps of [`crate::decide`], in their order, and the working state that they share.
+
+use pitlane_model::case::{Case, CaseEnding, CaseOrigin, Phase};
+use pitlane_model::fault::Fault;
+use pitlane_model::ids::CaseId;
+use pitlane_model::journal::CaseEvent;
+use pitlane_model::state::{StoredState, TurnDecision};
+use pitlane_model::time::Period;
+use pitlane_model::wait::{CustomerWait, Wait};
+
+use super::display_state::fill_display_state;
+use super::requests::apply_request;
+use crate::features::case_context::CaseContext;
+use crate::features::cases::{
+    abort_if_late, add_case_notices, add_vendor_notices, current_vendor_entry, escalate_to_drain_if_required,
+    initial_in_place_state, is_queueable, leaked_silences, observe_arrivals, observe_guests, observe_silence,
+    prepare_phase, report_passed_deadlines, reset_soak_timer, run_phase, set_or_escalate_wait,
+    withdraw_approval_from_trial,
+};
+use crate::features::customers::inform_customers;
+use crate::features::notices::{add_fault_notices, add_quorum_notices, add_self_health_notices};
+use crate::features::recovery::{OutageTracker, advance_restore_tests, is_test_waiting_for_backups};
+use crate::features::rounds::{
+    RoundSet, advance_schedules, announce_round, run_helper_phase, save_schedule_ledger, update_round_from_case,
+    wait_if_overtaken,
+};
+use crate::gate::ClearedActions;
+use crate::rules::part_places::record_part_places;
+use crate::rules::planned_work::time_until_scheduled_date;
+use crate::rules::shared_budgets::wanted_budget_slots;
+use crate::view::{DecisionView, pause_wait};
+
+/// The most phases that one case may pass in one turn, so that a bug cannot cause an endless loop.
+const PHASES_PER_TURN_MAX: usize = 4;
+/// A power order takes several turns, for which an operator waits while guests are down.
+const POWER_ORDER_TURN_INTERVAL: Period = Period::secs(2);
+
+/// The cases, the rounds and the outages of a cluster while one turn is decided.
+pub(crate) struct ClusterTurn<'a> {
+    view: &'a DecisionView<'a>,
+    cases: Vec<CaseContext<'a>>,
+    /// The ID of the next case to be opened.
+    next_case: u64,
+    rounds: RoundSet<'a>,
+    outages: OutageTracker<'a>,
+    decision: TurnDecision,
+    actions: ClearedActions,
+    /// Recoveries and restore tests outlast a command, so only the service carries them out.
+    is_service: bool,
+}
+
+impl<'a> ClusterTurn<'a> {
+    pub(crate) fn from_view(view: &'a DecisionView<'a>) -> Self {
+        let mut decision = TurnDecision { pace: view.rules.limits.turn_quiet, ..TurnDecision::default() };
+        Self {
+            view,
+            cases: view.state.cases.iter().map(|case| CaseContext::new(view, case.clone())).collect(),
+            next_case: view.state.next_case,
+            rounds: RoundSet::from_view(view),
+            outages: OutageTracker::from_observation(view, &mut decision),
+            decision,
+            actions: ClearedActions::default(),
+            is_service: true,
+        }
+    }
+
+    pub(crate) fn without_service(self) -> Self {
+        Self { is_service: false, ..self }
+    }
+
+    /// Applies or refuses each request of an operator, oldest first.
+    pub(crate) fn apply_requests(&mut self) {
+        let Self { view, cases, next_case, rounds, outages, decision, .. } = self;
+        cases.iter_mut().for_each(withdraw_approval_from_trial);
+        for request in view.state.requests.iter().filter(|request| !is_test_waiting_for_backups(request, view)) {
+            apply_request(request, cases, rounds, outages, next_case, view, decision);
+            // A drain with `--yes` is accepted in mode observe, but its yes is never stored.
+            cases.iter_mut().for_each(withdraw_approval_from_trial);
+        }
+    }
+
+    /// Opens a case for each fault on a node without one. A fault on a node that has a case joins that case.
+    pub(crate) fn open_cases_for_faults(&mut self) {
+        let view = self.view;
+        // If unknown, no case opens, and the alerts stay stored.
+        let Ok(faults) = view.all_faults() else { return };
+        for fault in faults {
+            if !view.rules.find_policy(&fault.policy).is_some_and(|policy| policy.respond.action.needs_case()) {
+                continue;
+            }
+            match self.cases.iter_mut().find(|context| context.case.node == fault.key.node) {
+                // Whoever cancelled the case did not know of this fault, so the fault gets its own case after this one
+                // has closed.
+                Some(context) if is_cancelled(&context.case) && !context.case.faults.contains(&fault.key) => {}
+                Some(context) => add_fault_to_case(context, fault),
+                None => {
+                    self.cases.push(open_alarm_case(CaseId(self.next_case), fault, view));
+                    self.next_case += 1;
+                }
+            }
+        }
+        for (alias, fault) in &view.derived.aliases {
+            if let Some(context) = self.cases.iter_mut().find(|context| context.case.faults.contains(fault)) {
+                context.case.parts.aliases.insert(alias.clone(), fault.clone());
+            }
+        }
+        for context in &mut self.cases {
+            record_part_places(&mut context.case, view.seen);
+        }
+    }
+
+    pub(crate) fn advance_outages(&mut self) {
+        let actions = self.is_service.then_some(&mut self.actions);
+        self.outages.advance_outages(&mut self.cases, actions, &mut self.decision);
+    }
+
+    pub(crate) fn advance_rounds(&mut self) {
+        let paused_by = self.view.name_of_pausing_person_or_file();
+        advance_schedules(&mut self.rounds, paused_by.as_deref(), self.view, &mut self.decision);
+        match paused_by {
+            Some(by) => self.rounds.hold_rounds_while_paused(&by),
+            None => self.rounds.advance_rounds(&mut self.cases, &mut self.next_case),
+        }
+        for round in self.rounds.all_mut() {
+            round.flush_events(&mut self.decision);
+        }
+    }
+
+    /// Advances the cases, oldest first. Each case takes into account the drain and the migrations that earlier cases
+    /// begin in this turn.
+    pub(crate) fn advance_cases(&mut self, may_advance: impl Fn(&Case) -> bool) {
+        let paused_by = self.view.name_of_pausing_person_or_file();
+        let mut starting_node = None;
+        let mut queue_position = 0;
+        for context in self.cases.iter_mut().filter(|context| may_advance(&context.case)) {
+            observe_guests(context);
+            observe_arrivals(context, paused_by.is_some());
+            if let Some(by) = &paused_by {
+                reset_soak_timer(&mut context.case);
+                context.set_wait(pause_wait(by, self.view.seen));
+            } else if let Some(wait) = wait_if_overtaken(context) {
+                context.set_wait(wait);
+            } else {
+                let was_holding_node = context.case.is_holding_node();
+                context.starting_node = starting_node.clone();
+                context.queue_position = queue_position;
+                advance_case(context);
+                queue_position += usize::from(is_queueable(&context.case));
+                if !was_holding_node && context.case.is_holding_node() {
+                    starting_node = Some(context.case.node.clone());
+                }
+            }
+            inform_customers(context, &mut self.decision);
+            if let Some(round) = &mut self.rounds.running {
+                update_round_from_case(round, context);
+            }
+        }
+        self.actions.end_leaked_silences(leaked_silences(self.view, &self.cases), self.view);
+    }
+
+    /// Tells customers and the status page about each round.
+    pub(crate) fn announce_rounds(&mut self) {
+        for round in self.rounds.all_mut() {
+            announce_round(round, &self.cases, &mut self.next_case, &mut self.decision);
+        }
+    }
+
+    /// Collects what is to be stored, sent, done and shown, and chooses the time until the next turn.
+    pub(crate) fn into_decision(self) -> DecidedTurn {
+        let Self { view, cases, mut rounds, outages, mut decision, mut actions, is_service, .. } = self;
+        fill_display_state(&cases, view, &mut decision);
+        for context in cases {
+            collect_case_changes(context, view.state, &mut actions, &mut decision);
+        }
+        save_schedule_ledger(&mut rounds, view, &mut decision);
+        let round_is_busy = rounds.finish_turn_and_report_if_busy(&mut actions, &mut decision);
+        decision.display.lost_quorum = outages.find_lost_quorum();
+        let is_switching_power = outages.has_running_power_order();
+        let guests_are_down = outages.finish_turn_and_report_if_busy(&mut decision);
+        let test_pace = if is_service { advance_restore_tests(view, &mut actions, &mut decision) } else { None };
+        actions.record_in(&mut decision);
+        add_fault_notices(view, &mut decision);
+        let quorum_pace = add_quorum_notices(view, &mut decision);
+        add_self_health_notices(view, &mut decision);
+        decision.places = wanted_budget_slots(&decision, view);
+        decision.pace = test_pace.into_iter().chain(quorum_pace).fold(next_turn_interval(&decision, view), Period::min);
+        if round_is_busy || guests_are_down {
+            decision.pace = decision.pace.min(view.rules.limits.turn_busy);
+        }
+        if is_switching_power {
+            decision.pace = decision.pace.min(POWER_ORDER_TURN_INTERVAL);
+        }
+        DecidedTurn { decision, actions }
+    }
+}
+
+fn open_alarm_case<'a>(id: CaseId, fault: &Fault, view: &'a DecisionView<'a>) -> CaseContext<'a> {
+    let origin = CaseOrigin::Alarm { fault: fault.key.clone() };
+    let phase = Phase::Confirming { since: view.now };
+    let case = Case::new(id, fault.key.node.clone(), fault.policy.clone(), origin, phase, view.now);
+    let mut context = CaseContext::new(view, case);
+    context.case.faults.insert(fault.key.clone());
+    context.case.in_place = view.rules.find_policy(&fault.policy).and_then(initial_in_place_state);
+    context.record_event(CaseEvent::AlarmOpened { node: fault.key.node.clone(), fault: fault.key.clone() });
+    context
+}
+
+/// Whether the case was aborted or found to be a false alarm. Further faults do not join such a case. When it
+/// closes, the faults that it contains open no new case.
+fn is_cancelled(case: &Case) -> bool {
+    matches!(
+        &case.phase,
+        Phase::GivingBack { why: CaseEnding::Aborted { .. } | CaseEnding::FalseAlarm, .. }
+            | Phase::HandedOver { cancelled: Some(_), .. }
+            | Phase::Proving { cancelled: Some(_), .. }
+    )
+}
+
+fn add_fault_to_case(context: &mut CaseContext, fault: &Fault) {
+    if context.case.faults.insert(fault.key.clone()) {
+        context.record_event(CaseEvent::FaultJoined { fault: fault.key.clone() });
+    }
+}
+
+/// Advances the case through as many phases as possible in this turn.
+fn advance_case(context: &mut CaseContext) {
+    observe_silence(context);
+    escalate_to_drain_if_required(context);
+    abort_if_late(context);
+    for _ in 0..PHASES_PER_TURN_MAX {
+        prepare_phase(context);
+        match run_helper_phase(context).unwrap_or_else(|| run_phase(context)) {
+            Err(wait) => {
+                set_or_escalate_wait(context, wait);
+                break;
+            }
+            Ok(phase) => {
+                context.case.phase = phase;
+                context.case.wait = None;
+                if !context.case.is_open() {
+                    break;
+                }
+            }
+        }
+    }
+    report_passed_deadlines(context);
+}
+
+/// Adds the case's notices, journal entries and steps to the decision, and the case itself if it has changed.
+fn collect_case_changes(
+    context: CaseContext,
+    state: &StoredState,
+    actions: &mut ClearedActions,
+    decision: &mut TurnDecision,
+) {
+    add_case_notices(&context, decision);
+    if let Some(entry) = current_vendor_entry(&context) {
+        add_vendor_notices(entry, &context, decision);
+    }
+    let CaseContext { case, journal, steps, .. } = context;
+    let before: Option<&Case> = state.cases.iter().find(|old| old.id == case.id);
+    if before != Some(&case) {
+        decision.cases.push(case);
+    }
+    decision.notes.extend(journal);
+    actions.steps.extend(steps);
+}
+
+/// The time until the next turn: zero if the cluster is about to change or a new phase needs a detailed read, otherwise
+/// the busy or the quiet interval. Work that only waits for its date counts as quiet.
+fn next_turn_interval(decision: &TurnDecision, view: &DecisionView) -> Period {
+    let rules = view.rules;
+    if view.state.requests.iter().any(|request| !decision.replies.contains_key(&request.id)) {
+        return Period::secs(2);
+    }
+    let unchanged = view.state.cases.iter().filter(|old| decision.cases.iter().all(|case| case.id != old.id));
+    let is_dormant = |case: &Case| {
+        let judged = case.wait.as_ref().is_some_and(|wait| !wait.needs_detailed_read());
+        let missed = matches!(case.wait, Some(Wait::Customer(CustomerWait::DateMissed { .. })));
+        missed || (judged && time_until_scheduled_date(case, view.now) > 2 * rules.limits.turn_quiet.0)
+    };
+    if decision.cases.iter().chain(unchanged).all(|case| !case.is_open() || is_dormant(case)) {
+        return rules.limits.turn_quiet;
+    }
+    let fresh_phase =
+        decision.cases.iter().any(|case| case.is_open() && case.wait.as_ref().is_none_or(Wait::needs_detailed_read));
+    if fresh_phase { Period::secs(0) } else { rules.limits.turn_busy }
+}
+
+/// What is to be stored and shown, and what is to be done once it is stored.
+pub struct DecidedTurn {
+    pub decision: TurnDecision,
+    pub actions: ClearedActions,
+}

@@ -1,0 +1,43 @@
+//! The turn of a command that runs without the service. It uses the steps of [`crate::decide`], but only those that
+//! the command asks for: no fault opens a case, and no rolling update, recovery or restore test begins or goes on.
+
+use pitlane_model::ids::NodeName;
+use pitlane_model::observation::Observed;
+use pitlane_model::rules::Rules;
+use pitlane_model::state::StoredState;
+
+use super::cluster_turn::{ClusterTurn, DecidedTurn};
+use crate::gate::ClearedActions;
+use crate::view::DecisionView;
+
+/// How much a command lets its own loop do.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum CommandScope {
+    /// Finds out what to show. The decision must be stored in a copy of the store only.
+    Look,
+    /// Answers requests. So a request is known before its case goes on, and a refused one changes nothing.
+    Requests,
+    /// Answers requests, and advances the case of this node.
+    Node(NodeName),
+}
+
+/// Like [`crate::decide`], within `scope`.
+pub fn decide_for_command(
+    scope: &CommandScope,
+    state: &StoredState,
+    observed: &Observed,
+    rules: &Rules,
+) -> DecidedTurn {
+    let view = DecisionView::new(state, observed, rules);
+    let mut turn = ClusterTurn::from_view(&view).without_service();
+    if *scope != CommandScope::Look {
+        turn.apply_requests();
+    }
+    turn.advance_outages();
+    let CommandScope::Node(node) = scope else {
+        let decision = turn.into_decision().decision;
+        return DecidedTurn { decision, actions: ClearedActions::default() };
+    };
+    turn.advance_cases(|case| &case.node == node && !case.needs_service());
+    turn.into_decision()
+}

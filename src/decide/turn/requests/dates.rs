@@ -1,0 +1,179 @@
+//! Requests about when work begins: on a date, without waiting for customers' answers, or immediately in an emergency.
+
+use pitlane_model::case::schedule::WorkDate;
+use pitlane_model::case::{Case, Phase};
+use pitlane_model::ids::{Person, PolicyName};
+use pitlane_model::journal::CustomerEvent;
+use pitlane_model::message::{JoinMessages, Message, message};
+use pitlane_model::rules::MANUAL_POLICY;
+use pitlane_model::time::{Period, Time, age_at, format_in_days, time_after};
+use pitlane_model::wait::{CustomerWait, Wait};
+
+use crate::features::case_context::CaseContext;
+use crate::features::cases::{confirming_policy, withdraw_approval_of_old_date};
+use crate::features::preflight::policy_of_manual_drain;
+use crate::rules::planned_work::MAX_LEAD_TIME;
+use crate::view::{DecisionView, Reading};
+
+const MAX_WORK_DURATION: Period = Period::hours(30 * 24);
+
+/// Validates a requested date. `case` is the node's open case, if any.
+///
+/// # Errors
+/// The work has begun, or cannot take place at that time or with that duration.
+pub(super) fn validate_work_date(
+    start_time: Time,
+    duration: Option<Period>,
+    case: Option<&Case>,
+    view: &DecisionView,
+) -> Result<WorkDate, Message> {
+    if let Some(Case { id, node, .. }) = case.filter(|case| !is_work_unstarted(case)) {
+        return Err(message!("the work on {node} has begun; [pitlane show {id}] tells how far it is"));
+    }
+    let name = case.map_or_else(|| PolicyName::from(MANUAL_POLICY), |case| policy_of_manual_drain(case, view));
+    let policy = view
+        .rules
+        .find_policy(&name)
+        .ok_or_else(|| message!("there is no policy {name}; put policies/{name}.yaml back"))?;
+    let before = case.and_then(|case| case.schedule.date).map(|date| Period(age_at(date.ends, date.begins)));
+    let requested = duration.or(before);
+    let duration = requested.unwrap_or(policy.respond.time_box);
+    let soak = policy.prove.soak;
+    let at = start_time;
+    let mut wrong = Vec::new();
+    if start_time <= view.now {
+        wrong.push(message!("{at} has passed; name a later time"));
+    }
+    if age_at(start_time, view.now) > MAX_LEAD_TIME.0 {
+        wrong.push(message!("{at} is more than {} away; name an earlier time", format_in_days(MAX_LEAD_TIME)));
+    }
+    if requested.is_none() && duration <= soak {
+        wrong.push(message!("policy {name} has a soak of {soak}, and the work must last longer; add --for DURATION"));
+    } else if duration <= soak || duration > MAX_WORK_DURATION {
+        let most = format_in_days(MAX_WORK_DURATION);
+        wrong.push(message!("it cannot last {duration}; give it more than the soak of {soak}, and at most {most}"));
+    }
+    if let Some(calendar) =
+        policy.respond.when.as_ref().filter(|when| when.next_opening(start_time) != Some(start_time))
+    {
+        let opens = calendar
+            .next_opening(start_time)
+            .map(|opens| message!(", such as {}", calendar.local_moment(opens).to_calendar_time()));
+        wrong.push(message!(
+            "{} is closed at {at}; name a time when it is open{}",
+            calendar.name,
+            opens.unwrap_or_default()
+        ));
+    }
+    if wrong.is_empty() {
+        Ok(WorkDate { begins: start_time, ends: time_after(start_time, duration.0) })
+    } else {
+        Err(wrong.iter().join_messages(". Also: "))
+    }
+}
+
+/// Checks that a drain may begin immediately.
+///
+/// # Errors
+/// The node's case is scheduled for a date.
+pub(super) fn ensure_not_scheduled(case: Option<&Case>) -> Result<(), Message> {
+    let Some((Case { id, node, .. }, date)) = case.and_then(|case| Some((case, case.schedule.pending_date()?))) else {
+        return Ok(());
+    };
+    let at = date.begins;
+    Err(message!("case {id} is planned for {at}; --at TIME moves it. To begin at once: [pitlane drain {node} --now]"))
+}
+
+pub(super) fn set_work_date(context: &mut CaseContext, operator: Person, date: WorkDate, reason: &str) {
+    let confirmed = |key: &&_| {
+        context
+            .view
+            .find_fault(key)
+            .if_known("the fault counts as new later")
+            .flatten()
+            .and_then(|fault| confirming_policy(fault, context.view))
+            .is_some()
+    };
+    let known_faults = context.case.faults.iter().filter(confirmed).cloned().collect();
+    let schedule = &mut context.case.schedule;
+    // Setting the first date drops an earlier approval. Approving scheduled work sends letters to customers, and the
+    // earlier approver had not seen those letters.
+    if let (None, Phase::Preparing { approval, shown, .. }) = (schedule.date, &mut context.case.phase) {
+        *approval = None;
+        *shown = None;
+        schedule.timing_changes.count_first_date(date.begins);
+    }
+    let has_decided = !std::mem::take(&mut schedule.undecided_faults).is_empty();
+    if schedule.date.replace(date) != Some(date) {
+        schedule.known_faults = known_faults;
+        schedule.waived_at = None;
+        schedule.emergency = false;
+        context.record_event(CustomerEvent::Scheduled {
+            by: operator,
+            begins: date.begins,
+            ends: date.ends,
+            reason: reason.to_owned(),
+        });
+    } else if has_decided {
+        context.record_event(CustomerEvent::FaultCanWait { by: operator });
+    }
+}
+
+/// Lets a case begin without the customers' answers or, in an emergency, immediately.
+///
+/// # Errors
+/// The case is not waiting for a date or an answer, or `reason` is empty.
+pub(super) fn proceed_without_waiting(
+    context: &mut CaseContext,
+    operator: Person,
+    reason: &str,
+    is_emergency: bool,
+) -> Result<(), Message> {
+    let id = context.case.id;
+    if !matches!(context.case.phase, Phase::Preparing { .. }) {
+        return Err(message!("case {id} waits for no date or answer; [pitlane show {id}] tells how far it is"));
+    }
+    if reason.trim().is_empty() {
+        return Err(message!("a reason is needed: [pitlane proceed {id} --reason TEXT]"));
+    }
+    let was_emergency =
+        context.case.schedule.pending_date().is_none() && crate::rules::planned_work::is_emergency(&context.case);
+    if is_emergency && !was_emergency {
+        withdraw_approval_of_old_date(context);
+    }
+    let schedule = &mut context.case.schedule;
+    let reason = reason.to_owned();
+    if is_emergency {
+        schedule.emergency = true;
+        if !schedule.has_begun() {
+            schedule.date = None;
+        }
+        context.record_event(if context.view.rules.site_features().has_audience() {
+            CustomerEvent::Emergency { by: operator, reason }
+        } else {
+            CustomerEvent::BeginsEarly { by: operator, reason }
+        });
+        // A faulty node needs a technician, so it is taken out of its round.
+        context.case.work.take_if(|_| !context.case.faults.is_empty());
+    } else if schedule.approved.is_some() && context.view.rules.customers.is_some() {
+        schedule.waived_at = Some(context.view.now);
+        if let Some(Wait::Customer(CustomerWait::OwnerUnknown { guests })) = &context.case.wait {
+            schedule.waived_guests.extend(guests);
+        }
+        context.record_event(CustomerEvent::AnswersWaived { by: operator, reason });
+    } else {
+        let advice = if schedule.pending_date().is_some() || context.view.rules.customers.is_some() {
+            message!("if the work cannot wait: {}", context.case.command_to_begin_at_once())
+        } else {
+            message!("see [pitlane show {id}]")
+        };
+        return Err(message!("case {id} waits for no answer; {advice}"));
+    }
+    Ok(())
+}
+
+fn is_work_unstarted(case: &Case) -> bool {
+    matches!(case.phase, Phase::Confirming { .. } | Phase::Preparing { .. })
+        && case.owed.is_settled()
+        && !case.schedule.has_begun()
+}

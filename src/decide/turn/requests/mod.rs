@@ -1,0 +1,153 @@
+//! Applies operators' requests. Every request gets a reply: accepted, or refused with what to do instead.
+
+mod conversation;
+mod dates;
+mod drain;
+mod open_case;
+mod retry;
+mod revisions;
+#[cfg(test)]
+mod tests;
+
+use drain::request_drain;
+use open_case::apply_request_to_case;
+use pitlane_model::case::Case;
+use pitlane_model::case::schedule::find_requested_case;
+use pitlane_model::ids::NodeName;
+use pitlane_model::journal::{JournalEntry, JournalEvent, PersonEvent};
+use pitlane_model::message::message;
+use pitlane_model::request::{OperatorRequest, RequestKind, RequestReply};
+use pitlane_model::state::TurnDecision;
+use revisions::RequestSubjects;
+
+use crate::features::case_context::CaseContext;
+use crate::features::cases::withdraw_approval_of_old_date;
+use crate::features::recovery::{OutageTracker, apply_recovery_request};
+use crate::features::rounds::{RoundSet, apply_round_request, is_request_to_proceed_for_round, waive_missing_answers};
+use crate::view::{DecisionView, add_pause, refusal_message_if_expired};
+
+/// Applies one request to the open cases, the round or the outages, and records the reply.
+pub(super) fn apply_request<'a>(
+    request: &OperatorRequest,
+    contexts: &mut Vec<CaseContext<'a>>,
+    round_set: &mut RoundSet<'a>,
+    outages: &mut OutageTracker<'a>,
+    next_case_id: &mut u64,
+    view: &'a DecisionView<'a>,
+    decision: &mut TurnDecision,
+) {
+    let pause_in_force = decision.pause.clone().unwrap_or_else(|| view.state.paused.clone());
+    let subjects =
+        RequestSubjects { cases: contexts, rounds: round_set, outages, pause: pause_in_force.as_ref(), view };
+    let freshness = revisions::ensure_subject_unchanged(request, &subjects);
+    let outdated = freshness.is_err();
+    let reply = match &request.ask {
+        _ if let Err(why) = freshness => Err(why),
+        _ if let Some(why) = refusal_message_if_expired(request, view.seen) => Err(why),
+        RequestKind::Drain { node, reason, yes } => dates::ensure_not_scheduled(find_case_of_node(node, contexts))
+            .and_then(|()| request_drain(request, node, reason, *yes, contexts, next_case_id, view)),
+        RequestKind::Schedule { node, reason, yes, at, lasts } => {
+            dates::validate_work_date(*at, *lasts, find_case_of_node(node, contexts), view).and_then(|date| {
+                // Rescheduled work keeps its reason.
+                let moved = find_case_of_node(node, contexts).is_some_and(|case| case.schedule.date.is_some() && !yes);
+                if let Some(context) = find_context_of_node(node, contexts)
+                    && context.case.schedule.date != Some(date)
+                {
+                    withdraw_approval_of_old_date(context);
+                }
+                if !moved {
+                    request_drain(request, node, reason, *yes, contexts, next_case_id, view)?;
+                }
+                Ok(find_context_of_node(node, contexts).map(|context| {
+                    dates::set_work_date(context, request.by.clone(), date, if moved { reason } else { "" });
+                    context.case.id
+                }))
+            })
+        }
+        RequestKind::Round(kind) => apply_round_request(kind, &request.by, round_set, contexts, view).map(|()| None),
+        RequestKind::Proceed { case, reason, emergency }
+            if let Some(round) =
+                round_set.all_mut().find(|round| is_request_to_proceed_for_round(round, *case, *emergency)) =>
+        {
+            waive_missing_answers(round, &request.by, reason, *emergency).map(|()| None)
+        }
+        RequestKind::Recovery(kind) => {
+            apply_recovery_request(kind, &request.by, outages, contexts, next_case_id, decision)
+        }
+        RequestKind::Pause { reason } => {
+            decision.pause = Some(Some(add_pause(pause_in_force, request, reason)));
+            decision.notes.push(global_journal_entry(
+                view,
+                PersonEvent::Paused { by: request.by.clone(), reason: reason.clone() },
+            ));
+            Ok(None)
+        }
+        RequestKind::Resume => {
+            decision.pause = Some(None);
+            decision.notes.push(global_journal_entry(view, PersonEvent::Resumed { by: request.by.clone() }));
+            Ok(None)
+        }
+        RequestKind::Approve { case, .. }
+        | RequestKind::Abort { case, .. }
+        | RequestKind::Done { case, .. }
+        | RequestKind::Note { case, .. }
+        | RequestKind::Conversation { case, .. }
+        | RequestKind::Retire { case, .. }
+        | RequestKind::Accept { case, .. }
+        | RequestKind::Retry { case, .. }
+        | RequestKind::Proceed { case, .. }
+        | RequestKind::Vendor { case, .. }
+        | RequestKind::Heal { case } => match contexts.iter_mut().find(|context| context.case.id == *case) {
+            Some(context) => apply_request_to_case(request, context, decision).map(|()| Some(*case)),
+            None => Err(message!("there is no open case {case}; [pitlane cases] lists them")),
+        },
+    };
+    let reply = match reply {
+        Ok(case) => {
+            if let Some(context) = contexts.iter_mut().find(|context| Some(context.case.id) == case) {
+                revisions::record_decision(request, &mut context.case);
+            }
+            RequestReply::Accepted { case }
+        }
+        Err(why) => {
+            let about = contexts.iter().find(|context| match &request.ask {
+                RequestKind::Drain { node, .. } | RequestKind::Schedule { node, .. } => &context.case.node == node,
+                RequestKind::Approve { case, .. }
+                | RequestKind::Abort { case, .. }
+                | RequestKind::Done { case, .. }
+                | RequestKind::Note { case, .. }
+                | RequestKind::Conversation { case, .. }
+                | RequestKind::Retire { case, .. }
+                | RequestKind::Accept { case, .. }
+                | RequestKind::Retry { case, .. }
+                | RequestKind::Proceed { case, .. }
+                | RequestKind::Vendor { case, .. }
+                | RequestKind::Heal { case } => context.case.id == *case,
+                RequestKind::Pause { .. } | RequestKind::Resume | RequestKind::Round(_) | RequestKind::Recovery(_) => {
+                    false
+                }
+            });
+            let case = about.map(|context| context.case.id);
+            let what = JournalEvent::Person(PersonEvent::Refused { by: request.by.clone(), why: why.to_string() });
+            decision.notes.push(JournalEntry { at: view.now, case, what });
+            RequestReply::Refused { why, outdated }
+        }
+    };
+    decision.replies.insert(request.id.clone(), reply);
+}
+
+fn find_case_of_node<'t>(node: &NodeName, contexts: &'t [CaseContext]) -> Option<&'t Case> {
+    find_requested_case(contexts.iter().map(|context| &context.case), node)
+}
+
+fn find_context_of_node<'t, 'a>(
+    node: &NodeName,
+    contexts: &'t mut [CaseContext<'a>],
+) -> Option<&'t mut CaseContext<'a>> {
+    let id = find_case_of_node(node, contexts)?.id;
+    contexts.iter_mut().find(|context| context.case.id == id)
+}
+
+fn global_journal_entry(view: &DecisionView, event: impl Into<JournalEvent>) -> JournalEntry {
+    JournalEntry { at: view.now, case: None, what: event.into() }
+}

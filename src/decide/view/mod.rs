@@ -1,0 +1,348 @@
+//! The first floor: what one decision sees. [`DecisionView`] holds the stored state, one observation, the rules and the
+//! time, and derives the faults from the alerts. It uses no other floor.
+//!
+//! Every accessor returns a [`Wait`] for data that is unknown, stale, or read from a member without quorum.
+
+mod arrivals;
+mod ceph;
+mod clock;
+mod correlate;
+mod faults;
+mod part_names;
+mod pause;
+mod reading;
+mod request_expiry;
+mod resolve;
+
+use std::cell::{OnceCell, RefCell};
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+use std::time::Duration;
+
+pub(crate) use arrivals::{ArrivalCause, GuestArrival, MemoryDemand, ResourceNeed};
+pub(crate) use ceph::{HostFlagOwner, unknown_daemon_host_wait};
+pub(crate) use clock::{is_clock_trusted, is_date_missed, is_time_unknown};
+pub(crate) use correlate::{AlarmStorm, latest_period_start};
+pub(crate) use faults::{DerivedFaults, count_firings_in_window, has_own_alert, whole_seconds};
+pub use faults::{fault_confirmation, map_alert_to_fault};
+pub(crate) use part_names::{
+    baseline_inventory, find_disk_serial, has_vanished, is_disk_monitored_by_bmc, is_same_fault, is_same_part_name,
+    last_monitor_readings, monitor_classes_of, only_item,
+};
+pub(crate) use pause::{add_pause, pause_wait, paused_by};
+use pitlane_model::alert::AlertEpisode;
+use pitlane_model::alert::silence::SilencesView;
+use pitlane_model::case::Case;
+use pitlane_model::fault::{Fault, FaultKey};
+use pitlane_model::ids::{GuestId, NodeName};
+use pitlane_model::monitor::labels::AlertOrigin;
+use pitlane_model::observation::Observed;
+use pitlane_model::observed::software::NodeSoftware;
+use pitlane_model::observed::votes::CONFIRMING_MEMBERS;
+use pitlane_model::observed::{
+    AlarmsView, ClusterSnapshot, Guest, GuestDetail, HaRules, HaView, NodeCapabilities, NodeDetail, NodeSurvey,
+};
+use pitlane_model::rates::MigrationRates;
+use pitlane_model::rules::{AlarmsSetup, FaultResponse, Policy, Rules};
+use pitlane_model::seen::{PortError, Seen, UnseenReason};
+use pitlane_model::state::StoredState;
+use pitlane_model::time::{Period, Time, age_at};
+use pitlane_model::wait::{AccessWait, ApprovalWait, ClusterWait, DrainWait, ReadingSource, Wait};
+pub(crate) use reading::{ConversionResult, LastReading, Reading};
+pub(crate) use request_expiry::refusal_message_if_expired;
+pub(crate) use resolve::{MemberMatch, find_member};
+pub use resolve::{ResolveStep, ResolverCluster, resolve_node_with_explanation};
+
+/// The maximum age of the list of alerts. It is twice the polling interval, so that one poll may be lost.
+const ALARMS_MAX_AGE: Duration = Duration::from_secs(60);
+
+/// The maximum age of a node survey. It is twice the time for which a survey is cached. Nothing in a survey changes
+/// within minutes.
+const SURVEY_MAX_AGE: Duration = Duration::from_secs(600);
+
+/// Everything that one decision may read.
+pub(crate) struct DecisionView<'a> {
+    pub state: &'a StoredState,
+    pub seen: &'a Observed,
+    pub rules: &'a Rules,
+    pub now: Time,
+    /// The faults derived from the alerts. Empty while the members cannot be observed, because alerts are resolved
+    /// against the member list.
+    pub derived: Rc<DerivedFaults>,
+    /// Groups of faults that share one cause, which is not a hardware failure.
+    pub storms: Rc<[AlarmStorm]>,
+    /// The guests that the gate has sent on their way in this turn. Neither the observations nor the stored state show
+    /// them yet, but every later action must count them. Only the gate adds to it.
+    pub cleared_arrivals: RefCell<BTreeMap<GuestId, GuestArrival>>,
+    /// A cache, because the faults of targets are asked for every guest.
+    draining_faults: OnceCell<BTreeMap<NodeName, FaultKey>>,
+}
+
+impl<'a> DecisionView<'a> {
+    pub(crate) fn new(state: &'a StoredState, observed: &'a Observed, rules: &'a Rules) -> Self {
+        let now = observed.at;
+        let base = Self {
+            state,
+            seen: observed,
+            rules,
+            now,
+            derived: Rc::default(),
+            storms: Rc::default(),
+            cleared_arrivals: RefCell::default(),
+            draining_faults: OnceCell::new(),
+        };
+        match base.cluster() {
+            Ok(members) => {
+                let cluster = ResolverCluster {
+                    members,
+                    ceph: observed.ceph.last_known("an alert that needs Ceph makes the faults unknown"),
+                };
+                let mut derived = faults::derive_faults(observed, cluster, rules, state);
+                let storms = correlate::find_storms(&std::mem::take(&mut derived.correlatable), rules, now);
+                Self { derived: derived.into(), storms: storms.into(), ..base }
+            }
+            Err(wait) => Self { derived: faults::faults_without_cluster(observed, wait).into(), ..base },
+        }
+    }
+
+    /// Whether the cluster was observed without interruption since that time. Anything may have happened during a gap.
+    pub(crate) fn is_cluster_watched_continuously_since(&self, since: Time) -> bool {
+        // A time in the future dates from before our clock was set back.
+        since >= self.seen.watching_since && since <= self.now
+    }
+
+    pub(crate) fn fresh_value_or_wait<T>(&self, source: ReadingSource, reading: &'a Seen<T>) -> Result<&'a T, Wait> {
+        reading
+            .fresh_value(self.now, self.rules.limits.fresh_for.0)
+            .map_err(|why| Wait::Access(AccessWait::CannotSee { source, why }))
+    }
+
+    /// Returns the cluster as the first queried member reports it. That member must have quorum, because otherwise it
+    /// answers with old data.
+    pub(crate) fn cluster(&self) -> Result<&'a ClusterSnapshot, Wait> {
+        snapshot_if_quorate(self.fresh_value_or_wait(ReadingSource::Cluster, &self.seen.pve.first)?)
+    }
+
+    /// Returns a second member's snapshot, or `None` if fewer than two members other than `excluded_node` are online.
+    pub(crate) fn second_member_snapshot(&self, excluded_node: &NodeName) -> Result<Option<&'a ClusterSnapshot>, Wait> {
+        let others = self.cluster()?.nodes.iter().filter(|(name, row)| row.online && *name != excluded_node).count();
+        if others < CONFIRMING_MEMBERS {
+            return Ok(None);
+        }
+        snapshot_if_quorate(self.fresh_value_or_wait(ReadingSource::SecondMember, &self.seen.pve.second)?).map(Some)
+    }
+
+    pub(crate) fn ha_status(&self) -> Result<&'a HaView, Wait> {
+        self.fresh_value_or_wait(ReadingSource::Ha, &self.seen.pve.ha)
+    }
+
+    pub(crate) fn ha_rules(&self) -> Result<&'a HaRules, Wait> {
+        self.fresh_value_or_wait(ReadingSource::HaRules, &self.seen.pve.ha_rules)
+    }
+
+    pub(crate) fn node_detail(&self, node: &NodeName) -> Result<&'a NodeDetail, Wait> {
+        match self.seen.pve.nodes.get(node) {
+            Some(seen) => self.fresh_value_or_wait(ReadingSource::Node, seen),
+            None => Err(unread_source_wait(ReadingSource::Node)),
+        }
+    }
+
+    pub(crate) fn listed_guest(&self, guest: GuestId) -> Result<&'a Guest, Wait> {
+        // A migration takes the guest out of the list for a moment.
+        self.cluster()?.guests.get(&guest).ok_or_else(|| DrainWait::GuestMoving { guest }.into())
+    }
+
+    pub(crate) fn guest_detail(&self, guest: GuestId) -> Result<&'a GuestDetail, Wait> {
+        match self.seen.pve.guests.get(&guest) {
+            Some(Seen::Unknown { why: PortError::NotYet(_) }) => Err(DrainWait::GuestMoving { guest }.into()),
+            Some(seen) => self.fresh_value_or_wait(ReadingSource::Guest, seen),
+            None => Err(unread_source_wait(ReadingSource::Guest)),
+        }
+    }
+
+    /// The node's packages and kernel. Any age is accepted, because the observation already drops readings that are
+    /// older than the round allows.
+    pub(crate) fn node_software(&self, node: &NodeName) -> Result<&'a NodeSoftware, Wait> {
+        let source = ReadingSource::Software;
+        let seen = self.seen.software.get(node);
+        seen.ok_or_else(|| unread_source_wait(source))?
+            .fresh_value(self.now, Duration::MAX)
+            .map_err(|why| Wait::Access(AccessWait::CannotSee { source, why }))
+    }
+
+    /// Returns the backups, replication and processors that were read for this node.
+    pub(crate) fn node_survey(&self, node: &NodeName) -> Result<&'a NodeSurvey, Wait> {
+        let survey = self.seen.surveys.get(node).ok_or_else(|| unread_source_wait(ReadingSource::Survey))?;
+        let old = age_at(self.now, survey.asked_at);
+        if old <= SURVEY_MAX_AGE {
+            return Ok(survey);
+        }
+        let why = UnseenReason::Stale { age: Period::secs(old.as_secs()) };
+        Err(AccessWait::CannotSee { source: ReadingSource::Survey, why }.into())
+    }
+
+    /// Returns what `node` offers to guests, from the survey that was read for `surveyed`.
+    pub(crate) fn node_capabilities(&self, node: &NodeName, surveyed: &NodeName) -> Result<&'a NodeCapabilities, Wait> {
+        let why = match self.node_survey(surveyed)?.machines.get(node) {
+            Some(Seen::Known { value, .. }) => return Ok(value),
+            Some(Seen::Unknown { why }) => why.clone(),
+            Some(Seen::NotAsked) | None => {
+                PortError::NotYet(format!("the bridges and processor of {node} have not been read"))
+            }
+        };
+        Err(AccessWait::CannotSee { source: ReadingSource::Survey, why: UnseenReason::Unknown(why) }.into())
+    }
+
+    /// Checks that the API token can see every guest. Without that privilege Proxmox silently shortens its lists, so an
+    /// empty list would prove nothing.
+    ///
+    /// # Errors
+    /// The privilege is missing, or the privileges are unknown.
+    pub(crate) fn ensure_guests_visible(&self) -> Result<(), Wait> {
+        let privilege = "VM.Audit";
+        let path = "/vms";
+        if self
+            .fresh_value_or_wait(ReadingSource::Privileges, &self.seen.pve.privileges)?
+            .has_privilege(privilege, path)
+        {
+            return Ok(());
+        }
+        Err(AccessWait::MissingPrivilege { privilege: privilege.to_owned(), path: path.to_owned() }.into())
+    }
+
+    /// Returns the alerts that Alertmanager lists. They may be older than other facts: Alertmanager is polled every 30
+    /// s at most, and its list already lags by a scrape and a rule evaluation.
+    pub(crate) fn listed_alarms(&self) -> Result<&'a AlarmsView, Wait> {
+        let fresh = self.seen.alarms.fresh_value(self.now, ALARMS_MAX_AGE);
+        fresh.map_err(|why| Wait::Access(AccessWait::CannotSee { source: ReadingSource::Alarms, why }))
+    }
+
+    /// Returns pitlane's silences in Alertmanager, with the same age limit as its alerts.
+    pub(crate) fn own_silences(&self) -> Result<&'a SilencesView, Wait> {
+        let fresh = self.seen.silences.fresh_value(self.now, ALARMS_MAX_AGE);
+        fresh.map_err(|why| Wait::Access(AccessWait::CannotSee { source: ReadingSource::Alarms, why }))
+    }
+
+    /// Returns the reasons why some alerts may be unknown or unresolved, each with its remedy.
+    pub(crate) fn alert_visibility_problems(&self) -> Vec<String> {
+        let mut all = Vec::from_iter(self.derived.unseen.clone());
+        if self.rules.alarms != AlarmsSetup::Delivered {
+            all.extend(self.listed_alarms().err());
+        }
+        let mut all: Vec<String> = all.iter().map(|wait| format!("{wait}; {}", wait.remedy())).collect();
+        // If unknown, it is listed above.
+        if let Ok(AlarmsView { whole: false, silent, .. }) = self.listed_alarms() {
+            all.push(format!("not every Alertmanager lists all firing alerts: {}", silent.join("; ")));
+        }
+        all
+    }
+
+    pub(crate) fn all_faults(&self) -> Result<&[Fault], Wait> {
+        match &self.derived.unseen {
+            Some(wait) => Err(wait.clone()),
+            None => Ok(&self.derived.faults),
+        }
+    }
+
+    /// Returns every firing fault, including those whose case was cancelled.
+    pub(crate) fn firing_faults(&self) -> Result<impl Iterator<Item = &Fault>, Wait> {
+        self.all_faults()?;
+        Ok(self.derived.firing_faults())
+    }
+
+    /// The first firing fault of each node whose policy drains.
+    pub(crate) fn first_draining_fault_by_node(&self) -> Result<&BTreeMap<NodeName, FaultKey>, Wait> {
+        let firing = self.firing_faults()?;
+        Ok(self.draining_faults.get_or_init(|| {
+            let mut first = BTreeMap::new();
+            for fault in firing.filter(|fault| self.does_fault_drain(fault)) {
+                first.entry(fault.key.node.clone()).or_insert_with(|| fault.key.clone());
+            }
+            first
+        }))
+    }
+
+    /// A fault whose policy is gone counts as one that drains.
+    pub(crate) fn does_fault_drain(&self, fault: &Fault) -> bool {
+        self.rules.find_policy(&fault.policy).is_none_or(|policy| policy.respond.action == FaultResponse::Drain)
+    }
+
+    pub(crate) fn find_fault(&self, key: &FaultKey) -> Result<Option<&Fault>, Wait> {
+        // Faults are sorted by key, so a binary search can be used. That matters because a case may have a hundred
+        // thousand faults.
+        let faults = self.all_faults()?;
+        Ok(faults.binary_search_by(|fault| fault.key.cmp(key)).into_option().map(|at| &faults[at]))
+    }
+
+    /// Returns a firing fault that keeps the case's node from returning to service. A fault does that if it belongs to
+    /// the case, or if it is of a kind that drains nodes.
+    pub(crate) fn first_blocking_fault(&self, case: &Case) -> Result<Option<&Fault>, Wait> {
+        Ok(self.blocking_faults(case)?.into_iter().next())
+    }
+
+    /// Returns all firing faults that keep the case's node from returning to service.
+    pub(crate) fn blocking_faults(&self, case: &Case) -> Result<Vec<&Fault>, Wait> {
+        Ok(self.firing_faults()?.filter(|fault| self.may_fault_block(case, fault)).collect())
+    }
+
+    /// Returns a fault that would have blocked the node's return after `since`, had a turn seen it firing. A stop from a
+    /// BMC's log has ended by the time it is stored, and a flapping alert may end between two turns. An older
+    /// alert that Alertmanager delivers late does not count.
+    pub(crate) fn first_brief_fault_after(&self, case: &Case, since: Time) -> Result<Option<&Fault>, Wait> {
+        let is_brief = |episode: &AlertEpisode| {
+            episode.received_at > since
+                && !episode.is_firing()
+                && (episode.starts_at > since || AlertOrigin::of_labels(&episode.labels) != AlertOrigin::Alertmanager)
+        };
+        let mut faults = self.all_faults()?.iter();
+        Ok(faults.find(|fault| self.may_fault_block(case, fault) && fault.episodes.iter().any(is_brief)))
+    }
+
+    fn may_fault_block(&self, case: &Case, fault: &Fault) -> bool {
+        let drains = || self.rules.find_policy(&fault.policy).is_some_and(|policy| policy.respond.action.needs_case());
+        fault.key.node == case.node && (case.faults.contains(&fault.key) || drains())
+    }
+
+    pub(crate) fn case_policy(&self, case: &Case) -> Result<&'a Policy, Wait> {
+        self.rules
+            .find_policy(&case.policy)
+            .ok_or_else(|| Wait::Approval(ApprovalWait::PolicyGone { policy: case.policy.clone() }))
+    }
+
+    /// Returns the policy that applies to one fault of a case; see [`Rules::policy_for_fault`].
+    pub(crate) fn fault_policy(&self, case: &Case, fault: &FaultKey) -> Result<&'a Policy, Wait> {
+        self.rules
+            .policy_for_fault(&case.policy, &fault.class)
+            .ok_or_else(|| Wait::Approval(ApprovalWait::PolicyGone { policy: case.policy.clone() }))
+    }
+
+    /// Returns the measured or default migration rates. They are for forecasts and ordering, never for safety
+    /// decisions.
+    pub(crate) fn migration_rates(&self) -> &'a MigrationRates {
+        &self.state.rates
+    }
+
+    /// Returns the nodes that are out of service, or being drained, because of another case.
+    pub(crate) fn nodes_held_by_other_cases(&self, node: &NodeName) -> BTreeSet<&'a NodeName> {
+        self.state.cases.iter().filter(|c| &c.node != node && c.is_holding_node()).map(|c| &c.node).collect()
+    }
+
+    /// Returns the nodes that are off, or may be switched off at any moment, because of another case.
+    pub(crate) fn nodes_off_for_other_cases(&self, node: &NodeName) -> BTreeSet<&NodeName> {
+        let whole = self.state.cases.iter().filter(|c| c.in_place.is_none());
+        whole.filter(|c| &c.node != node && c.is_holding_node()).map(|c| &c.node).collect()
+    }
+
+    /// Returns the person or file that has paused pitlane, if it is paused.
+    pub(crate) fn name_of_pausing_person_or_file(&self) -> Option<String> {
+        paused_by(self.state, self.seen)
+    }
+}
+
+fn snapshot_if_quorate(snapshot: &ClusterSnapshot) -> Result<&ClusterSnapshot, Wait> {
+    if snapshot.quorate { Ok(snapshot) } else { Err(ClusterWait::NoQuorum { member: snapshot.member.clone() }.into()) }
+}
+
+pub(crate) fn unread_source_wait(source: ReadingSource) -> Wait {
+    AccessWait::CannotSee { source, why: UnseenReason::NotAsked }.into()
+}
