@@ -68,6 +68,7 @@ impl SimCluster {
             && self.has_pitlane_had_time_to_notice(node.since)
             && !self.safety.faulty_since.contains_key(name)
             && !self.ha.maintenance_by.contains_key(name)
+            && !self.board.is_technician_at_work_on(name)
             && taken + guest.memory + SPARE_MEMORY <= node.memory
             && self.guest_start_refusal_message(id, name).is_none()
             && self.live_migration_target_refusal_message(id, name).is_none()

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use pitlane_model::ids::{CaseId, TicketRef};
+use pitlane_model::ids::{CaseId, NodeName, TicketRef};
 use pitlane_model::observed::{WorkOrderStatus, WorkOrderView};
 use pitlane_model::seen::PortError;
 use pitlane_model::step::{StepId, WorkOrder};
@@ -41,6 +41,10 @@ pub enum SimOrderStatus {
 }
 
 impl SimTicketSystem {
+    pub(super) fn is_technician_at_work_on(&self, node: &NodeName) -> bool {
+        self.orders.values().any(|order| &order.asked.node == node && order.status == SimOrderStatus::Open)
+    }
+
     fn find_latest_order(&self, case: CaseId) -> Option<(&TicketRef, &SimWorkOrder)> {
         self.orders.iter().rev().find(|(_, order)| order.case == case)
     }

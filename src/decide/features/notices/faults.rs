@@ -9,6 +9,7 @@ use pitlane_model::journal::NoticeEvent;
 use pitlane_model::monitor::labels::{AlertOrigin, BMC_REFUSAL_LABEL, is_about_silent_bmc};
 use pitlane_model::notice::NoticeUrgency::{Page, Tell};
 use pitlane_model::notice::{NoticeId, NoticeRecipients};
+use pitlane_model::recovery::Outage;
 use pitlane_model::rules::FaultResponse;
 use pitlane_model::state::TurnDecision;
 use pitlane_model::text::sanitize::join_into_one_line;
@@ -58,9 +59,10 @@ pub(crate) fn add_fault_notices(view: &DecisionView, decision: &mut TurnDecision
             "moves nothing: the policy pages the on-call person for this.",
             format!("look at {node}; it fires since {since}"),
         );
-        // A node that is offline has a concern of its own.
-        let is_offline = view.cluster().is_known_and("the alert is listed", |cluster| !cluster.is_online(node));
-        if fault.is_firing() && !(policy.class == NODE_DOWN && is_offline) {
+        // A reported outage has a concern of its own.
+        let is_reported =
+            |outage: &Outage| &outage.node == node && outage.is_node_offline() && outage.is_reported_or_in_recovery();
+        if fault.is_firing() && !(policy.class == NODE_DOWN && view.state.outages.iter().any(is_reported)) {
             add_open_alert_page(&text, Some(node), decision);
         }
         let id = NoticeId(format!("fault/{node}/{class}/{component}/{since}"));

@@ -32,7 +32,7 @@ pub(crate) fn find_open_page(context: &CaseContext) -> Option<Concern> {
     let mut texts = texts.chain(lasting_case_pages(context)).chain(planned_date_notices(context));
     let concern = match texts.find(|text| text.urgency == Page) {
         Some(text) => concern_of_page(ConcernKind::Overdue, &text),
-        None => assess_failed_repair(case)?,
+        None => assess_stopped_return(context).or_else(|| assess_failed_repair(case))?,
     };
     let command = message!("[pitlane show {}]", case.id);
     let concern = Concern { node: Some(case.node.clone()), case: Some(case.id), ..concern };
@@ -66,6 +66,20 @@ fn find_unanswered_deadline(context: &CaseContext) -> Option<JournalEvent> {
     };
     let is_answered = case.last_decision.as_ref().is_some_and(|decision| decision.at > deadline);
     (!is_answered).then(|| event.into())
+}
+
+/// A fault has stopped the return. Once the node is handed over again, the technician is needed instead.
+fn assess_stopped_return(context: &CaseContext) -> Option<Concern> {
+    let case = &context.case;
+    let is_drained_again = matches!(case.phase, Phase::Preparing { .. } | Phase::Draining { .. });
+    let was_handed_over = case.owed.work_order.is_some();
+    let is_answered = case.last_decision.as_ref().is_some_and(|decision| decision.at > case.phase.since());
+    if !is_drained_again || !was_handed_over || is_answered {
+        return None;
+    }
+    let has_fault = context.view.first_blocking_fault(case).for_display().flatten().is_some();
+    let detail = "It has a fault, and is drained and handed over again.";
+    has_fault.then(|| Concern::new(ConcernKind::Overdue, format!("{} is not repaired", case.node), detail))
 }
 
 fn assess_failed_repair(case: &Case) -> Option<Concern> {
