@@ -17,10 +17,6 @@ use crate::features::notices::{NoticeDraft, NoticeText, add_notice, notice_text}
 use crate::rules::node_off::{ensure_no_former_node_runs_guest, ensure_node_is_silent};
 use crate::view::{DecisionView, Reading};
 
-/// A notice whose subject ends with this word reports the end of an outage. It resolves the outage's alerts in the
-/// paging service.
-pub(super) const OVER_SUBJECT: &str = "over";
-
 pub(super) fn add_recovery_notice(
     text: NoticeText,
     node: Option<&NodeName>,
@@ -28,16 +24,19 @@ pub(super) fn add_recovery_notice(
     view: &DecisionView,
     decision: &mut TurnDecision,
 ) {
+    add_notice(draft_recovery_notice(text, node, view), may_repeat, view, decision);
+}
+
+/// Reports the end of an outage or of a risk, and resolves its alerts in the paging service.
+pub(super) fn add_closing_notice(text: NoticeText, node: &NodeName, view: &DecisionView, decision: &mut TurnDecision) {
+    add_notice(NoticeDraft { over: true, ..draft_recovery_notice(text, Some(node), view) }, true, view, decision);
+}
+
+fn draft_recovery_notice(text: NoticeText, node: Option<&NodeName>, view: &DecisionView) -> NoticeDraft {
     let text = text.linking_to(node.cloned().map_or(ConsolePage::Recovery, ConsolePage::RestorePlan));
     let id = NoticeId(text.subject.clone());
     let recipients = NoticeRecipients::default();
-    let over = text.subject.rsplit('/').next() == Some(OVER_SUBJECT);
-    add_notice(
-        NoticeDraft { id, text, node: node.cloned(), case: None, recipients, mode: view.rules.mode, over },
-        may_repeat,
-        view,
-        decision,
-    );
+    NoticeDraft { id, text, node: node.cloned(), case: None, recipients, mode: view.rules.mode, over: false }
 }
 
 pub(crate) fn add_outage_notice(
@@ -124,14 +123,14 @@ pub(crate) fn add_outage_notice(
         {
             (
                 Tell,
-                OVER_SUBJECT,
+                "over",
                 "does not resolve the incident on the status page while a skipped guest is down.".to_owned(),
                 format!("resolve it yourself if nobody waits for that guest, and read the failback steps: {plan}"),
             )
         }
         JournalEvent::Recovery(RecoveryEvent::OutageOver { .. }) => (
             Tell,
-            OVER_SUBJECT,
+            "over",
             "moves none of these guests.".to_owned(),
             format!("read the failback steps before {node} or its storage returns: {plan}"),
         ),
@@ -144,13 +143,12 @@ pub(crate) fn add_outage_notice(
         }
         _ => event.to_string().trim_end_matches('.').to_owned(),
     };
-    add_recovery_notice(
-        notice_text(urgency, &format!("outage/{}/{subject}", outage.key()), title, &does, todo),
-        Some(node),
-        true,
-        view,
-        decision,
-    );
+    let text = notice_text(urgency, &format!("outage/{}/{subject}", outage.key()), title, &does, todo);
+    if matches!(event, JournalEvent::Recovery(RecoveryEvent::OutageOver { .. })) {
+        add_closing_notice(text, node, view, decision);
+    } else {
+        add_recovery_notice(text, Some(node), true, view, decision);
+    }
 }
 
 fn describe_down_guests(outage: &Outage, view: &DecisionView) -> String {

@@ -16,7 +16,7 @@ use pitlane_model::time::age_at;
 
 use super::node_answers::updated_signs_of_life;
 use crate::features::notices::{add_journal_entry, notice_text};
-use crate::features::recovery::notices::{OVER_SUBJECT, add_recovery_notice};
+use crate::features::recovery::notices::{add_closing_notice, add_recovery_notice};
 use crate::rules::node_off::{
     REPORT_LAG, UptimeFinding, are_all_guests_unstarted, current_takeover, ensure_old_processes_are_gone, judge_uptime,
     never_off_wait,
@@ -151,16 +151,16 @@ fn report_power_off(takeover: &GuestTakeover, view: &DecisionView, decision: &mu
     let title = format!("{} is off, so no guest runs twice", takeover.node);
     let does = "pages you if the node answers again without a reboot.";
     let todo = "check the disks of the guests that ran twice".to_owned();
-    let text = notice_text(Tell, &notice_subject(takeover, OVER_SUBJECT), title, does, todo);
-    add_recovery_notice(text, Some(&takeover.node), true, view, decision);
+    let text = notice_text(Tell, &notice_subject(takeover, "over"), title, does, todo);
+    add_closing_notice(text, &takeover.node, view, decision);
 }
 
 fn report_reboot(takeover: &GuestTakeover, view: &DecisionView, decision: &mut TurnDecision) {
     let event = RecoveryEvent::RebootedAfterRejoin { node: takeover.node.clone() };
     let does = "allows the node's health checks and the failback again.";
     let todo = "check the disks of the guests that ran twice".to_owned();
-    let text = notice_text(Tell, &notice_subject(takeover, OVER_SUBJECT), notice_title(&event), does, todo);
-    add_recovery_notice(text, Some(&takeover.node), true, view, decision);
+    let text = notice_text(Tell, &notice_subject(takeover, "over"), notice_title(&event), does, todo);
+    add_closing_notice(text, &takeover.node, view, decision);
     add_journal_entry(view, decision, event);
 }
 
