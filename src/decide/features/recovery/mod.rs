@@ -53,6 +53,7 @@ pub fn plan_outage_reads(state: &StoredState, read_plan: &mut ReadPlan) {
             read_plan.inventory.insert(outage.node.clone());
         }
     }
+    // A node that has answered from outside the cluster may still run the guests that were taken from it.
     for takeover in state.takeovers.iter().filter(|one| one.rejoined_at.is_none() && one.signs.may_run_guests()) {
         read_plan.bmc.insert(takeover.node.clone());
         read_plan.inventory.insert(takeover.node.clone());

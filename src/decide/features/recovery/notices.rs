@@ -47,6 +47,7 @@ pub(crate) fn add_outage_notice(
 ) {
     let node = &outage.node;
     let plan = format!("pitlane recovery {node}");
+    // Somebody is recovering guests, and has to be paged if it becomes unsafe to go on.
     let at_work = outage.guests_still_down().next().is_some()
         && (outage.response.was_begun() || outage.lines.iter().any(|restore| restore.progress.started_at().is_some()));
     let is_approved = !outage.execution.approvals.is_empty();
@@ -56,6 +57,8 @@ pub(crate) fn add_outage_notice(
     };
     let (urgency, subject, does, todo) = match event {
         JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }) if outage.response.is_closed() => return,
+        // The node was back before its failure was reported, as after a quick reboot, or a failback went wrong. Either
+        // way, guests are stopped on a node that works.
         JournalEvent::Recovery(RecoveryEvent::OutageSeen { .. }) if !outage.is_cause_present() => {
             let guests = format_list(outage.guests_still_down().map(|restore| restore.recovery_info.id_and_name()));
             let does = format!("starts nothing. Not started again: {guests}.");
@@ -118,6 +121,7 @@ pub(crate) fn add_outage_notice(
                 format!("give the order again, or use the server's BMC or button; see {plan}"),
             ),
         },
+        // `posted` is empty unless the outage has an incident on the status page.
         JournalEvent::Recovery(RecoveryEvent::OutageOver { .. })
             if !outage.posted.is_empty() && has_skipped_guest_down(outage, view) =>
         {
@@ -137,7 +141,9 @@ pub(crate) fn add_outage_notice(
         _ => return,
     };
     let title = match (event, ensure_node_is_silent(node, view)) {
+        // The error says that the node answers, and at which address. That is more urgent than a mere lack of proof.
         (JournalEvent::Recovery(RecoveryEvent::OffProofLost { .. }), Err(answer)) => answer.to_string(),
+        // With `over_at`, all guests are recovered or skipped, so the usual "its plan stops" would mislead.
         (JournalEvent::Recovery(RecoveryEvent::OutageCauseGone { .. }), _) if outage.over_at.is_some() => {
             format!("{node} works again")
         }
@@ -199,6 +205,7 @@ pub(crate) fn notify_replication_reversal(
     );
 }
 
+/// A skipped guest that has been deleted does not count. Only a complete guest list can show such a deletion.
 pub(super) fn has_skipped_guest_down(outage: &Outage, view: &DecisionView) -> bool {
     let cluster = view.ensure_guests_visible().and(view.cluster()).if_known("no guest counts as deleted");
     !outage.existing_skipped_guests(cluster).is_empty()

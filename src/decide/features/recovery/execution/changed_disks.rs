@@ -34,6 +34,7 @@ pub(super) fn replan_from_real_file(
         let target = restore.restore_plan.target.clone()?;
         let setup = find_changed_setup_of_moved_guest(restore, facts)?;
         adopt_setup(restore, setup, facts);
+        // The attempt counts, but rules out no backup or replica. The next plan starts from the moved file.
         restore.failed.record(None);
         restore.folder = target;
     }
@@ -104,6 +105,7 @@ pub(super) fn record_unplanned_disk(
     setup.add_disk(key, drive);
     setup.unused.remove(drive.volume);
     adopt_setup(restore, setup, facts);
+    // `without` lists the disks whose data is not recovered.
     restore.restore_plan.without.push(key.to_owned());
     if drive.storage_name().is_some_and(|storage| facts.cluster.is_storage_shared(storage)) {
         restore.restore_plan.unattached_disks.push(key.to_owned());
@@ -116,6 +118,7 @@ pub(crate) fn save_found_disks(catalog: &mut RecoveryCatalog, outage: &Outage) {
     for restore in outage.lines.iter().filter(|restore| restore.progress.is_open()) {
         let found = &restore.recovery_info;
         let Some(saved) = catalog.guests.get_mut(&found.guest) else { continue };
+        // A configuration that the catalog has read since the failure is newer than what the job found.
         let is_same_reading = saved.node == outage.node
             && saved.history.setup_read_at == found.history.setup_read_at
             && last_config_read_time(saved, &catalog.cluster) <= Some(outage.since);
@@ -159,6 +162,7 @@ fn setup_with_found_disks(planned: &GuestSetup, found: &[DiskEntry]) -> Option<G
 fn find_changed_setup_of_moved_guest(restore: &GuestRestore, facts: &RecoveryFacts) -> Option<GuestSetup> {
     let planned = &restore.recovery_info;
     let moved = facts.guests.get(&planned.guest)?;
+    // A restored file has the backup's disks, and a file that has not moved has not been read again.
     if restore.is_from_backup() || moved.node == planned.node {
         return None;
     }

@@ -39,6 +39,7 @@ pub(super) fn stages_of_recovery(restore: &GuestRestore, outage: &Outage, facts:
     let has_stale_lock = listed.is_some_and(|listed| listed.lock.is_some());
     if restore.execution.has_arrived && listed.is_some_and(|listed| &listed.node == target) {
         let mut all = steps_to_finish_recovery(restore, target, outage, facts);
+        // The script does not adjust a guest again that it may have started.
         if restore.execution.was_started {
             all.retain(|step| matches!(step, RestoreStep::AssertNodeOffline { .. } | RestoreStep::Start));
         }
@@ -79,6 +80,7 @@ fn end_job_after_restore(stages: &mut Vec<JobStage>) {
 /// Whether the guest's present file is that of an attempt that an operator has given up. It is not put back: that guest
 /// may have run, and the script then refuses.
 pub(super) fn is_file_of_failed_attempt(restore: &GuestRestore) -> bool {
+    // `folder` is the node whose directory held the file when the present plan was made.
     !restore.failed.is_empty() && restore.folder != restore.recovery_info.node
 }
 

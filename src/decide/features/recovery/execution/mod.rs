@@ -2,7 +2,7 @@
 //! guests may begin, `jobs` what is sent, and `tracking` what became of it. `put_back` undoes an unfinished restore.
 //!
 //! In: an outage with its plan, and the nodes' lists of jobs. Out: jobs for the gate, and each guest's progress.
-//! It may use `plan`, `steps` and `notices`.
+//! It may use `guest_identity`, `plan`, `steps` and `notices`.
 
 mod changed_disks;
 mod jobs;
@@ -75,6 +75,7 @@ pub(super) fn run_approved_recoveries(
     let Ok(cluster) = view.ensure_guests_visible().and(view.cluster()) else { return };
     let may_act = scripts::may_send_jobs(view);
     for outage in outages.iter_mut() {
+        // The first of two approvals must not carry over to a later failure.
         if !outage.is_cause_present() {
             outage.execution.first_approval = None;
         }

@@ -70,6 +70,7 @@ fn add_execution_notice(outage: &Outage, event: &ExecutionEvent, facts: &Recover
             }
             (Page, format!("failed-{guest}"), "goes on with the other guests. No disk or backup was removed.", todo)
         }
+        // Nobody is paged for a guest that needs no recovery any longer, or that the script can still bring back.
         ExecutionEvent::CalledOff { guest, .. } if !outage.find_restore(*guest).is_some_and(needs_person) => return,
         ExecutionEvent::CalledOff { guest, .. } | ExecutionEvent::LeftToPerson { guest, .. } => {
             (Page, format!("left-{guest}"), "goes on with the other guests.", format!("follow the plan: {plan}"))

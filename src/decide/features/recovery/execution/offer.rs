@@ -39,6 +39,7 @@ pub(super) fn who_recovers(restore: &GuestRestore, outage: &Outage, facts: &Reco
     let execution = &restore.execution;
     let cluster = facts.view.seen.pve.first.last_known("no job begins without a fresh guest list");
     let listed = cluster.and_then(|cluster| cluster.guests.get(&recovery_info.guest));
+    // If a job of pitlane has moved the guest or parked its file, its leaving is no sign of somebody else's work.
     let is_ours = execution.has_arrived || execution.parked.is_some();
     let has_left = listed.is_some_and(|row| row.node != restore.folder || is_half_restored(row));
     let is_ha = listed.is_some_and(|row| row.ha);
@@ -210,6 +211,7 @@ pub(super) fn withdraw_outdated_approval(
     let restore = &outage.lines[index];
     let Some(approved) = &restore.execution.approved else { return };
     let is_begun = restore.execution.run.is_some() || restore.execution.finished_at.is_some();
+    // While the backups are read again, the plan is provisional and may well come out the same.
     if is_begun || is_waiting_for_backups(restore, outage, facts) {
         return;
     }

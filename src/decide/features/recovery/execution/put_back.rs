@@ -71,9 +71,11 @@ pub(super) fn forget_settled_file(restore: &mut GuestRestore, cluster: &ClusterS
     let execution = &mut restore.execution;
     let listed = cluster.guests.get(&restore.recovery_info.guest);
     let is_idle = execution.run.is_none();
+    // Before `not_before`, the list of guests may be older than the end of the last job.
     let Some(parked) = execution.parked.as_mut().filter(|parked| is_idle && view.now >= parked.not_before) else {
         return;
     };
+    // `replacement_on` is the node on which pitlane's restore may have created a guest with this ID.
     parked.replacement_on.take_if(|node| listed.is_none_or(|row| &row.node != node));
     let is_back = parked.replacement_on.is_none() && listed.is_some_and(|row| row.node == parked.node);
     if is_back || listed.is_none() {

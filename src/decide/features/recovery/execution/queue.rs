@@ -93,6 +93,7 @@ impl RecoveryQueue<'_> {
     /// The guest keeps the lane of its backup server, so that the others do not fail one after the other.
     fn wait_for_backup_storage(&mut self, restore: &GuestRestore) -> Option<String> {
         let retry_at = restore.execution.next_storage_retry()?;
+        // A restore that broke off has parked the guest's file, which is put back before the next attempt.
         if self.facts.view.now >= retry_at && restore.execution.parked.is_none() {
             return None;
         }

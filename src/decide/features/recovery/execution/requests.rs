@@ -136,6 +136,7 @@ pub(crate) fn withdraw_approval_of_queued_guests(
             execution.run.as_ref().is_some_and(|run| run.purpose == JobPurpose::Recover && !is_start_held(run));
         if execution.approved.is_some() && !is_begun && execution.finished_at.is_none() && execution.failure.is_none() {
             execution.withdraw_approval();
+            // The operator has stopped the guest on purpose, so no page asks for a new approval.
             execution.is_offer_announced = true;
             guests.push(restore.recovery_info.guest);
         }

@@ -230,6 +230,7 @@ fn end_recovery(
     if let Some(parked) = &mut execution.parked {
         parked.not_before = time_after(now, Duration::from_secs(1));
     }
+    // The guest is back although its job did not succeed, so there is no failure to report.
     if is_recovered {
         execution.withdraw_approval();
         return None;
@@ -237,6 +238,7 @@ fn end_recovery(
     let is_node_back = run.current.steps.iter().any(|step| matches!(step, RestoreStep::AssertNodeOffline { .. }))
         && status.refusal == Some(RestoreRefusal::NodeOnline);
     let is_taken = matches!(status.refusal, Some(RestoreRefusal::ConfigGone | RestoreRefusal::HaGuest));
+    // These are not failures: the recovery was stopped, or the node, a person or HA has the guest.
     if status.state == RestoreJobState::Cancelled || is_node_back || is_taken {
         execution.withdraw_approval();
         let why = if status.state == RestoreJobState::Cancelled {

@@ -306,6 +306,7 @@ fn find_data_of_next_copy(restore: &GuestRestore, outage: &Outage, facts: &Recov
     let present = restore.restore_plan.attempt_id()?;
     let has_outside_cause = restore.execution.failure.as_ref().is_some_and(|failure| failure.outside_cause.is_some());
     let are_own_disks_sound = restore.restore_plan.way == RestoreMethod::Move && has_outside_cause;
+    // If the job failed for an outside cause, such as a lack of room, an older copy would only lose data.
     if are_own_disks_sound || find_full_target(restore, facts).is_some() {
         return None;
     }

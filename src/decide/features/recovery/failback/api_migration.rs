@@ -59,6 +59,7 @@ fn request_migration(
     if migration.is_called_off {
         return fail("its migration was called off".to_owned());
     }
+    // A pause does not count towards the time after which the migration is given up.
     if view.name_of_pausing_person_or_file().is_some() {
         migration.silent_since = None;
         return Ok(None);
@@ -143,6 +144,7 @@ fn track_request(
     let end = if guest.node == outage.node {
         MigrationEnd::Arrived
     } else if let Some((failed_at, cause)) = tasks.failure_time_and_reason_since(requested_at, None) {
+        // The guest may still be listed with its power state from before the failure.
         if is_within_last(view.now, failed_at, POWER_STATE_LAG) {
             return Ok(None);
         }

@@ -65,6 +65,7 @@ pub(crate) fn advance_failback(
     let is_paused = view.name_of_pausing_person_or_file().is_some();
     // If unknown, no job begins or ends.
     let Ok(cluster) = view.ensure_guests_visible().and(view.cluster()) else { return };
+    // An order that waits for a second person is dropped if the node fails again.
     if !cluster.is_online(&outage.node) {
         outage.failback.first_order = None;
     }
@@ -143,6 +144,7 @@ fn finish_migration(
         }
     };
     match failure {
+        // A guest that runs on its original node has arrived, whatever its job or task reports.
         Some(cause) if !is_running_at_home(guest, outage, cluster) => {
             record_failure(outage, guest, &cause, facts, decision)
         }

@@ -28,6 +28,7 @@ pub(super) fn advance_cleanup(
     view: &DecisionView,
 ) {
     let Some(job) = &migration.cleanup else { return };
+    // A pause does not count towards the time after which the cleanup is given up.
     if view.name_of_pausing_person_or_file().is_some() {
         migration.silent_since = None;
         return;

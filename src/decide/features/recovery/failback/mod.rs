@@ -2,8 +2,8 @@
 //! overwrite its old disks, and which volumes are left over. `automatic` carries out the migrations that destroy
 //! nothing.
 //!
-//! In: an outage whose guests run elsewhere. Out: printed advice, and migrations for the gate. It may use `plan`,
-//! `steps`, `notices`, `printed` and `execution`.
+//! In: an outage whose guests run elsewhere. Out: printed advice, and migrations for the gate. It may use
+//! `guest_identity`, `plan`, `steps`, `notices`, `printed` and `execution`.
 
 mod api_migration;
 mod attach_block;
@@ -124,6 +124,7 @@ pub(crate) fn guests_not_moved_back(outage: &Outage, cluster: &ClusterSnapshot) 
 pub(crate) fn advice_to_report_repair(outage: &Outage, facts: &RecoveryFacts) -> Option<RecoveryInstruction> {
     let node = &outage.node;
     let case = facts.view.state.cases.iter().find(|case| &case.node == node)?;
+    // A `claim` is the report that the work is done.
     let is_in_repair = matches!(case.phase, Phase::HandedOver { claim: None, cancelled: None, .. });
     (is_in_repair && case.conversation.hold().is_none() && case.active_helper_work().is_none()).then(|| {
         RecoveryInstruction::suggesting(
@@ -152,7 +153,9 @@ pub(crate) fn failback_advice(
         away.iter().chain(&on_node).flat_map(|(restore, row)| old_volumes::old_volume_advice(restore, row, facts)),
     );
     all.extend(advice_to_return_to_ha(away.iter().chain(&on_node).copied(), facts));
+    // A visitor was on the failed node only during the maintenance of its own, so it does not move back there.
     away.retain(|(restore, _)| !restore.is_visitor);
+    // A storage that an operator declared lost counts as lost until the outage is closed, even after its repair.
     if !outage.is_cause_present() || !outage.declared.is_empty() {
         let case = facts.view.state.cases.iter().find(|case| case.node == outage.node);
         match case.and_then(|case| Some((case.id, case.conversation.hold()?))) {
@@ -162,6 +165,7 @@ pub(crate) fn failback_advice(
             )),
             None => all.extend(migration::migration_advice(outage, &away, cluster, facts)),
         }
+        // `over_at` is set once all guests are recovered or skipped.
         if (!all.is_empty() || outage.lines.iter().any(has_left_data_behind)) && outage.over_at.is_some() {
             all.push(
                 RecoveryInstruction::suggesting(

@@ -44,6 +44,7 @@ pub(super) fn automatic_failback_advice(
             guests.clear();
         }
     }
+    // A guest that pitlane has failed to move gets printed commands too.
     guests.retain(|guest| !failback.failures.contains_key(guest));
     (advice, guests)
 }

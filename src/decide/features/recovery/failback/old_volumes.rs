@@ -50,6 +50,7 @@ pub(crate) fn old_volume_advice(
             VolumeFate::Restored(_) if restore.restore_plan.intact_at_home.contains(&disk.key) => {
                 all.extend(guest.advice_to_keep_intact_disk(disk));
             }
+            // If the guest has failed again, these disks are listed below as ones to keep.
             VolumeFate::Restored(_) if fate.is_outdated() || has_failed_again => outdated.push(disk),
             VolumeFate::Restored(found) => all.extend(guest.advice_to_compare_disk(disk, found)),
             _ => all.extend(guest.advice_to_keep_disk(disk, &listed_guest.node)),
@@ -71,6 +72,7 @@ pub(crate) fn old_volume_advice(
         return all;
     }
     all.extend(guest.deletable_leftovers_advice(&outdated).map(|list| {
+        // A configuration that was read on another node is outdated, and may lack a volume that is in use.
         if current.node == listed_guest.node {
             return list;
         }
@@ -83,8 +85,8 @@ pub(crate) fn old_volume_advice(
     all
 }
 
-/// The cloud-init drive that stayed on the guest's old node. It is never replicated, and its name is fixed, so a migration to that
-/// node fails while it is there.
+/// The cloud-init drive that stayed on the guest's old node. It is never replicated, and its name is fixed, so a
+/// migration to that node fails while it is there.
 pub(crate) fn cloudinit_volume_left_at_home(
     restore: &GuestRestore,
     is_storage_shared: impl Fn(&str) -> bool,

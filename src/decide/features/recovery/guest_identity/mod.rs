@@ -73,6 +73,7 @@ fn is_same_guest(earlier: &KnownGuest, current: &KnownGuest) -> Option<bool> {
     if earlier.kind != current.kind || same == Some(false) {
         return Some(false);
     }
+    // `gone_at` is set if the ID was free in between. Then only a matching UUID is proof enough by itself.
     if earlier.gone_at.is_none() || (same == Some(true) && current.identity.uuid.is_some()) {
         return Some(true);
     }

@@ -23,6 +23,7 @@ impl InstructionBuilder<'_> {
             all.extend(node_loss_advice(&self.facts.loss_in_outage(outage), self.facts));
         }
         let is_offered = self.approval.is_some_and(|approval| approval.offer.is_some());
+        // Approving an offered plan also begins the recovery, so `begin` is suggested only without an offer.
         if !outage.response.was_begun()
             && !is_offered
             && (outage.guests_still_down().next().is_some() || !outage.is_node_offline())

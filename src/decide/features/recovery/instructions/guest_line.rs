@@ -30,6 +30,8 @@ impl InstructionBuilder<'_> {
                 (state, Some(todo))
             }
         };
+        // An approval begins the recovery, and from then on a guest that stopped just before the fault counts as
+        // running.
         let is_started_anyway = self.approval.is_some()
             && !self.outage.response.was_begun()
             && has_stopped_with_fault(recovery_info, self.outage.since);
@@ -39,6 +41,8 @@ impl InstructionBuilder<'_> {
             "it was off, and stays off"
         };
         let mut notes = Vec::from_iter((!recovery_info.runs).then(|| Message::from(if_off)));
+        // A guest stays in the outage after its node or storage has returned, although it is then not affected. It
+        // needs its plan only if its recovery is under way or left to HA.
         let planned = state.is_open()
             && (self.outage.affects_guest(recovery_info)
                 || matches!(state, GuestRestoreState::UnderWay | GuestRestoreState::LeftToHa));
@@ -75,6 +79,8 @@ impl InstructionBuilder<'_> {
         let backups = list_backup_options(restore, self.outage, self.facts);
         notes.extend(suggest_backup_choice(restore, &backups));
         let stays = state.is_open() && !planned;
+        // The guest should run and has not started, although its storage is listed as working again. That storage may
+        // have come back empty. If a failback left the guest stopped, no storage has failed.
         let are_disks_unproven = recovery_info.runs
             && restore.progress == RestoreProgress::Waiting
             && !self.outage.affects_guest(recovery_info)
@@ -84,6 +90,7 @@ impl InstructionBuilder<'_> {
         if is_skipped && !self.outage.response.is_closed() && self.outage.affects_guest(recovery_info) {
             notes.push(message!("to take it back in: [pitlane recovery retry {}]", recovery_info.guest));
         }
+        // A guest that was recovered on another node came back by its plan, so the plan's method and loss stay on show.
         let follows_plan =
             restore.has_restore_method() && (planned || restore.progress.result() == Some(RestoreResult::Elsewhere));
         if follows_plan && self.outage.affects_guest(recovery_info) {

@@ -22,6 +22,8 @@ impl InstructionBuilder<'_> {
         let recovery_info = &restore.recovery_info;
         let view = self.facts.view;
         let state = guest_ha_state(recovery_info.guest, self.facts);
+        // HA will not recover a guest that it has given up, nor one whose node lives and has only lost a storage.
+        // `recovery_info.ha` is cleared once HA has given the guest up.
         let given_up = state == Some("error")
             || (!recovery_info.ha && state == Some("stopped"))
             || (!self.outage.is_node_offline() && self.outage.affects_guest(recovery_info));

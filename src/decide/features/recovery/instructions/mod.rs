@@ -28,6 +28,8 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
     let view = facts.view;
     let outages = &facts.view.state.outages;
     let offline = facts.nodes.get(node).is_some_and(|row| !row.online);
+    // If the node is offline again after an outage that only awaits its failback, that is a new failure. The old
+    // outage's plan does not apply to it.
     let Some(at) = outages.iter().rposition(|outage| {
         &outage.node == node && !outage.response.is_closed() && !(offline && outage.only_failback_remains())
     }) else {
@@ -57,6 +59,7 @@ pub(crate) fn build_recovery_plan(node: &NodeName, facts: &RecoveryFacts) -> Opt
         case: outage.case,
         begun: outage.response.was_begun(),
         approval: approval.clone(),
+        // `power::add_power_control` fills this in afterwards.
         power: None,
         unowned: unowned_guests(outage, view),
         first: if open { builder.initial_instructions() } else { Vec::from_iter(lost_quorum_advice(facts)) },

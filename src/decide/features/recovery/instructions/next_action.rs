@@ -25,6 +25,7 @@ impl InstructionBuilder<'_> {
         let node = &self.outage.node;
         let cluster = self.facts.view.cluster().if_known("no recovery command is offered without the cluster");
         let row = cluster.and_then(|cluster| cluster.guests.get(&id));
+        // Proxmox does not list a guest whose configuration file is parked (renamed).
         let unlisted = cluster.is_some() && row.is_none();
         if let Some(why) = self.why_start_is_withheld(restore, row) {
             return (GuestRestoreState::Waits, RecoveryInstruction::new(message!("Do not start it: {why}."), []));
@@ -73,6 +74,7 @@ impl InstructionBuilder<'_> {
         let steps = recovery_steps(restore, target, !unlisted, lock.is_some(), self.outage, self.facts);
         let guards = guard_settings_for_recovery(restore, &self.facts.loss_in_outage(self.outage), self.facts);
         let block = shell_block_for_steps(recovery_info, target, &steps, &guards);
+        // The guest's own disks from before an earlier outage are back, and this block would use an older copy.
         if describe_newer_disks(id, node, self.facts.view).is_some() {
             let text = format!(
                 "{first}Only if its own disks are of no use and {node} is confirmed off, remove the # and paste this \
@@ -141,6 +143,7 @@ impl InstructionBuilder<'_> {
             return (GuestRestoreState::Waits, RecoveryInstruction::new("The cluster cannot be read.", []));
         }
         let is_ready_at_home = listed_guest.is_some_and(|listed| &listed.node == node && listed.lock.is_none());
+        // No block is needed for a guest that its node starts at boot, or that is meant to stay off.
         if is_ready_at_home && (recovery_info.setup.onboot || !recovery_info.runs) {
             let start = command_to_start_guest(recovery_info);
             let text = format!("It stays on {node}. If it should run and does not: {start}");

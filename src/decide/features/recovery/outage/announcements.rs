@@ -153,6 +153,7 @@ fn post_status_update(
     let id = |n: usize| hex::encode(&Sha256::digest(format!("{key}/{n}"))[..ID_BYTES]);
     let incident = id(0);
     let now = view.now;
+    // Over means that all guests are recovered or skipped. The node may still be down.
     let over = outage.over_at.is_some();
     let must_stay_open = has_skipped_guest_down(outage, view) || is_incident_shared(outage, facts);
     let is_resolved = over && !must_stay_open;
@@ -220,6 +221,7 @@ fn next_outage_letter(
         .flat_map(|correspondence| &correspondence.letters)
         .filter(|letter| letter.occasion.is_about_outage() && letter.update.begins == outage.since);
     let said: Vec<_> = of_outage.clone().map(|letter| (letter.update.eta, letter.update.ends)).collect();
+    // A customer who got no letter during the outage gets none after the turn in which it ended.
     if said.is_empty() && outage.over_at.is_some_and(|at| at != view.now) {
         return None;
     }

@@ -20,6 +20,7 @@ pub(super) fn record_actual_target(restore: &mut GuestRestore, node: &NodeName) 
     let plan = &mut restore.restore_plan;
     let is_as_planned = plan.target.replace(node.clone()).is_none_or(|planned| &planned == node);
     let is_chosen_by_ha = plan.way == RestoreMethod::Ha;
+    // The plan's data state holds if pitlane's own job brought the guest there. A guest at home has its own disks.
     if (is_as_planned && !is_chosen_by_ha) || restore.execution.has_arrived || node == &restore.recovery_info.node {
         return;
     }
@@ -44,6 +45,7 @@ pub(super) fn record_actual_target(restore: &mut GuestRestore, node: &NodeName) 
 pub(super) fn record_actual_disks(restore: &mut GuestRestore, outage_start: Time, facts: &RecoveryFacts) {
     let has_just_arrived = restore.progress.result() != Some(RestoreResult::AtHome)
         && restore.recovered_at().is_some_and(|at| is_within_last(facts.view.now, at, COMPARED_FOR));
+    // `has_arrived` means that pitlane's own job has recovered the guest, which follows the plan.
     if !has_just_arrived || restore.execution.has_arrived {
         return;
     }
@@ -54,6 +56,7 @@ pub(super) fn record_actual_disks(restore: &mut GuestRestore, outage_start: Time
     if last_config_read_time(current, facts.cluster) < Some(moved_after) || is_being_restored(current) {
         return;
     }
+    // What runs under the ID is another guest, so this one was not recovered.
     if is_new_guest(current, restore) {
         restore.progress.end_with(RestoreResult::Skipped, facts.view.now);
         return;

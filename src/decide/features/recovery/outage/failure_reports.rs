@@ -44,6 +44,7 @@ pub(super) fn record_failure_report(
     ensure_source_is_planned(restore, source)?;
     ensure_no_job_runs(restore, outage, None, view)?;
     ensure_plan_applies(restore, outage)?;
+    // For a skipped guest, the report only takes it back into the recovery.
     if is_skipped(restore) {
         return reopen_guest(outage, index, by, facts, decision);
     }

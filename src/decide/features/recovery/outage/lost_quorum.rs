@@ -101,6 +101,7 @@ pub(crate) fn expire_power_off_confirmations(all_outages: &mut [Outage], view: &
         {
             outage.availability.clear_power_off_confirmation();
         } else if unseen > MAX_OBSERVATION_GAP / 5 {
+            // Renewing the time in every turn would rewrite the stored outage each time.
             outage.seen_at = view.now;
         }
     }

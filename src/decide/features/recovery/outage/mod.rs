@@ -132,6 +132,7 @@ impl<'a> OutageTracker<'a> {
                 progress::update_outage(outage, cluster, facts, decision);
             }
             outages.iter_mut().for_each(|outage| update_wait_for_backup_lists(outage, facts));
+            // An outage that nobody has been told about is dropped silently once no guest is down because of it.
             outages.retain(|outage| {
                 outage.response.is_reported()
                     || (outage.is_cause_present() && outage.guests_still_down().next().is_some())
@@ -164,6 +165,7 @@ impl<'a> OutageTracker<'a> {
                 context.down_guests = outage
                     .is_cause_present()
                     .then(|| outage.guests_still_down().map(|restore| restore.recovery_info.guest).collect());
+                // The case must not migrate such a guest back: that would harm its old disks, or fail.
                 for restore in outage.lines.iter().filter(|restore| needs_manual_failback(restore, self.facts.as_ref()))
                 {
                     context.case.owed.guests.remove(&restore.recovery_info.guest);
@@ -195,6 +197,7 @@ impl<'a> OutageTracker<'a> {
             capacity.reserve_capacity_for_open_restore(restore);
         }
         for outage in &mut self.outages {
+            // `over_at` is set once all guests are recovered or skipped.
             if outage.over_at.is_none() {
                 fill_missing_owners(outage, facts);
             }
@@ -324,6 +327,7 @@ fn track_power_off_proof(outage: &mut Outage, view: &DecisionView, decision: &mu
         outage.availability.clear_power_off_confirmation();
     }
     let proof = name_of_source_proving_power_off(outage, view);
+    // After a restart the BMC has yet to answer, which does not mean that the proof is lost.
     if proof.is_none() && is_awaiting_first_bmc_reading(&node, view) {
         return;
     }

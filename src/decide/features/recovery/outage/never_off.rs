@@ -110,6 +110,7 @@ fn page_once(takeover: &mut GuestTakeover, uptime_secs: u64, view: &DecisionView
     let rejoined_at = *takeover.rejoined_at.get_or_insert(view.now);
     let may_be_old_report =
         age_at(view.now, takeover.offline_since) < REPORT_TTL && age_at(view.now, rejoined_at) < REPORT_LAG;
+    // `paged_uptime_secs` is set once the page has been sent.
     if takeover.paged_uptime_secs.is_some() || may_be_old_report {
         return;
     }

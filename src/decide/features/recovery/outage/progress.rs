@@ -49,6 +49,7 @@ pub(crate) fn update_outage(
         update_outage_cause(outage, cluster, facts);
     }
     for n in 0..outage.lines.len() {
+        // A guest is affected while its node is offline or one of its storages is lost.
         let hit = outage.affects_guest(&outage.lines[n].recovery_info);
         let listed = cluster.guests.get(&outage.lines[n].recovery_info.guest);
         let only_moved =
@@ -97,6 +98,7 @@ fn record_observation_time(outage: &mut Outage, now: Time) {
     if unseen > MAX_OBSERVATION_GAP {
         outage.availability.restart_offline_period(now);
     }
+    // Renewing the time in every turn would rewrite the stored outage each time.
     if unseen > MAX_OBSERVATION_GAP / 5 {
         outage.seen_at = now;
     }
@@ -170,6 +172,7 @@ fn add_affected_guests(outage: &mut Outage, joined_at: Option<Time>, cluster: &C
             outage.earlier_outcomes.extend(outcome);
             outage.lines.retain(|restore| restore.recovery_info.guest != *id);
             let mut debts = facts.view.state.cases.iter().filter_map(|case| case.owed.guests.get(id));
+            // A visitor is here only because a case has moved it off its own node. The failback leaves it out.
             let is_visitor = debts.any(|debt| debt.home != node);
             outage.lines.push(GuestRestore { is_visitor, joined_at, ..GuestRestore::new(recovery_info) });
         }
@@ -228,9 +231,11 @@ fn update_progress_returning_recovered_guest<'c>(
         return None;
     }
     let restoring = row.is_some_and(|row| row.lock.as_deref() == Some("create"));
+    // Somebody restores a backup although the plan uses none, so the age of the data is unknown.
     if restoring && !restore.is_from_backup() {
         restore.restore_plan.data = DataState::Unknown;
     }
+    // `folder` is the node from which the recovery starts. A move by HA, or back home, does not begin the recovery.
     if let Some(row) = row.filter(|row| row.ha || row.node == restore.recovery_info.node) {
         restore.folder = row.node.clone();
     }

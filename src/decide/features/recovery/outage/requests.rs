@@ -301,6 +301,7 @@ impl RecoveryRequestHandler<'_> {
     }
 
     fn ensure_storages_exist(&self, names: &[String]) -> Result<(), Message> {
+        // `NAME@NODE` is the catalog's key for one node's local backups, not the name of a storage.
         let known: Vec<_> = self.facts.cluster.stores.keys().filter(|name| !name.contains('@')).collect();
         let unknown: Vec<_> =
             names.iter().filter(|name| !known.contains(name)).map(|name| sanitize_name(name)).collect();
@@ -327,6 +328,7 @@ impl RecoveryRequestHandler<'_> {
             .first
             .last_known("the node must then be silent")
             .is_some_and(|cluster| cluster.is_online(node));
+        // A node that is listed as online is refused below, with a message of its own.
         if !is_listed_online {
             ensure_node_is_silent(node, view).map_err(|wait| message!("{wait}; {}", wait.remedy()))?;
         }
@@ -358,6 +360,7 @@ impl RecoveryRequestHandler<'_> {
             ensure_no_second_instance_at_boot(&outage.lines[at], outage, view)?;
         }
         let restore = &mut outage.lines[at];
+        // The guest counts as recovered already, and keeps its recorded result and time.
         if result == RestoreResult::Marked && restore.recovered_at().is_some() {
             return Ok(outage.case);
         }

@@ -45,6 +45,7 @@ pub(super) fn is_file_moved_without_data(
     view: &DecisionView,
 ) -> bool {
     let execution = &restore.execution;
+    // `folder` is the node whose directory held the file when the plan was made.
     let is_moved_by_person =
         listed.node != restore.folder && !execution.has_arrived && !execution.has_unfinished_changes();
     if !is_moved_by_person || listed.lock.is_some() || listed.node == restore.recovery_info.node {
@@ -52,6 +53,7 @@ pub(super) fn is_file_moved_without_data(
     }
     let is_on_target = restore.restore_plan.target.as_ref() == Some(&listed.node);
     match restore.restore_plan.way {
+        // For these methods, moving the file is the recovery itself.
         RestoreMethod::Ha | RestoreMethod::Move => false,
         RestoreMethod::Replica { .. } if is_on_target => false,
         // The pasted commands restore there, and may have done so between two turns.

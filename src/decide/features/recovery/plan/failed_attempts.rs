@@ -39,6 +39,7 @@ pub(crate) fn find_full_target(restore: &GuestRestore, facts: &RecoveryFacts) ->
         Some(OutsideCause::NoSpace) => Some(full_storage(node, to, facts)),
         Some(OutsideCause::NoMemory) => Some(FailedAttempt::FullNode(node.clone())),
         Some(OutsideCause::StorageAway) => None,
+        // A job reports a lack of room itself, so this one has failed for another reason.
         None if restore.execution.failure.is_some() => None,
         None if is_storage_seen_too_full(restore, node, to, facts) => Some(full_storage(node, to, facts)),
         None => is_node_seen_too_full(restore, node, facts).then(|| FailedAttempt::FullNode(node.clone())),

@@ -145,6 +145,7 @@ fn schedule_job(
         return None;
     }
     let ready = ready?;
+    // The guest is on its target already, so only its start remains and it needs no lane.
     if execution.has_arrived {
         return Some(time_after(execution.finished_at.unwrap_or(now), LISTING_DELAY).max(now));
     }

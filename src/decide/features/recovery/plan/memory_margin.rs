@@ -17,6 +17,7 @@ pub(crate) fn recovery_memory_margin_mib(restore: &GuestRestore, facts: &Recover
     let memory = restore.backup_content().map_or(guest.memory, |content| content.memory);
     let packing = &facts.view.rules.packing;
     let least_use = MemoryDemand::for_arrival(guest.kind, memory, 0, packing).by_use;
+    // The margin is added to the guest's configured memory. It is negative as far as memory may be overcommitted.
     Some(-to_mib(memory.saturating_sub(least_use)) - to_mib(packing.reclaimable_memory))
 }
 

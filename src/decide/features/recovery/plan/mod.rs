@@ -151,6 +151,7 @@ pub(super) fn find_restore_plan(
     let mut plan = choose_restore_plan(restore, is_node_offline, &planner);
     let guest = &restore.recovery_info;
     for disk in &guest.setup.disks {
+        // For each disk that the plan gives up, note a backup that still holds it, so that an operator can choose that.
         if plan.without.contains(&disk.key)
             && let Some(copy) = planner.choose_backup().newest_backup_with(disk, guest)
         {
@@ -175,6 +176,7 @@ fn choose_restore_plan(restore: &GuestRestore, is_node_offline: bool, planner: &
     if let Some(again) = plan_with_full_targets(&way, planner) {
         return again;
     }
+    // Only if failed attempts have ruled out every way are they ignored, so that the operator can try again.
     if planner.failed.is_empty() || !matches!(way.way, RestoreMethod::None { .. }) {
         return way;
     }

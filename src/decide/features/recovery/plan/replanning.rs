@@ -27,6 +27,7 @@ pub(crate) fn improve_waiting_plans(outages: &mut [Outage], facts: &RecoveryFact
             if is_improvement(&best, restore) {
                 restore.restore_plan = best;
             } else if !is_blocked(restore) {
+                // The plan stays, and its room was reserved above.
                 continue;
             } else if best.has_same_effect_as(&restore.restore_plan) {
                 restore.restore_plan.obstacle = best.obstacle;
@@ -40,6 +41,7 @@ pub(crate) fn improve_waiting_plans(outages: &mut [Outage], facts: &RecoveryFact
 fn is_improvement(plan: &RestorePlan, restore: &GuestRestore) -> bool {
     let can_start = plan.target.is_some() && plan.obstacle.is_none();
     if has_unused_replica(restore) && matches!(plan.way, RestoreMethod::Replica { .. }) {
+        // An approved plan is not given up for a replica that cannot start.
         return can_start || restore.execution.approved.is_none();
     }
     is_blocked(restore) && can_start && !(plan.is_overbooked && restore.restore_plan.is_overbooked)

@@ -75,6 +75,7 @@ pub(super) fn apply_earlier_recovery(saved: &mut GuestRecoveryInfo, node: &NodeN
     let Some((outage, restore)) = find_recovery_to(saved.guest, node, view) else { return };
     let was_read_since = saved.node != outage.node || saved.history.setup_read_at > restore.progress.started_at();
     let was_adjusted = restore.execution.finished_at.is_some() || restore.recovered_at().is_some();
+    // Nothing needs correcting if the configuration was read after the move, or the recovery has not changed it yet.
     if was_read_since || !was_adjusted {
         return;
     }

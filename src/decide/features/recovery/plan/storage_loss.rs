@@ -21,6 +21,7 @@ pub(crate) fn find_storages_declared_elsewhere(outage: &Outage, facts: &Recovery
 /// and have no incident yet.
 pub(crate) fn is_incident_shared(outage: &Outage, facts: &RecoveryFacts) -> bool {
     let others = facts.view.state.outages.iter().filter(|other| other.node != outage.node);
+    // `posted` is empty until an outage has an incident on the status page.
     let unannounced = others.filter(|other| other.posted.is_empty() && other.guests_still_down().next().is_some());
     let mut shared = unannounced.flat_map(|other| &other.storages).filter(|name| facts.cluster.is_storage_shared(name));
     !outage.posted.is_empty() && shared.any(|name| outage.guests_that_ran().any(|restore| uses_storage(restore, name)))

@@ -56,23 +56,29 @@ pub(crate) fn faults_of_targets(guests: &[&GuestRestore], view: &DecisionView) -
         .collect()
 }
 
+/// Warns of a replica that would save data, but that the plan cannot use.
 fn describe_unusable_replica(job: &ReplicationJob, restore: &GuestRestore, facts: &RecoveryFacts) -> Option<Message> {
     let plan = &restore.restore_plan;
     let is_replica_used = matches!(plan.way, RestoreMethod::Ha | RestoreMethod::Replica { .. });
+    // A warning is of no use once the recovery has begun, or if an operator has reported this replica as failed.
     if is_replica_used || !restore.may_be_replanned() || restore.failed.is_avoided(&job.job) {
         return None;
     }
     let guest = restore.recovery_info.id_and_name();
     let node = job.target.as_ref()?;
+    // The guest has moved to the job's target, and the job reverses only at its next run. So the job does not tell
+    // which node has the replica.
     if node == &restore.recovery_info.node {
         return Some(message!("{guest} may have a replica on the node that it came from; look there with zfs list"));
     }
     let synced = job.synced?;
     let has_newer_data = match plan.data {
         DataState::AsOf(backup) => synced > backup,
+        // The plan keeps the surviving disks as they are, but gives up those in `without`. The replica may have them.
         DataState::Whole => !plan.without.is_empty(),
         DataState::Unknown => true,
     };
+    // If the replica's node can take guests, the planner has considered the replica already.
     if !has_newer_data || can_take_recovered_guests(node, facts) {
         return None;
     }

@@ -85,6 +85,7 @@ impl<'a> PowerConditions<'a> {
             // With no guest waiting or running twice, nothing outweighs the risk of interrupting a firmware update.
             self.ensure_no_technician_has_node()?;
         }
+        // The remaining checks protect what still runs on a node that is online.
         if !self.is_node_online(cluster) {
             return Ok(None);
         } else if outage.is_node_offline() {
@@ -252,6 +253,7 @@ impl<'a> PowerConditions<'a> {
     }
 
     fn ensure_no_technician_has_node(&self) -> Result<(), Message> {
+        // A `claim` is the report that the work is done.
         let has_technician = |case: &&Case| {
             matches!(case.phase, Phase::HandedOver { claim: None, .. }) && case.active_helper_work().is_none()
         };

@@ -101,6 +101,7 @@ fn send_command_if_allowed(
     let call = PowerCall {
         node: order.node.clone(),
         to: order.to,
+        // `ensure_allowed` has refused a node without a serial number, so the default is never used.
         serial: configured_serial(&order.node, view.rules).unwrap_or_default().to_owned(),
         sent_at: view.now,
         not_after: time_after(view.now, CALL_WITHIN.0),

@@ -67,6 +67,7 @@ impl StepPrinter<'_> {
             StepGuard::MemoryFits if steps.iter().any(RestoreStep::is_start) => {
                 self.assert_memory_fits(&format!("{CURRENT_SECTION} {file}"), "guest_mib", settings)
             }
+            // A guest that the block does not start needs no memory.
             StepGuard::MemoryFits => Vec::new(),
             StepGuard::ReplicationDisabled => self.disable_all_replication(),
             StepGuard::HostSettingsCurrent => match step {

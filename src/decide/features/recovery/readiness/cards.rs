@@ -73,6 +73,7 @@ fn build_card(
             matches!(backup, LastBackup::Missing) && schedule.find_overdue(created, failure_time).is_none();
         is_first_run_awaited || age_at(failure_time, created) < facts.view.rules.limits.recovery.backup_max_age.0
     });
+    // `accept` lists the guests whose loss the operator accepts.
     let colour = match findings.first() {
         None => CardColour::Green,
         Some(worst)

@@ -265,6 +265,7 @@ fn updated_guest_info(
                 )
                 .map(|owner| owner.id.clone());
         }
+        // The customer list was not read, so the saved owner stays.
         (Some(_), None) => {}
     }
     Some(recovery_info)

@@ -140,6 +140,7 @@ impl CardInputs<'_> {
         let kind = FindingKind::NoGoodBackup;
         let elsewhere = "back it up to a storage outside its node and its own storage";
         match self.backup {
+            // Doubtful, broken and undecryptable backups have findings of their own.
             LastBackup::Good { .. }
             | LastBackup::Doubtful { .. }
             | LastBackup::Broken { .. }
@@ -205,6 +206,7 @@ impl CardInputs<'_> {
     /// A successful test of an older backup does not repair a newer one.
     fn earlier_failed_test_finding(&self) -> Option<RecoveryFinding> {
         let copy = self.choice.backup_to_test_again()?;
+        // `restore_test_finding` reports a failure of the newest test.
         if self.planner.facts.tests.newest_of(self.planner.recovery_info)?.result() == RestoreTestResult::Failed {
             return None;
         }

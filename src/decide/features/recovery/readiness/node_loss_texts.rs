@@ -1,5 +1,5 @@
-//! The findings and advice that describe what the cluster itself loses when a node dies. `node_loss` computes those
-//! losses.
+//! The findings and advice that describe what the cluster itself loses when a node dies. `plan::node_loss` computes
+//! those losses.
 
 use std::collections::BTreeSet;
 
@@ -130,6 +130,7 @@ fn storage_server_finding(recovery_info: &GuestRecoveryInfo, facts: &RecoveryFac
             StorageServer::Guest(id) if *id != recovery_info.guest => {
                 format!("guest {}", facts.guests.get(id)?.id_and_name())
             }
+            // The guest serves this storage itself, so it depends on no other machine.
             StorageServer::Guest(_) => return None,
         };
         build_finding(

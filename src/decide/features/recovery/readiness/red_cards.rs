@@ -65,6 +65,8 @@ pub(crate) fn alert_on_red_cards(
         let disturbed = disturbed || view.state.is_in_outage(recovery_info.guest);
         let awaits_list = !card.red_findings.is_empty() && may_next_list_have_own_backup(recovery_info);
         card.red_findings.retain(|finding| {
+            // A finding that may go away by itself raises no new alert. One that was paged already stays, so that it
+            // does not count as fixed.
             let may_pass = awaits_list
                 || (disturbed && finding.kind.depends_on_other_nodes())
                 || (has_test_copy && finding.kind.depends_on_free_room());
@@ -116,6 +118,7 @@ pub(super) fn may_next_list_have_own_backup(guest: &GuestRecoveryInfo) -> bool {
 /// Keeps only the findings that were not alerted yet, and records them as alerted.
 fn retain_new_findings(card: &mut CardSummary, recovery_info: &mut GuestRecoveryInfo, now: Time) {
     recovery_info.red_since = if card.red_findings.is_empty() { None } else { recovery_info.red_since.or(Some(now)) };
+    // `paged` maps each alerted finding to the time of its fix. The next line clears that time for those that remain.
     recovery_info.paged.retain(|_, fixed_at| age_at(now, *fixed_at.get_or_insert(now)) < REALERT_AFTER);
     card.red_findings.retain(|finding| recovery_info.paged.insert(finding.kind, None).is_none());
 }

@@ -31,6 +31,7 @@ fn may_need_correction(guest: &GuestRecoveryInfo) -> bool {
 /// Every other node in service counts, because the target changes with the free room.
 pub(super) fn old_script_finding(planner: &RestorePlanner, plan: &RestorePlan) -> Option<RecoveryFinding> {
     let RestorePlanner { recovery_info: guest, capacity, facts, .. } = *planner;
+    // Without the key no script is used, so its version does not matter.
     if !facts.rules.has_restore_key {
         return None;
     }

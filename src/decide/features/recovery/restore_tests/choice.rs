@@ -28,6 +28,7 @@ pub(super) struct TestPlanner<'a> {
 }
 
 fn is_tested_regularly(guest: &GuestRecoveryInfo, tests: &RestoreTestRules, facts: &RecoveryFacts) -> bool {
+    // `skip` lists the guests that are tested only on request, and `accept` those whose loss the operator accepts.
     guest.runs && !guest.template && !tests.skip.contains(&guest.guest) && !facts.rules.accept.contains(&guest.guest)
 }
 

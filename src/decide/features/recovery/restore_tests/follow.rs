@@ -193,6 +193,8 @@ impl TestTurn<'_> {
         let is_restore = |step: &RestoreStep| matches!(step, RestoreStep::RestoreCopy { .. });
         let has_restore_broken_off = matches!(status.state, RestoreJobState::Failed | RestoreJobState::Lost)
             && copy.job.steps.get(status.steps_done).is_some_and(is_restore);
+        // Something may be left under this ID, so no later test uses it. A copy is marked while the script still lists
+        // it.
         if is_id_taken || is_marked || has_restore_broken_off {
             self.ledger.retired_ids.insert(copy.id);
         }

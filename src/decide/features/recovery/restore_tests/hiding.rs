@@ -73,6 +73,8 @@ pub(super) fn confirmed_maker(copy: &TestCopy, report: Option<&NodeRestoreJobs>,
         .is_some_and(|cluster| cluster.guests.contains_key(&copy.id));
     match copy.maker {
         _ if report.is_some_and(|report| copy.is_marked_in(report)) => CopyMaker::Script,
+        // The copy itself has been taken out of the list, so a guest that is still listed with its ID is somebody
+        // else's.
         CopyMaker::Unconfirmed if is_listed => CopyMaker::Stranger,
         maker => maker,
     }

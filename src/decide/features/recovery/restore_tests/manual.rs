@@ -122,6 +122,7 @@ pub(crate) fn remind_of_restore_test(catalog: &mut RecoveryCatalog, view: &Decis
     let every = view.rules.recovery.trial_every.0;
     let reminded = *catalog.cluster.reminded_at.get_or_insert(view.now);
     let last = view.state.trials.iter().fold(reminded, |last, trial| last.max(trial.at));
+    // There is no reminder if tests run automatically, or while an outage still has guests down.
     if every.is_zero()
         || test_rules_if_enabled(view.rules).is_some()
         || age_at(view.now, last) < every

@@ -136,6 +136,7 @@ pub(crate) fn advance_restore_tests(
     rejections::apply_reported_and_stored_tests(&mut ledger.rejected_backups, view, decision);
     rejections::apply_failed_recoveries(&mut ledger.rejected_backups, view, decision);
     rejections::apply_undone_reports(&mut ledger.rejected_backups, view, decision);
+    // Tests are off, and the ledger has nothing to follow or to save.
     if tests.is_none() && stored.enabled_since.is_none() && stored.copies.is_empty() && ledger == *stored {
         return None;
     }

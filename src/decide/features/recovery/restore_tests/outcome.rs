@@ -39,6 +39,7 @@ pub(super) fn judge_job(copy: &TestCopy, status: &RestoreJobStatus, now: Time) -
         return result(if answered { RestoreTestResult::Answered } else { RestoreTestResult::BootNotSeen });
     }
     if let TestCopyPhase::Cancelling { since, reason } = &copy.phase {
+        // A test that ran out of time would do so again, unlike one that gave way to other work.
         let is_too_slow = *since >= copy.ends_by || copy.calendar_closes.is_some_and(|closes| *since >= closes);
         return no_result(if is_too_slow { NoResultCause::Guest } else { NoResultCause::Interrupted }, reason.clone());
     }
@@ -54,6 +55,7 @@ pub(super) fn judge_job(copy: &TestCopy, status: &RestoreJobStatus, now: Time) -
         (RestoreJobState::Cancelled, ..) => {
             no_result(NoResultCause::Guest, format!("its job was cancelled on {}", copy.job.node))
         }
+        // The backup was restored, but the copy could not be prepared for a safe start.
         (_, Some(RestoreRefusal::NotIsolated), _)
         | (_, None, Some(RestoreStep::IsolateCopy | RestoreStep::EjectImages { .. }))
             if status.restore_millis.is_some() =>

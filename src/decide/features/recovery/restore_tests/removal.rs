@@ -25,9 +25,11 @@ impl TestTurn<'_> {
         copy: &mut TestCopy,
         report: Option<&NodeRestoreJobs>,
     ) -> bool {
+        // Callers pass only copies whose job has ended. Any other would still be owed.
         let TestCopyPhase::Ended(mut removal) = copy.phase.clone() else { return true };
         let now = self.view.now;
         let is_gone = match report {
+            // The script lists a copy that it has made until it has removed it.
             Some(report) if copy.is_marked_in(report) => {
                 self.attempt_removal(copy, &mut removal);
                 false
@@ -85,6 +87,7 @@ impl TestTurn<'_> {
         has_job_ended && self.is_seen_unlisted(copy)
     }
 
+    /// `hidden_copies` has the copies that the cluster still lists.
     fn is_seen_unlisted(&self, copy: &TestCopy) -> bool {
         self.view.ensure_guests_visible().and(self.view.cluster()).is_ok()
             && !self.view.seen.hidden_copies.contains(&copy.id)

@@ -42,6 +42,7 @@ struct GuestAdjuster<'a> {
 impl GuestAdjuster<'_> {
     fn steps_after_move(&self) -> Vec<RestoreStep> {
         let setup = &self.recovery_info.setup;
+        // `without` has the keys of the disks whose data is not recovered.
         let (left_out, kept): (Vec<&GuestDisk>, Vec<_>) =
             setup.disks.iter().partition(|disk| self.restore.restore_plan.without.contains(&disk.key));
         let keys: Vec<_> =

@@ -32,6 +32,7 @@ pub(crate) fn guard_settings_for_test(facts: &RecoveryFacts) -> GuardSettings {
     }
 }
 
+/// The disks that the plan allows for; a guard stops at any other in the guest's file. `None` switches that check off.
 fn find_movable_disks(restore: &GuestRestore, loss: &LostResources, facts: &RecoveryFacts) -> Option<MovableDisks> {
     let guest = &restore.recovery_info;
     let volumes = guest.setup.disks.iter().map(|disk| disk.volume.clone()).collect();

@@ -45,6 +45,7 @@ pub(crate) fn recovery_steps(
         all.extend(assert_attached_disks_unchanged(&adjusting_steps, folder));
     }
     all.extend(check_backup_or_replica(restore, facts));
+    // The node that has the file is alive and may still run the guest. A dead one could not be asked.
     if is_listed && !(outage.is_node_offline() && folder == &outage.node) {
         all.extend((folder == &outage.node).then(|| RestoreStep::Stop { node: folder.clone() }));
         all.push(RestoreStep::AssertStopped { node: folder.clone() });
@@ -216,6 +217,7 @@ fn find_backup_to_recover(
 ) -> RestoreStep {
     let info = &restore.recovery_info;
     let mut search = backup_search(info, storage, volume);
+    // The operator has accepted that this backup has another UUID or MAC address, so the node must not refuse it.
     if restore.followed_backup_choice().is_some_and(|choice| choice.accepts_other_identity) {
         search.identifiers.clear();
     }

@@ -134,6 +134,7 @@ impl BackupOwner {
             }
             None => {
                 let named = self.subject_of_notes(backup, store);
+                // The predecessor is the guest that had this ID before.
                 let has_name_of_predecessor = self.guest.history.predecessor.as_ref() == Some(&self.guest.name);
                 match named {
                     NotesSubject::ThisGuest => true,
@@ -173,6 +174,7 @@ impl BackupOwner {
         let is_unverifiable = identity.is_none() && named == NotesSubject::AnotherGuest && self.is_known_by_name_only();
         match doubts.len() {
             0 => BackupOwnership::Own,
+            // One indicator is only a doubt, unless the node could not check the backup before it restores it.
             1 if !is_unverifiable => BackupOwnership::Doubtful(doubts.concat()),
             _ => BackupOwnership::Foreign(doubts.join(", and ")),
         }

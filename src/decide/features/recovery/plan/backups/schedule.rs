@@ -72,6 +72,7 @@ impl<'a> GuestBackupSchedule<'a> {
         oldest: Time,
         now: Time,
     ) -> Option<&'a str> {
+        // A single job that stalls shows as an overdue backup. A changed `backup_max_age` replaces the schedules.
         if self.jobs.len() < 2 || self.limits.backup_max_age != RecoveryLimits::default().backup_max_age {
             return None;
         }

@@ -121,6 +121,7 @@ impl<'a> RecoveryCapacity<'a> {
     /// The gate would refuse the guest's job, so it needs another plan, even one that only names the obstacle.
     fn has_guest_lost_its_room(&self, restore: &GuestRestore, target: &NodeName) -> bool {
         let is_queued = restore.execution.is_queued();
+        // The guest's jobs have begun or ended, so it may be using the room itself.
         if restore.execution.approved.is_some() && !is_queued {
             return false;
         }
@@ -188,6 +189,7 @@ impl<'a> RecoveryCapacity<'a> {
         // If another guest serves a storage, do not require that storage now. It becomes available once its server is
         // recovered.
         needs.storages.retain(|storage| !self.facts.servers.contains_key(storage));
+        // With `hookscripts_everywhere`, the operator has declared that every node has the guests' local scripts.
         let manual = self.facts.view.rules.find_policy(&MANUAL_POLICY.into());
         needs.local_snippets.retain(|_| !manual.is_some_and(|policy| policy.respond.hookscripts_everywhere));
         needs

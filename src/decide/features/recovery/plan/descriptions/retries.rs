@@ -19,6 +19,7 @@ const BACKUP_DELAY_MAX: Duration = Duration::from_secs(4 * 3600);
 type Failures = BTreeMap<String, DescriptionFailure>;
 
 pub(super) fn record_failure(failures: &mut Failures, read: &DescriptionRead, errors: &[PortError], now: Time) {
+    // A refusal or a bad response counts against this backup, and no answer at all against its whole storage.
     let answered = errors.iter().find(|error| matches!(error, PortError::Refused(_) | PortError::BadResponse(_)));
     let Some(error) = answered.or(errors.first()) else { return };
     // A timeout may be the fault of either.

@@ -18,6 +18,7 @@ impl RestorePlanner<'_> {
         let reduced = self.recovery_info.without_disks(&without);
         let is_worth_moving = reduced.setup.disks.iter().any(|disk| !disk.is_firmware_state())
             && !lost_disks.iter().any(|disk| disk.is_container_root() || self.is_worth_a_restore(disk))
+            // A failed move without some disks is recorded under the key of the first of them.
             && !without.iter().any(|key| self.has_failed(key));
         let moved = is_worth_moving.then(|| RestorePlanner { recovery_info: &reduced, ..*self }.plan_config_move());
         let Some(mut moved) = moved.filter(|way| way.target.is_some()) else { return self.plan_restore() };
@@ -74,6 +75,7 @@ impl RestorePlanner<'_> {
     /// Chooses between the replica and a restore. The restore wins if the backup has disks that the replica lacks. It
     /// also wins if the replica is late and the backup is newer.
     pub(super) fn choose_replica_or_restore(&self, replica: RestorePlan, lost_disks: &[&GuestDisk]) -> RestorePlan {
+        // A replica's plan always has the time of its last run, so the `else` is never taken.
         let DataState::AsOf(synced) = replica.data else { return replica };
         let mut restore = self.plan_restore();
         let limits = &self.facts.view.rules.limits.recovery;
@@ -99,6 +101,7 @@ impl RestorePlanner<'_> {
         if !disk.backed_up || disk.is_firmware_state() {
             return false;
         }
+        // Without a listed backup, nothing shows that a restore would lack the disk.
         let Some(copy) = self.choose_backup().best else { return true };
         let backup = self.recovery_info.content_of_listed_backup(copy);
         let is_key_held = backup.held_disks().any(|held| held.key == disk.key);

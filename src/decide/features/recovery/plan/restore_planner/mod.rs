@@ -64,12 +64,14 @@ impl RestorePlanner<'_> {
         match unknown.or_else(|| why_storages_hidden(&self.facts.cluster.privileges)) {
             Some(_) if is_started_by_ha => of_ha(DataState::Unknown),
             Some(why) => RestorePlan::unrecoverable(why),
+            // An operator has reported that the start from the guest's own disks has failed.
             None if self.has_failed(RestorePlan::OWN_DISKS_ID) => self.plan_restore(),
             None if lost.is_empty() && is_started_by_ha => {
                 with_obstacles(of_ha(DataState::Whole), find_ha_start_obstacles(recovery_info, None, self.capacity))
             }
             None if lost.is_empty() => self.plan_config_move(),
             None => match self.plan_replica_start(&lost) {
+                // HA can start a replica only if it has every lost disk. `without` lists those that it lacks.
                 Some(RestorePlan { without, data, .. }) if is_started_by_ha && without.is_empty() => {
                     let synced = recovery_info.replicas.iter().filter(|job| job.synced.is_some());
                     let replicas = synced.filter_map(|job| job.target.as_ref()).collect();
