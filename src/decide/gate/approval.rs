@@ -41,6 +41,7 @@ fn approved_plan<'a>(intent: &Intent<'a>) -> Result<&'a Plan, Wait> {
 }
 
 fn ensure_migration_is_approved(intent: &Intent, _: &DecisionView) -> Result<(), Wait> {
+    // Here and below, the kind of action implies its detail. A mismatch is a bug, and is refused.
     let ActionDetail::Migration(method) = intent.detail else { return Err(not_approved()) };
     let plan = approved_plan(intent)?;
     intent.guests.iter().try_for_each(|(guest, to)| ensure_move_is_in_plan(*guest, to, method, plan))
@@ -76,6 +77,7 @@ fn ensure_case_has_begun(intent: &Intent, _: &DecisionView) -> Result<(), Wait> 
 fn ensure_job_is_part_of_update(intent: &Intent, _: &DecisionView) -> Result<(), Wait> {
     let ActionDetail::HelperJob(job) = &intent.detail else { return Err(not_approved()) };
     let work = intent.case.and_then(Case::active_helper_work).ok_or_else(not_approved)?;
+    // `in_place` is set if the node keeps its guests. A full upgrade and a reboot need an empty node.
     let is_drained = work.in_place.is_none();
     let is_covered = match job {
         HelperJob::Upgrade { .. } => is_drained && work.work == RoundWork::Upgrade,

@@ -202,6 +202,7 @@ fn guests_that_ha_moves_away(case: &Case, view: &DecisionView) -> Result<Vec<(Gu
     let cluster = view.cluster()?;
     let mut leaving = Vec::new();
     for (id, guest) in cluster.guests_on(&case.node) {
+        // During a drain, `plan.ha` lists the guests that the approved plan leaves to HA.
         let is_leaving = if let Phase::Draining { clearance, .. } = &case.phase {
             clearance.plan().ha.contains_key(id)
         } else {

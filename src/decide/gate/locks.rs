@@ -45,6 +45,7 @@ fn ensure_no_recovery_holds_guest(id: GuestId, kind: ActionKind, view: &Decision
         })
     });
     let Some(outage) = holding else { return Ok(()) };
+    // A return only has to wait for the recovery, so the guest is not reported as unmovable.
     if kind == ActionKind::Return {
         return Err(DrainWait::GuestsNotHome { guests: vec![id] }.into());
     }

@@ -28,6 +28,7 @@ pub(super) fn rule_for(kind: ActionKind) -> RuleScope {
 
 fn ensure_migration_avoids_lost_storages(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
     let outages = &view.state.outages;
+    // `declared` holds the storages that were declared lost. Without any, no guest's details are needed.
     if outages.iter().all(|outage| outage.declared.is_empty()) {
         return Ok(());
     }
@@ -50,6 +51,7 @@ fn is_failback_after_repair(intent: &Intent) -> bool {
 
 fn ensure_job_avoids_lost_storages(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
     let ActionDetail::Script(job, purpose) = intent.detail else { return Ok(()) };
+    // A job that neither brings nor starts a guest uses no storage on a target.
     let Some((guest, target)) = intent.guests.first() else { return Ok(()) };
     let mut used: BTreeSet<String> = BTreeSet::new();
     for step in &job.steps {
@@ -64,6 +66,7 @@ fn ensure_job_avoids_lost_storages(intent: &Intent, view: &DecisionView) -> Resu
     }
     for storage in &used {
         let listed = view.cluster()?.nodes.get(target).and_then(|row| row.storages.get(storage));
+        // A storage that the target does not list counts as shared, so that a loss on any node refuses the job.
         let is_shared = listed.is_none_or(|status| status.shared);
         let lost_on = find_node_with_declared_loss(storage, target, is_shared, &view.state.outages);
         refuse_target(*guest, target, lost_on.map(|node| describe_lost_storage(storage, node)))?;

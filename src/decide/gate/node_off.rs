@@ -30,6 +30,7 @@ fn ensure_guests_run_nowhere_else(intent: &Intent, view: &DecisionView) -> Resul
 /// If only a storage has failed, the job itself stops the guest.
 fn ensure_guest_cannot_run_on_failed_node(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
     let ActionDetail::Script(job, ScriptPurpose::Recover(outage, restore)) = intent.detail else {
+        // Not reached: every `Recover` action has this detail.
         return Err(unread_source_wait(ReadingSource::Node));
     };
     if may_run_recovery_commands(outage, view) {

@@ -41,6 +41,7 @@ fn find_obstacle(
 ) -> Result<Option<MigrationObstacle>, Wait> {
     let guest = view.listed_guest(id)?;
     let detail = view.guest_detail(id)?;
+    // The survey of all nodes is stored under the node for which it was read: the case's, or else the target.
     let surveyed = intent.case.map_or(node, |case| &case.node);
     // A container is stopped before its start can fail, and Proxmox compares no versions before a live migration.
     if detail.current_power(guest.power) != PowerState::Stopped {
@@ -72,6 +73,7 @@ pub(crate) fn why_snapshots_block_failback(
     has_snapshots: bool,
     node: &NodeName,
 ) -> Option<String> {
+    // `without` lists the disks that were not recovered. A guest from a backup has no snapshots that refer to them.
     let left_out = &restore.restore_plan.without;
     let is_blocked = has_snapshots && !restore.is_from_backup() && !left_out.is_empty();
     is_blocked.then(|| format!("its snapshots include {}, which {node} lacks", format_list(left_out)))

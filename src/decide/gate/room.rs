@@ -61,6 +61,7 @@ fn find_arrival(intent: &Intent, view: &DecisionView) -> Result<Option<GuestArri
 }
 
 fn ensure_room_for_migration(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
+    // The `else` is not reached: this rule is chosen only for migrations.
     let ActionDetail::Migration(method) = intent.detail else { return Err(unread_source_wait(ReadingSource::Guest)) };
     for (guest, node) in &intent.guests {
         let shortage = if intent.kind == ActionKind::Return {
@@ -94,6 +95,7 @@ fn ensure_memory_for_ha_evacuation(intent: &Intent, view: &DecisionView) -> Resu
 }
 
 fn find_shortage_for_ha_guests(node: &NodeName, intent: &Intent, view: &DecisionView) -> Result<Option<String>, Wait> {
+    // A guest that is already moving to the node is in the ledger, and must not count twice.
     let in_ledger = targets_of_moving_guests(view);
     let mut needed = 0_u64;
     let mut from_pool = MemoryDemand::default();
@@ -140,6 +142,7 @@ fn ensure_room_for_job(intent: &Intent, user: RoomUser, view: &DecisionView) -> 
     }
     let shortage = find_shortage(guest, &to, user, view, |room| room.find_shortage(&need))?;
     refuse_target(guest, &to, shortage.map(|why| MigrationObstacle::new(why, "")))?;
+    // The known needs fit. If the guest's disks are unread, the job still has to wait for them.
     unknown_disks.map_or(Ok(()), Err)
 }
 

@@ -65,6 +65,8 @@ fn has_died_unforeseen(other: &Case, case: &Case) -> bool {
         | Phase::GivingBack { .. }
         | Phase::Closed { .. } => return false,
     };
+    // `took.since` is when guests began to leave. While the case is draining, the start of its phase is earlier, and
+    // counts. In later phases only `took` remembers when the drain was.
     let drain_began = case.took.map_or(case.phase.since(), |took| took.since.min(case.phase.since()));
     died_at >= drain_began
 }

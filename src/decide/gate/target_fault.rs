@@ -32,6 +32,7 @@ fn ensure_targets_are_sound(intent: &Intent, view: &DecisionView) -> Result<(), 
     ensure_abort_covers_faults(intent, view)
 }
 
+/// An abort accepts the faults that the node had at that time. A later fault keeps the guests from returning to it.
 fn ensure_abort_covers_faults(intent: &Intent, view: &DecisionView) -> Result<(), Wait> {
     let Some(case) = intent.case else { return Ok(()) };
     let Some((guest, _)) = intent.guests.iter().find(|(_, node)| node == &case.node) else { return Ok(()) };
@@ -52,6 +53,7 @@ pub(crate) fn ensure_no_fault_since_abort(guest: GuestId, case: &Case, view: &De
 /// The firing faults that drain the node of an aborted case, and that the abort does not cover.
 pub(crate) fn find_faults_since_abort<'v>(case: &Case, view: &'v DecisionView) -> Result<Vec<&'v Fault>, Wait> {
     let Phase::GivingBack { why: CaseEnding::Aborted { .. }, since, .. } = &case.phase else { return Ok(Vec::new()) };
+    // `aborted_at` is stored only if the abort came before `GivingBack` began.
     let aborted_at = case.owed.aborted_at.unwrap_or(*since);
     let mut faults = view.blocking_faults(case)?;
     faults.retain(|fault| {

@@ -20,6 +20,7 @@ use crate::view::{ConversionResult, DecisionView, Reading, is_same_fault};
 pub(crate) fn recurring_faults(case: &Case, view: &DecisionView) -> Vec<RecurringFault> {
     let one = |fault: &FaultKey| {
         let memory = &view.fault_policy(case, fault).for_display()?.memory;
+        // `served` means that the part was repaired and passed its health checks.
         let served = |earlier: &&ArchivedCase| {
             earlier.served
                 && earlier.faults.iter().any(|repaired| is_same_fault(repaired, fault))

@@ -135,6 +135,7 @@ fn find_unlisted_disk(
     view: &DecisionView,
 ) -> Result<OsdDisk, Wait> {
     let remembered = |source| last_monitor_readings(view.seen, &key.node, source).iter();
+    // The fault names a ZFS pool, not a disk.
     if remembered(MonitorSource::ZfsPools).any(|pool| pool.name == key.component) {
         return Err(DiskWait::NoOsdOn { node: key.node.clone(), disk: key.component.clone() }.into());
     }

@@ -74,6 +74,7 @@ pub(crate) fn plan_drain(
     policy: &Policy,
     view: &DecisionView,
 ) -> Result<PlanWithProblems, Wait> {
+    // Nodes to which every migration of this case has failed are avoided, unless a guest has no place without them.
     if let Some(case) = case.filter(|case| !case.owed.failed_targets.is_empty())
         && let Some(planned) = plan_drain_without_targets(case, &case.owed.failed_targets, policy, view)?
     {
@@ -233,6 +234,7 @@ fn apply_prior_plan(
     let Some(prior) = prior else { return };
     let home = |m: &PlannedMigration| m.from.clone().unwrap_or_else(|| prior.approved.node.clone());
     for m in prior.moves.iter().filter(|m| cluster.guests.get(&m.guest).is_some_and(|g| g.node == home(m))) {
+        // Only a guest that makes room on another node has `from`.
         if m.from.is_some() {
             request.residents.insert(m.guest, m.how);
         }

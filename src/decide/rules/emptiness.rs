@@ -64,6 +64,7 @@ pub(crate) fn confirm_node_is_empty(node: &NodeName, view: &DecisionView) -> Res
     if has_running_backup {
         return Err(GuestWait::BackupRunning { node: node.clone() }.into());
     }
+    // At least one other member has to confirm that the node is empty.
     if members.iter().all(|member| member == node) {
         let why = UnseenReason::Unknown(PortError::Unreachable(format!("only {node} itself reports that it is empty")));
         return Err(AccessWait::CannotSee { source: ReadingSource::SecondMember, why }.into());
@@ -118,6 +119,8 @@ pub(crate) fn stranded_guests(snapshot: &ClusterSnapshot, case: &Case) -> BTreeS
 
 /// The copies that are on the node, or that a job may still make there.
 pub(crate) fn test_copies_on(node: &NodeName, view: &DecisionView) -> Vec<GuestId> {
+    // These are the copies that the cluster lists; they are left out of the list of guests. An unlisted copy counts
+    // from the sending of its job until operators are told that it cannot be removed.
     let hidden = &view.seen.hidden_copies;
     let may_exist = |copy: &&TestCopy| {
         hidden.contains(&copy.id) || (copy.phase != TestCopyPhase::Planned && !copy.is_reported_stuck)

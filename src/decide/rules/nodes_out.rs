@@ -32,6 +32,7 @@ pub(crate) fn observed_nodes_out(view: &DecisionView) -> Result<BTreeSet<NodeNam
     if view.has_ceph() {
         let ceph = view.ceph_status()?;
         for (name, host) in ceph.nodes_with_crush_buckets() {
+            // A forgotten noout flag does not take a node out.
             let flagged =
                 matches!(view.host_flag_owner(name, host)?, Some(HostFlagOwner::Pitlane | HostFlagOwner::Operator));
             // An OSD that is down and out does not count, because Ceph has already given it up. The placement groups

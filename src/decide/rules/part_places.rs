@@ -34,6 +34,7 @@ pub(crate) fn record_part_places(case: &mut Case, seen: &Observed) {
         if is_pool_place_outdated(&fault, &place, &found, seen) {
             place = found;
             case.parts.places.remove(&fault);
+            // `moves` lists the changes of place since the work order was written.
             if case.owed.work_order.is_some() && !place.is_empty() {
                 case.parts.moves.push((fault.clone(), place.clone()));
             }
@@ -123,6 +124,7 @@ fn find_named_reading<'a>(fault: &FaultKey, seen: &'a Observed) -> Option<&'a Pa
 fn find_bay_of_disk<'a>(serial: &str, node: &NodeName, case: Option<&'a Case>, seen: &'a Observed) -> Option<&'a str> {
     let is_wanted = |other: Option<&str>| other.is_some_and(|other| is_same_disk_serial(other, serial));
     let is_the_disk = |part: &&PartReading| part.class == PartClass::Disk && is_wanted(part.serial.as_deref());
+    // Several disks report this serial number, so it identifies no bay.
     if last_monitor_readings(seen, node, MonitorSource::DiskList).iter().filter(is_the_disk).count() > 1 {
         return None;
     }

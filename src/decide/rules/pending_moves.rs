@@ -25,6 +25,7 @@ pub(crate) fn targets_planned_by_other_cases(
     for case in view.state.cases.iter().filter(|case| &case.node != leaving_node) {
         let Phase::Draining { clearance, course, .. } = &case.phase else { continue };
         let plan = clearance.plan();
+        // `course` holds the replanned moves, and is empty while the approved plan applies.
         let moves = if course.is_empty() { &plan.moves } else { course };
         let at = |id: &GuestId, home: &NodeName| cluster.guests.get(id).is_some_and(|g| &g.node == home);
         let ours = moves.iter().filter(|m| at(&m.guest, m.from.as_ref().unwrap_or(&plan.node)));
@@ -38,6 +39,7 @@ pub(crate) fn targets_planned_by_other_cases(
             all.extend(theirs);
         }
     }
+    // Guests that are already moving count in the capacity ledger.
     let moving = targets_of_moving_guests(view);
     all.retain(|id, to| {
         let stands = cluster.guests.get(id).is_some_and(|guest| &guest.node != leaving_node && &guest.node != to);

@@ -93,6 +93,7 @@ pub(crate) fn compute_time_box(case: &Case, view: &DecisionView) -> Option<TimeB
 fn expected_drain_end_time(case: &Case, now: Time) -> Option<Time> {
     let Phase::Draining { since, clearance, .. } = &case.phase else { return None };
     let plan = clearance.plan();
+    // `took.since` is when guests began to leave. One from before this phase belongs to an earlier plan.
     let began = case.took.map(|took| took.since).filter(|began| began >= since).unwrap_or(now);
     let at = |secs| time_after(began, Duration::from_secs(secs));
     let on_node = case.owed.guests.iter().filter(|(_, debt)| debt.at == GuestLocation::OnNode);

@@ -33,6 +33,7 @@ const MAX_CLOCK_SKEW_SECS: i64 = 60;
 /// have been set since a member last confirmed it. Machines under repair are ignored, because their clock may be the
 /// broken part.
 pub(crate) fn is_clock_trusted(view: &DecisionView) -> bool {
+    // In seconds: how far pitlane's clock has jumped since a member confirmed it, and how far the machine's is from it.
     let off = view.seen.clock_off.unsigned_abs().max(view.seen.clock.machine_ahead.unsigned_abs());
     let set = off > MAX_CLOCK_SKEW_SECS.unsigned_abs();
     let repaired = |node: &NodeName| {

@@ -275,7 +275,7 @@ impl<'a> DecisionView<'a> {
     }
 
     /// Returns a firing fault that keeps the case's node from returning to service. A fault does that if it belongs to
-    /// the case, or if it is of a kind that drains nodes.
+    /// the case, or if its policy would open a case for it.
     pub(crate) fn first_blocking_fault(&self, case: &Case) -> Result<Option<&Fault>, Wait> {
         Ok(self.blocking_faults(case)?.into_iter().next())
     }

@@ -18,6 +18,7 @@ pub(crate) fn pause_after_requests(state: &StoredState, observed: &Observed) -> 
     requests.fold(state.paused.clone(), |pause, request| match &request.ask {
         RequestKind::Pause { reason } => Some(add_pause(pause, request, reason)),
         RequestKind::Resume => {
+            // A request to resume is refused if the pause has changed since its sender saw it.
             let is_refused =
                 OperatorPause::facts_of(pause.as_ref()).ensure_unchanged(request.revision.as_ref()).is_err();
             pause.filter(|_| is_refused)

@@ -104,6 +104,7 @@ impl LogParser {
     fn into_measurement(mut self, task: &PveTask, ended: Time, is_log_truncated: bool) -> Option<MeasuredMigration> {
         let all = millis_between(self.first?, self.finished?)?;
         let memory = self.memory_transfer().filter(|sent| sent.millis <= all);
+        // A truncated log lacks lines in the middle, which may include a drive's last progress line.
         let disks = if is_log_truncated { None } else { self.disk_transfer() };
         let wire = [memory, disks].into_iter().flatten().fold(0u64, |all, sent| all.saturating_add(sent.millis));
         // The fixed overhead is the total time minus the time of the transfers. It can be computed only if the duration

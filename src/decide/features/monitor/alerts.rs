@@ -43,6 +43,7 @@ impl NodeMonitor {
             let never_fired = || TrackedAlert { firing: Vec::new(), changed_at: Time::MIN };
             let alert = self.record.alerts.entry(id.clone()).or_insert_with(never_fired);
             let is_critical = |episode: &AlertEpisode| episode.labels.get("severity") == Some("critical");
+            // An alert that fires gets a second episode only when a warning becomes critical.
             let is_escalation = !alert.firing.is_empty();
             if is_escalation && (severity == FindingSeverity::Warning || alert.firing.iter().any(is_critical)) {
                 continue;

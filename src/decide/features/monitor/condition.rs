@@ -59,6 +59,8 @@ impl NodeMonitor {
         let waiting_phase = phase
             .filter(|phase| matches!(phase, Phase::Confirming { .. } | Phase::Proving { .. }))
             .map(|phase| (phase.name(), phase.since()));
+        // Conditions are ordered by how much they excuse. When less is excused than before, the parts are judged
+        // afresh.
         let needs_all_reads = condition < self.condition
             || (is_online && !self.is_online)
             || (waiting_phase.is_some() && waiting_phase != self.waiting_phase);

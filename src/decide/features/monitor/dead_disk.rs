@@ -94,6 +94,7 @@ impl NodeMonitor {
     pub(super) fn admit_new_disk(&mut self, reading: &PartReading, replaceable: &[(PartId, Option<PartHealth>)]) {
         let mut predecessors = Vec::new();
         let mut needs_good_reading = false;
+        // A remnant is a dead disk that is listed again under another serial number.
         let mut is_remnant = is_without_capacity(reading);
         for (id, health) in replaceable {
             let Some(old) = self.record.parts.get(id).filter(|old| !old.disk.is_remnant) else { continue };

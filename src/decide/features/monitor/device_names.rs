@@ -29,6 +29,7 @@ impl NodeMonitor {
                 && was_listed(id)
         });
         let mut faulty = remembered.clone().filter(|(_, part)| !part.findings.is_empty() && !part.has_successor);
+        // A fault can be hidden only if its name is still listed. Any other loss is found by `track_missing_parts`.
         if !faulty.any(|(id, _)| is_listed(id) && !self.is_ignored(id)) {
             return;
         }
@@ -39,7 +40,7 @@ impl NodeMonitor {
         let has_log = self.record.log.is_some();
         for id in lost {
             let part = self.record.parts.entry(id).or_default();
-            // They may be those of the sound disk.
+            // The recorded model and OSDs may be those of the sound disk.
             part.model = None;
             part.osds.clear();
             part.missing_since = Some(now);

@@ -45,6 +45,7 @@ impl NodeMonitor {
         let first = LogProgress { position: page.position.clone(), advanced_at: start.at, condition };
         let mut log = self.record.log.clone().unwrap_or(first);
         let last_read_at = self.log_read_at.map_or(log.advanced_at, |at| at.max(log.advanced_at));
+        // The first read only finds the position. The entries from before the log was watched raise no alert.
         let events =
             if after.is_some() { &page.events[page.events.len().saturating_sub(EVENTS_PER_PAGE_MAX)..] } else { &[] };
         let created: Vec<Option<Time>> = events.iter().map(|event| event.created).collect();
@@ -146,6 +147,7 @@ impl NodeMonitor {
         }
         let part = self.record.parts.entry(id.clone()).or_default();
         let previous = part.findings.get(&LOG).copied();
+        // A milder entry neither lowers nor prolongs a worse fault.
         if previous > Some(severity) {
             return;
         }

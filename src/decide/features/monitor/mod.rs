@@ -204,6 +204,7 @@ impl ClusterMonitor {
                 for (name, node) in &mut self.nodes {
                     let warnings = match &answer {
                         Ok(ReadAnswer::PartsByNode(all)) => Ok(all.get(name).cloned().unwrap_or_default()),
+                        // Not reached: this read is always answered with `PartsByNode`.
                         Ok(_) => continue,
                         Err(why) => Err(why.clone()),
                     };

@@ -201,6 +201,7 @@ impl NodeMonitor {
             }
             (_, Ok(ReadAnswer::Parts(readings))) => self.apply_parts_answer(source, start, Ok(readings), time),
             (_, Err(why)) => self.apply_parts_answer(source, start, Err(why), time),
+            // Not reached: the answer is of another kind than the read.
             (_, Ok(_)) => {}
         }
     }

@@ -201,6 +201,7 @@ impl NodeMonitor {
         let may_be_renamed = is_named_by_path(id, part) && part.findings.is_empty();
         // Ceph lists only the devices that it warns about, so one read is enough.
         if source != MonitorSource::CephDevices && self.missed_once.insert((source, id.clone())) {
+            // This is the first miss. Only a second one counts.
             self.request_read_at(source, time.elapsed + SECOND_READ_AFTER.min(self.rules.poll_every.0));
         } else if source == MonitorSource::ZfsPools && !may_be_missing {
             // The pool was faulty, so its import may have failed. Which member is to blame is no longer known.
@@ -209,6 +210,7 @@ impl NodeMonitor {
         } else if part.listed_by != Some(source) {
             part.findings.remove(&source);
         } else if may_be_missing || is_replaced || part.disk.is_remnant || may_be_renamed {
+            // Its absence is no fault. A remnant is a dead disk that was listed again under another serial number.
             self.record.parts.remove(id);
         } else if !may_be_replaced {
             part.missing_since = Some(time.now);

@@ -136,7 +136,8 @@ impl NodeMonitor {
         }
     }
 
-    /// A stored record may list them, and they must not count as missing.
+    /// Drops the parts of other servers that share this BMC. A stored record may list them, and they must not count as
+    /// missing.
     fn forget_parts_of_neighbours(&mut self, readings: &mut PartReadings) {
         for reading in readings.parts.iter().filter(|reading| reading.is_of_neighbour) {
             self.record.parts.remove(&part_id(reading));
@@ -197,6 +198,7 @@ impl NodeMonitor {
         let id = part_id(reading);
         let is_explained = id.class == PartClass::System && self.is_overall_health_explained(reading);
         reading.is_explained = is_explained;
+        // A bad overall health raises no alert until the BMC's details are read, because a part there may explain it.
         let awaits_details = id.class == PartClass::System
             && self.timers.get(&MonitorSource::BmcDetails).is_none_or(ReadTimer::is_answer_pending);
         let is_expected =
@@ -292,6 +294,7 @@ pub(super) fn raise_finding(
     severity: FindingSeverity,
     has_log: bool,
 ) -> bool {
+    // The log will report this firing too. Counting it here keeps that entry from starting a second one.
     if has_log && source.is_from_bmc() && !part.findings.keys().any(|source| source.is_from_bmc()) {
         part.unlogged_firings = Some(part.unlogged_firings.unwrap_or(0).saturating_add(1));
     }

@@ -53,6 +53,7 @@ fn record_value_and_compute_growth(
     thresholds: &DiskThresholds,
     now: Time,
 ) -> u64 {
+    // Growth is forgiven once the counter has stood still for `stable_after`.
     if age_at(now, history.changed_at) >= thresholds.stable_after.0 {
         history.baseline = history.last;
     }

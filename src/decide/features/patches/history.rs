@@ -14,6 +14,7 @@ pub(super) fn record_running_versions(stored: &mut NodePackages, software: &Node
         let awaits_boot = software.new_microcode && name.ends_with("-microcode");
         let is_in_use = !awaits_boot && !software.broken.contains(name);
         let (mut run, ended) = continue_or_replace_run(before.remove(name), version, previous_at, at);
+        // A version that is installed but not in use has no start time, so it does not count as tried.
         run.since = run.since.filter(|_| is_in_use);
         stored.installed.insert(name.clone(), run);
         if let Some(ended) = ended {

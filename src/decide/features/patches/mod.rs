@@ -30,6 +30,7 @@ pub fn apply_software_reading(
     let previous = stored.value.as_ref();
     let summary = match reading {
         SoftwareReading::Helper(software) => {
+            // The node reports no upgrade while a job runs on it.
             let Some(upgrade) = &software.upgrade else { return };
             packages.pending = summary::list_pending_packages(software, upgrade);
             history::record_running_versions(packages, software, stored.read_at.unwrap_or(at), at);

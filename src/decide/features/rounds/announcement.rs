@@ -41,6 +41,7 @@ pub(crate) fn announce_round(
         adopt_effect_of_case(&mut turn.round, context);
     }
     let hints = update_owner_hints(&turn.round, view, decision);
+    // Without a status page, nothing is announced.
     if !view.rules.public {
         return;
     }
@@ -104,6 +105,7 @@ fn publish_progress(
     };
     if let Some(update) = before.and_then(|before| next_maintenance_update(before, &progress, view)) {
         if update.change == MaintenanceChange::Moved {
+            // An operator's decision to go on without answers was for the old date.
             announcement.waived_at = None;
         }
         maintenance.add_update(update);

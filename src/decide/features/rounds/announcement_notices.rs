@@ -59,6 +59,7 @@ pub(super) fn add_customer_notices<'a>(
     for (topic, title) in work.reasons_to_call_customers(outlook.awaited.iter().any(is_silent), view) {
         tell(&topic, title, format!("pitlane customers calls {name} lists them; record their answers"));
     }
+    // A case with a date of its own was announced separately.
     if let Some(case) = round.current_case(cases).filter(|case| case.schedule.date.is_none())
         && let Some(wait @ Wait::Customer(CustomerWait::CustomersSilent { .. } | CustomerWait::CustomersObject { .. })) =
             &case.wait

@@ -15,6 +15,7 @@ use crate::view::DecisionView;
 /// Whether the round restarts the node's Ceph daemons with another version.
 pub(super) fn changes_ceph_version(file: &RoundFile, software: &NodeSoftware, view: &DecisionView) -> bool {
     let is_new = installs_ceph(file, software) || outdated_osds_reason(software, view).is_some();
+    // The daemons get the new version only when the node reboots.
     view.has_ceph() && is_new && reboot_reason(file, software, view).is_some()
 }
 

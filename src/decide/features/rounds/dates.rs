@@ -44,6 +44,7 @@ pub(super) fn advance_upcoming_round(turn: &mut RoundContext, running_round: Opt
     // The approval may be a week old. A fault that came since then has its own case, and is no new alarm of this round.
     turn.round.known_faults = turn.confirmed_firing_faults().map(|fault| fault.key.clone()).collect();
     if let Some(date) = &mut turn.round.date {
+        // This makes it the cluster's running round.
         date.is_reached = true;
     }
     Ok(())
@@ -97,6 +98,7 @@ pub(super) fn reason_to_withdraw_case(turn: &mut RoundContext, case: &Case) -> O
     if is_date_missed(&turn.round, Some(case), turn.view) {
         return Some("its rolling update has missed its date");
     }
+    // The keys are the round's settings. It takes over those of its changed schedule only while it has no case.
     if turn.has_outdated_keys {
         return Some("the schedule of its rolling update has changed");
     }

@@ -90,6 +90,7 @@ fn open_next_case<'a>(
     }
     dates::postpone_if_date_lies_ahead(turn);
     if turn.round.latest_plan().is_none() && !turn.round.is_upcoming() {
+        // A plan with refusals ends the round.
         make_first_plan(turn)?;
     }
     if turn.round.status.has_ended() {
@@ -111,6 +112,7 @@ fn open_next_case<'a>(
         };
         gate::ensure_no_other_case_has_priority(turn, &node, cases)?;
         let software = gate::ensure_software_fits_approved_plan(turn, &node)?;
+        // If the order has changed, another node may be next.
         if ceph_order::sort_nodes_for_unplanned_ceph_version(&mut turn.round, software, turn.view)? {
             continue;
         }
@@ -143,6 +145,7 @@ fn make_first_plan(turn: &mut RoundContext) -> Result<(), Wait> {
         return preparation::keep_plan_current(turn);
     }
     planning::plan_round(turn)?;
+    // `yes` means that the round was started with `--yes`.
     if turn.round.yes && !turn.round.status.has_ended() {
         turn.record_approval_given_in_advance();
     }

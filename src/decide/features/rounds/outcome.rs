@@ -48,6 +48,7 @@ pub(crate) fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseCont
         let uptime = sample_uptime(&entry.node, &uptimes, turn.view.now);
         let has_new_boot_id = detect_new_boot_id(&entry.node, &mut entry.boot, uptime, turn.view);
         let restarted = has_restarted(&entry.node, &entry.uptimes_when_done, &uptimes, age_at(turn.view.now, *at));
+        // Another case has taken the node out, so its going down says nothing about the update.
         if cases.iter().any(|other| other.case.node == entry.node && other.case.is_holding_node()) {
             *watched = false;
         } else if restarted || has_new_boot_id || !cluster.is_online(&entry.node) {
@@ -58,6 +59,7 @@ pub(crate) fn halt_on_cluster_changes(turn: &mut RoundContext, cases: &[CaseCont
     for node in down {
         turn.record_event(UpdateEvent::NodeDownAgain { round: turn.round_name(), node: node.clone() });
         let halt = RoundHalt::new(format!("{node} went down"), None, turn.view.now);
+        // The update itself may be the cause, so no further job starts, even on a node that is already drained.
         turn.add_halt(RoundHalt { holds_jobs: true, ..halt });
     }
 }
@@ -130,6 +132,7 @@ fn halt_if_case_became_repair(turn: &mut RoundContext, context: &CaseContext) {
     }
     let left_at = turn.round.node_mut(&case.node).and_then(|entry| entry.left_at.take());
     turn.round.known_faults.insert(fault.clone());
+    // `left_at` is set once the work on the node has begun. Before that, the round just waits for the repair.
     if left_at.is_some() && !turn.round.status.is_stopping() {
         turn.halt_round(format!("{fault} fails, so {} needs a repair", case.node), Some(case.node.clone()));
     }
@@ -184,6 +187,7 @@ fn record_closed_case(turn: &mut RoundContext, case: &CaseContext, work: &NodeWo
     let node = case.case.node.clone();
     let Some(entry) = turn.round.node_mut(&node) else { return };
     match ending {
+        // The node was skipped while its case was open.
         _ if entry.state != RoundNodeState::Waiting => {}
         CaseEnding::Returned | CaseEnding::UpdatedInPlace if work.stage == WorkStage::Over => {
             entry.state = RoundNodeState::Done { at: turn.view.now, watched: true };

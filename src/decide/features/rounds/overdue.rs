@@ -37,11 +37,13 @@ pub(super) fn poll_node_software_until_overdue<'a>(
             work.silent_since = None;
             return Ok(Some(software));
         }
+        // The node was not asked in this turn, which is no silence.
         Err(wait) if wait.needs_detailed_read() => return Err(wait),
         other => other.is_ok(),
     };
     let settled = member.is_some_and(|row| row.capacity.is_some_and(|capacity| capacity.uptime > JUST_BOOTED_SECS));
     let nothing_runs = matches!(work.stage, WorkStage::NotBegun | WorkStage::Installed);
+    // A cancelled case does not wait for the helper of a node that is up, unless a job may still be running normally.
     if settled && context.case.pending_cancellation().is_some() && (nothing_runs || work.is_stuck()) {
         work.stage = WorkStage::Over;
         return Ok(None);
@@ -49,12 +51,14 @@ pub(super) fn poll_node_software_until_overdue<'a>(
     let since = record_silence(&mut work.silent_since, view.now);
     let is_down = member.is_none() && !over_ssh;
     let is_off = is_down && read_power_state(context) == Some(OnOff::Off);
+    // `heal` means that an operator has released noout, so that Ceph rebuilds the node's copies elsewhere.
     let holds_no_noout = context.case.owed.noout.is_none() || context.case.heal;
     if let Some(during) = find_interrupted_work(work).filter(|_| is_down && age_at(view.now, since) >= DOWN_AFTER) {
         let wait = WorkWait::WentDownInWork { node: node.clone(), during, is_off, holds_no_noout };
         return Err(record_work_failure(work, wait.into()));
     }
     let is_overdue = is_silence_too_long(since, view.now, &JobLimits::for_node_work(work.back_within.0));
+    // A node that is booting after the operator was paged (`reported`) gets time to answer. Stuck work keeps its wait.
     if !is_overdue || (member.is_some() && !settled && work.reported) {
         return context.case.wait.clone().filter(|_| work.is_stuck()).map_or(Ok(None), Err);
     }
@@ -101,6 +105,7 @@ pub(super) fn enforce_reboot_start_deadline(context: &CaseContext, work: &mut No
     if age_at(context.view.now, since) < work.back_within.0 {
         return Ok(());
     }
+    // The operator was paged about the missing reboot (`reported`), and has cancelled the case.
     if context.case.pending_cancellation().is_some() && work.reported {
         work.stage = WorkStage::Over;
         return Ok(());

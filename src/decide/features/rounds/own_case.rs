@@ -24,7 +24,7 @@ use crate::features::case_context::CaseContext;
 use crate::features::cases::{abort_case, confirming_policy};
 use crate::view::Reading;
 
-/// Decides whether the round's open case, `cases[own_index]`, goes on, waits or is withdrawn.
+/// Decides whether the round's open case, `cases[round_case_index]`, goes on, waits or is withdrawn.
 ///
 /// # Errors
 /// The reason why the case may not begin its drain or its next job.
@@ -87,6 +87,7 @@ fn supervise_started_round_case(turn: &mut RoundContext, case: &mut CaseContext)
         && case.case.pending_cancellation().is_none()
         && !matches!(case.case.phase, Phase::GivingBack { .. });
     let is_undelivered = is_job_undelivered(case);
+    // The round can intervene only between jobs. A job that runs on the node is left to finish.
     if !goes_on || !(not_begun || installed || is_undelivered || has_failed_in_place) {
         return Ok(());
     }

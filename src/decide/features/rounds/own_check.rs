@@ -38,6 +38,7 @@ pub(super) fn ensure_checks_pass_before_work(turn: &mut RoundContext, case: &Cas
     let Some(check) = turn.round.file.check.clone() else { return Ok(()) };
     let nodes: Vec<NodeName> = previous_node_to_check(turn).into_iter().chain([case.node.clone()]).collect();
     let is_settled = nodes.iter().all(|node| has_just_passed(&check_state(&turn.round, node), turn.view.now));
+    // The first time, only say that the check is due. The case stores that wait once nothing else holds it up.
     if !is_settled && case.wait.as_ref().and_then(Wait::own_check_progress).is_none() {
         let node = case.node.clone();
         let progress = CheckProgress::Due;

@@ -181,6 +181,7 @@ pub(super) fn plan_round(turn: &mut RoundContext) -> Result<(), Wait> {
             plan.reboots |= own.reboot.is_some();
         }
     }
+    // If unmet dependencies leave nothing to install, refuse the round instead of reporting success.
     if round.remaining_nodes().all(|entry| entry.plan.as_ref().is_some_and(|own| own.idle)) {
         for (node, software) in &all {
             refusals.add_messages(node, Vec::from_iter(describe_unmet_dependencies(&file, software)));
@@ -244,6 +245,7 @@ fn plan_node_drain(node: &NodeName, file: &RoundFile, view: &DecisionView) -> Re
         .rules
         .find_policy(&MANUAL_POLICY.into())
         .ok_or_else(|| ApprovalWait::PolicyGone { policy: MANUAL_POLICY.into() })?;
+    // Wait until the node is read, so that missing data does not become an obstacle in its plan.
     view.node_detail(node)?;
     view.node_survey(node)?;
     let (verdict, planned) = verdict_and_plan(node, None, policy, view);
@@ -251,6 +253,8 @@ fn plan_node_drain(node: &NodeName, file: &RoundFile, view: &DecisionView) -> Re
     let plan = planned.plan;
     let cluster = view.cluster()?;
     let own = find_guest_running_pitlane(node, view)?;
+    // A round moves pitlane's own guest if it can, has its own window, and does not count against the daily limit.
+    // Disarmed HA is reported once for all nodes.
     let counts = |reason: &Wait| match reason {
         Wait::Cluster(ClusterWait::PitlaneOnNode { .. }) => {
             !own.is_some_and(|(id, guest)| can_move_guest_running_pitlane(id, guest, &plan))

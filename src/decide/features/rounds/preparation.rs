@@ -117,6 +117,7 @@ fn plan_nodes_of_pass(turn: &mut RoundContext) -> Result<(), Wait> {
     }
     turn.round.preparation.pass = None;
     turn.round.preparation.planned_at = Some(turn.view.now);
+    // A round that waits for its date is planned again every hour instead, since the cause may be fixed by then.
     if !turn.round.is_upcoming() && !refusals.is_empty() {
         turn.round.plan.offer_plan_for_approval(RoundPlan { refusals, ..plan });
         turn.end_round(RoundEnding::Refused);

@@ -139,6 +139,7 @@ struct RoundStart<'f> {
 
 fn add_round<'a>(start: RoundStart, rounds: &mut RoundSet<'a>, view: &'a DecisionView<'a>) -> Result<(), Message> {
     let RoundStart { file, by, yes, date, schedule } = start;
+    // Only one round runs at a time, but one with a date may wait beside it. Names must be unique in either case.
     let running = rounds.running.as_ref().filter(|_| date.is_none()).map(RoundContext::round_name);
     if let Some(name) = running
         .or_else(|| rounds.find_by_name(&file.round).if_known("no round has that name").map(|turn| turn.round_name()))
@@ -204,6 +205,7 @@ fn skip_node(
     cancellation: CaseCancellation,
     case: Option<&mut CaseContext>,
 ) -> Result<(), Message> {
+    // Skipping a node whose work is over, and whose check is awaited, waives only that check.
     if try_waive_check(turn, node, &cancellation.by, &cancellation.reason) {
         turn.round.status.lift_halt_of_node(node);
         return Ok(());

@@ -83,6 +83,7 @@ fn has_fallen_behind(earlier: UptimeSample, current: UptimeSample) -> bool {
 /// A finished node may have rebooted, and its boot ID has not been read.
 pub(super) fn ensure_no_boot_is_in_doubt(turn: &RoundContext) -> Result<(), Wait> {
     let Some(entry) = turn.round.nodes.iter().find(|entry| entry.is_boot_in_doubt()) else { return Ok(()) };
+    // Say why the node cannot be read. If it was read, that may predate the doubt, so wait for the next reading.
     turn.view.node_software(&entry.node)?;
     Err(unread_source_wait(ReadingSource::Software))
 }

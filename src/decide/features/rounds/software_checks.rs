@@ -65,6 +65,7 @@ pub(super) fn has_work_on_node(
 
 /// Returns the reasons why the work must not begin on the node.
 pub(crate) fn reasons_to_refuse_work(file: &RoundFile, software: &NodeSoftware) -> Vec<String> {
+    // The node reports no pending upgrade while one of its jobs is running.
     if software.upgrade.is_none() {
         return vec!["other work runs on it".to_owned()];
     }

@@ -38,6 +38,7 @@ const API_BACK_WITHIN: Duration = Duration::from_secs(180);
 const REFUSED_AFTER_DOWNLOAD: i32 = 3;
 
 pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> Result<Phase, Wait> {
+    // `heal` means that an operator has chosen to release noout, so that Ceph rebuilds the node's copies elsewhere.
     let flags_held = if context.case.heal {
         release_noout(context)
     } else {
@@ -71,6 +72,7 @@ pub(crate) fn run_helper_work(context: &mut CaseContext, mut work: NodeWork) -> 
             .filter(|_| !in_place && (was_stuck || progress.is_ok()));
         return Err(escalate_if_overdue(second.or(progress.err()).unwrap_or(busy), context, &work));
     }
+    // The `else` is not reached: the helper works only in this phase.
     let Phase::HandedOver { handover, cancelled, .. } = context.case.phase.clone() else { return Err(busy) };
     let claim = DoneClaim { by: "pitlane".into(), at: context.view.now, note, source: ClaimSource::Here };
     if !in_place {
@@ -121,6 +123,7 @@ struct NodeWorker<'t, 'a> {
 
 impl NodeWorker<'_, '_> {
     fn start_work(&mut self) -> Result<(), Wait> {
+        // `held_back` is the round's reason against a new job in this turn, such as a halt.
         self.turn.held_back.clone().map_or(Ok(()), Err)?;
         let upgrade =
             self.software.upgrade.clone().filter(|upgrade| self.work.work == RoundWork::Upgrade && !upgrade.is_empty());
@@ -227,6 +230,8 @@ impl NodeWorker<'_, '_> {
                 if self.work.result.lines.is_empty() && is_work_overdue(self.turn, self.work) {
                     self.work.result.lines.clone_from(&report.lines);
                 }
+                // A job that runs is not stuck, even if an operator was paged. A reboot job that still runs has not
+                // rebooted.
                 self.work.reported &= *job == HelperJob::Reboot;
                 Ok(())
             }
@@ -252,6 +257,7 @@ impl NodeWorker<'_, '_> {
 
     fn record_job_end(&mut self, job: &HelperJob, report: &JobReport, installs: PackageVersions) -> Result<(), Wait> {
         let how = match (report.state, report.code) {
+            // The reboot may cut off its own job. Only a new boot ID shows that it has happened.
             (JobState::Ended, Some(0)) | (JobState::Lost, _) if *job == HelperJob::Reboot => return Ok(()),
             (JobState::Ended, Some(0)) => {
                 let result = &mut self.work.result;
@@ -290,6 +296,7 @@ impl NodeWorker<'_, '_> {
     fn retry_job(&mut self, job: &HelperJob, next: UnlistedJob) -> Result<(), Wait> {
         let now = self.turn.view.now;
         let failing = self.turn.step_failure(&job_step_key(self.work, job));
+        // A cancelled case sends nothing more, but waits as long as its last call may still start the job.
         if self.turn.case.pending_cancellation().is_some() {
             let may_arrive = self.job_history(job).may_call_still_arrive(now);
             return if may_arrive { Ok(()) } else { self.enter_stage(WorkStage::Over) };

@@ -12,6 +12,7 @@ use crate::view::{DecisionView, Reading};
 /// of downtime that was not approved for the round.
 pub(crate) fn approval_from_round(case: &Case, plan: &Plan, view: &DecisionView) -> Option<PlanApproval> {
     let round = view.state.round.as_ref().filter(|_| case.belongs_to_round())?;
+    // An approval to update the node in place does not cover a drain.
     let approved = round.plan.approved_plan().filter(|approved| !approved.plan.in_place.contains(&case.node))?;
     let covered = PlannedDowntime::from_plan(
         plan,

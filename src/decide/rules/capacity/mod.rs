@@ -187,6 +187,7 @@ impl<'a> CapacityLedger<'a> {
             room.guest_of_unknown_size.get_or_insert(arrival.guest);
         }
         let Some(wait) = &arrival.unknown_disks else { return };
+        // The saved configuration stands in for the unread disks. Without it, other guests wait for local storage here.
         let Some(saved) = saved.filter(|saved| !saved.setup.disks.is_empty()) else {
             room.unknown_disks = Some(wait.clone());
             return;

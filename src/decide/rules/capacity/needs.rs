@@ -42,6 +42,7 @@ fn resources_needed_with_memory(
     packing: &PackingRules,
 ) -> ResourceNeed {
     let memory = huge_page_demand(&detail.requirements, guest.memory, packing).unwrap_or(memory);
+    // A guest that moves offline stays stopped, so it needs only disk space.
     let (memory, cpus) = if method == MoveMethod::Offline { Default::default() } else { (memory, guest.cpus) };
     ResourceNeed { memory, cpus, disks: disk_bytes_by_storage(detail) }
 }

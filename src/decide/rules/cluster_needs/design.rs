@@ -106,6 +106,7 @@ impl ClusterDesign {
         if server.is_some_and(|server| &server.node == node) {
             count = count.without_qdevice();
         }
+        // A missing spare vote is put down to the design only while no vote is missing for another reason.
         let is_as_designed =
             |other: &NodeName| self.cluster.is_online(other) || rules.budgets.spare_nodes.contains(other);
         let has_all_votes = count.qdevice_missing == 0 && self.cluster.nodes.keys().all(is_as_designed);

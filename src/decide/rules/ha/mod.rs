@@ -75,6 +75,7 @@ pub(crate) fn candidate_nodes(
     let mut open =
         nodes_allowed_by_node_affinity(guest, &usable_nodes(leaving_node, cluster, ha), rules).map_err(no_candidate)?;
     for rule in rules.guests.iter().filter(|rule| rule.kind == AffinityKind::Apart && rule.guests.contains(&guest)) {
+        // Proxmox silently ignores a rule that it has marked as broken.
         if rules.broken.contains_key(&rule.rule) {
             continue;
         }
@@ -96,6 +97,7 @@ pub(crate) fn ha_lets_guest_stay(
     ha: &HaView,
     rules: &HaRules,
 ) -> bool {
+    // No node has the empty name, so all nodes stay candidates.
     let none_leaves = NodeName::from("");
     candidate_nodes(guest, &none_leaves, cluster, ha, rules)
         .is_known_and("HA has no node for the guest", |open| open.contains(node))
@@ -134,6 +136,7 @@ pub(crate) fn nodes_allowed_by_node_affinity<'a>(
 ) -> Result<BTreeSet<&'a NodeName>, String> {
     let mut open = usable_nodes.clone();
     for rule in rules.nodes.iter().filter(|rule| rule.guests.contains(&guest)) {
+        // Proxmox silently ignores a rule that it has marked as broken.
         if rules.broken.contains_key(&rule.rule) {
             continue;
         }

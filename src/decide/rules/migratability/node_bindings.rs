@@ -94,6 +94,7 @@ fn find_unmovable_snapshots<'a>(
         !names.is_empty() && detail.local_disks.contains_key(*volume) && (kind == GuestKind::Lxc || !covered(volume))
     });
     for (volume, names) in left_behind {
+        // A VM's snapshots move only by replication. A container's also move if the storage type preserves them.
         if kind == GuestKind::Qemu || !can_migrate_snapshots(volume, survey_node, view)? {
             return Ok(Some((volume, names)));
         }

@@ -41,6 +41,7 @@ pub(crate) fn why_replication_prevents_migration_to(
         return Some("its replication there fails".to_owned());
     }
     let current = to(ReplicationJob::is_enabled_and_synced);
+    // Targets with a synced replica are preferred. Without one, any job that has not failed will do.
     let open = if current.is_empty() { to(|job| job.failed == 0) } else { current };
     // A container may go to any node; without a replica there, it is down while its disks are copied.
     let bound = kind == GuestKind::Qemu || detail.is_replicated();

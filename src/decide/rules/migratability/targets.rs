@@ -1,5 +1,5 @@
-//! Nodes that a guest must not migrate to: those that Proxmox names, those that cannot run it (`decide::placement`), and those that
-//! a fault, its replication or a rolling update rules out.
+//! Nodes that a guest must not migrate to: those that Proxmox names, those that cannot run it (`rules::placement`), and
+//! those that a fault, a lost storage, its replication or a rolling update rules out.
 
 use std::collections::BTreeMap;
 

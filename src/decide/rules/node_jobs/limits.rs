@@ -27,7 +27,8 @@ impl JobLimits {
     /// Guests are down, so operators are paged early and offered the printed commands instead.
     pub(crate) const RECOVERY: Self = Self::for_job_that_runs_once(Duration::from_secs(60));
 
-    /// Nothing has been sent, and another node can take the test.
+    /// How long a planned test waits for its node's list of jobs. Its job is not sent yet, so giving up leaves nothing
+    /// behind, and another node can take the test.
     pub(crate) const PLANNED_RESTORE_TEST: Self = Self::for_job_that_runs_once(Duration::from_secs(30));
 
     /// The time counts from the test's time limit, because until then its job may still make a copy.

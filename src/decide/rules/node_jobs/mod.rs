@@ -80,6 +80,7 @@ fn judge_unlisted_job(read_at: Time, history: JobHistory, limits: &JobLimits) ->
                 UnlistedJob::Send
             }
         }
+        // A list from before the call cannot show the job yet.
         JobHistory::Accepted { at } if read_at <= at => UnlistedJob::Await,
         JobHistory::Accepted { .. } | JobHistory::Listed if limits.may_run_twice => UnlistedJob::Send,
         JobHistory::Accepted { .. } | JobHistory::Listed => UnlistedJob::Forgotten,

@@ -83,6 +83,7 @@ pub(crate) fn is_awaiting_first_bmc_reading(node: &NodeName, view: &DecisionView
     if ensure_node_is_silent(node, view).is_err() {
         return false;
     }
+    // A node with a power account has one reading. Any other needs the BMC's status, and its parts list for the serial.
     if let Some(power) = view.seen.power.get(node) {
         return is_being_read(power);
     }

@@ -38,6 +38,7 @@ pub(crate) fn ensure_not_restored_under_other_id(
         let was_started =
             listed.power == PowerState::Running && listed.uptime < age_at(view.now, outage.since).as_secs();
         let is_copy = (is_new && (has_identity || listed.name == own.name)) || (was_started && has_identity);
+        // Another guest of the same outage is no copy, even if it has the same name.
         if is_copy && *id != own.guest && outage.find_restore(*id).is_none() {
             return Err(
                 GuestWait::RestoredUnderOtherId { guest: own.guest, copy: *id, node: listed.node.clone() }.into()

@@ -62,6 +62,7 @@ pub(crate) fn ensure_old_processes_are_gone(takeover: &GuestTakeover, view: &Dec
     if view.cluster().is_known_and("nothing is recovered without the cluster", |cluster| cluster.is_online(node)) {
         return ensure_rebooted_since_takeover(node, view);
     }
+    // After a power cycle the old processes are gone, so the node may answer.
     if takeover.signs != SignsOfLife::PowerCycled {
         ensure_node_is_silent(node, view)?;
     }
@@ -87,7 +88,8 @@ pub(crate) fn current_takeover(node: &NodeName, view: &DecisionView) -> Option<G
         for restore in outage.lines.iter().filter(|restore| restore.recovery_info.runs) {
             let guest = restore.recovery_info.guest;
             let Some(listed) = cluster.guests.get(&guest).filter(|row| &row.node != node) else { continue };
-            // `folder` follows an HA guest in this turn, so later turns cannot tell when it left.
+            // `folder` is the node that has the guest's configuration file. It is updated for an HA guest in this turn,
+            // so later turns cannot tell when the guest left.
             let is_newly_taken_by_ha = listed.ha && restore.progress.is_open() && &restore.folder == node;
             // A guest that HA took in an earlier offline period may never have started.
             let was_taken_by_ha_earlier = offline_since > outage.since && &restore.folder != node;
@@ -123,6 +125,7 @@ pub(crate) fn current_takeover(node: &NodeName, view: &DecisionView) -> Option<G
 fn is_unstarted_restore(guest: GuestId, takeover: &GuestTakeover, view: &DecisionView) -> bool {
     let outage = view.state.outages.iter().rfind(|outage| outage.node == takeover.node);
     let outage = outage.filter(|outage| outage.since <= takeover.offline_since);
+    // `Paged` means that the node was found alive while it counted as off.
     takeover.signs != SignsOfLife::Paged
         && outage.and_then(|outage| outage.find_restore(guest)).is_some_and(|restore| {
             restore.execution.parked.is_some()

@@ -31,6 +31,7 @@ pub(crate) fn part_reading(
 ) -> Result<SensorReading, Wait> {
     let names = std::iter::once(fault).chain(case.aliases_of_fault(fault));
     let metrics = names.filter(|_| !query.promql.is_empty()).map(|name| metrics_reading(name, view));
+    // `given_up` lists the sources that an operator has excluded, for example because the BMC was replaced too.
     let reads_bmc = query.bmc && !case.parts.given_up.contains_key(&PartSource::Bmc);
     let controller = if reads_bmc { bmc_reading(fault, case, view) } else { None };
     let monitored = monitor::monitor_reading(fault, query, case, view);
@@ -160,6 +161,7 @@ fn bmc_reading(fault: &FaultKey, case: &Case, view: &DecisionView) -> Option<Par
     let unseen = part_kinds_of_class(&fault.class).iter().find_map(|kind| Some((*kind, parts.unseen.get(kind)?)));
     let base = case.parts.baseline.get(&PartSource::Bmc);
     Some(match (listed_reading, unseen) {
+        // If the fault names no part, a good reading counts only if all parts of that kind could be read.
         (Some(reading), _) if !reading.good || !fault.component.is_empty() => Ok(reading),
         // The BMC could not report such parts before the work either, for lack of a licence or privilege, so it is not
         // a source for them.

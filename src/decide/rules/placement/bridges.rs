@@ -24,6 +24,7 @@ pub(super) fn find_broken_bridge(guest: &GuestNeeds, node: &NodeOffer) -> Option
         let bridge = guest.bridges.first()?;
         let reason = format!("does not list its interfaces, so the uplink and VLANs of {bridge} are not checked");
         let remedy = format!("see whether pvesh get /nodes/{}/network answers", node.name);
+        // Warn only if the guest's own node does list its interfaces.
         return guest.source_network().map(|_| UnmetRequirement::new_possible(reason, remedy));
     };
     most_certain(guest.bridges.iter().filter_map(|name| match network.interfaces.get(*name)?.kind {

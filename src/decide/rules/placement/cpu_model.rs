@@ -64,6 +64,7 @@ pub(super) fn find_cpu_model_mismatch(guest: &GuestNeeds, node: &NodeOffer) -> O
     // The guest's configuration may add flags to the model. QEMU and Linux name some of them differently, so such a
     // flag is checked only if the guest's current node lists it under that name.
     let added = guest.requirements.cpu_flags.iter().map(String::as_str).filter(|_| source.is_some());
+    // A flag that the guest's current node lacks too cannot be needed, because the guest runs there.
     let missing = of_model
         .chain(added)
         .filter(|flag| !offered.flags.contains(*flag) && source.is_none_or(|source| source.flags.contains(*flag)));

@@ -8,6 +8,7 @@ pub(super) fn find_missing_link(bridge: &str, guest: &GuestNeeds, node: &NodeOff
     if guest.is_going_home || guest.is_recovery_after_node_failure() {
         return None;
     }
+    // The guest's cards on this bridge are disconnected, so it needs no link there.
     if guest.requirements.disconnected_bridges.contains(bridge) {
         return None;
     }

@@ -8,6 +8,7 @@ use super::needs::{ArrivalMethod, GuestNeeds, NodeOffer};
 
 /// Proxmox migrates no guest with a local CD image, even to a node that has the same file, and a start without the image fails.
 pub(super) fn find_tie_to_local_cd_image(guest: &GuestNeeds) -> Option<UnmetRequirement> {
+    // The commands that pitlane prints for a recovery eject the image.
     let cd = guest.local_cd.filter(|_| guest.arrival != ArrivalMethod::StartByHand)?;
     let id = guest.id;
     let image = cd.image;

@@ -3,7 +3,7 @@
 //! a table.
 //!
 //! Each requirement is one file with one function, in [`BINDINGS`], [`REQUIREMENTS`] or [`DOUBTS`]. Memory is handled
-//! separately ([`memory`]), because guests compete for it. HA's rules are in `decide::ha`, which also predicts the node
+//! separately ([`memory`]), because guests compete for it. HA's rules are in `rules::ha`, which also predicts the node
 //! that HA will choose.
 //!
 //! An unknown fact about a node rules it out only where the guest would be harmed. In the other cases Proxmox refuses

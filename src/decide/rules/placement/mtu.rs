@@ -19,6 +19,7 @@ fn check_bridge(bridge: &str, guest: &GuestNeeds, node: &NodeOffer, network: &No
     let source = guest.source_network().filter(|source| !source.is_staged(StagedSetting::Mtu));
     let on_source = source.map(|source| source.effective_mtu(bridge));
     let configured = guest.network_cards().filter(|card| card.bridge == bridge).filter_map(|card| card.mtu).max();
+    // A card's `mtu=1` means that it inherits the MTU of its bridge.
     let (needed, is_certain) = match configured {
         // If the guest's own node shows too small an MTU as well, it is set in a way that Proxmox does not list.
         Some(mtu @ 2..) => (on_source.map_or(mtu, |on_source| on_source.min(mtu)), true),

@@ -10,6 +10,7 @@ use super::UnmetRequirement;
 use super::needs::{ArrivalMethod, GuestNeeds, NodeOffer};
 
 pub(super) fn find_unusable_storage(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {
+    // Such a node's storages are listed as unknown, which proves nothing about them.
     if !is_node_reporting(node.row) {
         return None;
     }

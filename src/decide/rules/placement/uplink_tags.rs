@@ -8,7 +8,7 @@ use pitlane_model::text::words::format_list;
 use super::needs::{GuestNeeds, NodeOffer};
 use super::{UnmetRequirement, most_certain};
 
-/// Bridge, VLAN, bond and port.
+/// The depth to which two bridges are compared: bridge, VLAN, bond and port.
 const USUAL_LAYERS: u8 = 4;
 
 pub(super) fn find_other_tagging(guest: &GuestNeeds, node: &NodeOffer) -> Option<UnmetRequirement> {

@@ -39,6 +39,7 @@ impl LivePlanInput {
                     let overhead = packing.memory_bytes_with_overhead(listed.kind, listed.memory) - listed.memory;
                     guest.memory = overhead.div_ceil(MIB) as i64;
                 }
+                // It may use either kind of memory, so it keeps its ordinary demand and counts against the pool too.
                 MemorySource::Unknown if is_on_pool_node && !is_going => {}
                 _ => continue,
             }

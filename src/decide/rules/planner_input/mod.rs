@@ -120,6 +120,7 @@ pub(crate) fn place_guests(request: &PlacementRequest, view: &DecisionView) -> R
     let hard = |left: &pitlane_planner::UnplacedGuest| {
         !matches!(left.why, UnplacedReason::Immovable | UnplacedReason::NodeClosed)
     };
+    // `keep` is filled only when a running drain is replanned, which always uses the quick result.
     if !quick.left.iter().any(hard) || !request.keep.is_empty() {
         return Ok(live.placement_from_result(&quick));
     }

@@ -39,6 +39,7 @@ impl NodeDowntime {
     }
 
     fn may_include(&self, run: Option<Time>, job: &ReplicationJob) -> bool {
+        // Proxmox names no time for the run. A failure is then put down to the downtime, but a delay is not.
         let Some(run) = run else { return job.failed > 0 };
         let is_after_end = self.until.is_some_and(|until| age_at(run, until) > END_TOLERANCE.0);
         // A retry that is still running has a new start time, and the old failure.
@@ -66,12 +67,14 @@ pub(crate) fn node_downtimes(view: &DecisionView) -> Vec<NodeDowntime> {
 }
 
 fn downtime_of_open_case(case: &Case, view: &DecisionView) -> Option<NodeDowntime> {
+    // The node keeps running during a disk replacement or an update in place, and so does its replication.
     if case.in_place.is_some() || case.is_updated_in_place() {
         return None;
     }
     let until = match case.phase {
+        // The node is not switched off before its drain has ended.
         Phase::Draining { .. } => return None,
-        // The case ended before its drain began.
+        // The case ended before its drain began; `took` is set when guests begin to leave.
         Phase::GivingBack { .. } if case.took.is_none() && !case.is_holding_node() => return None,
         Phase::GivingBack { .. } => back_in_service_at(case, view),
         _ if case.is_holding_node() => None,

@@ -58,6 +58,7 @@ pub(crate) fn is_closed_to_recovery_by_case(node: &NodeName, view: &DecisionView
     Ok(false)
 }
 
+/// Whether the case has released its node. `recheck` is set if the node went offline or rebooted during the return.
 fn is_only_waiting_for_guests(case: &Case) -> bool {
     matches!(
         case.phase,

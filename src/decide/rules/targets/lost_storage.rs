@@ -25,6 +25,7 @@ pub(crate) fn storages_used_after_recovery(restore: &GuestRestore) -> BTreeSet<S
     if let RestoreMethod::Restore { to, .. } = &plan.way {
         return BTreeSet::from([to.clone()]);
     }
+    // The guest keeps its storages, except for the disks that the plan leaves out (`without`).
     restore.recovery_info.without_disks(&plan.without).setup.disk_storages()
 }
 

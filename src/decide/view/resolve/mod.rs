@@ -111,6 +111,7 @@ struct NodeSearch<'a> {
     /// Set if a label has a member's name followed by a domain that is not configured for this cluster. It holds that
     /// member, the label and the label's value.
     in_unknown_domain: Option<(NodeName, String, String)>,
+    /// A reason to reject the alert. It overrules `found`.
     misfit: Option<UnmappedReason>,
 }
 
@@ -266,6 +267,7 @@ impl NodeSearch<'_> {
             return self.record_miss("daemon", || format!("ceph_daemon {name} is no OSD"));
         };
         let Some(ceph) = self.cluster.ceph else {
+            // Ceph is needed only if no other method has found the node.
             if setup == CephSetup::Hyperconverged && self.found.is_none() {
                 self.misfit.get_or_insert(UnmappedReason::CephUnseen { daemon: name.to_owned() });
             }

@@ -88,6 +88,7 @@ fn install_packages(context: &mut CaseContext, work: NodeWork) -> Result<Phase, 
     // `Preparing` would forget an abort.
     if is_postponed && context.case.pending_cancellation().is_none() {
         record_step(context, InPlaceUpdateEvent::Postponed);
+        // Hold the case back for the rest of this turn. From the next turn on, the round checks whether it may begin.
         context.held_back = Some(unread_source_wait(ReadingSource::Node));
         return Ok(Phase::new_preparing(context.view.now));
     }

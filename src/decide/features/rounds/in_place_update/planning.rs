@@ -50,6 +50,7 @@ pub(crate) fn needs_drain(file: &RoundFile, software: &NodeSoftware, view: &Deci
 fn why_drain_is_needed(file: &RoundFile, software: &NodeSoftware, view: &DecisionView) -> Option<String> {
     let upgrade = pending_upgrade(file, software).filter(|upgrade| !upgrade.is_empty());
     let knows_job = software.supports_job(&HelperJob::InPlace { hash: String::new() });
+    // The outer `None` means that there is nothing to install, the inner one that the script gives no judgement.
     match upgrade.map(|upgrade| upgrade.needs_drain.as_ref().filter(|_| knows_job)) {
         Some(None) => Some(
             "because its pitlane-work cannot tell which packages are harmless; install this version's pitlane-work"

@@ -54,6 +54,7 @@ impl ScheduleTurn<'_> {
                 self.history.settled_until = date.begin_by;
             }
             match self.history.record_of_day(date.day).map(|record| record.outcome) {
+                // The first two arms are dates that have been dealt with or reported in an earlier turn.
                 Some(outcome) if !outcome.is_awaiting_round() => {}
                 Some(DateOutcome::NoWindow) if !date.has_window => {}
                 _ if !date.has_window => self.leave_out_date(date),

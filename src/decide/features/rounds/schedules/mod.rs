@@ -41,6 +41,7 @@ pub(crate) fn advance_schedules<'a>(
         tracker.align_round_with_schedule(turn, &schedules);
     }
     tracker.ledger.histories.retain(|name, _| schedules.iter().any(|schedule| schedule.name() == name));
+    // A wrong clock would start rounds early, or record dates as missed.
     if is_time_reliable(view) {
         for schedule in &schedules {
             tracker.start_due_rounds(schedule, rounds, paused_by, view);

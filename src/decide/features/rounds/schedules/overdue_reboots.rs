@@ -46,6 +46,7 @@ impl ScheduleTurn<'_> {
             return None;
         }
         let date = self.schedule.first_date_with_notice(self.calendar, self.now)?;
+        // That day has had its round or its result, and a date gets only one.
         if self.history.record_of_day(date.day).is_some() {
             return None;
         }

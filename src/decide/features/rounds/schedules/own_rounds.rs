@@ -52,6 +52,7 @@ impl ScheduleTracker {
         let Some(history) = self.ledger.histories.get_mut(&name) else { return };
         let key = Some(turn.round.key());
         let Some(record) = history.dates.iter_mut().find(|record| record.round == key) else { return };
+        // A schedule has either fixed days (`every`) or `reboot_due`. A date of the one kind does not fit the other.
         let aligned = if schedule.every.is_some() == history.every.is_some() {
             follow_date(turn, schedule, record, &by)
         } else {
@@ -118,10 +119,12 @@ fn follow_date(
 fn follow_changed_keys(turn: &mut RoundContext, file: RoundFile) -> Result<bool, String> {
     let view = turn.view;
     let round = &mut turn.round;
+    // No round can be drafted while the cluster is unreadable. That must not cancel this one, so a later turn tries.
     if round.file == file || view.cluster().is_err() {
         return Ok(false);
     }
     if round.current_case(&view.state.cases).is_some() {
+        // This withdraws the open case. The keys are taken over once it is closed.
         turn.has_outdated_keys = true;
         return Ok(false);
     }

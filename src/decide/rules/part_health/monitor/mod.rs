@@ -95,6 +95,7 @@ impl<'a> PartSearch<'a> {
             .map_or(&[][..], |fault| &fault.episodes);
         let is_raised_by_monitor =
             episodes.iter().any(|episode| AlertOrigin::of_labels(&episode.labels) == AlertOrigin::Monitor);
+        // `given_up` lists the sources that an operator has excluded for this case.
         let is_asked = |source: MonitorSource| {
             if source.is_from_bmc() {
                 // A policy that keeps the BMC out was written for alerts that do not come from the BMC.
@@ -240,6 +241,7 @@ impl<'a> PartSearch<'a> {
                 new_disks.into_iter().map(|disk| self.read_new_disk(disk, smart)).collect();
             return Some(readings.and_then(|readings| combine_readings(readings.into_iter().map(Ok))));
         }
+        // No new disk is listed. That is fine only if an operator has accepted the loss of the disk or of its OSDs.
         let parts = &self.case.parts;
         Some(Ok(if parts.accepted.contains_key(old_disk?) || parts.osds_given_up.is_some() {
             good_reading("the disk was removed on purpose")

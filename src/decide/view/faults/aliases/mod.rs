@@ -25,6 +25,7 @@ pub(super) fn find_aliases(faults: &[Fault], open_cases: &[Case], seen: &Observe
     let remembered = open_cases.iter().flat_map(Case::fault_aliases);
     let mut aliases: FaultAliases = remembered.map(|(alias, fault)| (alias.clone(), fault.clone())).collect();
     for of_class in faults.chunk_by(|a, b| a.key.node == b.key.node && a.key.class == b.key.class) {
+        // An "own" alert comes from the built-in monitor or the plain webhook.
         let Some(own) = of_class.iter().find(|fault| has_own_alert(fault)) else { continue };
         let case = open_cases.iter().find(|case| case.node == own.key.node);
         let identify =
