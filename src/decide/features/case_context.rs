@@ -114,6 +114,7 @@ impl<'a> CaseContext<'a> {
             StepOutcome::Done { .. } => passed >= settle_time,
             StepOutcome::Failed { .. } => {
                 let tries = self.attempts_since_retry(id, last);
+                // The count is zero after `pitlane retry`, which skips the pause.
                 tries == 0 || self.view.now >= next_retry_time(last.at, tries)
             }
         }

@@ -99,6 +99,7 @@ impl<'a> ClusterTurn<'a> {
                 }
             }
         }
+        // An alias is another name under which a second source reports the same fault.
         for (alias, fault) in &view.derived.aliases {
             if let Some(context) = self.cases.iter_mut().find(|context| context.case.faults.contains(fault)) {
                 context.case.parts.aliases.insert(alias.clone(), fault.clone());
@@ -136,6 +137,7 @@ impl<'a> ClusterTurn<'a> {
             observe_guests(context);
             observe_arrivals(context, paused_by.is_some());
             if let Some(by) = &paused_by {
+                // No health check runs during a pause, so the soak starts again afterwards.
                 reset_soak_timer(&mut context.case);
                 context.set_wait(pause_wait(by, self.view.seen));
             } else if let Some(wait) = wait_if_overtaken(context) {
@@ -270,6 +272,7 @@ fn collect_case_changes(
 /// the busy or the quiet interval. Work that only waits for its date counts as quiet.
 fn next_turn_interval(decision: &TurnDecision, view: &DecisionView) -> Period {
     let rules = view.rules;
+    // A request without a reply is a restore test that waits for new lists of backups.
     if view.state.requests.iter().any(|request| !decision.replies.contains_key(&request.id)) {
         return Period::secs(2);
     }

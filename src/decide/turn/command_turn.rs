@@ -34,6 +34,7 @@ pub fn decide_for_command(
         turn.apply_requests();
     }
     turn.advance_outages();
+    // The other scopes must change nothing in the cluster, so their actions are dropped.
     let CommandScope::Node(node) = scope else {
         let decision = turn.into_decision().decision;
         return DecidedTurn { decision, actions: ClearedActions::default() };

@@ -29,6 +29,7 @@ pub(crate) fn plan_reads(state: &StoredState) -> ReadPlan {
         {
             read_plan.osds.insert(case.node.clone(), parts.osds.clone());
         }
+        // `avoid` has the members to which no query is sent.
         if case.is_holding_node() {
             read_plan.avoid.insert(case.node.clone());
         }
@@ -36,8 +37,8 @@ pub(crate) fn plan_reads(state: &StoredState) -> ReadPlan {
             case.phase,
             Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::HandedOver { .. } | Phase::Proving { .. }
         );
-        // Only the parts inventory says where a drive bay's locator LED is.
-        // It also has the storages that are down after a reboot.
+        // Only the parts inventory says where a drive bay's locator LED is. It also has the storages that are down,
+        // for the health checks that are repeated (`recheck`) if the node reboots during the return.
         if untouched_or_out || case.owed.recheck.is_some() || !case.owed.locate.is_empty() {
             read_plan.inventory.insert(case.node.clone());
         }
@@ -60,6 +61,7 @@ pub(crate) fn plan_reads(state: &StoredState) -> ReadPlan {
         if matches!(case.phase, Phase::HandedOver { .. }) || !case.owed.locate.is_empty() {
             read_plan.bmc.insert(case.node.clone());
         }
+        // `room` has the guests on other nodes that might be moved to make room.
         if let Phase::Preparing { room, .. } = &case.phase
             && !queued
         {

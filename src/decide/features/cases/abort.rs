@@ -25,7 +25,8 @@ pub(crate) fn abort_case(context: &mut CaseContext, cancellation: CaseCancellati
     let order_is_out = context.case.owed.work_order.is_some();
     let by_helper = context.case.active_helper_work().is_some();
     let by_helper = by_helper || context.case.is_updated_in_place();
-    // Without the service, a request can be the first to find that a failed node is back.
+    // Without the service, a request can be the first to find that a failed node is back. One that has lost a storage
+    // is online, but is not back.
     let is_node_back = !matches!(context.case.wait, Some(Wait::Drain(DrainWait::StorageLost { .. })))
         && context.view.cluster().is_known_and("the abort is refused", |cluster| cluster.is_online(&context.case.node));
     let may_abort = context.case.may_be_aborted(is_node_back);
@@ -36,6 +37,7 @@ pub(crate) fn abort_case(context: &mut CaseContext, cancellation: CaseCancellati
             context.record_event(RepairEvent::CalledOffHalfway { by, reason });
             Ok(())
         }
+        // A technician may be at the machine already, so nothing is undone before their "hands off".
         Phase::Confirming { .. } | Phase::Preparing { .. } | Phase::Draining { .. } if order_is_out => {
             let by = cancellation.by.clone();
             let reason = cancellation.reason.clone();
@@ -51,6 +53,7 @@ pub(crate) fn abort_case(context: &mut CaseContext, cancellation: CaseCancellati
             context.case.phase = context.giving_back_phase(ending, None);
             Ok(())
         }
+        // The work is reported as done, so no "hands off" is needed. The health checks go on.
         Phase::Proving { handover, cancelled, .. } if !handover.is_node_in_service() => {
             *cancelled = Some(cancellation.clone());
             let CaseCancellation { by, reason, .. } = cancellation;
@@ -85,6 +88,7 @@ pub(crate) fn abort_case(context: &mut CaseContext, cancellation: CaseCancellati
 /// Removes the faults that joined the case later and are not confirmed yet, because the abort does not cover them. Each
 /// gets its own case when this one is closed.
 fn detach_unconfirmed_faults(context: &mut CaseContext) -> Result<(), Wait> {
+    // No fault is confirmed in this phase, so the abort is meant for the unconfirmed ones.
     if matches!(context.case.phase, Phase::Confirming { .. }) {
         return Ok(());
     }

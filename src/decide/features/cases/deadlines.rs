@@ -85,6 +85,7 @@ pub(crate) fn report_passed_deadlines(context: &mut CaseContext) {
 }
 
 fn report_safe_abort_deadline_passed(context: &mut CaseContext, time_box: &TimeBox) {
+    // `late` says that the journal has this entry already.
     if std::mem::replace(&mut context.case.late, true) {
         return;
     }
@@ -93,6 +94,7 @@ fn report_safe_abort_deadline_passed(context: &mut CaseContext, time_box: &TimeB
         Phase::Stranded { .. } => true,
         _ => context.case.owed.work_order.is_some(),
     };
+    // The policy wants an abort, but a technician may have the machine. So an operator is asked to choose.
     let choose = handed_over && overrun_policy(context) == Some(OnOverrun::BackOut);
     let TimeBox { within, ends, way_back, .. } = *time_box;
     context.record_event(RepairEvent::LastSafeAbort { within, ends, way_back, choose });

@@ -64,6 +64,7 @@ pub(crate) fn tolerate_refusal_before_scheduled_date(
     let whole = planned
         .as_ref()
         .is_known_and("the refusal stands", |planned| planned.stuck.is_empty() && planned.unplaced.is_empty());
+    // `approved` is the approval for the date. Approved work far from its date shows only that it waits for the date.
     match context.case.schedule.approved {
         _ if left.is_zero() || refusal.needs_detailed_read() => Err(refusal),
         None if whole => Ok(()),
@@ -120,6 +121,7 @@ pub(crate) fn record_drain_start(context: &mut CaseContext, plan: &Plan) {
     }
     let schedule = &mut context.case.schedule;
     schedule.unapproved_changes.clear();
+    // Only dated or published work needs to know when it began, and what harm its plan does.
     if plan.in_place.is_empty() && (!schedule.is_empty() || context.view.rules.public) {
         schedule.begun_at.get_or_insert(context.view.now);
         schedule.harm_begun.extend(harm_by_guest(plan, context.view));
@@ -151,6 +153,7 @@ fn escalate_new_faults(context: &mut CaseContext) {
     let case = &context.case;
     let held_back = case.schedule.pending_date().is_some()
         || matches!(case.wait, Some(Wait::Customer(CustomerWait::WorkNotAnnounced { .. })));
+    // A case that an alarm opened follows its fault's policy already.
     if !held_back || matches!(case.origin, CaseOrigin::Alarm { .. }) {
         return;
     }

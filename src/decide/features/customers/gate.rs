@@ -62,12 +62,14 @@ pub(crate) fn check_customer_consent(context: &CaseContext, plan: &Plan) -> Resu
     let mut new_harm = harm_by_guest(plan, view);
     new_harm.retain(|id, harm| schedule.harm_begun.get(id) < Some(harm));
     let undated = schedule.has_begun() || work.planned_start.is_none();
+    // Work that is under way or has no date does not wait for an unreadable list of customers, if it harms nobody more.
     if is_emergency(case) || ((undated || has_round_begun) && audience.is_err() && new_harm.is_empty()) {
         return Ok(());
     }
     let audience = audience?;
     let node = case.node.clone();
     let unowned = work.unowned_guests_holding_work(&audience.unowned, rules);
+    // Answers do not stop work that has begun. Only a new plan that does more harm than `harm_begun` waits.
     if schedule.has_begun() {
         let protected = audience.recipients().flat_map(|owner| owner.guests.keys()).chain(&unowned);
         let guests: Vec<_> = protected.filter(|id| new_harm.contains_key(id)).copied().collect();
@@ -139,6 +141,7 @@ fn why_customer_holds_work(
     work: &AnnouncedWork,
 ) -> Option<CustomerHold> {
     let asked = correspondence.filter(|correspondence| !has_worse_harm(&owner.guests, &correspondence.newest.guests));
+    // Without a timely letter about the present harm, silence is no consent: at least an operator has to agree.
     let silence = if asked.is_some_and(|correspondence| was_notified_in_time(owner, correspondence))
         || worst_harm(&owner.guests) == GuestHarm::Nothing
     {

@@ -31,6 +31,7 @@ use crate::view::{DecisionView, Reading, is_time_unknown};
 
 /// Publishes what has changed in this turn, and writes the letters that are due.
 pub(crate) fn inform_customers(context: &mut CaseContext, decision: &mut TurnDecision) {
+    // The rolling update informs the customers for all its nodes.
     if rounds::round_announcing_case(&context.case, context.view).is_some() {
         return;
     }

@@ -26,7 +26,9 @@ pub(crate) struct AnnouncedWork<'a> {
     pub node: Option<NodeName>,
     /// The policy's own rules for customers.
     pub policy_rules: Option<&'a EffectRules>,
+    /// When an operator allowed the work to proceed without the missing answers.
     pub waived_at: Option<Time>,
+    /// Guests without a known owner, for which an operator has allowed the work.
     pub waived_guests: BTreeSet<GuestId>,
 }
 
@@ -115,6 +117,7 @@ impl<'a> AnnouncedWork<'a> {
             (AnswerChoice::Later, "a customer asks for another time"),
             (AnswerChoice::Call, "a customer asks for a call"),
         ] {
+            // An answer with `by` was recorded by an operator, who has talked to the customer already.
             let answers = correspondences
                 .values()
                 .filter_map(Correspondence::current_answer)

@@ -43,9 +43,11 @@ pub(crate) fn add_fault_notices(view: &DecisionView, decision: &mut TurnDecision
             continue;
         }
         let action = policy.respond.action;
+        // A fault that opens a case is reported by that case.
         if action.needs_case() || fault_confirmation(fault, policy, view.now).is_none() {
             continue;
         }
+        // The storm's page stands for all its faults.
         if action == FaultResponse::Page && view.storms.iter().any(|storm| storm.faults.contains(&fault.key)) {
             continue;
         }

@@ -53,6 +53,7 @@ pub(crate) fn add_notice(
 ) -> NoticeOutcome {
     let NoticeDraft { id, text, node, case, recipients, mode, over } = draft;
     let mut ends = if over { related_notice_ids(&id, view, decision) } else { Vec::new() };
+    // `told` has the IDs of the notices of earlier turns.
     let is_sent = |id: &NoticeId| view.state.told.contains(id) || decision.notices.iter().any(|n| &n.id == id);
     let numbered = (2..=REPEATS_MAX).map(|n| NoticeId(format!("{id}/{n}")));
     let Some(id) = std::iter::once(id.clone()).chain(numbered.filter(|_| may_repeat)).find(|id| !is_sent(id)) else {

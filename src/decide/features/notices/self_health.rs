@@ -33,6 +33,7 @@ pub(crate) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDe
     };
     let is_node_out = view.state.cases.iter().any(|case| case.is_holding_node());
     let unseen_max = if is_node_out { CLUSTER_UNSEEN_WITH_NODE_OUT_MAX } else { CLUSTER_UNSEEN_MAX };
+    // Lost quorum has a page of its own.
     if let Some(since) = view.seen.blind_since
         && age_at(view.now, since) >= unseen_max
         && decision.display.lost_quorum.is_none()
@@ -126,6 +127,7 @@ pub(crate) fn add_self_health_notices(view: &DecisionView, decision: &mut TurnDe
             add_journal_entry(view, decision, NoticeEvent::StoreBackupFails { error: why.clone() });
         }
     }
+    // These channels cannot be delivered to, so the other paging channels are told.
     for (channel, silent) in &view.state.silent {
         let others: Vec<ChannelName> = view.rules.notify.page.iter().filter(|name| *name != channel).cloned().collect();
         let text = notice_text(

@@ -9,8 +9,10 @@ use sha2::{Digest as _, Sha256};
 /// What a notice says, before it has an id and recipients.
 pub(crate) struct NoticeText {
     pub urgency: NoticeUrgency,
+    /// What the notice is about, as the last part of a case notice's ID. It is not shown.
     pub subject: String,
     pub title: String,
+    /// What pitlane does, as a sentence without its subject.
     pub does: String,
     pub todo: String,
     /// Lines that say what the work is about, such as its reason and its date.

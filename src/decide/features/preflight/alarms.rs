@@ -28,6 +28,7 @@ pub(super) fn check_alarms(context: &CheckContext) -> VerdictCheck {
     let not_applicable = |why: &str| context.not_applicable_check(CheckName::Alarms, why);
     let faults = context.case.map_or_else(Vec::new, |case| faults_of_case(case, view));
     let has_own_alerts = faults.iter().any(|fault| has_own_alert(fault));
+    // `Delivered`: alerts only arrive, and there is no Alertmanager to ask.
     if view.rules.alarms == AlarmsSetup::Delivered && !has_own_alerts {
         return not_applicable("configured: no Alertmanager is asked");
     }
@@ -120,6 +121,7 @@ fn ask_sources_of_fault(fault: &Fault, view: &DecisionView) -> SourceAnswer {
                 let is_listed = is_alert_listed(&fault, view.listed_alarms()?, view);
                 Ok(view.seen.alarms.observed_at().filter(|_| is_listed))
             }
+            // A flapping part may read good at this moment, so its episodes are the evidence.
             _ if is_flapping(&fault, view) => Ok(Some(view.now)),
             AlertOrigin::Monitor => {
                 let firing = fault.episodes.iter().filter(|episode| episode.is_firing());

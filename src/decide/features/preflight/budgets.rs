@@ -50,6 +50,7 @@ fn evaluate_budgets(node: &NodeName, case: Option<&Case>, view: &DecisionView) -
     if u32::try_from(out.len()).or_fallback(u32::MAX) >= budgets.nodes_out_max {
         result.add_blocker(nodes_out_wait(out.iter().cloned().collect(), budgets.nodes_out_max, view));
     }
+    // Only one node of a failure domain may be out.
     if let Some(domain) = budgets.domains.get(node)
         && let Some(same) = out.iter().find(|other| budgets.domains.get(*other) == Some(domain))
     {

@@ -9,6 +9,7 @@ use crate::rules::own_guest::channels_hosted_on_node;
 
 /// `None` if no channel depends on this cluster.
 pub(super) fn check_channels(context: &CheckContext) -> Option<VerdictCheck> {
+    // `homes` has the channels that run on a node or guest of this cluster.
     let homes = &context.view.rules.notify.homes;
     (!homes.is_empty())
         .then(|| context.finish_check(CheckName::Channels, &context.view.seen.pve.first, evaluate_channels(context)))

@@ -55,8 +55,6 @@ fn evaluate_migrations_started_by_others(context: &CheckContext) -> Result<Check
         // Maintenance keeps HA's balancer off this node, but it keeps moving guests among the others.
         result.add_warning(HaWait::AutoRebalance);
     }
-    // Guests locked for migration on other nodes only cause a warning, because a lock left by a failed move would block
-    // every drain forever.
     if !elsewhere.is_empty() {
         result.add_warning(GuestWait::ForeignMoves { guests: elsewhere });
     }

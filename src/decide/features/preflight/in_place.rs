@@ -34,6 +34,7 @@ pub(crate) fn verdict_for_disk_service(
     case: &Case,
     view: &DecisionView,
 ) -> (Verdict, Result<(Plan, InPlaceRepair), Wait>) {
+    // No guest moves, so there is no drain plan. This error only stands in for it.
     let unplanned = Wait::Access(AccessWait::CannotSee { source: ReadingSource::Guest, why: UnseenReason::NotAsked });
     let context = CheckContext { node: &case.node, case: Some(case), view, planned: Err(unplanned) };
     let disks = find_disks_to_service(case, view);
@@ -112,6 +113,7 @@ pub(super) fn evaluate_foreign_maintenance(context: &CheckContext) -> Result<Che
     if context.view.ha_status()?.is_maintenance_requested(context.node) && !ours {
         result.add_blocker(MaintenanceWait::ForeignMaintenance { node: context.node.clone() });
     }
+    // The node is shutting down.
     if context.view.node_detail(context.node)?.maintained != ShutdownState::No {
         result.add_blocker(MaintenanceWait::ForeignMaintenance { node: context.node.clone() });
     }

@@ -25,6 +25,7 @@ fn evaluate_n_plus_one(context: &CheckContext) -> Result<CheckResult, Wait> {
     let (open, _) = free_capacity_of_targets(context.node, context.view)?;
     let mut result =
         CheckResult::new(format!("the loss of each of {} checked", format_count(open.len(), "other node")));
+    // `fragile` has each node whose loss would leave guests without a place.
     for (lost, guests) in &planned.fragile {
         let no_spare = Wait::Drain(DrainWait::NoSpareCapacity { lost: lost.clone(), guests: guests.clone() });
         match context.view.rules.packing.n_plus_one {
@@ -36,7 +37,7 @@ fn evaluate_n_plus_one(context: &CheckContext) -> Result<CheckResult, Wait> {
     Ok(result)
 }
 
-/// Whether no amount of room would help these guests, because the remaining nodes have no quorum, or HA's rules allow none.
+/// Whether no amount of room would help these guests: the remaining nodes have no quorum, or HA's rules allow none.
 fn is_without_place_by_design(guests: &[GuestId], lost: &NodeName, context: &CheckContext) -> Result<bool, Wait> {
     let cluster = context.view.cluster()?;
     let rules = context.view.ha_rules()?;

@@ -28,6 +28,7 @@ pub(super) fn check_ok_to_stop(context: &CheckContext) -> VerdictCheck {
 
 fn evaluate_host_ok_to_stop(context: &CheckContext) -> Result<CheckResult, Wait> {
     let ceph = context.view.ceph_status()?;
+    // Unreachable: the caller has handled a node without OSDs.
     let Some(host) = context.view.crush_host(context.node)? else {
         return Err(CephWait::HostUnknown { node: context.node.clone() }.into());
     };

@@ -56,6 +56,7 @@ fn evaluate_quorum(context: &CheckContext) -> Result<CheckResult, Wait> {
     let is_member_missing = is_other_member_missing(cluster, context);
     let unconfirmed = second.is_none().then_some(Wait::Cluster(ClusterWait::TwoNodesOnly));
     for limit in unconfirmed.into_iter().chain(votes.lack_of_spare_vote()) {
+        // With all votes present, the limit follows from the cluster's size, so it is only noted.
         if is_member_missing || votes.qdevice_missing > 0 {
             result.add_warning(limit);
         } else {

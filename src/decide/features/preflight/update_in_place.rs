@@ -1,5 +1,5 @@
-//! What forbids installing packages on a node that keeps its guests. Nothing leaves, so guests, capacity and budgets are
-//! not checked. But the cluster must be whole and healthy, because it has to take the guests if the node suffers.
+//! What forbids installing packages on a node that keeps its guests. Nothing leaves, so guests, capacity and the limits
+//! on drains are not checked. But the cluster must be whole and healthy: it has to take the guests if the node suffers.
 
 use pitlane_model::case::Case;
 use pitlane_model::observed::HaNodeState;
@@ -17,6 +17,7 @@ use crate::view::DecisionView;
 
 /// The reasons why the case's node must not install packages now. An unknown fact is such a reason.
 pub(crate) fn reasons_against_update_in_place(case: &Case, view: &DecisionView) -> Vec<Wait> {
+    // No guest moves, so there is no drain plan. This error only stands in for it.
     let unplanned = Wait::Access(AccessWait::CannotSee { source: ReadingSource::Guest, why: UnseenReason::NotAsked });
     let context = CheckContext { node: &case.node, case: Some(case), view, planned: Err(unplanned) };
     let mut checks = vec![
@@ -47,6 +48,7 @@ fn evaluate_whole_cluster(case: &Case, view: &DecisionView) -> Result<CheckResul
             result.add_blocker(MaintenanceWait::ForeignMaintenance { node: node.clone() });
         }
     }
+    // Of the budgets, only the limit on nodes with alerts is about the cluster's health.
     for reason in blocking_budgets(case, view)? {
         if matches!(reason, Wait::Alarm(AlarmWait::TooManyAlarms { .. })) {
             result.add_blocker(reason);

@@ -85,6 +85,7 @@ fn reminder_causes_for_promised_updates(status_page: &StatusPageData, now: Time)
     let mut causes = Vec::new();
     for incident in status_page.open_incidents() {
         let (post, Some(promise)) = (incident.latest, incident.promised_update(now)) else { continue };
+        // `next_by_pitlane`: pitlane posts that update itself, so nobody is reminded ahead.
         let near = !promise.late
             && !post.next_by_pitlane
             && age_at(promise.by, now) <= REMIND_AHEAD.min(age_at(promise.by, post.at) / 3);

@@ -86,6 +86,7 @@ fn accept_message(
     let sent_photos = format_count(photos.len(), "photo");
     let summary = if text.is_empty() && !photos.is_empty() { sent_photos.as_str() } else { text };
     let open = OpenMessage::new(number, report, summary);
+    // Operators get no second notice while an earlier one of the same kind is unanswered.
     let notifies = match report {
         Some(_) if state.reports.len() >= OPEN_REPORTS_MAX => {
             return Err(message!("{OPEN_REPORTS_MAX} reports wait for an answer already; call the operator"));
@@ -166,8 +167,8 @@ fn describe_unseen_objection(state: &ConversationState, by: &Person, seen: Optio
 
 /// Adds a note to the journal. With `calls_operators`, they are paged, unless the same person has just done so.
 pub(super) fn record_note(context: &mut CaseContext, by: Person, text: &str, calls_operators: bool) {
-    // Only the job sheet of earlier versions sends notes under this name. One may still be stored from before an upgrade.
     let text = text.to_owned();
+    // Only the job sheet of earlier versions sends notes under this name. One may be stored from before an upgrade.
     let plain = by.as_str() != SHEET_USER;
     if !calls_operators {
         return context.record_event(PersonEvent::Remark { by, text, plain });

@@ -103,6 +103,7 @@ pub(super) fn set_work_date(context: &mut CaseContext, operator: Person, date: W
         *shown = None;
         schedule.timing_changes.count_first_date(date.begins);
     }
+    // Setting a date, even the same one, answers the question whether new faults can wait for it.
     let has_decided = !std::mem::take(&mut schedule.undecided_faults).is_empty();
     if schedule.date.replace(date) != Some(date) {
         schedule.known_faults = known_faults;

@@ -43,6 +43,7 @@ pub(super) fn apply_request_to_case(
             Err(message!("case {id} cannot be done before an operator lets the work go on: {hold}"))
         }
         RequestKind::Done { note, hands_off, .. } => match &mut context.case.phase {
+            // A cancelled case takes only "hands off", and any other only "done".
             Phase::HandedOver { claim, cancelled, .. } if *hands_off == cancelled.is_some() => {
                 *claim = Some(DoneClaim { by: by.clone(), at, note: note.clone(), source: ClaimSource::Here });
                 let note = note.clone();
@@ -112,6 +113,7 @@ pub(super) fn apply_request_to_case(
         RequestKind::Heal { .. } => match (&context.case.owed.noout, &context.case.phase) {
             (Some((host, _)), _) if is_node_out_of_service(context.view, &context.case) => {
                 let host = host.clone();
+                // This only records the operator's choice. The phases release noout.
                 context.case.heal = true;
                 context.record_event(HoldEvent::HealingAllowed { by, host });
                 Ok(())
@@ -124,6 +126,7 @@ pub(super) fn apply_request_to_case(
         RequestKind::Vendor { entry, .. } => update_vendor_entry(context, by, entry, decision),
         RequestKind::Retry { guest, .. } => retry_failed_guests(context, by, *guest),
         RequestKind::Proceed { reason, emergency, .. } => proceed_without_waiting(context, by, reason, *emergency),
+        // Unreachable: these name no case, and the caller has handled them.
         RequestKind::Drain { .. }
         | RequestKind::Schedule { .. }
         | RequestKind::Pause { .. }

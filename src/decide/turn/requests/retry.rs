@@ -51,6 +51,7 @@ fn failed_guests(context: &CaseContext) -> BTreeSet<GuestId> {
     let owed = &context.case.owed;
     let phase = context.case.phase.since();
     let tried = owed.tries.iter().filter(|(_, tries)| tries.phase == phase).map(|(id, _)| *id);
+    // `Stays` with a node is a return that was given up. Without one, the guest is deleted or its home is retired.
     let left = owed.guests.iter().filter(|(_, debt)| matches!(debt.at, GuestLocation::Stays { node: Some(_), .. }));
     let refused = owed.guests.keys().filter(|id| {
         guest_attempts(context, **id).iter().any(|(_, attempt)| matches!(attempt.outcome, StepOutcome::Failed { .. }))

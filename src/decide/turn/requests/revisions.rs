@@ -24,6 +24,7 @@ pub(crate) struct RequestSubjects<'t, 'a> {
 /// # Errors
 /// What has changed since the person looked.
 pub(super) fn ensure_subject_unchanged(request: &OperatorRequest, subjects: &RequestSubjects) -> Result<(), Message> {
+    // A revision is a digest of the facts that a page showed. A request without one has nothing to compare.
     let Some(shown) = &request.revision else { return Ok(()) };
     facts_of_request(&request.ask, subjects).map_or(Ok(()), |facts| facts.ensure_unchanged(Some(shown)))
 }

@@ -82,8 +82,9 @@ pub(crate) fn ensure_fully_approved(
     }
 }
 
-/// Withdraws the yes of a case that waits in mode observe, or did so in the last turn. What was approved for a date
-/// stays unless that date comes in mode observe: it is stored only outside that mode, and customers have been told.
+/// An approval that is given in mode observe (a trial) must not start real work, so it is withdrawn in that mode and
+/// in the first turn after it. What was approved for a date stays unless that date comes in mode observe: it is
+/// stored only outside that mode, and customers have been told.
 pub(crate) fn withdraw_approval_from_trial(context: &mut CaseContext) {
     if !matches!(context.case.phase, Phase::Preparing { .. }) {
         return;
@@ -111,6 +112,7 @@ pub(crate) fn withdraw_approval_of_old_date(context: &mut CaseContext) {
         return;
     }
     if let Phase::Preparing { shown, .. } = &mut case.phase {
+        // The plan is offered again under a new hash, so that an approval that is on its way does not fit it.
         *shown = None;
         case.schedule.timing_changes.count_change();
     }

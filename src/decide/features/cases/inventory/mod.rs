@@ -36,6 +36,7 @@ const REPLACEMENT_PERCENT_MIN: u64 = 90;
 /// Waits until every source of parts has been read once, whatever the result. The drain does not wait for a dead BMC,
 /// and only briefly for a slow one.
 pub(super) fn wait_for_first_parts_reading(context: &CaseContext) -> Result<(), Wait> {
+    // `told` is set when the first drain begins. A later drain of the case does not wait again.
     match context.view.seen.inventory.get(&context.case.node) {
         Some(NodeInventories { bmc: Seen::Unknown { why: why @ PortError::NotYet(_) }, .. })
             if !context.case.parts.told =>
@@ -107,6 +108,7 @@ fn merge_into_baseline(source: PartSource, recorded: &InventoryBaseline, current
 /// source and no BMC is configured.
 pub(super) fn journal_parts_baseline(context: &mut CaseContext) {
     let Some(seen) = context.view.seen.inventory.get(&context.case.node) else { return };
+    // A later drain of the same case does not journal it again.
     if context.case.parts.told {
         return;
     }
@@ -259,6 +261,7 @@ fn find_differences(
     let mut all = BTreeMap::new();
     for (key, was) in before {
         let difference = match current.parts.get(key) {
+            // A removable medium or a LUN comes and goes without a fault in the machine.
             _ if was.is_foreign => None,
             Some(is) => part_difference(was, is),
             // Proxmox identifies disks by serial number, so a swap appears as one missing disk and one new disk.

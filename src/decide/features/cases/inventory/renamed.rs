@@ -51,6 +51,8 @@ fn match_renamed_parts(
     let before = list_evidence(recorded, kind);
     let after = list_evidence(&current.parts, kind);
     let mut pairs = PartPairs::from_evidence(&before, &after);
+    // Pairing by order is a guess, so it needs a complete list of this kind. Proxmox's new disks and ports are
+    // not paired here: the comparison with the baseline matches them with the missing ones.
     if source == PartSource::Bmc && !current.unseen.contains_key(&kind) {
         // Without a bay, a new part with the same label is the replacement.
         pairs.pair_in_order(|was, is| was.identity.bay.is_none() && was.label() == is.label());
@@ -62,6 +64,8 @@ fn match_renamed_parts(
     for part in &before {
         let own = key(part);
         let is_gone = names.iter().all(|(old, _)| *old != own);
+        // Another part takes over the name of this vanished one. It needs a key of its own to stay in the baseline,
+        // where it is reported as gone.
         if is_gone && names.iter().any(|(_, new)| *new == own) {
             let name = format!("{} ({})", part.name, part.serial.unwrap_or("no serial number"));
             names.push((own, PartKey::new(kind, name)));

@@ -39,6 +39,7 @@ pub(crate) fn is_link_missing(context: &CaseContext) -> bool {
 
 pub(super) fn find_unlinked_bridges(case: &Case, current: &NodeDescription) -> Vec<NodeDifference> {
     let (Some(links), Some(network)) = (&current.links, current.network()) else { return Vec::new() };
+    // The links matter only for guests that have yet to return.
     if case.owed.guests_to_return().next().is_none() {
         return Vec::new();
     }

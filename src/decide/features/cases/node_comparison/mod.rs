@@ -103,6 +103,7 @@ fn find_lost_ceph_daemons(context: &CaseContext) -> Result<Vec<NodeDifference>, 
 fn find_lost_qdevice_vote(context: &CaseContext) -> Result<Option<NodeDifference>, Wait> {
     let node = &context.case.node;
     let before = context.case.parts.comparison.baseline.as_ref().and_then(|baseline| baseline.qdevice_client);
+    // A client that gave no vote before the work cannot have lost it.
     let votes = match before {
         Some(QdeviceClient::NotVoting | QdeviceClient::Stopped) => None,
         Some(QdeviceClient::Voting) => Some(readings::corosync_votes(context.view)?),

@@ -53,6 +53,7 @@ pub(crate) fn record_description(context: &mut CaseContext) -> Result<(), Wait> 
     let comparison = &mut context.case.parts.comparison;
     comparison.bridges_unlinked_everywhere = unlinked.unwrap_or_default();
     comparison.baseline = Some(Box::new(description));
+    // Work may have damaged the node already, so it is compared with the other nodes too.
     comparison.is_baseline_late |= !is_untouched;
     Ok(())
 }

@@ -4,6 +4,7 @@ use pitlane_model::case::comparison::NodeDescription;
 use pitlane_model::observed::InterfaceKind;
 use pitlane_model::wait::{DifferenceKind, NodeDifference};
 
+/// Removes the differences about such ports. Without a baseline their earlier use is unknown, so all stay.
 pub(super) fn drop_unused_ports(
     found: &mut Vec<NodeDifference>,
     baseline: Option<&NodeDescription>,

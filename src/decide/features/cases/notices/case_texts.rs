@@ -131,6 +131,7 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case, site: SiteFeat
             "keeps its changes in place and continues.",
             format!("find out how long the work still takes; pitlane cancel {id} returns the node to service"),
         ),
+        // `choose`: the policy would abort now, but a technician may have the machine.
         JournalEvent::Repair(RepairEvent::LastSafeAbort { within, ends, choose: true, .. }) => notice_text(
             Page,
             "late",
@@ -250,7 +251,8 @@ pub(super) fn notice_for_event(event: &JournalEvent, case: &Case, site: SiteFeat
     Some(text)
 }
 
-/// The host on which the case holds noout, so that Ceph waits for the node instead of rebalancing.
+/// The host on which the case holds noout, so that Ceph waits for the node instead of rebalancing. `None` once an
+/// operator has given that up with `pitlane heal`.
 fn noout_host(case: &Case) -> Option<&HostName> {
     case.owed.noout.as_ref().filter(|_| !case.heal).map(|(host, _)| host)
 }

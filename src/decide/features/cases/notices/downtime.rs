@@ -30,6 +30,7 @@ pub(crate) fn add_downtime_notice(context: &CaseContext, decision: &mut TurnDeci
     }
     let start_id = |number: usize| NoticeId(format!("downtime/case-{}/{number}", case.id));
     let end_id = |number: usize| NoticeId(format!("{}/end", start_id(number)));
+    // A case may have several downtimes. The current one is the first that has not been ended.
     let mut number = 1;
     while view.state.told.contains(&end_id(number)) {
         number += 1;

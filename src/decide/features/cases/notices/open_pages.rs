@@ -51,6 +51,7 @@ fn find_failed_arrival(case: &Case) -> Option<JournalEvent> {
 /// The deadline that has passed, unless a person has decided something about the case since.
 fn find_unanswered_deadline(context: &CaseContext) -> Option<JournalEvent> {
     let case = &context.case;
+    // `late`: the last moment for an abort within the time limit has passed. `overran`: so has the limit itself.
     if !case.late && !case.overran {
         return None;
     }
@@ -83,6 +84,7 @@ fn assess_stopped_return(context: &CaseContext) -> Option<Concern> {
 }
 
 fn assess_failed_repair(case: &Case) -> Option<Concern> {
+    // `round` counts the repair attempts.
     let is_reopened = case.owed.work_order.as_ref().is_some_and(|order| order.round > 1);
     // A rolling update says this itself.
     let is_with_technician = matches!(case.phase, Phase::HandedOver { claim: None, .. }) && !case.belongs_to_round();

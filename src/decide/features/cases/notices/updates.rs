@@ -24,6 +24,7 @@ pub(crate) fn round_case_notice(
     let wait = match event {
         // Whoever was told of trouble on this node must learn that it is over.
         JournalEvent::Case(CaseEvent::Closed { stay: 0, .. }) if !has_sent_notice(context) => return None,
+        // These are routine for every node of a rolling update.
         JournalEvent::Drain(DrainEvent::DrainBegins { .. }) | JournalEvent::Repair(RepairEvent::Proved { .. }) => {
             return None;
         }

@@ -95,6 +95,7 @@ fn advance_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
         .ok_or(DrainWait::EmptyNotConfirmed { since: context.view.now })?;
     let node = context.case.node.clone();
     context.record_event(DrainEvent::NodeEmpty { node: node.clone() });
+    // `took` is the drain's timer: its start, its forecast and, from here on, its end.
     if let Some(took) = context.case.took.as_mut() {
         took.until = Some(emptied);
         took.total_secs = Some(age_at(context.view.now, context.case.phase.since()).as_secs());
@@ -137,6 +138,7 @@ fn has_moves_before_setting_flags(context: &CaseContext) -> bool {
 /// restarts the timer.
 fn start_drain_timer(context: &mut CaseContext) {
     let Phase::Draining { since, clearance, .. } = &context.case.phase else { return };
+    // `took` is the timer. One that is older than this phase belongs to an earlier plan.
     if context.case.took.is_none_or(|took| took.since < *since) {
         let planned = clearance.plan().forecast;
         context.case.took = Some(DrainTimes { since: context.view.now, until: None, planned, total_secs: None });
@@ -147,6 +149,7 @@ fn start_drain_timer(context: &mut CaseContext) {
 fn hand_over_disks_without_drain(context: &mut CaseContext) -> Result<Phase, Wait> {
     hold_noout(context)?;
     let node = context.case.node.clone();
+    // Unreachable: the caller has matched this phase.
     let Phase::Draining { clearance, .. } = &context.case.phase else { return Err(RepairWait::Technician.into()) };
     let osds = clearance.plan().in_place.clone();
     let answer = context.view.osds_ok_to_stop(&node, &osds)?;
@@ -167,6 +170,7 @@ fn wait_until_node_stays_empty(
     current: &EmptyObservation,
 ) -> Result<EmptyObservation, Wait> {
     let apart = context.view.rules.limits.empty_apart.0;
+    // Unreachable: only the draining phase calls this.
     let Phase::Draining { empty, .. } = &mut context.case.phase else { return Ok(current.clone()) };
     match empty {
         Some(first) if age_at(current.at, first.at) >= apart => Ok(first.clone()),

@@ -28,6 +28,7 @@ pub(super) fn stop_return_for_later_fault(context: &mut CaseContext) -> Result<O
         return Ok(None);
     }
     let cluster = view.cluster()?;
+    // No guest returns to an offline node, so there is nothing to stop yet.
     if !cluster.is_online(&context.case.node) {
         return Ok(None);
     }
@@ -36,6 +37,7 @@ pub(super) fn stop_return_for_later_fault(context: &mut CaseContext) -> Result<O
     // The repair may wait long for its approval.
     start_stopped_guests_at_home(context)?;
     let has_rebooted = context.case.work.as_ref().is_some_and(|work| work.result.rebooted_at.is_some());
+    // The alerts may stem from the rolling update's reboot. They hold the return, but start no repair yet.
     if has_rebooted && age_at(view.now, context.case.phase.since()) < REBOOT_ALERTS_END_WITHIN {
         return ensure_no_fault_since_abort(guest, &context.case, view).map(|()| None);
     }

@@ -29,6 +29,7 @@ use crate::rules::node_off::ensure_rebooted_since_takeover;
 use crate::view::{ArrivalCause, whole_seconds};
 
 pub(super) fn run_giving_back_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
+    // The result only keeps guests from returning, so it is looked at further down.
     let health = recheck_node_after_outage(context);
     if let Some(phase) = stop_return_if_held(context)? {
         return Ok(phase);
@@ -39,6 +40,7 @@ pub(super) fn run_giving_back_phase(context: &mut CaseContext) -> Result<Phase, 
     if let Some(phase) = stop_return_if_fault_recurs(context)? {
         return Ok(phase);
     }
+    // Unreachable: this function runs only in this phase.
     let Phase::GivingBack { why, .. } = &context.case.phase else { return Err(RepairWait::Technician.into()) };
     let why = why.clone();
     adopt_original_homes(context);
@@ -54,6 +56,7 @@ pub(super) fn run_giving_back_phase(context: &mut CaseContext) -> Result<Phase, 
         release_noout(context)?;
     } else {
         if context.case.owed.noout.is_some() {
+            // After `pitlane heal`, noout is cleared without waiting for the node and its OSDs.
             if !context.case.heal {
                 check_node_back(context)?;
                 wait_for_clean_ceph(context)?;
@@ -181,6 +184,7 @@ pub(super) fn is_nothing_given_back(context: &CaseContext) -> Result<bool, Wait>
 fn is_still_drained(context: &CaseContext) -> Result<bool, Wait> {
     let coming =
         context.case.owed.guests_to_return().any(|(_, debt)| matches!(debt.at, GuestLocation::Returning { .. }));
+    // A recovery is restoring a guest onto the node.
     let is_recovery_target = expected_arrivals(RoomUser::Case, context.view)
         .iter()
         .any(|arrival| arrival.to == context.case.node && arrival.cause == ArrivalCause::RunningRecovery);
@@ -207,6 +211,7 @@ fn wait_for_clean_ceph(context: &mut CaseContext) -> Result<(), Wait> {
         }
         context.view.ensure_pgs_clean_for_node(&context.case.node)
     })();
+    // Unreachable, like the missing debt below: the caller is in this phase, and owes noout.
     let Phase::GivingBack { clean_since, .. } = &mut context.case.phase else { return Ok(()) };
     match (checked, clean_since.filter(|since| context.view.is_cluster_watched_continuously_since(*since))) {
         (Err(wait), _) => {
@@ -247,6 +252,7 @@ fn give_up_returns_to_node(context: &mut CaseContext) {
 }
 
 fn close_case(context: &mut CaseContext) -> Result<Phase, Wait> {
+    // The callers have settled everything, so neither of the two fallbacks is expected.
     let Some(paid) = SettledProof::from_owed(&context.case.owed) else {
         return Err(RepairWait::WorkOrderPending.into());
     };

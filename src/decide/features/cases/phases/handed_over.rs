@@ -57,8 +57,10 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
             .is_known_and("no flag is set for a node that may be off", |cluster| cluster.is_online(&context.case.node));
     // If the node has left the cluster, no flag can be set for it and it is unknown whether it is empty.
     let membership = check_still_member(context);
+    // If a person has brought the guests back and cleared all flags, none is set again. `is_undone` says that this is
+    // so now, `was_undone_by_hand` that it has been so at any time.
     let is_undone = record_if_undone_by_hand(context);
-    // A request to let Ceph heal takes priority over noout, also for a node that died.
+    // An operator's `pitlane heal` lets Ceph rebalance, so noout is released, also for a node that died.
     let flags_held = if context.case.heal {
         release_noout(context)
     } else if membership.is_err() {
@@ -113,8 +115,7 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
             flags_held?;
             danger?;
             // An error of the ticket system is reported only after the dangers. It may last for days, and would
-            // otherwise hide them.
-            // A report or a stop is not hidden for the moment that it takes to reopen the work order.
+            // otherwise hide them. Nor does reopening the work order hide a technician's report or an operator's stop.
             let is_held = context.case.conversation.hold().is_some();
             if !(is_held && matches!(work_order_result, Err(Wait::Repair(RepairWait::WorkOrderPending)))) {
                 work_order_result?;
@@ -130,6 +131,7 @@ pub(super) fn run_handed_over_phase(context: &mut CaseContext) -> Result<Phase, 
     };
     let node = context.case.node.clone();
     check_node_back(context)?;
+    // Unreachable: nothing above has changed the phase.
     let Phase::HandedOver { handover, cancelled, .. } = &context.case.phase else {
         return Err(RepairWait::Technician.into());
     };
@@ -210,12 +212,14 @@ fn read_technician_done_report(context: &mut CaseContext) -> Result<DoneClaim, W
     ensure_work_may_finish(context)?;
     let now = context.view.now;
     let ticket_status = work_order_status(context);
+    // Unreachable: only this phase calls the function.
     let Phase::HandedOver { claim, cancelled, .. } = &mut context.case.phase else {
         return Err(RepairWait::Technician.into());
     };
     if let Some(claim) = claim {
         return Ok(claim.clone());
     }
+    // After an abort only "hands off" counts, not a closed ticket.
     if cancelled.is_some() {
         return Err(RepairWait::HandsOffPending.into());
     }
@@ -293,6 +297,7 @@ pub(crate) fn confirm_disks_safe_to_pull_now(case: &Case, view: &DecisionView) -
         Phase::HandedOver { handover: Handover::Halfway, .. } => return Some(Err(RepairWait::HandsOffPending.into())),
         _ => return None,
     };
+    // The work is reported as done or is aborted, so no disk may be pulled.
     if claim.is_some() || cancelled.is_some() {
         return Some(Err(RepairWait::HandsOffPending.into()));
     }
@@ -304,6 +309,7 @@ pub(crate) fn confirm_disks_safe_to_pull_now(case: &Case, view: &DecisionView) -
 
 fn confirm_osds_may_stop_now(case: &Case, osds: &BTreeSet<OsdId>, view: &DecisionView) -> Result<Time, Wait> {
     let host = view.crush_host(&case.node)?.ok_or_else(|| CephWait::HostUnknown { node: case.node.clone() })?;
+    // A person who let Ceph heal has chosen to do without noout.
     if !case.heal && !view.ceph_status()?.has_noout(host) {
         return Err(FlagWait::NooutPending { host: host.clone() }.into());
     }

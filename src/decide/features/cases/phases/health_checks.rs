@@ -35,6 +35,7 @@ pub(crate) fn proof_check_results(context: &CaseContext) -> Vec<ProofCheckStatus
     let Ok(policy) = context.view.case_policy(&context.case) else { return Vec::new() };
     let about_the_part = |check: &ProofCheck| matches!(check, ProofCheck::AlertsClear | ProofCheck::SensorsOk);
     let checks = required_proof_checks(policy, context);
+    // After an abort nothing was repaired, so the faulty part is not checked.
     let wanted = checks.iter().filter(|check| cancelled.is_none() || !about_the_part(check));
     let wanted = wanted.filter(|check| is_check_applicable(**check, context));
     let line = |check: &ProofCheck| {
@@ -149,6 +150,7 @@ pub(super) fn run_proof_check(check: ProofCheck, context: &CaseContext) -> Resul
         }
         ProofCheck::TimeSync => {
             let ahead = view.node_detail(&case.node)?.clock_ahead;
+            // `clock_off` is how far pitlane's own clock has jumped, so the node is not to blame.
             if ahead.abs() > CLOCK_OFF_MAX_SECS && view.seen.clock_off.abs() > CLOCK_OFF_MAX_SECS {
                 let text = format!("pitlane's clock was set, and differs from the node's by {} s", ahead.abs());
                 return Err(ProofFailure::Elsewhere(text));
@@ -173,6 +175,7 @@ pub(super) fn run_proof_check(check: ProofCheck, context: &CaseContext) -> Resul
 }
 
 fn check_node_works_as_before(context: &CaseContext) -> Result<(), ProofFailure> {
+    // Before the work there is nothing to compare.
     if !matches!(context.case.phase, Phase::Proving { .. } | Phase::GivingBack { .. }) {
         return Ok(());
     }
@@ -232,6 +235,8 @@ fn check_alerts_clear(context: &CaseContext) -> Result<(), ProofFailure> {
     };
     let fires = |fault: &Fault| format!("the alert fires: {}", fault.key);
     let patience = view.rules.limits.proof_patience.0;
+    // The time for the proof is over, and the checks have not begun to pass. If the sensors read good, the alerts get
+    // longer to end before the node goes back to the technician.
     let in_extra_time = matches!(&context.case.phase, Phase::Proving { since, good_since: None, .. }
         if (patience..patience.saturating_add(MAX_ALARM_AFTER_REPAIR)).contains(&age_at(view.now, *since)));
     if !in_extra_time {
@@ -264,6 +269,7 @@ fn has_good_sensor(fault: &Fault, context: &CaseContext) -> Result<bool, Wait> {
 fn check_osd_count(context: &CaseContext) -> Result<(), ProofFailure> {
     let Phase::Proving { cancelled: None, .. } = &context.case.phase else { return Ok(()) };
     let parts = &context.case.parts;
+    // `osds_given_up`: an operator has accepted that the missing OSDs will not return.
     if parts.osds.is_empty() || parts.osds_given_up.is_some() {
         return Ok(());
     }
@@ -288,6 +294,7 @@ fn check_host_osds_up(context: &CaseContext) -> Result<(), ProofFailure> {
         // If the work was cancelled, only the OSDs that still exist have to work. Replacing a removed OSD is left to
         // the operator.
         let none = BTreeSet::new();
+        // `beside` has all OSDs that the host had at the hand-over.
         let beside = if cancelled.is_some() { &none } else { beside };
         return ensure_osds_back_and_list_new(&context.case, osds, beside, context.view).map(|_| ()).map_err(|wait| {
             match wait {

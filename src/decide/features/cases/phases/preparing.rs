@@ -39,6 +39,7 @@ use crate::rules::unknown_domain::needs_approval;
 use crate::view::{DecisionView, Reading};
 
 pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wait> {
+    // A confirmed alarm can still turn out to be false, as long as the cluster is unchanged.
     // If unknown, the case stays open.
     if matches!(context.case.origin, CaseOrigin::Alarm { .. })
         && context.case.owed.is_settled()
@@ -54,7 +55,8 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
         return Ok(died);
     }
     escalate_faults_and_ensure_date_holds(context)?;
-    // The operator's own check runs when nothing else is in the way, so its wait comes last.
+    // `held_back` is why the case's rolling update, or the recovery of its node, keeps it from beginning. The
+    // operator's own check runs when nothing else is in the way, so its wait comes last.
     let held_back = context.held_back.clone().filter(|wait| wait.own_check_progress().is_none());
     // A case with a scheduled date is planned even while it may not start, because its letters need the plan.
     held_back.clone().filter(|_| context.case.schedule.date.is_none()).map_or(Ok(()), Err)?;
@@ -107,6 +109,7 @@ pub(super) fn run_preparing_phase(context: &mut CaseContext) -> Result<Phase, Wa
     check_customer_consent(context, &plan)?;
     ensure_date_reached(&context.case, context.view)?;
     held_back.map_or(Ok(()), Err)?;
+    // A refusal was tolerated above only so that the plan could be approved ahead of its date or window.
     if !verdict.is_clear() {
         let reasons = verdict.blocking_reasons();
         return Err(match context.case.in_place {
@@ -167,6 +170,7 @@ fn request_details_of_displaceable_guests(
     let (Ok(planned), Phase::Preparing { room, .. }) = (planned, &mut context.case.phase) else { return Ok(()) };
     let before = room.len();
     room.extend(planned.guests_to_read.iter().copied());
+    // `room` has the guests that are read already. If it has grown, the case waits for that reading.
     if room.len() == before {
         return Ok(());
     }
@@ -292,6 +296,7 @@ fn begin_drain(
     plan: Plan,
     approval: Option<PlanApproval>,
 ) -> Result<Phase, Wait> {
+    // Another drain begins in this turn, and the verdict cannot have seen that.
     if let Some(first) = context.starting_node.clone() {
         return Err(BudgetWait::OtherDrainFirst { first }.into());
     }

@@ -57,12 +57,15 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
         return Ok(died);
     }
     if !context.view.cluster()?.is_online(&node) {
+        // An operator has asked to let Ceph rebalance (`pitlane heal`), which noout on the offline node would prevent.
         if context.case.heal {
             release_noout(context)?;
         }
         check_still_member(context)?;
         return Err(ClusterWait::NodeNotBack.into());
     }
+    // `is_undone`: a person has brought all guests back and cleared the flags, and that is so now.
+    // `was_undone_by_hand`: it was so at any time. The flags then stay off, even if the node has rebooted since.
     let is_undone = record_if_undone_by_hand(context)?;
     if !context.case.owed.was_undone_by_hand {
         match keep_flags_set_after_handover(context) {
@@ -73,10 +76,12 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
     }
     ensure_rebooted_since_takeover(&node, context.view)?;
     let policy = context.view.case_policy(&context.case)?;
+    // Unreachable: this function runs only in this phase, so any wait will do.
     let Phase::Proving { cancelled, good_since, .. } = &context.case.phase else {
         return Err(ClusterWait::NodeNotBack.into());
     };
     let cancelled = cancelled.clone();
+    // `good_since` is the start of the soak. It does not count if pitlane has had a gap in its observation since.
     let good_since = good_since.filter(|since| context.view.is_cluster_watched_continuously_since(*since));
     if policy.prove.checks.contains(&ProofCheck::Inventory) {
         journal_replaced_parts(context);
@@ -87,6 +92,7 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
     }
     for check in &checks {
         let about_the_part = matches!(check, ProofCheck::AlertsClear | ProofCheck::SensorsOk);
+        // After an abort nothing was repaired, so the part is expected to be faulty still.
         if cancelled.is_some() && about_the_part {
             continue;
         }
@@ -94,6 +100,8 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
             return handle_failed_check(context, *check, why);
         }
     }
+    // The soak keeps guests off a node that may fail again. It is pointless if they are back already, or if the work
+    // was aborted and the node never went down.
     if is_undone || (cancelled.is_some() && has_stayed_up_since_drain(context)?) {
         context.record_event(RepairEvent::ProvedWithoutSoak);
     } else {
@@ -102,6 +110,7 @@ fn advance_proof(context: &mut CaseContext) -> Result<Phase, Wait> {
         wait_for_soak(context, soak, good_since, silence)?;
     }
     journal_replaced_osds(context);
+    // A fault that began after the abort stops the return.
     context.case.owed.aborted_at = cancelled.as_ref().map(|cancellation| cancellation.at);
     let why = match cancelled {
         Some(c) => CaseEnding::Aborted { by: c.by, reason: c.reason },
@@ -194,6 +203,8 @@ fn begin_giving_back(context: &mut CaseContext, ending: CaseEnding) -> Phase {
         Phase::Proving { handover, .. } => Some(handover.clone()),
         _ => None,
     };
+    // `recheck` tracks the checks that are repeated if the node fails during a return. Those of an earlier return
+    // are void, because all checks have just passed.
     context.case.owed.recheck = None;
     context.record_event(ReturnEvent::ReturnBegins { why: ending.clone() });
     context.giving_back_phase(ending, handover)
@@ -209,11 +220,12 @@ fn set_soak_start(context: &mut CaseContext, since: Option<Time>) {
 /// has not passed for too long.
 fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: ProofFailure) -> Result<Phase, Wait> {
     let now = context.view.now;
+    // Unreachable: only the proving phase calls this, so any wait will do.
     let Phase::Proving { good_since, since, .. } = &context.case.phase else {
         return Err(ClusterWait::NodeNotBack.into());
     };
-    // Measure the time limit from the node's return, because a booting machine needs time. The technician may have said
-    // "done" hours earlier.
+    // The limit counts from the start of this phase, which needs both the "done" and the node online. The technician
+    // may have said "done" hours before the node booted.
     let patience_over = age_at(now, *since) >= context.view.rules.limits.proof_patience.0;
     let (text, goes_back) = match failure {
         // The data for the check has not been read yet; the next turn reads it.
@@ -233,6 +245,7 @@ fn handle_failed_check(context: &mut CaseContext, check: ProofCheck, failure: Pr
             (NodeDifference::describe_all(&differences), true)
         }
         ProofFailure::NotYet(text) => (text, patience_over),
+        // If the soak had begun, the check has passed before, so the repair did not last.
         ProofFailure::Bad(text) => (text, patience_over || good_since.is_some()),
     };
     let wait = Wait::Repair(RepairWait::Unproved { check, why: text.clone() });

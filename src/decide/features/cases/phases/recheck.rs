@@ -1,5 +1,6 @@
 //! A node that goes offline, reboots or loses a link while its guests return is checked before it gets more. The case
 //! stays in its phase, because guests may run on the node, and it must not look ready for a technician.
+//! `owed.recheck` stores how far these checks are: due, passing (in their soak) or passed.
 
 use pitlane_model::case::{CaseEnding, Phase};
 use pitlane_model::journal::RepairEvent;
@@ -29,6 +30,7 @@ pub(super) fn recheck_node_after_outage(context: &mut CaseContext) -> Result<(),
     if matches!(context.case.phase, Phase::GivingBack { why: CaseEnding::Retired { .. }, .. }) {
         return Ok(());
     }
+    // Without a guest that has yet to return to the node, the checks protect nothing.
     let Some((guest, _)) = context.case.owed.guests_to_return().find(|(_, debt)| debt.home == node) else {
         return Ok(());
     };
@@ -65,6 +67,7 @@ pub(super) fn recheck_node_after_outage(context: &mut CaseContext) -> Result<(),
     let is_starting = node_uptime_secs(context)?.is_some_and(|secs| secs < patience.as_secs());
     let is_overdue = !is_starting && age_at(now, due_since) >= patience;
     match failure {
+        // The node has had its time to start, so the wait becomes one that calls an operator.
         Wait::Repair(RepairWait::Unproved { why, .. }) if is_overdue => {
             let help = Some(format!("fix that on {node}; its guests then return"));
             Err(TargetWait::NoTarget { guest, blockers: vec![(node, why)], help }.into())

@@ -16,12 +16,14 @@ pub(super) fn run_stranded_phase(context: &mut CaseContext) -> Result<Phase, Wai
     // The failure was not caused by maintenance, so the silence is ended to let its alerts reach people. The case goes
     // on even if that fails.
     drop(release_silence(context));
+    // An operator has asked to let Ceph rebalance (`pitlane heal`), which a noout from the drain would prevent.
     if context.case.heal {
         release_noout(context)?;
     }
     if cluster.is_online(&node) {
         // The node came back by itself or lost only a storage, and its fault remains. It gets a new verdict, and the
         // flags stay set meanwhile.
+        // `down_guests` is set only while the node or one of its storages is down. It has the unrecovered guests.
         match &context.down_guests {
             None => context.record_event(RepairEvent::NodeBack { node }),
             Some(down) if down.is_empty() => {}
@@ -50,6 +52,7 @@ pub(super) fn run_stranded_phase(context: &mut CaseContext) -> Result<Phase, Wai
     if stranded_guests.is_empty() {
         context.record_event(RepairEvent::HandedOver { node });
         let died = context.case.phase.since();
+        // Unreachable: nothing above has changed the phase.
         let Phase::Stranded { cancelled, .. } = context.case.phase.clone() else {
             return Err(Wait::Repair(RepairWait::Technician));
         };

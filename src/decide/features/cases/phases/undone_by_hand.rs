@@ -25,6 +25,7 @@ fn is_drain_undone_by_hand(context: &CaseContext) -> Result<bool, Wait> {
     );
     let has_moved_guests =
         case.owed.guests.values().any(|debt| !matches!(debt.at, GuestLocation::ShutDown | GuestLocation::Stays { .. }));
+    // If no guest had to move, "all guests are home" is true without anybody having undone anything.
     if !is_drained || !has_moved_guests || case.belongs_to_round() {
         return Ok(false);
     }

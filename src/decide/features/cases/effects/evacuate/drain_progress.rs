@@ -28,8 +28,7 @@ pub(crate) struct DrainProgress {
     pub slots: MigrationSlots,
     /// Guests that cannot move yet for a reason of their own. No other guest waits for them.
     pub not_ready: BTreeSet<GuestId>,
-    /// Guests that their target refuses, with the reason. A refusal counts only while no migration to that target is
-    /// running.
+    /// Guests that need a new target because the planned one refuses them, with the reason.
     pub lost_targets: BTreeMap<GuestId, String>,
     /// For each guest, the targets at which its moves have failed.
     pub failed_at: BTreeMap<GuestId, BTreeSet<NodeName>>,
@@ -41,9 +40,11 @@ pub(crate) struct DrainProgress {
 }
 
 impl DrainProgress {
+    /// `None` if the case is not in the draining phase.
     pub(crate) fn from_turn(context: &CaseContext) -> Result<Option<Self>, Wait> {
         let Phase::Draining { clearance, course, failed_at, .. } = &context.case.phase else { return Ok(None) };
         let plan = clearance.plan().clone();
+        // `course` is filled only by a replanning.
         let moves = if course.is_empty() { plan.moves.clone() } else { course.clone() };
         let view = context.view;
         let (_, closed) = free_capacity_of_targets(&context.case.node, view)?;
@@ -84,6 +85,7 @@ impl DrainProgress {
     /// Whether the guest moves before HA maintenance begins. That applies to the trial guest (canary) and to guests
     /// that make room. They must go first, because in maintenance HA moves its guests without waiting for other moves.
     pub(crate) fn must_move_before_ha_maintenance(&self, id: GuestId) -> bool {
+        // Only a guest that makes room has a `from`, because it leaves another node than the case's.
         self.plan.canary == Some(id) || self.planned_move(id).is_some_and(|m| m.from.is_some())
     }
 
@@ -101,7 +103,7 @@ impl DrainProgress {
         })
     }
 
-    /// Why the target does not accept a guest, and whether that may resolve itself.
+    /// Why the target does not accept a guest. The refusal is temporary while a migration to that target is running.
     pub(crate) fn target_refusal(
         &self,
         id: GuestId,

@@ -41,6 +41,7 @@ use crate::rules::targets::find_faulty_targets;
 /// Moves every guest of the plan off the node. Returns `Ok` when no guest is left that has to go.
 pub(crate) fn evacuate_guests(context: &mut CaseContext) -> Result<(), Wait> {
     carry_tries_into_new_plan(&mut context.case);
+    // Nothing can migrate off an offline node. The caller still has to confirm that the node is empty.
     if !context.view.cluster()?.is_online(&context.case.node) {
         return Ok(());
     }
@@ -115,6 +116,7 @@ pub(crate) fn migrate_canary_and_make_room(context: &mut CaseContext) -> Result<
 pub(crate) fn check_ha_guests_still_fit(context: &mut CaseContext) -> Result<(), Wait> {
     let Phase::Draining { clearance, .. } = &context.case.phase else { return Ok(()) };
     let node = &context.case.node;
+    // It is too late for this check: HA is moving its guests already.
     if context.view.ha_status()?.is_maintenance_requested(node) {
         return Ok(());
     }
@@ -125,7 +127,8 @@ pub(crate) fn check_ha_guests_still_fit(context: &mut CaseContext) -> Result<(),
         return Ok(());
     }
     if let Some(debt) = &context.case.owed.maintenance {
-        // Maintenance that was seen has been ended since, and is about to be set again.
+        // If maintenance was seen, somebody has ended it since, and the check is repeated before it is set again.
+        // Otherwise the check has passed already, and the request is still on its way.
         let has_ha_guest = context.view.cluster()?.guests_on(node).any(|(_, guest)| guest.ha && guest.lock.is_none());
         if !debt.seen || !has_ha_guest {
             return Ok(());
@@ -270,6 +273,7 @@ fn evacuate_guest(
     match guest_migratability(id, guest, policy, agreed, context.view)? {
         Migratability::Stays(_) => Ok(()),
         Migratability::Stuck(refusal) => Err(refusal.into_wait(id)),
+        // The approved shutdowns were handled above, so nobody has approved this one.
         Migratability::ShutDown(_) => Err(ApprovalWait::OutsideApproval { guest: id }.into()),
         // The guest was added to HA after planning. HA maintenance has not begun, so waiting for HA would never end.
         Migratability::Ha if progress.must_move_before_ha_maintenance(id) && !progress.plan.ha.contains_key(&id) => {
@@ -338,6 +342,7 @@ fn start_migration(
     let to = planned.to;
     ensure_no_arrival_failed(context, &to)?;
     let has_failed_there = progress.failed_at.get(&id).is_some_and(|targets| targets.contains(&to));
+    // Each try of such a move stops the guest, so a person has to ask for another.
     if method.is_restart() && (has_failed_there || context.was_tried_in_phase(&StepKey::CancelMigration(id))) {
         ensure_retry_was_requested(context, id)?;
     }

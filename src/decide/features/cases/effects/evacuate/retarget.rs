@@ -35,6 +35,7 @@ pub(crate) fn ensure_approved_targets_work(context: &mut CaseContext, progress: 
         .guests
         .values()
         .any(|debt| matches!(debt.at, GuestLocation::Leaving { .. } | GuestLocation::Returning { .. }));
+    // `failed_targets` is filled below, so the case has had its one new plan if it is not empty.
     if is_moving || !owed.failed_targets.is_empty() {
         return Ok(());
     }
@@ -68,6 +69,7 @@ pub(crate) fn ensure_approved_targets_work(context: &mut CaseContext, progress: 
 
 /// Failed moves are counted for each phase. A plan with other targets must not allow a container more restarts.
 pub(crate) fn carry_tries_into_new_plan(case: &mut Case) {
+    // Only a case whose plan was replaced for failing targets has any.
     if !case.owed.failed_targets.is_empty() {
         case.owed.tries.values_mut().for_each(|tries| tries.phase = case.phase.since());
     }
@@ -109,6 +111,7 @@ pub(crate) fn retarget_failed_moves(context: &mut CaseContext, progress: &mut Dr
             }
             _ => false,
         };
+        // The new targets would leave another guest without a place.
         if found.unplaced.iter().any(costs) {
             break;
         }

@@ -67,6 +67,7 @@ pub(super) fn has_arrival_failed(context: &CaseContext, id: GuestId, guest: &Gue
         return false;
     }
     let unhealthy = context.case.owed.unhealthy.get(&id);
+    // `told` is set once the guest has been down for longer than a start takes.
     let stays_down = unhealthy.is_some_and(|unhealthy| unhealthy.told && unhealthy.node == guest.node);
     // After the arrival, only the node's tasks tell a crash from a stop by the owner.
     let may_be_stopped_by_owner =

@@ -136,6 +136,7 @@ fn accept_intended_stop(
         // If it is not yet known who stopped the guest, the next turn finds that out.
         let _ = owner_stops::record_owner_stop(context, id, guest, debt);
     }
+    // `was` is the power state to restore, which the call above may have changed.
     let runs_in_the_end = context.case.owed.guests.get(&id).is_some_and(|debt| debt.was == PowerState::Running);
     if !runs_in_the_end || !is_on_evacuation_target(context, guest, debt) {
         context.case.owed.unhealthy.remove(&id);

@@ -32,9 +32,11 @@ pub(crate) fn record_owner_stop(
     guest: &Guest,
     debt: &GuestDebt,
 ) -> Result<(), Wait> {
+    // `was` is the power state to restore. Recording the stop changes it, so this happens once.
     if debt.was != PowerState::Running || guest.power != PowerState::Stopped || guest.node == debt.home {
         return Ok(());
     }
+    // A guest that was converted to a template cannot be started.
     if guest.template {
         keep_guest_stopped(context, id, debt, &guest.node);
         return Ok(());
@@ -43,6 +45,7 @@ pub(crate) fn record_owner_stop(
     match was_stopped_by_person(context, id, &guest.node) {
         Some(true) => keep_guest_stopped(context, id, debt, &guest.node),
         Some(false) => {}
+        // It is not clear yet whether the whole node is shutting down.
         None => return Err(DrainWait::GuestsNotHome { guests: vec![id] }.into()),
     }
     Ok(())
@@ -163,6 +166,7 @@ pub(super) fn was_stopped_by_person(context: &CaseContext, id: GuestId, node: &N
     };
     let Some(all) = detail.tasks.iter().find(|task| around(task)) else { return Some(true) };
     match (node_uptime_secs(context, node), &all.ended) {
+        // The node has rebooted since, so the stop was part of its shutdown.
         (Some(up), _) if up < age_at(context.view.now, stop.started).as_secs() => Some(false),
         (None, _) | (_, None) => None,
         (_, Some(end)) if age_at(context.view.now, end.at) < NODE_SHUTDOWN_MAX => None,

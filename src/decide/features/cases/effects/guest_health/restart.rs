@@ -52,6 +52,7 @@ pub(crate) fn may_move_back(context: &CaseContext, id: GuestId, to: &NodeName) -
 
 /// Migrates a guest that does not start to the node on which it ran. Returns `true` if that begins in this turn.
 pub(crate) fn try_move_back(context: &mut CaseContext, id: GuestId, guest: &Guest, to: &NodeName) -> bool {
+    // `guest_down_wait` always returns this variant.
     let Wait::Guest(GuestWait::GuestDown { why, .. }) = guest_down_wait(context, id, guest) else { return false };
     let name = guest.name.clone();
     let from = guest.node.clone();
@@ -155,8 +156,7 @@ fn was_left_locked(context: &CaseContext, id: GuestId, guest: &Guest) -> bool {
 }
 
 /// Prevents the hand-over while an owed guest is down. The hand-over may go on once the guest has been reported and no
-/// attempt to restart it or move it back is left. A VM that hangs prevents it
-/// until a person resumes or stops the VM.
+/// attempt to restart it or move it back is left. A VM that hangs prevents it until a person resumes or stops the VM.
 ///
 /// # Errors
 /// A guest that is down still prevents the hand-over.
@@ -196,6 +196,7 @@ fn needs_restart(context: &CaseContext, id: GuestId, guest: &Guest, debt: &Guest
 pub(crate) fn try_request_guest_start(context: &mut CaseContext, id: GuestId, guest: &Guest) -> bool {
     let on = guest.node.clone();
     let key = StepKey::Restart(id, on.clone());
+    // No try is left, but the last one may still take effect.
     if context.attempt_count(&key) >= context.view.rules.limits.migration_tries_max {
         return context
             .last_attempt(&key)

@@ -96,6 +96,7 @@ pub(crate) fn keep_node_in_ha_maintenance(context: &mut CaseContext) -> Result<(
     }
     if context.case.owed.maintenance.is_none() {
         if ha.is_maintenance_requested(&node) {
+            // Somebody else has requested it, so it is no debt.
             return if ha.is_in_maintenance(&node) { Ok(()) } else { Err(MaintenanceWait::MaintenancePending.into()) };
         }
         check_no_request_is_under_way(context.view, &node)?;
@@ -124,6 +125,7 @@ pub(crate) fn keep_node_in_ha_maintenance(context: &mut CaseContext) -> Result<(
         context.record_event(HoldEvent::MaintenanceEndedByOthers { node: node.clone() });
     }
     if let Some(debt) = &mut context.case.owed.maintenance {
+        // Only the last attempt is stored, so the debt remembers that an earlier one may have had an effect.
         debt.unsure |= ours;
     }
     if !ha.is_maintenance_requested(&node) && !ha.is_in_maintenance(&node) && !is_request_queued(context.view, &node) {
@@ -186,8 +188,8 @@ fn was_flag_cleared_by_pitlane(context: &CaseContext, flag_step: fn(OnOff) -> St
     at(OnOff::Off).is_some_and(|off| at(OnOff::On).is_none_or(|on| off >= on))
 }
 
-/// After the hand-over, keeps set the flags that were set when the node left, even if a person clears them. Nothing new
-/// is set for a node that died.
+/// After the hand-over, keeps set the flags that were set when the node left, even if a person clears them. A node that
+/// died gets new flags only in `HandedOver`, where the caller asks for them once the node is online again.
 pub(crate) fn keep_flags_set_after_handover(context: &mut CaseContext) -> Result<(), Wait> {
     let handover = match &context.case.phase {
         Phase::HandedOver { handover, .. } | Phase::Proving { handover, .. } => Some(handover),
@@ -208,6 +210,7 @@ pub(crate) fn keep_flags_set_after_handover(context: &mut CaseContext) -> Result
             kept => kept?,
         }
     }
+    // `heal`: an operator has given up noout, so that Ceph can rebalance.
     if !context.case.heal && (drained || in_place || context.case.owed.noout.is_some()) {
         hold_noout(context)?;
     }
@@ -312,6 +315,7 @@ pub(crate) fn restart_time_box(context: &mut CaseContext, time_box: Duration) {
     if let Some(order) = &mut context.case.owed.work_order {
         order.since = now;
     }
+    // The deadlines of the new time box are reported again.
     context.case.late = false;
     context.case.overran = false;
 }
@@ -325,6 +329,7 @@ fn may_flag_be_set_by_pitlane(context: &CaseContext, debt: &Debt, set_step: &Ste
         )
     };
     let last = context.last_attempt(set_step).filter(|attempt| attempt.at >= debt.since);
+    // `seen`: it was observed as pitlane's. `unsure`: an earlier attempt may have set it.
     debt.seen || debt.unsure || last.is_some_and(|attempt| !without_effect(&attempt.outcome))
 }
 

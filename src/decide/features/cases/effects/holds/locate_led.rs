@@ -66,6 +66,7 @@ pub(crate) fn light_locate_leds(context: &mut CaseContext) -> Result<(), Wait> {
 
 /// The bay that a faulty disk has left may hold a sound one.
 fn switch_off_leds_of_former_bays(context: &mut CaseContext, wanted: &BTreeSet<LocateTarget>) {
+    // `moves` lists the faulty parts that have changed bays.
     if context.case.parts.moves.is_empty() {
         return;
     }

@@ -36,6 +36,7 @@ const LEAK_READING_AGE_MAX: Duration = Duration::from_secs(10);
 /// Compares the case's owed silence with what Alertmanager shows. Runs in every phase, because a silence can end
 /// without pitlane.
 pub(crate) fn observe_silence(context: &mut CaseContext) {
+    // `left`: a person has ended or edited the silence, so it is theirs.
     let Some(mut owed) = context.case.owed.silence.clone().filter(|owed| !owed.left) else { return };
     let view = silences_after_last_step(context, &owed);
     let ours = view.and_then(|view| {
@@ -61,6 +62,7 @@ pub(crate) fn observe_silence(context: &mut CaseContext) {
         context.case.owed.silence = None;
         return;
     }
+    // `told` keeps the error from being journaled in every turn.
     if let Some(error) = last_silence_error(context, &owed, ours.is_some()).filter(|_| !owed.told) {
         owed.told = true;
         context.record_event(HoldEvent::SilenceNotSet { node: context.case.node.clone(), error: error.to_string() });

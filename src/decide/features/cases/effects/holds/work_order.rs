@@ -106,6 +106,7 @@ fn note_moved_parts_on_work_order(context: &mut CaseContext) {
 /// in the same visit.
 fn note_new_faults_on_work_order(context: &mut CaseContext) -> Result<(), Wait> {
     let Some(debt) = &context.case.owed.work_order else { return Ok(()) };
+    // `names` has the faults that the ticket mentions so far.
     let Some(fault) = context.case.faults.difference(&debt.names).next().cloned() else { return Ok(()) };
     let key = StepKey::WorkOrder(WorkOrderStep::FaultJoined {
         class: fault.class.clone(),
@@ -171,6 +172,7 @@ pub(crate) fn is_ticket_open_again(context: &CaseContext, since: Time) -> bool {
     )
 }
 
+/// A work order's `round` counts the repair attempts from 1. It has nothing to do with rolling updates.
 fn reopen_step_key_and_attempt_number(context: &CaseContext) -> (StepKey, u32) {
     let round = context.case.owed.work_order.as_ref().map_or(1, |debt| debt.round);
     (StepKey::WorkOrder(WorkOrderStep::Reopen { repair_attempt: round }), round)

@@ -62,6 +62,7 @@ pub(crate) fn assess_move_and_record_failure(
     if tries.phase != phase {
         *tries = fresh;
     }
+    // Only the first such error is not counted as a failure.
     let clears = why.contains(LEFTOVER_ERROR) && !tries.cleared;
     tries.last = at;
     tries.why = why;
@@ -96,6 +97,7 @@ pub(crate) fn may_start_move(context: &mut CaseContext, id: GuestId, stops_guest
     let last = if stops_guest { report_after } else { TRIES_MAX.max(report_after) };
     let fails =
         |next| Wait::Drain(DrainWait::MoveFails { guest: id, tries: tries.failed, error: tries.why.clone(), next });
+    // This is what `forbid_further_moves` records: the move worked, but the guest did not run on its target.
     if tries.given_up && tries.failed == 0 {
         let help = format!("fix the cause; {} tries at once", retry_command_with_case_placeholder(id));
         return Err(GuestWait::Unmovable { guest: id, why: tries.why, help: Some(help) }.into());

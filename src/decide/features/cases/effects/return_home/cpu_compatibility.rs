@@ -37,6 +37,7 @@ pub(crate) fn record_return_conditions(context: &mut CaseContext, id: GuestId) {
         is_host_cpu_passed_through(&detail.requirements)
     }) && let Some(debt) = context.case.owed.guests.get_mut(&id)
     {
+        // `native` means `cpu: host`.
         debt.native = true;
     }
 }

@@ -125,6 +125,7 @@ fn plan_failback(context: &mut CaseContext, open_homes: &BTreeSet<NodeName>) -> 
     let debts: BTreeMap<GuestId, GuestDebt> = context.case.owed.guests.clone();
     for (id, blockers) in &placement.left {
         let (Some(debt), Some(guest)) = (debts.get(id), cluster.guests.get(id)) else { continue };
+        // The lack of room is not final while another guest has yet to leave the home node.
         let at_once = guest.lock.is_none() && guests_yet_to_leave(context, &debt.home).is_empty();
         if matches!(debt.at, GuestLocation::Away { .. }) && at_once {
             let why =

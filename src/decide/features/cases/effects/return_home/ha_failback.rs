@@ -84,6 +84,7 @@ pub(super) fn return_ha_guest(
         // Another case holds the home node, and will release it.
         return Ok(());
     }
+    // This maintenance is not pitlane's, so pitlane will not end it.
     if context.case.owed.maintenance.is_none() && ha.is_maintenance_requested(&debt.home) {
         give_up_return(context, id, debt, &guest.node, MANUAL_MAINTENANCE);
         return Ok(());
@@ -104,6 +105,7 @@ pub(super) fn return_ha_guest(
     }
     // HA keeps the home node in `maintenance_node` until it starts the move, and then in `target`.
     let brings = service.is_some_and(|s| [&s.maintenance_node, &s.target].contains(&&Some(debt.home.clone())));
+    // The first turn only starts the clock, because HA gets the chance to move the guest itself.
     let GuestLocation::Returning { since, .. } = debt.at else {
         if brings {
             context.record_event(ReturnEvent::HaBringsHome { guest: id, name: debt.name.clone() });
@@ -196,6 +198,7 @@ pub(super) fn will_ha_move_guest_back(
     Ok(open && name != current_node && !is_failback_disabled(id, context.view.ha_rules()?))
 }
 
+/// Whether the case's node has failed during the return, and has to pass its health checks again before it gets guests.
 pub(crate) fn is_home_being_rechecked(context: &CaseContext, debt: &GuestDebt) -> bool {
     debt.home == context.case.node
         && matches!(context.case.owed.recheck, Some(NodeRecheck::DueSince(_) | NodeRecheck::PassingSince(_)))

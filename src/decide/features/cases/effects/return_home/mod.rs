@@ -233,6 +233,7 @@ fn complete_return(context: &mut CaseContext, id: GuestId, guest: &Guest, debt: 
     if power == PowerState::Running && may_be_shutting_down(context, id) {
         return Ok(());
     }
+    // `was` is the power state from before the case.
     if debt.was == PowerState::Running && power != PowerState::Running {
         match (debt.ha && guest.ha, ha_failback::why_ha_refuses_to_move_guest(context, id, guest)?) {
             // The guest is on its home node, and HA will not start it until a person intervenes.
@@ -325,6 +326,7 @@ fn return_non_ha_guest(
     if let Some(lock) = &guest.lock {
         return Err(guest_locked_wait(id, guest, lock));
     }
+    // These are requests that failed, as opposed to the migrations counted above, which began.
     if context.failed_attempt_count(&key) >= context.view.rules.limits.migration_tries_max * 2 {
         let why = context.step_failure(&key).map_or_else(String::new, |wait| wait.to_string());
         give_up_return(context, id, debt, &guest.node, &why);

@@ -30,6 +30,7 @@ pub(super) fn start_returned_guest(
     }
     let key = StepKey::Start(id);
     let now = context.view.now;
+    // The last start was accepted, and may not show yet.
     if context.last_attempt(&key).is_some_and(|last| is_within_last(now, last.at, START_SETTLE_TIME))
         && context.completed_outcome(&key).is_some()
     {
@@ -139,7 +140,7 @@ pub(super) fn must_wait_for_first_vm(context: &CaseContext, debt: &GuestDebt, pr
     would_be_first_restart_at_home(context, debt) && running_vms_of_same_home(context, debt).any(is_being_tried)
 }
 
-/// Whether this is a running container, and every VM that was sent to its home node has failed to get there.
+/// Whether this is a running container, no VM has returned to its home node unharmed, and one was tried and given up.
 pub(super) fn has_every_vm_failed_to_return(context: &CaseContext, debt: &GuestDebt) -> bool {
     let has_failed = |(id, vm): (&GuestId, &GuestDebt)| {
         matches!(vm.at, GuestLocation::Stays { .. }) && context.was_tried_in_phase(&StepKey::Return(*id))
