@@ -242,13 +242,16 @@ impl SimCluster {
     /// Returns whether a VM outside HA is the first to go back live to a node that pitlane keeps in maintenance.
     fn is_first_vm_home(&self, call: &SimMigrateCall) -> bool {
         let home = &call.target;
-        let came_from_there = self.safety.taken_from.contains(&(call.guest, home.clone()));
+        let came_from_there = self.safety.taken_from.contains(&(call.guest, home.clone()))
+            || self.origin.get(&call.guest).is_some_and(|(node, _)| node == home);
         call.online
             && came_from_there
             && !self.ha.is_managed(call.guest)
             && self.ha.maintenance_by.get(home).is_some_and(|(who, _)| *who == SimActor::Pitlane)
             && !self.guests.iter().any(|(id, guest)| {
+                // Only a person can have put an HA guest on a node in maintenance.
                 &guest.node == home
+                    && !self.ha.is_managed(*id)
                     && guest.run == SimRunState::Running
                     && self.safety.taken_from.contains(&(*id, home.clone()))
             })
