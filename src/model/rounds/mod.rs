@@ -67,7 +67,7 @@ pub struct Round {
     pub plan: RoundPlanState,
     pub status: RoundStatus,
     pub wait: Option<Wait>,
-    /// Faults that existed when an operator resumed the round. They do not halt it.
+    /// Faults that existed when the round was approved or began, or that have halted it before. They do not halt it.
     pub known_faults: BTreeSet<FaultKey>,
     /// The round's own journal entries. Those about its nodes belong to their cases.
     pub journal: Vec<TimelineEntry>,

@@ -353,7 +353,7 @@ fn return_non_ha_guest(
         progress.not_ready.insert(id);
         return Ok(());
     }
-    if starts::has_every_vm_failed_to_return(context, debt) {
+    if starts::has_vm_failed_to_return_first(context, debt) {
         let why = format!("no VM could migrate to {node}, and a container would be stopped to try it");
         give_up_return(context, id, debt, &guest.node, &why);
         return Ok(());

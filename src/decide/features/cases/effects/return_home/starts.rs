@@ -141,7 +141,7 @@ pub(super) fn must_wait_for_first_vm(context: &CaseContext, debt: &GuestDebt, pr
 }
 
 /// Whether this is a running container, no VM has returned to its home node unharmed, and one was tried and given up.
-pub(super) fn has_every_vm_failed_to_return(context: &CaseContext, debt: &GuestDebt) -> bool {
+pub(super) fn has_vm_failed_to_return_first(context: &CaseContext, debt: &GuestDebt) -> bool {
     let has_failed = |(id, vm): (&GuestId, &GuestDebt)| {
         matches!(vm.at, GuestLocation::Stays { .. }) && context.was_tried_in_phase(&StepKey::Return(*id))
     };
